@@ -110,7 +110,7 @@ build/Makefile: configure
 
 build-asan/Makefile: configure | packages-test-all
 	@mkdir -p build-asan && cd build-asan && \
-	    ../configure -q CC='$(CC_ASAN)' CFLAGS='-O1 -g' $(CONFIGURE_FLAGS) --enable-sanitizers
+	    ../configure -q CC='$(CC_ASAN)' CFLAGS='-O1 -g1' $(CONFIGURE_FLAGS) --enable-sanitizers
 
 build-fuzz/Makefile: configure | packages-test-all
 	@mkdir -p build-fuzz && cd build-fuzz && \

@@ -21,6 +21,9 @@ AM_CPPFLAGS += -MMD -MP
 clean-local:
 	find . -name '*.d' -type f -delete
 
+# Optimising the tests' own code takes far longer than running it.
+tests/unit/%.o tests/trace/%.o tests/fuzz/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
+
 # What the fragments append to.
 bin_PROGRAMS =
 sbin_PROGRAMS =

@@ -180,12 +180,7 @@ static inline bool timer_armed(const struct totem *m, enum timer timer)
     return m->deadlines_ms[timer] != TOTEM_NEVER;
 }
 /* The highest ring number that is currently believed. */
-static inline uint64_t ring_seq_limit(const struct totem *m)
-{
-    if (MUTATION(ring_room))
-        return UINT64_MAX;
-    return (m->ring_seq_max > RING_SEQ_FREE ? m->ring_seq_max : RING_SEQ_FREE) + RING_SEQ_STEP;
-}
+uint64_t ring_seq_limit(const struct totem *m);
 static inline bool i_am_representative(const struct totem *m)
 {
     return m->ring.rep == m->me;

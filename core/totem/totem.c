@@ -129,6 +129,13 @@ static void drop(struct totem *m, const uint8_t *bytes, size_t size, const char 
              source != NULL ? source : claimed, why, (unsigned long long)dropped);
 }
 
+uint64_t ring_seq_limit(const struct totem *m)
+{
+    if (MUTATION(ring_room))
+        return UINT64_MAX;
+    return (m->ring_seq_max > RING_SEQ_FREE ? m->ring_seq_max : RING_SEQ_FREE) + RING_SEQ_STEP;
+}
+
 static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, const char *source, bool own)
 {
     struct totem_message *message = &m->received;

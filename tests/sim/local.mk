@@ -1,10 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The simulators (README.md here). For them the logic is compiled a second time, with the hooks that break its rules on
-# request (common/mutation.h).
+# The simulators (README.md here). For them the files of the logic that have hooks to break a rule (common/mutation.h)
+# are compiled a second time.
 
+LOGIC_FILES = $(filter %.c,$(libcore_logic_a_SOURCES) $(libqdevice_logic_a_SOURCES) $(libqnetd_logic_a_SOURCES))
+MUTABLE_FILES = $(shell cd $(srcdir) && grep -lw MUTATION $(LOGIC_FILES))
 EXTRA_LIBRARIES = libmutable_logic.a
-libmutable_logic_a_SOURCES = $(libcore_logic_a_SOURCES) $(libqdevice_logic_a_SOURCES) $(libqnetd_logic_a_SOURCES)
-libmutable_logic_a_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
+libmutable_logic_a_SOURCES =
+libmutable_logic_a_LIBADD = $(patsubst %.c,%.mutable.o,$(MUTABLE_FILES)) $(patsubst %.c,%.o,$(filter-out $(MUTABLE_FILES),$(LOGIC_FILES)))
+libmutable_logic_a_DEPENDENCIES = $(libmutable_logic_a_LIBADD)
+%.mutable.o: %.c
+	$(AM_V_CC)$(MKDIR_P) $(@D) && $(COMPILE) -DQUORATE_MUTATIONS -c -o $@ $<
 
 SIM_BINARIES = tests/sim/qsim
 SIM_TESTS += tests/sim/check.sh
@@ -87,7 +92,7 @@ tests_sim_ringsim_SOURCES = \
 tests_sim_ringsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_ringsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
-# Clusters that a reload makes smaller, cut at every step.
+# Clusters that shrink or grow, cut at every step.
 SIM_BINARIES += tests/sim/shrinksim
 SIM_TESTS += tests/sim/shrink/check.sh
 tests_sim_shrinksim_SOURCES = \
