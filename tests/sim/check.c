@@ -158,7 +158,8 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
             ledger->membership = mask_of_list(node->cluster, &message->u.node_list);
             ledger->ring = message->u.node_list.ring_id;
             ledger->heuristics = message->u.node_list.heuristics;
-            ledger->stuck_until_ms = 0; /* for this ring it has yet to be told, and to confirm */
+            ledger->held = ledger_in_force(node); /* a grant that has ended does not begin again */
+            ledger->stuck_until_ms = 0;           /* for this ring it has yet to be told, and to confirm */
         } else if (message->u.node_list.list_type == WIRE_LIST_QUORUM) {
             on_quorum_list(ledger, message->u.node_list.quorate);
         } else {
