@@ -5,7 +5,7 @@
  * other build MUTATION(x) is the constant false and leaves no trace in the objects.
  *
  * MUTATION(rule) is true where the rule is to be ignored: `if (holds_conflict(cluster) &&
- * !MUTATION(lease_wait))`.
+ * !MUTATION(lease_wait))`. Use it in .c files only: the build looks for it there.
  */
 #ifndef QUORATE_COMMON_MUTATION_H
 #define QUORATE_COMMON_MUTATION_H
@@ -52,6 +52,8 @@ enum mutation {
     MUTATION_begin_again,    /* nodes that join get only the rest of a message that is under way */
     MUTATION_sync_barrier,   /* a service counts as synchronised as soon as one node says so */
     MUTATION_shrink_wait,    /* expected votes fall though nodes taken out of the list may still be quorate */
+    MUTATION_newcomers,      /* a node that was not expected takes the place of one that is cut off */
+    MUTATION_odd_device,     /* an odd cluster expects the device's vote only after it has seen all nodes */
     MUTATION_stale_poll,     /* votequorum takes a vote for a ring that has passed */
     MUTATION_device_gone     /* a vote stays although its device has been silent for too long */
 };

@@ -36,6 +36,7 @@ libcore_logic_a_SOURCES += \
 	core/services/votequorum_output.c \
 	core/services/votequorum_rules.c \
 	core/services/votequorum_rules.h \
+	core/services/votequorum_grow.c \
 	core/services/votequorum_shrink.c \
 	core/services/votequorum_wire.c \
 	core/services/votequorum_wire.h

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/mutation.h"
 #include "core/config/votequorum_config.h"
 
 #define LMS_WINDOW_MS_DEFAULT 10000
@@ -123,6 +124,12 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
     if (counts_device_itself(config) && sum->all_one && config->expected_votes == 0) {
         /* As many as all nodes but one, so that the device can keep the last node quorate. */
         device_votes = sum->votes > 0 ? sum->votes - 1 : 0;
+        expected += device_votes;
+    } else if (device_votes == 1 && expected % 2 == 1 && !MUTATION(odd_device)) {
+        /*
+         * The packaged daemon expects this vote only after it has seen all nodes. Until then a bare majority
+         * is quorate without it, even beside a half of the previous, even node list that still holds it.
+         */
         expected += device_votes;
     }
     if (config->expected_votes > 0)

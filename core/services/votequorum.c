@@ -22,6 +22,7 @@ struct votequorum *votequorum_new(enum totem_order order, const struct votequoru
     node_set_init(&vq->quorate_with);
     node_set_init(&vq->listed);
     node_set_init(&vq->informed);
+    node_set_init(&vq->counted);
     return vq;
 }
 
@@ -36,6 +37,8 @@ void votequorum_free(struct votequorum *vq)
     node_set_fini(&vq->quorate_with);
     node_set_fini(&vq->listed);
     node_set_fini(&vq->informed);
+    node_set_fini(&vq->counted);
+    free(vq->node_list);
     free(vq->nodes);
     free(vq->voters);
     free(vq->trackers);
@@ -182,6 +185,7 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
         vq->window_end_ms = vq->now_ms + vq->settings.last_man_standing_window_ms;
     if (!vq->out->no_memory)
         mark_dead(vq);
+    votequorum_expect_newcomers(vq);
     votequorum_await_device(vq);
 }
 

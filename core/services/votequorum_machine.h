@@ -2,9 +2,10 @@
 /*
  * The inside of votequorum.h, shared by the files it is made of and by nobody else: votequorum.c (step,
  * configuration, synchronisation, clock), votequorum_count.c (the table of nodes, counting them),
- * votequorum_shrink.c (a shorter node list), votequorum_delivered.c (messages), votequorum_device.c (the
- * device), votequorum_client.c (requests, trackers), votequorum_output.c (messages, events, keys). A machine
- * owns everything it points to, except its surroundings and `out`, that of the present call.
+ * votequorum_shrink.c (a shorter node list), votequorum_grow.c (newcomers), votequorum_delivered.c (messages),
+ * votequorum_device.c (the device), votequorum_client.c (requests, trackers), votequorum_output.c (messages,
+ * events, keys). A machine owns everything it points to, except its surroundings and `out`, that of the
+ * present call.
  *
  * Invariants (votequorum_check): nodes are in the order of their ids, without duplicates; this node is among
  * them, as a member; its flags say QUORATE and WAITING exactly if it is; no device votes that is not alive,
@@ -58,10 +59,13 @@ struct votequorum {
     struct node_set quorate_with;
 
     /* The node list (votequorum_shrink.c). */
+    struct votequorum_config_node *node_list;
+    size_t node_list_count;
     struct node_set listed;
     struct node_set informed; /* listed nodes that have read the list too */
     /* expected votes before nodes were taken out of the list that may still run; 0: there are none */
     uint32_t former_votes;
+    struct node_set counted; /* members since the expected votes were last lowered (votequorum_grow.c) */
 
     /* The ring. */
     struct totem_ring_id ring_id;
@@ -131,6 +135,11 @@ void votequorum_on_told_expected(struct votequorum *vq, uint32_t node_id, uint32
 bool votequorum_end_shrink(struct votequorum *vq);
 /* The same; tells the administrator why it has to wait. */
 void votequorum_settle_shrink(struct votequorum *vq);
+
+/* ---- votequorum_grow.c: nodes join that were not expected ---- */
+
+/* A synchronisation begins. Call it before this node reports its expected votes, which newcomers adopt. */
+void votequorum_expect_newcomers(struct votequorum *vq);
 
 /* ---- the others ---------------------------------------------------------------------------------------- */
 

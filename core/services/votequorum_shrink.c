@@ -14,6 +14,8 @@
  * A node that has read the new list no longer talks to an unlisted one: that is the transports' part. With a
  * quorum device the expected votes fall at once: the arbiter decides which part of the cluster continues.
  */
+#include <stdlib.h>
+
 #include "common/mutation.h"
 #include "core/services/votequorum_machine.h"
 
@@ -38,6 +40,17 @@ static bool others_may_be_quorate(const struct votequorum *vq)
     return others > votequorum_own(vq)->expected_votes / 2;
 }
 
+static void copy_node_list(struct votequorum *vq, const struct votequorum_config *config)
+{
+    free(vq->node_list);
+    vq->node_list = calloc(config->node_count + 1, sizeof(*vq->node_list));
+    vq->node_list_count = vq->node_list != NULL ? config->node_count : 0;
+    if (vq->node_list == NULL)
+        vq->out->no_memory = true;
+    for (size_t i = 0; i < vq->node_list_count; i++)
+        vq->node_list[i] = config->nodes[i];
+}
+
 void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *config,
                         uint32_t expected_votes)
 {
@@ -46,6 +59,7 @@ void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *c
     struct node_set listed;
     bool is_shorter;
 
+    copy_node_list(vq, config);
     node_set_init(&listed);
     for (size_t i = 0; i < config->node_count; i++)
         if (node_set_add(&listed, config->nodes[i].node_id) != Q_OK)

@@ -114,10 +114,10 @@ static void a_device_counts_its_votes_itself_unless_they_are_set(void **state)
     with_device(true, 1);
     check_started();
     assert_int_equal(settings.device_votes, 1);
-    assert_int_equal(settings.own_expected_votes, 3); /* it rises when they are counted */
+    assert_int_equal(settings.own_expected_votes, 4); /* two of three nodes need the vote */
     with_device(true, 9);
     check_started();
-    assert_int_equal(settings.own_expected_votes, 3);
+    assert_int_equal(settings.own_expected_votes, 3); /* it rises when they are counted */
     config.has_device = false;
     check_started();
     assert_int_equal(settings.device_votes, 0);

@@ -7,6 +7,8 @@
  *
  * As in reality, a node that has read the new list talks only to listed nodes, and a node that is not in the
  * list refuses it.
+ *
+ * The second part tries the opposite: a node that was not expected joins one side of a cut.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -222,6 +224,137 @@ static void the_administrator_can_end_the_wait(void **state)
     vq_cluster_fini(&cluster);
 }
 
+/* ---- clusters that grow ---- */
+
+enum device { NO_DEVICE, ONE_VOTE, ALL_BUT_ONE, DEVICE_COUNT };
+
+/* Why the newcomer's votes are not expected. */
+enum growth {
+    UNLISTED,           /* only its own node list names it */
+    LISTED_ON_ITS_SIDE, /* the side that it joins has read the longer list */
+    LOWERED,            /* the expected votes were lowered while it was down */
+    GROWTH_COUNT
+};
+
+static void form_and_vote(uint32_t ring, bool vote)
+{
+    vq_cluster_form(&cluster, ring);
+    for (uint32_t id = 1; id <= cluster.count; id++)
+        if (has(ring, id) && cluster.nodes[id].config.has_device)
+            (void)vq_cluster_poll(&cluster, id, vote); /* the newcomer's device has not registered */
+}
+
+/* All nodes but the last one run, and expect only each other. */
+static void start_without_last(uint32_t count, enum device device, enum growth growth)
+{
+    struct vq_request lower = {.type = VOTEQUORUM_SET_EXPECTED, .votes = count - 1};
+
+    vq_cluster_init(&cluster, count);
+    running = (1u << (count - 1)) - 1;
+    listed = 0;
+    for (uint32_t id = 1; id <= count; id++) {
+        struct votequorum_config *config = &cluster.nodes[id].config;
+
+        config->node_count = id == count || growth == LOWERED ? count : count - 1;
+        config->has_device = device != NO_DEVICE;
+        config->has_device_votes = device == ONE_VOTE;
+        config->device_votes = 1;
+    }
+    vq_cluster_start_all(&cluster, running);
+    vq_cluster_form(&cluster, running);
+    for (uint32_t id = 1; id < count && device != NO_DEVICE; id++)
+        assert_int_equal(vq_cluster_device(&cluster, id, VOTEQUORUM_REGISTER, 0), CS_ERROR_OK);
+    form_and_vote(running, true);
+    lower.votes += vq_cluster_info(&cluster, 1, 1)->device_votes;
+    if (growth == LOWERED)
+        assert_int_equal(vq_cluster_ask(&cluster, 1, &lower), CS_ERROR_OK);
+    assert_int_equal(vq_cluster_quorate(&cluster), running);
+}
+
+/* The last node joins `side`, which may not have noticed the cut yet. The other side keeps the vote. */
+static void grow(uint32_t count, enum device device, enum growth growth, bool is_noticed)
+{
+    uint32_t newcomer = 1u << (count - 1);
+
+    start_without_last(count, device, growth);
+    vq_cluster_lose_token(&cluster, running);
+    form_and_vote(running & ~side, true);
+    if (is_noticed)
+        form_and_vote(side, false);
+    for (uint32_t id = 1; id < count; id++)
+        if (has(side, id) && growth == LISTED_ON_ITS_SIDE) {
+            cluster.nodes[id].config.node_count = count;
+            vq_cluster_reload(&cluster, id);
+        }
+    vq_cluster_start(&cluster, count);
+    form_and_vote(side | newcomer, false);
+    look_for_two_quorate_rings("a node has joined");
+    form_and_vote(side | newcomer, false);
+    look_for_two_quorate_rings("its ring has formed again");
+    form_and_vote(running | newcomer, false);
+    assert_int_equal(vq_cluster_quorate(&cluster), running | newcomer);
+    vq_cluster_fini(&cluster);
+}
+
+static unsigned grow_in_every_way(enum mutation mutation)
+{
+    split_brains = 0;
+    mutation_active = mutation;
+    for (uint32_t count = 3; count <= VQ_NODES_MAX; count++)
+        for (side = 1; side < (1u << (count - 1)) - 1; side++)
+            for (int device = 0; device < DEVICE_COUNT; device++)
+                for (int growth = 0; growth < GROWTH_COUNT; growth++) {
+                    grow(count, (enum device)device, (enum growth)growth, false);
+                    grow(count, (enum device)device, (enum growth)growth, true);
+                }
+    mutation_active = MUTATION_none;
+    return split_brains;
+}
+
+static void no_newcomer_makes_two_rings_quorate(void **state)
+{
+    (void)state;
+    assert_int_equal(grow_in_every_way(MUTATION_none), 0);
+}
+
+static void without_either_rule_a_newcomer_does(void **state)
+{
+    (void)state;
+    assert_int_not_equal(grow_in_every_way(MUTATION_newcomers), 0);
+    assert_int_not_equal(grow_in_every_way(MUTATION_odd_device), 0);
+}
+
+/* Node 1 is left of five, and the administrator says that one more node will do. */
+static void nodes_that_the_administrator_gave_up_are_not_expected_again(void **state)
+{
+    const struct vq_request request = {.type = VOTEQUORUM_SET_EXPECTED, .votes = 2};
+
+    (void)state;
+    start(5, 0x1f);
+    for (uint32_t id = 2; id <= 5; id++)
+        vq_cluster_kill(&cluster, id);
+    vq_cluster_form(&cluster, 0x1);
+    assert_int_equal(vq_cluster_ask(&cluster, 1, &request), CS_ERROR_OK);
+    vq_cluster_start(&cluster, 4);
+    vq_cluster_form(&cluster, 0x9);
+    assert_int_equal(vq_cluster_info(&cluster, 1, 1)->expected_votes, 2);
+    assert_true(has(vq_cluster_quorate(&cluster), 1));
+    vq_cluster_fini(&cluster);
+}
+
+static void a_newcomer_without_votes_raises_nothing(void **state)
+{
+    (void)state;
+    vq_cluster_init(&cluster, 4);
+    cluster.list[3].votes = 0;
+    vq_cluster_start_all(&cluster, 0xf);
+    vq_cluster_form(&cluster, 0x7);
+    vq_cluster_kill(&cluster, 3);
+    vq_cluster_form(&cluster, 0xb);
+    assert_int_equal(vq_cluster_quorate(&cluster), 0xb);
+    vq_cluster_fini(&cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +363,10 @@ int main(void)
         cmocka_unit_test(a_cluster_that_shrinks_by_half_stays_quorate),
         cmocka_unit_test(who_stopped_in_order_is_not_waited_for),
         cmocka_unit_test(the_administrator_can_end_the_wait),
+        cmocka_unit_test(no_newcomer_makes_two_rings_quorate),
+        cmocka_unit_test(without_either_rule_a_newcomer_does),
+        cmocka_unit_test(nodes_that_the_administrator_gave_up_are_not_expected_again),
+        cmocka_unit_test(a_newcomer_without_votes_raises_nothing),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A node joins whose votes are not among the expected votes: it is new to the cluster, or the expected votes
+ * were lowered while it was away. It must not take the place of a node that is only cut off: if three nodes
+ * split into {1,2} and {3}, and node 4 joins node 3, both sides have two of three votes.
+ *
+ * So the expected votes rise to the votes of all nodes that have been members since they were last lowered,
+ * whether or not they were members at the same time. A majority of n votes and a majority of these n plus one
+ * always overlap. The packaged daemon counts only the present members (docs/spec/votequorum.md section 3.1).
+ */
+#include "common/mutation.h"
+#include "core/services/votequorum_machine.h"
+
+/* A newcomer has not reported its votes yet. */
+static uint32_t votes_of_node(const struct votequorum *vq, uint32_t node_id)
+{
+    const struct votequorum_node *node = votequorum_find_node(vq, node_id);
+
+    if (node != NULL)
+        return node->votes;
+    for (size_t i = 0; i < vq->node_list_count; i++)
+        if (vq->node_list[i].node_id == node_id)
+            return vq->node_list[i].votes;
+    return 1;
+}
+
+static uint32_t counted_votes(const struct votequorum *vq)
+{
+    uint64_t votes = vq->device_votes;
+
+    for (uint32_t i = 0; i < vq->counted.count; i++)
+        votes += votes_of_node(vq, vq->counted.ids[i]);
+    return votes > UINT32_MAX ? UINT32_MAX : (uint32_t)votes;
+}
+
+void votequorum_expect_newcomers(struct votequorum *vq)
+{
+    struct votequorum_node *own = votequorum_own(vq);
+    bool has_newcomer;
+
+    node_set_intersect(&vq->counted, &vq->listed);
+    if (own->expected_votes < counted_votes(vq)) /* they were lowered in the previous ring */
+        node_set_intersect(&vq->counted, &vq->previous);
+    has_newcomer = !node_set_is_subset(&vq->members, &vq->counted);
+    if (node_set_unite(&vq->counted, &vq->members) != Q_OK)
+        vq->out->no_memory = true;
+    /* If no node is missing, the ordinary count raises them when the newcomer reports. */
+    if (!has_newcomer || node_set_equal(&vq->counted, &vq->members) ||
+        own->expected_votes >= counted_votes(vq) || MUTATION(newcomers))
+        return;
+    own->expected_votes = counted_votes(vq);
+    votequorum_tell_expected(vq);
+    outbox_note(
+        vq->out, SERVICE_VOTEQUORUM, LOG_NOTICE,
+        "the expected votes rise to %u: a node has joined while others are missing and may be running",
+        own->expected_votes);
+}
