@@ -43,7 +43,9 @@ class Siege:
     def __init__(self, lab, *options, growth_kib=GROWTH_KIB):
         self.lab = lab
         self.growth_kib = growth_kib
-        self.arbiter = lab.arbiter("ours", options or ["-s", "req"], quiet=True)
+        # Members that stand by send no heartbeats, and on a busy machine an attack can take any time.
+        patience = ["-S", "dpd_interval_coefficient=1000"]
+        self.arbiter = lab.arbiter("ours", [*patience, *(options or ["-s", "req"])], quiet=True)
         self.address = self.arbiter.address
         lab.wires.attach("arb", ATTACKER_NUMBER)
         lab.wires.attach("arb", GOOD_NUMBER)
