@@ -5,6 +5,7 @@ A benchmark's program runs itself as a child for each measurement (`--inside IND
 "measured NUMBER...".
 """
 
+import multiprocessing
 import os
 import pathlib
 import shutil
@@ -15,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 
 # pylint: disable=wrong-import-position
-from lab import runner  # noqa: E402
+from lab import isolate, runner  # noqa: E402
 
 FLAVOURS = ("ours", "packaged")
 
@@ -34,6 +35,11 @@ def measure(argv, timeout_s):
     return None
 
 
+def _prepare(scratch):
+    isolate.enter()
+    runner.prepare(scratch)
+
+
 def play(cases, arguments, measure_one):
     """
     Each of the cases whose name contains `arguments.only`, `arguments.runs` times, for each flavour (or `arguments.flavour`):
@@ -47,9 +53,10 @@ def play(cases, arguments, measure_one):
     scratch = runner.make_scratch()
     results = {}
     try:
-        preparing = subprocess.run([sys.executable, str(HERE.parent / "integration" / "run.py"), "--inside", "prepare",
-                                    str(scratch)], check=False)
-        if preparing.returncode != 0:
+        preparing = multiprocessing.get_context("fork").Process(target=_prepare, args=[scratch])
+        preparing.start()
+        preparing.join()
+        if preparing.exitcode != 0:
             return None
         for run in range(arguments.runs):
             for index, name in enumerate(cases):

@@ -20,7 +20,6 @@ import pathlib
 import re
 import shutil
 import signal
-import subprocess
 import sys
 import time
 import traceback
@@ -57,30 +56,28 @@ def parse_arguments():
     parser.add_argument("--repeat", type=int, default=1, help="run everything this often")
     parser.add_argument("--keep", action="store_true", help="keep the logs of successful scenarios too")
     parser.add_argument("--story", action="store_true", help="print every scenario's timeline")
-    parser.add_argument("--inside", nargs=2, metavar=("WORK", "SCRATCH"), help=argparse.SUPPRESS)
     return parser.parse_args()
 
 
-def work_inside(arguments):
+def work_inside(work, cast, scratch, story):
     """In the child: one scenario, or the preparation. The exit status is the outcome."""
-    work, scratch = arguments.inside[0], pathlib.Path(arguments.inside[1])
     isolate.enter()
     if work == "prepare":
         runner.prepare(scratch)
         return 0
-    with Lab(scratch / work, runner.certificates_path(scratch), device_flavour=arguments.device, core_flavour=arguments.core,
+    with Lab(scratch / work, runner.certificates_path(scratch), device_flavour=cast.device, core_flavour=cast.core,
              watcher=runner.watcher_path(scratch), witness=runner.witness_path(scratch)) as lab:
-        lab.flavour = arguments.arbiter
+        lab.flavour = cast.arbiter
         try:
             scenarios.load()[re.split("[+@]", work)[0]].function(lab)
-            if "ours" in (arguments.arbiter, arguments.device):
+            if "ours" in (cast.arbiter, cast.device):
                 lab.verdict()
             print(lab.measured())
             failed = False
         except Exception:  # pylint: disable=broad-except
             traceback.print_exc(file=sys.stdout)
             failed = True
-        if failed or arguments.story:
+        if failed or story:
             print(lab.story())
     return 1 if failed else 0
 
@@ -148,27 +145,47 @@ class Running:
         self.run = run
         self.scratch = scratch / work
         self.output_path = scratch / f"{work}.output"
-        argv = [sys.executable, str(HERE / "run.py"), "--arbiter", cast.arbiter, "--device", cast.device,
-                "--core", cast.core, "--inside", work, str(scratch)]
-        if arguments.story:
-            argv.append("--story")
-        with open(self.output_path, "wb") as output:
-            self.child = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                          start_new_session=True)
+        self.status = None
+        self.cpu_s = 0.0
         self.started = time.monotonic()
+        self.pid = os.fork()  # a new interpreter would spend half a second on reading the scenarios
+        if self.pid == 0:
+            status = 1
+            try:
+                os.setsid()
+                with open(os.devnull, "rb") as nothing, open(self.output_path, "wb") as output:
+                    for number, file in enumerate((nothing, output, output)):
+                        os.dup2(file.fileno(), number)
+                status = work_inside(work, cast, scratch, arguments.story)
+            except BaseException:  # pylint: disable=broad-except
+                traceback.print_exc()
+            finally:
+                sys.stdout.flush()
+                os._exit(status)
+
+    def wait(self, options=0):
+        """Collect its status and its processor time once it has ended."""
+        pid, status, usage = os.wait4(self.pid, options)
+        if pid:
+            self.status, self.cpu_s = status, usage.ru_utime + usage.ru_stime
+
+    def kill(self):
+        if self.status is None:
+            os.kill(self.pid, signal.SIGKILL)
+            self.wait()
 
     def over(self):
         """True once it has ended; kills it if it takes too long."""
-        if self.child.poll() is None and time.monotonic() - self.started > SCENARIO_TIMEOUT_S:
-            self.child.kill()
-            self.child.wait()
+        self.wait(os.WNOHANG)
+        if self.status is None and self.seconds > SCENARIO_TIMEOUT_S:
+            self.kill()
             with open(self.output_path, "a", encoding="utf-8") as output:
                 output.write(f"took longer than {SCENARIO_TIMEOUT_S} s\n")
-        return self.child.poll() is not None
+        return self.status is not None
 
     @property
     def good(self):
-        return self.child.returncode == 0
+        return self.status == 0
 
     @property
     def void(self):
@@ -190,7 +207,7 @@ def say(line):
 def report(number, running, arguments):
     """One TAP line, and on failure what happened; returns True if it passed."""
     good = running.good
-    say(f"{'ok' if good else 'not ok'} {number} - {running.work} # {running.seconds:.1f} s")
+    say(f"{'ok' if good else 'not ok'} {number} - {running.work} # {running.seconds:.1f} s, CPU {running.cpu_s:.1f} s")
     if not good or arguments.story:
         for line in running.output().splitlines():
             say(f"# {line}")
@@ -221,8 +238,7 @@ def run_all(works, scratch, arguments):
             time.sleep(0.05)
     finally:
         for running in active:
-            running.child.kill()
-            running.child.wait()
+            running.kill()
     return failures
 
 
@@ -255,8 +271,6 @@ def selected(arguments):
 
 def main():
     arguments = parse_arguments()
-    if arguments.inside:
-        return work_inside(arguments)
     if arguments.list:
         for name, one in scenarios.load().items():
             say(f"{name}\n    {one.doc}")
@@ -276,7 +290,8 @@ def main():
         say("TAP version 13")
         say(f"1..{len(works) + len(skipped)}")
         preparing = Running("prepare", PLAIN, RUNS_MAX, scratch, arguments)
-        if preparing.child.wait() != 0:
+        preparing.wait()
+        if not preparing.good:
             say(f"Bail out! {preparing.output()}")
             return 1
         failures = run_all(works, scratch, arguments)

@@ -47,6 +47,15 @@ static void test_several(uint64_t last)
     result(good, name, campaign.failure);
 }
 
+/* A seed that once failed (README.md, "Found"). */
+static void test_found(uint64_t seed, enum sim_cores cores, bool several, const char *name)
+{
+    struct campaign campaign = {.first = seed, .last = seed, .jobs = 1, .cores = cores, .several = several};
+    bool good = campaign_run(&campaign);
+
+    result(good, name, campaign.failure);
+}
+
 static void test_ride(void)
 {
     for (size_t i = 0; i < ride_count(); i++) {
@@ -141,12 +150,15 @@ static void test_core_mutation(const char *mutation, uint64_t within)
 int tap_run(void)
 {
     bool slow = getenv("Q_SANITIZED") != NULL;
+    bool is_short = getenv("Q_SHORT") != NULL;
 
-    test_seeds(slow ? 100 : 1600);
-    test_several(slow ? 30 : 400);
+    test_seeds(slow ? 100 : is_short ? 500 : 1600);
+    test_several(slow ? 30 : is_short ? 100 : 400);
+    test_found(13670, CORES_BY_SEED, true, "a node is added during a cut");
+    test_found(4321, CORES_REAL, false, "a node reports a new ring after its grant has ended");
     test_ride();
     test_determinism(1, slow ? 10 : 60);
-    test_canon(slow ? 83 : 7);
+    test_canon(slow || is_short ? 83 : 7);
     test_mutation("losers_first", 200, false);
     test_mutation("lease_wait", 200, false);
     test_mutation("stable_view", 200, false);
@@ -168,16 +180,16 @@ int tap_run(void)
     test_core_mutation("order_gap", 100);
     test_core_mutation("sync_barrier", 100);
     test_core_mutation("stale_poll", 200);
-    if (!slow) {
+    if (!slow && !is_short) {
         test_several_mutation("overtaking", 1000);
         test_several_mutation("unanswered", 1000);
         test_several_mutation("former_stream", 1000);
         test_core_mutation("recovered", 400);
         test_core_mutation("device_gone", 1000);
         test_core_mutation("consensus_wait", 2000);
-        /* one seed in thousands shows it */
-        test_mutation_from("told_ring", CORES_MODELLED, 4200, 14000, false);
-        test_mutation("lease_start", 4000, true);
+        /* One seed in thousands shows these: the search begins where it last found one. */
+        test_mutation_from("told_ring", CORES_MODELLED, 10540, 30000, false);
+        test_mutation_from("lease_start", CORES_MODELLED, 1795, 10000, true);
         test_mutation("lease_end", 1000, true);
         test_mutation("losers_first", 1000, true);
         test_mutation("lease_wait", 1000, true);
