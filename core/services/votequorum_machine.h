@@ -2,10 +2,10 @@
 /*
  * The inside of votequorum.h, shared by the files it is made of and by nobody else: votequorum.c (step,
  * configuration, synchronisation, clock), votequorum_count.c (the table of nodes, counting them),
- * votequorum_shrink.c (a shorter node list), votequorum_grow.c (newcomers), votequorum_delivered.c (messages),
- * votequorum_device.c (the device), votequorum_client.c (requests, trackers), votequorum_output.c (messages,
- * events, keys). A machine owns everything it points to, except its surroundings and `out`, that of the
- * present call.
+ * votequorum_shrink.c (a shorter node list), votequorum_grow.c (newcomers), votequorum_delivered.c
+ * (messages), votequorum_device.c (the device), votequorum_client.c (requests, trackers), votequorum_output.c
+ * (messages, events, keys). A machine owns everything it points to, except its surroundings and `out`, that
+ * of the present call.
  *
  * Invariants (votequorum_check): nodes are in the order of their ids, without duplicates; this node is among
  * them, as a member; its flags say QUORATE and WAITING exactly if it is; no device votes that is not alive,
