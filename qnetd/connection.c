@@ -43,6 +43,8 @@ static uint32_t wanted_events(const struct connection *connection)
     switch (connection->phase) {
     case CONNECTION_HANDSHAKING:
         return wants_write ? EPOLLOUT : EPOLLIN;
+    case CONNECTION_HUNG_UP:
+        return EPOLLIN;
     case CONNECTION_GREETING:
         return has_output ? EPOLLOUT : EPOLLIN;
     case CONNECTION_TALKING:
@@ -51,7 +53,7 @@ static uint32_t wanted_events(const struct connection *connection)
     if (connection_is_behind(connection))
         return EPOLLOUT;
     /* A socket that can be written to is reported at once: so is one whose input has already been read. */
-    return has_output || wants_write || connection->has_input ? EPOLLIN | EPOLLOUT : EPOLLIN;
+    return has_output || wants_write || connection->has_input ? EPOLLIN | EPOLLOUT : EPOLLIN | EPOLLRDHUP;
 }
 
 enum q_err connection_watch(struct connection *connection, int epoll_fd)

@@ -16,7 +16,8 @@
 enum connection_phase {
     CONNECTION_TALKING,  /* messages, in plain text or under TLS */
     CONNECTION_GREETING, /* TLS starts when the queue has been sent and the client begins */
-    CONNECTION_HANDSHAKING
+    CONNECTION_HANDSHAKING,
+    CONNECTION_HUNG_UP /* the client has closed its end; ours waits to be closed */
 };
 
 struct connection {

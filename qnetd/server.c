@@ -145,6 +145,14 @@ static bool is_open(const struct connection *connection)
     return connection->stream.fd >= 0;
 }
 
+/* No input waits in its socket. */
+static bool is_drained(const struct connection *connection)
+{
+    int size;
+
+    return ioctl(connection->stream.fd, FIONREAD, &size) == 0 && size == 0;
+}
+
 /* The peer disconnected or violated the protocol. */
 static void on_gone(struct server *server, struct connection *connection)
 {
@@ -345,7 +353,8 @@ static void on_readiness(struct server *server, struct connection *connection)
 
     if (connection->phase == CONNECTION_HANDSHAKING)
         on_handshake(server, connection);
-    else if (had_output && message_stream_flush(&connection->stream) != Q_OK)
+    else if (connection->phase == CONNECTION_HUNG_UP ||
+             (had_output && message_stream_flush(&connection->stream) != Q_OK))
         on_gone(server, connection);
     else if (connection->phase == CONNECTION_TALKING)
         on_input(server, connection);
@@ -376,10 +385,8 @@ static bool sacrifice_one(struct server *server)
 static bool end_stalled_handshake(struct server *server)
 {
     struct connection *oldest = server->oldest_handshake;
-    int present = 0;
 
-    if (oldest == NULL || clock_monotonic_ms() - oldest->since_ms < STALLED_MS ||
-        ioctl(oldest->stream.fd, FIONREAD, &present) != 0 || present > 0)
+    if (oldest == NULL || clock_monotonic_ms() - oldest->since_ms < STALLED_MS || !is_drained(oldest))
         return false;
     on_gone(server, oldest);
     return true;
@@ -486,8 +493,13 @@ static void on_listener(struct server *server)
     while (clock_monotonic_ms() < server->turn_until_ms) {
         struct listener_peer peer;
         int fd;
-        enum q_err err = listener_accept(server->listener_fd, &fd, &peer);
+        enum q_err err;
 
+        if (server->connections.count >= server->connections_max && server->hangup_count > 0) {
+            pause_newcomers(server, server->talk_fd, server->listener_fd); /* there will soon be room */
+            return;
+        }
+        err = listener_accept(server->listener_fd, &fd, &peer);
         if (err == Q_ERR_AGAIN)
             return;
         if (err == Q_OK) {
@@ -501,6 +513,21 @@ static void on_listener(struct server *server)
 }
 
 /* ---- the loop's callbacks ------------------------------------------------------------------------------ */
+
+/*
+ * Closing thousands of connections takes seconds, and votes must not wait behind them. So when the arbiter
+ * falls behind, a client that has hung up waits among the handshakes, ahead of its own next connection.
+ * Its last messages, which may be a goodbye, are read first.
+ */
+static bool postpone_hangup(struct server *server, struct connection *connection, uint32_t events)
+{
+    if ((events & EPOLLRDHUP) == 0 || !server->is_behind || connection->phase != CONNECTION_TALKING ||
+        !is_drained(connection))
+        return false;
+    connection->phase = CONNECTION_HUNG_UP;
+    server->hangup_count++;
+    return connection_watch(connection, server->handshake_fd) == Q_OK;
+}
 
 /*
  * Serves the ready connections of an epoll instance in turn until its share of the time is used up. They are
@@ -517,7 +544,7 @@ static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
 
         if (event.data.u64 == NEWCOMERS_ID)
             on_newcomers(server);
-        else if (connection != NULL)
+        else if (connection != NULL && !postpone_hangup(server, connection, event.events))
             on_readiness(server, connection);
     }
     server_free_closed(server);
@@ -525,8 +552,11 @@ static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
 
 static int32_t on_talk(int32_t fd, int32_t revents, void *data)
 {
+    struct server *server = data;
+
     (void)revents;
-    serve(data, fd, TALK_SHARE_MS, on_listener);
+    serve(server, fd, TALK_SHARE_MS, on_listener);
+    server->is_behind = clock_monotonic_ms() >= server->turn_until_ms;
     return 0;
 }
 

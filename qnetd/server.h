@@ -56,9 +56,10 @@ struct server {
 
     int listener_fd;
     int talk_fd;      /* epoll: listener and connections */
-    int handshake_fd; /* epoll: connections in the TLS handshake, and line_fd */
+    int handshake_fd; /* epoll: connections in the TLS handshake, postponed hang-ups, and line_fd */
     int line_fd;      /* epoll: connections that may not begin it yet */
     uint64_t handshake_count;
+    uint32_t hangup_count;                                    /* connections in CONNECTION_HUNG_UP */
     struct connection *oldest_handshake, *youngest_handshake; /* by when they began */
     uint32_t newcomers[SERVER_ADDRESS_BUCKETS]; /* connections without INIT, by hash of the address */
     qb_loop_timer_handle pause_timer;           /* there was no room for newcomers: when to look again */
@@ -67,6 +68,7 @@ struct server {
     struct message_stream_limits limits;
 
     uint64_t turn_until_ms;    /* when other connections come first again */
+    bool is_behind;            /* the last turn of talk_fd used all its time */
     struct connection *closed; /* to be freed when no caller uses them any more */
     uint32_t closed_count;     /* since memory was last given back */
     uint32_t closed_before;    /* closed_count at the last server_tidy */

@@ -51,6 +51,8 @@ void server_drop(struct server *server, struct connection *connection)
     connection_close(connection);
     if (connection->phase == CONNECTION_HANDSHAKING)
         server_handshake_ends(server, connection);
+    if (connection->phase == CONNECTION_HUNG_UP)
+        server->hangup_count--;
     connection->closed_next = server->closed;
     server->closed = connection;
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -291,6 +292,7 @@ static void leave_and_return(struct fleet *fleet, struct device *device, uint64_
 {
     uint64_t start_ns = bench_now_ns(), cpu_ns = fleet_server_usage(fleet).cpu_ns;
 
+    shutdown(device->fd, SHUT_RDWR); /* the crowd's process may still have a copy of the descriptor */
     device_leave(device);
     fleet->ready--;
     device_start(fleet, device);
@@ -314,31 +316,35 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
 {
     pid_t crowd = start_crowd(fleet, limits, voters, one_address);
     uint64_t end_ns = deadline(limits->connect_s);
-    struct effort votes, returns;
+    struct effort votes, returns, first_return;
     unsigned tried = 0;
 
     effort_init(&votes, 2 * RUSH_SAMPLES_MAX);
     effort_init(&returns, RUSH_SAMPLES_MAX);
+    effort_init(&first_return, 1); /* it waits until the crowd's previous connections are closed */
     fleet->wrong_verdicts = fleet->early_verdicts = 0;
-    while (waitpid(crowd, NULL, WNOHANG) == 0 && tried < RUSH_SAMPLES_MAX) {
+    while (waitpid(crowd, NULL, WNOHANG) == 0 && tried < RUSH_SAMPLES_MAX && fleet->failed == 0) {
         struct cluster *cluster = &fleet->clusters[tried % voters];
         unsigned first = tried++ / voters % FLEET_NODES;
 
         change_alone(fleet, cluster, true, first, end_ns, &votes);
         change_alone(fleet, cluster, false, first, end_ns, &votes);
         if (one_address) /* otherwise whoever comes now is one of the crowd */
-            leave_and_return(fleet, &cluster->nodes[first], end_ns, &returns);
+            leave_and_return(fleet, &cluster->nodes[first], end_ns, tried == 1 ? &first_return : &returns);
     }
+    waitpid(crowd, NULL, 0); /* its result comes first, even if a voter has failed */
     printf(
         "{\"phase\": \"%s\", \"tried\": %u, \"decided\": %zu, \"returned\": %zu, \"wrong\": %u, \"early\": "
         "%u, ",
-        one_address ? "siege" : "rush", tried, votes.time.count, returns.time.count, fleet->wrong_verdicts,
-        fleet->early_verdicts);
+        one_address ? "siege" : "rush", tried, votes.time.count, first_return.time.count + returns.time.count,
+        fleet->wrong_verdicts, fleet->early_verdicts);
     print_effort("vote", &votes);
+    print_effort("first_return", &first_return);
     print_effort("return", &returns);
     printf("\"voters\": %u}\n", voters);
     effort_fini(&votes);
     effort_fini(&returns);
+    effort_fini(&first_return);
 }
 
 static void run_rush_from_everywhere(struct fleet *fleet, const struct phase_limits *limits, unsigned voters)

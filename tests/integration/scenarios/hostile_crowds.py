@@ -271,10 +271,10 @@ def hostile_rush_seen(lab):
 def hostile_rush(lab):
     """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak-rush`. The ten clusters
     keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the crowd returns from a single address: neither
-    votes nor newcomers from elsewhere wait for it."""
+    votes nor newcomers from elsewhere wait for it, once its previous connections are closed."""
     arbiter, play = _start_crowded(lab)
     played = arbiter.host.run([*play, "connect", f"rush={_VOTERS}", f"siege={_VOTERS}"], timeout_s=1800, ok=True)
-    lab.note(played.out)
+    lab.note(played.out + played.err)
     first, *results = map(json.loads, played.out.splitlines())
     check_equal(first["ready"], _RUSH, "clients connected")
     for crowd, voters in (results[:2], results[2:]):
