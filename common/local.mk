@@ -107,4 +107,6 @@ libshell_a_SOURCES = \
 	common/tls/peer_names.h \
 	common/tls/stamp.c \
 	common/tls/stamp.h \
-	common/tls/verify.c
+	common/tls/verify.c \
+	common/tls/vetting.c \
+	common/tls/vetting.h

@@ -13,6 +13,7 @@
 #include "certs/reach.h"
 #include "certs/x509/chain.h"
 #include "common/clock.h"
+#include "common/tls/vetting.h"
 
 #define READ_SIZE 4096
 
@@ -122,6 +123,7 @@ static SSL_CTX *new_context(struct exchange *x)
         SSL_CTX_free(ctx);
         return NULL;
     }
+    tls_vetting_install(ctx);
     SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(ctx, verify_peer, x);
     if (is_arbiter(x))

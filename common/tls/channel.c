@@ -16,6 +16,7 @@
 #include "common/tls/channel_internal.h"
 #include "common/tls/credentials_internal.h"
 #include "common/tls/peer_names.h"
+#include "common/tls/vetting.h"
 
 /* The most a TLS record can carry. */
 #define RECORD_SIZE_MAX 16384
@@ -191,6 +192,7 @@ enum q_err tls_channel_start(struct tls_channel *ch, struct tls_credentials *cre
     SSL_set_bio(ch->ssl, bio, bio);
     SSL_set_info_callback(ch->ssl, on_info);
     SSL_set_app_data(ch->ssl, &ch->error); /* for verify.c */
+    tls_vetting_explain_in(ch->ssl, &ch->error);
     if (creds->role == TLS_ROLE_SERVER) {
         SSL_set_accept_state(ch->ssl);
     } else {

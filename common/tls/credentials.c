@@ -12,12 +12,10 @@
 #include "common/tls/credentials_internal.h"
 #include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
+#include "common/tls/vetting.h"
 
 /* Forward secret, authenticated encryption only; every client since NSS 3.16 has these. */
 #define CIPHERS_TLS12 "ECDHE+AESGCM:ECDHE+CHACHA20"
-
-/* Bytes of certificates a peer may send; a leaf and two intermediates of 4096 bits take 5 KiB. */
-#define CERT_LIST_SIZE_MAX 32768
 
 /* --- Building the TLS context ------------------------------------------------------------------- */
 
@@ -72,7 +70,7 @@ static SSL_CTX *new_ctx(const struct tls_material *m, enum tls_role role)
     SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                               SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_NO_AUTO_CHAIN);
     SSL_CTX_clear_mode(ctx, SSL_MODE_AUTO_RETRY); /* channel.c limits records without data */
-    SSL_CTX_set_max_cert_list(ctx, CERT_LIST_SIZE_MAX);
+    tls_vetting_install(ctx);
     if (SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) == 1 &&
         SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) == 1 && SSL_CTX_set_num_tickets(ctx, 0) == 1 &&
         SSL_CTX_set_cipher_list(ctx, CIPHERS_TLS12) == 1 && set_own_certificate(ctx, m) &&

@@ -7,13 +7,14 @@ import select
 import socket
 import ssl
 import struct
+import tempfile
 import threading
 import time
 
-from lab import libssl, qnet
+from lab import costly, libssl, qnet, strangers
 from lab.qnet import Error, Option, Type
 from lab.siege import GOOD_NUMBER, Siege
-from lab.wait import Failure, check, check_equal
+from lab.wait import Failure, check, check_equal, wait_for
 
 from . import scenario
 
@@ -69,6 +70,33 @@ def hostile_certificates(lab):
         listing = siege.arbiter.listing("alpha")
         check_equal({key: listing.get(key) for key in before}, before, "what the arbiter knows of the member")
     siege.unharmed()
+
+
+@scenario(ours_only=True)
+def hostile_costly_certificates(lab):
+    """A stranger's certificates that take OpenSSL seconds to decode are refused before that: with TLS 1.2, with 1.3, and at enrolment."""
+    siege = Siege(lab)
+    used_s = siege.arbiter.process.threads_in_user_s
+    for words, certificates in (("explicit parameters", [costly.own_curve()] * 10), ("relative name", [costly.relative_points()]),
+                                ("too many", [costly.named_curve()] * 200), ("cannot be decoded", [b"x", costly.own_curve()])):
+        before_s = used_s()
+        with siege.probe("", ssl.TLSVersion.TLSv1_2) as probe:
+            probe.introduce("alpha")
+            probe.send_raw(qnet.starttls() + probe.client_hello() + costly.records(certificates))
+            with contextlib.suppress(ConnectionResetError):
+                probe.socket.makefile("rb").read()
+        check(used_s() - before_s < 0.5, f"{words}: one handshake took {used_s() - before_s:.1f} s of the arbiter's time")
+        wait_for(f"the log to say: {words}", lambda words=words: words in siege.arbiter.log, 10)
+
+    # TLS 1.3 encrypts the message, so OpenSSL has to send it: behind a good certificate.
+    good = lab.certificates / "probe" / "alpha.pem"
+    with tempfile.NamedTemporaryFile("w", encoding="ascii") as chain:
+        print(good.read_text(encoding="ascii"), ssl.DER_cert_to_PEM_cert(costly.own_curve()), sep="\n", file=chain, flush=True)
+        siege.contexts["costly", None] = strangers.trusting_context(chain.name)
+        _refused(siege, "costly", "alpha", None)
+        check("granted" in strangers.say(siege.address, b"", certificate=good), "enrolment does not accept the good certificate")
+        check_equal(strangers.say(siege.address, b"", certificate=chain.name), "", "the answer of enrolment")
+    siege.served("after costly certificates")
 
 
 @scenario(ours_only=True)

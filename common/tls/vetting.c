@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/tls/vetting.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <openssl/err.h>
+#include <openssl/provider.h>
+#include <openssl/x509v3.h>
+
+#include "common/tls/credentials_internal.h"
+
+#define CERTS_MAX 10 /* the longest chain that verify.c accepts */
+
+/* Bytes of certificates a peer may send; a leaf and two intermediates of 4096 bits take 5 KiB. */
+#define CERT_LIST_SIZE_MAX 32768
+
+/* New in OpenSSL 3.2. A program that was built with an older one may run with it. */
+#ifndef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
+#define SSL_OP_NO_RX_CERTIFICATE_COMPRESSION SSL_OP_BIT(33)
+#endif
+
+/* The functions below return why the certificates are refused, or NULL. */
+static const char malformed[] = "they cannot be decoded";
+
+/* ---- one certificate ---- */
+
+/* A library context without algorithms, in which keys are left undecoded. NULL: no memory. */
+static OSSL_LIB_CTX *without_algorithms(void)
+{
+    static OSSL_LIB_CTX *context; /* both until the process ends */
+    static OSSL_PROVIDER *provider;
+
+    if (context == NULL)
+        context = OSSL_LIB_CTX_new();
+    if (context != NULL && provider == NULL)
+        provider = OSSL_PROVIDER_load(context, "null");
+    return provider != NULL ? context : NULL;
+}
+
+static bool has_own_group(const X509 *cert)
+{
+    const ASN1_OBJECT *kind;
+    X509_ALGOR *algorithm;
+    int parameters;
+
+    (void)X509_PUBKEY_get0_param(NULL, NULL, NULL, &algorithm, X509_get_X509_PUBKEY(cert));
+    X509_ALGOR_get0(&kind, &parameters, NULL, algorithm);
+    return parameters == V_ASN1_SEQUENCE && OBJ_obj2nid(kind) != NID_rsassaPss;
+}
+
+static bool has_relative_distribution_point(const X509 *cert)
+{
+    CRL_DIST_POINTS *points = X509_get_ext_d2i(cert, NID_crl_distribution_points, NULL, NULL);
+    bool found = false;
+
+    for (int i = 0; i < sk_DIST_POINT_num(points) && !found; i++) {
+        const DIST_POINT_NAME *name = sk_DIST_POINT_value(points, i)->distpoint;
+
+        found = name != NULL && name->type != 0;
+    }
+    CRL_DIST_POINTS_free(points);
+    return found;
+}
+
+static const char *vet_certificate(const uint8_t *bytes, size_t size)
+{
+    OSSL_LIB_CTX *context = without_algorithms();
+    X509 *cert = context == NULL ? NULL : X509_new_ex(context, NULL);
+    const char *fault = NULL;
+
+    if (cert == NULL)
+        return "out of memory";
+    if (d2i_X509(&cert, &bytes, (long)size) == NULL)
+        fault = malformed;
+    else if (has_own_group(cert))
+        fault = "a key has explicit parameters; use RSA or a named curve";
+    else if (has_relative_distribution_point(cert))
+        fault = "a CRL distribution point has a relative name; use a full one";
+    X509_free(cert);
+    return fault;
+}
+
+/* ---- the message Certificate (RFC 5246 7.4.2, RFC 8446 4.4.2) ---- */
+
+struct span {
+    const uint8_t *bytes;
+    size_t size;
+};
+
+/* Takes a vector, whose length has `width` bytes, from the front of `rest`. */
+static bool take_vector(struct span *rest, size_t width, struct span *vector)
+{
+    size_t size = 0;
+
+    if (rest->size < width)
+        return false;
+    for (size_t i = 0; i < width; i++)
+        size = size << 8 | rest->bytes[i];
+    if (size > rest->size - width)
+        return false;
+    *vector = (struct span){rest->bytes + width, size};
+    *rest = (struct span){vector->bytes + size, rest->size - width - size};
+    return true;
+}
+
+static const char *vet_message(struct span body, bool is_tls13)
+{
+    struct span list, cert, ignored;
+    const char *fault = NULL;
+
+    if ((is_tls13 && !take_vector(&body, 1, &ignored)) || !take_vector(&body, 3, &list))
+        return malformed;
+    for (unsigned count = 0; list.size > 0 && fault == NULL; count++) {
+        if (count == CERTS_MAX)
+            return "there are too many";
+        if (!take_vector(&list, 3, &cert) || (is_tls13 && !take_vector(&list, 2, &ignored)))
+            return malformed;
+        fault = vet_certificate(cert.bytes, cert.size);
+    }
+    return fault;
+}
+
+/*
+ * This is OpenSSL's only callback between receiving a message and decoding it, and it cannot fail. So it
+ * overwrites the message with lengths that cannot be right. The scenario hostile_costly_certificates fails
+ * with an OpenSSL in which that has no effect.
+ */
+static void on_message(int is_sent, int version, int type, const void *bytes, size_t size, SSL *ssl,
+                       void *error)
+{
+    uint8_t *message = (uint8_t *)(uintptr_t)bytes;
+    const char *fault;
+
+    (void)ssl;
+    if (is_sent || type != SSL3_RT_HANDSHAKE || size < SSL3_HM_HEADER_LENGTH ||
+        message[0] != SSL3_MT_CERTIFICATE)
+        return;
+    message += SSL3_HM_HEADER_LENGTH;
+    size -= SSL3_HM_HEADER_LENGTH;
+    (void)ERR_set_mark();
+    fault = vet_message((struct span){message, size}, version == TLS1_3_VERSION);
+    (void)ERR_pop_to_mark();
+    if (fault == NULL)
+        return;
+    memset(message, 0xff, size);
+    if (error != NULL)
+        tls_explain(error, "TLS handshake failed: the peer's certificates are refused: %s", fault);
+}
+
+void tls_vetting_install(SSL_CTX *ctx)
+{
+    SSL_CTX_set_options(ctx, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);
+    SSL_CTX_set_max_cert_list(ctx, CERT_LIST_SIZE_MAX);
+    SSL_CTX_set_msg_callback(ctx, on_message);
+}
+
+void tls_vetting_explain_in(SSL *ssl, char **error)
+{
+    SSL_set_msg_callback_arg(ssl, error);
+}

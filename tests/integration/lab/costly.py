@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Certificates that take long to decode. Nobody has signed them."""
+
+import struct
+
+_PRIME = (925 << 640) + 1
+_X = 4
+"""Of a point on the curve y^2 = x^3 + x + 1."""
+
+
+def _der(tag, *parts):
+    body = b"".join(parts)
+    return bytes([tag]) + (bytes([len(body)]) if len(body) < 128 else b"\x82" + struct.pack(">H", len(body))) + body
+
+
+def _sequence(*parts):
+    return _der(0x30, *parts)
+
+
+def _integer(value):
+    return _der(2, value.to_bytes(value.bit_length() // 8 + 1, "big"))
+
+
+def _x962(*arcs):
+    """An object identifier of ANSI X9.62."""
+    return _der(6, b"\x2a\x86\x48\xce\x3d", bytes(arcs))
+
+
+def _certificate(curve, point, issuer=b"", extensions=b""):
+    key = _sequence(_sequence(_x962(2, 1), curve), _der(3, b"\0", point))
+    algorithm, validity = _sequence(_x962(4, 3, 2)), _sequence(_der(0x17, b"260101000000Z") * 2)
+    signed = _sequence(_der(0xa0, _integer(2)), _integer(1), algorithm, _sequence(issuer), validity, _sequence(), key, extensions)
+    return _sequence(signed, algorithm, _der(3, b"\0"))
+
+
+def own_curve():
+    """The key brings its own curve, with compressed points. Decoding one needs a square root modulo the prime p, and the time for that grows
+    with the square of the number of zero bits at the end of p - 1."""
+    point = b"\2" + _X.to_bytes((_PRIME.bit_length() + 7) // 8, "big")
+    field = _sequence(_x962(1, 1), _integer(_PRIME))
+    return _certificate(_sequence(_integer(1), field, _sequence(_der(4, b"\1") * 2), _der(4, point), _integer(_PRIME)), point)
+
+
+def named_curve(**parts):
+    """A key on P-256: only many of these are costly."""
+    return _certificate(_x962(3, 1, 7), b"\2" + bytes(32), **parts)
+
+
+def relative_points():
+    """Each of many CRL distribution points gets a copy of the issuer's long name."""
+    issuer = _der(0x31, _sequence(_der(6, b"\x55\4\3"), _der(12, b"x"))) * 1200
+    points = _sequence(_sequence(_der(0xa0, _der(0xa1))) * 2400)
+    return named_curve(issuer=issuer, extensions=_der(0xa3, _sequence(_sequence(_der(6, b"\x55\x1d\x1f"), _der(4, points)))))
+
+
+def _sized(data):
+    return len(data).to_bytes(3, "big") + data
+
+
+def records(certificates):
+    """The message Certificate of TLS 1.2, which is not encrypted."""
+    message = b"\x0b" + _sized(_sized(b"".join(_sized(one) for one in certificates)))
+    pieces = [message[at:at + 16000] for at in range(0, len(message), 16000)]
+    return b"".join(struct.pack(">BHH", 22, 0x0303, len(piece)) + piece for piece in pieces)
