@@ -424,8 +424,7 @@ static bool on_knock(uid_t uid, gid_t gid)
 
 /* ---- start, flow, end ---- */
 
-struct ipc_server *ipc_server_new(qb_loop_t *loop, enum core_ipc_type type,
-                                  const struct ipc_handlers *handlers)
+struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct ipc_handlers *handlers)
 {
     struct ipc_server *server = calloc(1, sizeof(*server));
 
@@ -440,7 +439,6 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, enum core_ipc_type type,
         return NULL;
     }
     server->loop = loop;
-    server->type = type;
     server->handlers = *handlers;
     server->retry_ms = RETRY_MS_MIN;
     the_server = server;
@@ -450,8 +448,6 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, enum core_ipc_type type,
 
 enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service, struct q_failure *why)
 {
-    static const enum qb_ipc_type types[] = {
-        [CORE_IPC_NATIVE] = QB_IPC_NATIVE, [CORE_IPC_SHM] = QB_IPC_SHM, [CORE_IPC_SOCKET] = QB_IPC_SOCKET};
     struct qb_ipcs_service_handlers handlers = {.connection_accept = on_accept,
                                                 .connection_created = on_created,
                                                 .msg_process = on_request,
@@ -461,7 +457,7 @@ enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service,
     struct q_failure who;
     int32_t result;
 
-    own->qb = qb_ipcs_create(service_names[service], (int32_t)service, types[server->type], &handlers);
+    own->qb = qb_ipcs_create(service_names[service], (int32_t)service, QB_IPC_SHM, &handlers);
     if (own->qb == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Cannot create the service %s: %s", service_names[service],
                       strerror(errno));

@@ -21,7 +21,6 @@
 
 #include "common/err.h"
 #include "core/config/cmap_store.h"
-#include "core/config/core_config.h"
 #include "core/services/service.h"
 #include "core/stack/stack.h"
 
@@ -52,8 +51,7 @@ struct ipc_handlers {
 };
 
 /* NULL without memory. */
-struct ipc_server *ipc_server_new(qb_loop_t *loop, enum core_ipc_type type,
-                                  const struct ipc_handlers *handlers);
+struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct ipc_handlers *handlers);
 /* Disconnects the remaining clients, in the packaged order of services; handlers are not called. */
 void ipc_server_free(struct ipc_server *server);
 

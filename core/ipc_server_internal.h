@@ -41,7 +41,6 @@ struct ipc_service {
 
 struct ipc_server {
     qb_loop_t *loop;
-    enum core_ipc_type type;
     struct ipc_handlers handlers;
     struct ipc_service services[SERVICE_COUNT];
     struct ipc_connection **slots; /* NULL: free */

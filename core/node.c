@@ -247,7 +247,7 @@ static enum q_err start_clients(struct node *node, struct q_failure *why)
                                           .on_gone = on_gone};
 
     node->exit_status = 13;
-    node->ipc = ipc_server_new(node->loop, node->config->config.system.ipc_type, &handlers);
+    node->ipc = ipc_server_new(node->loop, &handlers);
     if (node->ipc == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
     for (int service = 0; service < SERVICE_COUNT; service++) {

@@ -77,11 +77,9 @@ struct core_logging {
     bool fileline, function_name, blackbox;
 };
 
-enum core_ipc_type { CORE_IPC_NATIVE, CORE_IPC_SHM, CORE_IPC_SOCKET };
 enum core_cgroup { CORE_CGROUP_YES, CORE_CGROUP_NO, CORE_CGROUP_AUTO };
 
 struct core_system {
-    enum core_ipc_type ipc_type;
     bool sched_rr, allow_knet_handle_fallback;
     const char *priority; /* max, min or a number; NULL: left alone */
     enum core_cgroup move_to_root_cgroup;

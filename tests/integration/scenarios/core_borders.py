@@ -13,6 +13,7 @@ from . import register
 _LAB = pathlib.Path(__file__).resolve().parent.parent / "lab"
 _KNOCK = _LAB / "knock.py"
 _IMPOSTOR = _LAB / "impostor.py"
+_INTRUDER = _LAB / "intruder.py"
 _NOBODY_ID = 65534
 _NOBODY = ["/usr/bin/setpriv", f"--reuid={_NOBODY_ID}", f"--regid={_NOBODY_ID}", "--clear-groups"]
 _CONTAINER = ["/usr/bin/unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
@@ -153,8 +154,6 @@ register("core_crowd_of_an_admitted_user", "A user with access connects 1,100 ti
 def _container(lab):
     """A scenario: see its registration."""
     node = lab.cluster(nodes=1, start=False, wait=False, device=False, cores={1: "ours"}).nodes[1]
-    with open(node.host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
-        file.write("system {\n    qb_ipc_type: socket\n}\n")
     node.start_corosync()
     wait_for("root to be served", lambda: _served(node), 20)
     target = node.host.path("etc", "written-by-root")
@@ -204,3 +203,27 @@ def _false_server(lab):
 
 register("core_false_server", "A user takes the names of the core's sockets after its death, and answers as libqb would: no program of ours writes "
          "to the files that he names.", _false_server)
+
+
+_IDLE_CLIENT = """import ctypes, signal
+print("result", ctypes.CDLL("libcmap.so.4").cmap_initialize(ctypes.byref(ctypes.c_uint64())), flush=True)
+signal.pause()"""
+
+
+def _injected_request(lab):
+    """A scenario: see its registration."""
+    node = lab.cluster(nodes=1, start=False, wait=False, device=False, cores={1: "ours"}).nodes[1]
+    with open(node.host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
+        file.write("system {\n    qb_ipc_type: socket\n}\n")
+    node.start_corosync()
+    wait_for("root to be served", lambda: _served(node), 20)
+    client = node.host.start(["/usr/bin/python3", "-c", _IDLE_CLIENT], log="client")
+    wait_for("root's client", lambda: "result 1\n" in client.text(), 20)
+    node.host.run([*_NOBODY, "/usr/bin/python3", _INTRUDER, "inject"], ok=True)
+    check("uidgid.uid" not in node.host.run(["/usr/sbin/corosync-cmapctl"], ok=True).out, "a stranger has set a key of root's")
+    check("shared memory is used instead" in node.corosync.text(), "the log does not say that the option is ignored")
+    client.kill()
+    node.stop_corosync()
+
+
+register("core_injected_request", "With qb_ipc_type: socket a user without access cannot send requests over root's connections.", _injected_request)
