@@ -16,6 +16,7 @@
 
 #include "common/clock.h"
 #include "common/qb_listener.h"
+#include "core/closer.h"
 #include "core/ipc_server_internal.h"
 #include "core/ipc_watch.h"
 #include "core/log/logging.h"
@@ -432,7 +433,7 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct ipc_handlers *ha
     if (server == NULL)
         return NULL;
     server->request = malloc(IPC_MESSAGE_MAX);
-    if (server->request == NULL ||
+    if (server->request == NULL || !closer_start() ||
         loop_timer_open(&server->retry, loop, QB_LOOP_MED, on_retry, server) != Q_OK) {
         free(server->request);
         free(server);

@@ -3,14 +3,17 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include "common/qb_listener.h"
+#include "core/closer.h"
 #include "core/log/logging.h"
 
 #define PRIORITY QB_LOOP_MED
@@ -24,6 +27,7 @@
 #define BUFFER_MAX (2u << 20) /* twice what libcpg and the others ask for */
 #define DAEMON_RESERVE 64     /* descriptors; more than a reload and new logs need */
 #define ROOT_RESERVE 128
+#define PAUSE_NS 5000000 /* of listeners, while the closer is behind */
 
 struct ipc_watch {
     bool used, paused;
@@ -44,17 +48,37 @@ static struct {
     bool (*admits)(uid_t uid, gid_t gid);
     bool accepting; /* a listener is being dispatched: the next descriptor added is a new connection */
     uint64_t strangers_seen;
+    int kept; /* see keep(); -1: none */
+    qb_loop_timer_handle pause_timer;
 } state;
+
+/* libqb has closed its descriptor by now. */
+static void release_kept(void)
+{
+    if (state.kept >= 0)
+        closer_take(state.kept);
+    state.kept = -1;
+}
+
+/* libqb is about to close a socket that strangers could write to. This copy outlives its close(). */
+static void keep(int fd)
+{
+    release_kept();
+    state.kept = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+}
 
 void ipc_watch_init(qb_loop_t *loop, bool (*admits)(uid_t uid, gid_t gid))
 {
     assert(state.loop == NULL);
     state.loop = loop;
     state.admits = admits;
+    state.kept = -1;
 }
 
 void ipc_watch_fini(void)
 {
+    release_kept();
+    (void)qb_loop_timer_del(state.loop, state.pause_timer);
     free(state.watches);
     memset(&state, 0, sizeof(state));
 }
@@ -150,23 +174,48 @@ static bool may_stay(int fd, const struct ucred *peer)
 /*
  * A client's first message says how large its buffers shall be, and libqb takes memory for that before it
  * asks whether the client may connect at all: 24 bytes, with the size at 16. libqb's clients send it in one
- * piece.
+ * piece, and without descriptors, which libqb would close by reading it.
  */
-static bool asks_too_much(int fd, uid_t uid)
+static bool is_bad_request(int fd, uid_t uid)
 {
-    uint8_t request[24];
-    uint32_t buffer_size;
-    ssize_t size = recv(fd, request, sizeof(request), MSG_PEEK | MSG_DONTWAIT);
+    uint32_t request[6];
+    char control[CMSG_SPACE(sizeof(struct ucred))]; /* the credentials leave no room for descriptors */
+    struct iovec part = {request, sizeof(request)};
+    struct msghdr message = {
+        .msg_iov = &part, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof(control)};
+    const int on = 1;
+    ssize_t size;
 
-    if (uid == 0 || size <= 0)
+    if (uid == 0)
         return false;
-    memcpy(&buffer_size, request + 16, sizeof(buffer_size));
-    if (size == (ssize_t)sizeof(request) && buffer_size <= BUFFER_MAX)
+    (void)setsockopt(fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof(on));
+    (void)setsockopt(fd, SOL_SOCKET, SO_OOBINLINE, &on, sizeof(on)); /* or urgent data would be skipped */
+    size = recvmsg(fd, &message, MSG_PEEK | MSG_DONTWAIT);
+    if (size == (ssize_t)sizeof(request) && request[4] <= BUFFER_MAX && (message.msg_flags & MSG_CTRUNC) == 0)
         return false;
-    logging_refusal(
-        "A client of uid %ld was refused: its request is not one of libqb's, or asks for more than %u bytes",
-        (long)uid, BUFFER_MAX);
+    if (size > 0)
+        logging_refusal("A client of uid %ld was refused: its request is not one of libqb's, or asks for "
+                        "more than %u bytes",
+                        (long)uid, BUFFER_MAX);
     return true;
+}
+
+static void on_pause_over(void *data)
+{
+    (void)data;
+    for (int fd = 0; fd < state.count; fd++) {
+        if (state.watches[fd].is_listener)
+            ipc_watch_pause(fd, false);
+    }
+}
+
+/* New clients wait in the listener's queue for a moment. */
+static void wait_for_closer(int listener)
+{
+    closer_hurry();
+    if (qb_loop_timer_is_running(state.loop, state.pause_timer) ||
+        qb_loop_timer_add(state.loop, PRIORITY, PAUSE_NS, NULL, on_pause_over, &state.pause_timer) == 0)
+        ipc_watch_pause(listener, true);
 }
 
 /* ---- libqb's calls ---- */
@@ -179,12 +228,17 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
     (void)data;
     if (watch == NULL)
         return -EBADF;
-    if (watch->is_new && (revents & POLLIN) != 0 && asks_too_much(fd, watch->uid))
+    if (watch->is_listener && closer_is_behind()) {
+        wait_for_closer(fd);
+        return 0;
+    }
+    if (watch->is_new && (revents & POLLIN) != 0 && is_bad_request(fd, watch->uid))
         revents = POLLHUP; /* for libqb it has hung up */
     state.spent = 0;
     state.accepting = watch->is_listener;
     result = watch->dispatch(fd, revents, watch->data);
     state.accepting = false;
+    release_kept();
     watch = find(fd); /* the table may have moved, and the watch may be gone */
     if (result < 0 && watch != NULL)
         watch->used = false;
@@ -201,8 +255,14 @@ static int32_t on_add(enum qb_loop_priority priority, int32_t fd, int32_t events
     (void)priority;
     if (is_stranger)
         dismiss_oldest_stranger();
-    if (state.accepting && !may_stay(fd, &peer))
+    if (state.accepting && !may_stay(fd, &peer)) {
+        keep(fd);
         return -EMFILE; /* libqb closes it */
+    }
+    if (state.kept >= 0) { /* libqb has admitted the client, and watches its socket anew */
+        close(state.kept);
+        state.kept = -1;
+    }
     if (fd >= state.count) {
         int count = fd + 64;
         struct ipc_watch *larger = realloc(state.watches, (size_t)count * sizeof(*larger));
@@ -251,6 +311,8 @@ static int32_t on_delete(int32_t fd)
 
     if (watch == NULL)
         return 0;
+    if (watch->is_new || watch->is_listener)
+        keep(fd);
     watch->used = false;
     return qb_loop_poll_del(state.loop, fd);
 }

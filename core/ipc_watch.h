@@ -12,6 +12,7 @@
  *    connection is closed: a client that asks for service at once is told that it is refused, and one that is
  *    silent costs nothing.
  *  - A user who is not root has USER_MAX connections, with buffers of BUFFER_MAX bytes.
+ *  - Until a client is admitted, the loop neither reads nor closes descriptors that it sends (closer.h).
  *  - The last descriptors are for root, and the very last for the daemon itself.
  */
 #ifndef QUORATE_CORE_IPC_WATCH_H

@@ -173,6 +173,8 @@ libcore_a_SOURCES = \
 	core/ipc_statistics.c \
 	core/ipc_watch.c \
 	core/ipc_watch.h \
+	core/closer.c \
+	core/closer.h \
 	core/log/log_writer.c \
 	core/log/log_writer.h \
 	core/log/logging.c \

@@ -4,6 +4,7 @@
 import os
 import pathlib
 import shutil
+import signal
 
 from lab.cluster import program
 from lab.wait import check, pause_ms, wait_for
@@ -227,3 +228,29 @@ def _injected_request(lab):
 
 
 register("core_injected_request", "With qb_ipc_type: socket a user without access cannot send requests over root's connections.", _injected_request)
+
+
+def _lingering(lab):
+    """A scenario: see its registration."""
+    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
+    before = _open_files(node)
+
+    def attack(who, log):
+        os.kill(node.corosync.pid, signal.SIGSTOP)  # so that the intruder always closes its copies first
+        intruder = node.host.start([*who, "/usr/bin/python3", _INTRUDER, "linger"], log=log)
+        wait_for("the intruder", lambda: "held" in intruder.text(), 20)
+        os.kill(node.corosync.pid, signal.SIGCONT)
+        return intruder
+    intruders = []
+    for who, name in ((_NOBODY, "user"), (_CONTAINER, "container")):
+        intruders.append(attack(who, name))
+        check(_served(node), f"root is not served beside the {name}")
+        check(_open_files(node) < before + 60, f"{_open_files(node)} descriptors are in use, {before} before")
+    intruders.append(attack(_NOBODY, "at-the-end"))
+    node.stop_corosync()
+    for intruder in intruders:
+        intruder.kill()
+
+
+register("core_lingering_descriptors", "A user without access, or a container, sends descriptors that take minutes to close: the core "
+         "goes on serving, and stops when it is told to.", _lingering)

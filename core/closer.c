@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "core/closer.h"
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <sched.h>
+#include <signal.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#define WAITING_MAX 32
+#define STACK_SIZE (128u << 10) /* it is locked in memory */
+
+static pthread_t thread;
+static int queue[2]; /* a pipe of descriptors' numbers */
+
+static void on_signal(int number)
+{
+    (void)number;
+}
+
+static void *run(void *unused)
+{
+    int fd;
+
+    (void)pthread_setschedparam(pthread_self(), SCHED_OTHER, &(struct sched_param){0});
+    while (read(queue[0], &fd, sizeof(fd)) == (ssize_t)sizeof(fd))
+        close(fd);
+    return unused;
+}
+
+bool closer_start(void)
+{
+    const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
+    pthread_attr_t attributes;
+    sigset_t blocked, before;
+    bool started;
+
+    if (sigaction(SIGURG, &action, NULL) != 0 || pipe2(queue, O_CLOEXEC) != 0)
+        return false;
+    sigfillset(&blocked); /* other signals are the loop's */
+    sigdelset(&blocked, SIGURG);
+    pthread_attr_init(&attributes);
+    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
+    pthread_sigmask(SIG_SETMASK, &blocked, &before);
+    started = pthread_create(&thread, &attributes, run, NULL) == 0;
+    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    pthread_attr_destroy(&attributes);
+    return started;
+}
+
+/* -1: unknown, as for a listener. */
+static int unread_bytes(int fd)
+{
+    int count;
+
+    return ioctl(fd, FIONREAD, &count) == 0 ? count : -1;
+}
+
+void closer_take(int fd)
+{
+    /* Nothing can arrive after this, and descriptors travel only with bytes. */
+    shutdown(fd, SHUT_RDWR);
+    if (unread_bytes(fd) == 0 || write(queue[1], &fd, sizeof(fd)) != (ssize_t)sizeof(fd))
+        close(fd);
+}
+
+bool closer_is_behind(void)
+{
+    return unread_bytes(queue[0]) >= WAITING_MAX * (int)sizeof(int);
+}
+
+void closer_hurry(void)
+{
+    pthread_kill(thread, SIGURG);
+}
