@@ -53,6 +53,8 @@ libshell_a_SOURCES = \
 	common/control/client.h \
 	common/control/explain.c \
 	common/control/explain.h \
+	common/control/json.c \
+	common/control/json.h \
 	common/control/tool_options.c \
 	common/control/tool_options.h \
 	common/control/request.c \

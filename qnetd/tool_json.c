@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/control/json.h"
 #include "common/control/request.h"
 #include "common/text.h"
 #include "qnetd/tool.h"
@@ -18,15 +19,19 @@ const char *tool_string(const json_t *object, const char *key)
     return text == NULL ? "" : text;
 }
 
-static json_t *parse(const struct control_answer *answer, bool quiet, enum tool_exit *status)
+static json_t *parse(const struct control_answer *answer, size_t *budget, bool quiet, enum tool_exit *status)
 {
-    json_t *value = NULL;
+    json_t *value = control_json(answer, budget);
 
-    if (answer->body.size > 0)
-        value = json_loadb((const char *)q_buf_bytes(&answer->body), answer->body.size, 0, NULL);
     if (value != NULL && json_is_object(value))
         return value;
     json_decref(value);
+    if (*budget == 0) {
+        if (!quiet)
+            fprintf(stderr, TOOL_PROGRAM ": The answer is too large: ask for one cluster at a time\n");
+        *status = TOOL_EXIT_UNREACHABLE;
+        return NULL;
+    }
     if (!quiet)
         fprintf(stderr,
                 TOOL_PROGRAM ": This arbiter cannot answer in JSON (the packaged corosync-qnetd cannot); "
@@ -35,8 +40,8 @@ static json_t *parse(const struct control_answer *answer, bool quiet, enum tool_
     return NULL;
 }
 
-json_t *tool_ask_json(const struct qnetd_tool_options *options, const char *words, bool with_cluster,
-                      bool quiet, enum tool_exit *status)
+static json_t *ask(const struct qnetd_tool_options *options, const char *words, bool with_cluster,
+                   size_t *budget, bool quiet, enum tool_exit *status)
 {
     struct control_answer answer;
     struct q_buf request;
@@ -59,7 +64,7 @@ json_t *tool_ask_json(const struct qnetd_tool_options *options, const char *word
     *status = TOOL_EXIT_OK;
     if (answer.outcome == CONTROL_OK || (answer.outcome == CONTROL_REFUSED && answer.body.size > 15 &&
                                          memcmp(q_buf_bytes(&answer.body), "Unknown command", 15) == 0)) {
-        value = parse(&answer, quiet, status);
+        value = parse(&answer, budget, quiet, status);
     } else if (quiet) {
         *status = TOOL_EXIT_UNREACHABLE;
     } else {
@@ -70,8 +75,17 @@ json_t *tool_ask_json(const struct qnetd_tool_options *options, const char *word
     return value;
 }
 
+json_t *tool_ask_json(const struct qnetd_tool_options *options, const char *words, bool with_cluster,
+                      bool quiet, enum tool_exit *status)
+{
+    size_t budget = CONTROL_JSON_BUDGET;
+
+    return ask(options, words, with_cluster, &budget, quiet, status);
+}
+
 json_t *tool_ask_list(const struct qnetd_tool_options *options, bool quiet, enum tool_exit *status)
 {
+    size_t budget = CONTROL_JSON_BUDGET;
     json_t *whole = NULL;
     json_int_t offset = 0;
 
@@ -81,7 +95,7 @@ json_t *tool_ask_list(const struct qnetd_tool_options *options, bool quiet, enum
 
         snprintf(words, sizeof(words), "list json offset %" JSON_INTEGER_FORMAT " limit %d", offset,
                  PAGE_SIZE);
-        page = tool_ask_json(options, words, true, quiet, status);
+        page = ask(options, words, true, &budget, quiet, status);
         if (page == NULL) {
             json_decref(whole);
             return NULL;

@@ -13,7 +13,7 @@
 #include <jansson.h>
 
 #include "certs/store/place.h"
-#include "common/control/client.h"
+#include "common/control/json.h"
 #include "common/printable.h"
 #include "quorate/gather.h"
 
@@ -21,13 +21,16 @@
 #define PAGE_SIZE 1000 /* clusters per answer */
 #define PAGES_MAX 100  /* so that no arbiter can go on for ever */
 #define DECISIONS_AT_START 10
+#define DECISIONS_MAX 10000 /* of one answer, the newest */
 
-/* Room for one more cluster; NULL: no memory. */
+/* Room for one more cluster; NULL: no memory, or too many. */
 static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
 {
     uint32_t count = arbiter->cluster_count;
     struct cluster_facts *clusters = arbiter->clusters;
 
+    if (count == PAGES_MAX * PAGE_SIZE)
+        return NULL;
     /* The room doubles whenever the count reaches a power of two. */
     if ((count & (count - 1)) == 0) {
         clusters = reallocarray(clusters, count == 0 ? 1 : 2 * (size_t)count, sizeof(*clusters));
@@ -49,17 +52,17 @@ static const char *text(const json_t *object, const char *key)
     return value == NULL ? "" : value;
 }
 
-/* For the terminal of somebody who may be root, which the arbiter is not. */
 static void take_text(const json_t *object, const char *key, char *shown, size_t size)
 {
     snprintf(shown, size, "%s", text(object, key));
-    printable_disarm(shown, strlen(shown), false);
+    printable_disarm(shown, strlen(shown), false); /* it may end within a character */
 }
 
 /* The answer to one request; NULL: none, or not in JSON, which the arbiter's state tells apart. */
 static json_t *ask(const char *request, uint64_t patience_ms, struct arbiter_facts *arbiter)
 {
     struct control_answer answer;
+    size_t budget = CONTROL_JSON_BUDGET;
     json_t *value = NULL;
 
     control_ask(ARBITER_SOCKET, request, strlen(request), patience_ms, &answer);
@@ -67,8 +70,8 @@ static json_t *ask(const char *request, uint64_t patience_ms, struct arbiter_fac
         arbiter->state = strcmp(answer.error_text, strerror(EACCES)) == 0 ? SOURCE_DENIED : SOURCE_ABSENT;
     else
         arbiter->state = answer.outcome == CONTROL_TIMED_OUT ? SOURCE_SILENT : SOURCE_ANSWERS;
-    if (answer.outcome == CONTROL_OK && answer.body.size > 0)
-        value = json_loadb((const char *)q_buf_bytes(&answer.body), answer.body.size, 0, NULL);
+    if (answer.outcome == CONTROL_OK)
+        value = control_json(&answer, &budget);
     control_answer_fini(&answer);
     return value;
 }
@@ -92,7 +95,8 @@ static bool read_clusters(uint64_t patience_ms, struct arbiter_facts *arbiter)
 {
     json_int_t offset = 0;
 
-    for (int pages = 0; offset >= 0 && pages < PAGES_MAX; pages++) {
+    for (int pages = 0; offset >= 0 && pages < PAGES_MAX && arbiter->cluster_count < PAGES_MAX * PAGE_SIZE;
+         pages++) {
         char request[80];
         json_t *page, *one, *next;
         size_t index;
@@ -133,7 +137,7 @@ json_t *gather_decisions(const struct facts *facts)
     static uint64_t since;
     static bool has_begun;
     struct arbiter_facts ignored = {0};
-    json_t *events = json_array(), *answer = NULL, *decision;
+    json_t *events = json_array(), *answer = NULL, *decisions, *decision;
     uint64_t newest = facts->arbiter.decisions;
     char request[80];
     size_t index;
@@ -145,9 +149,11 @@ json_t *gather_decisions(const struct facts *facts)
         snprintf(request, sizeof(request), "decisions since %" PRIu64 " json\n", since);
         answer = ask(request, facts->patience_ms, &ignored);
     }
-    json_array_foreach(json_object_get(answer, "decisions"), index, decision)
+    decisions = json_object_get(answer, "decisions");
+    json_array_foreach(decisions, index, decision)
     {
-        json_array_append_new(events, event_of(decision));
+        if (json_array_size(decisions) - index <= DECISIONS_MAX)
+            json_array_append_new(events, event_of(decision));
     }
     if (answer != NULL)
         since = (uint64_t)json_integer_value(json_object_get(answer, "newest"));

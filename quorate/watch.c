@@ -34,7 +34,7 @@ static void put(struct watch *watch, json_t *event)
         return;
     }
     if (time != NULL && text != NULL) {
-        snprintf(clock, sizeof(clock), "%.8s  ", time + strlen("2026-12-31T"));
+        snprintf(clock, sizeof(clock), "%.8s  ", time + strnlen(time, strlen("2026-12-31T")));
         words_wrap(&watch->out, clock, text);
     }
     json_decref(event);

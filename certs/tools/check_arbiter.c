@@ -19,7 +19,7 @@
 #include "certs/store/revoked.h"
 #include "certs/reach.h"
 #include "certs/tools/roll_tool.h"
-#include "common/control/client.h"
+#include "common/control/json.h"
 #include "common/tls/expiry.h"
 
 #define DAEMON_USER "coroqnetd"
@@ -165,12 +165,11 @@ static void check_refused(struct check *check)
 {
     static const char request[] = "status json\n";
     struct control_answer answer;
+    size_t budget = CONTROL_JSON_BUDGET;
     json_t *status;
 
     control_ask(CONTROL_SOCKET, request, sizeof(request) - 1, CONTROL_PATIENCE_MS, &answer);
-    status = answer.outcome == CONTROL_OK
-                 ? json_loadb((const char *)q_buf_bytes(&answer.body), answer.body.size, 0, NULL)
-                 : NULL;
+    status = answer.outcome == CONTROL_OK ? control_json(&answer, &budget) : NULL;
     control_answer_fini(&answer);
     if (json_is_string(json_object_get(status, "refused")))
         check_find(check, CHECK_PROBLEM, "clients", "%s.",

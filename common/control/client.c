@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/printable.h"
 
 #define READ_SIZE 16384
 
@@ -107,6 +108,10 @@ static bool receive_all(int fd, uint64_t deadline_ms, struct control_answer *ans
             fail(answer, CONTROL_INTERNAL, "Out of memory");
             return false;
         }
+        if (answer->body.size > CONTROL_ANSWER_SIZE_MAX) {
+            fail(answer, CONTROL_UNKNOWN_REPLY, "The answer is too large: ask for one cluster at a time");
+            return false;
+        }
         count = recv(fd, room, READ_SIZE, 0);
         if (count > 0) {
             q_buf_commit(&answer->body, (size_t)count);
@@ -151,6 +156,8 @@ static void read_status_line(struct control_answer *answer)
         answer->outcome = CONTROL_REFUSED;
     else
         fail(answer, CONTROL_UNKNOWN_REPLY, "Unknown status line returned by IPC server");
+    if (answer->outcome == CONTROL_REFUSED)
+        printable_disarm(answer->body.data + answer->body.start, answer->body.size, true);
 }
 
 void control_ask(const char *path, const char *request, size_t size, uint64_t timeout_ms,

@@ -3,6 +3,7 @@
 
 import contextlib
 import json
+import pathlib
 import random
 import socket
 import struct
@@ -11,7 +12,7 @@ import time
 
 from lab.cluster import program
 from lab.siege import Siege
-from lab.wait import check, check_equal
+from lab.wait import check, check_equal, wait_for
 
 from . import scenario
 
@@ -109,3 +110,53 @@ def hostile_arbiter_beside_quorate(lab):
             done = host.run([program("quorate/quorate", "ours"), *command.split()], timeout_s=30)
             check(done.out != "", f"quorate {command} says nothing: {done}")
             check(not set(done.out) & set("\033\a\u009b"), f"quorate {command} steers the terminal: {done.out!r}")
+
+
+@contextlib.contextmanager
+def _false_arbiter(host, answer):
+    """Something at the arbiter's control socket that gives this answer to every request."""
+    path = pathlib.Path(f"/proc/{host.pid}/root/run/corosync-qnetd/corosync-qnetd.sock")
+
+    def serve():
+        with contextlib.suppress(OSError):
+            while True:
+                with listener.accept()[0] as client:
+                    client.recv(4096)
+                    _send(client, answer)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as listener:
+        listener.bind(str(path))
+        listener.listen(16)
+        thread = threading.Thread(target=serve, daemon=True)
+        thread.start()
+        yield
+        listener.shutdown(socket.SHUT_RDWR)
+        thread.join()
+    path.unlink()
+
+
+@scenario(ours_only=True)
+def hostile_arbiter_answers_too_much(lab):
+    """A false arbiter's answer is huge, becomes huge when decoded, or has pages without end: the tools give up."""
+    host = lab.host("arbiter", {"arb": 254})
+    for answer in (b"{}" + b" " * (40 << 20), b'{"clusters": [' + b"{}," * 1500000 + b"{}]}", b'{"clusters": [], "next": 1}'):
+        with _false_arbiter(host, b"OK\n" + answer):
+            done = host.run([program("corosync-qnetd-tool", "ours"), "-l", "--format=json"], timeout_s=60)
+        check(done.status == 3 and "too large" in done.err, f"the tool accepts {answer[:30]}: {done.status}, {done.err}")
+    with _false_arbiter(host, b"OK\n" + b'Cluster "x":\n' * 123456):
+        shown = host.run([program("quorate/quorate", "ours")], timeout_s=60).out
+    check("100000" in shown, f"quorate takes any number of clusters: {shown[:300]}")
+
+
+@scenario(ours_only=True)
+def hostile_arbiter_steers_no_terminal(lab):
+    """Control characters in a false arbiter's decisions, keys and errors do not reach root's terminal."""
+    host = lab.host("arbiter", {"arb": 254})
+    tool, text = program("corosync-qnetd-tool", "ours"), "\033]0;x\a\u009b2J the-end"
+    decided = "OK\n" + json.dumps({text: 1, "newest_decision": 1, "newest": 1, "decisions": [{"time": "", "text": text}]})
+    for number, (answer, *command) in enumerate(((decided, program("quorate/quorate", "ours"), "watch"), (decided, tool, "--decisions"),
+                                                 (decided, tool, "-s", "--format=json"), ("Error\n" + text, tool, "-s"))):
+        with _false_arbiter(host, answer.encode()):
+            process = host.start(command, log=f"tool-{number}")
+            wait_for(f"the output of {command}", lambda process=process: "the-end" in process.text(), 30)
+            process.kill()
+        check(not set(process.text()) & set("\033\a\u009b"), f"{command} steers the terminal: {process.text()!r}")
