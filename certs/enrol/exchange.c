@@ -87,6 +87,8 @@ static int verify_peer(X509_STORE_CTX *store, void *context)
                                          .intermediates = X509_STORE_CTX_get0_untrusted(store),
                                          .authorities = x->side->own->authorities};
 
+    if (tls_vetting_refuses(store))
+        return 0;
     if (is_arbiter(x)) {
         x->peer_err = chain_check_client(&shown, &x->why);
         return 1;
@@ -168,6 +170,7 @@ static enum q_err explain(struct exchange *x, int result)
 
 enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned patience_ms)
 {
+    const char *refusal;
     int result, on = 1;
 
     *x = (struct exchange){.side = side, .fd = fd, .until_ms = clock_monotonic_ms() + patience_ms};
@@ -183,7 +186,9 @@ enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, i
         SSL_set_accept_state(x->ssl);
     else
         SSL_set_connect_state(x->ssl);
-    while ((result = SSL_do_handshake(x->ssl)) != 1) {
+    while ((result = tls_vetting_handshake(x->ssl, &refusal)) != 1) {
+        if (refusal != NULL)
+            (void)q_fail(&x->why, Q_ERR_INVALID, "the peer's certificates are refused: %s", refusal);
         if (!again(x, result))
             return explain(x, result);
     }

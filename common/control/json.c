@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/control/json.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/printable.h"
@@ -23,27 +24,45 @@ static uint64_t cost_of(const char *text, size_t size)
     return cost;
 }
 
-/* Jansson's parser limits the depth. */
-static void disarm(json_t *value)
+static bool disarm_string(json_t *string)
+{
+    char *copy;
+    bool done;
+
+    if (printable_is_plain(json_string_value(string), json_string_length(string)))
+        return true;
+    copy = strdup(json_string_value(string));
+    if (copy == NULL)
+        return false;
+    printable_disarm(copy, strlen(copy), false);
+    done = json_string_set(string, copy) == 0;
+    free(copy);
+    return done;
+}
+
+/* False: no memory. Jansson's parser limits the depth. */
+static bool disarm(json_t *value)
 {
     const char *key;
     json_t *inner;
     size_t index;
     void *next;
 
-    if (json_is_string(value)) /* in place: the length stays, and the value is not shared yet */
-        printable_disarm((void *)(uintptr_t)json_string_value(value), json_string_length(value), false);
+    if (json_is_string(value) && !disarm_string(value))
+        return false;
     json_array_foreach(value, index, inner)
     {
-        disarm(inner);
+        if (!disarm(inner))
+            return false;
     }
     json_object_foreach_safe(value, next, key, inner)
     {
-        if (printable_is_plain(key, strlen(key)))
-            disarm(inner);
-        else
+        if (!printable_is_plain(key, strlen(key)))
             json_object_del(value, key);
+        else if (!disarm(inner))
+            return false;
     }
+    return true;
 }
 
 json_t *control_json(const struct control_answer *answer, size_t *budget)
@@ -56,6 +75,8 @@ json_t *control_json(const struct control_answer *answer, size_t *budget)
     if (*budget == 0 || answer->body.size == 0)
         return NULL;
     value = json_loadb(text, answer->body.size, 0, NULL);
-    disarm(value);
-    return value;
+    if (disarm(value))
+        return value;
+    json_decref(value);
+    return NULL;
 }

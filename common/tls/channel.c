@@ -192,7 +192,6 @@ enum q_err tls_channel_start(struct tls_channel *ch, struct tls_credentials *cre
     SSL_set_bio(ch->ssl, bio, bio);
     SSL_set_info_callback(ch->ssl, on_info);
     SSL_set_app_data(ch->ssl, &ch->error); /* for verify.c */
-    tls_vetting_explain_in(ch->ssl, &ch->error);
     if (creds->role == TLS_ROLE_SERVER) {
         SSL_set_accept_state(ch->ssl);
     } else {
@@ -239,8 +238,12 @@ enum q_err tls_channel_handshake(struct tls_channel *ch)
         return dead_err(ch);
     assert(ch->state == TLS_CHANNEL_HANDSHAKE);
     do {
+        const char *refusal;
+
         begin_call(ch);
-        result = SSL_do_handshake(ch->ssl);
+        result = tls_vetting_handshake(ch->ssl, &refusal);
+        if (refusal != NULL)
+            tls_explain(&ch->error, "TLS handshake failed: the peer's certificates are refused: %s", refusal);
         err = result == 1 ? Q_OK : sort_out(ch, result);
     } while (result != 1 && err == Q_OK);
     if (err == Q_ERR_AGAIN && ch->cut_short && ++ch->cut_count > HANDSHAKE_CUTS_MAX) {

@@ -6,6 +6,7 @@
 
 #include "common/tls/credentials_internal.h"
 #include "common/tls/peer_names.h"
+#include "common/tls/vetting.h"
 
 /* Longer chains than leaf, a few intermediates and a root have no use here. */
 #define CHAIN_DEPTH_MAX 8
@@ -99,7 +100,7 @@ static int on_verify(X509_STORE_CTX *store_ctx, void *arg)
     const struct tls_credentials *creds = arg;
     X509 *cert = X509_STORE_CTX_get0_cert(store_ctx);
     struct q_failure why;
-    int result = X509_verify_cert(store_ctx);
+    int result = tls_vetting_refuses(store_ctx) ? 0 : X509_verify_cert(store_ctx);
 
     if (result <= 0 || creds->peer_name == NULL)
         return result;

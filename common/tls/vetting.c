@@ -3,13 +3,10 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <string.h>
 
 #include <openssl/err.h>
 #include <openssl/provider.h>
 #include <openssl/x509v3.h>
-
-#include "common/tls/credentials_internal.h"
 
 #define CERTS_MAX 10 /* the longest chain that verify.c accepts */
 
@@ -122,41 +119,57 @@ static const char *vet_message(struct span body, bool is_tls13)
     return fault;
 }
 
+/* ---- the handshake ---- */
+
+/* Both are set only within tls_vetting_handshake. */
+static const char *refusal;
+static OSSL_LIB_CTX *usual_context;
+
 /*
  * This is OpenSSL's only callback between receiving a message and decoding it, and it cannot fail. So it
- * overwrites the message with lengths that cannot be right. The scenario hostile_costly_certificates fails
- * with an OpenSSL in which that has no effect.
+ * takes the algorithms away: OpenSSL leaves the keys undecoded, and asks the verify callback next.
  */
 static void on_message(int is_sent, int version, int type, const void *bytes, size_t size, SSL *ssl,
-                       void *error)
+                       void *unused)
 {
-    uint8_t *message = (uint8_t *)(uintptr_t)bytes;
-    const char *fault;
+    const uint8_t *message = bytes;
 
     (void)ssl;
+    (void)unused;
     if (is_sent || type != SSL3_RT_HANDSHAKE || size < SSL3_HM_HEADER_LENGTH ||
-        message[0] != SSL3_MT_CERTIFICATE)
+        message[0] != SSL3_MT_CERTIFICATE || refusal != NULL)
         return;
-    message += SSL3_HM_HEADER_LENGTH;
-    size -= SSL3_HM_HEADER_LENGTH;
     (void)ERR_set_mark();
-    fault = vet_message((struct span){message, size}, version == TLS1_3_VERSION);
+    refusal = vet_message((struct span){message + SSL3_HM_HEADER_LENGTH, size - SSL3_HM_HEADER_LENGTH},
+                          version == TLS1_3_VERSION);
     (void)ERR_pop_to_mark();
-    if (fault == NULL)
-        return;
-    memset(message, 0xff, size);
-    if (error != NULL)
-        tls_explain(error, "TLS handshake failed: the peer's certificates are refused: %s", fault);
+    if (refusal != NULL)
+        usual_context = OSSL_LIB_CTX_set0_default(without_algorithms());
 }
 
 void tls_vetting_install(SSL_CTX *ctx)
 {
     SSL_CTX_set_options(ctx, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);
     SSL_CTX_set_max_cert_list(ctx, CERT_LIST_SIZE_MAX);
-    SSL_CTX_set_msg_callback(ctx, on_message);
 }
 
-void tls_vetting_explain_in(SSL *ssl, char **error)
+int tls_vetting_handshake(SSL *ssl, const char **why)
 {
-    SSL_set_msg_callback_arg(ssl, error);
+    int result;
+
+    SSL_set_msg_callback(ssl, on_message);
+    result = SSL_do_handshake(ssl);
+    SSL_set_msg_callback(ssl, NULL);
+    if (refusal != NULL)
+        (void)OSSL_LIB_CTX_set0_default(usual_context);
+    *why = refusal;
+    refusal = NULL;
+    return result;
+}
+
+bool tls_vetting_refuses(X509_STORE_CTX *store)
+{
+    if (refusal != NULL)
+        X509_STORE_CTX_set_error(store, X509_V_ERR_CERT_REJECTED);
+    return refusal != NULL;
 }

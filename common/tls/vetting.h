@@ -10,15 +10,17 @@
 #ifndef QUORATE_COMMON_TLS_VETTING_H
 #define QUORATE_COMMON_TLS_VETTING_H
 
+#include <stdbool.h>
+
 #include <openssl/ssl.h>
 
-/*
- * From now on such certificates make the handshakes of ctx fail with the alert decode_error. For one thread
- * only.
- */
+/* Limits the certificates that peers may send. ctx must use the default library context. */
 void tls_vetting_install(SSL_CTX *ctx);
 
-/* Optional: a refusal on this connection is explained in *error, if that is NULL. The caller frees it. */
-void tls_vetting_explain_in(SSL *ssl, char **error);
+/* SSL_do_handshake, for one thread only. *why: a constant text if certificates were refused, else NULL. */
+int tls_vetting_handshake(SSL *ssl, const char **why);
+
+/* The callback of SSL_CTX_set_cert_verify_callback must ask this first, and fail at once if it is true. */
+bool tls_vetting_refuses(X509_STORE_CTX *store);
 
 #endif
