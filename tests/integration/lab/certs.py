@@ -86,10 +86,10 @@ def _export(arbiter, nickname, targets):
     """Write a certificate and its key, each target as `openssl pkcs12` does with these options."""
     password = [] if nickname == "QNetd Cert" else ["-k", "/etc/corosync/qnetd/nssdb/pwdfile.txt"]
     arbiter.run(["/usr/bin/pk12util", "-o", "/etc/corosync/out.p12", "-n", nickname, "-W", "", *(password or ["-K", ""]),
-                 "-d", "/etc/corosync/qnetd/nssdb"], ok=True)
+                 "-d", "/etc/corosync/qnetd/nssdb", "-C", "NONE"], ok=True)  # each use of the password costs 600,000 hashes
     for path, options in targets.items():
         path.write_text(arbiter.run(["/usr/bin/openssl", "pkcs12", "-in", "/etc/corosync/out.p12", "-passin", "pass:",
-                                     *options], ok=True).out, encoding="ascii")
+                                     "-nomacver", *options], ok=True).out, encoding="ascii")
 
 
 def _set_password(arbiter):
