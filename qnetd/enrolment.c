@@ -2,8 +2,6 @@
 #include "qnetd/enrolment.h"
 
 #include <errno.h>
-#include <libgen.h>
-#include <limits.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
@@ -58,9 +56,10 @@ bool enrolment_is_wanted(int fd)
 /* Spawned, not forked: the time it takes does not grow with the arbiter. Returns 0 or an errno. */
 static int spawn(const struct settings *settings, int channel)
 {
-    struct tls_credentials_source source;
+    char buffer[CERTS_PATH_SIZE];
+    const struct certs_place place = identity_place(settings, buffer);
     /* that standard error leads to the journal: else each line would be there twice */
-    char file[PATH_MAX], journal[64];
+    char journal[64];
     const char *stream = getenv("JOURNAL_STREAM"), *argv[8];
     char *const environment[] = {stream == NULL ? NULL : journal, NULL};
     posix_spawn_file_actions_t actions;
@@ -70,15 +69,13 @@ static int spawn(const struct settings *settings, int channel)
     pid_t pid;
     int error;
 
-    identity_source(settings, &source);
     argv[count++] = settings->enrol_program;
     if (settings->daemon.foreground)
         argv[count++] = "-f";
     if (settings->daemon.debug_count > 0)
         argv[count++] = "-d";
-    snprintf(file, sizeof(file), "%s", source.kind == TLS_SOURCE_PEM ? source.pem.cert_file : "");
-    argv[count++] = source.kind == TLS_SOURCE_PEM ? "-p" : "-n";
-    argv[count++] = source.kind == TLS_SOURCE_PEM ? dirname(file) : source.nss.dir;
+    argv[count++] = place.form == CERTS_PEM ? "-p" : "-n";
+    argv[count++] = place.dir;
     argv[count] = NULL;
     snprintf(journal, sizeof(journal), "JOURNAL_STREAM=%s", stream == NULL ? "" : stream);
     sigemptyset(&none);

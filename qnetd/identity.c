@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qnetd/identity.h"
 
+#include <libgen.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
-#include "certs/store/place.h"
 #include "common/log.h"
 #include "common/tls/expiry.h"
 
@@ -31,6 +32,17 @@ void identity_source(const struct settings *settings, struct tls_credentials_sou
                                               .nickname = settings->cert_nickname,
                                               .password_file = settings->nss_pwd_file};
     }
+}
+
+struct certs_place identity_place(const struct settings *settings, char buffer[CERTS_PATH_SIZE])
+{
+    struct tls_credentials_source source;
+
+    identity_source(settings, &source);
+    if (source.kind == TLS_SOURCE_NSS)
+        return (struct certs_place){CERTS_NSS, source.nss.dir};
+    snprintf(buffer, CERTS_PATH_SIZE, "%s", source.pem.cert_file);
+    return (struct certs_place){CERTS_PEM, dirname(buffer)};
 }
 
 static enum q_err load(const struct settings *settings, bool allow_expired, struct tls_stamp *stamp,

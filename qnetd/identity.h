@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "certs/store/place.h"
 #include "common/err.h"
 #include "common/tls/credentials.h"
 #include "common/tls/stamp.h"
@@ -23,6 +24,9 @@ struct identity {
 
 /* Where the certificates are now; borrows from settings. */
 void identity_source(const struct settings *settings, struct tls_credentials_source *source);
+
+/* The directory and form of those certificates; borrows from settings or from `buffer`. */
+struct certs_place identity_place(const struct settings *settings, char buffer[CERTS_PATH_SIZE]);
 
 /*
  * Loads the credentials at start and logs what an administrator should know. Any error but Q_OK: why

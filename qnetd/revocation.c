@@ -2,9 +2,6 @@
 #include "qnetd/revocation.h"
 
 #include <errno.h>
-#include <libgen.h>
-#include <limits.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/inotify.h>
@@ -15,32 +12,13 @@
 #include "common/log.h"
 #include "qnetd/identity.h"
 
-/* Where the arbiter's certificates are now. */
-static void find_directory(const struct settings *settings, char dir[PATH_MAX])
-{
-    struct tls_credentials_source source;
-    char file[PATH_MAX];
-
-    identity_source(settings, &source);
-    switch (source.kind) {
-    case TLS_SOURCE_NSS:
-        snprintf(dir, PATH_MAX, "%s", source.nss.dir);
-        break;
-    case TLS_SOURCE_PEM:
-        snprintf(file, sizeof(file), "%s", source.pem.cert_file);
-        snprintf(dir, PATH_MAX, "%s", dirname(file));
-        break;
-    }
-}
-
 static bool read_list(struct revocation_watch *watch)
 {
     struct q_failure why;
     struct revocations fresh;
-    char dir[PATH_MAX];
+    char buffer[CERTS_PATH_SIZE];
 
-    find_directory(watch->settings, dir);
-    if (revoked_read(dir, &fresh, &why) != Q_OK) {
+    if (revoked_read(identity_place(watch->settings, buffer).dir, &fresh, &why) != Q_OK) {
         if (watch->unknown)
             log_line(LOG_CRIT, "TLS: %s Until then clients with certificates are refused", why.text);
         else
@@ -57,17 +35,15 @@ static bool read_list(struct revocation_watch *watch)
  * Watches the present directory, which may have replaced the one that was watched before. Notices what the
  * tool does (a rename), and an administrator who edits or removes the list by hand.
  */
-static bool watch_directory(struct revocation_watch *watch)
+static void watch_directory(struct revocation_watch *watch)
 {
-    char dir[PATH_MAX];
+    char buffer[CERTS_PATH_SIZE];
+    const char *dir = identity_place(watch->settings, buffer).dir;
 
-    find_directory(watch->settings, dir);
-    if (inotify_add_watch(watch->fd, dir, IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_DELETE) >= 0)
-        return true;
-    log_line(LOG_WARNING,
-             "TLS: %s cannot be watched (%s): after corosync-qnetd-certutil --revoke send SIGHUP", dir,
-             strerror(errno));
-    return false;
+    if (inotify_add_watch(watch->fd, dir, IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_DELETE) < 0)
+        log_line(LOG_WARNING,
+                 "TLS: %s cannot be watched (%s): after corosync-qnetd-certutil --revoke send SIGHUP", dir,
+                 strerror(errno));
 }
 
 void revocation_reload(struct revocation_watch *watch)
@@ -75,7 +51,7 @@ void revocation_reload(struct revocation_watch *watch)
     if (watch->settings == NULL)
         return;
     if (watch->fd >= 0)
-        (void)watch_directory(watch);
+        watch_directory(watch);
     if (!read_list(watch))
         return;
     log_line(LOG_INFO, "TLS: revocations in force: %zu", watch->list.count);
@@ -108,7 +84,7 @@ static void start_watching(struct revocation_watch *watch)
     watch->fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
     if (watch->fd >= 0 &&
         qb_loop_poll_add(watch->loop, QB_LOOP_MED, watch->fd, EPOLLIN, watch, on_readable) == 0) {
-        (void)watch_directory(watch);
+        watch_directory(watch);
         return;
     }
     log_line(LOG_WARNING,

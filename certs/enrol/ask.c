@@ -26,7 +26,6 @@ static bool take_apart(const struct q_buf *text, struct ask_answer *answer)
     static const char *const words[] = {
         [ASK_GRANTED] = " granted", [ASK_REFUSED] = " refused ", [ASK_FAILED] = " failed"};
     const char *at = (const char *)q_buf_bytes(text), *end = memchr(at, '\n', text->size);
-    struct q_failure ignored;
     char line[sizeof(answer->reason) + 64], *word;
     size_t left;
 
@@ -42,15 +41,14 @@ static bool take_apart(const struct q_buf *text, struct ask_answer *answer)
     snprintf(answer->reason, sizeof(answer->reason), "%s", word + strlen(words[answer->outcome]));
     left = text->size - (size_t)(end + 1 - at);
     return left == 0 ||
-           certs_decode_certificates("the answer", end + 1, left, &answer->certificates, &ignored) == Q_OK;
+           certs_decode_certificates("the answer", end + 1, left, &answer->certificates, NULL) == Q_OK;
 }
 
 static enum q_err talk(struct exchange *x, const struct q_buf *request, struct ask_answer *answer)
 {
-    struct q_buf text;
+    struct q_buf text = {0};
     enum q_err err;
 
-    q_buf_init(&text);
     answer->before_ms = clock_wall_ms();
     err = exchange_send(x, request);
     if (err == Q_OK)
@@ -75,40 +73,26 @@ static enum q_err explain(const char *host, uint16_t port, enum q_err err, const
     return q_fail(why, err, "%s, port %u: %s", host, port, x->why.text);
 }
 
-/* *x is to be closed, whatever this returns, if *reached. */
-static enum q_err open_to(const char *host, uint16_t port, const struct exchange_side *side,
-                          uint32_t patience_ms, struct exchange *x, bool *reached, struct q_failure *why)
-{
-    uint64_t until_ms = clock_monotonic_ms() + CROWD_PATIENCE_MS;
-    struct pollfd nothing = {.fd = -1};
-    enum q_err err;
-    int fd;
-
-    for (;;) {
-        err = certs_reach(host, port, &fd, why);
-        *reached = err == Q_OK;
-        if (err == Q_OK)
-            err = exchange_open(x, side, fd, patience_ms);
-        if (!*reached || err != Q_ERR_CLOSED || clock_monotonic_ms() >= until_ms)
-            return err;
-        exchange_close(x);
-        poll(&nothing, 1, CROWD_PAUSE_MS);
-    }
-}
-
 enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_side *side,
                        const struct q_buf *request, struct ask_answer *answer, struct q_failure *why)
 {
+    uint64_t until_ms = clock_monotonic_ms() + CROWD_PATIENCE_MS;
     struct exchange x;
-    bool reached;
     enum q_err err;
+    int fd;
 
     memset(answer, 0, sizeof(*answer));
     signal(SIGPIPE, SIG_IGN);
-    err =
-        open_to(host, port, side, request->size > 0 ? PATIENCE_MS : QUESTION_PATIENCE_MS, &x, &reached, why);
-    if (!reached)
-        return err;
+    for (;;) {
+        err = certs_reach(host, port, &fd, why);
+        if (err != Q_OK)
+            return err;
+        err = exchange_open(&x, side, fd, request->size > 0 ? PATIENCE_MS : QUESTION_PATIENCE_MS);
+        if (err != Q_ERR_CLOSED || clock_monotonic_ms() >= until_ms)
+            break;
+        exchange_close(&x);
+        poll(NULL, 0, CROWD_PAUSE_MS);
+    }
     if (err == Q_OK)
         err = talk(&x, request, answer);
     if (err != Q_OK) {

@@ -11,21 +11,22 @@
 #define FILE_SIZE (CLUSTER_IDENTITY_TEXT_SIZE + sizeof(ENDING))
 #define LIST_SIZE 512
 
-struct reading {
-    const struct certs_folder *folder;
-    struct identities *out;
-};
+/* The name of the cluster with this identity; NULL if it is unknown. */
+static const char *name_of(const struct identities *identities, const struct cluster_identity *identity)
+{
+    for (size_t i = 0; i < identities->count; i++) {
+        if (cluster_identity_equal(&identities->items[i].identity, identity))
+            return identities->items[i].name;
+    }
+    return NULL;
+}
 
 static void note(struct identities *to, const char *name, const struct cluster_identity *identity)
 {
     struct identities_entry *grown;
 
-    if (!cluster_identity_is_set(identity) || certs_name_fault(name) != NULL)
+    if (!cluster_identity_is_set(identity) || certs_name_fault(name) != NULL || name_of(to, identity) != NULL)
         return;
-    for (size_t i = 0; i < to->count; i++) {
-        if (cluster_identity_equal(&to->items[i].identity, identity))
-            return;
-    }
     grown = realloc(to->items, (to->count + 1) * sizeof(*grown));
     if (grown == NULL) {
         to->failed = true;
@@ -37,19 +38,16 @@ static void note(struct identities *to, const char *name, const struct cluster_i
     snprintf(grown->name, sizeof(grown->name), "%s", name);
 }
 
-static void note_file(void *context, const char *file)
+static void note_file(struct identities *to, const struct certs_folder *folder, const char *file)
 {
-    const struct reading *reading = context;
     struct cluster_identity identity;
-    struct q_failure ignored;
     char *name;
     size_t size;
 
-    if (strlen(file) != FILE_SIZE - 2 || strcmp(file + CLUSTER_IDENTITY_TEXT_SIZE - 1, ENDING) != 0 ||
-        !cluster_identity_parse(file, CLUSTER_IDENTITY_TEXT_SIZE - 1, &identity) ||
-        certs_folder_read(reading->folder, file, &name, &size, &ignored) != Q_OK)
+    if (!cluster_identity_parse(file, strlen(file) - strlen(ENDING), &identity) ||
+        certs_folder_read(folder, file, &name, &size, NULL) != Q_OK)
         return;
-    note(reading->out, name, &identity);
+    note(to, name, &identity);
     free(name);
 }
 
@@ -67,11 +65,12 @@ static void note_certificate(struct identities *to, const X509 *cert)
 enum q_err identities_read(const struct certs_folder *folder, const STACK_OF(X509) * issued,
                            struct identities *out, struct q_failure *why)
 {
-    struct reading reading = {folder, out};
-    enum q_err err;
+    DIR *dir;
+    enum q_err err = certs_folder_list(folder, ".", &dir, why);
 
     *out = (struct identities){0};
-    err = certs_folder_each(folder, ".", note_file, &reading, why);
+    for (const char *file; (file = certs_folder_next(dir, "*" ENDING)) != NULL;)
+        note_file(out, folder, file);
     for (int i = 0; i < sk_X509_num(issued); i++)
         note_certificate(out, sk_X509_value(issued, i));
     return err == Q_OK && out->failed ? certs_fail_memory(why) : err;
@@ -103,17 +102,6 @@ static enum q_err refuse(const struct identities *identities, const char *name, 
         name, used > 0 ? list : "none");
 }
 
-static enum q_err accept_unknown(const struct identities *identities, const struct cluster_identity *identity,
-                                 struct q_failure *why)
-{
-    for (size_t i = 0; i < identities->count; i++) {
-        if (cluster_identity_equal(&identities->items[i].identity, identity))
-            return q_fail(why, Q_ERR_INVALID, "This identity is that of the cluster \"%s\".",
-                          identities->items[i].name);
-    }
-    return Q_OK;
-}
-
 enum q_err identities_choose(const struct identities *identities, const char *name, const char *wanted,
                              struct cluster_identity *identity, bool *known, struct q_failure *why)
 {
@@ -135,9 +123,12 @@ enum q_err identities_choose(const struct identities *identities, const char *na
         return Q_OK;
     if (count == 0 && wanted == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND, "There is no cluster named \"%s\".", name);
-    if (count == 0 && cluster_identity_parse(wanted, strlen(wanted), identity))
-        return accept_unknown(identities, identity, why);
-    return refuse(identities, name, why);
+    if (count > 0 || !cluster_identity_parse(wanted, strlen(wanted), identity))
+        return refuse(identities, name, why);
+    if (name_of(identities, identity) == NULL)
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID, "This identity is that of the cluster \"%s\".",
+                  name_of(identities, identity));
 }
 
 enum q_err identities_add(struct certs_folder *folder, const char *name,

@@ -84,10 +84,9 @@ enum q_err invitation_write(struct certs_folder *folder, const struct invitation
                             struct q_failure *why)
 {
     char name[FILE_SIZE], *text = NULL;
-    struct q_buf pem;
+    struct q_buf pem = {0};
     enum q_err err;
 
-    q_buf_init(&pem);
     err = encode(invitation, &pem, &text, why);
     if (err == Q_OK)
         err = certs_folder_write(folder, file_of(invitation->id, name), text, strlen(text), CERTS_MODE_SECRET,
@@ -107,7 +106,6 @@ static bool decode(const json_t *json, struct invitation *out)
     const char *code, *cluster, *identity, *node, *from, *pem;
     json_int_t created, expires, used;
     STACK_OF(X509) *certificates = NULL;
-    struct q_failure ignored;
 
     if (json_unpack((json_t *)(uintptr_t)json, "{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:s, s:s}", "code", &code,
                     "cluster", &cluster, "identity", &identity, "node", &node, "created", &created, "expires",
@@ -121,7 +119,7 @@ static bool decode(const json_t *json, struct invitation *out)
     out->created_ms = created;
     out->expires_s = expires;
     out->used_s = used;
-    if (used != 0 && certs_decode_certificates("it", pem, strlen(pem), &certificates, &ignored) == Q_OK)
+    if (used != 0 && certs_decode_certificates("it", pem, strlen(pem), &certificates, NULL) == Q_OK)
         out->certificate = sk_X509_shift(certificates);
     sk_X509_pop_free(certificates, X509_free);
     return (out->certificate != NULL) == (used != 0);
@@ -160,47 +158,43 @@ enum q_err invitation_remove(struct certs_folder *folder, const struct invitatio
 
 /* ---- all ----------------------------------------------------------------------------------------------- */
 
-struct reading {
-    const struct certs_folder *folder;
-    struct invitation *list;
-    bool failed; /* no memory */
-};
-
-static void read_one(void *context, const char *name)
-{
-    struct reading *reading = context;
-    struct q_failure damaged;
-    struct invitation *one;
-    char id[CODE_ID_SIZE] = "";
-
-    if (strlen(name) != CODE_ID_SIZE - 1 + strlen(ENDING) || strcmp(name + CODE_ID_SIZE - 1, ENDING) != 0)
-        return;
-    memcpy(id, name, sizeof(id) - 1);
-    one = malloc(sizeof(*one));
-    if (one == NULL) {
-        reading->failed = true;
-    } else if (invitation_read(reading->folder, id, one, &damaged) == Q_OK) {
-        one->next = reading->list;
-        reading->list = one;
-    } else {
-        free(one);
-    }
-}
-
 enum q_err invitations_read(const struct certs_folder *folder, struct invitation **list,
                             struct q_failure *why)
 {
-    struct reading reading = {.folder = folder};
-    enum q_err err = certs_folder_each(folder, ".", read_one, &reading, why);
+    DIR *dir;
+    enum q_err err = certs_folder_list(folder, ".", &dir, why);
 
-    if (err == Q_OK && reading.failed)
-        err = certs_fail_memory(why);
-    if (err != Q_OK) {
-        invitations_free(reading.list);
-        reading.list = NULL;
+    *list = NULL;
+    for (const char *name; (name = certs_folder_next(dir, "*" ENDING)) != NULL;) {
+        struct invitation *one = malloc(sizeof(*one));
+        char id[CODE_ID_SIZE];
+
+        copy(id, sizeof(id), name);
+        if (one == NULL) {
+            err = certs_fail_memory(why);
+        } else if (strcmp(name + strlen(id), ENDING) == 0 && invitation_read(folder, id, one, NULL) == Q_OK) {
+            one->next = *list;
+            *list = one;
+        } else {
+            free(one);
+        }
     }
-    *list = reading.list;
+    if (err != Q_OK) {
+        invitations_free(*list);
+        *list = NULL;
+    }
     return err;
+}
+
+struct invitation *invitations_readable(void)
+{
+    struct invitation *list = NULL;
+    struct certs_folder folder;
+
+    if (certs_folder_open(&folder, INVITATIONS_DIR, CERTS_READ, NULL, NULL) == Q_OK)
+        (void)invitations_read(&folder, &list, NULL);
+    certs_folder_close(&folder);
+    return list;
 }
 
 void invitations_free(struct invitation *list)
@@ -218,14 +212,8 @@ enum q_err invitations_issued(const struct certs_authority *authority, STACK_OF(
                               size_t *unreadable, struct q_failure *why)
 {
     enum q_err err = certs_authority_issued(authority, out, unreadable, why);
-    struct invitation *list = NULL;
-    struct q_failure ignored;
-    struct certs_folder folder;
+    struct invitation *list = err == Q_OK ? invitations_readable() : NULL;
 
-    if (err == Q_OK && certs_folder_open(&folder, INVITATIONS_DIR, CERTS_READ, NULL, &ignored) == Q_OK) {
-        (void)invitations_read(&folder, &list, &ignored);
-        certs_folder_close(&folder);
-    }
     for (struct invitation *one = list; one != NULL; one = one->next) {
         if (one->certificate != NULL && !certs_authority_has_record(authority, one->certificate) &&
             sk_X509_push(*out, one->certificate) > 0)

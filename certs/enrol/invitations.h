@@ -58,6 +58,8 @@ enum q_err invitation_remove(struct certs_folder *folder, const struct invitatio
  * invitations_free. */
 enum q_err invitations_read(const struct certs_folder *folder, struct invitation **list,
                             struct q_failure *why);
+/* The same for INVITATIONS_DIR, without a lock; NULL if the caller may not read it. */
+struct invitation *invitations_readable(void);
 void invitations_free(struct invitation *list);
 
 /*

@@ -2,14 +2,12 @@
 #include "certs/enrol/join.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
 #include "certs/enrol/ask.h"
 #include "certs/store/folder.h"
 #include "certs/store/node_store.h"
-#include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
 #include "common/tls/peer_names.h"
@@ -29,36 +27,6 @@ struct joining {
 
 /* ---- the key ------------------------------------------------------------------------------------------- */
 
-static enum q_err read_key(struct joining *j, const struct certs_folder *folder)
-{
-    char *bytes;
-    size_t size;
-    enum q_err err = certs_folder_read(folder, j->pending, &bytes, &size, j->why);
-
-    if (err != Q_OK)
-        return err;
-    err = certs_decode_key(j->pending, bytes, size, &j->key, j->why);
-    explicit_bzero(bytes, size);
-    free(bytes);
-    return err;
-}
-
-static enum q_err write_key(struct joining *j, struct certs_folder *folder)
-{
-    struct q_buf bytes;
-    enum q_err err = certs_key_new(&j->key, j->why);
-
-    if (err != Q_OK)
-        return err;
-    q_buf_init(&bytes);
-    err = certs_encode_pem_key(j->key, &bytes, j->why);
-    if (err == Q_OK)
-        err = certs_folder_write(folder, j->pending, q_buf_bytes(&bytes), bytes.size, CERTS_MODE_SECRET,
-                                 j->why);
-    certs_buf_clean(&bytes);
-    return err;
-}
-
 /* That of an interrupted run, for which the arbiter may have made the certificate already; else a new one. */
 static enum q_err prepare_key(struct joining *j)
 {
@@ -73,7 +41,11 @@ static enum q_err prepare_key(struct joining *j)
     snprintf(j->pending, sizeof(j->pending), "enrol-%s.key", id);
     j->key_is_unseen = !certs_folder_has(&folder, j->pending);
     puts(j->key_is_unseen ? "Making a key" : "Going on with the key of an interrupted run");
-    err = j->key_is_unseen ? write_key(j, &folder) : read_key(j, &folder);
+    err = j->key_is_unseen ? certs_key_new(&j->key, j->why)
+                           : certs_folder_read_pem(&folder, j->pending, NULL, &j->key, j->why);
+    if (err == Q_OK && j->key_is_unseen)
+        err = certs_folder_write_pem(&folder, j->pending, (struct certs_identity){.key = j->key},
+                                     CERTS_MODE_SECRET, j->why);
     certs_folder_close(&folder);
     return err;
 }
@@ -99,10 +71,9 @@ static enum q_err ask(struct joining *j, struct ask_answer *answer)
     const struct exchange_side side = {.own = params->code != NULL ? &nothing : &j->present,
                                        .code = params->code != NULL ? j->code : NULL};
     X509_REQ *request = NULL;
-    struct q_buf pem;
+    struct q_buf pem = {0};
     enum q_err err = certs_request_new(j->key, j->cluster, params->node, &request, j->why);
 
-    q_buf_init(&pem);
     if (err == Q_OK)
         err = certs_encode_request(request, true, &pem, j->why);
     if (err == Q_OK)
@@ -148,24 +119,12 @@ static enum q_err refused(struct joining *j, const struct ask_answer *answer)
         answer->reason, ended ? "" : ".", own);
 }
 
-/* Whether the store trusts one of these already: then they are the same arbiter's, which may be changing its
- * authority. */
-static bool knows_one_of(const STACK_OF(X509) * there, const STACK_OF(X509) * given)
-{
-    for (int i = 0; i < sk_X509_num(there); i++) {
-        if (certs_on_list(sk_X509_value(there, i), given))
-            return true;
-    }
-    return false;
-}
-
 /* Codes are easily mixed up. */
 static void note_other_name(const struct join_params *params, const X509 *cert)
 {
     struct tls_peer_names *names;
-    struct q_failure reason;
 
-    if (params->code == NULL || params->node == NULL || tls_peer_names_new(cert, &names, &reason) != Q_OK)
+    if (params->code == NULL || params->node == NULL || tls_peer_names_new(cert, &names, NULL) != Q_OK)
         return;
     if (names->node[0] != '\0' && strcmp(names->node, params->node) != 0)
         printf(
@@ -179,8 +138,9 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
 {
     struct certs_identity identity = {
         .cert = sk_X509_shift(answer->certificates), .key = j->key, .authorities = answer->certificates};
+    /* If the store trusts one of these authorities, this is the same arbiter, perhaps changing its authority. */
     bool replace = j->params->replace || j->params->code == NULL || sk_X509_num(j->present.authorities) < 1 ||
-                   knows_one_of(j->present.authorities, identity.authorities);
+                   certs_count_on_list(j->present.authorities, identity.authorities) > 0;
     enum q_err err = Q_OK;
 
     if (identity.cert == NULL || X509_check_private_key(identity.cert, identity.key) != 1)

@@ -61,12 +61,11 @@ static enum q_err add_entry(const struct revoke_params *params, const struct rev
                             struct certs_authority *authority, struct q_failure *why)
 {
     struct revocations list;
-    struct q_buf text;
+    struct q_buf text = {0};
     enum q_err err = revoked_read(params->place->dir, &list, why);
 
     if (err != Q_OK)
         return err;
-    q_buf_init(&text);
     err = revocations_add(&list, revocation);
     if (err == Q_OK)
         revocations_encode(&list, &text);

@@ -19,6 +19,7 @@
 #include "certs/x509/issue.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/text.h"
 #include "common/tls/peer_names.h"
 
 #define REQUEST_SIZE_MAX 8192
@@ -56,14 +57,13 @@ static enum q_err refuse_revoked(struct session *v, const char *what)
 static bool find_code(void *context, const char *id, char code[CODE_SIZE])
 {
     const struct session *v = context;
-    struct q_failure ignored;
     struct certs_folder folder;
     struct invitation one;
     bool found = false;
 
-    if (certs_folder_open(&folder, v->setting->invitations, CERTS_READ, NULL, &ignored) != Q_OK)
+    if (certs_folder_open(&folder, v->setting->invitations, CERTS_READ, NULL, NULL) != Q_OK)
         return false;
-    if (invitation_read(&folder, id, &one, &ignored) == Q_OK) {
+    if (invitation_read(&folder, id, &one, NULL) == Q_OK) {
         found = one.code[0] != '\0';
         memcpy(code, one.code, CODE_SIZE);
         invitation_fini(&one);
@@ -159,10 +159,9 @@ static int64_t lifetime_of(const X509 *cert)
 static bool is_record_of_the_future(const struct certs_folder *folder, const char *id, int64_t now_ms)
 {
     struct invitation former;
-    struct q_failure ignored;
     uint64_t serial = 0;
 
-    if (invitation_read(folder, id, &former, &ignored) != Q_OK)
+    if (invitation_read(folder, id, &former, NULL) != Q_OK)
         return false;
     if (former.certificate != NULL)
         (void)ASN1_INTEGER_get_uint64(&serial, X509_get0_serialNumber(former.certificate));
@@ -272,16 +271,13 @@ static enum q_err decide(struct session *v, const struct q_buf *request)
  * to trust. */
 static void answer(struct session *v, enum q_err err)
 {
-    char line[sizeof(v->why.text) + 64];
-    struct q_buf text;
+    struct q_buf text = {0};
 
-    snprintf(line, sizeof(line), "%" PRId64 " %s%s\n", clock_wall_ms(),
-             err == Q_OK           ? "granted"
-             : err == Q_ERR_ACCESS ? "refused "
-                                   : "failed",
-             err == Q_ERR_ACCESS ? v->why.text : "");
-    q_buf_init(&text);
-    q_buf_append(&text, line, strlen(line));
+    text_append(&text, "%" PRId64 " %s%s\n", clock_wall_ms(),
+                err == Q_OK           ? "granted"
+                : err == Q_ERR_ACCESS ? "refused "
+                                      : "failed",
+                err == Q_ERR_ACCESS ? v->why.text : "");
     if (err == Q_OK && v->cert != NULL &&
         (certs_encode_pem(v->cert, &text, &v->why) != Q_OK ||
          certs_encode_pem_list(certs_authority_identity(v->authority)->authorities, &text, &v->why) != Q_OK))
@@ -309,11 +305,10 @@ static void log_result(const struct session *v, bool asked, enum q_err err)
 static bool talk(struct session *v, const struct certs_identity *own, int fd)
 {
     const struct exchange_side side = {.own = own, .find_code = find_code, .context = v};
-    struct q_buf request;
+    struct q_buf request = {0};
     bool known = false;
     enum q_err err;
 
-    q_buf_init(&request);
     err = exchange_open(&v->exchange, &side, fd, SERVE_PATIENCE_MS);
     if (err == Q_OK)
         err = exchange_receive(&v->exchange, &request, REQUEST_SIZE_MAX);

@@ -24,13 +24,8 @@ struct certs_extension {
     const char *value;
 };
 
-struct certs_profile {
-    const struct certs_extension *extensions; /* key identifiers and alternative names are added */
-    size_t extension_count;
-    int64_t lifetime_s; /* unless another one is asked for */
-};
-
-const struct certs_profile *certs_profile(enum certs_kind kind);
+/* Ended by a NULL name. The issuer adds key identifiers and alternative names. */
+const struct certs_extension *certs_extensions(enum certs_kind kind);
 
 /* As the packaged scripts have it: 1200 months. Certificates that renew themselves are given less. */
 #define CERTS_LIFETIME_DEFAULT_S ((int64_t)36525 * 86400)
@@ -46,11 +41,10 @@ struct certs_validity {
 };
 
 /*
- * The validity of a certificate made at `now` for lifetime_s (0: the profile's; else CERTS_LIFETIME_MIN_S to
+ * The validity of a certificate made at `now` for lifetime_s (0: the default; else CERTS_LIFETIME_MIN_S to
  * _MAX_S, which the caller has checked), never beyond the issuer's end. issuer_not_after: INT64_MAX for a
  * self-signed one. False if the issuer itself has ended by now.
  */
-bool certs_validity(enum certs_kind kind, int64_t now, int64_t lifetime_s, int64_t issuer_not_after,
-                    struct certs_validity *out);
+bool certs_validity(int64_t now, int64_t lifetime_s, int64_t issuer_not_after, struct certs_validity *out);
 
 #endif

@@ -155,41 +155,17 @@ static enum q_err complete(struct store_material *m, const struct certs_folder *
 enum q_err certs_authority_create(const struct certs_place *place,
                                   const struct certs_authority_params *params, struct q_failure *why)
 {
-    struct store_material material = {0};
-    struct certs_folder folder;
-    enum q_err err = store_open(&folder, place, &authority_owner, CERTS_CREATE, why);
+    struct certs_store store;
+    enum q_err err = store_load(&store, place, &authority_owner, CERTS_CREATE, why);
 
-    if (err != Q_OK)
-        return err;
-    err = store_form(place)->load(&folder, &authority_owner, &material, why);
     if (err == Q_OK)
-        err = complete(&material, &folder, params, why);
+        err = complete(&store.material, &store.folder, params, why);
     if (err == Q_OK)
-        err = store_form(place)->save(&folder, &authority_owner, &material, why);
-    store_material_fini(&material);
-    certs_folder_close(&folder);
-    return err;
+        err = store_save(&store, &store.material, why);
+    return store_close(&store, err);
 }
 
 /* --- Using a store --------------------------------------------------------------------------------- */
-
-static enum q_err open_store(struct certs_authority *a, const struct certs_place *place,
-                             struct q_failure *why)
-{
-    enum q_err err = store_open(&a->folder, place, &authority_owner, a->access, why);
-
-    if (err == Q_OK)
-        err = a->form->load(&a->folder, &authority_owner, &a->material, why);
-    if (err != Q_OK)
-        return err;
-    if (authority_signing(&a->material) == NULL)
-        return q_fail(why, Q_ERR_NOT_FOUND,
-                      "The certificates in %s are not complete: there is no authority. Run "
-                      "corosync-qnetd-certutil -i to "
-                      "complete them.",
-                      place->dir);
-    return Q_OK;
-}
 
 enum q_err certs_authority_open(const struct certs_place *place, enum certs_access access,
                                 struct certs_authority **out, struct q_failure *why)
@@ -200,8 +176,13 @@ enum q_err certs_authority_open(const struct certs_place *place, enum certs_acce
     *out = NULL;
     if (a == NULL)
         return certs_fail_memory(why);
-    *a = (struct certs_authority){.form = store_form(place), .access = access, .folder = CERTS_FOLDER_CLOSED};
-    err = open_store(a, place, why);
+    a->access = access;
+    err = store_load(&a->store, place, &authority_owner, access, why);
+    if (err == Q_OK && authority_signing(&a->store.material) == NULL)
+        err = q_fail(why, Q_ERR_NOT_FOUND,
+                     "The certificates in %s are not complete: there is no authority. Run "
+                     "corosync-qnetd-certutil -i to complete them.",
+                     place->dir);
     if (err != Q_OK) {
         certs_authority_close(a);
         return err;
@@ -212,31 +193,29 @@ enum q_err certs_authority_open(const struct certs_place *place, enum certs_acce
 
 void certs_authority_close(struct certs_authority *authority)
 {
-    if (authority == NULL)
-        return;
-    store_material_fini(&authority->material);
-    certs_folder_close(&authority->folder);
+    if (authority != NULL)
+        store_close(&authority->store, Q_OK);
     free(authority);
 }
 
 bool certs_authority_can_sign(const struct certs_authority *authority)
 {
-    return authority->material.authority_key != NULL;
+    return authority->store.material.authority_key != NULL;
 }
 
 X509 *certs_authority_certificate(const struct certs_authority *authority)
 {
-    return authority_signing(&authority->material);
+    return authority_signing(&authority->store.material);
 }
 
 const struct certs_identity *certs_authority_identity(const struct certs_authority *authority)
 {
-    return &authority->material.own;
+    return &authority->store.material.own;
 }
 
 bool certs_authority_trusts(const struct certs_authority *authority, X509 *cert)
 {
-    STACK_OF(X509) *trusted = authority->material.own.authorities;
+    STACK_OF(X509) *trusted = authority->store.material.own.authorities;
     bool found = false;
 
     for (int i = 0; !found && i < sk_X509_num(trusted); i++)
@@ -250,7 +229,7 @@ bool certs_authority_trusts(const struct certs_authority *authority, X509 *cert)
 enum q_err certs_authority_now_ms(const struct certs_authority *a, int64_t *now_ms, struct q_failure *why)
 {
     struct revocations revoked;
-    enum q_err err = revoked_read(a->folder.path, &revoked, why);
+    enum q_err err = revoked_read(a->store.folder.path, &revoked, why);
 
     *now_ms = revocations_next_ms(&revoked, clock_wall_ms());
     revocations_fini(&revoked);
@@ -260,7 +239,7 @@ enum q_err certs_authority_now_ms(const struct certs_authority *a, int64_t *now_
 enum q_err certs_authority_check_case(const struct certs_authority *a, const char *cluster_name,
                                       struct q_failure *why)
 {
-    return issued_check_case(&a->folder, cluster_name, why);
+    return issued_check_case(&a->store.folder, cluster_name, why);
 }
 
 static enum q_err check_order(const struct certs_authority *a, const struct certs_order *order,
@@ -276,20 +255,20 @@ static enum q_err check_order(const struct certs_authority *a, const struct cert
         (order->lifetime_s < CERTS_LIFETIME_MIN_S || order->lifetime_s > CERTS_LIFETIME_MAX_S))
         return q_fail(why, Q_ERR_INVALID, "A certificate cannot be valid for %lld seconds.",
                       (long long)order->lifetime_s);
-    if (a->material.authority_key == NULL)
+    if (a->store.material.authority_key == NULL)
         return q_fail(
             why, Q_ERR_NOT_FOUND,
             "The private key of the certificate authority is not in %s: it signs elsewhere. Have the request "
             "signed there, as docs/certificates.md says under \"Someone else's authority\".",
-            a->folder.path);
+            a->store.folder.path);
     return certs_authority_check_case(a, order->common_name, why);
 }
 
 enum q_err certs_authority_issue(struct certs_authority *a, const struct certs_order *client, X509 **out,
                                  struct q_failure *why)
 {
-    const struct certs_signer signer = {.cert = authority_signing(&a->material),
-                                        .key = a->material.authority_key};
+    const struct certs_signer signer = {.cert = authority_signing(&a->store.material),
+                                        .key = a->store.material.authority_key};
     struct certs_order order = *client;
     int64_t made_ms = 0;
     enum q_err err = check_order(a, client, why);
@@ -315,25 +294,25 @@ enum q_err certs_authority_issue(struct certs_authority *a, const struct certs_o
 enum q_err certs_authority_record(struct certs_authority *a, X509 *cert, struct q_failure *why)
 {
     assert(a->access == CERTS_CHANGE);
-    return certs_authority_has_record(a, cert) ? Q_OK : issued_add(&a->folder, cert, why);
+    return certs_authority_has_record(a, cert) ? Q_OK : issued_add(&a->store.folder, cert, why);
 }
 
 bool certs_authority_has_record(const struct certs_authority *a, const X509 *cert)
 {
-    return issued_has_number(&a->folder, cert);
+    return issued_has_number(&a->store.folder, cert);
 }
 
 enum q_err certs_authority_write(struct certs_authority *a, const char *name, const void *bytes, size_t size,
                                  struct q_failure *why)
 {
     assert(a->access == CERTS_CHANGE);
-    return certs_folder_write(&a->folder, name, bytes, size, CERTS_MODE_SHARED, why);
+    return certs_folder_write(&a->store.folder, name, bytes, size, CERTS_MODE_SHARED, why);
 }
 
 /* Nodes may use the certificate in the file for years, so it must be on record. */
 static enum q_err keep_exported(struct certs_authority *a, const char *name, struct q_failure *why)
 {
-    X509 *cert = issued_read(&a->folder, name);
+    X509 *cert = issued_read(&a->store.folder, name);
     enum q_err err =
         cert != NULL && certs_authority_trusts(a, cert) ? certs_authority_record(a, cert, why) : Q_OK;
 
@@ -342,32 +321,28 @@ static enum q_err keep_exported(struct certs_authority *a, const char *name, str
 }
 
 enum q_err certs_authority_export(struct certs_authority *a, const char *cluster_name, X509 *cert,
-                                  char **path, struct q_failure *why)
+                                  char path[CERTS_PATH_SIZE], struct q_failure *why)
 {
-    bool pem = a->form == &store_form_pem;
-    struct q_buf bytes;
-    char *name;
+    bool pem = a->store.form == &store_form_pem;
+    struct q_buf bytes = {0};
+    char name[CERTS_CLUSTER_NAME_LENGTH_MAX + sizeof("cluster-.pem")];
     enum q_err err;
 
     assert(a->access == CERTS_CHANGE && certs_name_fault(cluster_name) == NULL);
-    *path = NULL;
-    if (asprintf(&name, "cluster-%s%s", cluster_name, pem ? ".pem" : ".crt") < 0)
-        return certs_fail_memory(why);
-    q_buf_init(&bytes);
+    snprintf(name, sizeof(name), "cluster-%s%s", cluster_name, pem ? ".pem" : ".crt");
+    certs_path(a->store.folder.path, name, path);
     err = keep_exported(a, name, why);
     if (err == Q_OK)
         err = pem ? certs_encode_pem(cert, &bytes, why) : certs_encode_der(cert, &bytes, why);
     if (err == Q_OK)
-        err = certs_folder_write(&a->folder, name, q_buf_bytes(&bytes), bytes.size, CERTS_MODE_SHARED, why);
+        err = certs_folder_write(&a->store.folder, name, q_buf_bytes(&bytes), bytes.size, CERTS_MODE_SHARED,
+                                 why);
     q_buf_fini(&bytes);
-    if (err == Q_OK && (*path = certs_folder_path(&a->folder, name)) == NULL)
-        err = certs_fail_memory(why);
-    free(name);
     return err;
 }
 
 enum q_err certs_authority_issued(const struct certs_authority *a, STACK_OF(X509) * *out, size_t *unreadable,
                                   struct q_failure *why)
 {
-    return issued_all(&a->folder, out, unreadable, why);
+    return issued_all(&a->store.folder, out, unreadable, why);
 }

@@ -54,7 +54,7 @@ enum q_err certs_authority_import(const struct certs_place *place, const struct 
 enum q_err certs_authority_convert(const struct certs_place *source, const struct certs_place *target,
                                    struct q_failure *why);
 
-/* Q_ERR_NOT_FOUND: no store there, or one without authority. To be closed. */
+/* Q_ERR_NOT_FOUND: no store there, or one without authority. Borrows place->dir until it is closed. */
 enum q_err certs_authority_open(const struct certs_place *place, enum certs_access access,
                                 struct certs_authority **out, struct q_failure *why);
 
@@ -105,12 +105,12 @@ enum q_err certs_authority_write(struct certs_authority *authority, const char *
                                  size_t size, struct q_failure *why);
 
 /*
- * Write cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the packaged flow carries on; *path is
- * its absolute path, on the heap. A former one is replaced: its copy stays in issued/, or gets there if the
+ * Write cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the packaged flow carries on; `path` gets
+ * its absolute path. A former one is replaced: its copy stays in issued/, or gets there if the
  * packaged script has signed it. Needs CERTS_CHANGE.
  */
 enum q_err certs_authority_export(struct certs_authority *authority, const char *cluster_name, X509 *cert,
-                                  char **path, struct q_failure *why);
+                                  char path[CERTS_PATH_SIZE], struct q_failure *why);
 
 /*
  * Every certificate in issued/, by ascending serial number, and the newest cluster-NAME.crt of clusters that

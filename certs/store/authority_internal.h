@@ -10,10 +10,8 @@
 extern const struct store_owner authority_owner;
 
 struct certs_authority {
-    const struct store_form *form;
+    struct certs_store store;
     enum certs_access access;
-    struct certs_folder folder;
-    struct store_material material;
 };
 
 /*

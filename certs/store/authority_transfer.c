@@ -6,43 +6,27 @@
 #include "certs/x509/chain.h"
 #include "certs/store/issued.h"
 
-/* Q_ERR_BUSY unless the store has nothing that its own authority has signed. */
-static enum q_err check_replaceable(const struct certs_folder *folder, const struct store_form *form,
-                                    struct q_failure *why)
-{
-    struct store_material there = {0};
-    enum q_err err = form->load(folder, &authority_owner, &there, why);
-
-    if (err == Q_OK && there.authority_key != NULL)
-        err = q_fail(why, Q_ERR_BUSY,
-                     "The arbiter has an authority of its own in %s, whose certificates its clusters "
-                     "use. To change to "
-                     "another one, move that directory away first; every cluster then needs a "
-                     "certificate of the new one.",
-                     folder->path);
-    store_material_fini(&there);
-    return err;
-}
-
 enum q_err certs_authority_import(const struct certs_place *place, const struct certs_identity *server,
                                   struct q_failure *why)
 {
-    const struct store_form *form = store_form(place);
     struct store_material material = {.own = *server};
-    struct certs_folder folder;
+    struct certs_store store;
     enum q_err err = chain_check_authorities(server->authorities, why);
 
     if (err == Q_OK)
         err = chain_check_server(server, why);
-    if (err == Q_OK)
-        err = store_open(&folder, place, &authority_owner, CERTS_CREATE, why);
     if (err != Q_OK)
         return err;
-    err = check_replaceable(&folder, form, why);
+    err = store_load(&store, place, &authority_owner, CERTS_CREATE, why);
+    if (err == Q_OK && store.material.authority_key != NULL)
+        err = q_fail(why, Q_ERR_BUSY,
+                     "The arbiter has an authority of its own in %s, whose certificates its clusters use. To "
+                     "change to another one, move that directory away first; every cluster then needs a "
+                     "certificate of the new one.",
+                     place->dir);
     if (err == Q_OK)
-        err = form->save(&folder, &authority_owner, &material, why);
-    certs_folder_close(&folder);
-    return err;
+        err = store_save(&store, &material, why);
+    return store_close(&store, err);
 }
 
 /* --- Conversion ------------------------------------------------------------------------------------- */
@@ -79,36 +63,22 @@ static enum q_err copy_records(const struct certs_folder *from, struct certs_fol
     return err == Q_OK ? copy_file(from, to, CERTS_PACKAGED_COUNT, why) : err;
 }
 
-static enum q_err convert_into(const struct certs_folder *from, const struct certs_place *source,
-                               struct certs_folder *to, const struct certs_place *target,
-                               struct q_failure *why)
-{
-    struct store_material material = {0};
-    enum q_err err = store_form(source)->load(from, &authority_owner, &material, why);
-
-    if (err == Q_OK && (sk_X509_num(material.own.authorities) < 1 || material.own.cert == NULL))
-        err = q_fail(why, Q_ERR_NOT_FOUND, "The certificates in %s are not complete.", source->dir);
-    if (err == Q_OK)
-        err = copy_records(from, to, why);
-    if (err == Q_OK)
-        err = store_form(target)->save(to, &authority_owner, &material, why);
-    store_material_fini(&material);
-    return err;
-}
-
 enum q_err certs_authority_convert(const struct certs_place *source, const struct certs_place *target,
                                    struct q_failure *why)
 {
-    struct certs_folder from, to;
+    struct certs_store from, to = {.folder = CERTS_FOLDER_CLOSED};
     enum q_err err = store_open(&from, source, &authority_owner, CERTS_READ, why);
 
-    if (err != Q_OK)
-        return err;
-    err = store_open(&to, target, &authority_owner, CERTS_CREATE, why);
-    if (err == Q_OK) {
-        err = convert_into(&from, source, &to, target, why);
-        certs_folder_close(&to);
-    }
-    certs_folder_close(&from);
-    return err;
+    if (err == Q_OK)
+        err = store_open(&to, target, &authority_owner, CERTS_CREATE, why);
+    if (err == Q_OK) /* only now: the target's lock, in the parent directory, covers both */
+        err = from.form->load(&from.folder, &authority_owner, &from.material, why);
+    if (err == Q_OK && (sk_X509_num(from.material.own.authorities) < 1 || from.material.own.cert == NULL))
+        err = q_fail(why, Q_ERR_NOT_FOUND, "The certificates in %s are not complete.", source->dir);
+    if (err == Q_OK)
+        err = copy_records(&from.folder, &to.folder, why);
+    if (err == Q_OK)
+        err = store_save(&to, &from.material, why);
+    store_close(&to, err);
+    return store_close(&from, err);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "certs/store/folder.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <grp.h>
 #include <libgen.h>
 #include <stdio.h>
@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "certs/x509/decode.h"
+#include "certs/x509/encode.h"
 #include "common/file.h"
 
 #define PARENT_MODE 0755
@@ -28,24 +29,12 @@
 
 unsigned certs_folder_patience_ms = 20000;
 
-char *certs_folder_path(const struct certs_folder *folder, const char *name)
-{
-    char *path;
-
-    return asprintf(&path, "%s/%s", folder->path, name) < 0 ? NULL : path;
-}
-
 static enum q_err fail_at(const struct certs_folder *folder, const char *what, const char *name,
                           struct q_failure *why)
 {
-    int reason = errno;
-    char *path = certs_folder_path(folder, name);
-    enum q_err err;
+    char path[CERTS_PATH_SIZE];
 
-    errno = reason;
-    err = certs_fail_errno(why, what, path != NULL ? path : name);
-    free(path);
-    return err;
+    return certs_fail_errno(why, what, certs_path(folder->path, name, path));
 }
 
 /* --- Opening ---------------------------------------------------------------------------------------- */
@@ -58,33 +47,18 @@ static const char *leaf(const char *name)
     return slash != NULL ? slash + 1 : name;
 }
 
-/* The directory that holds path; on the heap. */
-static char *parent_of(const char *path)
-{
-    char *copy = strdup(path);
-    char *parent = copy != NULL ? strdup(dirname(copy)) : NULL;
-
-    free(copy);
-    return parent;
-}
-
 /* mkdir -p. New ones are visible to all, whatever the umask: the secret is in the folder below. */
-static enum q_err make_parents(char *path, struct q_failure *why)
+static enum q_err make_parents(const char *path, struct q_failure *why)
 {
     enum q_err err = Q_OK;
     mode_t old = umask(S_IWGRP | S_IWOTH);
+    char part[CERTS_PATH_SIZE];
 
-    for (char *slash = path + 1; err == Q_OK; slash++) {
-        char end = *slash;
-
-        if (end != '/' && end != '\0')
-            continue;
-        *slash = '\0';
-        if (mkdir(path, PARENT_MODE) != 0 && errno != EEXIST)
-            err = certs_fail_errno(why, "Cannot create the directory", path);
-        *slash = end;
-        if (end == '\0')
-            break;
+    for (const char *end = path; err == Q_OK && *end != '\0';) {
+        end = strchrnul(end + 1, '/');
+        snprintf(part, sizeof(part), "%.*s", (int)(end - path), path);
+        if (mkdir(part, PARENT_MODE) != 0 && errno != EEXIST)
+            err = certs_fail_errno(why, "Cannot create the directory", part);
     }
     umask(old);
     return err;
@@ -186,23 +160,28 @@ static enum q_err take_lock(struct certs_folder *folder, int parent, struct q_fa
     return Q_OK;
 }
 
-/* Everything below a directory; its own files only, since ".new" has no deeper ones. */
-static void empty_stage(int stage)
+/* NULL with errno on failure. */
+static DIR *open_listing(int at, const char *name, int flags)
 {
-    int copy = openat(stage, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = copy >= 0 ? fdopendir(copy) : NULL;
-    struct dirent *entry;
+    int fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
 
-    if (dir == NULL) {
-        if (copy >= 0)
-            close(copy);
-        return;
+    if (dir == NULL && fd >= 0)
+        close(fd);
+    return dir;
+}
+
+/* Removes ".new", which has no subdirectories, and closes its descriptor. */
+static void remove_stage(const struct certs_folder *folder, int stage)
+{
+    DIR *dir = open_listing(stage, ".", 0);
+
+    for (const char *name; (name = certs_folder_next(dir, "*")) != NULL;) {
+        if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
+            unlinkat(stage, name, 0);
     }
-    while ((entry = readdir(dir)) != NULL) {
-        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0)
-            unlinkat(stage, entry->d_name, 0);
-    }
-    closedir(dir);
+    close(stage);
+    unlinkat(folder->fd, CERTS_STAGE, AT_REMOVEDIR);
 }
 
 /* A directory of ours below `at`, open; -1 with errno: somebody else has put something in its place. */
@@ -224,11 +203,8 @@ static enum q_err open_stage(struct certs_folder *folder, struct q_failure *why)
 {
     int left = openat(folder->fd, CERTS_STAGE, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 
-    if (left >= 0) {
-        empty_stage(left);
-        close(left);
-        unlinkat(folder->fd, CERTS_STAGE, AT_REMOVEDIR);
-    }
+    if (left >= 0)
+        remove_stage(folder, left);
     if (mkdirat(folder->fd, CERTS_STAGE, 0700) != 0)
         return fail_at(folder, "Cannot create", CERTS_STAGE, why);
     folder->stage = open_own(folder->fd, CERTS_STAGE);
@@ -242,13 +218,12 @@ static enum q_err make_directory(const struct certs_folder *folder, int at, cons
 {
     enum q_err err = Q_OK;
     struct stat st;
-    char *early;
+    char early[CERTS_PATH_SIZE];
     int fd;
 
     if (fstatat(at, name, &st, AT_SYMLINK_NOFOLLOW) == 0)
         return Q_OK;
-    if (asprintf(&early, ".%s.new", name) < 0)
-        return certs_fail_memory(why);
+    snprintf(early, sizeof(early), ".%s.new", name);
     unlinkat(at, early, AT_REMOVEDIR);
     fd = mkdirat(at, early, 0700) == 0 ? open_own(at, early) : -1;
     /* Losing the owner is not worth failing: the packaged script ignores it too, on file systems without
@@ -259,7 +234,6 @@ static enum q_err make_directory(const struct certs_folder *folder, int at, cons
         err = certs_fail_errno(why, "Cannot create the directory", name);
     if (fd >= 0)
         close(fd);
-    free(early);
     return err;
 }
 
@@ -279,7 +253,7 @@ static enum q_err prepare_change(struct certs_folder *folder, const char *parent
     return err;
 }
 
-static enum q_err open_parts(struct certs_folder *folder, char *parent, enum certs_access access,
+static enum q_err open_parts(struct certs_folder *folder, const char *parent, enum certs_access access,
                              const char *reader_group, struct q_failure *why)
 {
     enum q_err err = access == CERTS_CREATE ? make_parents(parent, why) : Q_OK;
@@ -300,15 +274,12 @@ static enum q_err open_parts(struct certs_folder *folder, char *parent, enum cer
 enum q_err certs_folder_open(struct certs_folder *folder, const char *path, enum certs_access access,
                              const char *reader_group, struct q_failure *why)
 {
-    char *parent = parent_of(path);
+    char copy[CERTS_PATH_SIZE];
     enum q_err err;
 
-    *folder = (struct certs_folder){.path = strdup(path), .fd = -1, .stage = -1, .lock = -1};
-    if (folder->path == NULL || parent == NULL)
-        err = certs_fail_memory(why);
-    else
-        err = open_parts(folder, parent, access, reader_group, why);
-    free(parent);
+    *folder = (struct certs_folder){.path = path, .fd = -1, .stage = -1, .lock = -1};
+    snprintf(copy, sizeof(copy), "%s", path);
+    err = open_parts(folder, dirname(copy), access, reader_group, why);
     if (err != Q_OK)
         certs_folder_close(folder);
     return err;
@@ -316,16 +287,12 @@ enum q_err certs_folder_open(struct certs_folder *folder, const char *path, enum
 
 void certs_folder_close(struct certs_folder *folder)
 {
-    if (folder->stage >= 0) {
-        empty_stage(folder->stage);
-        unlinkat(folder->fd, CERTS_STAGE, AT_REMOVEDIR);
-        close(folder->stage);
-    }
+    if (folder->stage >= 0)
+        remove_stage(folder, folder->stage);
     if (folder->fd >= 0)
         close(folder->fd);
     if (folder->lock >= 0)
         close(folder->lock);
-    free(folder->path);
     *folder = (struct certs_folder){.fd = -1, .stage = -1, .lock = -1};
 }
 
@@ -339,37 +306,31 @@ bool certs_folder_has(const struct certs_folder *folder, const char *name)
            S_ISREG(st.st_mode);
 }
 
-enum q_err certs_folder_each(const struct certs_folder *folder, const char *sub,
-                             void (*on_name)(void *context, const char *name), void *context,
+enum q_err certs_folder_list(const struct certs_folder *folder, const char *sub, DIR **dir,
                              struct q_failure *why)
 {
-    int fd = openat(folder->fd, sub, O_RDONLY | O_DIRECTORY | O_CLOEXEC | folder->no_follow);
-    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
-    struct dirent *entry;
+    *dir = open_listing(folder->fd, sub, folder->no_follow);
+    return *dir != NULL || errno == ENOENT ? Q_OK : certs_fail_errno(why, "Cannot list", folder->path);
+}
 
-    if (fd < 0 && errno == ENOENT)
-        return Q_OK;
-    if (dir == NULL) {
-        enum q_err err = certs_fail_errno(why, "Cannot list", folder->path);
-
-        if (fd >= 0)
-            close(fd);
-        return err;
+const char *certs_folder_next(DIR *dir, const char *pattern)
+{
+    if (dir == NULL)
+        return NULL;
+    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
+        if (fnmatch(pattern, entry->d_name, FNM_EXTMATCH) == 0)
+            return entry->d_name;
     }
-    while ((entry = readdir(dir)) != NULL)
-        on_name(context, entry->d_name);
     closedir(dir);
-    return Q_OK;
+    return NULL;
 }
 
 /* All of it, and a zero behind; takes over fd. False with errno. */
 static bool read_all(int fd, size_t limit, char **bytes, size_t *size)
 {
-    struct q_buf file;
-    bool good;
+    struct q_buf file = {0};
+    bool good = file_read(fd, limit, &file);
 
-    q_buf_init(&file);
-    good = file_read(fd, limit, &file);
     q_buf_append(&file, "", 1);
     if (!good || file.failed) {
         q_buf_fini(&file);
@@ -395,6 +356,27 @@ enum q_err certs_folder_read(const struct certs_folder *folder, const char *name
                              struct q_failure *why)
 {
     return read_up_to(folder, name, CERTS_FILE_SIZE_MAX, bytes, size, why);
+}
+
+enum q_err certs_folder_read_pem(const struct certs_folder *folder, const char *name, STACK_OF(X509) * *certs,
+                                 EVP_PKEY **key, struct q_failure *why)
+{
+    char path[CERTS_PATH_SIZE], *bytes;
+    size_t size = 0;
+    enum q_err err;
+
+    if (!certs_folder_has(folder, name))
+        return Q_OK;
+    certs_path(folder->path, name, path);
+    err = certs_folder_read(folder, name, &bytes, &size, why);
+    if (err == Q_OK && certs != NULL)
+        err = certs_decode_certificates(path, bytes, size, certs, why);
+    if (err == Q_OK && key != NULL)
+        err = certs_decode_key(path, bytes, size, key, why);
+    if (bytes != NULL)
+        explicit_bzero(bytes, size);
+    free(bytes);
+    return err;
 }
 
 enum q_err certs_file_read(const char *path, char **bytes, size_t *size, struct q_failure *why)
@@ -453,11 +435,20 @@ enum q_err certs_folder_write(struct certs_folder *folder, const char *name, con
     return certs_folder_publish(folder, name, mode, why);
 }
 
-char *certs_folder_stage_path(const struct certs_folder *folder)
+enum q_err certs_folder_write_pem(struct certs_folder *folder, const char *name, struct certs_identity what,
+                                  mode_t mode, struct q_failure *why)
 {
-    char *path;
+    struct q_buf text = {0};
+    enum q_err err = what.cert != NULL ? certs_encode_pem(what.cert, &text, why) : Q_OK;
 
-    return asprintf(&path, "/proc/self/fd/%d", folder->stage) < 0 ? NULL : path;
+    if (err == Q_OK)
+        err = certs_encode_pem_list(what.intermediates, &text, why);
+    if (err == Q_OK && what.key != NULL)
+        err = certs_encode_pem_key(what.key, &text, why);
+    if (err == Q_OK)
+        err = certs_folder_write(folder, name, q_buf_bytes(&text), text.size, mode, why);
+    certs_buf_clean(&text);
+    return err;
 }
 
 enum q_err certs_folder_stage_copy(struct certs_folder *folder, const char *name, struct q_failure *why)

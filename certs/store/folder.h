@@ -11,11 +11,14 @@
 #ifndef QUORATE_CERTS_FOLDER_H
 #define QUORATE_CERTS_FOLDER_H
 
+#include <dirent.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 
 #include "certs/failure.h"
+#include "certs/store/place.h"
+#include "certs/x509/identity.h"
 
 #define CERTS_STAGE ".new"
 
@@ -27,10 +30,10 @@
 #define CERTS_MODE_DIR 0750
 
 struct certs_folder {
-    char *path; /* absolute, or as given */
-    int fd;     /* of the folder; -1: not open */
-    int stage;  /* of ".new"; -1: read only */
-    int lock;   /* locked; -1: read only */
+    const char *path; /* borrowed until the folder is closed */
+    int fd;           /* of the folder; -1: not open */
+    int stage;        /* of ".new"; -1: read only */
+    int lock;         /* locked; -1: read only */
     /* O_NOFOLLOW: others than root can put links there, or into its parent; else 0 */
     int no_follow;
     bool give; /* new files get this owner and group */
@@ -62,18 +65,14 @@ enum q_err certs_folder_open(struct certs_folder *folder, const char *path, enum
 /* Tests have less. */
 extern unsigned certs_folder_patience_ms;
 
-/* Removes ".new", drops the lock. A folder of zeros, or closed before, is allowed if fd, stage and lock are
- * -1. */
+/* Removes ".new" and drops the lock. Also allowed after a failed open, and a second time. */
 void certs_folder_close(struct certs_folder *folder);
 
-/* "PATH/NAME" on the heap; NULL without memory. */
-char *certs_folder_path(const struct certs_folder *folder, const char *name);
-
-/* Calls on_name with every name in a subdirectory, "." for the folder itself; one that is not there has
- * none. */
-enum q_err certs_folder_each(const struct certs_folder *folder, const char *sub,
-                             void (*on_name)(void *context, const char *name), void *context,
+/* Starts to list a subdirectory ("." for the folder itself). *dir is NULL if it is missing, or on failure. */
+enum q_err certs_folder_list(const struct certs_folder *folder, const char *sub, DIR **dir,
                              struct q_failure *why);
+/* The next name that matches the extended glob. Call it until it returns NULL, which closes dir. */
+const char *certs_folder_next(DIR *dir, const char *pattern);
 
 /* Whether there is a regular file of that name. */
 bool certs_folder_has(const struct certs_folder *folder, const char *name);
@@ -86,18 +85,23 @@ enum q_err certs_folder_read(const struct certs_folder *folder, const char *name
 /* The same for any file, with messages of the packaged scripts' kind; not for files of a folder. */
 enum q_err certs_file_read(const char *path, char **bytes, size_t *size, struct q_failure *why);
 
+/* Decodes a file's certificates and key (NULL: not wanted). Leaves both untouched if there is no file. */
+enum q_err certs_folder_read_pem(const struct certs_folder *folder, const char *name, STACK_OF(X509) * *certs,
+                                 EVP_PKEY **key, struct q_failure *why);
+
 /* Replace or make a file. Needs a folder open for change, as all below. */
 enum q_err certs_folder_write(struct certs_folder *folder, const char *name, const void *bytes, size_t size,
                               mode_t mode, struct q_failure *why);
 
-/* For what is written by others (NSS): a path that leads to ".new" whatever stands in its place now, on the
- * heap, */
-char *certs_folder_stage_path(const struct certs_folder *folder);
-/* copy the folder's file of that name there, if there is one, */
+/* For files that NSS writes: copies the file of that name, if there is one, into ".new". */
 enum q_err certs_folder_stage_copy(struct certs_folder *folder, const char *name, struct q_failure *why);
-/* and what was written there gets its name in the folder. */
+/* Moves a file from ".new" into the folder. */
 enum q_err certs_folder_publish(struct certs_folder *folder, const char *name, mode_t mode,
                                 struct q_failure *why);
+
+/* Writes certificate, intermediates and key (each optional) into one file, so that they change together. */
+enum q_err certs_folder_write_pem(struct certs_folder *folder, const char *name, struct certs_identity what,
+                                  mode_t mode, struct q_failure *why);
 
 /* Remove a file; fine if there is none. */
 enum q_err certs_folder_remove(struct certs_folder *folder, const char *name, struct q_failure *why);

@@ -5,11 +5,6 @@
 
 #include <openssl/err.h>
 
-const struct store_form *store_form(const struct certs_place *place)
-{
-    return place->form == CERTS_PEM ? &store_form_pem : &store_form_nss;
-}
-
 enum q_err store_exists(const struct certs_place *place, const struct store_owner *owner,
                         struct q_failure *why)
 {
@@ -21,22 +16,44 @@ enum q_err store_exists(const struct certs_place *place, const struct store_owne
     return q_fail(why, Q_ERR_NOT_FOUND, "%s (there is none in %s).", owner->missing, place->dir);
 }
 
-enum q_err store_open(struct certs_folder *folder, const struct certs_place *place,
+enum q_err store_open(struct certs_store *store, const struct certs_place *place,
                       const struct store_owner *owner, enum certs_access access, struct q_failure *why)
 {
+    struct certs_folder *folder = &store->folder;
     enum q_err err = access == CERTS_CREATE ? Q_OK : store_exists(place, owner, why);
 
+    *store = (struct certs_store){.owner = owner, .folder = CERTS_FOLDER_CLOSED};
+    store->form = place->form == CERTS_PEM ? &store_form_pem : &store_form_nss;
     if (err == Q_OK)
         err = certs_folder_open(folder, place->dir, access, owner->reader_group, why);
     if (err != Q_OK || place->form == CERTS_PEM || !certs_folder_has(folder, "cert8.db") ||
         certs_folder_has(folder, "cert9.db"))
         return err;
-    certs_folder_close(folder);
     return q_fail(
         why, Q_ERR_BUSY,
         "%s holds a database of the old format (cert8.db). The daemon can use it as it is; to change it, "
         "convert it first: certutil -N -d sql:%s -f %s/pwdfile.txt -@ %s/pwdfile.txt",
         place->dir, place->dir, place->dir, place->dir);
+}
+
+enum q_err store_load(struct certs_store *store, const struct certs_place *place,
+                      const struct store_owner *owner, enum certs_access access, struct q_failure *why)
+{
+    enum q_err err = store_open(store, place, owner, access, why);
+
+    return err == Q_OK ? store->form->load(&store->folder, owner, &store->material, why) : err;
+}
+
+enum q_err store_save(struct certs_store *store, const struct store_material *m, struct q_failure *why)
+{
+    return store->form->save(&store->folder, store->owner, m, why);
+}
+
+enum q_err store_close(struct certs_store *store, enum q_err err)
+{
+    store_material_fini(&store->material);
+    certs_folder_close(&store->folder);
+    return err;
 }
 
 void store_material_fini(struct store_material *material)

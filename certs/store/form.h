@@ -49,7 +49,13 @@ struct store_form {
 extern const struct store_form store_form_nss;
 extern const struct store_form store_form_pem;
 
-const struct store_form *store_form(const struct certs_place *place);
+/* An open store. */
+struct certs_store {
+    const struct store_form *form;
+    const struct store_owner *owner;
+    struct certs_folder folder;
+    struct store_material material; /* empty unless it was loaded */
+};
 
 /* Whether there is a store. Q_ERR_NOT_FOUND: no. Q_ERR_ACCESS: the caller may not look. */
 enum q_err store_exists(const struct certs_place *place, const struct store_owner *owner,
@@ -57,11 +63,18 @@ enum q_err store_exists(const struct certs_place *place, const struct store_owne
 
 /*
  * Open the folder of a store, which must exist unless CERTS_CREATE is said. Q_ERR_BUSY, with the way out, if
- * there is nothing but an NSS database of the old format (cert8.db), which only the daemons read. After a
- * failure there is nothing to close.
+ * there is nothing but an NSS database of the old format (cert8.db), which only the daemons read. Close the
+ * store after a failure, too.
  */
-enum q_err store_open(struct certs_folder *folder, const struct certs_place *place,
+enum q_err store_open(struct certs_store *store, const struct certs_place *place,
                       const struct store_owner *owner, enum certs_access access, struct q_failure *why);
+/* The same, and loads what the store holds. */
+enum q_err store_load(struct certs_store *store, const struct certs_place *place,
+                      const struct store_owner *owner, enum certs_access access, struct q_failure *why);
+/* See store_form.save. */
+enum q_err store_save(struct certs_store *store, const struct store_material *m, struct q_failure *why);
+/* Frees the material and drops the lock. Returns err. */
+enum q_err store_close(struct certs_store *store, enum q_err err);
 
 void store_material_fini(struct store_material *material);
 

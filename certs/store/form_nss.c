@@ -4,7 +4,7 @@
  * files are published one by one: first the keys, which are then more than are used, then the certificates,
  * by which the database counts as being there. Keys that nothing refers to any more go last, by themselves.
  */
-#include <stdlib.h>
+#include <stdio.h>
 
 #include "certs/logic/name.h"
 #include "certs/store/form.h"
@@ -23,8 +23,8 @@ static enum q_err load_all(struct nss_db *db, const struct store_owner *owner, s
         err = nss_db_find_own(db, CERTS_NICK_AUTHORITY, &authority, &out->authority_key, why);
     X509_free(authority);
     if (err == Q_OK || err == Q_ERR_NOT_FOUND)
-        err = nss_db_authorities(db, owner->trust, CERTS_NICK_AUTHORITY, &out->own.authorities, why);
-    return err == Q_OK ? nss_db_others(db, &out->own.intermediates, why) : err;
+        err = nss_db_list(db, owner->trust, CERTS_NICK_AUTHORITY, &out->own.authorities, why);
+    return err == Q_OK ? nss_db_list(db, 0, NULL, &out->own.intermediates, why) : err;
 }
 
 static enum q_err load(const struct certs_folder *folder, const struct store_owner *owner,
@@ -52,15 +52,14 @@ static enum q_err find_key(const struct certs_folder *folder, X509 *cert, EVP_PK
 /* A copy in ".new", which is made empty if there is nothing to be copied. */
 static enum q_err open_copy(struct certs_folder *folder, struct nss_db **db, struct q_failure *why)
 {
-    char *stage = certs_folder_stage_path(folder);
-    enum q_err err = stage != NULL ? Q_OK : certs_fail_memory(why);
+    char stage[32];
+    enum q_err err = Q_OK;
 
     for (size_t i = 0; err == Q_OK && i < NSS_DB_FILE_COUNT; i++)
         err = certs_folder_stage_copy(folder, nss_db_files[i], why);
-    if (err == Q_OK)
-        err = nss_db_open(stage, NSS_DB_CHANGE, db, why);
-    free(stage);
-    return err;
+    /* This path leads to our ".new" even if something else has taken that name. */
+    snprintf(stage, sizeof(stage), "/proc/self/fd/%d", folder->stage);
+    return err == Q_OK ? nss_db_open(stage, NSS_DB_CHANGE, db, why) : err;
 }
 
 static enum q_err publish(struct certs_folder *folder, enum q_err err, struct q_failure *why)
@@ -130,9 +129,8 @@ static enum q_err save_texts(struct certs_folder *folder, const struct store_own
 {
     STACK_OF(X509) *list = owner->signs ? store_exported(m) : NULL;
     enum q_err err = owner->signs && list == NULL ? certs_fail_memory(why) : Q_OK;
-    struct q_buf text;
+    struct q_buf text = {0};
 
-    q_buf_init(&text);
     if (err == Q_OK && !certs_folder_has(folder, "pwdfile.txt"))
         err = certs_folder_write(folder, "pwdfile.txt", "", 0, CERTS_MODE_SHARED, why);
     if (err == Q_OK && owner->signs && !certs_folder_has(folder, CERTS_PACKAGED_COUNT))

@@ -3,10 +3,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/identity.h"
 #include "certs/logic/name.h"
@@ -36,14 +34,13 @@ bool issued_has_number(const struct certs_folder *folder, const X509 *cert)
 enum q_err issued_add(struct certs_folder *folder, X509 *cert, struct q_failure *why)
 {
     char name[FILE_SIZE];
-    struct q_buf der;
+    struct q_buf der = {0};
     enum q_err err = certs_folder_make_sub(folder, ISSUED, why);
 
     if (err != Q_OK)
         return err;
     if (!file_of(cert, name))
         return q_fail(why, Q_ERR_INVALID, "The certificate has a serial number that was not given out here.");
-    q_buf_init(&der);
     err = certs_encode_der(cert, &der, why);
     if (err == Q_OK)
         err = certs_folder_write(folder, name, q_buf_bytes(&der), der.size, CERTS_MODE_SHARED, why);
@@ -54,57 +51,34 @@ enum q_err issued_add(struct certs_folder *folder, X509 *cert, struct q_failure 
 X509 *issued_read(const struct certs_folder *folder, const char *path)
 {
     STACK_OF(X509) *list = NULL;
-    struct q_failure ignored;
     X509 *cert = NULL;
-    char *bytes;
-    size_t size;
 
-    if (certs_folder_read(folder, path, &bytes, &size, &ignored) == Q_OK &&
-        certs_decode_certificates(path, bytes, size, &list, &ignored) == Q_OK)
+    if (certs_folder_read_pem(folder, path, &list, NULL, NULL) == Q_OK)
         cert = sk_X509_shift(list);
     sk_X509_pop_free(list, X509_free);
-    free(bytes);
     return cert;
 }
 
 /* --- All certificates -------------------------------------------------------------------------------- */
 
-struct collecting {
-    const struct certs_folder *folder;
-    const char *sub; /* "issued/", or "" for the exported ones */
-    STACK_OF(X509) * found;
-    size_t unreadable;
-    bool failed;
-};
-
-/* "SERIAL.crt" in issued/, "cluster-NAME.crt" beside it. */
-static bool is_certificate(const char *sub, const char *name)
+/* Adds the certificates in the files of `sub` that match the pattern, and counts those that are unreadable. */
+static enum q_err collect(const struct certs_folder *folder, const char *sub, const char *pattern,
+                          STACK_OF(X509) * found, size_t *unreadable, struct q_failure *why)
 {
-    const char *ending = strrchr(name, '.');
+    char path[CERTS_PATH_SIZE];
+    DIR *dir;
+    enum q_err err = certs_folder_list(folder, sub, &dir, why);
 
-    if (ending == NULL || strcmp(ending, ENDING) != 0)
-        return false;
-    return sub[0] != '\0' ? name + strspn(name, "0123456789") == ending : strncmp(name, "cluster-", 8) == 0;
-}
+    for (const char *name; (name = certs_folder_next(dir, pattern)) != NULL;) {
+        X509 *cert = issued_read(folder, certs_path(sub, name, path));
 
-static void collect_one(void *context, const char *name)
-{
-    struct collecting *c = context;
-    X509 *cert;
-    char *path;
-
-    if (!is_certificate(c->sub, name))
-        return;
-    if (asprintf(&path, "%s%s", c->sub, name) < 0) {
-        c->failed = true;
-        return;
+        if (cert == NULL)
+            ++*unreadable;
+        else if (X509_add_cert(found, cert, X509_ADD_FLAG_UP_REF) != 1)
+            err = certs_fail_memory(why);
+        X509_free(cert);
     }
-    cert = issued_read(c->folder, path);
-    free(path);
-    if (cert == NULL)
-        c->unreadable++;
-    else if (sk_X509_push(c->found, cert) <= 0)
-        c->failed = true;
+    return err;
 }
 
 static int by_serial(const X509 *const *a, const X509 *const *b)
@@ -115,26 +89,25 @@ static int by_serial(const X509 *const *a, const X509 *const *b)
 enum q_err issued_all(const struct certs_folder *folder, STACK_OF(X509) * *out, size_t *unreadable,
                       struct q_failure *why)
 {
-    struct collecting c = {.folder = folder, .sub = ISSUED "/", .found = sk_X509_new(by_serial)};
-    enum q_err err =
-        c.found != NULL ? certs_folder_each(folder, ISSUED, collect_one, &c, why) : certs_fail_memory(why);
+    STACK_OF(X509) *found = sk_X509_new(by_serial);
+    size_t damaged = 0;
+    enum q_err err = found != NULL ? Q_OK : certs_fail_memory(why);
 
-    c.sub = "";
     if (err == Q_OK)
-        err = certs_folder_each(folder, ".", collect_one, &c, why);
-    if (err == Q_OK && c.failed)
-        err = certs_fail_memory(why);
-    sk_X509_sort(c.found);
+        err = collect(folder, ISSUED, "*([0-9])" ENDING, found, &damaged, why);
+    if (err == Q_OK)
+        err = collect(folder, ".", "cluster-*" ENDING, found, &damaged, why);
+    sk_X509_sort(found);
     /* The newest of a cluster is there under both names. */
-    for (int i = sk_X509_num(c.found) - 1; i > 0; i--) {
-        if (certs_same(sk_X509_value(c.found, i - 1), sk_X509_value(c.found, i)))
-            X509_free(sk_X509_delete(c.found, i));
+    for (int i = sk_X509_num(found) - 1; i > 0; i--) {
+        if (certs_same(sk_X509_value(found, i - 1), sk_X509_value(found, i)))
+            X509_free(sk_X509_delete(found, i));
     }
     if (unreadable != NULL)
-        *unreadable = c.unreadable;
-    *out = err == Q_OK ? c.found : NULL;
+        *unreadable = damaged;
+    *out = err == Q_OK ? found : NULL;
     if (err != Q_OK)
-        sk_X509_pop_free(c.found, X509_free);
+        sk_X509_pop_free(found, X509_free);
     return err;
 }
 

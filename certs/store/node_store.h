@@ -59,11 +59,11 @@ enum q_err certs_node_install(const struct certs_place *place, const struct cert
                               enum certs_replace replace, struct q_failure *why);
 
 /*
- * Write a file into the directory of the store, for others to carry away (request, PKCS #12); *path is its
- * path, on the heap. Modes are those of folder.h. Q_ERR_NOT_FOUND: no store.
+ * Write a file into the directory of the store, for others to carry away (request, PKCS #12).
+ * Modes are those of folder.h. Q_ERR_NOT_FOUND: no store.
  */
 enum q_err certs_node_write(const struct certs_place *place, const char *name, const struct q_buf *bytes,
-                            mode_t mode, char **path, struct q_failure *why);
+                            mode_t mode, struct q_failure *why);
 
 /* All that the store has; a member it lacks is NULL. Q_ERR_NOT_FOUND: no store. Nothing is locked or
  * written. */

@@ -47,14 +47,12 @@ static enum q_err fail_nss(struct q_failure *why, const struct nss_db *db, const
 static enum q_err log_in(struct nss_db *db, struct q_failure *why)
 {
     char password[PASSWORD_SIZE_MAX] = "";
-    char *path = NULL;
+    char path[CERTS_PATH_SIZE];
     enum q_err err = Q_OK;
 
     if (!PK11_NeedLogin(db->slot))
         return Q_OK;
-    if (asprintf(&path, "%s/pwdfile.txt", db->dir) < 0)
-        return certs_fail_memory(why);
-    (void)nss_read_password(path, password, sizeof(password));
+    (void)nss_read_password(certs_path(db->dir, "pwdfile.txt", path), password, sizeof(password));
     if (PK11_CheckUserPassword(db->slot, password) != SECSuccess)
         err = q_fail(
             why, Q_ERR_ACCESS,
@@ -62,16 +60,15 @@ static enum q_err log_in(struct nss_db *db, struct q_failure *why)
             "that certutil's option -f names). Write the password there.",
             db->dir);
     explicit_bzero(password, sizeof(password));
-    free(path);
     return err;
 }
 
-static enum q_err open_slot(struct nss_db *db, enum nss_db_access access, struct q_failure *why)
+static enum q_err open_slot(struct nss_db *db, enum nss_db_access mode, struct q_failure *why)
 {
     db->slot = PK11_GetInternalKeySlot();
     if (db->slot == NULL)
         return fail_nss(why, db, "Cannot use");
-    if (access == NSS_DB_CHANGE && PK11_NeedUserInit(db->slot)) {
+    if (mode == NSS_DB_CHANGE && PK11_NeedUserInit(db->slot)) {
         if (PK11_InitPin(db->slot, NULL, "") != SECSuccess)
             return fail_nss(why, db, "Cannot make");
         return Q_OK;
@@ -89,49 +86,32 @@ static enum q_err write_module_list(const char *dir, struct q_failure *why)
         "updateTokenDescription='' \nNSS=Flags=internal,critical trustOrder=75 cipherOrder=100 "
         "slotParams=(1={slotFlags=[ECC,RSA,DSA,DH,RC2,RC4,DES,RANDOM,SHA1,MD5,MD2,SSL,TLS,AES,Camellia,SEED,"
         "SHA256,SHA512] askpw=any timeout=30})\n\n";
-    enum q_err err = Q_OK;
-    char *path;
-    FILE *file;
+    char path[CERTS_PATH_SIZE];
+    FILE *file = fopen(certs_path(dir, "pkcs11.txt", path), "wxe");
 
-    if (asprintf(&path, "%s/pkcs11.txt", dir) < 0)
-        return certs_fail_memory(why);
-    file = fopen(path, "wxe");
     if (file != NULL && (fputs(text, file) == EOF) + (fclose(file) != 0) > 0)
-        err = certs_fail_errno(why, "Cannot write", path);
-    free(path);
-    return err;
+        return certs_fail_errno(why, "Cannot write", path);
+    return Q_OK;
 }
 
-static bool has_database(const char *dir)
-{
-    char *path;
-    bool has;
-
-    if (asprintf(&path, "%s/cert9.db", dir) < 0)
-        return false;
-    has = access(path, F_OK) == 0;
-    free(path);
-    return has;
-}
-
-enum q_err nss_db_open(const char *dir, enum nss_db_access access, struct nss_db **out, struct q_failure *why)
+enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db **out, struct q_failure *why)
 {
     PRUint32 flags = NSS_INIT_NOROOTINIT | NSS_INIT_NOMODDB;
     struct nss_db *db = calloc(1, sizeof(*db));
-    char *where = NULL;
+    char path[CERTS_PATH_SIZE], *where = NULL;
     enum q_err err = Q_OK;
 
     *out = NULL;
     if (db == NULL || (db->dir = strdup(dir)) == NULL || asprintf(&where, "sql:%s", dir) < 0)
         err = certs_fail_memory(why);
-    else if (access == NSS_DB_CHANGE)
+    else if (mode == NSS_DB_CHANGE)
         err = write_module_list(dir, why);
-    else if (!has_database(dir))
+    else if (access(certs_path(dir, "cert9.db", path), F_OK) != 0)
         err = q_fail(why, Q_ERR_NOT_FOUND, "There is no certificate database (cert9.db) in %s.", dir);
     if (err == Q_OK) {
         db->context = NSS_InitContext(where, "", "", SECMOD_DB, NULL,
-                                      access == NSS_DB_READ ? flags | NSS_INIT_READONLY : flags);
-        err = db->context == NULL ? fail_nss(why, db, "Cannot open") : open_slot(db, access, why);
+                                      mode == NSS_DB_READ ? flags | NSS_INIT_READONLY : flags);
+        err = db->context == NULL ? fail_nss(why, db, "Cannot open") : open_slot(db, mode, why);
     }
     free(where);
     if (err != Q_OK)
@@ -228,16 +208,11 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
     return err;
 }
 
-static X509 *copy_of(const CERTCertificate *cert)
-{
-    return cert != NULL ? nss_to_x509(cert) : NULL;
-}
-
 /* Any certificate of that nickname, for one that has no key. */
 static X509 *without_key(const char *nickname)
 {
     CERTCertificate *cert = PK11_FindCertFromNickname(nickname, NULL);
-    X509 *out = copy_of(cert);
+    X509 *out = cert != NULL ? nss_to_x509(cert) : NULL;
 
     if (cert != NULL)
         CERT_DestroyCertificate(cert);
@@ -252,7 +227,7 @@ enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert,
     bool any = nss_find_with_key(nickname, &found, &found_key);
     enum q_err err = Q_OK;
 
-    *cert = found != NULL ? copy_of(found) : any ? without_key(nickname) : NULL;
+    *cert = found != NULL ? nss_to_x509(found) : any ? without_key(nickname) : NULL;
     if (found == NULL)
         err = q_fail(why, Q_ERR_NOT_FOUND, "There is no certificate \"%s\"%s in the database %s.", nickname,
                      any ? " with its key" : "", db->dir);
@@ -300,23 +275,15 @@ enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, con
 
 /* --- Lists of certificates --------------------------------------------------------------------------- */
 
-enum params { WISH_SERVER_AUTHORITIES, WISH_CLIENT_AUTHORITIES, WISH_OTHERS };
-
-static bool wanted(CERTCertificate *cert, enum params params)
+static bool wanted(CERTCertificate *cert, char flag)
 {
     const unsigned any = CERTDB_TRUSTED_CA | CERTDB_TRUSTED_CLIENT_CA | CERTDB_USER;
     CERTCertTrust trust;
     bool known = CERT_GetCertTrust(cert, &trust) == SECSuccess;
     SECKEYPrivateKey *key;
 
-    switch (params) {
-    case WISH_SERVER_AUTHORITIES:
-        return known && (trust.sslFlags & CERTDB_TRUSTED_CA) != 0;
-    case WISH_CLIENT_AUTHORITIES:
-        return known && (trust.sslFlags & CERTDB_TRUSTED_CLIENT_CA) != 0;
-    case WISH_OTHERS:
-        break;
-    }
+    if (flag != 0)
+        return known && (trust.sslFlags & (flag == 'C' ? CERTDB_TRUSTED_CA : CERTDB_TRUSTED_CLIENT_CA)) != 0;
     if (known && (trust.sslFlags & any) != 0)
         return false;
     key = PK11_FindKeyByAnyCert(cert, NULL);
@@ -324,8 +291,8 @@ static bool wanted(CERTCertificate *cert, enum params params)
     return key == NULL;
 }
 
-static enum q_err list(struct nss_db *db, enum params params, const char *first_nickname,
-                       STACK_OF(X509) * *out, struct q_failure *why)
+enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
+                       struct q_failure *why)
 {
     CERTCertList *all = PK11_ListCertsInSlot(db->slot);
     enum q_err err = Q_OK;
@@ -337,7 +304,7 @@ static enum q_err list(struct nss_db *db, enum params params, const char *first_
          n = CERT_LIST_NEXT(n)) {
         bool first = first_nickname != NULL && n->cert->nickname != NULL &&
                      strcmp(n->cert->nickname, first_nickname) == 0;
-        X509 *cert = wanted(n->cert, params) ? nss_to_x509(n->cert) : NULL;
+        X509 *cert = wanted(n->cert, flag) ? nss_to_x509(n->cert) : NULL;
 
         if (cert != NULL && sk_X509_insert(*out, cert, first ? 0 : -1) <= 0) {
             X509_free(cert);
@@ -352,18 +319,6 @@ static enum q_err list(struct nss_db *db, enum params params, const char *first_
         *out = NULL;
     }
     return err;
-}
-
-enum q_err nss_db_authorities(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
-                              struct q_failure *why)
-{
-    return list(db, flag == 'C' ? WISH_SERVER_AUTHORITIES : WISH_CLIENT_AUTHORITIES, first_nickname, out,
-                why);
-}
-
-enum q_err nss_db_others(struct nss_db *db, STACK_OF(X509) * *out, struct q_failure *why)
-{
-    return list(db, WISH_OTHERS, NULL, out, why);
 }
 
 /* --- Keys -------------------------------------------------------------------------------------------- */

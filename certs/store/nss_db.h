@@ -26,8 +26,7 @@ enum nss_db_access {
 };
 
 /* `dir`: where the files are. A database with a password is opened with the first line of dir/pwdfile.txt. */
-enum q_err nss_db_open(const char *dir, enum nss_db_access access, struct nss_db **out,
-                       struct q_failure *why);
+enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db **out, struct q_failure *why);
 
 /* Everything is in the files afterwards. Returns err, of what was done with it; if that was Q_OK and NSS does
  * not let go, Q_ERR_IO. */
@@ -45,13 +44,10 @@ enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert,
 /* The private key of this certificate (free it). Q_ERR_NOT_FOUND. */
 enum q_err nss_db_find_key(struct nss_db *db, X509 *cert, EVP_PKEY **key, struct q_failure *why);
 
-/* All certificates that are trusted to sign servers (C) or clients (T): in the order of the database,
- * nickname first. */
-enum q_err nss_db_authorities(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
-                              struct q_failure *why);
-
-/* All certificates that are neither trusted nor have a key: intermediates. */
-enum q_err nss_db_others(struct nss_db *db, STACK_OF(X509) * *out, struct q_failure *why);
+/* The certificates trusted to sign servers (flag 'C') or clients ('T'), or the intermediates (0), which have
+ * neither trust nor a key. In the order of the database, but first_nickname (may be NULL) comes first. */
+enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname, STACK_OF(X509) * *out,
+                       struct q_failure *why);
 
 /* ---- writing ------------------------------------------------------------------------------------------- */
 

@@ -4,13 +4,18 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
+const char *certs_path(const char *dir, const char *name, char path[CERTS_PATH_SIZE])
+{
+    snprintf(path, CERTS_PATH_SIZE, "%s/%s", dir, name);
+    return path;
+}
+
 static bool has(const char *dir, const char *name)
 {
+    char path[CERTS_PATH_SIZE];
     struct stat st;
-    char path[4096];
 
-    return snprintf(path, sizeof(path), "%s/%s", dir, name) < (int)sizeof(path) && stat(path, &st) == 0 &&
-           S_ISREG(st.st_mode);
+    return stat(certs_path(dir, name, path), &st) == 0 && S_ISREG(st.st_mode);
 }
 
 bool certs_place_exists(const struct certs_place *place)

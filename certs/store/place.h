@@ -7,6 +7,7 @@
 #ifndef QUORATE_CERTS_PLACE_H
 #define QUORATE_CERTS_PLACE_H
 
+#include <limits.h>
 #include <stdbool.h>
 
 enum certs_form {
@@ -43,6 +44,10 @@ struct certs_place {
 #define CERTS_PEM_SERVER "server.pem"    /* arbiter: certificate, then intermediates, then key */
 #define CERTS_PEM_NODE "node.pem"        /* node: certificate, then intermediates, then key */
 #define CERTS_PEM_PENDING_KEY "node.key" /* node: of the request that has not been answered yet */
+
+/* Writes "DIR/NAME" into path and returns it. A truncated path is still too long for any system call. */
+#define CERTS_PATH_SIZE (PATH_MAX + 1)
+const char *certs_path(const char *dir, const char *name, char path[CERTS_PATH_SIZE]);
 
 /* Whether there is a store of this form: a database counts from the moment it has cert8.db or cert9.db, PEM
  * with ca.pem. */

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "certs/store/revoked.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "certs/logic/serial.h"
@@ -11,13 +10,11 @@
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why)
 {
     enum q_err err;
-    char *path, *bytes;
+    char path[CERTS_PATH_SIZE], *bytes;
     size_t size;
 
     *out = (struct revocations){0};
-    if (asprintf(&path, "%s/" CERTS_REVOKED, dir) < 0)
-        return certs_fail_memory(why);
-    err = certs_file_read(path, &bytes, &size, why);
+    err = certs_file_read(certs_path(dir, CERTS_REVOKED, path), &bytes, &size, why);
     if (err == Q_OK) {
         err = revocations_decode((const uint8_t *)bytes, size, out);
         if (err != Q_OK)
@@ -27,7 +24,6 @@ enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failu
                    path, q_err_text(err));
     }
     free(bytes);
-    free(path);
     return err == Q_ERR_NOT_FOUND ? Q_OK : err;
 }
 

@@ -11,8 +11,8 @@
 
 bool roll_over_has_begun(const struct certs_authority *a)
 {
-    X509 *own = a->material.own.cert;
-    bool begun = a->material.authority_key != NULL && own != NULL &&
+    X509 *own = a->store.material.own.cert;
+    bool begun = a->store.material.authority_key != NULL && own != NULL &&
                  X509_verify(own, X509_get0_pubkey(certs_authority_certificate(a))) != 1;
 
     ERR_clear_error();
@@ -22,21 +22,21 @@ bool roll_over_has_begun(const struct certs_authority *a)
 static enum q_err save(struct certs_authority *a, struct q_failure *why)
 {
     assert(a->access == CERTS_CHANGE);
-    return a->form->save(&a->folder, &authority_owner, &a->material, why);
+    return store_save(&a->store, &a->store.material, why);
 }
 
 /* Whose certificate the arbiter's own is tells the step, so that nothing is done without one. */
 static enum q_err check_own(const struct certs_authority *a, struct q_failure *why)
 {
-    if (a->material.authority_key == NULL)
+    if (a->store.material.authority_key == NULL)
         return q_fail(
             why, Q_ERR_NOT_FOUND,
             "The arbiter's certificate in %s is not from an authority of its own: have a new one made where "
             "the present one comes from, and take it with --import.",
-            a->folder.path);
-    if (a->material.own.cert == NULL)
+            a->store.folder.path);
+    if (a->store.material.own.cert == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND, "The certificates in %s are not complete: run -i first.",
-                      a->folder.path);
+                      a->store.folder.path);
     return Q_OK;
 }
 
@@ -50,7 +50,7 @@ enum q_err roll_over_renew(struct certs_authority *a, const struct certs_authori
             why, Q_ERR_BUSY,
             "The authority is being changed: --roll-over finish makes a new certificate of the arbiter too.");
     if (err == Q_OK)
-        err = authority_new_server(&a->material, params, why);
+        err = authority_new_server(&a->store.material, params, why);
     return err == Q_OK ? save(a, why) : err;
 }
 
@@ -61,7 +61,7 @@ enum q_err roll_over_begin(struct certs_authority *a, const struct certs_authori
     enum q_err err = check_own(a, why);
 
     if (err == Q_OK && !roll_over_has_begun(a))
-        err = authority_new_signer(&a->material, params, true, why);
+        err = authority_new_signer(&a->store.material, params, true, why);
     return err == Q_OK ? save(a, why) : err;
 }
 
@@ -84,9 +84,9 @@ enum q_err roll_over_finish(struct certs_authority *a, const struct certs_author
     enum q_err err = check_own(a, why);
 
     if (err == Q_OK && roll_over_has_begun(a))
-        err = authority_new_server(&a->material, params, why);
+        err = authority_new_server(&a->store.material, params, why);
     if (err != Q_OK)
         return err;
-    drop_former(a->material.own.authorities);
+    drop_former(a->store.material.own.authorities);
     return save(a, why);
 }

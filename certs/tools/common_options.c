@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "certs/tools/tool.h"
 #include "common/control/tool_options.h"
@@ -37,6 +38,14 @@ static const struct program_option common_options[] = {
 };
 #define COMMON_COUNT (sizeof(common_options) / sizeof(common_options[0]))
 
+static void report_unknown(const struct program_result *result)
+{
+    const char letter[] = {'-', (char)result->letter, '\0'};
+
+    fprintf(stderr, result->key == ':' ? "Option %s requires an argument.\n" : "Invalid option: %s\n",
+            result->letter > 0 && result->letter < 128 ? letter : result->word);
+}
+
 bool tool_options_parse(struct common_options *call, const struct program_option *own, size_t own_count,
                         int argc, char **argv, int *status)
 {
@@ -52,8 +61,12 @@ bool tool_options_parse(struct common_options *call, const struct program_option
 
     *status = outcome == PROGRAM_VERSION ? 0 : result.status;
     if (outcome == PROGRAM_UNKNOWN)
-        *status = tool_bad_option(result.key, result.letter, result.word);
+        report_unknown(&result);
     else if (outcome == PROGRAM_INVALID)
         fprintf(stderr, "%s: %s\n", argv[0], result.why.text);
-    return outcome == PROGRAM_READ;
+    else if (outcome == PROGRAM_READ && call->operation != 'Q' && optind < argc)
+        *status = tool_fail_text(TOOL_FAILED, "Unexpected argument: %s", argv[optind]);
+    else
+        return outcome == PROGRAM_READ;
+    return false;
 }

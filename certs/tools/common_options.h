@@ -39,8 +39,8 @@ struct common_options {
 };
 
 /*
- * Reads all options; the words behind them begin at optind, as in getopt(3). False: one is none, or its
- * argument cannot be; *status is the exit status then, and why has been said.
+ * Reads all options. Only -Q takes further words; they begin at optind, as in getopt(3). False: the program
+ * must exit with *status, and any message has been printed.
  */
 bool tool_options_parse(struct common_options *call, const struct program_option *own, size_t own_count,
                         int argc, char **argv, int *status);

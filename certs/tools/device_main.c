@@ -85,20 +85,15 @@ static int initialize(const struct call *call)
                                       .dir = call->common.pem ? CERTS_NODE_PEM : CERTS_NODE_NSS};
     STACK_OF(X509) *authorities = NULL;
     struct q_failure why;
-    int status = TOOL_OK;
-    char *bytes;
-    size_t size;
+    int status = tool_decode_file(call->file, &authorities, NULL);
 
-    if (!tool_read_file(call->file, &bytes, &size))
-        return TOOL_ARGUMENT;
-    if (certs_decode_certificates(call->file, bytes, size, &authorities, &why) != Q_OK)
-        status = tool_fail(&why, TOOL_NOT_AUTHORITY);
-    else if (certs_node_create(&place, authorities, &why) != Q_OK)
+    if (status != TOOL_OK)
+        return status == TOOL_CONTENT ? TOOL_NOT_AUTHORITY : status;
+    if (certs_node_create(&place, authorities, &why) != Q_OK)
         status = tool_fail(&why, TOOL_FAILED);
     else
         puts("Creating new key and cert db\nImporting CA");
     sk_X509_pop_free(authorities, X509_free);
-    free(bytes);
     return status;
 }
 
@@ -108,13 +103,12 @@ static int initialize(const struct call *call)
 static int store_file(const struct certs_place *place, const char *name, struct q_buf *bytes, mode_t mode,
                       const char *label, enum q_err err, struct q_failure *why)
 {
-    char *path = NULL;
+    char path[CERTS_PATH_SIZE];
 
     if (err == Q_OK)
-        err = certs_node_write(place, name, bytes, mode, &path, why);
+        err = certs_node_write(place, name, bytes, mode, why);
     if (err == Q_OK)
-        tool_stored(label, path);
-    free(path);
+        tool_stored(label, certs_path(place->dir, name, path));
     certs_buf_clean(bytes);
     return err == Q_OK ? TOOL_OK : tool_fail(why, TOOL_FAILED);
 }
@@ -124,9 +118,8 @@ static int request(const struct call *call)
     X509_REQ *request = NULL;
     struct q_failure why;
     EVP_PKEY *key = NULL;
-    struct q_buf bytes;
+    struct q_buf bytes = {0};
     enum q_err err;
-    int status;
 
     if (!tool_check_name(call->name))
         return TOOL_ARGUMENT;
@@ -134,62 +127,42 @@ static int request(const struct call *call)
     if (err == Q_OK)
         err = certs_node_add_key(&call->place, key, &why);
     if (err == Q_OK) {
-        tool_say("Creating new certificate request");
+        puts("Creating new certificate request");
         err = certs_request_new(key, call->name, NULL, &request, &why);
     }
-    q_buf_init(&bytes);
     if (err == Q_OK)
         err = certs_encode_request(request, call->place.form == CERTS_PEM, &bytes, &why);
-    status =
-        store_file(&call->place, REQUEST_FILE, &bytes, CERTS_MODE_SHARED, "Certificate request", err, &why);
     X509_REQ_free(request);
     EVP_PKEY_free(key);
-    return status;
+    return store_file(&call->place, REQUEST_FILE, &bytes, CERTS_MODE_SHARED, "Certificate request", err,
+                      &why);
 }
 
 /* --- -M and -m -------------------------------------------------------------------------------------- */
-
-/* In one file for all other nodes of the cluster, as the packaged flow has it. */
-static int pack(const struct certs_place *place, const struct certs_identity *identity)
-{
-    struct q_failure why;
-    struct q_buf bytes;
-    enum q_err err;
-
-    q_buf_init(&bytes);
-    err = certs_encode_pkcs12(identity, &bytes, &why);
-    return store_file(place, PKCS12_FILE, &bytes, CERTS_MODE_SECRET, "Certificate", err, &why);
-}
 
 static int accept_certificate(const struct call *call)
 {
     STACK_OF(X509) *certs = NULL;
     struct certs_identity identity;
     struct q_failure why;
-    X509 *own = NULL;
-    char *bytes;
-    size_t size;
-    int status;
+    struct q_buf packed = {0};
+    X509 *own;
     enum q_err err;
+    int status = tool_decode_file(call->file, &certs, NULL);
 
-    if (!tool_read_file(call->file, &bytes, &size))
-        return TOOL_ARGUMENT;
-    err = certs_decode_certificates(call->file, bytes, size, &certs, &why);
-    free(bytes);
-    if (err != Q_OK)
-        return tool_fail(&why, TOOL_CONTENT);
+    if (status != TOOL_OK)
+        return status;
     own = sk_X509_shift(certs);
-    tool_say("Importing signed cluster certificate");
+    puts("Importing signed cluster certificate");
     err = certs_node_accept(&call->place, own, certs, &identity, &why);
     if (err == Q_OK) {
-        status = pack(&call->place, &identity);
+        /* One file for all other nodes of the cluster, as in the packaged flow. */
+        err = certs_encode_pkcs12(&identity, &packed, &why);
         certs_identity_fini(&identity);
-    } else {
-        status = tool_fail(&why, TOOL_FAILED);
     }
     sk_X509_pop_free(certs, X509_free);
     X509_free(own);
-    return status;
+    return store_file(&call->place, PKCS12_FILE, &packed, CERTS_MODE_SECRET, "Certificate", err, &why);
 }
 
 static int import_packed(const struct call *call)
@@ -209,7 +182,7 @@ static int import_packed(const struct call *call)
         return tool_fail(&why, TOOL_NOT_PKCS12);
     err = certs_node_exists(&call->place, &why);
     if (err == Q_OK) {
-        tool_say("Importing cluster certificate and key");
+        puts("Importing cluster certificate and key");
         err = certs_node_install(&call->place, &identity, CERTS_KEEP_AUTHORITIES, &why);
     }
     certs_identity_fini(&identity);
@@ -238,12 +211,11 @@ static const char *own_name(const struct call *call, char name[256])
 /* The cluster that corosync.conf names; "": none. */
 static void configured_name(char name[CONF_VALUE_SIZE])
 {
-    struct q_failure ignored;
     char *text;
     size_t size;
 
     name[0] = '\0';
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, &ignored) == Q_OK)
+    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, NULL) == Q_OK)
         (void)conf_value(text, size, "totem.cluster_name", name);
     free(text);
 }
@@ -310,14 +282,6 @@ static int import_foreign(const struct call *call)
     return status;
 }
 
-static enum q_err convert_to(const struct certs_place *to, const struct certs_identity *identity,
-                             struct q_failure *why)
-{
-    if (identity->cert != NULL && identity->key != NULL)
-        return certs_node_install(to, identity, CERTS_KEEP_AUTHORITIES, why);
-    return certs_node_create(to, identity->authorities, why);
-}
-
 static int convert(const struct call *call)
 {
     struct certs_identity identity;
@@ -329,8 +293,10 @@ static int convert(const struct call *call)
     if (status != TOOL_OK)
         return status;
     err = certs_node_load(&from, &identity, &why);
-    if (err == Q_OK)
-        err = convert_to(&to, &identity, &why);
+    if (err == Q_OK && identity.cert != NULL && identity.key != NULL)
+        err = certs_node_install(&to, &identity, CERTS_KEEP_AUTHORITIES, &why);
+    else if (err == Q_OK)
+        err = certs_node_create(&to, identity.authorities, &why);
     certs_identity_fini(&identity);
     if (err != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
@@ -406,24 +372,13 @@ static const struct program_option options[] = {
     {OPTION_REPLACE, "replace", .flag = AT(replace)},
 };
 
-static bool parse(struct call *call, int argc, char **argv, int *status)
-{
-    if (!tool_options_parse(&call->common, options, sizeof(options) / sizeof(options[0]), argc, argv, status))
-        return false;
-    if (call->common.operation != 'Q' && optind < argc) {
-        *status = tool_fail_text(TOOL_FAILED, "Unexpected argument: %s", argv[optind]);
-        return false;
-    }
-    return true;
-}
-
 int main(int argc, char **argv)
 {
     struct call call = {.ssh = "ssh", .scp = "scp"};
     int status;
 
     tool_init();
-    if (!parse(&call, argc, argv, &status))
+    if (!tool_options_parse(&call.common, options, sizeof(options) / sizeof(options[0]), argc, argv, &status))
         return status;
     certs_place_choose(call.common.pem, CERTS_NODE_NSS, CERTS_NODE_PEM, &call.place);
     switch (call.common.operation) {

@@ -13,7 +13,6 @@
 
 #include "certs/store/revoked.h"
 #include "certs/x509/identity.h"
-#include "common/printable.h"
 #include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 
@@ -41,10 +40,8 @@ static void fingerprint(const X509 *cert, char text[FINGERPRINT_SIZE])
     unsigned length = 0;
 
     text[0] = '\0';
-    if (X509_digest(cert, EVP_sha256(), digest, &length) != 1)
-        return;
-    for (unsigned i = 0; i < length && i < 32; i++)
-        sprintf(text + 3 * i, "%02X%s", digest[i], i + 1 < length ? ":" : "");
+    if (X509_digest(cert, EVP_sha256(), digest, &length) == 1)
+        OPENSSL_buf2hexstr_ex(text, FINGERPRINT_SIZE, NULL, digest, length, ':');
 }
 
 /* The fingerprint of the authority that has signed it, among those listed; "" if none has. Authorities may
@@ -116,18 +113,14 @@ static void add_json(struct listing *listing, const char *role, X509 *cert, cons
     certs_name_field(X509_get_issuer_name(cert), NID_commonName, issuer, sizeof(issuer));
     iso_time(tls_time(X509_get0_notBefore(cert)), from);
     iso_time(after, until);
-    one = json_pack("{s:s, s:s, s:s?, s:s, s:s, s:s, s:s, s:I, s:s}", "role", role, "name", name, "node",
-                    holder->node[0] != '\0' ? holder->node : NULL, "serial", serial, "issuer", issuer,
-                    "not_before", from, "not_after", until, "days_left",
-                    (json_int_t)expiry_days_left(after, (time_t)listing->now), "sha256", digest);
-    if (one == NULL)
-        return;
     if (holder->revoked_s != 0)
         iso_time((time_t)holder->revoked_s, revoked);
-    json_object_set_new(one, "issuer_sha256", text_or_null(by));
-    json_object_set_new(one, "identity", text_or_null(holder->identity));
-    json_object_set_new(one, "state", json_string(state_text(listing, holder, after)));
-    json_object_set_new(one, "revoked", text_or_null(revoked));
+    one = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:s, s:I, s:s, s:o, s:o, s:s, s:o}", "role", role, "name",
+                    name, "node", text_or_null(holder->node), "serial", serial, "issuer", issuer,
+                    "not_before", from, "not_after", until, "days_left",
+                    (json_int_t)expiry_days_left(after, (time_t)listing->now), "sha256", digest,
+                    "issuer_sha256", text_or_null(by), "identity", text_or_null(holder->identity), "state",
+                    state_text(listing, holder, after), "revoked", text_or_null(revoked));
     json_array_append_new(listing->array, one);
 }
 
@@ -177,14 +170,11 @@ static void add_invitation_json(struct listing *listing, const struct invitation
     iso_time((time_t)invitation->expires_s, expires);
     if (invitation->used_s != 0)
         iso_time((time_t)invitation->used_s, used);
-    one = json_pack("{s:s, s:s, s:s?, s:s, s:s, s:s}", "role", "invitation", "name", invitation->cluster,
-                    "node", invitation->node[0] != '\0' ? invitation->node : NULL, "state",
-                    invitation_text(invitation, listing->now), "created", created, "expires", expires);
-    if (one == NULL)
-        return;
-    json_object_set_new(one, "identity", text_or_null(identity));
-    json_object_set_new(one, "used", text_or_null(used));
-    json_object_set_new(one, "used_from", text_or_null(invitation->used_from));
+    one = json_pack("{s:s, s:s, s:o, s:s, s:s, s:s, s:o, s:o, s:o}", "role", "invitation", "name",
+                    invitation->cluster, "node", text_or_null(invitation->node), "state",
+                    invitation_text(invitation, listing->now), "created", created, "expires", expires,
+                    "identity", text_or_null(identity), "used", text_or_null(used), "used_from",
+                    text_or_null(invitation->used_from));
     json_array_append_new(listing->array, one);
 }
 

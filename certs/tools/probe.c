@@ -4,15 +4,13 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "certs/logic/name.h"
 #include "certs/reach.h"
 #include "common/clock.h"
-#include "common/tls/channel.h"
 #include "common/tls/credentials.h"
+#include "common/tls/message_stream.h"
 #include "common/tls/peer_names.h"
-#include "common/wire/framer.h"
 
 #define ANSWER_MS 5000
 /* An arbiter that does not like a certificate says so at once. */
@@ -22,9 +20,11 @@ struct probe {
     const struct probe_wish *wish;
     struct probe_result *result;
     struct q_failure *why;
-    struct tls_channel channel;
-    struct wire_framer framer;
+    struct message_stream stream;
 };
+
+static const struct message_stream_limits limits = {
+    .receive_size = WIRE_SIZE_DEFAULT, .queued_messages = 1, .queued_bytes = WIRE_SIZE_DEFAULT};
 
 enum q_err probe_credentials(const struct certs_place *place, struct tls_credentials **out,
                              struct q_failure *why)
@@ -50,7 +50,7 @@ enum q_err probe_credentials(const struct certs_place *place, struct tls_credent
 
 static bool wait_for_channel(struct probe *p, uint64_t until_ms)
 {
-    return certs_wait(p->channel.fd, tls_channel_want(&p->channel) == TLS_WANT_WRITE ? POLLOUT : POLLIN,
+    return certs_wait(p->stream.fd, tls_channel_want(&p->stream.channel) == TLS_WANT_WRITE ? POLLOUT : POLLIN,
                       until_ms);
 }
 
@@ -64,58 +64,41 @@ static enum q_err silent(struct probe *p)
 
 static enum q_err say(struct probe *p, const struct wire_message *message)
 {
-    struct q_buf bytes;
-    size_t sent = 0;
-    enum q_err err = Q_OK;
+    struct q_buf bytes = {0};
+    enum q_err err;
 
-    q_buf_init(&bytes);
     wire_encode(&bytes, message);
-    if (bytes.failed)
-        err = certs_fail_memory(p->why);
-    while (err == Q_OK && sent < bytes.size) {
-        size_t count = 0;
-
-        err = tls_channel_write(&p->channel, q_buf_bytes(&bytes) + sent, bytes.size - sent, &count);
-        if (err == Q_ERR_AGAIN)
-            err = wait_for_channel(p, clock_monotonic_ms() + ANSWER_MS) ? Q_OK : silent(p);
-        else if (err != Q_OK)
-            err = q_fail(p->why, err, "The connection to %s broke: %s.", p->wish->host,
-                         tls_channel_error(&p->channel));
-        sent += count;
-    }
+    err = bytes.failed ? Q_ERR_NO_MEMORY
+                       : message_stream_send(&p->stream, &limits, q_buf_bytes(&bytes), bytes.size, false);
     q_buf_fini(&bytes);
-    return err;
+    while (err == Q_OK && message_stream_has_output(&p->stream)) {
+        if (!wait_for_channel(p, clock_monotonic_ms() + ANSWER_MS))
+            return silent(p);
+        err = message_stream_flush(&p->stream);
+    }
+    if (err == Q_ERR_NO_MEMORY)
+        return certs_fail_memory(p->why);
+    if (err != Q_OK)
+        return q_fail(p->why, err, "The connection to %s broke: %s.", p->wish->host,
+                      tls_channel_error(&p->stream.channel));
+    return Q_OK;
 }
 
 /* The next message, or Q_ERR_AGAIN by then, Q_ERR_CLOSED, Q_ERR_INVALID: nothing that this protocol knows. */
 static enum q_err hear(struct probe *p, uint64_t until_ms, struct wire_message *message)
 {
-    for (;;) {
-        struct wire_frame_message frame;
-        size_t room, count;
-        uint8_t *to;
-        enum q_err err;
+    struct wire_frame_message frame;
+    enum wire_frame kind;
+    enum q_err err;
 
-        switch (wire_framer_next(&p->framer, &frame)) {
-        case WIRE_FRAME_MESSAGE:
-            return wire_decode(frame.bytes, frame.size, message) ? Q_OK : Q_ERR_INVALID;
-        case WIRE_FRAME_SKIPPED:
-            return Q_ERR_INVALID;
-        case WIRE_FRAME_NO_MEMORY:
-            return Q_ERR_NO_MEMORY;
-        case WIRE_FRAME_MORE:
-            break;
-        }
-        to = wire_framer_room(&p->framer, wire_framer_wanted(&p->framer), &room);
-        if (to == NULL)
-            return Q_ERR_NO_MEMORY;
-        err = tls_channel_read(&p->channel, to, room, &count);
-        wire_framer_fed(&p->framer, err == Q_OK ? count : 0);
-        if (err == Q_ERR_AGAIN && wait_for_channel(p, until_ms))
-            err = Q_OK;
-        if (err != Q_OK)
-            return err;
-    }
+    do {
+        struct message_stream_turn turn = {.steps_left = UINT32_MAX};
+
+        err = message_stream_receive(&p->stream, &turn, &kind, &frame);
+    } while (err == Q_ERR_AGAIN && wait_for_channel(p, until_ms));
+    if (err != Q_OK)
+        return err;
+    return kind == WIRE_FRAME_MESSAGE && wire_decode(frame.bytes, frame.size, message) ? Q_OK : Q_ERR_INVALID;
 }
 
 /* What an arbiter's refusal means for a person; the message is SERVER_ERROR. */
@@ -168,9 +151,9 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
     enum q_err err;
 
     p->result->step = PROBE_HANDSHAKE;
-    if (tls_channel_start(&p->channel, credentials) != Q_OK)
+    if (tls_channel_start(&p->stream.channel, credentials) != Q_OK)
         return certs_fail_memory(p->why);
-    while ((err = tls_channel_handshake(&p->channel)) == Q_ERR_AGAIN) {
+    while ((err = tls_channel_handshake(&p->stream.channel)) == Q_ERR_AGAIN) {
         if (!wait_for_channel(p, until_ms))
             return silent(p);
     }
@@ -179,10 +162,11 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
             p->why, err,
             "%s. If the arbiter's certificates have been made anew, this node needs its new authority: begin "
             "again with -i, or --join.",
-            tls_channel_error(&p->channel));
-    snprintf(p->result->tls_version, sizeof(p->result->tls_version), "%s", tls_channel_version(&p->channel));
-    if (tls_channel_peer(&p->channel) != NULL)
-        p->result->arbiter_not_after = tls_channel_peer(&p->channel)->not_after;
+            tls_channel_error(&p->stream.channel));
+    snprintf(p->result->tls_version, sizeof(p->result->tls_version), "%s",
+             tls_channel_version(&p->stream.channel));
+    if (tls_channel_peer(&p->stream.channel) != NULL)
+        p->result->arbiter_not_after = tls_channel_peer(&p->stream.channel)->not_after;
     return Q_OK;
 }
 
@@ -200,8 +184,9 @@ static enum q_err await_objection(struct probe *p, struct tls_credentials *crede
     return q_fail(p->why, Q_ERR_ACCESS,
                   "The arbiter ends the connection after the handshake%s%s: it does not accept this node's "
                   "certificate, %s, for the cluster \"%s\". Its log (journalctl -u corosync-qnetd) says why.",
-                  tls_channel_error(&p->channel)[0] != '\0' ? ", " : "", tls_channel_error(&p->channel),
-                  tls_credentials_facts(credentials)->own.subject, p->wish->cluster_name);
+                  tls_channel_error(&p->stream.channel)[0] != '\0' ? ", " : "",
+                  tls_channel_error(&p->stream.channel), tls_credentials_facts(credentials)->own.subject,
+                  p->wish->cluster_name);
 }
 
 enum q_err probe_arbiter(const struct probe_wish *wish, struct probe_result *result, struct q_failure *why)
@@ -215,8 +200,7 @@ enum q_err probe_arbiter(const struct probe_wish *wish, struct probe_result *res
     err = certs_reach(wish->host, wish->port, &fd, why);
     if (err != Q_OK)
         return err;
-    tls_channel_init(&p.channel, fd);
-    wire_framer_init(&p.framer, WIRE_SIZE_DEFAULT);
+    message_stream_init(&p.stream, fd, &limits);
     err = probe_credentials(wish->place, &credentials, why);
     if (err == Q_OK)
         err = greet(&p);
@@ -224,10 +208,8 @@ enum q_err probe_arbiter(const struct probe_wish *wish, struct probe_result *res
         err = shake_hands(&p, credentials);
     if (err == Q_OK)
         err = await_objection(&p, credentials);
-    tls_channel_shutdown(&p.channel);
-    tls_channel_fini(&p.channel);
-    wire_framer_fini(&p.framer);
+    message_stream_close(&p.stream, true);
+    message_stream_fini(&p.stream);
     tls_credentials_unref(credentials);
-    close(fd);
     return err;
 }

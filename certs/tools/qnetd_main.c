@@ -216,17 +216,17 @@ static int sign_key(const struct call *call, EVP_PKEY *key)
     struct certs_authority *authority;
     struct q_failure why;
     X509 *cert = NULL;
-    char *path = NULL;
+    char path[CERTS_PATH_SIZE];
     enum q_err err;
 
     if (certs_authority_open(&call->place, CERTS_CHANGE, &authority, &why) != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
-    tool_say("Signing cluster certificate");
+    puts("Signing cluster certificate");
     err = note_other_key(authority, call->name, key, &why);
     if (err == Q_OK)
         err = certs_authority_issue(authority, &order, &cert, &why);
     if (err == Q_OK)
-        err = certs_authority_export(authority, call->name, cert, &path, &why);
+        err = certs_authority_export(authority, call->name, cert, path, &why);
     if (err == Q_OK && roll_over_has_begun(authority))
         fputs(
             "Note: the authority is being changed, and this certificate is of the new one. A node has to "
@@ -235,7 +235,6 @@ static int sign_key(const struct call *call, EVP_PKEY *key)
             stderr);
     if (err == Q_OK)
         tool_stored("Certificate", path);
-    free(path);
     X509_free(cert);
     certs_authority_close(authority);
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
@@ -322,19 +321,13 @@ static int convert(const struct call *call)
 /* Users who may not read them see certificates only. */
 static void list_invitations(struct listing *listing)
 {
-    struct invitation *all = NULL;
-    struct q_failure ignored;
-    struct certs_folder folder;
+    struct invitation *all = invitations_readable();
 
-    if (certs_folder_open(&folder, INVITATIONS_DIR, CERTS_READ, NULL, &ignored) != Q_OK)
-        return;
-    (void)invitations_read(&folder, &all, &ignored);
     for (const struct invitation *one = all; one != NULL; one = one->next) {
         if (one->code[0] != '\0')
             listing_add_invitation(listing, one);
     }
     invitations_free(all);
-    certs_folder_close(&folder);
 }
 
 /* Certificates of authorities that the arbiter had before are on record too, but nobody accepts them any
@@ -421,12 +414,9 @@ static int roll_over(const struct call *call)
     const struct certs_authority_params params = {.alternatives =
                                                       call->alternative_count > 0 ? call->alternatives : NULL,
                                                   .lifetime_s = call->lifetime_s};
-    const struct roll_call roll = {.place = &call->place,
-                                   .params = &params,
-                                   .step = call->common.operation == OPTION_RENEW ? NULL : call->step,
-                                   .force = call->force};
+    const char *step = call->common.operation == OPTION_RENEW ? NULL : call->step;
 
-    return roll_run(&roll);
+    return roll_run(&call->place, &params, step, call->force);
 }
 
 static int run_checks(const struct call *call)
@@ -442,8 +432,15 @@ static int run_checks(const struct call *call)
 
 static bool take_days(void *call, const char *argument, int *status)
 {
-    (void)status;
-    return tool_parse_days(argument, &((struct call *)call)->lifetime_s);
+    uint64_t days;
+
+    if (!option_parse_number(argument, 1, CERTS_LIFETIME_MAX_S / 86400, &days)) {
+        *status = tool_fail_text(TOOL_FAILED, "\"%s\" is not a number of days from 1 to %lld", argument,
+                                 (long long)(CERTS_LIFETIME_MAX_S / 86400));
+        return false;
+    }
+    ((struct call *)call)->lifetime_s = (int64_t)days * 86400;
+    return true;
 }
 
 static bool take_server_name(void *call, const char *argument, int *status)
@@ -512,23 +509,13 @@ static const struct program_option options[] = {
     {OPTION_FORCE, "force", .flag = AT(force)},
 };
 
-static bool parse(struct call *call, int argc, char **argv, int *status)
-{
-    if (!tool_options_parse(&call->common, options, sizeof(options) / sizeof(options[0]), argc, argv, status))
-        return false;
-    *status = TOOL_FAILED;
-    if (optind < argc)
-        return tool_fail_text(0, "Unexpected argument: %s", argv[optind]) != 0;
-    return true;
-}
-
 int main(int argc, char **argv)
 {
     static struct call call = {.common = {.port = PORT_DEFAULT}};
     int status;
 
     tool_init();
-    if (!parse(&call, argc, argv, &status))
+    if (!tool_options_parse(&call.common, options, sizeof(options) / sizeof(options[0]), argc, argv, &status))
         return status;
     certs_place_choose(call.common.pem, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &call.place);
     switch (call.common.operation) {

@@ -115,63 +115,52 @@ void roll_check(struct check *check, const struct certs_authority *authority, co
 
 /* ---- steps --------------------------------------------------------------------------------------------- */
 
-static enum q_err begin(const struct roll_call *call, struct certs_authority *authority,
-                        struct q_failure *why)
-{
-    enum q_err err = roll_over_begin(authority, call->params, why);
-
-    if (err == Q_OK)
-        puts("There is a new authority, beside the present one; a running corosync-qnetd takes it within "
-             "seconds. Now run on each node: corosync-qdevice-net-certutil --renew --host THIS_ARBITER (for "
-             "packaged tools see docs/certificates.md). Then, here: --roll-over finish");
-    return err;
-}
-
-static enum q_err finish(const struct roll_call *call, struct certs_authority *authority,
-                         struct q_failure *why)
+/* Names the nodes that the second step would lock out; Q_ERR_BUSY if there are any, unless forced. */
+static enum q_err check_ready(const struct certs_authority *authority, const struct certs_place *place,
+                              bool force, struct q_failure *why)
 {
     size_t count = 0;
     enum q_err err =
-        roll_over_has_begun(authority) ? count_waiting(authority, call->place, stderr, &count, why) : Q_OK;
+        roll_over_has_begun(authority) ? count_waiting(authority, place, stderr, &count, why) : Q_OK;
 
-    if (err == Q_OK && count > 0 && !call->force)
+    if (err == Q_OK && count > 0 && !force)
         err = q_fail(
             why, Q_ERR_BUSY,
             "These have no certificate of the new authority yet and would be locked out, so nothing was "
             "changed. Renew there; for nodes that no longer exist: --revoke CLUSTER --node NAME. To "
             "continue anyway, add --force.");
-    if (err == Q_OK)
-        err = roll_over_finish(authority, call->params, why);
-    if (err == Q_OK)
-        puts("The arbiter has one authority; certificates of any other are refused");
     return err;
 }
 
-static enum q_err renew(const struct roll_call *call, struct certs_authority *authority,
-                        struct q_failure *why)
+int roll_run(const struct certs_place *place, const struct certs_authority_params *params, const char *step,
+             bool force)
 {
-    enum q_err err = roll_over_renew(authority, call->params, why);
-
-    if (err == Q_OK)
-        puts("The arbiter has a new certificate and key. A running corosync-qnetd takes them within seconds");
-    return err;
-}
-
-int roll_run(const struct roll_call *call)
-{
-    bool begins = call->step != NULL && strcmp(call->step, "begin") == 0;
+    bool begins = step != NULL && strcmp(step, "begin") == 0;
+    const char *done = "The arbiter has one authority; certificates of any other are refused";
     struct arbiter_stores stores;
     struct q_failure why;
     enum q_err err;
 
-    if (call->step != NULL && !begins && strcmp(call->step, "finish") != 0)
-        return tool_fail_text(
-            TOOL_ARGUMENT, "\"%s\" is not a step: use --roll-over begin or --roll-over finish.", call->step);
-    err = arbiter_stores_open(call->place, &stores, &why);
+    if (step != NULL && !begins && strcmp(step, "finish") != 0)
+        return tool_fail_text(TOOL_ARGUMENT,
+                              "\"%s\" is not a step: use --roll-over begin or --roll-over finish.", step);
+    err = arbiter_stores_open(place, &stores, &why);
+    if (err == Q_OK && step == NULL) {
+        err = roll_over_renew(stores.authority, params, &why);
+        done =
+            "The arbiter has a new certificate and key. A running corosync-qnetd takes them within seconds";
+    } else if (err == Q_OK && begins) {
+        err = roll_over_begin(stores.authority, params, &why);
+        done = "There is a new authority, beside the present one; a running corosync-qnetd takes it within "
+               "seconds. Now run on each node: corosync-qdevice-net-certutil --renew --host THIS_ARBITER "
+               "(for packaged tools see docs/certificates.md). Then, here: --roll-over finish";
+    } else if (err == Q_OK) {
+        err = check_ready(stores.authority, place, force, &why);
+        if (err == Q_OK)
+            err = roll_over_finish(stores.authority, params, &why);
+    }
     if (err == Q_OK)
-        err = call->step == NULL ? renew(call, stores.authority, &why)
-              : begins           ? begin(call, stores.authority, &why)
-                                 : finish(call, stores.authority, &why);
+        puts(done);
     arbiter_stores_close(&stores);
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }

@@ -12,15 +12,10 @@
 #include "certs/store/authority.h"
 #include "certs/tools/check.h"
 
-struct roll_call {
-    const struct certs_place *place;
-    const struct certs_authority_params *params;
-    const char *step; /* of --roll-over; NULL: --renew */
-    bool force;       /* even if that locks nodes out */
-};
-
-/* Returns the exit status. */
-int roll_run(const struct roll_call *call);
+/* `step`: the argument of --roll-over; NULL: --renew. `force`: even if nodes are locked out. Returns the exit
+ * status. */
+int roll_run(const struct certs_place *place, const struct certs_authority_params *params, const char *step,
+             bool force);
 
 /* A finding if a change of authority is under way. */
 void roll_check(struct check *check, const struct certs_authority *authority,

@@ -9,18 +9,11 @@
 
 #include "certs/store/folder.h"
 #include "certs/logic/name.h"
-#include "certs/logic/profile.h"
-#include "common/options.h"
 
 void tool_init(void)
 {
     umask(S_IRWXG | S_IRWXO);
     setvbuf(stdout, NULL, _IOLBF, 0);
-}
-
-void tool_say(const char *step)
-{
-    puts(step);
 }
 
 int tool_fail(const struct q_failure *why, int status)
@@ -45,19 +38,6 @@ void tool_stored(const char *label, const char *path)
     printf("%s stored in %s\n", label, path);
 }
 
-int tool_bad_option(int result, int letter, const char *word)
-{
-    bool short_one = letter > 0 && letter < 128;
-
-    if (result == ':' && short_one)
-        return tool_fail_text(TOOL_FAILED, "Option -%c requires an argument.", letter);
-    if (result == ':')
-        return tool_fail_text(TOOL_FAILED, "Option %s requires an argument.", word);
-    if (short_one)
-        return tool_fail_text(TOOL_FAILED, "Invalid option: -%c", letter);
-    return tool_fail_text(TOOL_FAILED, "Invalid option: %s", word);
-}
-
 bool tool_read_file(const char *path, char **bytes, size_t *size)
 {
     struct q_failure why;
@@ -76,6 +56,22 @@ bool tool_read_file(const char *path, char **bytes, size_t *size)
     return false;
 }
 
+int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key)
+{
+    struct q_failure why;
+    enum q_err err;
+    char *bytes;
+    size_t size;
+
+    if (!tool_read_file(path, &bytes, &size))
+        return TOOL_ARGUMENT;
+    err = certs != NULL ? certs_decode_certificates(path, bytes, size, certs, &why)
+                        : certs_decode_key(path, bytes, size, key, &why);
+    explicit_bzero(bytes, size);
+    free(bytes);
+    return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_CONTENT);
+}
+
 bool tool_check_name(const char *name)
 {
     const char *fault;
@@ -92,17 +88,4 @@ bool tool_check_name(const char *name)
                 "change it there first.\n",
                 fault);
     return fault == NULL;
-}
-
-bool tool_parse_days(const char *text, int64_t *seconds)
-{
-    uint64_t days;
-
-    if (!option_parse_number(text, 1, CERTS_LIFETIME_MAX_S / 86400, &days)) {
-        fprintf(stderr, "\"%s\" is not a number of days from 1 to %lld\n", text,
-                (long long)(CERTS_LIFETIME_MAX_S / 86400));
-        return false;
-    }
-    *seconds = (int64_t)days * 86400;
-    return true;
 }

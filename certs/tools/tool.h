@@ -9,9 +9,9 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <stdint.h>
 
 #include "certs/failure.h"
+#include "certs/x509/decode.h"
 
 /* Exit statuses. The first three are the packaged scripts'; so are the last two, which come from the tools
  * they run. */
@@ -25,9 +25,6 @@
 /* Once at the start of main: nothing is ever created for others to see; output appears line by line. */
 void tool_init(void);
 
-/* A step, on standard output. */
-void tool_say(const char *step);
-
 /* Says what failed; returns `status`, so that "return tool_fail(...)" reads well. */
 int tool_fail(const struct q_failure *why, int status);
 int tool_fail_text(int status, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -35,16 +32,13 @@ int tool_fail_text(int status, const char *format, ...) __attribute__((format(pr
 /* "LABEL stored in PATH", the line from which front ends take the path. */
 void tool_stored(const char *label, const char *path);
 
-/* What getopt_long did not accept (it must have been told to be silent); returns the status to end with. */
-int tool_bad_option(int result, int letter, const char *word);
-
 /* The file of option -c, at most CERTS_FILE_SIZE_MAX bytes; false: said why. Free *bytes. */
 bool tool_read_file(const char *path, char **bytes, size_t *size);
 
+/* Reads and decodes a file's certificates or, if `certs` is NULL, its key. Returns the exit status. */
+int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key);
+
 /* Whether -n was given and can be a cluster's name; if not, says why. */
 bool tool_check_name(const char *name);
-
-/* A whole number of days, 1 to 36525; if it is none, says so. */
-bool tool_parse_days(const char *text, int64_t *seconds);
 
 #endif

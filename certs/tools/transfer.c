@@ -2,40 +2,9 @@
 #include "certs/tools/transfer.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "certs/x509/decode.h"
 #include "certs/tools/tool.h"
-
-enum wanted { WANTED_CERT, WANTED_KEY, WANTED_CA };
-
-static int read_one(const char *path, enum wanted wanted, struct certs_identity *out)
-{
-    struct q_failure why;
-    enum q_err err = Q_OK;
-    char *bytes;
-    size_t size;
-
-    if (!tool_read_file(path, &bytes, &size))
-        return TOOL_ARGUMENT;
-    switch (wanted) {
-    case WANTED_CERT:
-        err = certs_decode_certificates(path, bytes, size, &out->intermediates, &why);
-        if (err == Q_OK)
-            out->cert = sk_X509_shift(out->intermediates);
-        break;
-    case WANTED_KEY:
-        err = certs_decode_key(path, bytes, size, &out->key, &why);
-        break;
-    case WANTED_CA:
-        err = certs_decode_certificates(path, bytes, size, &out->authorities, &why);
-        break;
-    }
-    explicit_bzero(bytes, size);
-    free(bytes);
-    return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_CONTENT);
-}
 
 int transfer_read(const struct transfer_files *files, struct certs_identity *out)
 {
@@ -44,11 +13,12 @@ int transfer_read(const struct transfer_files *files, struct certs_identity *out
     *out = (struct certs_identity){0};
     if (files->cert == NULL || files->key == NULL || files->ca == NULL)
         return tool_fail_text(TOOL_ARGUMENT, "Name all three files: --cert FILE --key FILE --ca FILE.");
-    status = read_one(files->cert, WANTED_CERT, out);
+    status = tool_decode_file(files->cert, &out->intermediates, NULL);
+    out->cert = sk_X509_shift(out->intermediates);
     if (status == TOOL_OK)
-        status = read_one(files->key, WANTED_KEY, out);
+        status = tool_decode_file(files->key, NULL, &out->key);
     if (status == TOOL_OK)
-        status = read_one(files->ca, WANTED_CA, out);
+        status = tool_decode_file(files->ca, &out->authorities, NULL);
     if (status == TOOL_OK && EVP_PKEY_eq(out->key, X509_get0_pubkey(out->cert)) != 1)
         status = tool_fail_text(
             TOOL_CONTENT,

@@ -119,11 +119,9 @@ static enum q_err pem_certificates(const char *name, BIO *bio, STACK_OF(X509) * 
     if (err != Q_OK)
         return err;
     code = ERR_peek_last_error();
-    if (ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE) {
-        ERR_clear_error();
-        return Q_OK;
-    }
     ERR_clear_error();
+    if (ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE)
+        return Q_OK;
     return q_fail(why, Q_ERR_INVALID, "Certificate %d in %s is damaged: put a good copy there.",
                   sk_X509_num(list) + 1, name);
 }
@@ -240,9 +238,7 @@ enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size,
                      "%s does not contain a %s. Create it again with corosync-qdevice-net-certutil -M.", name,
                      out->key == NULL ? "private key" : "certificate that belongs to its key");
     } else {
-        if (others == NULL)
-            others = sk_X509_new_null();
-        err = others != NULL ? sort_others(others, out, why) : certs_fail_memory(why);
+        err = sort_others(others, out, why);
     }
     sk_X509_pop_free(others, X509_free);
     PKCS12_free(p12);

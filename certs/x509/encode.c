@@ -78,9 +78,8 @@ enum q_err certs_encode_exported(const X509 *cert, struct q_buf *out, struct q_f
     BIO *bio = BIO_new(BIO_s_mem());
     bool good = bio != NULL && X509_print(bio, (X509 *)(uintptr_t)cert) == 1 && BIO_puts(bio, "\n") == 1;
     enum q_err err = finish(bio, good, out, why);
-    struct q_buf pem;
+    struct q_buf pem = {0};
 
-    q_buf_init(&pem);
     if (err == Q_OK)
         err = certs_encode_pem(cert, &pem, why);
     for (size_t i = 0; err == Q_OK && i < pem.size; i++) {

@@ -36,6 +36,15 @@ bool certs_on_list(const X509 *cert, const STACK_OF(X509) * list)
     return false;
 }
 
+int certs_count_on_list(const STACK_OF(X509) * certs, const STACK_OF(X509) * list)
+{
+    int count = 0;
+
+    for (int i = 0; i < sk_X509_num(certs); i++)
+        count += certs_on_list(sk_X509_value(certs, i), list);
+    return count;
+}
+
 void certs_name_field(const X509_NAME *name, int nid, char *text, size_t size)
 {
     unsigned char *utf8 = NULL;

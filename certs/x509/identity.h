@@ -27,6 +27,8 @@ void certs_identity_fini(struct certs_identity *identity);
  * before they were signed.) */
 bool certs_same(const X509 *a, const X509 *b);
 bool certs_on_list(const X509 *cert, const STACK_OF(X509) * list);
+/* How many of `certs` are on the list. */
+int certs_count_on_list(const STACK_OF(X509) * certs, const STACK_OF(X509) * list);
 
 /* The last field of that kind in a name, as NSS takes it, in UTF-8; "" if there is none, or if it does not
  * fit or is not plain text. */

@@ -165,7 +165,7 @@ static enum q_err set_times(struct making *m)
 
     if (m->signer->cert != NULL)
         issuer_end = tls_time(X509_get0_notAfter(m->signer->cert));
-    if (!certs_validity(m->order->kind, m->order->now, m->order->lifetime_s, issuer_end, &validity))
+    if (!certs_validity(m->order->now, m->order->lifetime_s, issuer_end, &validity))
         return q_fail(
             m->why, Q_ERR_EXPIRED,
             "The certificate authority itself has expired: nobody would accept what it signs. See \"When the "
@@ -287,14 +287,14 @@ static enum q_err add_names(struct making *m)
 
 static enum q_err add_extensions(struct making *m)
 {
-    const struct certs_profile *profile = certs_profile(m->order->kind);
+    const struct certs_extension *extension = certs_extensions(m->order->kind);
     enum q_err err = Q_OK;
     X509V3_CTX context;
 
     X509V3_set_ctx_nodb(&context);
     X509V3_set_ctx(&context, m->signer->cert != NULL ? m->signer->cert : m->cert, m->cert, NULL, NULL, 0);
-    for (size_t i = 0; err == Q_OK && i < profile->extension_count; i++)
-        err = add_extension(m, &context, profile->extensions[i].name, profile->extensions[i].value);
+    for (; err == Q_OK && extension->name != NULL; extension++)
+        err = add_extension(m, &context, extension->name, extension->value);
     if (err == Q_OK)
         err = add_extension(m, &context, "subjectKeyIdentifier", "hash");
     /* The packaged authority has no key identifier; then there is none to point at. */
@@ -327,18 +327,10 @@ enum q_err certs_issue(const struct certs_order *order, const struct certs_signe
                        struct q_failure *why)
 {
     struct making m = {.order = order, .signer = signer, .why = why, .cert = X509_new()};
-    enum q_err err;
+    enum q_err err = m.cert != NULL ? make(&m) : certs_fail_memory(why);
 
-    *out = NULL;
-    if (m.cert == NULL)
-        return certs_fail_memory(why);
-    err = make(&m);
-    if (err != Q_OK) {
-        X509_free(m.cert);
-        return err;
-    }
     /* Read anew: the object that was built remembers digests and extensions of when it was not finished. */
-    *out = X509_dup(m.cert);
+    *out = err == Q_OK ? X509_dup(m.cert) : NULL;
     X509_free(m.cert);
-    return *out != NULL ? Q_OK : certs_fail_memory(why);
+    return err != Q_OK || *out != NULL ? err : certs_fail_memory(why);
 }

@@ -82,14 +82,14 @@ static void validity_begins_early_and_ends_with_the_issuer(void **state)
     struct certs_validity v;
 
     (void)state;
-    assert_true(certs_validity(CERTS_KIND_CLIENT, now, 86400, INT64_MAX, &v));
+    assert_true(certs_validity(now, 86400, INT64_MAX, &v));
     assert_int_equal(v.not_before, now - CERTS_CLOCK_TOLERANCE_S);
     assert_int_equal(v.not_after, now + 86400);
-    assert_true(certs_validity(CERTS_KIND_CLIENT, now, 0, INT64_MAX, &v));
+    assert_true(certs_validity(now, 0, INT64_MAX, &v));
     assert_int_equal(v.not_after, now + CERTS_LIFETIME_DEFAULT_S);
-    assert_true(certs_validity(CERTS_KIND_CLIENT, now, 86400, now + 10, &v));
+    assert_true(certs_validity(now, 86400, now + 10, &v));
     assert_int_equal(v.not_after, now + 10);
-    assert_false(certs_validity(CERTS_KIND_CLIENT, now, 86400, now, &v));
+    assert_false(certs_validity(now, 86400, now, &v));
 }
 
 /* --- corosync.conf ------------------------------------------------------------------------------------ */
