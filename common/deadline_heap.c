@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/array.h"
 #include "common/deadline_heap.h"
 
 #include <assert.h>
@@ -7,10 +8,7 @@
 
 void deadline_heap_init(struct deadline_heap *heap)
 {
-    heap->entries = NULL;
-    heap->count = 0;
-    heap->capacity = 0;
-    heap->next_order = 0;
+    *heap = (struct deadline_heap){0};
 }
 
 void deadline_heap_fini(struct deadline_heap *heap)
@@ -21,27 +19,16 @@ void deadline_heap_fini(struct deadline_heap *heap)
 
 enum q_err deadline_heap_reserve(struct deadline_heap *heap, size_t count)
 {
-    size_t capacity = heap->capacity > 0 ? heap->capacity : 16;
-    struct deadline **entries;
-
-    while (capacity < count)
-        capacity *= 2;
-    if (capacity == heap->capacity)
-        return Q_OK;
-    entries = realloc(heap->entries, capacity * sizeof(struct deadline *));
-    if (entries == NULL)
-        return Q_ERR_NO_MEMORY;
-    heap->entries = entries;
-    heap->capacity = capacity;
+    while (heap->capacity < count || heap->capacity == 0) {
+        if (!array_grow(&heap->entries, &heap->capacity, sizeof(struct deadline *)))
+            return Q_ERR_NO_MEMORY;
+    }
     return Q_OK;
 }
 
 void deadline_init(struct deadline *deadline, int kind)
 {
-    deadline->at_ms = DEADLINE_NEVER;
-    deadline->order = 0;
-    deadline->index = 0;
-    deadline->kind = kind;
+    *deadline = (struct deadline){.at_ms = DEADLINE_NEVER, .kind = kind};
 }
 
 static bool earlier(const struct deadline *a, const struct deadline *b)

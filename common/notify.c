@@ -1,12 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/notify.h"
 
-#ifdef HAVE_SYSTEMD
 #include <inttypes.h>
 
-#include <systemd/sd-daemon.h>
-
 #include "common/clock.h"
+
+#ifdef HAVE_SYSTEMD
+#include <systemd/sd-daemon.h>
+#else
+#define sd_notify(unset, state) ((void)0)
+#define sd_notifyf(unset, format, value) ((void)(value))
+#define sd_watchdog_enabled(unset, interval_us) 0
+#endif
 
 void notify_ready(void)
 {
@@ -41,32 +46,3 @@ uint64_t notify_watchdog_interval_ms(void)
         return 0;
     return interval_us / 2000 > 0 ? interval_us / 2000 : 1;
 }
-
-#else
-
-void notify_ready(void)
-{
-}
-
-void notify_reloading(void)
-{
-}
-
-void notify_stopping(void)
-{
-}
-
-void notify_extend(unsigned s)
-{
-    (void)s;
-}
-
-void notify_watchdog(void)
-{
-}
-
-uint64_t notify_watchdog_interval_ms(void)
-{
-    return 0;
-}
-#endif

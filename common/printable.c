@@ -2,6 +2,7 @@
 #include "common/printable.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 static bool is_continuation(uint8_t byte)
@@ -9,7 +10,8 @@ static bool is_continuation(uint8_t byte)
     return (byte & 0xc0) == 0x80;
 }
 
-size_t printable_utf8_length(const uint8_t *bytes, size_t byte_count)
+/* Length in bytes (1 to 4) of the valid UTF-8 character that starts at bytes[0]; 0: not valid UTF-8. */
+static size_t utf8_length(const uint8_t *bytes, size_t byte_count)
 {
     if (byte_count == 0)
         return 0;
@@ -42,7 +44,7 @@ size_t printable_utf8_length(const uint8_t *bytes, size_t byte_count)
 /* Length of the character at bytes[0] if it can be shown unchanged, else 0. */
 static size_t plain_length(const uint8_t *bytes, size_t byte_count)
 {
-    size_t length = printable_utf8_length(bytes, byte_count);
+    size_t length = utf8_length(bytes, byte_count);
 
     if (length == 1 && (bytes[0] < 0x20 || bytes[0] == 0x7f))
         return 0;
@@ -84,7 +86,6 @@ void printable_disarm(void *bytes, size_t byte_count, bool lines)
 
 bool printable_text(const void *bytes, size_t byte_count, char *text, size_t size)
 {
-    static const char digits[] = "0123456789abcdef";
     const uint8_t *at = bytes;
     size_t used = 0;
     size_t cut = 0; /* where "..." still fits */
@@ -92,15 +93,11 @@ bool printable_text(const void *bytes, size_t byte_count, char *text, size_t siz
     assert(size > 0);
     while (byte_count > 0) {
         size_t length = plain_length(at, byte_count);
-        char piece[4];
+        char piece[5];
         size_t piece_size;
 
         if (length == 0) {
-            piece[0] = '\\';
-            piece[1] = 'x';
-            piece[2] = digits[at[0] >> 4];
-            piece[3] = digits[at[0] & 15];
-            piece_size = 4;
+            piece_size = (size_t)snprintf(piece, sizeof(piece), "\\x%02x", at[0]);
             length = 1;
         } else if (at[0] == '\\') {
             piece[0] = '\\';

@@ -24,9 +24,6 @@ bool printable_text(const void *bytes, size_t byte_count, char *text, size_t siz
  */
 void printable_disarm(void *bytes, size_t byte_count, bool lines);
 
-/* Length in bytes (1 to 4) of the valid UTF-8 character that starts at bytes[0]; 0: not valid UTF-8. */
-size_t printable_utf8_length(const uint8_t *bytes, size_t byte_count);
-
 /* Whether the bytes are valid UTF-8 without control characters (U+0000 to U+001F, U+007F to U+009F). */
 bool printable_is_plain(const void *bytes, size_t byte_count);
 

@@ -103,7 +103,7 @@ static enum q_err load_once(struct config_loaded *loaded, const char *path, cons
     return core_config_read(&loaded->config, &loaded->map, facts, &loaded->report);
 }
 
-static enum q_err load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins,
+enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins,
                        const struct cmap_store *live)
 {
     struct conf_facts facts;
@@ -128,17 +128,6 @@ static enum q_err load(struct config_loaded *loaded, const char *path, const str
     }
     conf_facts_fini(&facts);
     return err;
-}
-
-enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins)
-{
-    return load(loaded, path, plugins, NULL);
-}
-
-enum q_err config_load_again(struct config_loaded *loaded, const char *path,
-                             const struct config_plugins *plugins, const struct cmap_store *live)
-{
-    return load(loaded, path, plugins, live);
 }
 
 void config_loaded_fini(struct config_loaded *loaded)

@@ -24,14 +24,12 @@ struct config_loaded {
     struct conf_report report; /* also says which file cannot be read */
 };
 
-/* Q_OK; Q_ERR_INVALID: the report has errors; Q_ERR_NO_MEMORY. */
-enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins);
 /*
- * The same while the daemon runs with the keys `live`: fixed ones keep their value
- * (core/config/config_reload.h, which comes next).
+ * `live`: the keys of the running daemon, whose fixed ones keep their value (core/config/config_reload.h);
+ * NULL at start. Q_ERR_INVALID: the report has errors; Q_ERR_NO_MEMORY.
  */
-enum q_err config_load_again(struct config_loaded *loaded, const char *path,
-                             const struct config_plugins *plugins, const struct cmap_store *live);
+enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins,
+                       const struct cmap_store *live);
 void config_loaded_fini(struct config_loaded *loaded);
 
 #endif

@@ -108,7 +108,7 @@ static int exit_status_of(const struct config_loaded *loaded)
  */
 static enum q_err load_when_names_resolve(const struct core_settings *settings, struct config_loaded *loaded)
 {
-    enum q_err err = config_load(loaded, settings->config_file, node_plugins());
+    enum q_err err = config_load(loaded, settings->config_file, node_plugins(), NULL);
 
     for (unsigned attempt = 0;
          err == Q_ERR_INVALID && loaded->report.transient_count == loaded->report.error_count; attempt++) {
@@ -120,7 +120,7 @@ static enum q_err load_when_names_resolve(const struct core_settings *settings, 
         notify_extend(NAMES_TIMEOUT_S);
         poll(NULL, 0, ATTEMPT_INTERVAL_MS);
         config_loaded_fini(loaded);
-        err = config_load(loaded, settings->config_file, node_plugins());
+        err = config_load(loaded, settings->config_file, node_plugins(), NULL);
     }
     return err;
 }
@@ -224,7 +224,7 @@ int core_daemon_test_configuration(const struct core_settings *settings)
 
     if (loaded == NULL)
         return NODE_EXIT_FATAL;
-    err = config_load(loaded, settings->config_file, node_plugins());
+    err = config_load(loaded, settings->config_file, node_plugins(), NULL);
     if (err == Q_OK)
         config_start_check(&loaded->config, &loaded->map, &loaded->report);
     for (size_t i = 0; i < loaded->report.count; i++) {

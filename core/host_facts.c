@@ -16,6 +16,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "common/options.h"
 #include "core/config/core_config.h"
 #include "core/transport/key_file.h"
 
@@ -111,24 +112,13 @@ static void find_host_name(struct conf_facts *facts, struct conf_fact *fact)
 
 /* ---- accounts ---- */
 
-/* A number need not belong to an account; the highest one means "no user" to the kernel. */
-static bool parse_id(const char *text, uint64_t *id)
-{
-    char *end;
-
-    if (*text < '0' || *text > '9')
-        return false;
-    errno = 0;
-    *id = strtoull(text, &end, 10);
-    return errno == 0 && *end == '\0' && *id < UINT32_MAX;
-}
-
 static void find_account(struct conf_facts *facts, struct conf_fact *fact)
 {
     const char *name = conf_fact_text(fact);
     uint64_t id;
 
-    if (parse_id(name, &id)) {
+    /* A number need not belong to an account; the highest one means "no user" to the kernel. */
+    if (option_parse_number(name, 0, UINT32_MAX - 1, &id)) {
         conf_fact_set_number(facts, fact, id);
     } else if (fact->kind == CONF_FACT_USER) {
         const struct passwd *user = getpwnam(name);

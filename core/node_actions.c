@@ -67,13 +67,6 @@ static void unlink_file(struct node *node, uint64_t conn, const char *path)
             (long)owner);
 }
 
-static void on_ready(struct node *node)
-{
-    (void)node;
-    logging_line(LOGGING_MAIN, LOG_NOTICE, "Completed service synchronization, ready to provide service.");
-    notify_ready();
-}
-
 static void store_expected(struct node *node, uint64_t number)
 {
     struct q_failure why;
@@ -119,7 +112,9 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
         unlink_file(node, item->conn, text);
         break;
     case OUTBOX_READY:
-        on_ready(node);
+        logging_line(LOGGING_MAIN, LOG_NOTICE,
+                     "Completed service synchronization, ready to provide service.");
+        notify_ready();
         break;
     case OUTBOX_LEAVE:
         break; /* the stack's */

@@ -6,8 +6,6 @@
 #include "core/log/logging.h"
 #include "core/node_internal.h"
 
-#define WHY_SIZE 512
-
 void node_log_findings(const struct conf_report *report)
 {
     for (size_t i = 0; i < report->count; i++) {
@@ -44,7 +42,7 @@ static enum q_err apply(struct node *node, const struct core_config *next, bool 
 static enum q_err prepare(struct node *node, struct config_loaded *next, bool *crypto_differs,
                           struct q_failure *why)
 {
-    enum q_err err = config_load_again(next, node->config_file, node_plugins(), stack_keys(node->stack));
+    enum q_err err = config_load(next, node->config_file, node_plugins(), stack_keys(node->stack));
     const struct conf_finding *finding;
 
     if (err == Q_OK)

@@ -228,11 +228,6 @@ void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct 
     resolver_init(&link->resolver, loop, on_answer, link);
 }
 
-void arbiter_link_fini(struct arbiter_link *link)
-{
-    arbiter_link_close(link, false);
-}
-
 enum q_err arbiter_link_resolve(struct arbiter_link *link, uint64_t conn, const char *host, uint16_t port,
                                 int ip_version, struct q_failure *why)
 {

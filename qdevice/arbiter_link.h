@@ -45,10 +45,9 @@ struct arbiter_link {
 
 void arbiter_link_init(struct arbiter_link *link, qb_loop_t *loop, const struct message_stream_limits *limits,
                        void (*on_event)(void *context, struct agent_event *event), void *context);
-void arbiter_link_fini(struct arbiter_link *link);
 
 /*
- * Each carries out one action. False: it has failed at once, `text` says why; report it to the agent as the
+ * Each carries out one action. An error means that it failed at once; report it to the agent as the
  * event that the action would have been answered with (RESOLVED without addresses, DISCONNECTED), after all
  * actions of the step.
  */

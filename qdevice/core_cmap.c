@@ -183,24 +183,10 @@ static void on_change(cmap_handle_t handle, cmap_track_handle_t track, int32_t e
     (void)handle;
     (void)track;
     (void)event;
-    (void)name;
-    (void)new_value;
     (void)old_value;
-    core->keys_changed = true;
-}
-
-static void on_reload(cmap_handle_t handle, cmap_track_handle_t track, int32_t event, const char *name,
-                      struct cmap_notify_value new_value, struct cmap_notify_value old_value, void *data)
-{
-    struct core *core = data;
-
-    (void)handle;
-    (void)track;
-    (void)event;
-    (void)name;
-    (void)old_value;
-    core->reload_under_way =
-        new_value.type == CMAP_VALUETYPE_UINT8 && new_value.len == 1 && *(const uint8_t *)new_value.data == 1;
+    if (strcmp(name, RELOAD_KEY) == 0)
+        core->reload_under_way = new_value.type == CMAP_VALUETYPE_UINT8 && new_value.len == 1 &&
+                                 *(const uint8_t *)new_value.data == 1;
     core->keys_changed = true;
 }
 
@@ -223,7 +209,7 @@ static enum q_err track(struct core *core, struct q_failure *why)
 {
     cmap_track_handle_t handle;
     cs_error_t result =
-        cmap_track_add(core->cmap, RELOAD_KEY, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY, on_reload, core, &handle);
+        cmap_track_add(core->cmap, RELOAD_KEY, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY, on_change, core, &handle);
 
     for (size_t i = 0; i < COUNT(prefixes_tracked) && result == CS_OK; i++)
         result = cmap_track_add(core->cmap, prefixes_tracked[i],

@@ -554,7 +554,7 @@ void device_stop(struct device *device)
 
     control_server_free(device->control);
     if (device->link.loop != NULL)
-        arbiter_link_fini(&device->link);
+        arbiter_link_close(&device->link, false);
     core_free(device->core, !device->voter.core_hung); /* it would never answer */
     voter_watch_stop(&device->voter, VOTER_END_MS);
     heuristics_free(device->heuristics);

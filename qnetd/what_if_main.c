@@ -265,13 +265,15 @@ static void append_nodes(const struct what_if_cluster *cluster, uint32_t nodes, 
     }
 }
 
-enum { WHICH_RUN, WHICH_REACH, WHICH_VOTE, WHICH_QUORATE };
+enum { WHICH_RUN, WHICH_DOWN, WHICH_REACH, WHICH_VOTE, WHICH_QUORATE };
 
 static bool is_among(const struct what_if_partition *partition, int which)
 {
     switch (which) {
     case WHICH_RUN:
         return partition->state != WHAT_IF_DOWN;
+    case WHICH_DOWN:
+        return partition->state == WHAT_IF_DOWN;
     case WHICH_REACH:
         return partition->state == WHAT_IF_REACHES;
     case WHICH_VOTE:
@@ -298,16 +300,6 @@ static void list_partitions(const struct what_if_cluster *cluster, const struct 
         append(cell, none);
 }
 
-static void list_down(const struct what_if_cluster *cluster, const struct what_if_case *c, char *cell)
-{
-    cell[0] = '\0';
-    for (uint32_t i = 0; i < c->partition_count; i++)
-        if (c->partitions[i].state == WHAT_IF_DOWN)
-            append_nodes(cluster, c->partitions[i].nodes, cell);
-    if (cell[0] == '\0')
-        append(cell, "-");
-}
-
 static void fill_row(const struct what_if_cluster *cluster, const struct what_if_case *c,
                      char cells[COLUMN_COUNT][CELL_SIZE])
 {
@@ -318,7 +310,7 @@ static void fill_row(const struct what_if_cluster *cluster, const struct what_if
         snprintf(like, sizeof(like), " (and %u alike)", c->like - 1);
         append(cells[0], like);
     }
-    list_down(cluster, c, cells[1]);
+    list_partitions(cluster, c, WHICH_DOWN, "-", cells[1]);
     list_partitions(cluster, c, WHICH_REACH, "nobody", cells[2]);
     list_partitions(cluster, c, WHICH_VOTE, "nobody", cells[3]);
     list_partitions(cluster, c, WHICH_QUORATE, "**nobody**", cells[4]);

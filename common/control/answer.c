@@ -4,17 +4,11 @@
 #include <strings.h>
 
 #include "common/control/server.h"
-
-static void put(struct q_buf *out, const char *text)
-{
-    q_buf_append(out, text, strlen(text));
-}
+#include "common/text.h"
 
 static void put_error(struct q_buf *out, const char *text)
 {
-    put(out, "Error\n");
-    put(out, text);
-    put(out, "\n");
+    text_append(out, "Error\n%s\n", text);
 }
 
 static const struct control_command *find(const struct control_server_config *config, const char *name)
@@ -31,7 +25,6 @@ static void run(const struct control_server_config *config, const struct control
 {
     struct control_reply reply = {0};
 
-    q_buf_init(&reply.body);
     command->run(config->context, request, &reply);
     if (reply.error != NULL) {
         put_error(out, reply.error);
@@ -40,7 +33,7 @@ static void run(const struct control_server_config *config, const struct control
     } else if (reply.body.size + strlen("OK\n") > config->options->ipc_max_send_size) {
         put_error(out, "Internal IPC buffer too small");
     } else {
-        put(out, "OK\n");
+        text_append(out, "OK\n");
         q_buf_append(out, q_buf_bytes(&reply.body), reply.body.size);
         *stop = reply.stop_daemon;
     }
@@ -58,17 +51,11 @@ void control_server_answer(const struct control_server_config *config, const cha
         put_error(out, "Command too long");
         return;
     }
-    if (request.word_count == 0) {
+    if (request.word_count == 0)
         put_error(out, "No command specified");
-    } else {
-        command = find(config, request.words[0]);
-        if (command != NULL) {
-            run(config, command, &request, out, stop);
-        } else {
-            put(out, "Error\nUnknown command '");
-            put(out, request.words[0]);
-            put(out, "'\n");
-        }
-    }
+    else if ((command = find(config, request.words[0])) != NULL)
+        run(config, command, &request, out, stop);
+    else
+        text_append(out, "Error\nUnknown command '%s'\n", request.words[0]);
     control_request_fini(&request);
 }

@@ -260,7 +260,6 @@ enum q_err control_server_new(const struct control_server_config *config, struct
     if (server == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
     server->config = *config;
-    server->fd = -1;
     server->fd = open_socket(config->options);
     if (server->fd < 0) {
         (void)q_fail(why, Q_ERR_IO, "Can't open control socket %s: %s", config->options->local_socket_file,

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/uio.h>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -31,8 +30,6 @@
  */
 #define READS_PER_CALL 64
 #define HANDSHAKE_CUTS_MAX 300
-
-#define PLAIN_IOV_MAX 64
 
 /* --- Failure and end ------------------------------------------------------------------------------ */
 
@@ -338,15 +335,12 @@ enum q_err tls_channel_read(struct tls_channel *ch, void *buf, size_t size, size
     return err;
 }
 
-static enum q_err plain_writev(struct tls_channel *ch, const struct iovec *iov, size_t iov_count,
-                               size_t *count)
+static enum q_err plain_write(struct tls_channel *ch, const void *buf, size_t size, size_t *count)
 {
-    struct msghdr message = {.msg_iov = (struct iovec *)iov,
-                             .msg_iovlen = iov_count < PLAIN_IOV_MAX ? iov_count : PLAIN_IOV_MAX};
     ssize_t n;
 
     do {
-        n = sendmsg(ch->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
+        n = send(ch->fd, buf, size, MSG_DONTWAIT | MSG_NOSIGNAL);
     } while (n < 0 && errno == EINTR);
     if (n >= 0) {
         *count = (size_t)n;
@@ -384,43 +378,14 @@ static enum q_err secure_write(struct tls_channel *ch, const void *buf, size_t s
 
 enum q_err tls_channel_write(struct tls_channel *ch, const void *buf, size_t size, size_t *count)
 {
-    struct iovec iov = {.iov_base = (void *)buf, .iov_len = size};
-
-    return tls_channel_writev(ch, &iov, 1, count);
-}
-
-/* Copy the first pieces into one record's worth of bytes. */
-static size_t gather(const struct iovec *iov, size_t iov_count, char record[RECORD_SIZE_MAX])
-{
-    size_t used = 0;
-
-    for (size_t i = 0; i < iov_count && used < RECORD_SIZE_MAX; i++) {
-        size_t size = iov[i].iov_len;
-
-        if (size > RECORD_SIZE_MAX - used)
-            size = RECORD_SIZE_MAX - used;
-        if (size > 0)
-            memcpy(record + used, iov[i].iov_base, size);
-        used += size;
-    }
-    return used;
-}
-
-enum q_err tls_channel_writev(struct tls_channel *ch, const struct iovec *iov, size_t iov_count,
-                              size_t *count)
-{
-    char record[RECORD_SIZE_MAX];
-
-    assert(iov_count > 0 && ch->state != TLS_CHANNEL_HANDSHAKE);
+    assert(ch->state != TLS_CHANNEL_HANDSHAKE);
     *count = 0;
     if (ch->state == TLS_CHANNEL_DEAD)
         return dead_err(ch);
     ch->want = TLS_WANT_NOTHING;
     if (ch->state == TLS_CHANNEL_PLAIN)
-        return plain_writev(ch, iov, iov_count, count);
-    if (iov_count == 1 || iov[0].iov_len >= RECORD_SIZE_MAX)
-        return secure_write(ch, iov[0].iov_base, iov[0].iov_len, count);
-    return secure_write(ch, record, gather(iov, iov_count, record), count);
+        return plain_write(ch, buf, size, count);
+    return secure_write(ch, buf, size, count);
 }
 
 /* --- Questions ------------------------------------------------------------------------------------ */

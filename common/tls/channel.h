@@ -25,7 +25,6 @@
 /* alert_in and alert_out when there was none; no alert has this number. */
 #define TLS_ALERT_NONE 255
 
-struct iovec;
 struct ssl_st;
 struct tls_credentials;
 struct tls_peer_names;
@@ -107,13 +106,6 @@ enum q_err tls_channel_read(struct tls_channel *ch, void *buf, size_t size, size
  * by itself when the caller keeps a queue and removes only what *count covered.
  */
 enum q_err tls_channel_write(struct tls_channel *ch, const void *buf, size_t size, size_t *count);
-
-/*
- * The same for several pieces, the first bytes first: small pieces leave together in one TLS record
- * (up to 16 KiB) or one segment. iov_count > 0, at least one byte in total; *iov is not changed.
- */
-enum q_err tls_channel_writev(struct tls_channel *ch, const struct iovec *iov, size_t iov_count,
-                              size_t *count);
 
 /* Whether a read can give bytes although the socket may be silent. */
 bool tls_channel_pending(const struct tls_channel *ch);

@@ -39,10 +39,8 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
 /* Put into m->chain the issuers of m->cert found among candidates, up to and without the root. */
 enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) * candidates);
 
-/* Append a sentence to m->warning. Losing one for lack of memory is not worth failing. */
-void tls_material_warn(struct tls_material *m, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-/* Warn if others than owner and group may read or write the file, called kind in the text. */
+/* Warn if others than owner and group may read or write the file, called kind in the text. Appends to
+ * m->warning; without memory the warning is dropped. */
 void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path);
 
 /*

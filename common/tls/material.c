@@ -38,32 +38,20 @@ enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) 
     return Q_OK;
 }
 
-void tls_material_warn(struct tls_material *m, const char *format, ...)
-{
-    char sentence[1024];
-    size_t old_length = m->warning == NULL ? 0 : strlen(m->warning);
-    va_list args;
-    char *all;
-
-    va_start(args, format);
-    vsnprintf(sentence, sizeof(sentence), format, args);
-    va_end(args);
-    all = malloc(old_length + strlen(sentence) + 2);
-    if (all == NULL)
-        return;
-    sprintf(all, "%s%s%s", old_length == 0 ? "" : m->warning, old_length == 0 ? "" : " ", sentence);
-    free(m->warning);
-    m->warning = all;
-}
-
 void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path)
 {
+    const char *before = m->warning != NULL ? m->warning : "";
     struct stat st;
+    char *all;
 
     if (stat(path, &st) != 0 || (st.st_mode & (S_IROTH | S_IWOTH)) == 0)
         return;
-    tls_material_warn(m, "The %s %s can be %s by every user of this machine: run chmod o= on it.", kind, path,
-                      (st.st_mode & S_IROTH) != 0 ? "read" : "written");
+    if (asprintf(&all, "%s%sThe %s %s can be %s by every user of this machine: run chmod o= on it.", before,
+                 before[0] != '\0' ? " " : "", kind, path,
+                 (st.st_mode & S_IROTH) != 0 ? "read" : "written") < 0)
+        return;
+    free(m->warning);
+    m->warning = all;
 }
 
 void tls_explain(char **error, const char *format, ...)

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <stdio.h>
+#include <string.h>
 
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>
 
+#include "common/cert_names.h"
 #include "common/tls/credentials_internal.h"
 #include "common/tls/peer_names.h"
 #include "common/tls/vetting.h"
@@ -66,28 +68,15 @@ static int on_finding(int ok, X509_STORE_CTX *store_ctx)
     return 0;
 }
 
-static bool same_name(const char *a, const char *b)
-{
-    for (; *a != '\0' && *b != '\0'; a++, b++) {
-        int x = *a >= 'A' && *a <= 'Z' ? *a + 32 : *a;
-        int y = *b >= 'A' && *b <= 'Z' ? *b + 32 : *b;
-
-        if (x != y)
-            return false;
-    }
-    return *a == *b;
-}
-
 /* Exact, ASCII case-insensitive, no wildcards: the name of an arbiter is a label, not a host name. */
 static bool carries_name(const X509 *cert, const char *wanted, struct q_failure *why)
 {
     struct tls_peer_names *names;
-    bool found = false;
+    bool found;
 
     if (tls_peer_names_new(cert, &names, why) != Q_OK)
         return false;
-    for (size_t i = 0; i < names->count && !found; i++)
-        found = same_name(names->names[i], wanted);
+    found = cert_names_match(names->names, names->count, wanted, strlen(wanted)) != CERT_NAMES_OTHER;
     if (!found)
         (void)q_fail(why, Q_ERR_INVALID, "its name is not \"%s\"", wanted);
     tls_peer_names_free(names);

@@ -10,7 +10,7 @@ static size_t tlv_begin(struct q_buf *buf, uint32_t slot)
 {
     size_t offset = buf->size;
 
-    q_buf_append_u16(buf, wire_slot_tlv[slot]);
+    q_buf_append_u16(buf, wire_slot_tlv(slot));
     q_buf_append_u16(buf, 0);
     return offset;
 }

@@ -48,35 +48,14 @@ const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT] = {
     [WIRE_SLOT_INSTANCE] = EXACT(8),
 };
 
-const uint16_t wire_slot_tlv[WIRE_SLOT_COUNT] = {
-    0,
-    1,
-    2,
-    3,
-    4,
-    5,
-    6,
-    7,
-    8,
-    9,
-    10,
-    11,
-    12,
-    13,
-    14,
-    15,
-    16,
-    17,
-    18,
-    19,
-    20,
-    21,
-    22,
-    23,
-    [WIRE_SLOT_LEASE] = WIRE_TLV_LEASE,
-    [WIRE_SLOT_REASON] = WIRE_TLV_REASON,
-    [WIRE_SLOT_INSTANCE] = WIRE_TLV_INSTANCE,
-};
+uint16_t wire_slot_tlv(uint32_t slot)
+{
+    static const uint16_t extensions[WIRE_SLOT_COUNT] = {[WIRE_SLOT_LEASE] = WIRE_TLV_LEASE,
+                                                         [WIRE_SLOT_REASON] = WIRE_TLV_REASON,
+                                                         [WIRE_SLOT_INSTANCE] = WIRE_TLV_INSTANCE};
+
+    return slot < WIRE_TLV_COUNT ? (uint16_t)slot : extensions[slot];
+}
 
 #define END WIRE_SLOT_COUNT
 #define SEQ WIRE_TLV_MSG_SEQ_NUMBER
@@ -145,7 +124,7 @@ uint32_t wire_slot(uint16_t tlv)
         return tlv;
     }
     for (uint32_t slot = WIRE_TLV_COUNT; slot < WIRE_SLOT_COUNT; slot++) {
-        if (tlv == wire_slot_tlv[slot]) {
+        if (tlv == wire_slot_tlv(slot)) {
             return slot;
         }
     }

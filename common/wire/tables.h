@@ -48,11 +48,13 @@ struct wire_required {
 #define WIRE_ORDER_MAX 11 /* slots in the longest order, the end mark included */
 
 extern const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT];
-extern const uint16_t wire_slot_tlv[WIRE_SLOT_COUNT]; /* slot to TLV type */
 /* The TLVs a message type may carry, in the packaged programs' order, ended by WIRE_SLOT_COUNT. */
 extern const uint8_t wire_tlv_order[WIRE_TYPE_COUNT][WIRE_ORDER_MAX];
 extern const struct wire_required wire_required[];
 extern const size_t wire_required_count;
+
+/* The TLV type of a slot below WIRE_SLOT_COUNT. */
+uint16_t wire_slot_tlv(uint32_t slot);
 
 /* The slot of a TLV type; WIRE_SLOT_NONE for a type we do not know. */
 uint32_t wire_slot(uint16_t tlv);

@@ -60,20 +60,17 @@ static enum cs_error copy_bytes(struct cmap_value *value)
     size_t size = value->size;
     char *bytes;
 
-    if (value->type == CMAP_TEXT)
-        size = strnlen(value->bytes == NULL ? "" : value->bytes, size) + 1;
-    bytes = malloc(size > 0 ? size : 1);
+    if (value->type == CMAP_TEXT) {
+        size = strnlen(value->bytes == NULL ? "" : value->bytes, size);
+        value->size = size + 1;
+    }
+    bytes = malloc(size + 1);
     if (bytes == NULL)
         return CS_ERROR_NO_MEMORY;
-    if (value->type == CMAP_TEXT) {
-        if (size > 1)
-            memcpy(bytes, value->bytes, size - 1);
-        bytes[size - 1] = '\0';
-    } else if (size > 0) {
+    if (size > 0)
         memcpy(bytes, value->bytes, size);
-    }
+    bytes[size] = '\0';
     value->bytes = bytes;
-    value->size = size;
     return CS_ERROR_OK;
 }
 

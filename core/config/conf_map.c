@@ -24,10 +24,10 @@ struct origin {
 
 /* A key of a section whose keys get their name only at its end. */
 struct held {
-    char *key;
-    char *value;
+    const char *key, *value; /* both point into text */
     uint32_t line;
     struct held *next;
+    char text[];
 };
 
 struct frame {
@@ -175,15 +175,15 @@ static void hold(struct map_reading *r, const char *key, const char *value)
                  r->path, HELD_MAX);
         return;
     }
-    held = calloc(1, sizeof(*held));
+    held = calloc(1, sizeof(*held) + strlen(key) + strlen(value) + 2);
     if (held != NULL) {
-        held->key = strdup(key);
-        held->value = strdup(value);
+        held->key = strcpy(held->text, key);
+        held->value = strcpy(held->text + strlen(key) + 1, value);
         held->line = r->reader.line;
         held->next = r->held;
         r->held = held;
     }
-    r->no_memory |= held == NULL || held->key == NULL || held->value == NULL;
+    r->no_memory |= held == NULL;
 }
 
 static void drop_held(struct map_reading *r)
@@ -192,8 +192,6 @@ static void drop_held(struct map_reading *r)
     while (r->held != NULL) {
         struct held *held = r->held;
         r->held = held->next;
-        free(held->key);
-        free(held->value);
         free(held);
     }
 }
@@ -208,11 +206,11 @@ static const char *held_value(const struct map_reading *r, const char *key)
 }
 
 /* Stores what is held as PREFIX.key; of a repeated key the last. */
-static void store_held_text(struct map_reading *r, const char *prefix)
+static void store_held_text(struct map_reading *r, const char *prefix, bool skip_name)
 {
     for (const struct held *held = r->held; held != NULL; held = held->next) {
         char name[NAME_SIZE];
-        if (held_value(r, held->key) != held->value)
+        if (held_value(r, held->key) != held->value || (skip_name && strcmp(held->key, "name") == 0))
             continue;
         snprintf(name, sizeof(name), "%s.%s", prefix, held->key);
         store_text(r, name, held->value, held->line);
@@ -230,7 +228,7 @@ static void end_logger_subsys(struct map_reading *r)
         return;
     }
     snprintf(prefix, sizeof(prefix), "logging.logger_subsys.%s", subsys);
-    store_held_text(r, prefix);
+    store_held_text(r, prefix, false);
 }
 
 static void end_logging_daemon(struct map_reading *r)
@@ -251,21 +249,8 @@ static void end_logging_daemon(struct map_reading *r)
         snprintf(prefix, sizeof(prefix), "logging.logging_daemon.%s", name);
     else
         snprintf(prefix, sizeof(prefix), "logging.logging_daemon.%s.%s", name, subsys);
-    if (strcmp(name, "corosync") == 0) {
-        /* the daemon's own name is not a logging setting */
-        for (struct held **at = &r->held; *at != NULL;) {
-            struct held *held = *at;
-            if (strcmp(held->key, "name") != 0) {
-                at = &held->next;
-                continue;
-            }
-            *at = held->next;
-            free(held->key);
-            free(held->value);
-            free(held);
-        }
-    }
-    store_held_text(r, prefix);
+    /* The daemon's own name is not a logging setting. */
+    store_held_text(r, prefix, strcmp(name, "corosync") == 0);
 }
 
 static void end_interface(struct map_reading *r)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "core/config/config_internal.h"
 
@@ -27,16 +28,6 @@ static const struct word priorities[] = {{"emerg", 0},  {"alert", 1}, {"crit", 2
                                          {"err", 3},    {"error", 3}, {"warning", 4},
                                          {"notice", 5}, {"info", 6},  {"debug", 7}};
 
-static bool same_word(const char *a, const char *b, bool any_case)
-{
-    for (; *a != '\0' && *b != '\0'; a++, b++) {
-        char c = any_case && *a >= 'A' && *a <= 'Z' ? (char)(*a - 'A' + 'a') : *a;
-        if (c != *b)
-            return false;
-    }
-    return *a == *b;
-}
-
 /* One key of a target; *number stays as it is if the key is not there. */
 struct rule {
     const char *key;
@@ -58,7 +49,7 @@ static void read_word(struct config_reading *r, const char *prefix, const struct
         return;
     for (size_t i = 0; i < rule->word_count; i++) {
         size_t length = strlen(allowed);
-        if (same_word(text, rule->words[i].text, rule->any_case)) {
+        if ((rule->any_case ? strcasecmp : strcmp)(text, rule->words[i].text) == 0) {
             *number = rule->words[i].number;
             return;
         }

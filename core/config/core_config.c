@@ -30,13 +30,6 @@ void core_config_fini(struct core_config *config)
     core_config_init(config);
 }
 
-const char *core_transport_name(enum core_transport transport)
-{
-    static const char *const names[] = {"knet", "udpu", "udp"};
-
-    return names[transport];
-}
-
 /* ---- helpers ---- */
 
 const char *config_keep(struct config_reading *r, const char *text)
@@ -46,11 +39,7 @@ const char *config_keep(struct config_reading *r, const char *text)
 
     if (text == NULL)
         return NULL;
-    if (!ARRAY_HAS_ROOM(config->texts, config->text_count, config->text_capacity)) {
-        r->no_memory = true;
-        return NULL;
-    }
-    copy = strdup(text);
+    copy = ARRAY_HAS_ROOM(config->texts, config->text_count, config->text_capacity) ? strdup(text) : NULL;
     if (copy == NULL) {
         r->no_memory = true;
         return NULL;

@@ -135,6 +135,4 @@ enum q_err core_config_read_logging(struct core_config *config, const struct cma
 enum cs_error core_config_publish(const struct core_config *config, struct cmap_store *keys,
                                   struct cmap_changes *changes);
 
-const char *core_transport_name(enum core_transport transport);
-
 #endif

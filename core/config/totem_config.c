@@ -164,11 +164,8 @@ void totem_config_check(const struct totem_settings *s, const struct cmap_store 
 {
     const struct checking c = {map, report};
 
-    if (s->max_network_delay_ms < TIMEOUT_MS_MIN)
-        conf_report_add(report, CONF_ERROR, CONF_STAGE_CHECK, place_of(&c, "totem.max_network_delay"),
-                        "set it to 30 or more, or leave it out",
-                        "The max_network_delay parameter (%d ms) may not be less than (%d ms).",
-                        (int)s->max_network_delay_ms, TIMEOUT_MS_MIN);
+    check_minimum(&c, "max_network_delay", "totem.max_network_delay", s->max_network_delay_ms,
+                  TIMEOUT_MS_MIN);
     check_minimum(&c, "token timeout", "totem.token", s->token_ms, TIMEOUT_MS_MIN);
     if (s->token_warning_percent > 100)
         conf_report_add(report, CONF_ERROR, CONF_STAGE_CHECK, place_of(&c, "totem.token_warning"),

@@ -30,7 +30,6 @@ static enum cs_error take_sample(struct cmap_service *service, struct cmap_chang
 static void forget_sample(struct cmap_service *service)
 {
     cmap_store_fini(&service->sampled);
-    cmap_store_init(&service->sampled);
     service->sample_at_ms = SERVICE_NEVER;
 }
 

@@ -313,13 +313,9 @@ static enum q_err member_arrived(struct cmap_service *service, uint32_t node_id)
 static enum q_err record_members(struct cmap_service *service, const struct node_set *members,
                                  const struct node_set *transitional)
 {
-    struct node_set stayed;
-    enum q_err err;
+    struct node_set stayed = {0};
+    enum q_err err = node_set_copy(&stayed, &service->members);
 
-    node_set_init(&stayed);
-    err = node_set_copy(&stayed, &service->members);
-    if (err != Q_OK)
-        goto out;
     node_set_intersect(&stayed, members);
     node_set_intersect(&stayed, transitional);
     for (uint32_t i = 0; i < service->members.count && err == Q_OK; i++)
@@ -331,7 +327,6 @@ static enum q_err record_members(struct cmap_service *service, const struct node
             err = member_arrived(service, members->ids[i]);
     if (err == Q_OK)
         err = node_set_copy(&service->members, members);
-out:
     node_set_fini(&stayed);
     return err;
 }

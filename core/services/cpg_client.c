@@ -154,16 +154,6 @@ static struct cpg_source source_of(const struct cpg *cpg, const struct cpg_conn 
     return (struct cpg_source){cpg_group_name(conn->group), cpg->node_id, conn->pid, conn->id};
 }
 
-static void send_data(struct cpg *cpg, const uint8_t *data, size_t size)
-{
-    struct outbox *out = cpg->out;
-
-    if (size == 0 || out->count == 0)
-        return;
-    out->items[out->count - 1].body = data;
-    out->items[out->count - 1].body_size = size;
-}
-
 static void mcast(struct cpg *cpg, const struct cpg_conn *conn, const uint8_t *bytes, size_t size)
 {
     uint32_t length = ipc_get_u32(bytes, MCAST_LENGTH);
@@ -180,7 +170,7 @@ static void mcast(struct cpg *cpg, const struct cpg_conn *conn, const uint8_t *b
     source = source_of(cpg, conn);
     outbox_add(cpg->out, OUTBOX_MULTICAST);
     cpg_put_mcast(outbox_head(cpg->out, CPG_MCAST_SIZE), &source, length);
-    send_data(cpg, bytes + MCAST_DATA, length);
+    outbox_body(cpg->out, bytes + MCAST_DATA, length);
 }
 
 static enum cs_error fragment(struct cpg *cpg, struct cpg_conn *conn, const uint8_t *bytes, size_t size)
@@ -205,7 +195,7 @@ static enum cs_error fragment(struct cpg *cpg, struct cpg_conn *conn, const uint
     outbox_add(cpg->out, OUTBOX_MULTICAST);
     cpg_put_fragment(outbox_head(cpg->out, CPG_FRAGMENT_SIZE), &source, (enum cpg_fragment)type, whole,
                      length);
-    send_data(cpg, bytes + FRAGMENT_DATA, length);
+    outbox_body(cpg->out, bytes + FRAGMENT_DATA, length);
     return CS_ERROR_OK;
 }
 

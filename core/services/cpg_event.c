@@ -158,16 +158,6 @@ void cpg_tell_change(struct cpg *cpg, struct cpg_group *group, bool joined)
 
 /* ---- messages ------------------------------------------------------------------------------------------ */
 
-static void set_body(struct cpg *cpg, const struct cpg_message *message)
-{
-    struct outbox *out = cpg->out;
-
-    if (message->data_size == 0 || out->count == 0)
-        return;
-    out->items[out->count - 1].body = message->data;
-    out->items[out->count - 1].body_size = message->data_size;
-}
-
 void cpg_tell_mcast(struct cpg *cpg, const struct cpg_group *group, uint32_t sender,
                     const struct cpg_message *message)
 {
@@ -181,7 +171,7 @@ void cpg_tell_mcast(struct cpg *cpg, const struct cpg_group *group, uint32_t sen
     ipc_put_u32(head, MCAST_LENGTH, message->data_size);
     ipc_put_u32(head, MCAST_NODE, sender);
     ipc_put_u32(head, MCAST_PID, message->pid);
-    set_body(cpg, message);
+    outbox_body(cpg->out, message->data, message->data_size);
     repeat(cpg, group, first, UINT64_MAX);
 }
 
@@ -200,6 +190,6 @@ void cpg_tell_fragment(struct cpg *cpg, const struct cpg_group *group, uint32_t 
     ipc_put_u32(head, FRAGMENT_NODE, sender);
     ipc_put_u32(head, FRAGMENT_PID, message->pid);
     ipc_put_u32(head, FRAGMENT_TYPE, (uint32_t)message->fragment);
-    set_body(cpg, message);
+    outbox_body(cpg->out, message->data, message->data_size);
     repeat(cpg, group, first, first_at);
 }

@@ -16,7 +16,6 @@
 void outbox_init(struct outbox *out)
 {
     *out = (struct outbox){0};
-    q_buf_init(&out->heads);
 }
 
 void outbox_fini(struct outbox *out)
@@ -59,6 +58,14 @@ uint8_t *outbox_head(struct outbox *out, size_t size)
     q_buf_commit(&out->heads, size);
     out->items[out->count - 1].head_size += size;
     return head;
+}
+
+void outbox_body(struct outbox *out, const uint8_t *body, size_t size)
+{
+    if (size == 0 || out->count == 0)
+        return;
+    out->items[out->count - 1].body = body;
+    out->items[out->count - 1].body_size = size;
 }
 
 void outbox_repeat(struct outbox *out, uint64_t conn)

@@ -100,13 +100,6 @@ void keys_tell(struct stack *stack)
     cmap_service_tell(stack->cmap, &stack->changes, &stack->out->services);
 }
 
-void keys_set_number(struct stack *stack, const char *name, enum cmap_type type, uint64_t number)
-{
-    if (cmap_store_set_number(&stack->keys, name, type, number, &stack->changes) == CS_ERROR_NO_MEMORY)
-        stack_failed(stack, Q_ERR_NO_MEMORY);
-    keys_tell(stack);
-}
-
 /* ---- votequorum ---------------------------------------------------------------------------------------- */
 
 void keys_configure_votequorum(struct stack *stack)

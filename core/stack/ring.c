@@ -19,11 +19,6 @@ void ring_step(struct stack *stack, struct totem_event *event)
     stack_failed(stack, totem_step(stack->totem, event, &stack->out->ring));
 }
 
-void ring_start(struct stack *stack, uint64_t ring_seq)
-{
-    ring_step(stack, &(struct totem_event){.type = TOTEM_EV_START, .u.ring_seq = ring_seq});
-}
-
 void ring_synced(struct stack *stack)
 {
     stack->synced_is_due = false;

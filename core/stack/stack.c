@@ -74,16 +74,22 @@ void stack_service_step(struct stack *stack, enum service_id service, struct ser
  * ---------------------------------------------------------------------------------
  */
 
-/* The others have been told that this node leaves, or know it. */
-static void on_leave_decided(struct stack *stack, bool is_outdated)
+static void on_shutdown(struct stack *stack)
 {
     struct totem_status status;
 
+    if (stack->leaving != STACK_STAYING)
+        return;
+    totem_get_status(stack->totem, &status);
+    stack->leaving = STACK_ASKED;
+    stack->leave_deadline_ms = stack->now_ms + status.settings->token_ms + status.settings->consensus_ms;
+}
+
+/* The others have been told that this node leaves, or know it. */
+static void on_leave_decided(struct stack *stack, bool is_outdated)
+{
+    on_shutdown(stack);
     stack->is_outdated = is_outdated;
-    if (stack->leaving == STACK_STAYING) {
-        totem_get_status(stack->totem, &status);
-        stack->leave_deadline_ms = stack->now_ms + status.settings->token_ms + status.settings->consensus_ms;
-    }
     stack->leaving = STACK_FLUSHING;
     if (stack->votequorum != NULL)
         votequorum_shutdown(stack->votequorum, &stack->out->services);
@@ -182,17 +188,6 @@ static bool go_on_leaving(struct stack *stack)
     return false;
 }
 
-static void on_shutdown(struct stack *stack)
-{
-    struct totem_status status;
-
-    if (stack->leaving != STACK_STAYING)
-        return;
-    totem_get_status(stack->totem, &status);
-    stack->leaving = STACK_ASKED;
-    stack->leave_deadline_ms = stack->now_ms + status.settings->token_ms + status.settings->consensus_ms;
-}
-
 /* ---- flow ---------------------------------------------------------------------------------------------- */
 
 /*
@@ -230,7 +225,7 @@ static void on_start(struct stack *stack, uint64_t ring_seq)
 {
     if (stack->votequorum != NULL)
         keys_configure_votequorum(stack);
-    ring_start(stack, ring_seq);
+    ring_step(stack, &(struct totem_event){.type = TOTEM_EV_START, .u.ring_seq = ring_seq});
 }
 
 static void on_links(struct stack *stack, const struct link_status_table *links)

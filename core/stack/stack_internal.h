@@ -86,7 +86,6 @@ struct stack {
 
 /* ---- ring.c: between the ring and the services ---- */
 
-void ring_start(struct stack *stack, uint64_t ring_seq);
 void ring_step(struct stack *stack, struct totem_event *event);
 void ring_carry_out(struct stack *stack, const struct totem_action *action);
 /* A message of the services in the outbox: to the ring, or into the backlog if the ring has no room. */
@@ -107,7 +106,6 @@ void sync_driver_on_done(struct stack *stack, uint32_t service);
 
 /* Q_ERR_INVALID, Q_ERR_NO_MEMORY. */
 enum q_err keys_start(struct stack *stack, const struct stack_start *start);
-void keys_set_number(struct stack *stack, const char *name, enum cmap_type type, uint64_t number);
 void keys_tell(struct stack *stack);
 void keys_on_changed(struct stack *stack, const char *name);
 void keys_on_reloaded(struct stack *stack, const struct stack_event *event);

@@ -44,7 +44,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
     (void)state;
-    arbiter_link_fini(&arbiter_link);
+    arbiter_link_close(&arbiter_link, false);
     qb_loop_destroy(loop);
     return 0;
 }

@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/uio.h>
 #include <unistd.h>
 
 #include <openssl/err.h>
@@ -102,14 +101,13 @@ static void expect_text(struct tls_channel *ch, const char *expected)
 
 static void plain_text_passes(void **state)
 {
-    struct iovec pieces[3] = {{(void *)"one ", 4}, {(void *)"", 0}, {(void *)"two", 3}};
     struct tls_pair pair;
     size_t count;
 
     (void)state;
     tls_pair_init(&pair, NULL, NULL);
     expect_text(&pair.server, "");
-    assert_int_equal(tls_channel_writev(&pair.client, pieces, 3, &count), Q_OK);
+    assert_int_equal(tls_channel_write(&pair.client, "one two", 7, &count), Q_OK);
     assert_int_equal(count, 7);
     expect_text(&pair.server, "one two");
     assert_int_equal(tls_channel_state(&pair.server), TLS_CHANNEL_PLAIN);
@@ -319,33 +317,10 @@ static void garbage_that_begins_like_a_handshake_is_refused(void **state)
 
 /* --- Writing -------------------------------------------------------------------------------------- */
 
-static void small_pieces_leave_in_one_record(void **state)
-{
-    static const char payload[] = "0123456789";
-    struct iovec pieces[10];
-    char wire[1024];
-    struct tls_pair pair;
-    size_t count;
-
-    (void)state;
-    connect_pair(&pair);
-    for (size_t i = 0; i < 10; i++)
-        pieces[i] = (struct iovec){(void *)payload, 10};
-    assert_int_equal(tls_channel_writev(&pair.server, pieces, 10, &count), Q_OK);
-    assert_int_equal(count, 100);
-    assert_int_equal(recv(pair.client_fd, wire, sizeof(wire), MSG_PEEK), 100 + 22); /* TLS 1.3: 5 + 1 + 16 */
-    assert_int_equal(tls_channel_read(&pair.client, wire, sizeof(wire), &count), Q_OK);
-    assert_int_equal(count, 100);
-    for (size_t i = 0; i < 10; i++)
-        assert_memory_equal(wire + 10 * i, payload, 10);
-    tls_pair_fini(&pair);
-}
-
-static void pieces_larger_than_a_record_arrive_whole(void **state)
+static void more_than_a_record_arrives_whole(void **state)
 {
     static char big[40000];
     static char got[50000];
-    struct iovec pieces[3] = {{(void *)"head", 4}, {big, sizeof(big)}, {(void *)"tail", 4}};
     size_t sent = 0, received = 0, count;
     struct tls_pair pair;
     enum q_err end;
@@ -354,26 +329,13 @@ static void pieces_larger_than_a_record_arrive_whole(void **state)
     for (size_t i = 0; i < sizeof(big); i++)
         big[i] = (char)(i * 7);
     connect_pair(&pair);
-    while (sent < 40008) {
-        struct iovec rest[3];
-        size_t skip_bytes = sent, n = 0;
-
-        for (size_t i = 0; i < 3; i++) {
-            size_t skip_here = skip_bytes < pieces[i].iov_len ? skip_bytes : pieces[i].iov_len;
-
-            skip_bytes -= skip_here;
-            if (pieces[i].iov_len > skip_here)
-                rest[n++] =
-                    (struct iovec){(char *)pieces[i].iov_base + skip_here, pieces[i].iov_len - skip_here};
-        }
-        assert_int_equal(tls_channel_writev(&pair.client, rest, n, &count), Q_OK);
+    while (sent < sizeof(big)) {
+        assert_int_equal(tls_channel_write(&pair.client, big + sent, sizeof(big) - sent, &count), Q_OK);
         sent += count;
         received += tls_pair_read_all(&pair.server, got + received, sizeof(got) - received, &end);
     }
-    assert_int_equal(received, 40008);
-    assert_memory_equal(got, "head", 4);
-    assert_memory_equal(got + 4, big, sizeof(big));
-    assert_memory_equal(got + 40004, "tail", 4);
+    assert_int_equal(received, sizeof(big));
+    assert_memory_equal(got, big, sizeof(big));
     tls_pair_fini(&pair);
 }
 
@@ -581,8 +543,7 @@ int main(void)
         cmocka_unit_test(bytes_may_come_one_by_one),
         cmocka_unit_test(plain_text_instead_of_a_handshake_fails_at_the_first_byte),
         cmocka_unit_test(garbage_that_begins_like_a_handshake_is_refused),
-        cmocka_unit_test(small_pieces_leave_in_one_record),
-        cmocka_unit_test(pieces_larger_than_a_record_arrive_whole),
+        cmocka_unit_test(more_than_a_record_arrives_whole),
         cmocka_unit_test(a_peer_that_never_reads_only_blocks_itself),
         cmocka_unit_test(reading_goes_on_while_writing_is_blocked),
         cmocka_unit_test(what_a_small_read_leaves_is_pending),

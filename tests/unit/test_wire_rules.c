@@ -66,7 +66,7 @@ static void every_length_of_every_tlv_is_judged_in_every_message(void **state)
                 }
                 fill_value(value, size);
                 message_begin(&bytes, type);
-                append_tlv(&bytes, wire_slot_tlv[slot], value, size);
+                append_tlv(&bytes, wire_slot_tlv(slot), value, size);
                 message_end(&bytes);
                 assert_int_equal(decode(&bytes), expected_length(slot, size));
             }
@@ -193,7 +193,7 @@ static void a_fault_keeps_the_number_only_if_that_came_first(void **state)
         }
         message_begin(&bytes, WIRE_NODE_LIST);
         append_tlv_u32(&bytes, WIRE_TLV_MSG_SEQ_NUMBER, 5);
-        append_tlv(&bytes, wire_slot_tlv[slot], long_value, sizeof(long_value));
+        append_tlv(&bytes, wire_slot_tlv(slot), long_value, sizeof(long_value));
         message_end(&bytes);
         assert_false(decode(&bytes));
         assert_int_equal(decoded.type, WIRE_NODE_LIST);
@@ -201,7 +201,7 @@ static void a_fault_keeps_the_number_only_if_that_came_first(void **state)
         assert_int_equal(decoded.seq, 5);
 
         message_begin(&bytes, WIRE_NODE_LIST);
-        append_tlv(&bytes, wire_slot_tlv[slot], long_value, sizeof(long_value));
+        append_tlv(&bytes, wire_slot_tlv(slot), long_value, sizeof(long_value));
         append_tlv_u32(&bytes, WIRE_TLV_MSG_SEQ_NUMBER, 5);
         message_end(&bytes);
         assert_false(decode(&bytes));
@@ -361,7 +361,7 @@ static void other_tlvs_in_a_node_info_are_not_looked_at(void **state)
         snprintf(hex, sizeof(hex),
                  "0009000400000001"
                  "%04x0003ffffff",
-                 (unsigned)wire_slot_tlv[slot]);
+                 (unsigned)wire_slot_tlv(slot));
         assert_int_equal(decode_node_info_hex(hex), !known);
     }
     assert_true(decode_node_info_hex("0009000400000001"

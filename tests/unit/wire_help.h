@@ -68,7 +68,7 @@ static inline void append_valid_tlv(struct q_buf *buf, uint32_t slot)
         return;
     }
     value[0] = rule->byte_min;
-    append_tlv(buf, wire_slot_tlv[slot], value, rule->length == WIRE_LENGTH_EXACT ? rule->size : 2);
+    append_tlv(buf, wire_slot_tlv(slot), value, rule->length == WIRE_LENGTH_EXACT ? rule->size : 2);
 }
 
 /* Decodes from memory of exactly that size, so that a sanitizer sees every read beyond. */
