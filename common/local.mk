@@ -7,8 +7,6 @@
 noinst_LIBRARIES += libwire.a libcommon.a libshell.a
 
 libwire_a_SOURCES = \
-	common/buf.c \
-	common/buf.h \
 	common/wire/decode.c \
 	common/wire/encode.c \
 	common/wire/framer.c \
@@ -25,6 +23,8 @@ libcommon_a_SOURCES = \
 	common/actions.h \
 	common/array.c \
 	common/array.h \
+	common/buf.c \
+	common/buf.h \
 	common/cluster_identity.c \
 	common/cluster_identity.h \
 	common/conf_reader.c \

@@ -37,7 +37,7 @@ tests_bench_bench_load_SOURCES = \
 	tests/bench/tls_client.h \
 	tests/bench/verdict.c \
 	tests/bench/verdict.h
-tests_bench_bench_load_LDADD = libwire.a $(OPENSSL_LIBS)
+tests_bench_bench_load_LDADD = $(PURE_LIBS) $(OPENSSL_LIBS)
 
 EXTRA_PROGRAMS = $(BENCH_BINARIES)
 bench-build: all-am $(BENCH_BINARIES) tests/bench/bench-credentials tests/bench/bench-load
