@@ -107,8 +107,8 @@ libshell_a_SOURCES = \
 	common/tls/nss_objects.h \
 	common/tls/peer_names.c \
 	common/tls/peer_names.h \
-	common/tls/stamp.c \
-	common/tls/stamp.h \
+	common/tls/file_watch.c \
+	common/tls/file_watch.h \
 	common/tls/verify.c \
 	common/tls/vetting.c \
 	common/tls/vetting.h

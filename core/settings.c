@@ -9,7 +9,7 @@
 #include "common/program_options.h"
 
 /* The words of the command line, before they become paths. */
-struct call {
+struct core_arguments {
     int command;
     bool foreground;
     const char *config_file;
@@ -17,9 +17,9 @@ struct call {
 };
 
 static const struct program_option options[] = {
-    {'c', "config-file", .has_argument = true, .text = offsetof(struct call, config_file)},
-    {'f', "foreground", .flag = offsetof(struct call, foreground)},
-    {'l', "lock-file", .has_argument = true, .text = offsetof(struct call, lock_file)},
+    {'c', "config-file", .has_argument = true, .text = offsetof(struct core_arguments, config_file)},
+    {'f', "foreground", .flag = offsetof(struct core_arguments, foreground)},
+    {'l', "lock-file", .has_argument = true, .text = offsetof(struct core_arguments, lock_file)},
     {CORE_TEST, "test", .is_operation = true},
     {CORE_SHOW_VERSION, "version", .is_operation = true, .ends = true},
     {CORE_SHOW_HELP, "help", .is_operation = true, .ends = true},
@@ -43,10 +43,10 @@ enum q_err core_settings_parse(struct core_settings *settings, int argc, char **
 {
     const struct program_options line = {.own = options,
                                          .own_count = sizeof(options) / sizeof(options[0]),
-                                         .operation = offsetof(struct call, command)};
-    struct call call = {.command = CORE_RUN,
-                        .config_file = Q_CONFDIR "/corosync.conf",
-                        .lock_file = Q_RUNDIR "/corosync.pid"};
+                                         .operation = offsetof(struct core_arguments, command)};
+    struct core_arguments call = {.command = CORE_RUN,
+                                  .config_file = Q_CONFDIR "/corosync.conf",
+                                  .lock_file = Q_RUNDIR "/corosync.pid"};
     struct program_result result;
     enum program_outcome outcome = program_options_read(&line, &call, argc, argv, 0, &result);
 

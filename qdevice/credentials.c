@@ -40,23 +40,23 @@ bool credentials_exist(const struct qdevice_settings *settings)
     return settings->net_tls_cert_file != NULL || certs_place_exists(&place);
 }
 
-bool credentials_are_old(const struct qdevice_settings *settings, struct tls_stamp *stamp)
+bool credentials_are_old(const struct qdevice_settings *settings, struct tls_file_watch *files)
 {
     struct tls_credentials_source source;
 
     find_source(settings, &source);
-    return tls_stamp_is_old(stamp, &source);
+    return tls_file_watch_changed(files, &source);
 }
 
-struct tls_credentials *credentials_open(const struct qdevice_settings *settings, struct tls_stamp *stamp,
-                                         struct q_failure *why)
+struct tls_credentials *credentials_open(const struct qdevice_settings *settings,
+                                         struct tls_file_watch *files, struct q_failure *why)
 {
     struct tls_credentials_source source;
     struct tls_credentials *credentials = NULL;
     const struct tls_facts *facts;
 
     find_source(settings, &source);
-    tls_stamp_take(stamp, &source);
+    tls_file_watch_reset(files, &source);
     if (tls_credentials_load(&source, TLS_ROLE_CLIENT, &credentials, why) != Q_OK) {
         tls_credentials_unref(credentials);
         return NULL;

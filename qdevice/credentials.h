@@ -9,18 +9,18 @@
 #include <stddef.h>
 
 #include "common/tls/credentials.h"
-#include "common/tls/stamp.h"
+#include "common/tls/file_watch.h"
 #include "qdevice/settings.h"
 
-/* NULL on failure: text says what is wrong and what to do; on success text is "". Reads files; *stamp is
+/* NULL on failure: text says what is wrong and what to do; on success text is "". Reads files; *files is
  * theirs. */
 /* Whether there are any, usable or not. */
 bool credentials_exist(const struct qdevice_settings *settings);
 
-struct tls_credentials *credentials_open(const struct qdevice_settings *settings, struct tls_stamp *stamp,
-                                         struct q_failure *why);
+struct tls_credentials *credentials_open(const struct qdevice_settings *settings,
+                                         struct tls_file_watch *files, struct q_failure *why);
 
 /* Whether the files have changed since they were loaded, and should be loaded again. */
-bool credentials_are_old(const struct qdevice_settings *settings, struct tls_stamp *stamp);
+bool credentials_are_old(const struct qdevice_settings *settings, struct tls_file_watch *files);
 
 #endif

@@ -82,7 +82,7 @@ static void start_tls(struct device *device, uint64_t conn)
     struct q_failure why;
 
     if (device->credentials == NULL)
-        device->credentials = credentials_open(device->settings, &device->stamp, &why);
+        device->credentials = credentials_open(device->settings, &device->files, &why);
     if (device->credentials != NULL)
         arbiter_link_start_tls(&device->link, device->credentials);
     else
@@ -399,7 +399,7 @@ static void reload(struct device *device)
     struct q_failure why;
     struct tls_credentials *fresh;
 
-    fresh = credentials_open(device->settings, &device->stamp, &why);
+    fresh = credentials_open(device->settings, &device->files, &why);
     if (fresh != NULL) {
         tls_credentials_unref(device->credentials);
         device->credentials = fresh;
@@ -522,7 +522,7 @@ static void on_second(void *data)
     qb_loop_timer_handle handle;
 
     log_flush();
-    if (device->credentials != NULL && credentials_are_old(device->settings, &device->stamp))
+    if (device->credentials != NULL && credentials_are_old(device->settings, &device->files))
         reload(device);
     qb_loop_timer_add(device->loop, QB_LOOP_LOW, 1000 * NS_PER_MS, device, on_second, &handle);
 }

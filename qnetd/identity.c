@@ -45,14 +45,14 @@ struct certs_place identity_place(const struct settings *settings, char buffer[C
     return (struct certs_place){CERTS_PEM, dirname(buffer)};
 }
 
-static enum q_err load(const struct settings *settings, bool allow_expired, struct tls_stamp *stamp,
+static enum q_err load(const struct settings *settings, bool allow_expired, struct tls_file_watch *files,
                        struct tls_credentials **out, struct q_failure *why)
 {
     struct tls_credentials_source source;
 
     identity_source(settings, &source);
     source.allow_expired = allow_expired;
-    tls_stamp_take(stamp, &source);
+    tls_file_watch_reset(files, &source);
     return tls_credentials_load(&source, TLS_ROLE_SERVER, out, why);
 }
 
@@ -73,7 +73,7 @@ enum q_err identity_open(struct identity *identity, const struct settings *setti
     if (settings->tls == (int)WIRE_TLS_UNSUPPORTED)
         return Q_OK;
     /* An expired certificate does not keep the arbiter from starting: packaged devices accept it. */
-    err = load(settings, true, &identity->stamp, &identity->credentials, why);
+    err = load(settings, true, &identity->files, &identity->credentials, why);
     if (err != Q_OK && identity->credentials == NULL)
         return err;
     if (err != Q_OK)
@@ -90,7 +90,7 @@ bool identity_is_old(struct identity *identity, const struct settings *settings)
     if (identity->credentials == NULL)
         return false;
     identity_source(settings, &source);
-    return tls_stamp_is_old(&identity->stamp, &source);
+    return tls_file_watch_changed(&identity->files, &source);
 }
 
 void identity_close(struct identity *identity)
@@ -111,7 +111,7 @@ void identity_reload(struct identity *identity, const struct settings *settings)
     }
     free(identity->reload_error);
     identity->reload_error = NULL;
-    if (load(settings, false, &identity->stamp, &fresh, &why) != Q_OK) {
+    if (load(settings, false, &identity->files, &fresh, &why) != Q_OK) {
         tls_credentials_unref(fresh);
         identity->reload_error = strdup(why.text);
         log_line(LOG_ERR, "Reload failed, still using the previous credentials: %s", why.text);

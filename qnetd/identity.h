@@ -13,12 +13,12 @@
 #include "certs/store/place.h"
 #include "common/err.h"
 #include "common/tls/credentials.h"
-#include "common/tls/stamp.h"
+#include "common/tls/file_watch.h"
 #include "qnetd/settings.h"
 
 struct identity {
     struct tls_credentials *credentials; /* NULL without TLS */
-    struct tls_stamp stamp;              /* of the files they are from */
+    struct tls_file_watch files;         /* of the files they are from */
     char *reload_error;                  /* why the newest reload failed; NULL if it did not */
 };
 

@@ -53,7 +53,7 @@ static void gather_device(struct facts *facts)
 
 static void gather_probe(struct facts *facts)
 {
-    const struct conf_facts *conf = &facts->core.running;
+    const struct config_file_facts *conf = &facts->core.running;
     char host[FACTS_TEXT_SIZE];
     struct certs_place place;
     struct probe_wish wish = {

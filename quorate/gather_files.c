@@ -19,7 +19,7 @@
 
 _Static_assert(CONF_VALUE_SIZE >= FACTS_TEXT_SIZE, "a value is cut off, if at all");
 
-static void gather_configuration(struct conf_facts *file)
+static void gather_configuration(struct config_file_facts *file)
 {
     char value[CONF_VALUE_SIZE], *text = NULL;
     struct q_failure why;

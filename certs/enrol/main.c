@@ -43,12 +43,12 @@ struct place {
     uint64_t until_ms; /* it stays empty */
 };
 
-struct call {
+struct enrol_options {
     struct log_config log;
     const char *database, *files;
 };
 
-#define AT(member) offsetof(struct call, member)
+#define AT(member) offsetof(struct enrol_options, member)
 
 static const struct program_option options[] = {
     {'f', .flag = AT(log.foreground)},
@@ -161,7 +161,7 @@ static void run(struct serve_setting *setting)
 int main(int argc, char **argv)
 {
     const struct program_options line = {.own = options, .own_count = sizeof(options) / sizeof(options[0])};
-    struct call call = {.log = {.ident = PROGRAM}};
+    struct enrol_options call = {.log = {.ident = PROGRAM}};
     struct program_result result;
     struct serve_setting setting = {.invitations = INVITATIONS_DIR};
 

@@ -29,7 +29,7 @@
  * Functions here return Q_OK, Q_ERR_ACCESS (the node may not have it; the sentence is for both sides), or
  * another error, of which the node is told only that the arbiter failed.
  */
-struct session {
+struct enrol_session {
     const struct serve_setting *setting;
     struct certs_authority *authority;
     struct exchange exchange;
@@ -41,13 +41,13 @@ struct session {
 /* Without the sentence's end, which the answer adds. */
 #define REFUSE(session, ...) q_fail(&(session)->why, Q_ERR_ACCESS, __VA_ARGS__)
 
-static void set_who(struct session *v, const char *cluster, const char *node)
+static void set_who(struct enrol_session *v, const char *cluster, const char *node)
 {
     snprintf(v->who, sizeof(v->who), "cluster \"%s\"%s%s%s", cluster, node[0] == '\0' ? "" : ", node \"",
              node, node[0] == '\0' ? "" : "\"");
 }
 
-static enum q_err refuse_revoked(struct session *v, const char *what)
+static enum q_err refuse_revoked(struct enrol_session *v, const char *what)
 {
     return REFUSE(v, "%s is revoked: join again, with a new code", what);
 }
@@ -56,7 +56,7 @@ static enum q_err refuse_revoked(struct session *v, const char *what)
 
 static bool find_code(void *context, const char *id, char code[CODE_SIZE])
 {
-    const struct session *v = context;
+    const struct enrol_session *v = context;
     struct certs_folder folder;
     struct invitation one;
     bool found = false;
@@ -73,7 +73,7 @@ static bool find_code(void *context, const char *id, char code[CODE_SIZE])
 }
 
 /* The code may be older than a revocation. */
-static enum q_err check_not_revoked(struct session *v, const struct invitation *one)
+static enum q_err check_not_revoked(struct enrol_session *v, const struct invitation *one)
 {
     const struct revocation_subject subject = invitation_subject(one);
     struct revocations revoked;
@@ -87,8 +87,8 @@ static enum q_err check_not_revoked(struct session *v, const struct invitation *
 
 /* `says`: the subject of the request, how the node calls itself and, unless that is "", which cluster it
  * believes to be in. */
-static enum q_err find_invitation(struct session *v, const struct certs_folder *folder, const X509_NAME *says,
-                                  EVP_PKEY *key, struct invitation *one)
+static enum q_err find_invitation(struct enrol_session *v, const struct certs_folder *folder,
+                                  const X509_NAME *says, EVP_PKEY *key, struct invitation *one)
 {
     char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1], node[CERTS_NODE_NAME_LENGTH_MAX + 1];
     int64_t now_s = time(NULL);
@@ -119,7 +119,7 @@ static enum q_err find_invitation(struct session *v, const struct certs_folder *
 /* ---- with a certificate -------------------------------------------------------------------------------- */
 
 /* The names in the certificate that the node has shown, if it is good for a device; free them. */
-static enum q_err check_certificate(struct session *v, struct tls_peer_names **names)
+static enum q_err check_certificate(struct enrol_session *v, struct tls_peer_names **names)
 {
     struct revocations revoked;
     struct q_failure reason;
@@ -171,7 +171,8 @@ static bool is_record_of_the_future(const struct certs_folder *folder, const cha
 
 /* In place of an invitation: the same names again. The file has a name made of them, so that a member cannot
  * fill the disk. */
-static enum q_err find_renewal(struct session *v, const struct certs_folder *folder, struct invitation *one)
+static enum q_err find_renewal(struct enrol_session *v, const struct certs_folder *folder,
+                               struct invitation *one)
 {
     char identity[CLUSTER_IDENTITY_TEXT_SIZE], text[WHO_SIZE + CLUSTER_IDENTITY_TEXT_SIZE];
     struct tls_peer_names *names = NULL;
@@ -204,7 +205,7 @@ static enum q_err find_renewal(struct session *v, const struct certs_folder *fol
 
 /* Under the lock of the folder, so that nothing is revoked meanwhile. Whoever comes again with the same key
  * gets the same certificate. */
-static enum q_err certify(struct session *v, struct certs_folder *folder, const X509_NAME *says,
+static enum q_err certify(struct enrol_session *v, struct certs_folder *folder, const X509_NAME *says,
                           EVP_PKEY *key)
 {
     struct invitation one;
@@ -232,7 +233,7 @@ static enum q_err certify(struct session *v, struct certs_folder *folder, const 
     return err;
 }
 
-static enum q_err grant(struct session *v, const struct q_buf *text)
+static enum q_err grant(struct enrol_session *v, const struct q_buf *text)
 {
     struct certs_folder folder;
     X509_REQ *request = NULL;
@@ -255,7 +256,7 @@ static enum q_err grant(struct session *v, const struct q_buf *text)
 }
 
 /* A node that asks for nothing wants to know what a device with its certificate would be told. */
-static enum q_err decide(struct session *v, const struct q_buf *request)
+static enum q_err decide(struct enrol_session *v, const struct q_buf *request)
 {
     struct tls_peer_names *names;
     enum q_err err;
@@ -269,7 +270,7 @@ static enum q_err decide(struct session *v, const struct q_buf *request)
 
 /* "TIME granted", "TIME refused WHY" or "TIME failed"; after the first the certificate, then the authorities
  * to trust. */
-static void answer(struct session *v, enum q_err err)
+static void answer(struct enrol_session *v, enum q_err err)
 {
     struct q_buf text = {0};
 
@@ -287,7 +288,7 @@ static void answer(struct session *v, enum q_err err)
     q_buf_fini(&text);
 }
 
-static void log_result(const struct session *v, bool asked, enum q_err err)
+static void log_result(const struct enrol_session *v, bool asked, enum q_err err)
 {
     const char *peer = v->setting->peer;
 
@@ -302,7 +303,7 @@ static void log_result(const struct session *v, bool asked, enum q_err err)
                  v->who[0] == '\0' ? "" : " (", v->who, v->who[0] == '\0' ? "" : ")");
 }
 
-static bool talk(struct session *v, const struct certs_identity *own, int fd)
+static bool talk(struct enrol_session *v, const struct certs_identity *own, int fd)
 {
     const struct exchange_side side = {.own = own, .find_code = find_code, .context = v};
     struct q_buf request = {0};
@@ -327,7 +328,7 @@ static bool talk(struct session *v, const struct certs_identity *own, int fd)
 
 bool serve_node(const struct serve_setting *setting, int fd)
 {
-    struct session v = {.setting = setting};
+    struct enrol_session v = {.setting = setting};
     bool known = false;
 
     if (certs_authority_open(&setting->place, CERTS_READ, &v.authority, &v.why) == Q_OK) {

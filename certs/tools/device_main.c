@@ -30,7 +30,7 @@ enum { OPTION_JOIN = COMMON_END, OPTION_RENEW, OPTION_HOST, OPTION_NODE, OPTION_
 /* certs/tools/quick-start.sh */
 extern const char quick_start_script[];
 
-struct call {
+struct node_certutil {
     struct common_options common;
     struct certs_place place; /* of the present certificates */
     const char *file;
@@ -79,7 +79,7 @@ static void usage(const char *program)
 
 /* --- -i -------------------------------------------------------------------------------------------- */
 
-static int initialize(const struct call *call)
+static int initialize(const struct node_certutil *call)
 {
     const struct certs_place place = {.form = call->common.pem ? CERTS_PEM : CERTS_NSS,
                                       .dir = call->common.pem ? CERTS_NODE_PEM : CERTS_NODE_NSS};
@@ -113,7 +113,7 @@ static int store_file(const struct certs_place *place, const char *name, struct 
     return err == Q_OK ? TOOL_OK : tool_fail(why, TOOL_FAILED);
 }
 
-static int request(const struct call *call)
+static int request(const struct node_certutil *call)
 {
     X509_REQ *request = NULL;
     struct q_failure why;
@@ -140,7 +140,7 @@ static int request(const struct call *call)
 
 /* --- -M and -m -------------------------------------------------------------------------------------- */
 
-static int accept_certificate(const struct call *call)
+static int accept_certificate(const struct node_certutil *call)
 {
     STACK_OF(X509) *certs = NULL;
     struct certs_identity identity;
@@ -165,7 +165,7 @@ static int accept_certificate(const struct call *call)
     return store_file(&call->place, PKCS12_FILE, &packed, CERTS_MODE_SECRET, "Certificate", err, &why);
 }
 
-static int import_packed(const struct call *call)
+static int import_packed(const struct node_certutil *call)
 {
     struct certs_identity identity;
     struct q_failure why;
@@ -199,7 +199,7 @@ static bool read_code(char text[256])
     return fgets(text, 256, stdin) != NULL;
 }
 
-static const char *own_name(const struct call *call, char name[256])
+static const char *own_name(const struct node_certutil *call, char name[256])
 {
     if (call->node != NULL)
         return call->node;
@@ -220,7 +220,7 @@ static void configured_name(char name[CONF_VALUE_SIZE])
     free(text);
 }
 
-static int enrol(const struct call *call)
+static int enrol(const struct node_certutil *call)
 {
     char typed[256], host_name[256] = "", configured[CONF_VALUE_SIZE],
                      cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "";
@@ -261,7 +261,7 @@ static int enrol(const struct call *call)
 
 /* --- Whole stores ------------------------------------------------------------------------------------ */
 
-static int import_foreign(const struct call *call)
+static int import_foreign(const struct node_certutil *call)
 {
     struct certs_identity identity;
     struct q_failure why;
@@ -282,7 +282,7 @@ static int import_foreign(const struct call *call)
     return status;
 }
 
-static int convert(const struct call *call)
+static int convert(const struct node_certutil *call)
 {
     struct certs_identity identity;
     struct certs_place from, to;
@@ -304,7 +304,7 @@ static int convert(const struct call *call)
     return TOOL_OK;
 }
 
-static int list(const struct call *call)
+static int list(const struct node_certutil *call)
 {
     struct certs_identity identity;
     struct listing listing;
@@ -321,7 +321,7 @@ static int list(const struct call *call)
     return listing_end(&listing) ? TOOL_OK : TOOL_FAILED;
 }
 
-static int run_checks(const struct call *call)
+static int run_checks(const struct node_certutil *call)
 {
     const struct check_node_params params = {.host = call->host,
                                              .port = (uint16_t)call->common.port,
@@ -335,7 +335,7 @@ static int run_checks(const struct call *call)
 }
 
 /* Behind the options the hosts, the arbiter first. */
-static int quick_start(const struct call *call, int argc, char **argv)
+static int quick_start(const struct node_certutil *call, int argc, char **argv)
 {
     const char *const first[] = {
         "sh",       "-c",      quick_start_script, argv[0], CERTS_ARBITER_NSS, CERTS_NODE_PARENT,
@@ -353,7 +353,7 @@ static int quick_start(const struct call *call, int argc, char **argv)
 
 /* --- Command line ---------------------------------------------------------------------------------- */
 
-#define AT(member) offsetof(struct call, member)
+#define AT(member) offsetof(struct node_certutil, member)
 
 static const struct program_option options[] = {
     {'i', .is_operation = true},
@@ -374,7 +374,7 @@ static const struct program_option options[] = {
 
 int main(int argc, char **argv)
 {
-    struct call call = {.ssh = "ssh", .scp = "scp"};
+    struct node_certutil call = {.ssh = "ssh", .scp = "scp"};
     int status;
 
     tool_init();

@@ -43,7 +43,7 @@ enum {
     OPTION_FORCE
 };
 
-struct call {
+struct qnetd_certutil {
     struct common_options common;
     struct certs_place place; /* of the present certificates */
     const char *file;
@@ -102,7 +102,7 @@ static void usage(const char *program)
 
 /* --- -i -------------------------------------------------------------------------------------------- */
 
-static bool add_server_name(struct call *call, const char *name)
+static bool add_server_name(struct qnetd_certutil *call, const char *name)
 {
     char *to = call->server_names[call->alternative_count];
     unsigned char address[16];
@@ -119,7 +119,7 @@ static bool add_server_name(struct call *call, const char *name)
 }
 
 /* Unless told others: what this host calls itself. */
-static void add_host_name(struct call *call)
+static void add_host_name(struct qnetd_certutil *call)
 {
     char name[256] = "";
 
@@ -148,7 +148,7 @@ static enum q_err withdraw_codes(struct q_failure *why)
     return err;
 }
 
-static int initialize(struct call *call)
+static int initialize(struct qnetd_certutil *call)
 {
     const struct certs_place place = {.form = call->common.pem ? CERTS_PEM : CERTS_NSS,
                                       .dir = call->common.pem ? CERTS_ARBITER_PEM : CERTS_ARBITER_NSS};
@@ -209,7 +209,7 @@ static enum q_err note_other_key(const struct certs_authority *authority, const 
     return err;
 }
 
-static int sign_key(const struct call *call, EVP_PKEY *key)
+static int sign_key(const struct qnetd_certutil *call, EVP_PKEY *key)
 {
     const struct certs_order order = {
         .common_name = call->name, .public_key = key, .lifetime_s = call->lifetime_s};
@@ -240,7 +240,7 @@ static int sign_key(const struct call *call, EVP_PKEY *key)
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }
 
-static int sign_request(const struct call *call)
+static int sign_request(const struct qnetd_certutil *call)
 {
     struct q_failure why;
     X509_REQ *request = NULL;
@@ -266,7 +266,7 @@ static int sign_request(const struct call *call)
 
 /* --- --invite -------------------------------------------------------------------------------------- */
 
-static int invite(const struct call *call)
+static int invite(const struct qnetd_certutil *call)
 {
     const struct invite_params params = {.place = &call->place,
                                          .cluster = call->name,
@@ -288,7 +288,7 @@ static int invite(const struct call *call)
 
 /* --- Whole stores ------------------------------------------------------------------------------------ */
 
-static int import_foreign(const struct call *call)
+static int import_foreign(const struct qnetd_certutil *call)
 {
     struct certs_identity identity;
     struct q_failure why;
@@ -304,7 +304,7 @@ static int import_foreign(const struct call *call)
     return status;
 }
 
-static int convert(const struct call *call)
+static int convert(const struct qnetd_certutil *call)
 {
     struct certs_place from, to;
     struct q_failure why;
@@ -347,7 +347,7 @@ static void list_certificates(struct listing *listing, const struct certs_author
     }
 }
 
-static int list(const struct call *call)
+static int list(const struct qnetd_certutil *call)
 {
     struct certs_authority *authority;
     struct revocations revoked = {0};
@@ -380,7 +380,7 @@ static int list(const struct call *call)
 
 /* --- --revoke -------------------------------------------------------------------------------------- */
 
-static int revoke_all(const struct call *call)
+static int revoke_all(const struct qnetd_certutil *call)
 {
     const struct revoke_params params = {.place = &call->place,
                                          .cluster = call->name,
@@ -409,7 +409,7 @@ static int revoke_all(const struct call *call)
 
 /* --- --renew, --roll-over and --check ---------------------------------------------------------------- */
 
-static int roll_over(const struct call *call)
+static int roll_over(const struct qnetd_certutil *call)
 {
     const struct certs_authority_params params = {.alternatives =
                                                       call->alternative_count > 0 ? call->alternatives : NULL,
@@ -419,7 +419,7 @@ static int roll_over(const struct call *call)
     return roll_run(&call->place, &params, step, call->force);
 }
 
-static int run_checks(const struct call *call)
+static int run_checks(const struct qnetd_certutil *call)
 {
     struct check check;
 
@@ -439,7 +439,7 @@ static bool take_days(void *call, const char *argument, int *status)
                                  (long long)(CERTS_LIFETIME_MAX_S / 86400));
         return false;
     }
-    ((struct call *)call)->lifetime_s = (int64_t)days * 86400;
+    ((struct qnetd_certutil *)call)->lifetime_s = (int64_t)days * 86400;
     return true;
 }
 
@@ -455,7 +455,7 @@ static bool take_server_name(void *call, const char *argument, int *status)
 static bool take_node(void *context, const char *argument, int *status)
 {
     const char *fault = certs_node_name_fault(argument);
-    struct call *call = context;
+    struct qnetd_certutil *call = context;
 
     *status = TOOL_ARGUMENT;
     if (fault != NULL)
@@ -468,7 +468,7 @@ static bool take_node(void *context, const char *argument, int *status)
 
 static bool take_expiry(void *call, const char *argument, int *status)
 {
-    if (invite_parse_time(argument, &((struct call *)call)->valid_s) == Q_OK)
+    if (invite_parse_time(argument, &((struct qnetd_certutil *)call)->valid_s) == Q_OK)
         return true;
     *status = tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a time from 1s to 30d (say 90s, 30m, 2h or 7d)",
                              argument);
@@ -488,7 +488,7 @@ static bool take_identity(void *call, const char *argument, int *status)
     return false;
 }
 
-#define AT(member) offsetof(struct call, member)
+#define AT(member) offsetof(struct qnetd_certutil, member)
 
 static const struct program_option options[] = {
     {'i', .is_operation = true},
@@ -511,7 +511,7 @@ static const struct program_option options[] = {
 
 int main(int argc, char **argv)
 {
-    static struct call call = {.common = {.port = PORT_DEFAULT}};
+    static struct qnetd_certutil call = {.common = {.port = PORT_DEFAULT}};
     int status;
 
     tool_init();

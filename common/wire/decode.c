@@ -16,7 +16,7 @@ struct values {
 };
 
 /* A cursor over a list of TLVs. */
-struct walk {
+struct tlv_cursor {
     const uint8_t *next;
     size_t left;
 };
@@ -37,21 +37,21 @@ static uint64_t big_endian(const uint8_t *bytes, size_t size)
 }
 
 /* False if what is left is not a whole TLV. */
-static bool walk_next(struct walk *walk, struct tlv *out)
+static bool next_tlv(struct tlv_cursor *cursor, struct tlv *out)
 {
     size_t size;
 
-    if (walk->left < WIRE_TLV_HEADER_SIZE) {
+    if (cursor->left < WIRE_TLV_HEADER_SIZE) {
         return false;
     }
-    size = (size_t)big_endian(walk->next + 2, 2);
-    if (size > walk->left - WIRE_TLV_HEADER_SIZE) {
+    size = (size_t)big_endian(cursor->next + 2, 2);
+    if (size > cursor->left - WIRE_TLV_HEADER_SIZE) {
         return false;
     }
-    out->type = (uint16_t)big_endian(walk->next, 2);
-    out->value = (struct wire_bytes){walk->next + WIRE_TLV_HEADER_SIZE, size};
-    walk->next += WIRE_TLV_HEADER_SIZE + size;
-    walk->left -= WIRE_TLV_HEADER_SIZE + size;
+    out->type = (uint16_t)big_endian(cursor->next, 2);
+    out->value = (struct wire_bytes){cursor->next + WIRE_TLV_HEADER_SIZE, size};
+    cursor->next += WIRE_TLV_HEADER_SIZE + size;
+    cursor->left -= WIRE_TLV_HEADER_SIZE + size;
     return true;
 }
 
@@ -132,15 +132,15 @@ static bool belongs_in_node_info(uint32_t slot)
 /* The nested TLVs of one node info. All kinds but three are skipped unseen, as the packaged arbiter does. */
 static bool decode_node_info(struct wire_bytes bytes, struct wire_node_info *out)
 {
-    struct walk walk = {bytes.data, bytes.size};
+    struct tlv_cursor cursor = {bytes.data, bytes.size};
     struct values values;
     struct tlv tlv;
 
     values.present = 0;
-    while (walk.left > 0) {
+    while (cursor.left > 0) {
         uint32_t slot;
 
-        if (!walk_next(&walk, &tlv)) {
+        if (!next_tlv(&cursor, &tlv)) {
             return false;
         }
         slot = wire_slot(tlv.type);
@@ -158,20 +158,20 @@ static bool decode_node_info(struct wire_bytes bytes, struct wire_node_info *out
  * Walks the body. Node infos are checked in every message; they are kept (in wire order) if `list` is given.
  * After a fault `values` holds what came before it.
  */
-static bool decode_body(struct walk walk, struct values *values, struct wire_node_list *list)
+static bool decode_body(struct tlv_cursor cursor, struct values *values, struct wire_node_list *list)
 {
     struct wire_node_info node;
     uint32_t node_count = 0;
     struct tlv tlv;
 
     values->present = 0;
-    if (walk.left == 0) {
+    if (cursor.left == 0) {
         return false;
     }
-    while (walk.left > 0) {
+    while (cursor.left > 0) {
         uint32_t slot;
 
-        if (!walk_next(&walk, &tlv)) {
+        if (!next_tlv(&cursor, &tlv)) {
             return false;
         }
         slot = wire_slot(tlv.type);
@@ -309,7 +309,7 @@ static void clear(struct wire_message *out)
 bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out)
 {
     struct values values;
-    struct walk body;
+    struct tlv_cursor body;
     uint64_t type;
 
     clear(out);
@@ -322,7 +322,7 @@ bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out)
     if (!wire_type_is_known((uint32_t)type) || big_endian(bytes + 2, 4) != size - WIRE_HEADER_SIZE) {
         return false;
     }
-    body = (struct walk){bytes + WIRE_HEADER_SIZE, size - WIRE_HEADER_SIZE};
+    body = (struct tlv_cursor){bytes + WIRE_HEADER_SIZE, size - WIRE_HEADER_SIZE};
     if (!decode_body(body, &values, type == WIRE_NODE_LIST ? &out->u.node_list : NULL)) {
         out->present = values.present & WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER);
         out->seq = number32(&values, WIRE_TLV_MSG_SEQ_NUMBER);

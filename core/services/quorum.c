@@ -10,7 +10,7 @@
 
 #define MODELS 2
 
-struct client {
+struct quorum_client {
     uint64_t conn;
     uint32_t model;
     bool tracks;
@@ -18,7 +18,7 @@ struct client {
 
 struct quorum {
     bool has_provider;
-    struct client *clients; /* in the order in which they connected */
+    struct quorum_client *clients; /* in the order in which they connected */
     size_t client_count;
     size_t client_capacity;
 
@@ -100,7 +100,7 @@ static size_t put_nodes(uint8_t *bytes, size_t offset, const struct node_set *se
     return offset + 4 * (size_t)set->count;
 }
 
-static void tell_quorum(const struct quorum *quorum, const struct client *client, struct outbox *out)
+static void tell_quorum(const struct quorum *quorum, const struct quorum_client *client, struct outbox *out)
 {
     size_t nodes_size = 4 * (size_t)quorum->view.count;
     uint8_t *bytes;
@@ -121,7 +121,7 @@ static void tell_quorum(const struct quorum *quorum, const struct client *client
     ipc_put_u32(bytes, ONLY_FIELD, quorum->quorate);
 }
 
-static void tell_nodelist(const struct quorum *quorum, const struct client *client,
+static void tell_nodelist(const struct quorum *quorum, const struct quorum_client *client,
                           const struct node_set *joined, const struct node_set *left, struct outbox *out)
 {
     size_t count = (size_t)quorum->members.count + joined->count + left->count;
@@ -196,12 +196,12 @@ void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id rin
 static void on_connect(struct quorum *quorum, uint64_t conn, struct outbox *out)
 {
     if (ARRAY_HAS_ROOM(quorum->clients, quorum->client_count, quorum->client_capacity))
-        quorum->clients[quorum->client_count++] = (struct client){.conn = conn};
+        quorum->clients[quorum->client_count++] = (struct quorum_client){.conn = conn};
     else
         out->no_memory = true;
 }
 
-static struct client *find_client(const struct quorum *quorum, uint64_t conn)
+static struct quorum_client *find_client(const struct quorum *quorum, uint64_t conn)
 {
     size_t i = 0;
 
@@ -213,13 +213,13 @@ static struct client *find_client(const struct quorum *quorum, uint64_t conn)
 
 static void on_gone(struct quorum *quorum, uint64_t conn)
 {
-    struct client *client = find_client(quorum, conn);
+    struct quorum_client *client = find_client(quorum, conn);
 
     quorum->client_count--;
     memmove(client, client + 1, (size_t)(quorum->clients + quorum->client_count - client) * sizeof(*client));
 }
 
-static enum cs_error start_tracking(const struct quorum *quorum, struct client *client, uint32_t flags,
+static enum cs_error start_tracking(const struct quorum *quorum, struct quorum_client *client, uint32_t flags,
                                     struct outbox *out)
 {
     const struct node_set nobody = {NULL, 0};
@@ -259,7 +259,7 @@ static void on_request(struct quorum *quorum, const struct service_event *event,
 {
     const uint8_t *bytes = event->u.client.bytes;
     uint64_t conn = event->u.client.conn;
-    struct client *client = find_client(quorum, conn);
+    struct quorum_client *client = find_client(quorum, conn);
     enum quorum_request_type type = (enum quorum_request_type)ipc_request_id(bytes);
     enum cs_error error = CS_ERROR_OK;
 

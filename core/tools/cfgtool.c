@@ -58,7 +58,7 @@ struct cfgtool_options {
     uint64_t node_id;
 };
 
-struct connection {
+struct cfgtool {
     corosync_cfg_handle_t cfg;
     cmap_handle_t cmap;
     uint32_t own_id;
@@ -81,7 +81,7 @@ static int by_id(const void *a, const void *b)
 }
 
 /* Those of the configuration. */
-static bool read_nodes(struct connection *connection, struct nodes *nodes)
+static bool read_nodes(struct cfgtool *connection, struct nodes *nodes)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
     uint32_t id;
@@ -110,7 +110,7 @@ static bool read_nodes(struct connection *connection, struct nodes *nodes)
  * This node's address on a link, which stands in the status of the nodes at its other end; without knet,
  * where links have no other end, and on a node alone, in its own. NULL: there is no such link.
  */
-static const char *link_address(const struct connection *connection, const struct nodes *nodes, size_t link)
+static const char *link_address(const struct cfgtool *connection, const struct nodes *nodes, size_t link)
 {
     for (size_t i = 0; i < nodes->count; i++) {
         const struct corosync_cfg_node_status_v1 *node = &nodes->status[i];
@@ -133,7 +133,7 @@ static bool is_wanted(const struct cfgtool_options *options, size_t link, const 
 }
 
 /* "udp" or "sctp"; "" without knet. */
-static void link_transport(struct connection *connection, size_t link, char text[16])
+static void link_transport(struct cfgtool *connection, size_t link, char text[16])
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
     char *value;
@@ -146,8 +146,7 @@ static void link_transport(struct connection *connection, size_t link, char text
     }
 }
 
-static void print_link(const struct connection *connection, const struct nodes *nodes, size_t link,
-                       bool brief)
+static void print_link(const struct cfgtool *connection, const struct nodes *nodes, size_t link, bool brief)
 {
     printf(brief ? "\tstatus\t= " : "\tstatus:\n");
     for (size_t i = 0; i < nodes->count; i++) {
@@ -169,7 +168,7 @@ static void print_link(const struct connection *connection, const struct nodes *
         printf("\n");
 }
 
-static int show_links(struct connection *connection, const struct cfgtool_options *options,
+static int show_links(struct cfgtool *connection, const struct cfgtool_options *options,
                       const struct nodes *nodes)
 {
     bool any = false;
@@ -190,7 +189,7 @@ static int show_links(struct connection *connection, const struct cfgtool_option
     return any ? CORE_TOOL_OK : CORE_TOOL_FAILED;
 }
 
-static int show_nodes(struct connection *connection, const struct cfgtool_options *options,
+static int show_nodes(struct cfgtool *connection, const struct cfgtool_options *options,
                       const struct nodes *nodes)
 {
     for (size_t i = 0; i < nodes->count; i++) {
@@ -220,7 +219,7 @@ static int show_nodes(struct connection *connection, const struct cfgtool_option
     return CORE_TOOL_OK;
 }
 
-static json_t *links_json(struct connection *connection, const struct corosync_cfg_node_status_v1 *node)
+static json_t *links_json(struct cfgtool *connection, const struct corosync_cfg_node_status_v1 *node)
 {
     json_t *links = json_array();
 
@@ -239,7 +238,7 @@ static json_t *links_json(struct connection *connection, const struct corosync_c
     return links;
 }
 
-static int print_json(struct connection *connection, const struct nodes *nodes)
+static int print_json(struct cfgtool *connection, const struct nodes *nodes)
 {
     json_t *array = json_array();
     char now[CLOCK_TEXT_SIZE];
@@ -258,7 +257,7 @@ static int print_json(struct connection *connection, const struct nodes *nodes)
                                 JSON_INDENT(2));
 }
 
-static int show(struct connection *connection, const struct cfgtool_options *options)
+static int show(struct cfgtool *connection, const struct cfgtool_options *options)
 {
     static struct nodes nodes;
     cs_error_t error = corosync_cfg_local_get(connection->cfg, &connection->own_id);
@@ -277,7 +276,7 @@ static int show(struct connection *connection, const struct cfgtool_options *opt
     return (options->common.operation == STATUS ? show_links : show_nodes)(connection, options, &nodes);
 }
 
-static int show_addresses(struct connection *connection, const struct cfgtool_options *options)
+static int show_addresses(struct cfgtool *connection, const struct cfgtool_options *options)
 {
     struct node_addresses addresses;
     cs_error_t error = node_addresses_get(connection->cfg, (uint32_t)options->node_id, true, &addresses);
@@ -302,7 +301,7 @@ static int show_addresses(struct connection *connection, const struct cfgtool_op
 /* ---- control ---- */
 
 /* The core says why in a key, those of Debian 12 only in the log. */
-static int reload(struct connection *connection)
+static int reload(struct cfgtool *connection)
 {
     cs_error_t error = corosync_cfg_reload_config(connection->cfg);
     char *why = NULL;
@@ -322,7 +321,7 @@ static int reload(struct connection *connection)
 }
 
 /* While a ring forms, the core asks to try again. */
-static int shut_down(struct connection *connection, bool force)
+static int shut_down(struct cfgtool *connection, bool force)
 {
     corosync_cfg_shutdown_flags_t how =
         force ? COROSYNC_CFG_SHUTDOWN_FLAG_REGARDLESS : COROSYNC_CFG_SHUTDOWN_FLAG_REQUEST;
@@ -338,7 +337,7 @@ static int shut_down(struct connection *connection, bool force)
     return error == CS_OK ? CORE_TOOL_OK : core_tool_fail(error, "Could not shutdown (error = %d)", error);
 }
 
-static int run(struct connection *connection, const struct cfgtool_options *options)
+static int run(struct cfgtool *connection, const struct cfgtool_options *options)
 {
     cs_error_t error;
 
@@ -390,7 +389,7 @@ int main(int argc, char **argv)
 {
     static const struct core_tool tool = {PROGRAM, help, own, sizeof(own) / sizeof(own[0])};
     struct cfgtool_options options = {.common.operation = 0};
-    static struct connection connection;
+    static struct cfgtool connection;
     cs_error_t error;
     int status;
 

@@ -36,7 +36,7 @@ struct cpgtool_options {
 };
 
 /* Handles, and the groups found so far, for JSON. */
-struct connection {
+struct cpgtool {
     cpg_handle_t cpg;
     corosync_cfg_handle_t cfg;
     json_t *groups;
@@ -50,7 +50,7 @@ static void print_name(const struct cpgtool_options *options, const struct cpg_n
         core_tool_print_bytes(name->value, name->length);
 }
 
-static void print_member(const struct connection *connection, const struct cpgtool_options *options,
+static void print_member(const struct cpgtool *connection, const struct cpgtool_options *options,
                          const struct cpg_iteration_description_t *member)
 {
     struct node_addresses addresses;
@@ -85,7 +85,7 @@ static void add_json(json_t *groups, const struct cpg_iteration_description_t *m
 }
 
 /* Members come by group. */
-static cs_error_t show_members(const struct connection *connection, const struct cpgtool_options *options,
+static cs_error_t show_members(const struct cpgtool *connection, const struct cpgtool_options *options,
                                cpg_iteration_handle_t iterator)
 {
     struct cpg_iteration_description_t member;
@@ -113,7 +113,7 @@ static cs_error_t show_members(const struct connection *connection, const struct
     return error == CS_ERR_NO_SECTIONS ? CS_OK : error;
 }
 
-static int show(const struct connection *connection, const struct cpgtool_options *options)
+static int show(const struct cpgtool *connection, const struct cpgtool_options *options)
 {
     cpg_iteration_type_t what =
         options->names_only && !options->common.json ? CPG_ITERATION_NAME_ONLY : CPG_ITERATION_ALL;
@@ -156,7 +156,7 @@ int main(int argc, char **argv)
 {
     static const struct core_tool tool = {PROGRAM, help, own, sizeof(own) / sizeof(own[0])};
     struct cpgtool_options options = {.delimiter = NULL};
-    static struct connection connection;
+    static struct cpgtool connection;
     cs_error_t error;
     int status;
 

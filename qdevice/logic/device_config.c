@@ -26,7 +26,7 @@ const struct device_algorithm device_algorithm_table[WIRE_ALGORITHM_COUNT] = {
 };
 
 /* One reading of the configuration: only the first error is kept. */
-struct config_reading {
+struct device_reading {
     const struct keys *keys;
     const struct device_limits *limits;
     struct device_config *config;
@@ -59,9 +59,9 @@ static void say(char text[DEVICE_CONFIG_ERR_SIZE], const char *format, va_list a
     printable_text(raw, strlen(raw), text, DEVICE_CONFIG_ERR_SIZE);
 }
 
-static void refuse(struct config_reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void refuse(struct device_reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-static void refuse(struct config_reading *r, const char *format, ...)
+static void refuse(struct device_reading *r, const char *format, ...)
 {
     va_list arguments;
 
@@ -73,9 +73,9 @@ static void refuse(struct config_reading *r, const char *format, ...)
     va_end(arguments);
 }
 
-static void warn(struct config_reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void warn(struct device_reading *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-static void warn(struct config_reading *r, const char *format, ...)
+static void warn(struct device_reading *r, const char *format, ...)
 {
     va_list arguments;
 
@@ -84,12 +84,12 @@ static void warn(struct config_reading *r, const char *format, ...)
     va_end(arguments);
 }
 
-static void refuse_value(struct config_reading *r, const char *key, const char *value, const char *allowed)
+static void refuse_value(struct device_reading *r, const char *key, const char *value, const char *allowed)
 {
     refuse(r, "%s is \"%.64s\": it must be %s", key, value, allowed);
 }
 
-static char *copy(struct config_reading *r, const char *text)
+static char *copy(struct device_reading *r, const char *text)
 {
     char *result = strdup(text);
 
@@ -131,7 +131,7 @@ static bool parse_u32(const char *text, uint32_t *value)
 }
 
 /* An optional text key with a number in a range; `value` stays as it is without one. */
-static void read_ranged(struct config_reading *r, const char *key, uint32_t minimum, uint32_t maximum,
+static void read_ranged(struct device_reading *r, const char *key, uint32_t minimum, uint32_t maximum,
                         uint32_t *value)
 {
     const char *text = keys_text(r->keys, key);
@@ -147,7 +147,7 @@ static void read_ranged(struct config_reading *r, const char *key, uint32_t mini
 
 /* ---- quorum.device.net ---- */
 
-static void read_algorithm(struct config_reading *r)
+static void read_algorithm(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "algorithm");
 
@@ -166,7 +166,7 @@ static void read_algorithm(struct config_reading *r)
     refuse_value(r, NET "algorithm", text, "ffsplit, lms or 2nodelms");
 }
 
-static void read_tie_breaker(struct config_reading *r)
+static void read_tie_breaker(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "tie_breaker");
     struct wire_tie_breaker *tie_breaker = &r->config->agent.tie_breaker;
@@ -182,7 +182,7 @@ static void read_tie_breaker(struct config_reading *r)
         refuse_value(r, NET "tie_breaker", text, "lowest, highest or a node id");
 }
 
-static void read_tls(struct config_reading *r)
+static void read_tls(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "tls");
     bool on = true;
@@ -196,7 +196,7 @@ static void read_tls(struct config_reading *r)
     r->config->agent.tls = on ? AGENT_TLS_ON : AGENT_TLS_OFF;
 }
 
-static void read_keep_active(struct config_reading *r)
+static void read_keep_active(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "keep_active_partition_tie_breaker");
     bool on = true;
@@ -206,7 +206,7 @@ static void read_keep_active(struct config_reading *r)
     r->config->agent.keep_active_partition = on;
 }
 
-static void read_force_ip_version(struct config_reading *r)
+static void read_force_ip_version(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "force_ip_version");
 
@@ -218,7 +218,7 @@ static void read_force_ip_version(struct config_reading *r)
 }
 
 /* One host, or several separated by commas; blanks around them are ignored. */
-static void read_hosts(struct config_reading *r)
+static void read_hosts(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "host");
     struct device_config *config = r->config;
@@ -260,7 +260,7 @@ static void read_hosts(struct config_reading *r)
     }
 }
 
-static void read_port(struct config_reading *r)
+static void read_port(struct device_reading *r)
 {
     uint32_t port = PORT_DEFAULT;
 
@@ -268,7 +268,7 @@ static void read_port(struct config_reading *r)
     r->config->port = (uint16_t)port;
 }
 
-static void check_votes(struct config_reading *r)
+static void check_votes(struct device_reading *r)
 {
     uint64_t votes = 0;
 
@@ -281,7 +281,7 @@ static void check_votes(struct config_reading *r)
 
 /* ---- identity, times, nodes ---- */
 
-static void read_identity(struct config_reading *r)
+static void read_identity(struct device_reading *r)
 {
     const char *model = keys_text(r->keys, "quorum.device.model");
     const char *name = keys_text(r->keys, "totem.cluster_name");
@@ -310,7 +310,7 @@ static void read_identity(struct config_reading *r)
         r->config->agent.config_version = number;
 }
 
-static void read_times(struct config_reading *r)
+static void read_times(struct device_reading *r)
 {
     struct timing_input input = {.device_timeout_ms = TIMING_DEVICE_TIMEOUT_DEFAULT_MS,
                                  .sync_timeout_ms = TIMING_SYNC_TIMEOUT_DEFAULT_MS,
@@ -329,7 +329,7 @@ static void read_times(struct config_reading *r)
     r->config->sync_timeout_ms = input.sync_timeout_ms;
 }
 
-static void read_debug(struct config_reading *r)
+static void read_debug(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, "logging.logger_subsys.QDEVICE.debug");
     bool on = false;
@@ -353,7 +353,7 @@ static uint32_t at_least(uint32_t minimum, uint32_t value)
     return value > minimum ? value : minimum;
 }
 
-static void read_mode(struct config_reading *r)
+static void read_mode(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, HEURISTICS "mode");
     bool on = false;
@@ -367,7 +367,7 @@ static void read_mode(struct config_reading *r)
     r->config->heuristics.mode = on ? HEURISTICS_ON : HEURISTICS_OFF;
 }
 
-static bool add_exec(struct config_reading *r, const char *name, const char *command)
+static bool add_exec(struct device_reading *r, const char *name, const char *command)
 {
     struct heuristics_config *heuristics = &r->config->heuristics;
     struct heuristics_exec *execs =
@@ -392,7 +392,7 @@ static bool add_exec(struct config_reading *r, const char *name, const char *com
  * A command that cannot be run would fail, or worse, be ignored, for reasons that only show in the log of
  * each run.
  */
-static void check_command(struct config_reading *r, const char *name, const char *command)
+static void check_command(struct device_reading *r, const char *name, const char *command)
 {
     struct command_line line;
     enum q_err err = command_line_parse(&line, command);
@@ -408,7 +408,7 @@ static void check_command(struct config_reading *r, const char *name, const char
                name);
 }
 
-static void read_execs(struct config_reading *r)
+static void read_execs(struct device_reading *r)
 {
     static const char prefix[] = HEURISTICS "exec_";
 
@@ -437,7 +437,7 @@ static void read_execs(struct config_reading *r)
  * Defaults need not lie within the ranges of explicit values (spec section 5.3). But with a timeout of 0,
  * runs would follow one another without a pause, and each would fail before it began.
  */
-static void derive_heuristics_times(struct config_reading *r)
+static void derive_heuristics_times(struct device_reading *r)
 {
     struct heuristics_config *heuristics = &r->config->heuristics;
     uint32_t device_timeout_ms = r->config->agent.timing.device_timeout_ms;
@@ -448,7 +448,7 @@ static void derive_heuristics_times(struct config_reading *r)
     heuristics->interval_ms = at_least(r->limits->heuristics_interval_ms_min, interval_ms);
 }
 
-static void read_heuristics(struct config_reading *r)
+static void read_heuristics(struct device_reading *r)
 {
     struct heuristics_config *heuristics = &r->config->heuristics;
     const struct device_limits *limits = r->limits;
@@ -482,7 +482,7 @@ static void point_agent_at_copies(struct device_config *config)
 enum q_err device_config_parse(const struct keys *keys, const struct device_limits *limits,
                                struct device_config *config, struct q_failure *why)
 {
-    struct config_reading r = {.keys = keys, .limits = limits, .config = config, .why = why, .err = Q_OK};
+    struct device_reading r = {.keys = keys, .limits = limits, .config = config, .why = why, .err = Q_OK};
     struct q_failure nodes_why;
     enum q_err err;
 

@@ -68,7 +68,7 @@ bool check_one_link(const struct facts *facts, struct finding *f)
 
 bool check_file(const struct facts *facts, struct finding *f)
 {
-    const struct conf_facts *file = &facts->file, *running = &facts->core.running;
+    const struct config_file_facts *file = &facts->file, *running = &facts->core.running;
 
     if (!file->known || !running->known)
         return false;
@@ -108,14 +108,14 @@ bool check_versions(const struct facts *facts, struct finding *f)
     return true;
 }
 
-static bool is_set(const struct conf_facts *conf, enum conf_key key)
+static bool is_set(const struct config_file_facts *conf, enum conf_key key)
 {
     return conf->value[key][0] != '\0' && strcmp(conf->value[key], "none") != 0;
 }
 
 bool check_encryption(const struct facts *facts, struct finding *f)
 {
-    const struct conf_facts *conf = &facts->core.running;
+    const struct config_file_facts *conf = &facts->core.running;
 
     if (!conf->known || is_set(conf, CONF_CIPHER) || is_set(conf, CONF_HASH) ||
         strcmp(conf->value[CONF_SECAUTH], "on") == 0)

@@ -30,7 +30,7 @@ static uint32_t count_configured(const struct core_facts *core)
 
 bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 {
-    const struct conf_facts *file = &facts->file;
+    const struct config_file_facts *file = &facts->file;
     char names[NAMES_SIZE];
 
     if (facts->core.two_node && words_nodes(&facts->core, has_device, names, sizeof(names)) > 0) {

@@ -55,7 +55,7 @@ void facts_sort_clusters(struct arbiter_facts *arbiter)
 
 bool facts_device_is_configured(const struct facts *facts)
 {
-    const struct conf_facts *conf = facts->core.running.known ? &facts->core.running : &facts->file;
+    const struct config_file_facts *conf = facts->core.running.known ? &facts->core.running : &facts->file;
 
     return conf->value[CONF_DEVICE_MODEL][0] != '\0';
 }

@@ -50,7 +50,7 @@ extern const char *const conf_key_names[CONF_KEY_COUNT];
 /* Which half goes on by quorum.auto_tie_breaker, in the numbers of runtime.votequorum.atb_type. */
 enum tie_breaker { TIE_BREAKER_NONE, TIE_BREAKER_LOWEST, TIE_BREAKER_HIGHEST, TIE_BREAKER_LIST };
 
-struct conf_facts {
+struct config_file_facts {
     bool known;
     char value[CONF_KEY_COUNT][FACTS_TEXT_SIZE]; /* "": not set */
 };
@@ -114,7 +114,7 @@ struct core_facts {
     char loopback_name
         [FACTS_TEXT_SIZE]; /* this node's address in the node list, if it is a name that means 127.x.y.z */
     char loopback_address[FACTS_TEXT_SIZE];
-    struct conf_facts running;
+    struct config_file_facts running;
     struct ring_facts ring;
     struct interface_facts interfaces[FACTS_LINKS_MAX]; /* by link */
     uint32_t node_count;
@@ -182,15 +182,15 @@ struct facts {
     struct certificate_facts certificate;
     struct certificate_facts arbiter_certificate;
     struct arbiter_facts arbiter;
-    struct conf_facts file;     /* corosync.conf */
-    bool key_is_public;         /* totem's key file can be read by every user */
-    int64_t corosync_started;   /* seconds since 1970; 0: not known */
-    bool without_real_time;     /* corosync runs, at an ordinary priority */
-    bool without_locked_memory; /* corosync runs, and its memory may be swapped out */
-    bool without_fencing;       /* Pacemaker is told to do without */
-    uint32_t sbd_watchdog_s;    /* 0: SBD does not run */
-    bool clock_is_free;         /* nothing keeps this machine's clock right; known under systemd only */
-    char arbiter_interface[16]; /* by which this node sends to its arbiter; "": not known */
+    struct config_file_facts file; /* corosync.conf */
+    bool key_is_public;            /* totem's key file can be read by every user */
+    int64_t corosync_started;      /* seconds since 1970; 0: not known */
+    bool without_real_time;        /* corosync runs, at an ordinary priority */
+    bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
+    bool without_fencing;          /* Pacemaker is told to do without */
+    uint32_t sbd_watchdog_s;       /* 0: SBD does not run */
+    bool clock_is_free;            /* nothing keeps this machine's clock right; known under systemd only */
+    char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
 };
 
 /*

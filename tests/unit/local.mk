@@ -328,15 +328,15 @@ tests_unit_test_stack_SOURCES = tests/unit/test_stack.c $(STACK_CLUSTER)
 tests_unit_test_stack_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 # Enrolment, and what the arbiter no longer accepts.
-UNIT_TESTS += tests/unit/test_enrol tests/unit/test_revocation_watch tests/unit/test_revocations tests/unit/test_tls_stamp
+UNIT_TESTS += tests/unit/test_enrol tests/unit/test_revocation_watch tests/unit/test_revocations tests/unit/test_tls_file_watch
 tests_unit_test_enrol_SOURCES = tests/unit/test_enrol.c tests/unit/test_certs.c tests/unit/test_certs.h
 tests_unit_test_enrol_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_revocation_watch_SOURCES = tests/unit/test_revocation_watch.c
 tests_unit_test_revocation_watch_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_revocations_SOURCES = tests/unit/test_revocations.c
 tests_unit_test_revocations_LDADD = libcerts_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
-tests_unit_test_tls_stamp_SOURCES = tests/unit/test_tls_stamp.c $(TLS_TEST_SOURCES)
-tests_unit_test_tls_stamp_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_tls_file_watch_SOURCES = tests/unit/test_tls_file_watch.c $(TLS_TEST_SOURCES)
+tests_unit_test_tls_file_watch_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
 
 # Certificates: names and numbers, what is signed, the stores.
 UNIT_TESTS += tests/unit/test_certs_issue tests/unit/test_certs_logic tests/unit/test_certs_roll tests/unit/test_certs_store

@@ -5,23 +5,23 @@
  * when it has been the same for two looks: a database is two files, which are replaced one after the other.
  * Embedded by whoever loads.
  */
-#ifndef QUORATE_COMMON_TLS_STAMP_H
-#define QUORATE_COMMON_TLS_STAMP_H
+#ifndef QUORATE_COMMON_TLS_FILE_WATCH_H
+#define QUORATE_COMMON_TLS_FILE_WATCH_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "common/tls/credentials.h"
 
-struct tls_stamp {
+struct tls_file_watch {
     uint64_t loaded; /* of the files that were loaded */
     uint64_t seen;   /* at the last look */
 };
 
 /* To be called right before the credentials are loaded. */
-void tls_stamp_take(struct tls_stamp *stamp, const struct tls_credentials_source *source);
+void tls_file_watch_reset(struct tls_file_watch *files, const struct tls_credentials_source *source);
 
 /* A look: whether they should be loaded again. Files that are not all there are no reason. */
-bool tls_stamp_is_old(struct tls_stamp *stamp, const struct tls_credentials_source *source);
+bool tls_file_watch_changed(struct tls_file_watch *files, const struct tls_credentials_source *source);
 
 #endif

@@ -11,13 +11,13 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/tls/stamp.h"
+#include "common/tls/file_watch.h"
 #include "tests/unit/test_certs.h"
 
 struct place {
     char *dir, *one, *other;
     struct tls_credentials_source source;
-    struct tls_stamp stamp;
+    struct tls_file_watch files;
 };
 
 static void make(struct place *place, const char *first, const char *second)
@@ -48,12 +48,12 @@ static void replace(const struct place *place, const char *path)
 
 static bool is_old(struct place *place)
 {
-    return tls_stamp_is_old(&place->stamp, &place->source);
+    return tls_file_watch_changed(&place->files, &place->source);
 }
 
 static void check_all(struct place *place)
 {
-    tls_stamp_take(&place->stamp, &place->source);
+    tls_file_watch_reset(&place->files, &place->source);
     assert_false(is_old(place));
     assert_false(is_old(place));
     replace(place, place->one);
@@ -62,7 +62,7 @@ static void check_all(struct place *place)
     assert_false(is_old(place));
     assert_true(is_old(place));
     assert_true(is_old(place)); /* until they are loaded */
-    tls_stamp_take(&place->stamp, &place->source);
+    tls_file_watch_reset(&place->files, &place->source);
     assert_false(is_old(place));
     /* A missing file is no reason to load; one that comes back is. */
     assert_int_equal(unlink(place->other), 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/tls/stamp.h"
+#include "common/tls/file_watch.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -54,16 +54,16 @@ static uint64_t look(const struct tls_credentials_source *source)
     return there ? hash | 1 : 0;
 }
 
-void tls_stamp_take(struct tls_stamp *stamp, const struct tls_credentials_source *source)
+void tls_file_watch_reset(struct tls_file_watch *files, const struct tls_credentials_source *source)
 {
-    stamp->loaded = stamp->seen = look(source);
+    files->loaded = files->seen = look(source);
 }
 
-bool tls_stamp_is_old(struct tls_stamp *stamp, const struct tls_credentials_source *source)
+bool tls_file_watch_changed(struct tls_file_watch *files, const struct tls_credentials_source *source)
 {
     uint64_t now = look(source);
-    bool settled = now == stamp->seen;
+    bool settled = now == files->seen;
 
-    stamp->seen = now;
-    return settled && now != 0 && now != stamp->loaded;
+    files->seen = now;
+    return settled && now != 0 && now != files->loaded;
 }
