@@ -6,10 +6,11 @@
 
 #include "common/err.h"
 
-/* Of a call that has just failed with errno: "WHAT PATH: REASON." and what to do about the usual reasons. */
+/* Describes a call that has just failed with errno: "WHAT PATH: REASON." and what to do about the usual
+ * reasons. */
 enum q_err certs_fail_errno(struct q_failure *why, const char *what, const char *path);
 
-/* Of OpenSSL: "WHAT: REASON." Empties its error queue. */
+/* Describes an OpenSSL error: "WHAT: REASON." Empties its error queue. */
 enum q_err certs_fail_openssl(struct q_failure *why, const char *what);
 
 enum q_err certs_fail_memory(struct q_failure *why);

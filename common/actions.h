@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a step of a pure machine asks its shell to do: a list of actions, each of the machine's own type, and
- * behind them the bytes and texts that they name by spans. The shell owns the list, hands it to the step,
- * carries the actions out in their order, and resets it.
+ * The output of a pure machine's step: a list of actions, each of the machine's own type, and behind them the
+ * bytes and texts that they name by spans. The shell owns the list, hands it to the step, carries the actions
+ * out in their order, and resets it.
  *
  * Appending never fails for the caller: without memory `failed` is set, the step reports Q_ERR_NO_MEMORY, and
  * the shell carries out nothing of it. Pure.
@@ -30,7 +30,7 @@ struct actions {
     size_t count;
     size_t capacity;
     struct q_buf data;
-    bool failed; /* out of memory; whoever lacks memory for something else in the step may set it, too */
+    bool failed; /* out of memory; the step may also set it when another allocation fails */
 };
 
 void actions_init(struct actions *actions, size_t item_size);
@@ -40,10 +40,10 @@ void actions_reset(struct actions *actions);
 /* A new zeroed action, valid until the next one. */
 void *actions_add(struct actions *actions);
 
-/* What the step returns: Q_OK, or Q_ERR_NO_MEMORY if anything is missing. */
+/* The step's result: Q_OK, or Q_ERR_NO_MEMORY if anything is missing. */
 enum q_err actions_result(const struct actions *actions);
 
-/* What was appended to `data` since it had the size `offset`. */
+/* The bytes appended to `data` since it had the size `offset`. */
 struct span actions_since(const struct actions *actions, size_t offset);
 struct span actions_put(struct actions *actions, const void *bytes, size_t size);
 /* At most 1023 bytes. */

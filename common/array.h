@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Arrays that grow as items are appended: a pointer to the items, their count, and a capacity, in a structure
- * of whoever owns and frees them. Pure, but for memory.
+ * Arrays that grow as items are appended: a pointer to the items, their count, and a capacity, in the
+ * structure that owns and frees them. Pure, but for memory.
  */
 #ifndef QUORATE_COMMON_ARRAY_H
 #define QUORATE_COMMON_ARRAY_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A growable byte buffer. Pure. Owned by whoever embeds it; bytes are appended at the end and consumed
- * from the front. An allocation failure is sticky: the buffer stays as it was, `failed` is set, and later
- * appends do nothing, so that a writer checks once at the end.
+ * A growable byte buffer. Pure. Embedded in its owner; bytes are appended at the end and consumed from the
+ * front. An allocation failure is sticky: the buffer stays as it was, `failed` is set, and later appends do
+ * nothing, so that a writer checks once at the end.
  */
 #ifndef QUORATE_COMMON_BUF_H
 #define QUORATE_COMMON_BUF_H

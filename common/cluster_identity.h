@@ -3,7 +3,8 @@
  * Distinguishes clusters with the same name: a random number that an arbiter draws when it first invites a
  * node of a cluster, and puts into every certificate issued for its invitations, as an alternative name of
  * the form "quorate-cluster:UUID". (Not "urn:uuid:", which a company's authority may have used for something
- * that differs from node to node.) Pure. A value; all zero is none, as in certificates of the packaged flow.
+ * that differs from node to node.) Pure. A value; all zero means no identity, as in certificates of the
+ * packaged flow.
  */
 #ifndef QUORATE_COMMON_CLUSTER_IDENTITY_H
 #define QUORATE_COMMON_CLUSTER_IDENTITY_H
@@ -30,7 +31,7 @@ bool cluster_identity_conflict(const struct cluster_identity *a, const struct cl
 /* "3f2a9c04-5d1e-4b7a-9e02-8c6f1a2b3c4d", terminated; "" if there is none. */
 void cluster_identity_text(const struct cluster_identity *identity, char text[CLUSTER_IDENTITY_TEXT_SIZE]);
 
-/* Exactly that text, in lower case, of that length; false: it is none, and *identity is none. */
+/* Parses exactly that text, in lower case. False: it is malformed, and *identity is zeroed. */
 bool cluster_identity_parse(const char *text, size_t length, struct cluster_identity *identity);
 
 /* The same behind CLUSTER_IDENTITY_URI. */

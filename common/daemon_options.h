@@ -15,7 +15,7 @@
 #include "common/err.h"
 #include "common/program_options.h"
 
-/* What main is to do: the key of the option that selects it. */
+/* The action for main: the key of the option that selects it. */
 enum settings_command { SETTINGS_RUN = 0, SETTINGS_SHOW_HELP = 'h', SETTINGS_SHOW_VERSION = 'v' };
 
 struct daemon_options {
@@ -58,11 +58,11 @@ bool daemon_options_default_paths(struct daemon_options *options, const char *di
 enum q_err daemon_options_check_pem(const char *prefix, const char *cert_file, const char *key_file,
                                     const char *ca_file, struct q_failure *why);
 
-/* To be called by `run` once the daemon works: whoever started it goes on, and no longer sees its standard
+/* To be called by `run` once the daemon works: the parent process exits, and no longer sees its standard
  * error. */
 void daemon_start_completed(void);
 
-/* What main needs to know of a daemon. */
+/* Describes a daemon to main. */
 struct daemon_program {
     const char *name; /* for the log and for messages */
     const char *usage;
@@ -71,8 +71,8 @@ struct daemon_program {
 };
 
 /*
- * What the command line asks for: usage, version, or the daemon, in the background unless -f is given.
- * `parsed` and `text` are the outcome of reading the options. Returns the exit status.
+ * Carries out the command line: usage, version, or the daemon, in the background unless -f is given. `parsed`
+ * and `text` are the outcome of reading the options. Returns the exit status.
  */
 int daemon_program_main(const struct daemon_program *program, const struct daemon_options *options,
                         enum q_err parsed, const char *text);

@@ -15,8 +15,7 @@ bool file_read(int fd, size_t limit, struct q_buf *bytes);
  * link. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 
-/* The same by way of another name in that directory and rename(2): whoever reads `name` finds all or nothing
- * of it. */
+/* The same by way of another name in that directory and rename(2): readers never see a partial file. */
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
 
 #endif

@@ -3,8 +3,7 @@
  * The log of a daemon: libqb's, to syslog and, in the foreground, to stderr as well. Opened once by main,
  * closed at the end of the program; called from shell code only. Priorities are those of syslog(3). Until it
  * is opened, and in a daemonising start until log_start_completed, warnings and errors also go to stderr, so
- * that whoever starts the daemon sees why it fails. Texts are one line, without a newline, and already
- * printable.
+ * that the administrator sees why it fails. Texts are one line, without a newline, and already printable.
  */
 #ifndef QUORATE_COMMON_LOG_H
 #define QUORATE_COMMON_LOG_H

@@ -70,7 +70,7 @@ static bool is_still_at(int fd, const char *path)
            opened.st_ino == present.st_ino;
 }
 
-/* Of a lock that was not taken. */
+/* Cleans up after a failed attempt to lock. */
 static enum q_err close_with(int fd, enum q_err err)
 {
     close(fd);

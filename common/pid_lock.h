@@ -38,7 +38,7 @@ struct pid_lock {
  */
 enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failure *why);
 
-/* Removes the file, still locked. What its directory looks like afterwards goes into *directory. */
+/* Removes the file, still locked. *directory gets the state of its directory afterwards. */
 void pid_lock_remove(struct pid_lock *lock, struct pid_lock_trace *directory);
 
 /* Lets the lock go. */

@@ -75,7 +75,7 @@ static void apply(const struct program_options *options, const struct program_op
         *(int *)at(call, row->letter) = row->key;
 }
 
-/* What is wrong becomes "Option -p: WHY" or "--format: WHY"; a warning stays as it is. */
+/* An error becomes "Option -p: WHY" or "--format: WHY"; a warning stays as it is. */
 static bool store(const struct program_option *row, void *call, const char *argument, struct q_failure *why)
 {
     struct q_failure reason = {""};

@@ -52,7 +52,7 @@ static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_f
     socklen_t size = sizeof(peer);
 
     if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
-        return q_fail(why, Q_ERR_IO, "Cannot tell whose the socket @%s is: %s", service, strerror(errno));
+        return q_fail(why, Q_ERR_IO, "Cannot tell who owns the socket @%s: %s", service, strerror(errno));
     if (pid != NULL)
         *pid = peer.pid;
     if (peer.uid == 0 && !qb_peer_is_elsewhere(&peer))

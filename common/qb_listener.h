@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Who is at the other end of libqb's sockets. Their names are in the abstract namespace, which any local
- * user, and any container with the host's network, can reach, and take while the daemon is down. libqb's
- * clients do not ask who answers, and open, resize and write the files that the answer names: a false server
- * could have root write to any file. Only root outside containers is trusted. Holds nothing.
+ * Identifies the process at the other end of libqb's sockets. Their names are in the abstract namespace,
+ * which any local user, and any container with the host's network, can reach, and take while the daemon is
+ * down. libqb's clients do not ask who answers, and open, resize and write the files that the answer names: a
+ * false server could have root write to any file. Only root outside containers is trusted. Holds nothing.
  */
 #ifndef QUORATE_COMMON_QB_LISTENER_H
 #define QUORATE_COMMON_QB_LISTENER_H

@@ -24,8 +24,7 @@
 #define ATTEMPTS_PER_LINE 60
 #define NAMES_TIMEOUT_S 600 /* for one attempt: each name may take the resolver ten seconds or more */
 
-/* Of the packaged daemon (docs/spec/corosync-conf.md section 1), as those of configurations in
- * conf_report.h. */
+/* The packaged daemon's exit statuses (docs/spec/corosync-conf.md section 1); conf_report.h has more. */
 #define EXIT_LOGGING 9
 #define EXIT_STATE_DIRECTORY 16
 #define EXIT_LOCK 17

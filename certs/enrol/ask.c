@@ -16,7 +16,7 @@
 /* A packaged arbiter takes the beginning of TLS for part of a message, and waits for the rest. */
 #define QUESTION_PATIENCE_MS 5000
 #define ANSWER_SIZE_MAX 65536
-/* An arbiter that too many ask closes connections at once: for how long to try again, and how often. */
+/* An overloaded arbiter closes connections at once: for how long to try again, and how often. */
 #define CROWD_PATIENCE_MS 5000
 #define CROWD_PAUSE_MS 250
 
@@ -60,7 +60,7 @@ static enum q_err talk(struct exchange *x, const struct q_buf *request, struct a
     return err;
 }
 
-/* For somebody who wants to know what to do now. */
+/* Adds advice for the user. */
 static enum q_err explain(const char *host, uint16_t port, enum q_err err, const struct exchange *x,
                           struct q_failure *why)
 {

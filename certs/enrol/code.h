@@ -18,7 +18,7 @@
 bool code_new(char code[CODE_SIZE]);
 
 /*
- * What somebody typed, in either case, with or without hyphens and blanks, O for 0, I and L for 1.
+ * Parses a typed code, in either case, with or without hyphens and blanks, O for 0, I and L for 1.
  * Q_ERR_INVALID: it is mistyped. A code that is typed well may still be unknown to the arbiter.
  */
 enum q_err code_read(const char *typed, char code[CODE_SIZE], struct q_failure *why);

@@ -55,7 +55,7 @@ static int offer_code(SSL *ssl, const EVP_MD *md, const unsigned char **id, size
     return *session != NULL;
 }
 
-/* Of an unknown code nothing is said but the arbiter's certificate, which a node that joins does not take. */
+/* An unknown code reveals only the arbiter's certificate, which a joining node rejects. */
 static int look_code_up(SSL *ssl, const unsigned char *id, size_t size, SSL_SESSION **session)
 {
     struct exchange *x = SSL_get_app_data(ssl);
@@ -148,7 +148,7 @@ static bool again(const struct exchange *x, int result)
     }
 }
 
-/* What was said before is the cause. */
+/* An error that was recorded earlier takes precedence: it is the cause. */
 static enum q_err explain(struct exchange *x, int result)
 {
     int error = SSL_get_error(x->ssl, result);

@@ -18,7 +18,7 @@
 #include "certs/x509/identity.h"
 #include "common/buf.h"
 
-/* Who we are; all borrowed. */
+/* Our side of the exchange; all fields are borrowed. */
 struct exchange_side {
     const struct certs_identity *own; /* what to show, if it has a certificate, and what to trust */
     const char *code;                 /* node: join with this one; NULL: certificates decide */
@@ -49,10 +49,10 @@ struct exchange {
  */
 enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned patience_ms);
 
-/* Says all that we have to say. Errors as above. */
+/* Sends our only message. Errors as above. */
 enum q_err exchange_send(struct exchange *x, const struct q_buf *message);
 
-/* Appends all that the peer has to say, at most `max` bytes. Errors as above. */
+/* Appends the peer's message, at most `max` bytes. Errors as above. */
 enum q_err exchange_receive(struct exchange *x, struct q_buf *message, size_t max);
 
 void exchange_close(struct exchange *x);

@@ -29,7 +29,7 @@ struct identities {
     bool failed; /* no memory for some */
 };
 
-/* Of the folder of invitations, and of these certificates. */
+/* Collects the identities in the folder of invitations and in these certificates. */
 enum q_err identities_read(const struct certs_folder *folder, const STACK_OF(X509) * issued,
                            struct identities *out, struct q_failure *why);
 void identities_fini(struct identities *identities);

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the arbiter keeps of enrolments, in a folder that its own user may write to: a file for each
- * invitation, which also has the certificate that came of it; the same without a code for the last renewal of
- * each node, until a command of root's has taken the certificate into the record; and a file for each cluster
- * that was ever invited, with its identity. Made by corosync-qnetd-certutil, used up by the enrolment
- * program, each under the folder's lock.
+ * The arbiter's enrolment records, in a folder that its own user may write to. There is one file per
+ * invitation, which also holds the resulting certificate; one without a code for each node's last renewal,
+ * until a command run by root records that certificate; and one per invited cluster, with its identity. Made
+ * by corosync-qnetd-certutil, used up by the enrolment program, each under the folder's lock.
  */
 #ifndef QUORATE_CERTS_ENROL_INVITATIONS_H
 #define QUORATE_CERTS_ENROL_INVITATIONS_H
@@ -34,13 +33,13 @@ struct invitation {
     int64_t expires_s;       /* the first second in which it is not accepted */
     int64_t used_s;          /* 0: it was not; else the next two are set */
     char used_from[64];      /* address and port */
-    X509 *certificate;       /* of whoever has read or made it */
+    X509 *certificate;       /* owned */
     struct invitation *next; /* in a list */
 };
 
 void invitation_fini(struct invitation *invitation);
 
-/* What revocations know of the certificate that comes of it. Borrows its names. */
+/* Describes the resulting certificate for a revocation check. Borrows its names. */
 struct revocation_subject invitation_subject(const struct invitation *invitation);
 
 /* Opens the folder for change; makes it, for the arbiter's user, if it is missing. */

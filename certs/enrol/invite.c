@@ -108,7 +108,7 @@ enum q_err invite_withdraw(struct certs_folder *folder, const struct revocation 
 
 /* ---- new ones ------------------------------------------------------------------------------------------ */
 
-/* Of two spellings of a name arbiters would take one for the other. */
+/* Rejects a name that differs from an invited one only in case: arbiters would confuse the two. */
 static enum q_err check_spelling(const struct invite_params *params, const struct certs_folder *folder,
                                  struct q_failure *why)
 {

@@ -34,7 +34,7 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
 /* "90", "90s", "30m", "2h", "7d": seconds, 1 to INVITE_VALID_MAX_S. Q_ERR_INVALID. */
 enum q_err invite_parse_time(const char *text, int64_t *seconds);
 
-/* What root's commands change: the arbiter's certificates, and the folder of invitations. */
+/* The stores that root's commands change: the arbiter's certificates, and the folder of invitations. */
 struct arbiter_stores {
     struct certs_authority *authority;
     struct certs_folder invitations;

@@ -27,7 +27,7 @@ struct joining {
 
 /* ---- the key ------------------------------------------------------------------------------------------- */
 
-/* That of an interrupted run, for which the arbiter may have made the certificate already; else a new one. */
+/* Reuses the key of an interrupted run, which the arbiter may have certified already, or makes a new one. */
 static enum q_err prepare_key(struct joining *j)
 {
     char id[CODE_ID_SIZE] = "renewal";

@@ -29,7 +29,7 @@
 /* Processes at once, and for one origin: a flood from a few addresses leaves room for others. */
 #define PLACES 24
 #define PLACES_PER_ORIGIN 2
-/* Whatever a process waits for. */
+/* A hard limit on the life of each process. */
 #define LIFE_S 20
 /* After a stranger its place stays empty for a while, so that nobody can keep the machine busy by starting
  * processes. */
@@ -75,7 +75,7 @@ static void give_way_to_the_arbiter(void)
     umask(077);
 }
 
-/* Those that have ended. A penalty counts from here. */
+/* Reaps finished processes. A penalty counts from here. */
 static void collect(struct place places[PLACES])
 {
     int status = 0;

@@ -153,8 +153,8 @@ static int64_t lifetime_of(const X509 *cert)
 }
 
 /*
- * Of a certificate made later than now, while the clock was ahead. It stays, so that --revoke knows how late
- * it is.
+ * Whether the recorded certificate is dated in the future, because the clock was ahead. It stays, so that
+ * --revoke knows how late it is.
  */
 static bool is_record_of_the_future(const struct certs_folder *folder, const char *id, int64_t now_ms)
 {
@@ -203,8 +203,8 @@ static enum q_err find_renewal(struct enrol_session *v, const struct certs_folde
 
 /* ---- the conversation ---------------------------------------------------------------------------------- */
 
-/* Under the lock of the folder, so that nothing is revoked meanwhile. Whoever comes again with the same key
- * gets the same certificate. */
+/* Under the lock of the folder, so that nothing is revoked meanwhile. A node that asks again with the same
+ * key gets the same certificate. */
 static enum q_err certify(struct enrol_session *v, struct certs_folder *folder, const X509_NAME *says,
                           EVP_PKEY *key)
 {

@@ -6,7 +6,7 @@
 
 #include "common/printable.h"
 
-/* What both kinds of name have in common. */
+/* The rules for both kinds of name. */
 static const char *text_fault(const char *name)
 {
     size_t length = strlen(name);
@@ -33,7 +33,7 @@ const char *certs_name_fault(const char *name)
     if (strlen(name) > CERTS_CLUSTER_NAME_LENGTH_MAX)
         return "is longer than 200 bytes";
     if (certs_name_same(name, CERTS_SERVER_NAME))
-        return "is the name of the arbiter itself: whoever had such a certificate could pose as the arbiter";
+        return "is the name of the arbiter itself: a node with such a certificate could pose as the arbiter";
     if (certs_name_same(name, CERTS_AUTHORITY_NAME))
         return "is the name of the certificate authority itself";
     return NULL;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What may be the name of a cluster in a certificate. Pure. The name becomes the certificate's common name,
- * by which the arbiter knows the cluster, and part of a file name; whatever could be taken for another name,
+ * The rules for a cluster's name in a certificate. Pure. The name becomes the certificate's common name, by
+ * which the arbiter knows the cluster, and part of a file name; whatever could be taken for another name,
  * there or here, is refused before anything is made (certificates.md, pain points 1 and 7). Used by both
  * tools and by enrolment.
  */
@@ -25,8 +25,8 @@
 
 /*
  * NULL if the terminated text can be a cluster's name; else what is wrong with it, to be put after "The
- * cluster name ": "is empty", "contains a slash", ... Refused are: nothing at all, more than
- * CERTS_CLUSTER_NAME_LENGTH_MAX bytes, what is no UTF-8, control characters, slashes, blanks at either end,
+ * cluster name ": "is empty", "contains a slash", ... It refuses an empty name, more than
+ * CERTS_CLUSTER_NAME_LENGTH_MAX bytes, invalid UTF-8, control characters, slashes, blanks at either end,
  * asterisks (the packaged arbiter takes them for wildcards), and the arbiter's own names in any case.
  */
 const char *certs_name_fault(const char *name);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What each kind of certificate contains: purposes, extensions in OpenSSL's words, and the times between
- * which it is valid. Pure: the time is an argument. Everything that a certificate says is decided here and by
- * whoever signs, nothing by the request (certificates.md, pain point 1). All times are seconds since 1970
- * UTC.
+ * The contents of each kind of certificate: purposes, extensions in OpenSSL's syntax, and validity period.
+ * Pure: the time is an argument. Everything that a certificate says is decided here and by the signer,
+ * nothing by the request (certificates.md, pain point 1). All times are seconds since 1970 UTC.
  */
 #ifndef QUORATE_CERTS_LOGIC_PROFILE_H
 #define QUORATE_CERTS_LOGIC_PROFILE_H

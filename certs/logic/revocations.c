@@ -106,7 +106,7 @@ void revocations_encode(const struct revocations *revocations, struct q_buf *out
     q_buf_append(out, tail, strlen(tail));
 }
 
-/* Takes from a line what may be the line of an entry: that it is one is seen by writing it again. */
+/* Parses an entry, and validates it by checking that it encodes to the same line. */
 static bool read_line(const char *line, struct revocation *one)
 {
     char identity[CLUSTER_IDENTITY_TEXT_SIZE], again[LINE_SIZE];

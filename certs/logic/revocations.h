@@ -2,9 +2,9 @@
 /*
  * The certificates that an arbiter does not accept any more, and the text of the file "revoked" in its store,
  * which says so. Pure. An entry covers everything that a cluster, or a node of it, had up to a moment: also
- * renewed certificates, and those of the packaged script, which keeps no record. What is made later is good.
- * Of several clusters of one name an entry may mean those of one identity, or those without. Written by
- * corosync-qnetd-certutil, read by the arbiter and by the enrolment program.
+ * renewed certificates, and those of the packaged script, which keeps no record. Later certificates are
+ * valid. If clusters share a name, an entry can be limited to one identity, or to certificates without one.
+ * Written by corosync-qnetd-certutil, read by the arbiter and by the enrolment program.
  */
 #ifndef QUORATE_CERTS_LOGIC_REVOCATIONS_H
 #define QUORATE_CERTS_LOGIC_REVOCATIONS_H
@@ -22,13 +22,13 @@
 
 struct revocation {
     int64_t until_ms; /* since 1970, not 0: what was made then is covered too */
-    bool narrow;      /* only certificates with the identity below, or without one if it is none */
+    bool narrow;      /* only certificates with the identity below, or without one if it is unset */
     struct cluster_identity identity;
     char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* only certificates that name this node; "": all */
     char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
 };
 
-/* All zero is none. */
+/* A zeroed list is empty. */
 struct revocations {
     struct revocation *items;
     size_t count;
@@ -36,11 +36,11 @@ struct revocations {
 
 void revocations_fini(struct revocations *revocations);
 
-/* Q_OK without a change if it is covered already. Q_ERR_LIMIT, Q_ERR_NO_MEMORY. What the new one covers is
- * dropped. */
+/* Q_OK without a change if it is covered already. Q_ERR_LIMIT, Q_ERR_NO_MEMORY. Drops entries that the new
+ * one covers. */
 enum q_err revocations_add(struct revocations *revocations, const struct revocation *revocation);
 
-/* What there is to know of a certificate, or of a code for one. */
+/* The facts about a certificate, or a code for one, that revocations are matched against. */
 struct revocation_subject {
     const char *cluster;
     const char *node; /* "": it names none */

@@ -26,7 +26,7 @@ const struct store_owner authority_owner = {
     .trust = 'T',
     .signs = true};
 
-/* What signs; NULL: none. */
+/* The signing authority, or NULL. */
 static X509 *authority_signing(const struct store_material *m)
 {
     return sk_X509_num(m->own.authorities) > 0 ? sk_X509_value(m->own.authorities, 0) : NULL;
@@ -109,7 +109,7 @@ enum q_err authority_new_server(struct store_material *m, const struct certs_aut
 
 /* --- Making a store -------------------------------------------------------------------------------- */
 
-/* With a new authority, whoever has a certificate of the lost one is locked out. */
+/* A new authority would lock out every node with a certificate from the lost one. */
 static enum q_err check_nothing_issued(const struct certs_folder *folder, struct q_failure *why)
 {
     STACK_OF(X509) * issued;

@@ -6,9 +6,9 @@
  * complete, and has its owner and mode, before it gets its name; the one that makes the store exist comes
  * last.
  *
- * Who calls it: corosync-qnetd-certutil, and enrolment. With CERTS_READ nothing is locked or written, and
- * read permission on the store is enough (the arbiter's daemon, in its group): it can issue certificates, of
- * which root's next command takes a copy. NSS is initialised and left within certs_authority_open and
+ * Called by corosync-qnetd-certutil and by enrolment. With CERTS_READ nothing is locked or written, and read
+ * permission on the store is enough (the arbiter's daemon, in its group): it can issue certificates, of which
+ * root's next command takes a copy. NSS is initialised and left within certs_authority_open and
  * certs_authority_create: an open store is objects of OpenSSL in memory, and a descriptor that holds the
  * lock.
  */
@@ -27,11 +27,11 @@
 
 struct certs_authority;
 
-/* What new certificates of the arbiter contain. */
+/* Settings for the arbiter's new certificates. */
 struct certs_authority_params {
     /* more names of the server, see struct certs_order; NULL: those that it has */
     const char *const *alternatives;
-    int64_t lifetime_s; /* 0: the profile's */
+    int64_t lifetime_s; /* 0: the default */
 };
 
 /*
@@ -73,14 +73,14 @@ const struct certs_identity *certs_authority_identity(const struct certs_authori
 /* Whether one of those that the arbiter trusts has signed it. */
 bool certs_authority_trusts(const struct certs_authority *authority, X509 *cert);
 
-/* The time to note in what is made now, so that no revocation covers it (revocations_next_ms). A lock must
- * keep out whoever revokes. */
+/* The time to note in what is made now, so that no revocation covers it (revocations_next_ms). The caller
+ * must hold a lock that excludes --revoke. */
 enum q_err certs_authority_now_ms(const struct certs_authority *authority, int64_t *now_ms,
                                   struct q_failure *why);
 
 /*
- * Sign a certificate for a cluster, or for a node of it. Of the order common_name (the cluster), node_name,
- * cluster, public_key and lifetime_s count. With CERTS_CHANGE a copy is kept as issued/SERIAL.crt in the
+ * Sign a certificate for a cluster, or for a node of it. Uses the order's common_name (the cluster),
+ * node_name, cluster, public_key and lifetime_s. With CERTS_CHANGE a copy is kept as issued/SERIAL.crt in the
  * store before this returns; with CERTS_READ nothing is written, and the caller must see to a record
  * (certs_authority_record, by somebody who may write). *out is the caller's. Q_ERR_INVALID: name, key or
  * lifetime not allowed. Q_ERR_EXPIRED: the authority itself has ended.
@@ -114,8 +114,8 @@ enum q_err certs_authority_export(struct certs_authority *authority, const char 
 
 /*
  * Every certificate in issued/, by ascending serial number, and the newest cluster-NAME.crt of clusters that
- * the packaged script signed. The list is the caller's to free. What cannot be read is left out, and counted
- * in *unreadable (may be NULL).
+ * the packaged script signed. The list is the caller's to free. Unreadable files are skipped and counted in
+ * *unreadable (may be NULL).
  */
 enum q_err certs_authority_issued(const struct certs_authority *authority, STACK_OF(X509) * *out,
                                   size_t *unreadable, struct q_failure *why);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the files of the arbiter's store share: an open store, and new certificates. Nobody else includes
+/* Shared by the files of the arbiter's store: an open store, and new certificates. Nobody else includes
  * this. */
 #ifndef QUORATE_CERTS_AUTHORITY_INTERNAL_H
 #define QUORATE_CERTS_AUTHORITY_INTERNAL_H

@@ -31,7 +31,7 @@ enum q_err certs_authority_import(const struct certs_place *place, const struct 
 
 /* --- Conversion ------------------------------------------------------------------------------------- */
 
-/* A file of that name is the same on both sides then, be it that there is none. */
+/* Copies a file, or removes it from the target if the source does not have it. */
 static enum q_err copy_file(const struct certs_folder *from, struct certs_folder *to, const char *name,
                             struct q_failure *why)
 {
@@ -48,7 +48,7 @@ static enum q_err copy_file(const struct certs_folder *from, struct certs_folder
     return err;
 }
 
-/* What is revoked must stay revoked in the other form. */
+/* Revoked certificates must stay revoked in the other form. */
 static enum q_err copy_records(const struct certs_folder *from, struct certs_folder *to,
                                struct q_failure *why)
 {

@@ -88,9 +88,9 @@ static void choose_owner(struct certs_folder *folder, int parent, const char *re
 }
 
 /*
- * Whoever can open a file can lock it, so only the owner of the parent can open this one. Root makes it with
- * that owner's rights: it belongs to him from the beginning, and nothing that he has put in its place leads
- * to where he could not go himself.
+ * Any user who can open a file can lock it, so only the owner of the parent can open this one. Root creates
+ * it with that owner's rights, so it has the right owner from the start, and a planted link gives the owner
+ * no additional access.
  */
 static int open_lock(const struct certs_folder *folder, int parent)
 {
@@ -106,7 +106,7 @@ static int open_lock(const struct certs_folder *folder, int parent)
     return fd < 0 && errno == EACCES ? openat(parent, LOCK_FILE, flags) : fd;
 }
 
-/* Who holds the lock on a file, "NAME (process PID)", as far as the kernel tells. */
+/* Names the holder of the lock on a file, "NAME (process PID)", as far as the kernel tells. */
 static void find_holder(int fd, char text[HOLDER_SIZE])
 {
     FILE *locks = fopen("/proc/locks", "re");
@@ -134,7 +134,7 @@ static void find_holder(int fd, char text[HOLDER_SIZE])
         fclose(locks);
 }
 
-/* Not for ever: whoever owns the parent directory can hold the lock as long as he likes. */
+/* Times out, because the owner of the parent directory could hold the lock indefinitely. */
 static enum q_err take_lock(struct certs_folder *folder, int parent, struct q_failure *why)
 {
     const struct timespec pause = {.tv_nsec = LOCK_RETRY_MS * 1000000L};

@@ -2,10 +2,10 @@
 /*
  * A directory of certificates whose files are replaced as wholes. Everything is written into the folder's own
  * subdirectory ".new" (mode 0700, without subdirectories), gets owner and mode there, reaches the disk, and
- * is then renamed to its name; whoever looks sees the old file or the new one. A lock keeps programs from
- * working at the same time: on the file "lock" in the parent directory, which outlives replacement of the
- * folder itself, and which nobody but the parent's owner and root can open. What an interrupted one left in
- * ".new" is removed by the next that opens for change. Used by the stores; a value that is initialised by
+ * is then renamed to its name; a reader sees the old file or the new one. A lock keeps programs from working
+ * at the same time: on the file "lock" in the parent directory, which outlives replacement of the folder
+ * itself, and which nobody but the parent's owner and root can open. Opening the folder for change removes
+ * anything that an interrupted run left in ".new". Used by the stores; a value that is initialised by
  * certs_folder_open and freed by certs_folder_close.
  */
 #ifndef QUORATE_CERTS_FOLDER_H
@@ -62,7 +62,7 @@ enum certs_access {
 enum q_err certs_folder_open(struct certs_folder *folder, const char *path, enum certs_access access,
                              const char *reader_group, struct q_failure *why);
 
-/* Tests have less. */
+/* Tests lower it. */
 extern unsigned certs_folder_patience_ms;
 
 /* Removes ".new" and drops the lock. Also allowed after a failed open, and a second time. */

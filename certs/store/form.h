@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What both stores of certificates hold, the arbiter's and a node's, and the two forms in which either can be
- * on disk. A form works on a folder that its caller has opened (for change where it writes). Each change
- * leaves a store that is good after every rename, whatever is interrupted. Used by the files of certs/store
- * only.
+ * The contents of a certificate store, the arbiter's or a node's, and its two forms on disk. A form works on
+ * a folder that its caller has opened (for change where it writes). Each change leaves a store that is good
+ * after every rename, whatever is interrupted. Used by the files of certs/store only.
  */
 #ifndef QUORATE_CERTS_STORE_FORM_H
 #define QUORATE_CERTS_STORE_FORM_H
@@ -12,7 +11,7 @@
 #include "certs/store/place.h"
 #include "certs/x509/identity.h"
 
-/* Whose store it is. */
+/* The differences between the arbiter's store and a node's. */
 struct store_owner {
     const char *nickname;     /* of its own certificate, in a database */
     const char *file;         /* with its own certificate, intermediates and key, as PEM */
@@ -30,7 +29,7 @@ struct store_material {
 };
 
 struct store_form {
-    /* What there is; nothing at all is fine. */
+    /* Loads whatever is present; an empty store is not an error. */
     enum q_err (*load)(const struct certs_folder *folder, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why);
     /*

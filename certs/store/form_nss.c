@@ -123,7 +123,7 @@ static enum q_err drop_idle_keys(struct certs_folder *folder, struct q_failure *
     return err == Q_OK && count > 0 ? certs_folder_publish(folder, "key4.db", CERTS_MODE_SHARED, why) : err;
 }
 
-/* By the database a store counts as made, so these files come before it. */
+/* A store exists as soon as its database does, so these files come before it. */
 static enum q_err save_texts(struct certs_folder *folder, const struct store_owner *owner,
                              const struct store_material *m, struct q_failure *why)
 {

@@ -66,9 +66,8 @@ static enum q_err write_authorities(struct certs_folder *folder, STACK_OF(X509) 
 }
 
 /*
- * What comes next may be of an authority that the file does not have yet, and what is there of one that it is
- * to lose: until the change is done it holds both. Where there is no such file it comes last, since by it a
- * store counts as being there.
+ * The old and the new certificate may come from different authorities, so the file holds both until the
+ * change is complete. Where there is no such file it comes last, since by it a store counts as being there.
  */
 static enum q_err widen_authorities(struct certs_folder *folder, const STACK_OF(X509) * coming,
                                     struct q_failure *why)

@@ -2,7 +2,7 @@
 /*
  * The arbiter's record of what it has issued: a copy of every certificate as issued/SERIAL.crt in its store,
  * and the cluster-NAME.crt of clusters that the packaged script signed, which keeps no other record. On an
- * open folder; used by authority.c only.
+ * open folder; used by the arbiter's store only.
  */
 #ifndef QUORATE_CERTS_ISSUED_H
 #define QUORATE_CERTS_ISSUED_H

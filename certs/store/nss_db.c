@@ -76,8 +76,8 @@ static enum q_err open_slot(struct nss_db *db, enum nss_db_access mode, struct q
     return log_in(db, why);
 }
 
-/* What certutil -N writes too. NSS would note the path of the stage here, but reads none of it for a database
- * given by path. */
+/* certutil -N writes the same file. NSS would note the path of the stage here, but reads none of it for a
+ * database given by path. */
 static enum q_err write_module_list(const char *dir, struct q_failure *why)
 {
     static const char text[] =
@@ -148,8 +148,8 @@ static CERTCertificate *to_nss(X509 *cert)
     return out;
 }
 
-/* An authority with at least this trust. What is set anew is sealed anew in key4.db, and the former cert9.db
- * would not be trusted with it. */
+/* An authority with at least this trust. Setting trust again renews its seal in key4.db, which invalidates
+ * the previous cert9.db. */
 static bool is_trusted(CERTCertificate *cert, const CERTCertTrust *wanted)
 {
     const unsigned authority = CERTDB_TRUSTED_CA | CERTDB_TRUSTED_CLIENT_CA;

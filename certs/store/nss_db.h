@@ -3,8 +3,8 @@
  * One NSS database (cert9.db, key4.db, without password) in a directory, in terms of OpenSSL's objects:
  * certificates under nicknames with trust flags, and private keys. The only file of certs/ that calls NSS.
  * One database may be open at a time in a process; opening initialises NSS in a context of its own, closing
- * leaves it. What writes does so in place, with NSS's own transactions: the stores therefore work on copies
- * in a folder's stage (folder.h) and publish them when they are complete.
+ * leaves it. Writes happen in place, with NSS's own transactions: the stores therefore work on copies in a
+ * folder's stage (folder.h) and publish them when they are complete.
  */
 #ifndef QUORATE_CERTS_NSS_DB_H
 #define QUORATE_CERTS_NSS_DB_H
@@ -53,9 +53,9 @@ enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname,
 
 /*
  * Have the certificate go by that nickname (NULL: one made from its subject), with that trust: "CTu,u,u" and
- * the like, see certutil(1). One that is there is changed in place: what is removed and put in again is not
- * trusted by whoever opens the changed key4.db with the former cert9.db, since the one has the seals of the
- * other's trust. No two subjects can share a nickname, not even for a moment.
+ * the like, see certutil(1). An existing certificate is changed in place: key4.db holds the seals of the
+ * trust in cert9.db, so a reader with the new key4.db and the old cert9.db would not trust one that was
+ * removed and added again. No two subjects can share a nickname, not even for a moment.
  */
 enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, const char *trust,
                            struct q_failure *why);

@@ -10,7 +10,8 @@
 #include "certs/logic/revocations.h"
 #include "common/tls/peer_names.h"
 
-/* What the file in this directory says; no file says nothing. Q_ERR_INVALID: damaged; then *out is empty. */
+/* Reads the list in this directory; no file means an empty list. Q_ERR_INVALID: damaged; then *out is
+ * empty. */
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why);
 
 /* Whether an entry covers the certificate with these names, under any of them. */

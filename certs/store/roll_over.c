@@ -25,7 +25,7 @@ static enum q_err save(struct certs_authority *a, struct q_failure *why)
     return store_save(&a->store, &a->store.material, why);
 }
 
-/* Whose certificate the arbiter's own is tells the step, so that nothing is done without one. */
+/* The issuer of the arbiter's certificate shows which step is next, so that certificate must exist. */
 static enum q_err check_own(const struct certs_authority *a, struct q_failure *why)
 {
     if (a->store.material.authority_key == NULL)

@@ -42,8 +42,7 @@ int check_end(struct check *check);
  * instead. */
 void check_missing(struct check *check, const char *reason, const struct check_other *other);
 
-/* What both sides have in common. Files of the store that others can read or write; `secrets` ends with
- * NULL. */
+/* Checks for both sides. Files of the store that others can read or write; `secrets` ends with NULL. */
 void check_permissions(struct check *check, const char *dir, const char *const *secrets);
 /* Whether the certificate has ended, or will soon. */
 void check_dates(struct check *check, const char *what, X509 *cert);

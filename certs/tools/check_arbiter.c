@@ -108,8 +108,8 @@ static void check_revoked(struct check *check, const struct certs_place *place)
 
 /* --- The daemon -------------------------------------------------------------------------------------- */
 
-/* What the daemon shows now: it may have been started with other certificates, or not have taken new ones
- * yet. */
+/* Checks the certificate that the daemon presents: it may have been started with other certificates, or not
+ * have taken new ones yet. */
 static void check_shown(struct check *check, const struct certs_identity *identity, uint16_t port)
 {
     const struct certs_identity trust = {.authorities = identity->authorities};

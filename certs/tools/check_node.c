@@ -18,7 +18,7 @@
 
 #define PORT_DEFAULT 5403
 
-/* What the configuration or the command line says. */
+/* From the configuration or the command line. */
 struct target {
     char cluster_name[CONF_VALUE_SIZE]; /* "": not known */
     char host[CONF_VALUE_SIZE];

@@ -67,7 +67,7 @@ static void iso_time(time_t at, char text[32])
         text[0] = '\0';
 }
 
-/* What the names of a certificate say about it. */
+/* The holder of a certificate, according to its names. */
 struct holder {
     char identity[CLUSTER_IDENTITY_TEXT_SIZE]; /* "": none */
     char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* "": none */

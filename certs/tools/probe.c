@@ -58,7 +58,7 @@ static enum q_err silent(struct probe *p)
 {
     return q_fail(
         p->why, Q_ERR_AGAIN,
-        "%s, port %u, accepts the connection but does not answer: that is no corosync-qnetd, or it hangs.",
+        "%s, port %u, accepts the connection but does not answer: it is not corosync-qnetd, or it hangs.",
         p->wish->host, p->wish->port);
 }
 
@@ -101,7 +101,7 @@ static enum q_err hear(struct probe *p, uint64_t until_ms, struct wire_message *
     return kind == WIRE_FRAME_MESSAGE && wire_decode(frame.bytes, frame.size, message) ? Q_OK : Q_ERR_INVALID;
 }
 
-/* What an arbiter's refusal means for a person; the message is SERVER_ERROR. */
+/* Explains a SERVER_ERROR to the user. */
 static enum q_err objected(struct probe *p, const struct wire_message *message)
 {
     return q_fail(p->why, Q_ERR_ACCESS,

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the arbiter says to a node with these certificates, without becoming one of its clients: connects,
- * says which cluster it is (PREINIT), goes over to TLS, and listens for an objection; no INIT is sent, so
- * that a device that runs on the node is not disturbed. Blocks for some seconds at most. Used by --check.
+ * Tests whether the arbiter accepts these certificates, without becoming one of its clients: connects, says
+ * which cluster it is (PREINIT), goes over to TLS, and listens for an objection; no INIT is sent, so that a
+ * device that runs on the node is not disturbed. Blocks for some seconds at most. Used by --check.
  */
 #ifndef QUORATE_CERTS_PROBE_H
 #define QUORATE_CERTS_PROBE_H

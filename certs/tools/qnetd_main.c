@@ -118,7 +118,7 @@ static bool add_server_name(struct qnetd_certutil *call, const char *name)
     return true;
 }
 
-/* Unless told others: what this host calls itself. */
+/* The host name is the default server name. */
 static void add_host_name(struct qnetd_certutil *call)
 {
     char name[256] = "";
@@ -128,8 +128,8 @@ static void add_host_name(struct qnetd_certutil *call)
         (void)add_server_name(call, name);
 }
 
-/* What is made before its reader exists belongs to root alone, and the daemon's start fails for a reason that
- * nobody looks for here. */
+/* Files created before the daemon's user exists are readable only by root, and the daemon then fails to start
+ * for an obscure reason. */
 static bool daemon_has_user(void)
 {
     return geteuid() != 0 || getpwnam(INVITATIONS_USER) != NULL;

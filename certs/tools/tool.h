@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the two certificate tools share: words and exit statuses of the packaged scripts (certificates.md 3
+ * Shared by the two certificate tools: messages and exit statuses of the packaged scripts (certificates.md 3
  * and 4), which front ends know, the choice of the store, and reading the files that are named to them. Steps
  * and "stored in" lines go to standard output, everything that failed to standard error.
  */
@@ -16,7 +16,7 @@
 /* Exit statuses. The first three are the packaged scripts'; so are the last two, which come from the tools
  * they run. */
 #define TOOL_OK 0
-#define TOOL_FAILED 1   /* the environment, a store that is (not) there, an option that is none */
+#define TOOL_FAILED 1   /* the environment, a store that is (not) there, an unknown option */
 #define TOOL_ARGUMENT 2 /* a file that cannot be opened, a name that is missing or cannot be */
 #define TOOL_CONTENT 3  /* a file that is not what it should be */
 #define TOOL_NOT_PKCS12 18

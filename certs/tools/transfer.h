@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What both tools do with whole identities: reading one from the files that --import names, and choosing the
- * two stores of
- * --convert. Says on standard error what is wrong.
+ * Operations of both tools on whole identities: reading one from the files that --import names, and choosing
+ * the two stores of --convert. Says on standard error what is wrong.
  */
 #ifndef QUORATE_CERTS_TRANSFER_H
 #define QUORATE_CERTS_TRANSFER_H

@@ -43,7 +43,7 @@ enum q_err chain_check_authorities(const STACK_OF(X509) * authorities, struct q_
 
 /* --- One certificate ------------------------------------------------------------------------------- */
 
-/* What the reader can do about a finding of OpenSSL's. */
+/* Advice for a verification error from OpenSSL. */
 static const char *remedy(int code)
 {
     switch (code) {

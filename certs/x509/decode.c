@@ -61,7 +61,7 @@ static bool contains(const void *bytes, size_t size, const char *text)
     return memmem(bytes, size, text, strlen(text)) != NULL;
 }
 
-/* What the file is instead, as a phrase; for a person who gave the wrong one. */
+/* Describes the file's actual contents, for a user who gave the wrong one. */
 static const char *what_it_is(const void *bytes, size_t size)
 {
     X509 *cert = der_certificate(bytes, size);

@@ -15,7 +15,7 @@
 #include "certs/failure.h"
 #include "certs/x509/identity.h"
 
-/* Files larger than this are none of ours. */
+/* Larger files are rejected. */
 #define CERTS_FILE_SIZE_MAX ((size_t)1 << 20)
 /* More certificates in one file than any chain or list of authorities needs. */
 #define CERTS_PER_FILE_MAX 32

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a node proves its identity with and checks others by: certificate, private key, the intermediates to
- * send along, and the authorities to trust. A value that owns its members; any of them may be NULL where a
- * function says so. Freed with certs_identity_fini by whoever was given it.
+ * A node's credentials: certificate, private key, the intermediates to send along, and the authorities to
+ * trust. A value that owns its members; any of them may be NULL where a function says so. The owner frees it
+ * with certs_identity_fini.
  */
 #ifndef QUORATE_CERTS_IDENTITY_H
 #define QUORATE_CERTS_IDENTITY_H

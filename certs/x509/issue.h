@@ -17,7 +17,7 @@
 #include "certs/logic/profile.h"
 #include "common/cluster_identity.h"
 
-/* What to certify. */
+/* The contents of a new certificate. */
 struct certs_order {
     enum certs_kind kind;
     const char *common_name; /* CERTS_SERVER_NAME, the cluster, ...; checked by the caller */
@@ -33,10 +33,10 @@ struct certs_order {
     EVP_PKEY *public_key; /* borrowed; certs_key_check must have accepted it */
     uint64_t serial;      /* 1 to CERTS_SERIAL_MAX */
     int64_t now;          /* seconds since 1970 */
-    int64_t lifetime_s;   /* 0: the profile's */
+    int64_t lifetime_s;   /* 0: the default */
 };
 
-/* Who signs: both borrowed. NULL certificate: self-signed with this key. */
+/* Both fields are borrowed. NULL certificate: self-signed with this key. */
 struct certs_signer {
     X509 *cert;
     EVP_PKEY *key;
@@ -55,13 +55,12 @@ enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char 
                              struct q_failure *why);
 
 /*
- * The public key of a request, if its signature shows that whoever made it has the private one, and
+ * The public key of a request, if its signature shows that the requester has the private one, and
  * certs_key_check accepts it. Nothing else of the request is looked at.
  */
 enum q_err certs_request_key(X509_REQ *request, EVP_PKEY **out, struct q_failure *why);
 
-/* The certificate. Q_ERR_EXPIRED: the signer's own has ended. Q_ERR_INVALID: an alternative name that is
- * none. */
+/* The certificate. Q_ERR_EXPIRED: the signer's own has ended. Q_ERR_INVALID: a malformed alternative name. */
 enum q_err certs_issue(const struct certs_order *order, const struct certs_signer *signer, X509 **out,
                        struct q_failure *why);
 

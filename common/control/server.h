@@ -19,7 +19,7 @@
 #include "common/daemon_options.h"
 #include "common/err.h"
 
-/* What a command answers. Either the body, or an error text. */
+/* A command's reply. Either the body, or an error text. */
 struct control_reply {
     struct q_buf body;
     const char *error; /* NULL: OK */

@@ -33,7 +33,7 @@
 
 /* --- Failure and end ------------------------------------------------------------------------------ */
 
-/* What every call on a dead channel returns. */
+/* The error that every call on a dead channel returns. */
 static enum q_err dead_err(const struct tls_channel *ch)
 {
     switch ((enum tls_end)ch->end) {
@@ -98,7 +98,7 @@ static enum q_err die_of_ssl(struct tls_channel *ch, int ssl_error)
         tls_explain(&ch->error, "TLS handshake failed: the peer sent plain text where TLS has to begin");
         return die(ch, TLS_END_REFUSED);
     }
-    /* What TLS found wrong comes first: a peer that refuses us often resets the connection as well. */
+    /* A TLS error takes precedence: a peer that refuses us often resets the connection as well. */
     if (ssl_error == SSL_ERROR_SSL && !ch->eof && ch->socket_errno == 0)
         return die_of_tls(ch);
     if (ch->alert_in != TLS_ALERT_NONE)

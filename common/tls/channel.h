@@ -110,7 +110,7 @@ enum q_err tls_channel_write(struct tls_channel *ch, const void *buf, size_t siz
 /* Whether a read can give bytes although the socket may be silent. */
 bool tls_channel_pending(const struct tls_channel *ch);
 
-/* What to wait for after Q_ERR_AGAIN. */
+/* The direction to wait for after Q_ERR_AGAIN. */
 enum tls_want tls_channel_want(const struct tls_channel *ch);
 
 enum tls_channel_state tls_channel_state(const struct tls_channel *ch);

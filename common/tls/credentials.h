@@ -51,7 +51,7 @@ struct tls_credentials_source {
     bool accept_expired_peer;
 };
 
-/* What a certificate says, for people. */
+/* A certificate's details, for display. */
 struct tls_cert_facts {
     char subject[256]; /* "CN=Qnetd Server"; cut off if longer */
     char issuer[256];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files of common/tls share among themselves: the inside of struct tls_credentials, the raw
- * material the two sources deliver, and small helpers on certificates. Nobody else includes this.
+ * Shared by the files of common/tls: the inside of struct tls_credentials, the raw material the two sources
+ * deliver, and small helpers on certificates. Nobody else includes this.
  */
 #ifndef QUORATE_COMMON_TLS_CREDENTIALS_INTERNAL_H
 #define QUORATE_COMMON_TLS_CREDENTIALS_INTERNAL_H
@@ -20,7 +20,7 @@ struct tls_credentials {
     struct tls_facts facts;
 };
 
-/* What a source delivers; every pointer is owned. */
+/* The objects loaded from a source; every pointer is owned. */
 struct tls_material {
     X509 *cert;
     EVP_PKEY *key;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whether the files that credentials come from are others than when they were loaded, so that a daemon loads
+ * Whether the files that credentials come from have changed since they were loaded, so that a daemon loads
  * new ones by itself. Looked at every few seconds: inode, time and size of each, no content. A change counts
  * when it has been the same for two looks: a database is two files, which are replaced one after the other.
- * Embedded by whoever loads.
+ * Embedded beside the credentials.
  */
 #ifndef QUORATE_COMMON_TLS_FILE_WATCH_H
 #define QUORATE_COMMON_TLS_FILE_WATCH_H
@@ -21,7 +21,7 @@ struct tls_file_watch {
 /* To be called right before the credentials are loaded. */
 void tls_file_watch_reset(struct tls_file_watch *files, const struct tls_credentials_source *source);
 
-/* A look: whether they should be loaded again. Files that are not all there are no reason. */
+/* Checks whether the credentials should be reloaded. False while any of the files is missing. */
 bool tls_file_watch_changed(struct tls_file_watch *files, const struct tls_credentials_source *source);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Whole qnet messages over one TCP connection: the socket, its TLS channel, the framer for input and the
- * queue of output that could not be sent yet. Embedded by whoever owns the connection, on both sides of the
+ * queue of output that could not be sent yet. Embedded in the owner of the connection, on both sides of the
  * protocol; must not move once it is in use. Knows neither votes nor readiness loops. Invariants: in plain
  * text never a byte beyond the current message is read, so that a TLS handshake stays in the socket; the
  * queue never holds more than the two limits; once an operation has failed the stream can only be closed.

@@ -30,9 +30,9 @@ const char *nss_reason(void);
 bool nss_read_password(const char *path, char *password, size_t size);
 
 /*
- * Of the certificates with this nickname the newest that is valid and has its key: repeated requests and
- * imports leave several (certificates.md, pain point 6). True if there is any certificate of that name; *cert
- * and *key stay NULL if none has a key.
+ * Finds the newest valid certificate with this nickname that has its key: repeated requests and imports leave
+ * several (certificates.md, pain point 6). True if there is any certificate of that name; *cert and *key stay
+ * NULL if none has a key.
  */
 bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPrivateKey **key);
 

@@ -63,8 +63,7 @@ static enum q_err add(struct finder *f, const ASN1_STRING *string)
     return Q_OK;
 }
 
-/* The first one counts. What only looks like one is none: a stranger's authority may put there what it
- * likes. */
+/* The first one counts. A malformed one is ignored: another authority may put anything there. */
 static void note_identity(struct finder *f, const ASN1_IA5STRING *uri)
 {
     if (!cluster_identity_is_set(&f->cluster))
@@ -82,7 +81,7 @@ static const ASN1_STRING *last_of(const X509_NAME *name, int nid)
     return last < 0 ? NULL : X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, last));
 }
 
-/* Nothing is decided by it: one that is no plain text is as good as none. */
+/* The node's name is ignored unless it is plain text. */
 static void note_node(struct finder *f, const X509_NAME *name)
 {
     const ASN1_STRING *string = last_of(name, NID_commonName);

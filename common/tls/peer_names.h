@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The identity a peer's certificate gives it: the dNSName alternative names if there is any, else the
- * common name (the last one, as NSS does), and the end of validity. A channel makes the object when the
- * handshake completes and drops the certificate itself; whoever decides about identity compares names.
- * Every name is free of NUL and control characters, never empty, at most TLS_PEER_NAME_LENGTH_MAX bytes.
+ * The identity a peer's certificate gives it: the dNSName alternative names if there is any, else the common
+ * name (the last one, as NSS does), and the end of validity. A channel makes the object when the handshake
+ * completes and drops the certificate itself; the caller compares names. Every name is free of NUL and
+ * control characters, never empty, at most TLS_PEER_NAME_LENGTH_MAX bytes.
  */
 #ifndef QUORATE_COMMON_TLS_PEER_NAMES_H
 #define QUORATE_COMMON_TLS_PEER_NAMES_H
@@ -24,8 +24,7 @@ struct x509_st;
 struct tls_peer_names {
     time_t not_after;
     uint64_t serial; /* 0: larger than 64 bits */
-    /* of the cluster, which an alternative name of the form CN=NODE names; "" if there is none or it is no
-     * plain text */
+    /* the node's name, from an alternative name CN=NODE; "" if it is missing or not plain text */
     const char *node;
     /* which cluster of that name; none in certificates that nobody enrolled for */
     struct cluster_identity cluster;
@@ -43,7 +42,7 @@ enum q_err tls_peer_names_new(const struct x509_st *cert, struct tls_peer_names 
 /* NULL is allowed. */
 void tls_peer_names_free(struct tls_peer_names *names);
 
-/* Seconds since 1970 of an ASN1_TIME; 0 if it is none. */
+/* Seconds since 1970 of an ASN1_TIME; 0 if it is invalid. */
 time_t tls_time(const struct asn1_string_st *time);
 
 #endif

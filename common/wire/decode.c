@@ -9,7 +9,8 @@
 
 #include "common/wire/tables.h"
 
-/* What one list of TLVs holds: the last value of each kind. Only values whose bit is in `present` are set. */
+/* The contents of one list of TLVs: the last value of each kind. Only values whose bit is in `present` are
+ * set. */
 struct values {
     uint32_t present;
     struct wire_bytes value[WIRE_SLOT_COUNT];

@@ -92,7 +92,7 @@ void cmap_store_fini(struct cmap_store *store);
 /* ---- for the daemon, which may change every key; changes may be NULL if there are no trackers ---- */
 
 /*
- * Text is stored up to its terminator or its size. The same value again is no change. INVALID_PARAM,
+ * Text is stored up to its terminator or its size. Setting the same value changes nothing. INVALID_PARAM,
  * NAME_TOO_LONG (any fault of a new name), NO_RESOURCES, NO_MEMORY.
  */
 enum cs_error cmap_store_set(struct cmap_store *store, const char *name, struct cmap_value value,

@@ -21,7 +21,7 @@
  *   auto_tie_breaker, an odd sum of votes, no wait_for_all | auto_tie_breaker off
  *   two_node and auto_tie_breaker                          | two_node off
  *   more than 1000 times the configured votes on disk      | the file is damaged: ignored, and replaced
- *   auto_tie_breaker_node that is no list of node ids      | auto_tie_breaker off
+ *   auto_tie_breaker_node that is not a list of node ids   | auto_tie_breaker off
  */
 #ifndef QUORATE_CORE_CONFIG_VOTEQUORUM_CONFIG_H
 #define QUORATE_CORE_CONFIG_VOTEQUORUM_CONFIG_H

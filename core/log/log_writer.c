@@ -43,7 +43,7 @@ static void write_all(int fd, const void *bytes, size_t size)
         if (written < 0 && errno == EINTR)
             continue;
         if (written <= 0)
-            return; /* a full disk is no reason to stop */
+            return; /* keep running when the disk is full */
         next += written;
         size -= (size_t)written;
     }

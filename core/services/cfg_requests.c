@@ -15,7 +15,7 @@
 #define LOCAL_ANSWER_NODE 24
 #define LOCAL_ANSWER_SIZE 32
 
-/* Of the message between nodes. */
+/* Offsets in the message between nodes. */
 #define KILL_MESSAGE_NODE 16
 #define KILL_MESSAGE_LENGTH 24
 #define KILL_MESSAGE_REASON 32

@@ -52,7 +52,7 @@ struct cmap_service {
 /* Notifies clients of changes, but not the service itself. */
 void cmap_service_send_events(struct cmap_service *service, const struct cmap_changes *changes,
                               struct outbox *out);
-/* Of the client: after its answer. */
+/* Handles a client's changes, after it has been answered. */
 void cmap_service_changed_by_client(struct cmap_service *service, struct outbox *out);
 
 struct cmap_connection *cmap_service_connection(const struct cmap_service *service, uint64_t conn);

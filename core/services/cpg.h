@@ -33,11 +33,11 @@
 #include "core/services/outbox.h"
 #include "core/services/service.h"
 
-/* Of one node: as many as fit into one join list. */
+/* Members per node: as many as fit into one join list. */
 #define CPG_NODE_MEMBERS_MAX 7281
-/* Of this node, including joining ones; beyond that, CS_ERROR_NO_RESOURCES. */
+/* Members on this node, including joining ones; beyond that, CS_ERROR_NO_RESOURCES. */
 #define CPG_LOCAL_MEMBERS_MAX 7168
-/* Of a connection; beyond that, or if all iterations together are too large, CS_ERROR_NO_RESOURCES. */
+/* Per connection; beyond that, or if all iterations together are too large, CS_ERROR_NO_RESOURCES. */
 #define CPG_ITERATIONS_MAX 16
 #define CPG_ITERATION_BYTES_MAX (64u << 20)
 /* The payload of one message of a client; stock libraries cut larger ones. */

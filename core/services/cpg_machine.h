@@ -171,7 +171,7 @@ void cpg_iterations_free(struct cpg *cpg, struct cpg_conn *conn);
 
 /* ---- cpg_event.c --------------------------------------------------------------------------------------- */
 
-/* Of cpg->list, which is emptied: they have been added to the group's members, or taken from them. */
+/* Announces and empties cpg->list: they have been added to the group's members, or taken from them. */
 void cpg_tell_change(struct cpg *cpg, struct cpg_group *group, bool joined);
 void cpg_tell_ring(struct cpg *cpg);
 void cpg_tell_mcast(struct cpg *cpg, const struct cpg_group *group, uint32_t sender,

@@ -80,7 +80,7 @@ struct cpg_entry cpg_message_entry(const struct cpg_message *message, size_t ind
 #define CPG_DOWN_LIST_SIZE 1568
 #define CPG_FRAGMENT_SIZE 200
 
-/* Who sends a MCAST or a FRAGMENT. */
+/* The sender of a MCAST or a FRAGMENT. */
 struct cpg_source {
     struct cpg_name group;
     uint32_t node_id;

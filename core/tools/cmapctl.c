@@ -62,7 +62,7 @@ enum {
     CLEAR = 'C'
 };
 
-/* Of statistics, as in stats.clear.KIND. */
+/* Kinds of statistics, as in stats.clear.KIND. */
 static const char *const kinds[] = {"knet", "totem", "ipc", "schedmiss", "all", NULL};
 
 struct cmapctl_options {
@@ -106,7 +106,7 @@ static bool is_signed(cmap_value_types_t type)
     return cmap_type_is_integer((enum cmap_type)type) && type % 2 == 1;
 }
 
-/* Of type flt or dbl. */
+/* A value of type flt or dbl. */
 static double real(const struct cmap_notify_value *value)
 {
     float narrow = 0;
@@ -353,7 +353,7 @@ static bool parse_integer(cmap_value_types_t type, const char *text, struct cmap
     return end != text && *end == '\0' && errno == 0;
 }
 
-/* A number's text as bytes; false: it is none, or too large for its type. */
+/* A number's text as bytes; false: it is not a number, or too large for its type. */
 static bool parse_number(cmap_value_types_t type, const char *text, struct cmap_number *number)
 {
     char *end;

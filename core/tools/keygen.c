@@ -53,7 +53,7 @@ static bool read_random(const char *path, uint8_t *key, size_t size)
     return got == size;
 }
 
-/* Nobody but the owner ever reads it, and whoever opens it finds a whole key, the old or the new one. */
+/* Only the owner can ever read the file, and it always holds a whole key, the old or the new one. */
 static bool write_key(const char *path, const uint8_t *key, size_t size)
 {
     char *new_path;

@@ -38,7 +38,7 @@ static void hand_over(struct udp *u, struct receive_batch *batch)
                                   udp_base_source(&u->base, datagram.source));
 }
 
-/* Of both sockets: tokens are read first and handed over last. */
+/* Serves both sockets: tokens are read first and handed over last. */
 static int32_t on_readable(int32_t fd, int32_t events, void *data)
 {
     struct udp *u = data;

@@ -19,7 +19,7 @@ static const char *host_name(const struct agent *a)
     return a->hosts[a->host];
 }
 
-/* Kept for whoever asks why there is no vote. An attempt without the name service has two problems. */
+/* Kept to explain why there is no vote. An attempt without the name service has two problems. */
 static void remember_trouble(struct agent *a, const char *text)
 {
     size_t used = a->remembering ? a->lookup_trouble_size : 0;

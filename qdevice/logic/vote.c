@@ -191,9 +191,9 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
 }
 
 /*
- * A NACK for a ring that has passed is no verdict on the present one, but the arbiter takes the confirmation
- * for the end of the vote. So it must be true: votequorum's wait, in which it shows the former ring's answer,
- * is ended with NO.
+ * A NACK for a ring that has passed is not a verdict on the present one, but the arbiter takes the
+ * confirmation for the end of the vote. So it must be true: votequorum's wait, in which it shows the former
+ * ring's answer, is ended with NO.
  */
 static void end_wait(struct agent *a)
 {
