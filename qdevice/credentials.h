@@ -12,11 +12,10 @@
 #include "common/tls/file_watch.h"
 #include "qdevice/settings.h"
 
-/* NULL on failure: text says what is wrong and what to do; on success text is "". Reads files; *files is
- * theirs. */
 /* Whether there are any, usable or not. */
 bool credentials_exist(const struct qdevice_settings *settings);
 
+/* Reads the files and resets their watch. NULL on failure: `why` says what is wrong and what to do. */
 struct tls_credentials *credentials_open(const struct qdevice_settings *settings,
                                          struct tls_file_watch *files, struct q_failure *why);
 
