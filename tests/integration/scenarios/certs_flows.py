@@ -8,7 +8,7 @@ import subprocess
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.cluster import program
-from lab.wait import check, check_equal
+from lab.wait import check, check_equal, now_ns, wait_for
 
 from . import scenario
 
@@ -164,7 +164,7 @@ def certs_pem_flow(lab):
 @scenario(ours_only=True)
 def certs_converted(lab):
     """Databases made by the packaged tools are converted to PEM files and serve our daemons; converted back, they serve the packaged
-    device again. Serial numbers continue."""
+    device again. Serial numbers continue, and a node that depends on the vote keeps it during a conversion."""
     hands = Hands(lab)
     hands.packaged_flow("packaged", "packaged")
     for to_form, gone in (("pem", "nssdb"), ("nss", "pem")):
@@ -176,6 +176,14 @@ def certs_converted(lab):
             run(node, "/bin/mv", f"/etc/corosync/qdevice/net/{gone}", f"/etc/corosync/{gone}.old")
         if to_form == "pem":
             hands.start()
+            hands.cluster.cut([1], [2])
+            hands.cluster.wait_quorate([1], not_quorate=[2])
+            start = now_ns()
+    for log in (lambda: hands.arbiter.log, hands.cluster.nodes[1].device.text):
+        wait_for("the converted certificates to be loaded", lambda log=log: "Reload: new connections" in log(), 30)
+    hands.cluster.check_quorate_since([1], start)
+    hands.cluster.heal()
+    hands.cluster.wait_all()
     serial = seen_from_outside(hands.arbiter.host, f"{ARBITER_DB}/serial.txt").read_text()
     check_equal(serial, "103\n", "last serial number")
     lab.device_flavour = "packaged"

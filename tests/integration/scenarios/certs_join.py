@@ -221,6 +221,7 @@ def certs_join_renewed_and_revoked(lab):
     check(door.fingerprint(first) != before, "another certificate")
     check_equal(door.hands.qnetd("ours", "--list").out.split("\nCodes\n")[0].count("n1"), 2, "certificates of n1 on record")
     check_equal(connected(), [1, 2], "nodes that stay connected")
+    check_equal(leases_ended(door.hands.cluster.nodes[1]), 0, "leases of n1 that ended during its renewal")
 
     older, elsewhere = door.invite()[0], door.invite("elsewhere")[0]
     revoked = time.monotonic()
@@ -234,6 +235,7 @@ def certs_join_renewed_and_revoked(lab):
     door.join(first, door.invite(nodes=["n1"])[0])
     wait_for("n1 to be back", lambda: connected() == [1, 2], 20)
     door.hands.cluster.check_quorate_since([1, 2], start)
+    check_equal(leases_ended(door.hands.cluster.nodes[2]), 0, "leases of n2 that ended meanwhile")
 
     door.hands.qnetd("ours", "--revoke", door.name)
     wait_for("both to be gone", lambda: connected() == [], 2)
