@@ -138,7 +138,7 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
 {
     struct certs_identity identity = {
         .cert = sk_X509_shift(answer->certificates), .key = j->key, .authorities = answer->certificates};
-    /* If the store trusts one of these authorities, this is the same arbiter, perhaps changing its authority. */
+    /* If the store trusts one of these authorities, it is the same arbiter, perhaps in a roll-over. */
     bool replace = j->params->replace || j->params->code == NULL || sk_X509_num(j->present.authorities) < 1 ||
                    certs_count_on_list(j->present.authorities, identity.authorities) > 0;
     enum q_err err = Q_OK;

@@ -61,7 +61,7 @@ X509 *issued_read(const struct certs_folder *folder, const char *path)
 
 /* --- All certificates -------------------------------------------------------------------------------- */
 
-/* Adds the certificates in the files of `sub` that match the pattern, and counts those that are unreadable. */
+/* Adds the certificates in the files of `sub` that match the pattern, and counts unreadable ones. */
 static enum q_err collect(const struct certs_folder *folder, const char *sub, const char *pattern,
                           STACK_OF(X509) * found, size_t *unreadable, struct q_failure *why)
 {
