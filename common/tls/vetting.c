@@ -81,13 +81,13 @@ static const char *vet_certificate(const uint8_t *bytes, size_t size)
 
 /* ---- the message Certificate (RFC 5246 7.4.2, RFC 8446 4.4.2) ---- */
 
-struct span {
+struct tls_span {
     const uint8_t *bytes;
     size_t size;
 };
 
 /* Takes a vector, whose length has `width` bytes, from the front of `rest`. */
-static bool take_vector(struct span *rest, size_t width, struct span *vector)
+static bool take_vector(struct tls_span *rest, size_t width, struct tls_span *vector)
 {
     size_t size = 0;
 
@@ -97,14 +97,14 @@ static bool take_vector(struct span *rest, size_t width, struct span *vector)
         size = size << 8 | rest->bytes[i];
     if (size > rest->size - width)
         return false;
-    *vector = (struct span){rest->bytes + width, size};
-    *rest = (struct span){vector->bytes + size, rest->size - width - size};
+    *vector = (struct tls_span){rest->bytes + width, size};
+    *rest = (struct tls_span){vector->bytes + size, rest->size - width - size};
     return true;
 }
 
-static const char *vet_message(struct span body, bool is_tls13)
+static const char *vet_message(struct tls_span body, bool is_tls13)
 {
-    struct span list, cert, ignored;
+    struct tls_span list, cert, ignored;
     const char *fault = NULL;
 
     if ((is_tls13 && !take_vector(&body, 1, &ignored)) || !take_vector(&body, 3, &list))
@@ -140,7 +140,7 @@ static void on_message(int is_sent, int version, int type, const void *bytes, si
         message[0] != SSL3_MT_CERTIFICATE || refusal != NULL)
         return;
     (void)ERR_set_mark();
-    refusal = vet_message((struct span){message + SSL3_HM_HEADER_LENGTH, size - SSL3_HM_HEADER_LENGTH},
+    refusal = vet_message((struct tls_span){message + SSL3_HM_HEADER_LENGTH, size - SSL3_HM_HEADER_LENGTH},
                           version == TLS1_3_VERSION);
     (void)ERR_pop_to_mark();
     if (refusal != NULL)
