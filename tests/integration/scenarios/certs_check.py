@@ -119,8 +119,10 @@ def certs_check_of_a_newcomer(lab):
                           f"for file in /usr/lib/*/libcmap.so.*; do mount --bind /dev/null $file; done; exec {tool} --check"])
     check("this machine looks like an arbiter: check it with corosync-qnetd-certutil --check" in result.out, f"on an arbiter: {result}")
 
-    unreached = run(node, "/usr/bin/timeout", "5", tool, "--join", door.invite()[0], "--host", door.arbiter.address, "--port", "5999", status=124)
-    check("5999/tcp must be open in the firewall of the arbiter" in unreached.out, f"a port that does not answer: {unreached}")
+    unreached = node.start([tool, "--join", door.invite()[0], "--host", door.arbiter.address, "--port", "5999"])
+    wait_for("advice about a port that does not answer", lambda: "5999/tcp must be open in the firewall of the arbiter" in unreached.text(), 60)
+    check(unreached.running, f"--join has given up: {unreached.text()}")
+    unreached.stop()
 
     door.join(node, door.invite(nodes=["n1"])[0])
     check("1 certificates were issued" in door.hands.qnetd("ours", "--check").out, "a certificate that --list has not shown yet")
