@@ -92,7 +92,7 @@ static void check_link(struct config_reading *r, size_t link)
         fail_about_link(r, link, "mcastport",
                         "the node of this host has no address on a link that others are on",
                         "No multicast port specified");
-    if (r->ttl_is_set[link] && r->config->transport != CORE_TRANSPORT_UDP)
+    if (l->ttl != 1 && r->config->transport != CORE_TRANSPORT_UDP)
         fail_about_link(r, link, "ttl", "leave it out", "Can only set ttl on multicast transport types");
     if (l->knet_priority > 1 && r->config->transport != CORE_TRANSPORT_KNET)
         fail_about_link(r, link, "knet_link_priority", "leave it out",

@@ -20,7 +20,6 @@ struct config_reading {
     bool link_is_too_high; /* a ringL_addr or interface beyond the last link */
     uint32_t highest_link;
     bool section_is_used[CORE_LINKS_MAX]; /* there are keys totem.interface.L. */
-    bool ttl_is_set[CORE_LINKS_MAX];
 };
 
 /* Keeps a text for the config's life. NULL in, NULL out; NULL also without memory, which is noted. */

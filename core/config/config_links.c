@@ -132,7 +132,6 @@ static void read_section(struct config_reading *r, size_t link)
     struct core_link *l = &r->config->links[link];
     char name[CMAP_NAME_MAX + 1];
     const char *text;
-    uint64_t number;
 
     if (l->local.family == 0) {
         text = cmap_store_text(r->keys, link_key(link, "bindnetaddr", name));
@@ -142,7 +141,6 @@ static void read_section(struct config_reading *r, size_t link)
     read_multicast(r, link);
     text = cmap_store_text(r->keys, link_key(link, "broadcast", name));
     l->is_broadcast = text != NULL && strcmp(text, "yes") == 0;
-    r->ttl_is_set[link] = config_number(r, link_key(link, "ttl", name), CMAP_U8, &number);
     text = cmap_store_text(r->keys, link_key(link, "knet_transport", name));
     l->is_sctp = text != NULL && strcmp(text, "sctp") == 0;
     if (text != NULL && !l->is_sctp && strcmp(text, "udp") != 0)

@@ -174,7 +174,7 @@ for transport in TRANSPORTS:
             "foo {\nbar: 1\n}", "bindnetaddr: 10.4.0.0", "bindnetaddr: nonsense.invalid", "mcastaddr: 239.1.1.1",
             "mcastaddr: nonsense.invalid", "mcastaddr: 10.1.1.1", "mcastaddr: ff02::1", "mcastport: 5410",
             "mcastport: 0", "broadcast: yes", "broadcast: maybe", "broadcast: yes\nmcastaddr: 239.1.1.1", "ttl: 0",
-            "ttl: 3", "ttl: 256", "knet_transport: udp", "knet_transport: sctp", "knet_transport: tcp",
+            "ttl: 1", "ttl: 3", "ttl: 256", "knet_transport: udp", "knet_transport: sctp", "knet_transport: tcp",
             "knet_transport:", "knet_link_priority: 0", "knet_link_priority: 1", "knet_link_priority: 5",
             "knet_link_priority: 256", "knet_ping_interval: 100", "knet_ping_timeout: 100",
             "knet_ping_interval: 0\nknet_ping_timeout: 0\nknet_pong_count: 0\nknet_ping_precision: 0",
