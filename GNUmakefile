@@ -173,9 +173,13 @@ check-image: image
 check-arm: packages-cross
 	@tests/packages/run.sh arm
 
-soak-packages: packages
+# For another release, the packages are built from HEAD in a fresh tree of that release.
+soak-packages: $(if $(Q_RELEASE),,packages)
+ifneq ($(Q_RELEASE),)
+	@Q_TAKE=build/packages-$(Q_RELEASE) .ci/debian $(Q_RELEASE) sh -c 'make packages && mv build/packages build/packages-$(Q_RELEASE)'
+endif
 	@.ci/packages machine
-	@tests/vm/run.py --only readme --only packages
+	@tests/vm/run.py --only readme --only packages --only pcs --only crm --only pvecm
 
 soak-fuzz: build-fuzz/Makefile
 	+@$(SUB) -C build-fuzz check-build

@@ -13,12 +13,15 @@ import sys
 import time
 import traceback
 
-from trees import FOLDER, Failure, call, need
+from trees import FOLDER, Failure, base, call, need, ours_depend
 
 BOOT = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "sudo"]
+SSH = ["openssh-server", "openssh-client"]
 HOSTS = {"arbiter.example": "10.75.0.1", "n1": "10.75.0.11", "n2": "10.75.0.12"}
 NODES = ("n1", "n2")
+OURS = {"arbiter.example": ["arbiter"], **dict.fromkeys(NODES, ["core", "device", "monitor"])}
 DEADLINE_S = 120
+COMMAND_LIMIT_S = 400  # one command of pcs or crm can start a whole cluster
 CONFIG = """totem {
     version: 2
     cluster_name: mycluster
@@ -48,6 +51,13 @@ logging {
 NETWORK = "[Match]\nName=host0\n[Network]\nAddress=%s/24\n"
 
 
+def debian_trees():
+    """{host: tree}. The nodes have Debian's corosync and Pacemaker; apt can install Debian's device and arbiter without a network."""
+    common = BOOT + SSH + ours_depend()
+    node = base("node", common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc"], ["corosync", "corosync-qdevice"])
+    return {"arbiter.example": base("arbiter", common, ["corosync-qnetd"]), **dict.fromkeys(NODES, node)}
+
+
 def check(good, name, detail=""):
     print(("ok - " if good else "not ok - ") + name, flush=True)
     if not good:
@@ -65,26 +75,37 @@ def holds(name, condition, detail):
         raise Failure("the rest would say nothing")
 
 
-class Machine:
-    """A container with its own tree, a copy of `tree`."""
+def matches(text, patterns):
+    return all(re.search(pattern, text, re.M) for pattern in patterns)
 
-    def __init__(self, play, name, tree):
+
+class Machine:
+    """A container with its own tree, an overlay on `tree`. A node gets `config` as its corosync.conf, unless that is None."""
+
+    def __init__(self, play, name, tree, config=CONFIG):
         self.name = name
         self.port = "vb-" + name.split(".", maxsplit=1)[0]
-        self.tree = FOLDER / f"run-{play}-{name}"
+        self.folder = FOLDER / f"run-{play}-{name}"
+        self.tree = self.folder / "root"
         self.console = FOLDER / f"console-{play}-{name}.log"
         self.process = None
-        shutil.rmtree(self.tree, ignore_errors=True)
-        call("cp", "-a", "--reflink=auto", tree, self.tree)
+        shutil.rmtree(self.folder, ignore_errors=True)
+        for part in ("root", "changes", "work"):
+            (self.folder / part).mkdir(parents=True)
+        call("mount", "-t", "overlay", "-o", f"lowerdir={tree},upperdir={self.folder}/changes,workdir={self.folder}/work,volatile", "overlay",
+             self.tree, log=self.console)
         etc = self.tree / "etc"
         (etc / "hostname").write_text(name + "\n")
         (etc / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {host}\n" for host, ip in HOSTS.items()))
         (etc / "machine-id").write_text("")
         (etc / "systemd/network/10-host0.network").write_text(NETWORK % HOSTS[name])
-        call("systemctl", f"--root={self.tree}", "enable", "systemd-networkd")
-        if name in NODES:
+        self.at_boot("enable", "systemd-networkd")
+        if name in NODES and config:
             (etc / "corosync").mkdir(exist_ok=True)
-            (etc / "corosync/corosync.conf").write_text(CONFIG)
+            (etc / "corosync/corosync.conf").write_text(config)
+
+    def at_boot(self, verb, *units):
+        call("systemctl", f"--root={self.tree}", verb, *units)
 
     def boot(self):
         with open(self.console, "ab") as out:
@@ -123,7 +144,7 @@ class Machine:
             return -1, "not up yet"
         try:
             done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                                  timeout=DEADLINE_S, check=False)
+                                  timeout=COMMAND_LIMIT_S, check=False, start_new_session=True)  # no terminal for ssh or debconf to ask on
         except subprocess.TimeoutExpired as late:
             return -1, f"{late}\n{late.stdout}"
         return done.returncode, done.stdout
@@ -136,6 +157,16 @@ class Machine:
             raise Failure("somebody who does this is stuck here")
         return output
 
+    def says(self, text, *patterns):
+        """Run commands that must succeed, and whose output must match all these regular expressions."""
+        output = self.play(text)
+        check(matches(output, patterns), "it says " + ", ".join(patterns), output)
+
+    def wait_says(self, text, *patterns):
+        """Wait until the output of these commands matches all these regular expressions, whatever their status."""
+        holds(f"{self.name}: {text} says " + ", ".join(patterns), lambda: matches(self.run(text)[1], patterns),
+              lambda: self.run(text)[1] + self.run("journalctl --no-pager -n 30 -o cat")[1])
+
     def end(self):
         """Like its power button."""
         if self.process and self.process.poll() is None:
@@ -145,6 +176,28 @@ class Machine:
             except subprocess.TimeoutExpired:
                 self.process.kill()
                 self.process.wait()
+
+
+def copy_packages(folder, machines):
+    """Each machine gets those of our packages that it needs, in the folder packages of root's home."""
+    for name, machine in machines.items():
+        call("rm", "-rf", machine.tree / "root/packages")
+        (machine.tree / "root/packages").mkdir()
+        for package in OURS[name]:
+            shutil.copy(next(folder.glob(f"quorate-{package}_*.deb")), machine.tree / "root/packages")
+
+
+def debians_left(machine):
+    """Debian's packages that are installed."""
+    return re.findall(r"^installed (corosync.*)", machine.run("dpkg-query -W -f '${db:Status-Status} ${Package}\\n'")[1], re.M)
+
+
+def allow_ssh(machines):
+    """Root can log in from each machine to each."""
+    keys = "".join(machine.play("ssh-keygen -q -t rsa -b 2048 -N '' -f ~/.ssh/id_rsa; cat .ssh/id_rsa.pub") for machine in machines)
+    for machine in machines:
+        (machine.tree / "root/.ssh/authorized_keys").write_text(keys)
+        (machine.tree / "root/.ssh/config").write_text("BatchMode yes\nStrictHostKeyChecking accept-new\n")
 
 
 def quorate(machine):
@@ -198,5 +251,6 @@ def run_play(trees, play):
         for machine in machines.values():
             machine.end()
             if "--keep" not in sys.argv:
-                shutil.rmtree(machine.tree, ignore_errors=True)
+                call("umount", "--lazy", machine.tree)
+                shutil.rmtree(machine.folder, ignore_errors=True)
     print("end")

@@ -7,62 +7,14 @@ import contextlib
 import re
 import shutil
 
-from machines import BOOT, NODES, Machine, check, holds, quorate, reboot, run_play, wait_three_votes
-from trees import FOLDER, PACKAGES, base, call, ours_depend, say
+import pvecm
+from machines import (NODES, OURS, Machine, allow_ssh, check, copy_packages, debian_trees, debians_left, holds, quorate, reboot, run_play,
+                      wait_three_votes)
+from pvecm import ARBITER_DB
+from trees import FOLDER, PACKAGES, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
 DEBIANS["n2"] = DEBIANS["n1"]
-OURS = {"arbiter.example": ["arbiter"], "n1": ["core", "device", "monitor"]}
-OURS["n2"] = OURS["n1"]
-ARBITER_DB = "/etc/corosync/qnetd/nssdb"
-NODE_DB = "/etc/corosync/qdevice/net/nssdb"
-DEVICE = """quorum {
-    provider: corosync_votequorum
-    device {
-        model: net
-        votes: 1
-        net {
-            tls: on
-            host: arbiter.example
-            algorithm: ffsplit
-        }
-    }
-}
-"""
-
-
-def trees():
-    """{host: a tree with Debian's packages, and these once more as files to go back to}"""
-    node = base("packages-node", BOOT + ours_depend() + ["psmisc", "pacemaker", "pacemaker-cli-utils"] + DEBIANS["n1"], DEBIANS["n1"])
-    arbiter = base("packages-arbiter", BOOT + ours_depend() + DEBIANS["arbiter.example"], DEBIANS["arbiter.example"])
-    return {"arbiter.example": arbiter, "n1": node, "n2": node}
-
-
-def carry(source, path, target, to):
-    shutil.copyfile(f"{source.tree}{path}", f"{target.tree}{to}")
-
-
-def pvecm_setup(arbiter, nodes):
-    """Step by step what Proxmox's `pvecm qdevice setup` does on the first node, with ssh and scp replaced."""
-    first, cluster = nodes[0], "mycluster"
-    arbiter.run("corosync-qnetd-certutil -i")  # there are certificates since the installation; pvecm goes on
-    for node in nodes:
-        carry(arbiter, f"{ARBITER_DB}/qnetd-cacert.crt", node, "/srv/qnetd-cacert.crt")
-        node.play("corosync-qdevice-net-certutil -i -c /srv/qnetd-cacert.crt")
-    first.play(f"corosync-qdevice-net-certutil -r -n {cluster}")
-    carry(first, f"{NODE_DB}/qdevice-net-node.crq", arbiter, "/srv/qdevice-net-node.crq")
-    arbiter.play(f"corosync-qnetd-certutil -s -c /srv/qdevice-net-node.crq -n {cluster}")
-    carry(arbiter, f"{ARBITER_DB}/cluster-{cluster}.crt", first, f"{NODE_DB}/cluster-{cluster}.crt")
-    first.play(f"corosync-qdevice-net-certutil -M -c {NODE_DB}/cluster-{cluster}.crt")
-    for node in nodes:
-        carry(first, f"{NODE_DB}/qdevice-net-node.p12", node, "/srv/qdevice-net-node.p12")
-        node.play("corosync-qdevice-net-certutil -m -c /srv/qdevice-net-node.p12")
-        path = node.tree / "etc/corosync/corosync.conf"
-        path.write_text(re.sub(r"^quorum \{.*?^\}\n", lambda _: DEVICE, path.read_text(), flags=re.M | re.S))
-    first.play("corosync-cfgtool -R")
-    for node in nodes:
-        node.play("systemctl start corosync-qdevice; systemctl enable corosync-qdevice")
-    first.play("corosync-cfgtool -R")
 
 
 @contextlib.contextmanager
@@ -70,6 +22,7 @@ def quorum_throughout(nodes, what):
     """These nodes have quorum meanwhile, according to every notification of votequorum."""
     for node in nodes:
         node.play("rm -f /srv/watch; systemd-run -q --unit=watch -p StandardOutput=file:/srv/watch stdbuf -oL corosync-quorumtool -m")
+        node.wait_says("cat /srv/watch", "^Quorate:")
     yield
     for node in nodes:
         status, _ = node.run("systemctl is-active watch && systemctl stop watch")
@@ -99,20 +52,18 @@ def replace(machines, what, command):
             settle(nodes, f"after {name} {what}")
 
 
-def debians_left(machine):
-    """Debian's packages that are installed."""
-    return machine.run("dpkg-query -W -f '${db:Status-Status} ${Package}\\n' 'corosync*' | sed -n 's/^installed //p'")[1].split()
-
-
 def first_cluster(machines):
     """With Debian's packages. On n2 the administrator starts it by hand, never at boot."""
     nodes = [machines[name] for name in NODES]
+    for name, machine in machines.items():
+        machine.play("apt-get install -y " + " ".join(DEBIANS[name]))
     nodes[1].play("systemctl disable corosync pacemaker")
     nodes[1].play("systemctl start pacemaker")
     for node in nodes:
         holds(f"{node.name} is in a cluster of two, without a device", lambda: quorate(node),  # pylint: disable=cell-var-from-loop
               lambda: node.run("journalctl --no-pager -n 30 -o cat")[1])  # pylint: disable=cell-var-from-loop
-    pvecm_setup(machines["arbiter.example"], nodes)
+    allow_ssh(machines.values())
+    pvecm.setup(nodes)
     nodes[1].play("systemctl disable corosync-qdevice")
     wait_three_votes(nodes, "with Debian's packages")
     nodes[0].play("""crm_attribute -n stonith-enabled -v false
@@ -136,16 +87,14 @@ def newer():
     return folder
 
 
-def copy(folder, machines):
-    for name, machine in machines.items():
-        call("rm", "-rf", machine.tree / "root/packages")
-        (machine.tree / "root/packages").mkdir()
-        for package in OURS[name]:
-            shutil.copy(next(folder.glob(f"quorate-{package}_*.deb")), machine.tree / "root/packages")
+def daemons(machine):
+    """{unit: pid} of those that are running."""
+    pids = {unit: int(machine.run(f"systemctl show -p MainPID --value {unit}")[1]) for unit in DEBIANS[machine.name]}
+    return {unit: pid for unit, pid in pids.items() if pid}
 
 
 def play(machines):
-    for name, tree in trees().items():
+    for name, tree in debian_trees().items():
         machines[name] = Machine("packages", name, tree)
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     reboot(machines.values())
@@ -153,7 +102,7 @@ def play(machines):
     authority = arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt")
 
     say("our packages take the place of Debian's")
-    copy(PACKAGES, machines)
+    copy_packages(PACKAGES, machines)
     replace(machines, "gets our packages", lambda _: "apt-get install -y ./packages/*.deb")
     for machine in machines.values():
         check(not debians_left(machine), f"{machine.name} has no program of Debian's packages", debians_left(machine))
@@ -162,10 +111,15 @@ def play(machines):
 
     say("a newer version")
     nodes[1].play("systemctl stop corosync-qdevice")
-    copy(newer(), machines)
+    copy_packages(newer(), machines)
     for name, machine in machines.items():
         with quorum_throughout([nodes[0]] if name != "n1" else [], f"{name} is upgraded"):
+            before = daemons(machine)
             machine.play("apt-get install -y ./packages/*.deb")
+            holds(f"{name} has restarted " + ", ".join(before),
+                  lambda: all(daemons(machine).get(unit, pid) != pid for unit, pid in before.items()),  # pylint: disable=cell-var-from-loop
+                  lambda: (before, daemons(machine)))  # pylint: disable=cell-var-from-loop
+            wait_three_votes(nodes[:1], f"after {name} is upgraded")
     check(nodes[1].run("systemctl is-active corosync-qdevice")[1].strip() == "inactive", "a device that was stopped stays so")
     nodes[1].play("systemctl start corosync-qdevice")
     settle(nodes, "after the upgrade")
@@ -187,4 +141,4 @@ def play(machines):
     check(arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt") == authority, "the authority is the first one")
 
 
-run_play(trees, play)
+run_play(debian_trees, play)

@@ -7,22 +7,11 @@ A code block that begins with ```sh NAME is found by that name. Afterwards all t
 between the nodes is cut, and the README's commands must say which node has the vote and why. run.py runs this in a separate network
 namespace, after --trees has made what needs the real one. Answers are lines as in guest.py.
 """
-import os
 import re
 import shutil
-import subprocess
 
-from machines import BOOT, HOSTS, NODES, Machine, check, holds, isolate, quorate, reboot, run_play, wait_three_votes
-from trees import PACKAGES, SRC, base, ours_depend, say
-
-
-def blocks():
-    """{(language, name): text} of the README's code, several of one name joined."""
-    found = {}
-    text = (SRC / "README.md").read_text(encoding="utf-8")
-    for language, name, body in re.findall(r"^```(\w+) ?(\S*)\n(.*?)^```$", text, re.M | re.S):
-        found[language, name] = found.get((language, name), "") + body
-    return found
+from machines import NODES, Machine, check, debian_trees, holds, isolate, quorate, reboot, run_play, wait_three_votes
+from trees import PACKAGES, blocks, say
 
 
 def follow(machine, commands):
@@ -70,21 +59,10 @@ def back(readme, nodes):
     wait_three_votes(nodes, "with it")
 
 
-def trees():
-    """{host: a tree with Debian's packages}"""
-    debians = ["corosync", "corosync-qdevice"]
-    node = base("readme-node", BOOT + ours_depend() + ["corosync", "pacemaker"], debians)
-    return {name: node if name in NODES else base("readme-arbiter", BOOT + ours_depend()) for name in HOSTS}
-
-
 def play(machines):
-    readme = blocks()
-    environment = {key: value for key, value in os.environ.items() if not key.startswith("MAKE") and key != "MFLAGS"}
-    built = subprocess.run(["bash", "-ec", 'sudo() { "$@"; }\n' + readme["sh", "build"]], cwd=SRC, env=environment, stdin=subprocess.DEVNULL,
-                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
-    if not check(built.returncode == 0, "here: " + readme["sh", "build"].strip(), built.stdout[-3000:]):
-        return
-    for name, tree in trees().items():
+    readme = blocks("README.md")
+    check(readme["sh", "build"] == "sudo make packages\n", "the packages were built with the README's command", readme["sh", "build"])
+    for name, tree in debian_trees().items():
         machines[name] = Machine("readme", name, tree)
     reboot(machines.values())
     for name in NODES:
@@ -98,4 +76,4 @@ def play(machines):
     back(readme, [machines[name] for name in NODES])
 
 
-run_play(trees, play)
+run_play(debian_trees, play)

@@ -27,7 +27,7 @@ BASE = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "iproute2", "procps",
 KERNEL = ["linux-image-cloud-amd64"]
 PACKAGED = ["corosync", "corosync-qdevice", "corosync-qnetd", "pacemaker", "pacemaker-cli-utils", "resource-agents"]
 # What is installed in the machine where a play is given. Those with three machines have scripts of their own.
-PLAYS = {"readme": None, "packages": None, "fresh": BASE, "beside": BASE + PACKAGED}
+PLAYS = {"readme": None, "packages": None, "pcs": None, "crm": None, "pvecm": None, "fresh": BASE, "beside": BASE + PACKAGED}
 TOOLS = ("corosync-quorumtool", "corosync-cfgtool", "corosync-cmapctl")  # not ours: the packaged core's, without its package
 LIMIT_S = {"container": 600, "qemu": 1800}
 UNIT = """[Unit]
@@ -145,10 +145,10 @@ def play_one(play, machine, keep):
 
 
 def play_three(play, keep):
-    """In a separate network, whose bridge joins the machines."""
+    """In a separate network, whose bridge joins the machines, and with mounts that end with the play."""
     script = [sys.executable, "-B", HERE / f"{play}.py"]
     subprocess.run(script + ["--trees"], stdin=subprocess.DEVNULL, check=False)
-    command = ["unshare", "--net"] + script + (["--keep"] if keep else [])
+    command = ["unshare", "--net", "--mount"] + script + (["--keep"] if keep else [])
     with subprocess.Popen([str(word) for word in command], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as process:
         lines = []
         try:

@@ -3,13 +3,14 @@
 import os
 import pathlib
 import platform
+import re
 import shutil
 import subprocess
 
 SRC = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("Q_BUILD") or SRC / "build").resolve()
 FOLDER = SRC / "build-vm"
-PACKAGES = SRC / "build/packages"  # make packages
+PACKAGES = SRC / "build" / ("packages-" + os.environ["Q_RELEASE"] if os.environ.get("Q_RELEASE") else "packages")  # make soak-packages
 RELEASE = os.environ.get("Q_RELEASE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
 
 
@@ -33,6 +34,15 @@ def need(program, package):
         raise Failure(f"{program} is missing: apt-get install --no-install-recommends {package}")
 
 
+def blocks(page):
+    """{(language, name): text} of the code on that page of the documentation, several of one name joined."""
+    found = {}
+    text = (SRC / page).read_text(encoding="utf-8")
+    for language, name, body in re.findall(r"^```(\w+) ?(\S*)\n(.*?)^```$", text, re.M | re.S):
+        found[language, name] = found.get((language, name), "") + body
+    return found
+
+
 def ours_depend():
     """The names of Debian's libraries that our packages need: for machines without a network."""
     names = set()
@@ -40,7 +50,7 @@ def ours_depend():
         text = subprocess.run(["dpkg-deb", "--field", package, "Depends"], stdout=subprocess.PIPE, text=True, check=True).stdout
         names |= {name.split()[0] for name in text.split(",") if name.strip()}
     if not names:
-        raise Failure(f"{PACKAGES} is empty: make packages")
+        raise Failure(f"{PACKAGES} is empty: make soak-packages")
     return sorted(name for name in names if name.startswith("lib"))
 
 

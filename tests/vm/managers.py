@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What the plays of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device or arbiter."""
+from machines import BOOT, HOSTS, NODES, SSH, Machine, check, copy_packages, debians_left, isolate, reboot, wait_three_votes
+from trees import PACKAGES, base, ours_depend
+
+
+def tree():
+    """Pacemaker and crmsh depend on a core, so they are only downloaded."""
+    return base("managers", BOOT + SSH + ours_depend() + ["pcs", "csync2", "resource-agents"], ["pacemaker", "crmsh"])
+
+
+def install(machines, play, on_nodes=""):
+    """Boots the machines and installs our packages, on the nodes with these of Debian; there is no cluster yet. Returns the arbiter and the nodes."""
+    for name in HOSTS:
+        machines[name] = Machine(play, name, tree(), config=None)
+        if play != "pcs":
+            machines[name].at_boot("disable", "pcsd", "pcsd-ruby")
+    reboot(machines.values())
+    copy_packages(PACKAGES, machines)
+    for name, machine in machines.items():
+        machine.play("apt-get install -y --no-install-recommends ./packages/*.deb " + (on_nodes if name in NODES else ""))
+        check(not debians_left(machine), f"{name} has no program of Debian's packages", debians_left(machine))
+        machine.says("systemctl show -p ActiveState pacemaker", "=inactive")
+    return machines["arbiter.example"], [machines[name] for name in NODES]
+
+
+def check_device(arbiter, nodes):
+    """The certificates are in order, and the device decides a split."""
+    wait_three_votes(nodes, "after the set-up")
+    arbiter.play("corosync-qnetd-certutil --check")
+    for node in nodes:
+        node.play("corosync-qdevice-net-certutil --check; systemctl is-enabled corosync-qdevice")
+    isolate(nodes, True)
+    for node, answer in zip(nodes, ("Yes", "No")):
+        node.wait_says("corosync-quorumtool -s", r"Nodes: +1$", f"Quorate: +{answer}")
+    isolate(nodes, False)
+    wait_three_votes(nodes, "when the link is back")
+
+
+def check_no_device(arbiter, nodes):
+    """The nodes have quorum with their own two votes."""
+    for node in nodes:
+        node.wait_says("corosync-quorumtool -s", "Quorate: +Yes", "Expected votes: +2$", "Total votes: +2$")
+        node.wait_says("systemctl is-active corosync-qdevice", "^inactive")
+    arbiter.wait_says("corosync-qnetd-tool -s", r"Connected clients:\s+0$")
