@@ -5,9 +5,11 @@ either core, say the same and end with the same status.
 Ours may add to an error what it means, behind a colon. LINES says where else they differ, and which way.
 """
 
+import json
 import os
 import re
 import shlex
+import signal
 
 from lab.cluster import program
 from lab.cpg import Groups
@@ -39,6 +41,8 @@ words: corosync-quorumtool -x
 corosync-cfgtool -s
 corosync-cfgtool -sb
 corosync-cfgtool -n
+corosync-cfgtool -s -i 0
+corosync-cfgtool -s -i "$(corosync-cfgtool -s 2>&1 | sed -n 's/.*addr.= //p' | grep . || echo 0)"
 corosync-cfgtool -a 1; corosync-cfgtool -a 2
 corosync-cfgtool -a 3
 corosync-cfgtool -k 3
@@ -76,7 +80,7 @@ printf 'own.a u8 7\n\nown.b str x\n^own.b\n^none.such\n' >/run/load; corosync-cm
 printf '^^own.\nown.c u8\nown.d u8 1\n' >/run/load; corosync-cmapctl -p /run/load; echo $?; corosync-cmapctl own.
 corosync-cmapctl -t own.a </dev/null
 corosync-cmapctl -T own. totem. </dev/null
-corosync-cmapctl -C totem
+for what in totem knet ipc schedmiss all; do corosync-cmapctl -C $what; done
 corosync-cpgtool
 corosync-cpgtool -n
 corosync-cpgtool -e
@@ -96,6 +100,7 @@ words: corosync-cmapctl -m none
 corosync-cmapctl -x
 better: corosync-cmapctl -s own.a u8 7x
 better: corosync-cmapctl -D totem.version
+better: corosync-cfgtool -s -i 192.0.2.1
 better: corosync-cmapctl -p /none
 """
 """Run by a shell, one after the other. "words:" status and stream are the same, the text is not. "better:" ours fails, as it should.
@@ -170,8 +175,51 @@ def _check_keys(node):
 def _check_monitors(monitors):
     """Both have told of the node's last state, and of the same."""
     for monitor in monitors:
-        monitor.printed(1, "Nodes:            1")
+        wait_for(f"the whole status from {monitor.line}",
+                 lambda monitor=monitor: re.search(r"Nodes: +1\n.*\(local\)\n[ \d]+Qdevice\n\n\Z", monitor.process.text(), re.DOTALL), SETTLED_S)
     check_equal(*(monitor.end().split("Quorum information")[-1] for monitor in monitors), "status, as told by the packaged tool and by ours")
+
+
+def _check_json(node):
+    """The packaged tools have no JSON to compare with. This is node 1 of two, with devices and groups."""
+    def ask(tool, *words):
+        return json.loads(node.host.run([f"{_folder('ours')}/corosync-{tool}", "--format=json", *words], ok=True).out)
+    quorum = ask("quorumtool")
+    check_equal((quorum["quorate"], quorum["expected_votes"], [member["local"] for member in quorum["nodes"]]), (True, 3, [True, False]), "quorum")
+    check_equal([peer["links"][0]["connected"] for peer in ask("cfgtool", "-n")["nodes"] if not peer["local"]], [True], "links")
+    check_equal(ask("cmapctl", "-g", "totem.version")["keys"], [{"key": "totem.version", "type": "u32", "value": 2}], "keys")
+    check_equal([member["node_id"] for group in ask("cpgtool")["groups"] if group["name"] == "d" for member in group["members"]], [1], "group d")
+
+
+def _check_blackbox(node, core):
+    """Only the packaged core keeps one. It grows with every question, so no two answers are the same."""
+    for flavour, folder in (("packaged", "/usr/bin"), ("ours", _folder("ours"))):
+        said = node.host.run([f"{folder}/corosync-blackbox"], env={"PATH": "/usr/sbin:/usr/bin:/bin"})
+        if core == "packaged":
+            check(said.status == 0 and "Corosync Cluster Engine" in said.out, f"the black box, by the {flavour} tool: {said}")
+        elif flavour == "ours":
+            check(said.status == 1 and "There is no black box" in said.err, f"no black box: {said}")
+
+
+def _synchronising(node):
+    return "CS_ERR_TRY_AGAIN" in node.host.run(["/usr/sbin/corosync-cfgtool", "-k", "3"]).err
+
+
+def _hold_next_ring(cluster):
+    """Heals the cut. The new ring waits for the devices, which first wait for their heuristics, and then are stopped."""
+    for node in cluster.nodes.values():
+        node.host.path("etc", "hold").write_text(": >/etc/corosync/held; exec /usr/bin/sleep 100\n", encoding="ascii")
+    cluster.heal()
+    for node in cluster.nodes.values():
+        wait_for(f"heuristics of node {node.id}", node.host.path("etc", "held").exists, SETTLED_S)
+        node.device.signal(signal.SIGSTOP)
+
+
+def _unregister(node, flavour):
+    said = repr(node.host.run([f"{_folder(flavour)}/corosync-quorumtool", "-f"]))
+    wait_for(f"node {node.id} without a device",
+             lambda: re.search(r"^Flags:(?!.*Qdevice)", node.host.run(["/usr/sbin/corosync-quorumtool"]).out, re.MULTILINE), SETTLED_S)
+    return said
 
 
 def _shut_down(node, flavour):
@@ -183,12 +231,16 @@ def _shut_down(node, flavour):
 def _tools(core):
     def run(lab):
         lab.arbiter()
-        cluster = lab.cluster(start=False, token_ms=3000, cores={1: core, 2: core})
+        cluster = lab.cluster(start=False, token_ms=3000, sync_timeout_ms=300000, cores={1: core, 2: core},
+                              heuristics={"mode": "sync", "timeout": 1000, "sync_timeout": 100000, "exec_hold": "/bin/sh /etc/corosync/hold"})
         one, two = cluster.nodes.values()
+        for node in (one, two):
+            node.host.path("etc", "hold").touch()
         _compare(lab, one, "no core")
         one.start_corosync()
         two.start_corosync()
         cluster.wait_quorate([1, 2])
+        _check_blackbox(one, core)
         groups = Groups(cluster)
         for node in cluster.nodes:
             groups.add(node, "a\\b\tc", 100, 1000)
@@ -198,6 +250,7 @@ def _tools(core):
         one.start_device()
         two.start_device()
         cluster.wait_all()
+        _check_json(one)
         _check_keys(one)
         monitors = _follow(one, "quorumtool", "-m")
         for monitor in monitors:
@@ -207,10 +260,16 @@ def _tools(core):
         _check_monitors(monitors)
         _compare(lab, one, "alone, with the device's vote")
         _compare(lab, two, "without quorum, without the device's vote")
+        _hold_next_ring(cluster)
+        _compare(lab, one, "synchronising")
+        check(_synchronising(one), "node 1 was synchronising all the time")
+        check_equal(_unregister(one, "ours"), _unregister(two, "packaged"), "the end of a device")
+        for node in (one, two):
+            node.device.kill()
         check_equal(_shut_down(one, "ours"), _shut_down(two, "packaged"), "the end of a node")
     return run
 
 
 for _core in ("packaged", "ours"):
     register(f"core_tools_{_core}", f"Our tools and the packaged ones say the same over the {_core} core: quorate or not, with and "
-             "without a device's vote, and where no core runs.", _tools(_core))
+             "without a device's vote, while it synchronises, and where no core runs.", _tools(_core))
