@@ -5,9 +5,9 @@
  */
 #include <errno.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <corosync/cmap.h>
@@ -47,30 +47,32 @@ static cs_error_t ask(void)
     return error;
 }
 
-/* The file that the link names; "": there is none. */
-static void read_newest(char path[PATH_MAX])
+/* When the newest black box was written, in ns; 0: there is none. Its name changes only once a second. */
+static uint64_t written_ns(void)
 {
-    ssize_t size = readlink(NEWEST, path, PATH_MAX - 1);
+    struct stat file;
 
-    path[size < 0 ? 0 : size] = '\0';
+    if (stat(NEWEST, &file) != 0)
+        return 0;
+    return (uint64_t)file.st_mtim.tv_sec * 1000000000 + (uint64_t)file.st_mtim.tv_nsec;
 }
 
 int main(int argc, char **argv)
 {
     static const struct core_tool tool = {PROGRAM, help, NULL, 0};
     struct core_tool_options options = {.operation = 0};
-    char before[PATH_MAX], after[PATH_MAX];
+    uint64_t before, after;
     cs_error_t error;
     int status;
 
     if (!core_tool_read(&tool, &options, argc, argv, &status))
         return status;
-    read_newest(before);
+    before = written_ns();
     error = ask();
-    read_newest(after);
+    after = written_ns();
     if (error != CS_OK)
         core_tool_fail(error, "Failed to initialize the cmap API. Error %s", cs_strerror(error));
-    if (after[0] == '\0' || (error == CS_OK && strcmp(before, after) == 0)) {
+    if (after == 0 || (error == CS_OK && before == after)) {
         fprintf(stderr, "There is no black box: corosync-core keeps none, and others may be told not to "
                         "(logging.blackbox). See the log: journalctl -t corosync\n");
         return CORE_TOOL_FAILED;
@@ -79,6 +81,6 @@ int main(int argc, char **argv)
     fprintf(
         stderr,
         "qb-blackbox cannot be started: %s (Debian: apt-get install libqb-tools). The black box is in %s\n",
-        strerror(errno), after);
+        strerror(errno), NEWEST);
     return EXIT_NO_PRINTER;
 }
