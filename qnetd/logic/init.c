@@ -246,9 +246,20 @@ struct held_init {
     struct wire_init init; /* without its views */
 };
 
+static struct session **held_bucket(struct arbiter *a, const uint8_t *name, size_t size)
+{
+    uint32_t hash = 2166136261u; /* FNV-1a */
+
+    for (size_t i = 0; i < size; i++)
+        hash = (hash ^ name[i]) * 16777619u;
+    return &a->held_sessions[hash % HELD_BUCKETS];
+}
+
 /* Whose is the cluster? Its first node waits for the answer. */
 static enum wire_error hold(struct arbiter *a, struct session *session, const struct wire_message *message)
 {
+    struct session **place = held_bucket(a, session->name, session->name_size);
+
     session->held = calloc(1, sizeof(*session->held));
     if (session->held == NULL)
         return WIRE_ERROR_INTERNAL;
@@ -257,20 +268,35 @@ static enum wire_error hold(struct arbiter *a, struct session *session, const st
     session->held->init = message->u.init;
     session->held->init.supported_messages = (struct wire_bytes){0};
     session->held->init.supported_options = (struct wire_bytes){0};
+    while (*place != NULL && (*place)->connected_ms <= session->connected_ms)
+        place = &(*place)->next_held;
+    session->next_held = *place;
+    *place = session;
     emit_claim(a, (struct wire_bytes){session->name, session->name_size});
     return WIRE_ERROR_NONE;
 }
 
+void init_discard_held(struct arbiter *a, struct session *session)
+{
+    struct session **place;
+
+    if (session->held == NULL)
+        return;
+    place = held_bucket(a, session->name, session->name_size);
+    while (*place != session)
+        place = &(*place)->next_held;
+    *place = session->next_held;
+    free(session->held);
+    session->held = NULL;
+}
+
 static void take_up(struct arbiter *a, struct session *session)
 {
-    struct held_init *held = session->held;
-
-    session->held = NULL;
     a->held.type = WIRE_INIT;
-    a->held.present = held->present;
-    a->held.seq = held->seq;
-    a->held.u.init = held->init;
-    free(held);
+    a->held.present = session->held->present;
+    a->held.seq = session->held->seq;
+    a->held.u.init = session->held->init;
+    init_discard_held(a, session);
     init_on_message(a, session, &a->held);
 }
 
@@ -278,14 +304,18 @@ void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours)
 {
     struct session *next;
 
-    for (struct session *s = a->oldest_uninitialised; s != NULL; s = next) {
-        next = s->younger;
-        if (s->held == NULL || s->name_size != name.size || memcmp(s->name, name.data, name.size) != 0)
+    for (struct session *s = *held_bucket(a, name.data, name.size); s != NULL; s = next) {
+        next = s->next_held;
+        if (s->name_size != name.size || (name.size > 0 && memcmp(s->name, name.data, name.size) != 0))
             continue;
-        if (ours)
-            take_up(a, s);
-        else
+        if (!ours) {
             emit_close(a, s, "another arbiter serves its cluster");
+            continue;
+        }
+        take_up(a, s);
+        /* It replaced the only member, so the cluster was given back. All wait for the new claim. */
+        if (s->held != NULL)
+            return;
     }
 }
 

@@ -27,6 +27,7 @@ enum session_state {
  */
 #define UNVERIFIED_CLUSTERS_MAX 256u
 #define ORIGIN_BUCKETS 1024u
+#define HELD_BUCKETS 4096u
 
 struct session {
     uint64_t conn;
@@ -44,6 +45,7 @@ struct session {
     struct cluster *cluster; /* READY */
     struct member *member;
     struct held_init *held; /* its INIT, until it is known whose the cluster is; owned */
+    struct session *next_held;
     struct deadline deadline;
     struct session *older; /* uninitialised sessions in order of arrival */
     struct session *younger;
@@ -62,8 +64,9 @@ struct arbiter {
     uint32_t client_count;
     struct session *oldest_uninitialised;
     struct session *youngest_uninitialised;
-    struct session *doomed;        /* to be closed when the step ends */
-    struct cluster *persist_first; /* to be recorded when the step ends */
+    struct session *held_sessions[HELD_BUCKETS]; /* by a hash of the cluster's name, oldest first */
+    struct session *doomed;                      /* to be closed when the step ends */
+    struct cluster *persist_first;               /* to be recorded when the step ends */
 
     void *clusters_by_name; /* tsearch trees */
     void *clusters_by_id;
@@ -126,6 +129,8 @@ void session_end(struct arbiter *a, struct session *session, enum arbiter_discon
 void init_on_message(struct arbiter *a, struct session *session, const struct wire_message *message);
 /* It is known now whose this cluster is: the nodes that have waited for that join it, or are sent away. */
 void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours);
+/* The session ends: its INIT, if one is held, is discarded. */
+void init_discard_held(struct arbiter *a, struct session *session);
 
 /* ---- report.c: what a member tells and asks ---- */
 

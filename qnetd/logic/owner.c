@@ -29,6 +29,7 @@ struct holding {
     struct wire_bytes name;
     enum holding_state state;
     struct holding *next_claim;
+    struct holding **claim_place; /* the pointer to this one in the list of claims */
 
     /* The record in the store, as far as is known. */
     uint64_t revision;
@@ -203,6 +204,9 @@ static void begin_claim(struct owner *o, struct holding *h)
 {
     h->state = CLAIMED;
     h->next_claim = o->claims;
+    h->claim_place = &o->claims;
+    if (h->next_claim != NULL)
+        h->next_claim->claim_place = &h->next_claim;
     o->claims = h;
     if (!h->in_flight)
         claim(o, h);
@@ -211,14 +215,13 @@ static void begin_claim(struct owner *o, struct holding *h)
 static void end_claim(struct owner *o, struct holding *h, bool ours)
 {
     struct owner_action *action = act(o, OWNER_ACT_CLAIMED);
-    struct holding **place = &o->claims;
 
     action->name = actions_put(o->out, h->name.data, h->name.size);
     action->record = actions_put(o->out, q_buf_bytes(&h->record), h->record.size);
     action->owner = ours ? o->id : 0;
-    while (*place != h)
-        place = &(*place)->next_claim;
-    *place = h->next_claim;
+    *h->claim_place = h->next_claim;
+    if (h->next_claim != NULL)
+        h->next_claim->claim_place = h->claim_place;
     if (ours)
         h->state = OWNED;
     else

@@ -181,8 +181,8 @@ void session_end(struct arbiter *a, struct session *session, enum arbiter_discon
         leave_cluster(a, session, how);
     else
         session_leave_uninitialised(a, session);
+    init_discard_held(a, session);
     free(session->name);
-    free(session->held);
     free(session);
 }
 
