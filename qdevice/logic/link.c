@@ -322,7 +322,12 @@ void link_on_disconnected(struct agent *a, const char *text)
 {
     if (a->link == AGENT_IDLE || a->link == AGENT_RESOLVING)
         return;
-    if (a->link == AGENT_INIT && a->secured)
+    if (a->link == AGENT_INIT && a->secured && a->addresses_left > 1)
+        note_trouble(a,
+                     "not accepted at address %u of %u (%s); another arbiter may serve this cluster: trying "
+                     "the next one",
+                     a->address + 1, a->address_count, text);
+    else if (a->link == AGENT_INIT && a->secured)
         note_refusal(a, text);
     else if (a->link == AGENT_SECURING)
         note_trouble(a, "%s; corosync-qdevice-net-certutil --check tells you more", text);
