@@ -40,7 +40,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm soak-sim soak-several soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
+.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm soak-sim soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
     asan format clean distclean FORCE
 
 all: build/Makefile
@@ -82,6 +82,7 @@ help:
 	@echo 'make soak-several         as many with several arbiters that share a store'
 	@echo 'make soak-fuzz            each fuzz target for ten minutes (MINUTES=...)'
 	@echo 'sudo make soak-mixes      every scenario with every mix of our programs and Debian'\''s'
+	@echo 'sudo make soak-etcd       an hour of random faults of several arbiters and of etcd'
 	@echo 'sudo make soak-crash      the certificate tools, killed at every writing system call'
 	@echo 'sudo make soak-systemd    the units, on machines with a booted systemd'
 	@echo 'sudo make soak-packages   the packages in running clusters, in place of Debian'\''s and back'
@@ -150,6 +151,11 @@ soak-mixes: packages-test-all
 	+@$(SUB) build/Makefile
 	+@$(SUB) -C build all
 	@$(SCRIPT_ENV) tests/integration/run.py --mix all
+
+soak-etcd: packages-test-all
+	+@$(SUB) build/Makefile
+	+@$(SUB) -C build all
+	@$(SCRIPT_ENV) Q_CHAOS_S=$${Q_CHAOS_S:-3600} Q_CHAOS_SEED=$${Q_CHAOS_SEED:-$$RANDOM} tests/integration/run.py --only several_chaos --story
 
 soak-crash: packages-test
 	+@$(SUB) build/Makefile

@@ -12,7 +12,7 @@ AM_CPPFLAGS = -include config.h -I$(top_srcdir) $(Q_CPPFLAGS) \
 	-DQ_STATEDIR='"$(localstatedir)/lib"' \
 	-DQ_LIBEXECDIR='"$(libexecdir)"'
 AM_CFLAGS = $(Q_CFLAGS) $(LIBQB_CFLAGS) $(OPENSSL_CFLAGS) $(NSS_CFLAGS) $(JANSSON_CFLAGS) $(COROSYNC_CFLAGS) \
-	$(SYSTEMD_CFLAGS) $(KNET_CFLAGS) $(MICROHTTPD_CFLAGS) $(CMOCKA_CFLAGS)
+	$(SYSTEMD_CFLAGS) $(KNET_CFLAGS) $(MICROHTTPD_CFLAGS) $(CURL_CFLAGS) $(CMOCKA_CFLAGS)
 AM_LDFLAGS = $(Q_LDFLAGS)
 
 # The compiler writes down which headers an object was made from. (Automake's own way starts three processes for each object at configure.)

@@ -67,6 +67,8 @@ PKG_CHECK_MODULES([NSS], [nss >= 3.60])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
 PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common])
 PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71])
+# Only its headers: the arbiter loads the library when it is told to use etcd.
+PKG_CHECK_MODULES([CURL], [libcurl >= 7.87])
 PKG_CHECK_MODULES([KNET], [libknet >= 1.16])
 q_save_CFLAGS=$CFLAGS
 CFLAGS="$CFLAGS $KNET_CFLAGS"

@@ -25,6 +25,9 @@ struct connection *connection_new(uint64_t id, int fd, const struct listener_pee
 
 void connection_close(struct connection *connection)
 {
+    if (connection->held_count > 0)
+        LIST_REMOVE(connection, holding);
+    connection->held_count = 0;
     message_stream_close(&connection->stream,
                          connection->phase != CONNECTION_HANDSHAKING && !connection->passed_on);
 }
@@ -32,6 +35,7 @@ void connection_close(struct connection *connection)
 void connection_free(struct connection *connection)
 {
     message_stream_fini(&connection->stream);
+    q_buf_fini(&connection->held);
     free(connection);
 }
 

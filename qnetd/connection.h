@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "common/tls/message_stream.h"
 #include "qnetd/listener.h"
@@ -36,6 +37,12 @@ struct connection {
     struct connection *older, *younger; /* the server's list of those in the handshake */
     char peer[LISTENER_PEER_SIZE];
     uint32_t origin; /* see listener_peer */
+
+    /* With several arbiters (server_group.c). */
+    bool needs_proof;    /* it has sent INIT: from then on, answers wait for a pulse */
+    uint32_t held_count; /* messages that wait; they are discarded if the connection closes */
+    struct q_buf held;
+    LIST_ENTRY(connection) holding; /* the group's list of those with held_count > 0 */
 };
 
 /* Takes ownership of the descriptor. NULL without memory (the caller then still owns it). */

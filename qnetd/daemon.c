@@ -106,9 +106,11 @@ static enum q_err handle_signals(struct daemon *daemon)
 static void on_restored_record(void *context, const struct grant_record *record)
 {
     struct arbiter_event event = {.type = ARBITER_EV_RESTORE};
+    struct server *server = context;
 
     event.u.record = record;
-    server_step(context, &event);
+    if (server->group == NULL) /* one of several serves only the clusters that etcd gives it */
+        server_step(server, &event);
 }
 
 static void restore(struct daemon *daemon)
@@ -116,6 +118,8 @@ static void restore(struct daemon *daemon)
     struct arbiter_event event = {.type = ARBITER_EV_RESTORED};
 
     state_dir_restore(&daemon->state, on_restored_record, &daemon->server);
+    if (daemon->server.group != NULL)
+        return;
     event.u.restored.complete = daemon->state.unknown_since_ms == 0;
     if (event.u.restored.complete)
         log_line(LOG_INFO, "The votes granted before the restart are known");
@@ -221,12 +225,13 @@ enum q_err daemon_start(struct daemon *daemon, const struct settings *settings, 
     if (err != Q_OK)
         return err;
     state_dir_open(&daemon->state, settings->state_dir, &daemon->lock, longest_vote_ms(settings),
-                   settings->vote_lease == SETTINGS_LEASE_STRICT);
+                   settings->vote_lease == SETTINGS_LEASE_STRICT && settings->etcd == NULL);
     if (settings->tls != (int)WIRE_TLS_UNSUPPORTED)
         revocation_open(&daemon->revoked, daemon->loop, settings, on_revocations, daemon);
     err = start_server(daemon, why);
     if (err != Q_OK)
         return err;
+    daemon->status.group = server_group_view(&daemon->server);
     err = control_open(daemon->loop, &daemon->status, &daemon->control, why);
     if (err != Q_OK)
         return err;

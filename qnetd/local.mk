@@ -49,6 +49,12 @@ libqnetd_a_SOURCES = \
 	qnetd/decisions.h \
 	qnetd/enrolment.c \
 	qnetd/enrolment.h \
+	qnetd/etcd_client.c \
+	qnetd/etcd_client.h \
+	qnetd/etcd_txn.c \
+	qnetd/etcd_txn.h \
+	qnetd/group_view.c \
+	qnetd/group_view.h \
 	qnetd/history.c \
 	qnetd/history.h \
 	qnetd/identity.c \
@@ -64,6 +70,7 @@ libqnetd_a_SOURCES = \
 	qnetd/server.c \
 	qnetd/server.h \
 	qnetd/server_actions.c \
+	qnetd/server_group.c \
 	qnetd/server_internal.h \
 	qnetd/settings.c \
 	qnetd/settings.h \

@@ -113,6 +113,13 @@ void server_step(struct server *server, struct arbiter_event *event)
     arm_timer(server, event->now_ms);
 }
 
+void server_follow_up(struct server *server)
+{
+    assert(!server->stepping);
+    drain_follow_ups(server);
+    arm_timer(server, clock_monotonic_ms());
+}
+
 static int32_t on_timer(int32_t fd, int32_t revents, void *data)
 {
     struct server *server = data;
@@ -187,13 +194,11 @@ static void on_frame(struct server *server, struct connection *connection, enum 
                                                                               : ARBITER_EV_UNDECODABLE;
         event.u.message.message = &server->message;
         event.u.message.raw = (struct wire_bytes){bytes->bytes, bytes->size};
+        if (server->group != NULL && server->message.type == WIRE_INIT)
+            connection->needs_proof = true;
     }
     server_step(server, &event);
-    if (!connection->member && arbiter_member(server->arbiter, connection->id, NULL) != NULL) {
-        connection->member = true;
-        --*server_newcomers(server, connection);
-        wire_framer_set_size_max(&connection->stream.framer, server->settings->max_client_receive_size);
-    }
+    server_note_member(server, connection);
 }
 
 /*
@@ -458,6 +463,10 @@ static void on_accepted(struct server *server, int fd, const struct listener_pee
     struct connection *connection = NULL;
     uint64_t id;
 
+    if (server->group != NULL && group_is_cut_off(server->group)) {
+        close(fd);
+        return;
+    }
     if (server->connections.count >= server->connections_max && !sacrifice_one(server)) {
         refuse(server, "no free file descriptor");
         close(fd);
@@ -627,7 +636,7 @@ enum q_err server_init(struct server *server, const struct server_parts *parts, 
         qb_loop_poll_add(server->loop, QB_LOOP_LOW, server->handshake_fd, EPOLLIN, server, on_handshakes) !=
             0)
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't register with the event loop");
-    return Q_OK;
+    return settings->etcd != NULL ? group_open(server, why) : Q_OK;
 }
 
 void server_tidy(struct server *server)
@@ -648,10 +657,8 @@ void server_fini(struct server *server)
     const int fds[] = {server->timer_fd, server->talk_fd, server->handshake_fd, server->line_fd,
                        server->listener_fd};
 
-    for (uint32_t i = 0; i < server->connections.slot_count; i++) {
-        if (server->connections.slots[i].connection != NULL)
-            server_drop(server, server->connections.slots[i].connection);
-    }
+    server_drop_all(server);
+    group_close(server->group);
     server_free_closed(server);
     connection_table_fini(&server->connections);
     for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++) {

@@ -24,6 +24,7 @@
 #include "qnetd/connection_table.h"
 #include "qnetd/decisions.h"
 #include "qnetd/enrolment.h"
+#include "qnetd/group_view.h"
 #include "qnetd/history.h"
 #include "qnetd/identity.h"
 #include "qnetd/logic/arbiter.h"
@@ -53,6 +54,7 @@ struct server {
     const struct revocation_watch *revoked;
     struct state_dir *state;
     struct decisions *decisions;
+    struct group *group; /* owned; NULL: a single arbiter, whose records go to `state` */
 
     int listener_fd;
     int talk_fd;      /* epoll: listener and connections */
@@ -117,5 +119,8 @@ void server_drop_revoked(struct server *server);
 
 /* To be called every few seconds: gives the memory of many closed connections back to the system. */
 void server_tidy(struct server *server);
+
+/* For status; valid until server_fini. NULL: a single arbiter. */
+const struct group_view *server_group_view(const struct server *server);
 
 #endif

@@ -15,6 +15,15 @@ uint32_t *server_newcomers(struct server *server, const struct connection *conne
     return &server->newcomers[connection->origin % SERVER_ADDRESS_BUCKETS];
 }
 
+void server_note_member(struct server *server, struct connection *connection)
+{
+    if (connection->member || arbiter_member(server->arbiter, connection->id, NULL) == NULL)
+        return;
+    connection->member = true;
+    --*server_newcomers(server, connection);
+    wire_framer_set_size_max(&connection->stream.framer, server->settings->max_client_receive_size);
+}
+
 void server_handshake_begins(struct server *server, struct connection *connection)
 {
     connection->phase = CONNECTION_HANDSHAKING;
@@ -57,6 +66,14 @@ void server_drop(struct server *server, struct connection *connection)
     server->closed = connection;
 }
 
+void server_drop_all(struct server *server)
+{
+    for (uint32_t i = 0; i < server->connections.slot_count; i++) {
+        if (server->connections.slots[i].connection != NULL)
+            server_drop(server, server->connections.slots[i].connection);
+    }
+}
+
 void server_free_closed(struct server *server)
 {
     while (server->closed != NULL) {
@@ -87,6 +104,25 @@ static void lose(struct server *server, struct connection *connection)
     follow_up(server, &event);
 }
 
+bool server_send(struct server *server, struct connection *connection, const uint8_t *bytes, size_t size,
+                 bool more)
+{
+    enum q_err err = message_stream_send(&connection->stream, &server->limits, bytes, size, more);
+
+    if (err == Q_OK)
+        err = more ? Q_OK : connection_watch(connection, connection->epoll_fd);
+    if (err == Q_OK)
+        return true;
+    if (err == Q_ERR_LIMIT)
+        note_log_closed(&server->note_log, connection->peer,
+                        "it does not read its messages (max_client_send_buffers)", clock_monotonic_ms());
+    else if (log_enabled(LOG_DEBUG))
+        log_line(LOG_DEBUG, "client %s: cannot send: %s", connection->peer,
+                 tls_channel_error(&connection->stream.channel));
+    lose(server, connection);
+    return false;
+}
+
 static void carry_out_send(struct server *server, size_t index)
 {
     const struct actions *actions = &server->actions;
@@ -95,22 +131,19 @@ static void carry_out_send(struct server *server, size_t index)
     /* Two messages to the same peer leave in one segment. */
     const struct arbiter_action *next = index + 1 < actions->count ? actions_at(actions, index + 1) : NULL;
     bool more = next != NULL && next->type == ARBITER_ACT_SEND && next->conn == action->conn;
-    enum q_err err;
+    const uint8_t *bytes = actions_bytes(actions, action->data);
 
     if (connection == NULL) /* it has just failed, and the arbiter will be told */
         return;
-    err = message_stream_send(&connection->stream, &server->limits, actions_bytes(actions, action->data),
-                              action->data.size, more);
-    if (err == Q_OK)
-        err = more ? Q_OK : connection_watch(connection, connection->epoll_fd);
-    if (err == Q_OK)
+    if (!connection->needs_proof) {
+        (void)server_send(server, connection, bytes, action->data.size, more);
         return;
-    if (err == Q_ERR_LIMIT)
-        note_log_closed(&server->note_log, connection->peer,
-                        "it does not read its messages (max_client_send_buffers)", clock_monotonic_ms());
-    else if (log_enabled(LOG_DEBUG))
-        log_line(LOG_DEBUG, "client %s: cannot send: %s", connection->peer,
-                 tls_channel_error(&connection->stream.channel));
+    }
+    server_note_member(server, connection); /* its INIT may have waited for etcd */
+    if (group_hold(server->group, connection, bytes, action->data.size))
+        return;
+    note_log_closed(&server->note_log, connection->peer,
+                    "too many answers to it wait for etcd (max_client_send_buffers)", clock_monotonic_ms());
     lose(server, connection);
 }
 
@@ -120,7 +153,8 @@ static void carry_out_start_tls(struct server *server, uint64_t conn)
 
     if (connection == NULL)
         return;
-    if (wire_framer_buffered(&connection->stream.framer) > 0 || server->identity->credentials == NULL) {
+    if (wire_framer_buffered(&connection->stream.framer) > 0 || connection->held_count > 0 ||
+        server->identity->credentials == NULL) {
         note_log_closed(&server->note_log, connection->peer, "plain text after STARTTLS",
                         clock_monotonic_ms());
         lose(server, connection);
@@ -186,13 +220,15 @@ void server_carry_out(struct server *server)
             carry_out_close(server, action);
             break;
         case ARBITER_ACT_PERSIST:
-            carry_out_persist(server, action);
-            break;
         case ARBITER_ACT_FORGET:
+        case ARBITER_ACT_CLAIM:
             name = (struct wire_bytes){actions_bytes(&server->actions, action->name), action->name.size};
-            state_dir_forget(server->state, name);
-            break;
-        case ARBITER_ACT_CLAIM: /* of several arbiters, which cannot be set up yet */
+            if (server->group != NULL)
+                group_carry_out(server->group, action, &server->actions);
+            else if (action->type == ARBITER_ACT_PERSIST)
+                carry_out_persist(server, action);
+            else
+                state_dir_forget(server->state, name);
             break;
         case ARBITER_ACT_NOTE:
             carry_out_note(server, action);

@@ -43,6 +43,13 @@ static const struct option_def advanced[] = {
     SETTING(OPTION_TEXT, "nss_pwd_file", nss_pwd_file, 0, 0),
     SETTING(OPTION_BOOL, "enrolment", enrolment, 0, 0),
     SETTING(OPTION_TEXT, "enrol_program", enrol_program, 0, 0),
+    SETTING(OPTION_TEXT, "etcd", etcd, 0, 0),
+    SETTING(OPTION_TEXT, "etcd_prefix", etcd_prefix, 0, 0),
+    SETTING(OPTION_TEXT, "etcd_ca_file", etcd_ca_file, 0, 0),
+    SETTING(OPTION_TEXT, "etcd_cert_file", etcd_cert_file, 0, 0),
+    SETTING(OPTION_TEXT, "etcd_key_file", etcd_key_file, 0, 0),
+    SETTING(OPTION_TEXT, "etcd_user", etcd_user, 0, 0),
+    SETTING(OPTION_TEXT, "etcd_password_file", etcd_password_file, 0, 0),
 };
 static const struct option_set advanced_set = {advanced, sizeof(advanced) / sizeof(advanced[0]),
                                                &daemon_options_set};
@@ -131,6 +138,53 @@ static enum q_err check_together(const struct settings *settings, struct q_failu
     return Q_OK;
 }
 
+static bool add_etcd_member(struct settings *settings, const char *url, size_t length)
+{
+    size_t scheme = strncmp(url, "https://", 8) == 0 ? 8 : strncmp(url, "http://", 7) == 0 ? 7 : 0;
+
+    if (length > 0 && url[length - 1] == '/')
+        length--;
+    if (scheme == 0 || length <= scheme || scheme + strcspn(url + scheme, "+/@; ") != length ||
+        length >= SETTINGS_ETCD_URL_SIZE || settings->etcd_member_count == SETTINGS_ETCD_MEMBERS_MAX)
+        return false;
+    memcpy(settings->etcd_members[settings->etcd_member_count++], url, length);
+    return true;
+}
+
+static enum q_err read_etcd(struct settings *settings, struct q_failure *why)
+{
+    const char *url = settings->etcd;
+
+    if ((settings->etcd_cert_file == NULL) != (settings->etcd_key_file == NULL))
+        return q_fail(why, Q_ERR_INVALID, "etcd_cert_file and etcd_key_file must be set together");
+    if ((settings->etcd_user == NULL) != (settings->etcd_password_file == NULL))
+        return q_fail(why, Q_ERR_INVALID, "etcd_user and etcd_password_file must be set together");
+    /* An arbiter that was meant to be one of several must not run on its own. */
+    if (url == NULL && (settings->etcd_prefix != NULL || settings->etcd_ca_file != NULL ||
+                        settings->etcd_cert_file != NULL || settings->etcd_user != NULL))
+        return q_fail(why, Q_ERR_INVALID, "The settings etcd_... need the setting etcd");
+    if (url == NULL)
+        return Q_OK;
+    if (settings->vote_lease != SETTINGS_LEASE_STRICT)
+        return q_fail(why, Q_ERR_INVALID, "etcd needs vote_lease=strict: otherwise votes are not recorded");
+    if (settings->tls != (int)WIRE_TLS_REQUIRED || !settings->client_cert_required)
+        return q_fail(why, Q_ERR_INVALID,
+                      "etcd needs -s req and -c on: otherwise anybody can fill it with clusters");
+    do {
+        size_t length = strcspn(url, "+");
+
+        if (!add_etcd_member(settings, url, length))
+            return q_fail(
+                why, Q_ERR_INVALID,
+                "etcd must be 1 to %d URLs joined by +, such as https://10.0.0.1:2379+https://10.0.0.2:2379",
+                SETTINGS_ETCD_MEMBERS_MAX);
+        url += length;
+    } while (*url++ != '\0');
+    if (!option_default_text(&settings->etcd_prefix, "/quorate"))
+        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
+    return Q_OK;
+}
+
 enum q_err settings_parse(struct settings *settings, int argc, char **argv, struct q_failure *why)
 {
     enum q_err err;
@@ -144,7 +198,8 @@ enum q_err settings_parse(struct settings *settings, int argc, char **argv, stru
         settings->tls = (int)WIRE_TLS_REQUIRED; /* it has two spellings */
     if (!default_texts(settings))
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
-    return check_together(settings, why);
+    err = check_together(settings, why);
+    return err != Q_OK ? err : read_etcd(settings, why);
 }
 
 void settings_fini(struct settings *settings)
@@ -171,6 +226,7 @@ void settings_for_arbiter(const struct settings *settings, struct arbiter_settin
     out->init_timeout_ms = (uint32_t)settings->init_timeout;
     out->clients_max = settings->clients_max > UINT32_MAX ? UINT32_MAX : (uint32_t)settings->clients_max;
     out->nodes_per_cluster_max = (uint32_t)settings->max_nodes_per_cluster;
+    out->shared = settings->etcd != NULL;
 }
 
 const char *settings_usage(void)

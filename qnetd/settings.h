@@ -15,6 +15,9 @@
 #include "common/err.h"
 #include "qnetd/logic/arbiter.h"
 
+#define SETTINGS_ETCD_MEMBERS_MAX 9
+#define SETTINGS_ETCD_URL_SIZE 256
+
 enum settings_family { SETTINGS_FAMILY_ANY = 0, SETTINGS_FAMILY_IPV4 = '4', SETTINGS_FAMILY_IPV6 = '6' };
 
 struct settings {
@@ -54,6 +57,17 @@ struct settings {
     char *nss_pwd_file;
     bool enrolment;      /* nodes may enrol with a code */
     char *enrol_program; /* that serves them */
+
+    /* -S, several arbiters. Texts are NULL unless they were given. */
+    char *etcd; /* URLs joined by '+'; NULL: a single arbiter */
+    char etcd_members[SETTINGS_ETCD_MEMBERS_MAX][SETTINGS_ETCD_URL_SIZE]; /* the same, one by one */
+    size_t etcd_member_count;
+    char *etcd_prefix; /* has a default if etcd is given */
+    char *etcd_ca_file;
+    char *etcd_cert_file;
+    char *etcd_key_file;
+    char *etcd_user;
+    char *etcd_password_file;
 };
 
 enum settings_vote_lease { SETTINGS_LEASE_STRICT, SETTINGS_LEASE_PACKAGED };

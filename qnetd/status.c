@@ -2,6 +2,7 @@
 #include "qnetd/status.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "common/clock.h"
@@ -132,7 +133,9 @@ const char *status_warning(const struct status_source *source, unsigned index, c
         if (looseness_warning(source->settings, number, text) && found++ == index)
             return text;
     }
-    if (state_warning(source->state, text) && found++ == index)
+    if (source->group != NULL && strstr(source->settings->etcd, "http://") != NULL && found++ == index)
+        return "etcd is used without TLS: anybody who can reach it can change the records of votes";
+    if (source->group == NULL && state_warning(source->state, text) && found++ == index)
         return text;
     if (status_refusals(source, text) != NULL && found++ == index)
         return text;

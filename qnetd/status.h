@@ -12,6 +12,7 @@
 
 #include "common/buf.h"
 #include "qnetd/decisions.h"
+#include "qnetd/group_view.h"
 #include "qnetd/history.h"
 #include "qnetd/identity.h"
 #include "qnetd/logic/arbiter.h"
@@ -28,6 +29,7 @@ struct status_source {
     const struct decisions *decisions;
     const struct refusals *refusals; /* NULL in tests */
     const struct history *history;   /* NULL in tests */
+    const struct group_view *group;  /* NULL: a single arbiter */
     int64_t started_wall_ms;
     uint64_t now_ms;     /* of the arbiter's clock */
     int64_t now_wall_ms; /* the same moment for people */

@@ -152,6 +152,23 @@ static json_t *quarantine_value(const struct status_source *source, uint64_t end
     return end_ms > source->now_ms ? moment_value(source, end_ms) : json_null();
 }
 
+static json_t *group_value(const struct group_view *group)
+{
+    json_t *arbiters = json_array();
+
+    for (size_t i = 0; i < group->arbiter_count; i++) {
+        const struct group_arbiter *one = &group->arbiters[i];
+
+        append(&arbiters, json_pack("{s:o, s:s, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, one->id),
+                                    "host", one->host, "clusters", number(one->clusters), "clients",
+                                    number(one->clients), "differs", text_or_null(one->differs)));
+    }
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, group->id),
+                     "etcd_member", text_value(group->member), "pulse_ms", number(group->pulse_ms),
+                     "rejoined", number(group->rejoined), "trouble", text_or_null(group->trouble), "warning",
+                     text_or_null(group->warning), "arbiters", arbiters);
+}
+
 void status_json(const struct status_source *source, struct q_buf *out)
 {
     const struct settings *settings = source->settings;
@@ -168,6 +185,8 @@ void status_json(const struct status_source *source, struct q_buf *out)
                           number(arbiter_cluster_count(source->arbiter)), "tls", tls_value(source),
                           "vote_lease", settings->vote_lease == SETTINGS_LEASE_STRICT ? "strict" : "packaged",
                           "limits", limits_value(settings)));
+    if (source->group != NULL)
+        root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
     if (source->state != NULL)
         root = with(root, json_pack("{s:o}", "state", state_value(source->state)));
     root =

@@ -28,6 +28,28 @@ static void put_certificate(struct q_buf *out, const char *what, const struct tl
     text_append(out, "%s\t%s, %s\n", what, facts->subject, expiry);
 }
 
+static void put_group(const struct group_view *group, struct q_buf *out)
+{
+    if (group == NULL)
+        return;
+    if (group->trouble[0] != '\0' || group->arbiter_count == 0) {
+        text_append(out, "etcd:\t\t\t\t%s\n", group->trouble[0] != '\0' ? group->trouble : "connecting");
+        return;
+    }
+    text_append(out, "etcd:\t\t\t\t%s, answers in %" PRIu64 " ms\n", group->member, group->pulse_ms);
+    for (size_t i = 0; i < group->arbiter_count; i++) {
+        const struct group_arbiter *one = &group->arbiters[i];
+
+        text_append(out, "Arbiter %016" PRIx64 ":\t%s%s, clusters: %" PRIu32 ", clients: %" PRIu32 "\n",
+                    one->id, one->host, one->id == group->id ? " (this one)" : "", one->clusters,
+                    one->clients);
+    }
+    if (group->rejoined > 0)
+        text_append(out, "Times registered again:\t\t%" PRIu64 "\n", group->rejoined);
+    if (group->warning[0] != '\0')
+        text_append(out, "Warning:\t\t\t%s\n", group->warning);
+}
+
 static void put_own_lines(const struct status_source *source, struct q_buf *out)
 {
     char text[STATUS_WARNING_SIZE], time_text[CLOCK_TEXT_SIZE];
@@ -42,6 +64,7 @@ static void put_own_lines(const struct status_source *source, struct q_buf *out)
         for (size_t i = 0; i < facts->ca_count; i++)
             put_certificate(out, "Certificate authority:\t", &facts->ca[i]);
     }
+    put_group(source->group, out);
     for (unsigned i = 0; (warning = status_warning(source, i, text)) != NULL; i++)
         text_append(out, "Warning:\t\t\t%s\n", warning);
 }
@@ -60,6 +83,7 @@ void status_text(const struct status_source *source, bool verbose, struct q_buf 
     text_append(out, "Connected clients:\t\t%" PRIu32 "\n", arbiter_client_count(source->arbiter));
     text_append(out, "Connected clusters:\t\t%" PRIu32 "\n", arbiter_cluster_count(source->arbiter));
     if (!verbose) {
+        put_group(source->group, out);
         if (status_refusals(source, text) != NULL)
             text_append(out, "Warning:\t\t\t%s\n", text);
         return;

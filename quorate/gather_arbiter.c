@@ -227,6 +227,10 @@ void gather_arbiter(struct facts *facts)
                      json_string_value(warning));
         }
         printable_disarm(arbiter->warnings, strlen(arbiter->warnings), false);
+        take_text(json_object_get(status, "group"), "trouble", arbiter->etcd_trouble,
+                  sizeof(arbiter->etcd_trouble));
+        take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,
+                  sizeof(arbiter->group_warning));
         (void)read_clusters(facts->patience_ms, arbiter);
     } else if (arbiter->state == SOURCE_ANSWERS) {
         read_packaged(facts->patience_ms, arbiter);

@@ -88,6 +88,7 @@ static void note_certificate(const X509 *cert, struct tls_cert_facts *facts)
     tls_name_text(X509_get_issuer_name(cert), facts->issuer, sizeof(facts->issuer));
     facts->not_before = tls_time(X509_get0_notBefore(cert));
     facts->not_after = tls_time(X509_get0_notAfter(cert));
+    X509_digest(cert, EVP_sha256(), facts->fingerprint, NULL);
 }
 
 /* Takes over the texts of m. */

@@ -57,6 +57,7 @@ struct tls_cert_facts {
     char issuer[256];
     time_t not_before;
     time_t not_after;
+    unsigned char fingerprint[32]; /* SHA-256 */
 };
 
 struct tls_facts {

@@ -42,10 +42,8 @@ struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t no
     return a;
 }
 
-void arbiter_free(struct arbiter *arbiter)
+static void free_contents(struct arbiter *arbiter)
 {
-    if (arbiter == NULL)
-        return;
     clusters_free_all(arbiter); /* the heap that it removes them from still refers to the sessions */
     for (size_t i = 0; i < arbiter->session_capacity; i++) {
         if (arbiter->sessions[i] == NULL)
@@ -56,7 +54,24 @@ void arbiter_free(struct arbiter *arbiter)
     }
     free(arbiter->sessions);
     deadline_heap_fini(&arbiter->deadlines);
+}
+
+void arbiter_free(struct arbiter *arbiter)
+{
+    if (arbiter != NULL)
+        free_contents(arbiter);
     free(arbiter);
+}
+
+void arbiter_reset(struct arbiter *arbiter)
+{
+    struct arbiter_settings settings = arbiter->settings;
+    uint64_t now_ms = arbiter->now_ms, next_cluster_id = arbiter->next_cluster_id;
+
+    free_contents(arbiter);
+    *arbiter = (struct arbiter){
+        .settings = settings, .start_ms = now_ms, .now_ms = now_ms, .next_cluster_id = next_cluster_id};
+    deadline_heap_init(&arbiter->deadlines);
 }
 
 /* ---- knowledge from before a restart ---- */

@@ -189,6 +189,9 @@ struct arbiter_action {
 struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t now_ms);
 void arbiter_free(struct arbiter *arbiter);
 
+/* Forgets all connections and clusters, like a restart without records. Cluster ids are not reused. */
+void arbiter_reset(struct arbiter *arbiter);
+
 /* Applies one event; appends what must be done to `out`, a list of struct arbiter_action. Q_ERR_NO_MEMORY:
  * see the contract above. */
 enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *event, struct actions *out);

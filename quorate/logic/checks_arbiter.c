@@ -72,6 +72,28 @@ bool check_clusters_partly(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_arbiter_etcd(const struct facts *facts, struct finding *f)
+{
+    if (facts->arbiter.etcd_trouble[0] == '\0')
+        return false;
+    SAY(f->what, "The arbiter on this host cannot use etcd, which it needs for every vote.");
+    SAY(f->evidence, "%s.", facts->arbiter.etcd_trouble);
+    SAY(f->remedy, "Run etcdctl endpoint health --cluster and etcdctl alarm list on this host. If etcd is "
+                   "healthy, check the etcd settings in /etc/default/corosync-qnetd.");
+    return true;
+}
+
+bool check_arbiter_group(const struct facts *facts, struct finding *f)
+{
+    /* Without etcd, what the arbiter knows about the others is out of date. */
+    if (facts->arbiter.group_warning[0] == '\0' || facts->arbiter.etcd_trouble[0] != '\0')
+        return false;
+    SAY(f->what, "If the arbiter on this host fails, its clusters may not be served as before.");
+    SAY(f->evidence, "%s.", facts->arbiter.group_warning);
+    SAY(f->remedy, "Run corosync-qnetd-tool -s on the host of each arbiter: each must list all of them.");
+    return true;
+}
+
 bool check_arbiter_warnings(const struct facts *facts, struct finding *f)
 {
     if (facts->arbiter.warnings[0] == '\0')

@@ -166,8 +166,10 @@ struct arbiter_facts {
     enum source state;
     bool is_set_up; /* there are an arbiter's certificates */
     char warnings[FACTS_WHY_SIZE];
-    bool is_ours;       /* else it does not say how many */
-    uint64_t decisions; /* it has made since its start */
+    char etcd_trouble[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
+    char group_warning[FACTS_WHY_SIZE]; /* and what is wrong with the others */
+    bool is_ours;                       /* else it does not say how many */
+    uint64_t decisions;                 /* it has made since its start */
     uint32_t cluster_count;
     struct cluster_facts *clusters; /* the worst first */
 };

@@ -35,10 +35,11 @@ from lab import isolate, runner, stalls  # noqa: E402
 from lab.cluster import STALLS, Lab  # noqa: E402
 
 DEFAULT_JOBS = 8
-SCENARIO_TIMEOUT_S = 600 + int(os.environ.get("Q_STARVED_S", "0")) + int(os.environ.get("Q_CLIENTS", "0")) // 20
+CHAOS_S = int(os.environ.get("Q_CHAOS_S", "0"))
+SCENARIO_TIMEOUT_S = 600 + CHAOS_S + int(os.environ.get("Q_STARVED_S", "0")) + int(os.environ.get("Q_CLIENTS", "0")) // 20
 """Anything that runs for this long hangs."""
-RUNS_MAX = 3
-"""How often a scenario runs if its failures are void (lab/stalls.py)."""
+RUNS_MAX = 1 if CHAOS_S else 3
+"""How often a scenario runs if its failures are void (lab/stalls.py). In an hour of faults, some stall would excuse every failure."""
 
 
 def parse_arguments():

@@ -192,6 +192,35 @@ static void the_state_lies_beside_the_lock_file(void **state)
     assert_string_equal(settings.state_dir, "/a/b/state");
 }
 
+static void etcd_needs_urls_and_strict_settings(void **state)
+{
+    static const char *const bad[] = {
+        "-S etcd=",
+        "-S etcd=a:2379",
+        "-S etcd=https://",
+        "-S etcd=https://a+",
+        "-S etcd=https://a;https://b",
+        "-S etcd=https://user:password@a",
+        "-S etcd=http://0+http://1+http://2+http://3+http://4+http://5+http://6+http://7+http://8+http://9",
+        "-S etcd=https://a,vote_lease=packaged",
+        "-S etcd=https://a -s on",
+        "-S etcd=https://a -c off",
+        "-S etcd=https://a,etcd_user=u",
+        "-S etcd=https://a,etcd_key_file=k",
+        "-S etcd_prefix=/p",
+    };
+
+    (void)state;
+    assert_int_equal(parse("-S etcd=https://a:2379/+http://[::1]:2379"), Q_OK);
+    assert_int_equal(settings.etcd_member_count, 2);
+    assert_string_equal(settings.etcd_members[0], "https://a:2379");
+    assert_string_equal(settings.etcd_members[1], "http://[::1]:2379");
+    assert_string_equal(settings.etcd_prefix, "/quorate");
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
+        if (parse(bad[i]) != Q_ERR_INVALID)
+            fail_msg("accepted: %s", bad[i]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -202,6 +231,7 @@ int main(void)
         cmocka_unit_test_teardown(advanced_settings_have_the_packaged_ranges, clear),
         cmocka_unit_test_teardown(an_obsolete_setting_leaves_a_warning, clear),
         cmocka_unit_test_teardown(the_state_lies_beside_the_lock_file, clear),
+        cmocka_unit_test_teardown(etcd_needs_urls_and_strict_settings, clear),
     };
 
     return cmocka_run_group_tests_name("settings", tests, NULL, NULL);

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Sends transactions to etcd's JSON gateway without blocking the loop. It uses one member until a request
+ * fails there, then the next one, and logs in whenever etcd demands it. It does not look into transactions.
+ *
+ * libcurl is loaded by etcd_client_new, so a single arbiter needs neither it nor its thirty libraries.
+ */
+#ifndef QUORATE_QNETD_ETCD_CLIENT_H
+#define QUORATE_QNETD_ETCD_CLIENT_H
+
+#include <jansson.h>
+#include <qb/qbloop.h>
+
+#include "qnetd/settings.h"
+
+struct etcd_client;
+
+/* Each lane carries one request at a time, so a pulse never waits for records. */
+enum etcd_lane { ETCD_LANE_PULSE, ETCD_LANE_WRITE, ETCD_LANE_COUNT };
+
+/*
+ * `answer` is borrowed. NULL: an error, or no answer within OWNER_PATIENCE_MS; `error` then says which. etcd
+ * may still carry out such a request.
+ */
+typedef void (*etcd_answer_fn)(void *data, const json_t *answer, const char *error);
+
+/* Does not connect yet. On failure `why` says what to do; etcd_client_free is needed in any case. */
+enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, struct etcd_client **out,
+                           struct q_failure *why);
+void etcd_client_free(struct etcd_client *client);
+
+/*
+ * Sends `txn`, which it takes over, on an idle lane. The loop calls `on_answer` once, later; the lane is idle
+ * again by then. False: out of memory, or `txn` is NULL.
+ */
+bool etcd_client_send(struct etcd_client *client, enum etcd_lane lane, json_t *txn, etcd_answer_fn on_answer,
+                      void *data);
+
+/* Abandons the requests of all lanes: their callbacks are not called. */
+void etcd_client_cancel(struct etcd_client *client);
+
+/* For the end of the process: cancels, sends `txn`, and blocks for OWNER_PATIENCE_MS at most. */
+void etcd_client_send_last(struct etcd_client *client, json_t *txn);
+
+/* The URL of the member that gets the next request. */
+const char *etcd_client_member(const struct etcd_client *client);
+
+#endif

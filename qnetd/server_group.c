@@ -1,0 +1,445 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * This arbiter as one of a group that shares etcd: the shell around qnetd/logic/owner.h. It takes the place
+ * of the state directory, and holds back every answer until a later pulse has proved that the others have not
+ * declared this arbiter dead. The server has one if the setting etcd is given. If memory runs out, the
+ * process ends. (docs/several-arbiters.md)
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/rand.h>
+
+#include "common/clock.h"
+#include "common/log.h"
+#include "common/loop_timer.h"
+#include "common/printable.h"
+#include "qnetd/etcd_client.h"
+#include "qnetd/server_internal.h"
+
+#define OUTAGE_MS 2500 /* etcd elects a leader in less time */
+#define VIEW_INTERVAL_MS 1000
+#define BATCH_BYTES (256u << 10) /* of records; etcd accepts requests of 1.5 MiB */
+
+/* A WRITE or BURY that waits for its batch, or for the answer. */
+struct write {
+    STAILQ_ENTRY(write) link;
+    json_t *txn; /* NULL once it is sent */
+    bool is_burial;
+    size_t record_size;
+    size_t name_size;
+    uint8_t name[];
+};
+
+/* Precedes each message in connection->held. */
+struct held_header {
+    uint64_t pulse; /* that proves it */
+    size_t size;
+};
+
+struct group {
+    struct server *server;
+    struct etcd_client *etcd;
+    struct owner *owner;
+    struct loop_timer timer;
+    LIST_HEAD(, connection) holding; /* connections with messages that wait for a pulse */
+    STAILQ_HEAD(, write) writes;     /* oldest first */
+    size_t writes_sent;              /* the first so many are the batch in flight */
+    bool writes_paused;              /* one failed: they go on after the next successful pulse */
+
+    uint64_t failing_since_ms[ETCD_LANE_COUNT]; /* 0: the newest request of that lane was answered */
+    uint64_t pulse_sent_ms;
+    uint64_t next_view_ms;
+    char *description; /* the value of the pulses */
+    struct group_view view;
+};
+
+static void step(struct group *group, struct owner_event *event);
+
+static void require(bool has_memory)
+{
+    if (has_memory)
+        return;
+    log_line(LOG_CRIT, "Out of memory: stopping. Other arbiters take over the clusters");
+    abort();
+}
+
+/* ---- answers that wait for a pulse --------------------------------------------------------------------- */
+
+bool group_hold(struct group *group, struct connection *connection, const uint8_t *bytes, size_t size)
+{
+    struct held_header header = {owner_next_pulse(group->owner), size};
+    bool is_echo = (bytes[0] << 8 | bytes[1]) == WIRE_ECHO_REPLY;
+
+    if (connection->held_count >= group->server->limits.queued_messages)
+        return false;
+    q_buf_append(&connection->held, &header, sizeof(header));
+    q_buf_append(&connection->held, bytes, size);
+    require(!connection->held.failed);
+    if (connection->held_count++ == 0)
+        LIST_INSERT_HEAD(&group->holding, connection, holding);
+    if (connection->member && !is_echo) /* a stranger cannot make etcd work */
+        step(group, &(struct owner_event){.type = OWNER_EV_URGENT});
+    return true;
+}
+
+static void release_connection(struct group *group, struct connection *connection, uint64_t pulse)
+{
+    struct held_header header;
+
+    while (connection->held_count > 0) {
+        const uint8_t *first = q_buf_bytes(&connection->held);
+
+        memcpy(&header, first, sizeof(header));
+        if (header.pulse > pulse ||
+            !server_send(group->server, connection, first + sizeof(header), header.size, false))
+            return;
+        q_buf_consume(&connection->held, sizeof(header) + header.size);
+        connection->held_count--;
+    }
+    LIST_REMOVE(connection, holding);
+    q_buf_release(&connection->held);
+}
+
+static void release(struct group *group, uint64_t pulse)
+{
+    struct connection *next;
+
+    for (struct connection *one = LIST_FIRST(&group->holding); one != NULL; one = next) {
+        next = LIST_NEXT(one, holding);
+        release_connection(group, one, pulse);
+    }
+    server_follow_up(group->server);
+}
+
+/* ---- etcd's health ------------------------------------------------------------------------------------- */
+
+static bool keeps_failing(const struct group *group, enum etcd_lane lane)
+{
+    uint64_t since_ms = group->failing_since_ms[lane];
+
+    return since_ms != 0 && clock_monotonic_ms() - since_ms >= OUTAGE_MS;
+}
+
+bool group_is_cut_off(const struct group *group)
+{
+    return keeps_failing(group, ETCD_LANE_PULSE);
+}
+
+static void note_success(struct group *group, enum etcd_lane lane)
+{
+    group->failing_since_ms[lane] = 0;
+    if (group->view.trouble[0] == '\0' || group_is_cut_off(group) || keeps_failing(group, ETCD_LANE_WRITE))
+        return;
+    group->view.trouble[0] = '\0';
+    log_line(LOG_NOTICE, "etcd works again");
+}
+
+static void note_failure(struct group *group, enum etcd_lane lane, const char *error)
+{
+    struct group_view *view = &group->view;
+    bool is_known = view->trouble[0] != '\0';
+
+    view->member = etcd_client_member(group->etcd);
+    log_line(LOG_DEBUG, "etcd: %s", error);
+    if (group->failing_since_ms[lane] == 0)
+        group->failing_since_ms[lane] = clock_monotonic_ms();
+    if (!keeps_failing(group, lane))
+        return;
+    snprintf(view->trouble, sizeof(view->trouble), "%s (%s)",
+             lane == ETCD_LANE_PULSE
+                 ? "This arbiter cannot write to etcd and gives no votes"
+                 : "Some clusters get no votes because their records cannot be written to etcd",
+             error);
+    if (!is_known)
+        log_line(LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster", view->trouble);
+}
+
+/* ---- pulses and writes --------------------------------------------------------------------------------- */
+
+static void describe(struct group *group)
+{
+    const struct server *server = group->server;
+
+    free(group->description);
+    group->description = group_view_describe(
+        server->arbiter, tls_credentials_facts(server->identity->credentials), &server->revoked->list);
+    require(group->description != NULL);
+}
+
+static void on_pulsed(void *data, const json_t *answer, const char *error)
+{
+    struct group *group = data;
+    struct owner_peer peers[ETCD_TXN_ARBITERS_MAX];
+    struct owner_event event = etcd_txn_pulsed(answer, peers);
+    uint64_t now_ms = clock_monotonic_ms();
+
+    if (event.answer == OWNER_UNANSWERED)
+        note_failure(group, ETCD_LANE_PULSE, answer == NULL ? error : "its answer cannot be read");
+    if (event.answer == OWNER_DONE) {
+        note_success(group, ETCD_LANE_PULSE);
+        group->writes_paused = false;
+        group->view.pulse_ms = now_ms - group->pulse_sent_ms;
+    }
+    if (event.answer == OWNER_DONE && now_ms >= group->next_view_ms) {
+        group->next_view_ms = now_ms + VIEW_INTERVAL_MS;
+        group_view_update(&group->view, group->description, answer, &event);
+        describe(group);
+    }
+    step(group, &event);
+    server_free_closed(group->server);
+}
+
+static void queue_write(struct group *group, const struct owner_action *action, const struct actions *list)
+{
+    const char *prefix = group->server->settings->etcd_prefix;
+    struct write *write = malloc(sizeof(*write) + action->name.size);
+
+    require(write != NULL);
+    write->is_burial = action->type == OWNER_ACT_BURY;
+    write->txn = write->is_burial ? etcd_txn_bury(prefix, action->absent, action->revision)
+                                  : etcd_txn_write(prefix, group->view.id, action, list);
+    write->record_size = action->record.size;
+    write->name_size = action->name.size;
+    if (write->name_size > 0)
+        memcpy(write->name, actions_bytes(list, action->name), write->name_size);
+    STAILQ_INSERT_TAIL(&group->writes, write, link);
+}
+
+static struct write *take_write(struct group *group)
+{
+    struct write *write = STAILQ_FIRST(&group->writes);
+
+    if (write != NULL)
+        STAILQ_REMOVE_HEAD(&group->writes, link);
+    return write;
+}
+
+static void on_written(void *data, const json_t *answer, const char *error)
+{
+    struct group *group = data;
+    char unreadable[160] = "this cluster's key has an unknown format: ";
+    size_t used = strlen(unreadable);
+    struct q_buf value = {0};
+
+    /* A step may begin a new life, which sets writes_sent to 0. Otherwise it stays, so new writes gather. */
+    for (size_t i = 0; i < group->writes_sent; i++) {
+        struct write *write = take_write(group);
+        struct owner_event event = etcd_txn_written(answer, i, &value);
+
+        event.name = (struct wire_bytes){write->name, write->name_size};
+        if (!write->is_burial && event.answer == OWNER_UNANSWERED) {
+            printable_text(write->name, write->name_size, unreadable + used, sizeof(unreadable) - used);
+            group->writes_paused = true;
+        }
+        if (!write->is_burial)
+            step(group, &event);
+        free(write);
+    }
+    q_buf_fini(&value);
+    if (group->writes_paused)
+        note_failure(group, ETCD_LANE_WRITE, answer == NULL ? error : unreadable);
+    else
+        note_success(group, ETCD_LANE_WRITE);
+    group->writes_sent = 0;
+    step(group, &(struct owner_event){.type = OWNER_EV_TIME});
+    server_free_closed(group->server);
+}
+
+static void send_writes(struct group *group)
+{
+    struct write *write = STAILQ_FIRST(&group->writes);
+    json_t *txns[ETCD_TXN_BATCH_MAX];
+    size_t bytes = 0;
+
+    if (write == NULL || group->writes_sent > 0 || group->writes_paused)
+        return;
+    while (write != NULL && group->writes_sent < ETCD_TXN_BATCH_MAX && bytes < BATCH_BYTES) {
+        txns[group->writes_sent++] = write->txn;
+        write->txn = NULL;
+        bytes += write->record_size;
+        write = STAILQ_NEXT(write, link);
+    }
+    require(etcd_client_send(group->etcd, ETCD_LANE_WRITE, etcd_txn_batch(txns, group->writes_sent),
+                             on_written, group));
+}
+
+/* ---- a life: the time under one ID --------------------------------------------------------------------- */
+
+static void begin_life(struct group *group, uint64_t first_pulse_ms)
+{
+    do
+        require(RAND_bytes((unsigned char *)&group->view.id, sizeof(group->view.id)) == 1);
+    while (group->view.id == 0);
+    group->owner = owner_new(group->view.id, first_pulse_ms);
+    require(group->owner != NULL);
+    group->next_view_ms = 0;
+    describe(group);
+    loop_timer_set(&group->timer, first_pulse_ms);
+    log_line(LOG_INFO, "Registering in etcd as arbiter %016" PRIx64, group->view.id);
+}
+
+static void end_life(struct group *group)
+{
+    struct write *write;
+
+    etcd_client_cancel(group->etcd);
+    while ((write = take_write(group)) != NULL) {
+        json_decref(write->txn);
+        free(write);
+    }
+    group->writes_sent = 0;
+    group->writes_paused = false;
+    group->failing_since_ms[ETCD_LANE_WRITE] = 0;
+    owner_free(group->owner);
+}
+
+static void start_anew(struct group *group)
+{
+    log_line(LOG_WARNING,
+             "This arbiter is no longer registered in etcd: it stood still or did not reach etcd, or "
+             "etcd lost its data. It closes all connections and registers again");
+    group->view.rejoined++;
+    server_drop_all(group->server);
+    arbiter_reset(group->server->arbiter);
+    end_life(group);
+    begin_life(group, clock_monotonic_ms() + OWNER_PULSE_MS);
+}
+
+/* ---- the owner's steps --------------------------------------------------------------------------------- */
+
+static void report_claimed(struct group *group, const struct owner_action *action, const struct actions *list)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED};
+    struct grant_record record;
+    enum q_err err = Q_ERR_NOT_FOUND;
+
+    grant_record_init(&record);
+    if (action->record.size > 0)
+        err = grant_record_decode(&record, actions_bytes(list, action->record), action->record.size);
+    require(err != Q_ERR_NO_MEMORY);
+    event.u.claimed.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
+    event.u.claimed.ours = action->owner != 0;
+    event.u.claimed.record = err == Q_OK ? &record : NULL;
+    server_step(group->server, &event);
+    grant_record_fini(&record);
+}
+
+static void carry_out(struct group *group, const struct owner_action *action, const struct actions *list)
+{
+    struct arbiter_event persisted = {
+        .type = ARBITER_EV_PERSISTED,
+        .u.persisted = {action->cluster_id, action->generation, ARBITER_PERSIST_DONE}};
+    json_t *txn;
+
+    switch (action->type) {
+    case OWNER_ACT_PULSE:
+        txn = etcd_txn_pulse(group->server->settings->etcd_prefix, group->view.id, action->made,
+                             group->description);
+        group->pulse_sent_ms = clock_monotonic_ms();
+        require(etcd_client_send(group->etcd, ETCD_LANE_PULSE, txn, on_pulsed, group));
+        break;
+    case OWNER_ACT_BURY:
+        if (action->absent == 0) /* a stray key */
+            break;
+        log_line(LOG_NOTICE, "Arbiter %016" PRIx64 " is silent: declaring it dead", action->absent);
+        queue_write(group, action, list);
+        break;
+    case OWNER_ACT_WRITE:
+        queue_write(group, action, list);
+        break;
+    case OWNER_ACT_PROVEN:
+        release(group, action->pulse);
+        break;
+    case OWNER_ACT_CLAIMED:
+        report_claimed(group, action, list);
+        break;
+    case OWNER_ACT_PERSISTED:
+        server_step(group->server, &persisted);
+        break;
+    case OWNER_ACT_END: /* the only action of its step */
+        start_anew(group);
+        break;
+    }
+}
+
+/*
+ * An answer from etcd makes the arbiter take a step, whose actions come back here. Those lead only to
+ * requests, so the nesting ends there.
+ */
+static void step(struct group *group, struct owner_event *event)
+{
+    struct actions list;
+
+    event->now_ms = clock_monotonic_ms();
+    actions_init(&list, sizeof(struct owner_action));
+    require(owner_step(group->owner, event, &list) == Q_OK);
+    for (size_t i = 0; i < list.count; i++)
+        carry_out(group, actions_at(&list, i), &list);
+    actions_fini(&list);
+    send_writes(group);
+    loop_timer_set(&group->timer, owner_deadline_ms(group->owner));
+}
+
+void group_carry_out(struct group *group, const struct arbiter_action *action, const struct actions *list)
+{
+    struct owner_event event = {
+        .type = action->type == ARBITER_ACT_CLAIM     ? OWNER_EV_CLAIM
+                : action->type == ARBITER_ACT_PERSIST ? OWNER_EV_PERSIST
+                                                      : OWNER_EV_FORGET,
+        .name = {actions_bytes(list, action->name), action->name.size},
+        .record = {actions_bytes(list, action->data), action->data.size},
+        .cluster_id = action->cluster_id,
+        .generation = action->generation,
+    };
+
+    step(group, &event);
+}
+
+static void on_timer(void *data)
+{
+    step(data, &(struct owner_event){.type = OWNER_EV_TIME});
+}
+
+/* ---- start and end ------------------------------------------------------------------------------------- */
+
+enum q_err group_open(struct server *server, struct q_failure *why)
+{
+    struct group *group = server->group = calloc(1, sizeof(*group));
+    enum q_err err;
+
+    if (group == NULL)
+        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
+    group->server = server;
+    STAILQ_INIT(&group->writes);
+    if (loop_timer_open(&group->timer, server->loop, QB_LOOP_HIGH, on_timer, group) != Q_OK)
+        return q_fail(why, Q_ERR_IO, "Can't create a timer: %s", strerror(errno));
+    err = etcd_client_new(server->loop, server->settings, &group->etcd, why);
+    if (err != Q_OK)
+        return err;
+    group->view.member = etcd_client_member(group->etcd);
+    begin_life(group, clock_monotonic_ms());
+    return Q_OK;
+}
+
+void group_close(struct group *group)
+{
+    if (group == NULL)
+        return;
+    if (group->owner != NULL) {
+        end_life(group);
+        etcd_client_send_last(group->etcd,
+                              etcd_txn_bury(group->server->settings->etcd_prefix, group->view.id, 0));
+    }
+    etcd_client_free(group->etcd);
+    loop_timer_close(&group->timer);
+    free(group->description);
+    free(group);
+}
+
+const struct group_view *server_group_view(const struct server *server)
+{
+    return server->group != NULL ? &server->group->view : NULL;
+}

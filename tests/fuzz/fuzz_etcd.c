@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* An answer from etcd, read as that to a pulse and as that to a batch of writes. */
+#include <assert.h>
+#include <string.h>
+
+#include "qnetd/etcd_txn.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void check(const struct owner_event *event, const uint8_t *data, size_t size)
+{
+    assert(event->answer != OWNER_DONE || (event->revision > 0 && memmem(data, size, "true", 4) != NULL));
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    json_t *answer = json_loadb((const char *)data, size, 0, NULL);
+    struct owner_peer peers[ETCD_TXN_ARBITERS_MAX];
+    struct owner_event event = etcd_txn_pulsed(answer, peers);
+    struct q_buf value = {0};
+
+    check(&event, data, size);
+    for (size_t i = 0; i < event.peer_count; i++) {
+        assert(peers[i].revision > 0);
+        assert(!etcd_txn_peer_value(answer, i, &value) || value.size < size);
+    }
+    for (size_t i = 0; i < ETCD_TXN_BATCH_MAX; i++) {
+        event = etcd_txn_written(answer, i, &value);
+        check(&event, data, size);
+        assert(event.record.size == 0 ||
+               event.record.data + event.record.size == q_buf_bytes(&value) + value.size);
+    }
+    q_buf_fini(&value);
+    json_decref(answer);
+    return 0;
+}

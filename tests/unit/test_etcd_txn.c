@@ -1,0 +1,111 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Transactions carry every condition of qnetd/logic/owner.h, and a doubtful answer counts as none. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/evp.h>
+
+#include "qnetd/etcd_txn.h"
+
+#define HEADER "'header':{'revision':'7'},"
+#define BATCH(txn) "{" HEADER "'succeeded':true,'responses':[{'response_txn':{" txn "}}]}"
+#define READ(range) BATCH("'responses':[{'response_range':{" range "}}]")
+
+/* JSON with ' for ", and <text> for a string in base64. */
+static json_t *json(const char *text)
+{
+    unsigned char plain[1024], *to = plain;
+    json_t *value;
+
+    for (; *text != '\0'; text++) {
+        *to++ = strchr("'<>", *text) != NULL ? '"' : (unsigned char)*text;
+        if (*text == '<') {
+            int length = (int)strcspn(text + 1, ">");
+
+            to += EVP_EncodeBlock(to, (const unsigned char *)text + 1, length);
+            text += length;
+        }
+    }
+    value = json_loadb((char *)plain, (size_t)(to - plain), 0, NULL);
+    assert_non_null(value);
+    return value;
+}
+
+static void assert_conditions(json_t *txn, const char *text)
+{
+    json_t *wanted = json(text);
+
+    if (!json_equal(json_object_get(txn, "compare"), wanted))
+        fail_msg("%s", json_dumps(txn, 0));
+    json_decref(wanted);
+    json_decref(txn);
+}
+
+static void test_conditions(void **state)
+{
+    struct owner_action write = {.made = 3, .revision = 5, .owner = 1, .absent = 2};
+    struct actions list;
+
+    (void)state;
+    actions_init(&list, sizeof(write));
+    write.name = actions_put(&list, "C", 1);
+    assert_conditions(etcd_txn_write("p", 1, &write, &list),
+                      "[{'key':<p/arbiters/0000000000000001>,'target':'CREATE','create_revision':'3'},"
+                      "{'key':<p/clusters/C>,'target':'MOD','mod_revision':'5'},"
+                      "{'key':<p/arbiters/0000000000000002>,'target':'CREATE','create_revision':'0'}]");
+    assert_conditions(etcd_txn_pulse("p", 1, 3, "x"),
+                      "[{'key':<p/arbiters/0000000000000001>,'target':'CREATE','create_revision':'3'}]");
+    assert_conditions(etcd_txn_bury("p", 2, 9),
+                      "[{'key':<p/arbiters/0000000000000002>,'target':'MOD','mod_revision':'9'}]");
+    actions_fini(&list);
+}
+
+static void test_answers_to_writes(void **state)
+{
+    static const struct {
+        const char *text;
+        enum owner_answer answer;
+        uint64_t revision, owner, record_size;
+    } cases[] = {
+        {BATCH("'succeeded':true"), OWNER_DONE, 7, 0, 0},
+        {READ(""), OWNER_REFUSED, 0, 0, 0},
+        {READ("'kvs':[{'mod_revision':'4','value':<owner 00000000000000ff\n>}]"), OWNER_REFUSED, 4, 255, 0},
+        {READ("'kvs':[{'mod_revision':'4','value':<owner 00000000000000ff\nab>}]"), OWNER_REFUSED, 4, 255, 2},
+        {READ("'kvs':[{'mod_revision':'4','value':<owner 00000000000000fx\n>}]"), .answer = OWNER_UNANSWERED},
+        {READ("'kvs':[{'value':<owner 00000000000000ff\n>}]"), .answer = OWNER_UNANSWERED},
+        {READ("'kvs':[{'mod_revision':'4'}]"), .answer = OWNER_UNANSWERED},
+        {BATCH(""), .answer = OWNER_UNANSWERED},
+        {"{" HEADER "'succeeded':true}", .answer = OWNER_UNANSWERED},
+    };
+    struct q_buf value = {0};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        json_t *answer = json(cases[i].text);
+        struct owner_event event = etcd_txn_written(answer, 0, &value);
+
+        json_decref(answer);
+        assert_int_equal(event.answer, cases[i].answer);
+        if (event.answer == OWNER_UNANSWERED)
+            continue;
+        assert_int_equal(event.revision, cases[i].revision);
+        assert_int_equal(event.owner, cases[i].owner);
+        assert_int_equal(event.record.size, cases[i].record_size);
+    }
+    q_buf_fini(&value);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_conditions),
+        cmocka_unit_test(test_answers_to_writes),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
