@@ -44,7 +44,7 @@ static struct {
     CURL_FUNCTIONS(DECLARE)
 } curl;
 
-struct request {
+struct etcd_request {
     CURL *easy; /* NULL: idle */
     struct curl_slist *headers;
     char *body;
@@ -62,10 +62,10 @@ struct etcd_client {
     int epoll_fd; /* libcurl's sockets */
     struct loop_timer timer;
     size_t member;
-    struct request lanes[ETCD_LANE_COUNT];
+    struct etcd_request lanes[ETCD_LANE_COUNT];
 
     json_t *credentials; /* NULL without etcd_user */
-    struct request login;
+    struct etcd_request login;
     uint64_t login_ms;            /* when the newest one began */
     json_t *authorization;        /* the header line with the token; NULL: none yet */
     char login_error[ERROR_SIZE]; /* "": the newest login did not fail */
@@ -81,7 +81,7 @@ static size_t on_bytes(char *bytes, size_t size, size_t count, void *data)
     return answer->failed || answer->size > ANSWER_SIZE_MAX ? 0 : size * count;
 }
 
-static bool prepare(struct etcd_client *client, struct request *request, const json_t *body)
+static bool prepare(struct etcd_client *client, struct etcd_request *request, const json_t *body)
 {
     const struct settings *settings = client->settings;
     bool is_login = request == &client->login;
@@ -106,7 +106,7 @@ static bool prepare(struct etcd_client *client, struct request *request, const j
 #undef SET
 }
 
-static void release(struct etcd_client *client, struct request *request)
+static void release(struct etcd_client *client, struct etcd_request *request)
 {
     if (request->easy != NULL) {
         curl.multi_remove_handle(client->multi, request->easy);
@@ -115,10 +115,10 @@ static void release(struct etcd_client *client, struct request *request)
     curl.slist_free_all(request->headers);
     free(request->body);
     q_buf_fini(&request->answer);
-    *request = (struct request){0};
+    *request = (struct etcd_request){0};
 }
 
-static bool start(struct etcd_client *client, struct request *request, const json_t *body,
+static bool start(struct etcd_client *client, struct etcd_request *request, const json_t *body,
                   etcd_answer_fn on_answer, void *data)
 {
     request->on_answer = on_answer;
@@ -149,8 +149,8 @@ static void log_in(struct etcd_client *client, uint64_t interval_ms)
     (void)start(client, &client->login, client->credentials, on_login, client); /* or at the next refusal */
 }
 
-static void describe_failure(const struct etcd_client *client, const struct request *request, CURLcode result,
-                             long status, const json_t *answer, char error[ERROR_SIZE])
+static void describe_failure(const struct etcd_client *client, const struct etcd_request *request,
+                             CURLcode result, long status, const json_t *answer, char error[ERROR_SIZE])
 {
     const char *member = client->settings->etcd_members[request->member];
     const char *message = json_string_value(json_object_get(answer, "message"));
@@ -164,7 +164,7 @@ static void describe_failure(const struct etcd_client *client, const struct requ
     printable_disarm(error, strlen(error), false);
 }
 
-static void finish(struct etcd_client *client, struct request *request, CURLcode result)
+static void finish(struct etcd_client *client, struct etcd_request *request, CURLcode result)
 {
     json_t *answer = json_loadb((const char *)q_buf_bytes(&request->answer), request->answer.size, 0, NULL);
     etcd_answer_fn on_answer = request->on_answer;
@@ -210,7 +210,7 @@ void etcd_client_cancel(struct etcd_client *client)
 
 void etcd_client_send_last(struct etcd_client *client, json_t *txn)
 {
-    struct request request = {0};
+    struct etcd_request request = {0};
 
     etcd_client_cancel(client);
     if (prepare(client, &request, txn))
@@ -236,7 +236,7 @@ static void advance(struct etcd_client *client, curl_socket_t fd)
         char *request = NULL;
 
         curl.easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &request);
-        finish(client, (struct request *)request, done->data.result);
+        finish(client, (struct etcd_request *)request, done->data.result);
     }
 }
 

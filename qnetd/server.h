@@ -54,7 +54,7 @@ struct server {
     const struct revocation_watch *revoked;
     struct state_dir *state;
     struct decisions *decisions;
-    struct group *group; /* owned; NULL: a single arbiter, whose records go to `state` */
+    struct server_group *group; /* owned; NULL: a single arbiter, whose records go to `state` */
 
     int listener_fd;
     int talk_fd;      /* epoll: listener and connections */

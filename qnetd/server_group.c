@@ -39,7 +39,7 @@ struct held_header {
     size_t size;
 };
 
-struct group {
+struct server_group {
     struct server *server;
     struct etcd_client *etcd;
     struct owner *owner;
@@ -56,7 +56,7 @@ struct group {
     struct group_view view;
 };
 
-static void step(struct group *group, struct owner_event *event);
+static void step(struct server_group *group, struct owner_event *event);
 
 static void require(bool has_memory)
 {
@@ -68,7 +68,7 @@ static void require(bool has_memory)
 
 /* ---- answers that wait for a pulse --------------------------------------------------------------------- */
 
-bool group_hold(struct group *group, struct connection *connection, const uint8_t *bytes, size_t size)
+bool group_hold(struct server_group *group, struct connection *connection, const uint8_t *bytes, size_t size)
 {
     struct held_header header = {owner_next_pulse(group->owner), size};
     bool is_echo = (bytes[0] << 8 | bytes[1]) == WIRE_ECHO_REPLY;
@@ -85,7 +85,7 @@ bool group_hold(struct group *group, struct connection *connection, const uint8_
     return true;
 }
 
-static void release_connection(struct group *group, struct connection *connection, uint64_t pulse)
+static void release_connection(struct server_group *group, struct connection *connection, uint64_t pulse)
 {
     struct held_header header;
 
@@ -103,7 +103,7 @@ static void release_connection(struct group *group, struct connection *connectio
     q_buf_release(&connection->held);
 }
 
-static void release(struct group *group, uint64_t pulse)
+static void release(struct server_group *group, uint64_t pulse)
 {
     struct connection *next;
 
@@ -116,19 +116,19 @@ static void release(struct group *group, uint64_t pulse)
 
 /* ---- etcd's health ------------------------------------------------------------------------------------- */
 
-static bool keeps_failing(const struct group *group, enum etcd_lane lane)
+static bool keeps_failing(const struct server_group *group, enum etcd_lane lane)
 {
     uint64_t since_ms = group->failing_since_ms[lane];
 
     return since_ms != 0 && clock_monotonic_ms() - since_ms >= OUTAGE_MS;
 }
 
-bool group_is_cut_off(const struct group *group)
+bool group_is_cut_off(const struct server_group *group)
 {
     return keeps_failing(group, ETCD_LANE_PULSE);
 }
 
-static void note_success(struct group *group, enum etcd_lane lane)
+static void note_success(struct server_group *group, enum etcd_lane lane)
 {
     group->failing_since_ms[lane] = 0;
     if (group->view.trouble[0] == '\0' || group_is_cut_off(group) || keeps_failing(group, ETCD_LANE_WRITE))
@@ -137,7 +137,7 @@ static void note_success(struct group *group, enum etcd_lane lane)
     log_line(LOG_NOTICE, "etcd works again");
 }
 
-static void note_failure(struct group *group, enum etcd_lane lane, const char *error)
+static void note_failure(struct server_group *group, enum etcd_lane lane, const char *error)
 {
     struct group_view *view = &group->view;
     bool is_known = view->trouble[0] != '\0';
@@ -159,7 +159,7 @@ static void note_failure(struct group *group, enum etcd_lane lane, const char *e
 
 /* ---- pulses and writes --------------------------------------------------------------------------------- */
 
-static void describe(struct group *group)
+static void describe(struct server_group *group)
 {
     const struct server *server = group->server;
 
@@ -171,7 +171,7 @@ static void describe(struct group *group)
 
 static void on_pulsed(void *data, const json_t *answer, const char *error)
 {
-    struct group *group = data;
+    struct server_group *group = data;
     struct owner_peer peers[ETCD_TXN_ARBITERS_MAX];
     struct owner_event event = etcd_txn_pulsed(answer, peers);
     uint64_t now_ms = clock_monotonic_ms();
@@ -192,7 +192,8 @@ static void on_pulsed(void *data, const json_t *answer, const char *error)
     server_free_closed(group->server);
 }
 
-static void queue_write(struct group *group, const struct owner_action *action, const struct actions *list)
+static void queue_write(struct server_group *group, const struct owner_action *action,
+                        const struct actions *list)
 {
     const char *prefix = group->server->settings->etcd_prefix;
     struct write *write = malloc(sizeof(*write) + action->name.size);
@@ -208,7 +209,7 @@ static void queue_write(struct group *group, const struct owner_action *action, 
     STAILQ_INSERT_TAIL(&group->writes, write, link);
 }
 
-static struct write *take_write(struct group *group)
+static struct write *take_write(struct server_group *group)
 {
     struct write *write = STAILQ_FIRST(&group->writes);
 
@@ -219,7 +220,7 @@ static struct write *take_write(struct group *group)
 
 static void on_written(void *data, const json_t *answer, const char *error)
 {
-    struct group *group = data;
+    struct server_group *group = data;
     char unreadable[160] = "this cluster's key has an unknown format: ";
     size_t used = strlen(unreadable);
     struct q_buf value = {0};
@@ -248,7 +249,7 @@ static void on_written(void *data, const json_t *answer, const char *error)
     server_free_closed(group->server);
 }
 
-static void send_writes(struct group *group)
+static void send_writes(struct server_group *group)
 {
     struct write *write = STAILQ_FIRST(&group->writes);
     json_t *txns[ETCD_TXN_BATCH_MAX];
@@ -268,7 +269,7 @@ static void send_writes(struct group *group)
 
 /* ---- a life: the time under one ID --------------------------------------------------------------------- */
 
-static void begin_life(struct group *group, uint64_t first_pulse_ms)
+static void begin_life(struct server_group *group, uint64_t first_pulse_ms)
 {
     do
         require(RAND_bytes((unsigned char *)&group->view.id, sizeof(group->view.id)) == 1);
@@ -281,7 +282,7 @@ static void begin_life(struct group *group, uint64_t first_pulse_ms)
     log_line(LOG_INFO, "Registering in etcd as arbiter %016" PRIx64, group->view.id);
 }
 
-static void end_life(struct group *group)
+static void end_life(struct server_group *group)
 {
     struct write *write;
 
@@ -296,7 +297,7 @@ static void end_life(struct group *group)
     owner_free(group->owner);
 }
 
-static void start_anew(struct group *group)
+static void start_anew(struct server_group *group)
 {
     log_line(LOG_WARNING,
              "This arbiter is no longer registered in etcd: it stood still or did not reach etcd, or "
@@ -310,7 +311,8 @@ static void start_anew(struct group *group)
 
 /* ---- the owner's steps --------------------------------------------------------------------------------- */
 
-static void report_claimed(struct group *group, const struct owner_action *action, const struct actions *list)
+static void report_claimed(struct server_group *group, const struct owner_action *action,
+                           const struct actions *list)
 {
     struct arbiter_event event = {.type = ARBITER_EV_CLAIMED};
     struct grant_record record;
@@ -327,7 +329,8 @@ static void report_claimed(struct group *group, const struct owner_action *actio
     grant_record_fini(&record);
 }
 
-static void carry_out(struct group *group, const struct owner_action *action, const struct actions *list)
+static void carry_out(struct server_group *group, const struct owner_action *action,
+                      const struct actions *list)
 {
     struct arbiter_event persisted = {
         .type = ARBITER_EV_PERSISTED,
@@ -369,7 +372,7 @@ static void carry_out(struct group *group, const struct owner_action *action, co
  * An answer from etcd makes the arbiter take a step, whose actions come back here. Those lead only to
  * requests, so the nesting ends there.
  */
-static void step(struct group *group, struct owner_event *event)
+static void step(struct server_group *group, struct owner_event *event)
 {
     struct actions list;
 
@@ -383,7 +386,8 @@ static void step(struct group *group, struct owner_event *event)
     loop_timer_set(&group->timer, owner_deadline_ms(group->owner));
 }
 
-void group_carry_out(struct group *group, const struct arbiter_action *action, const struct actions *list)
+void group_carry_out(struct server_group *group, const struct arbiter_action *action,
+                     const struct actions *list)
 {
     struct owner_event event = {
         .type = action->type == ARBITER_ACT_CLAIM     ? OWNER_EV_CLAIM
@@ -407,7 +411,7 @@ static void on_timer(void *data)
 
 enum q_err group_open(struct server *server, struct q_failure *why)
 {
-    struct group *group = server->group = calloc(1, sizeof(*group));
+    struct server_group *group = server->group = calloc(1, sizeof(*group));
     enum q_err err;
 
     if (group == NULL)
@@ -424,7 +428,7 @@ enum q_err group_open(struct server *server, struct q_failure *why)
     return Q_OK;
 }
 
-void group_close(struct group *group)
+void group_close(struct server_group *group)
 {
     if (group == NULL)
         return;

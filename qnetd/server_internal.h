@@ -39,15 +39,16 @@ void server_carry_out(struct server *server);
 enum q_err group_open(struct server *server, struct q_failure *why);
 
 /* Deletes this arbiter's key, so others take over at once. Close all connections first. Accepts NULL. */
-void group_close(struct group *group);
+void group_close(struct server_group *group);
 
 /* ARBITER_ACT_CLAIM, PERSIST or FORGET. The arbiter gets the outcome later, from the loop. */
-void group_carry_out(struct group *group, const struct arbiter_action *action, const struct actions *list);
+void group_carry_out(struct server_group *group, const struct arbiter_action *action,
+                     const struct actions *list);
 
 /* Queues one message for a client that has sent INIT. False: max_client_send_buffers are already waiting. */
-bool group_hold(struct group *group, struct connection *connection, const uint8_t *bytes, size_t size);
+bool group_hold(struct server_group *group, struct connection *connection, const uint8_t *bytes, size_t size);
 
 /* Pulses have failed for so long that new clients should try another arbiter instead of waiting here. */
-bool group_is_cut_off(const struct group *group);
+bool group_is_cut_off(const struct server_group *group);
 
 #endif
