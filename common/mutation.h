@@ -44,6 +44,7 @@ enum mutation {
     MUTATION_hung_core, /* the agent keeps its session although the core does not answer */
     MUTATION_hung_vote, /* or it leaves with a goodbye, as if the vote had ended */
     /* The core's. */
+    MUTATION_packaged, /* not a defect: the node gathers as docs/spec/totem-protocol.md says, no better */
     MUTATION_consensus_wait, /* nodes that do not answer are given up at once */
     MUTATION_order_gap,      /* a message is delivered although one before it is missing */
     MUTATION_recovered,      /* messages of the old ring that others send again are ignored */

@@ -271,7 +271,7 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
         give_up(m, sender);
     else if (totem_nodes_has(&m->members, sender))
         give_up_all(m, failed);
-    else
+    else if (!MUTATION(packaged))
         give_up_again(m, failed);
     if (m->state != TOTEM_GATHER || m->proc.count != candidates || m->failed.count != given_up)
         membership_gather(m, "a node reports other members");
@@ -287,7 +287,7 @@ static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
 {
     struct heard *heard = heard_of(m, node_id);
 
-    if (heard == NULL)
+    if (heard == NULL || MUTATION(packaged))
         return false;
     heard->given_up = false;
     heard->at_ms = m->now_ms;
@@ -341,7 +341,8 @@ static bool concerns_me(const struct totem *m, const struct totem_join *join,
         return !totem_nodes_has(failed, m->me) &&
                !(totem_nodes_has(&m->members, join->system_from) && is_old);
     case TOTEM_GATHER:
-        return !totem_nodes_has(failed, m->me) || totem_nodes_has(&m->members, join->system_from);
+        return !totem_nodes_has(failed, m->me) || totem_nodes_has(&m->members, join->system_from) ||
+               MUTATION(packaged);
     case TOTEM_COMMITTING:
     case TOTEM_RECOVERY:
         return totem_nodes_has(&m->new_members, join->system_from) && !is_old;
@@ -368,6 +369,7 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
 {
     bool is_leave = header->node_id == 0;
     enum totem_state before = m->state;
+    uint64_t gathers = m->counters.entered[TOTEM_GATHER];
     struct totem_nodes proc;
     struct totem_nodes failed;
 
@@ -378,7 +380,7 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
         return;
     if (is_leave)
         act_note(m, LOG_NOTICE, "node %u leaves", join->system_from);
-    else
+    else if (!MUTATION(packaged))
         hurry_if_useless(m, join, &proc, &failed);
     if (!(totem_nodes_is_subset(&proc, &m->proc) && totem_nodes_is_subset(&failed, &m->failed)) &&
         !totem_nodes_has(&m->failed, join->system_from))
@@ -386,6 +388,8 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
     if (m->state != TOTEM_GATHER)
         membership_gather(m, before == TOTEM_OPERATIONAL ? "a node gathers"
                                                          : "a member of the new ring is gathering again");
+    if (MUTATION(packaged) && gathers != m->counters.entered[TOTEM_GATHER])
+        return;
     if (totem_nodes_equal(&proc, &m->proc) && totem_nodes_equal(&failed, &m->failed))
         agree(m, is_leave, join->system_from);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * QUORUM: a node on the larger side of a cut is in a ring of more than half of all nodes, while the cut lasts
- * and while the parts merge.
+ * and while the parts merge. So is every node while another one leaves, dies, pauses or returns.
  * LIVENESS: within WHOLE_US of the repair there is one ring, and it lasts.
  */
 #include "tests/sim/ring/repair.h"
@@ -16,6 +16,12 @@
 #define WHOLE_US (10 * SECOND_US)
 #define SEND_US (100 * MS_US)
 #define LOSS_PERMILLE_MAX 50
+#define RESTARTS 4
+/* A node that was away for this long may return just while the consensus timeout expires. */
+#define RACE_FROM_US 1300000
+#define RACE_UNTIL_US 2400000
+#define SKEW_US_MAX 600000
+#define JITTER_US_MAX 3000
 
 /* A millisecond, in which all may send. */
 static void pass(struct ring_world *world, bool busy)
@@ -44,53 +50,129 @@ static uint32_t any_minority(struct ring_world *world)
     return group;
 }
 
-static void check_quorum(struct ring_world *world, uint32_t minority)
+static void pass_for(struct ring_world *world, bool busy, uint64_t for_us)
 {
-    for (uint32_t id = 1; id <= world->node_count; id++) {
-        struct totem_status status;
+    const uint64_t end_us = world->now_us + for_us;
 
-        totem_get_status(world->nodes[id].totem, &status);
-        if ((minority >> id & 1) == 0 && status.members->count <= world->node_count / 2)
-            check_fail(&world->check, "QUORUM: node %u of the larger side is in a ring of %u of %u nodes", id,
-                       status.members->count, world->node_count);
-    }
+    while (world->now_us < end_us && world->check.failure[0] == '\0')
+        pass(world, busy);
 }
 
-static void wait_until_whole(struct ring_world *world, bool busy, uint32_t minority)
+/* Returns how long it took. */
+static uint64_t wait_until_whole(struct ring_world *world, bool busy, uint64_t bound_us)
 {
-    const uint64_t end_us = world->now_us + WHOLE_US;
+    const uint64_t start_us = world->now_us;
 
     tell(world, "repaired");
     while (!ring_world_whole(world) && world->check.failure[0] == '\0') {
-        if (world->now_us > end_us)
-            check_fail(&world->check, "LIVENESS: not one ring %llu s after the repair",
-                       (unsigned long long)(WHOLE_US / SECOND_US));
+        if (world->now_us > start_us + bound_us)
+            check_fail(&world->check, "LIVENESS: not one ring %llu ms after the repair",
+                       (unsigned long long)(bound_us / MS_US));
         pass(world, busy);
-        check_quorum(world, minority);
     }
+    return world->now_us - start_us;
+}
+
+static void cut_off(struct ring_world *world, uint32_t group)
+{
+    for (uint32_t from = 1; from <= world->node_count; from++)
+        for (uint32_t to = 1; to <= world->node_count; to++)
+            world->cut[from][to] = (group >> from & 1) != (group >> to & 1);
+    tell(world, "a cut");
 }
 
 void repair_cut(struct ring_world *world, uint64_t *whole_us)
 {
     const uint32_t minority = any_minority(world);
-    const uint64_t repaired_us = world->now_us + prng_below(&world->prng, CUT_US_MAX);
+    const uint64_t cut_us = prng_below(&world->prng, CUT_US_MAX);
     const bool busy = prng_chance(&world->prng, 500);
 
-    for (uint32_t from = 1; from <= world->node_count; from++)
-        for (uint32_t to = 1; to <= world->node_count; to++)
-            world->cut[from][to] = (minority >> from & 1) != (minority >> to & 1);
-    tell(world, "a cut");
-    while (world->now_us < repaired_us && world->check.failure[0] == '\0') {
-        pass(world, busy);
-        check_quorum(world, minority);
-    }
+    world->healthy = ~minority;
+    cut_off(world, minority);
+    pass_for(world, busy, cut_us);
     memset(world->cut, 0, sizeof(world->cut));
     world->loss_permille = prng_chance(&world->prng, 500) ? prng_below(&world->prng, LOSS_PERMILLE_MAX) : 0;
-    wait_until_whole(world, busy, minority);
-    *whole_us = world->now_us - repaired_us;
+    *whole_us = wait_until_whole(world, busy, WHOLE_US);
     world->loss_permille = 0;
-    while (world->now_us < repaired_us + *whole_us + AFTER_US && world->check.failure[0] == '\0') {
-        pass(world, false);
-        check_quorum(world, minority);
+    pass_for(world, false, AFTER_US);
+}
+
+/* ---- everyday faults ---- */
+
+/* As with knet, each end of each link decides by itself when the link is up. */
+static void bring_links_up(struct ring_world *world, uint32_t id, uint32_t skew_us)
+{
+    memset(world->cut, 0, sizeof(world->cut));
+    for (uint32_t other = 1; other <= world->node_count; other++) {
+        world->up_at_us[id][other] = world->now_us + prng_below(&world->prng, skew_us);
+        world->up_at_us[other][id] = world->now_us + prng_below(&world->prng, skew_us);
     }
+}
+
+static uint64_t any_absence_us(struct ring_world *world, bool races)
+{
+    if (races)
+        return prng_between(&world->prng, RACE_FROM_US, RACE_UNTIL_US);
+    if (prng_chance(&world->prng, 500))
+        return prng_below(&world->prng, RACE_FROM_US);
+    return RACE_UNTIL_US + prng_below(&world->prng, SECOND_US);
+}
+
+/* Returns when the node is back. */
+static void take_away(struct ring_world *world, uint32_t id, bool busy, uint32_t skew_us, bool races)
+{
+    const uint64_t away_us = any_absence_us(world, races);
+    /* Packaged nodes believe what a node says after a pause, however long it was: that is a race, too. */
+    const bool may_pause = races || world->packaged == 0;
+
+    switch (prng_between(&world->prng, may_pause ? 0 : 1, 3)) {
+    case 0:
+        ring_world_pause(world, id, away_us);
+        pass_for(world, busy, away_us);
+        return;
+    case 1:
+        cut_off(world, UINT32_C(1) << id);
+        break;
+    case 2:
+        ring_world_crash(world, id);
+        break;
+    default:
+        ring_world_leave(world, id);
+        break;
+    }
+    pass_for(world, busy, away_us);
+    bring_links_up(world, id, skew_us);
+    ring_world_boot(world, id);
+    pass_for(world, busy, skew_us);
+}
+
+static void restart(struct ring_world *world, bool races, uint64_t *whole_us)
+{
+    const bool busy = prng_chance(&world->prng, 200);
+    const uint32_t skew_us = prng_chance(&world->prng, 700) ? SKEW_US_MAX : 1;
+
+    world->packaged = prng_chance(&world->prng, 500) ? (uint32_t)prng_next(&world->prng) : 0;
+    world->jitter_us = prng_below(&world->prng, JITTER_US_MAX);
+    if (world->verbose)
+        printf("# packaged nodes, as bits: %#x\n", world->packaged & ((2u << world->node_count) - 2));
+    for (int i = 0; i < RESTARTS && world->check.failure[0] == '\0'; i++) {
+        const uint32_t id = prng_between(&world->prng, 1, world->node_count);
+
+        world->healthy = ~(UINT32_C(1) << id);
+        take_away(world, id, busy, skew_us, races);
+        *whole_us = wait_until_whole(world, busy, WHOLE_US);
+        pass_for(world, busy, prng_below(&world->prng, SECOND_US / 2));
+        (void)wait_until_whole(world, busy, WHOLE_US);
+    }
+    pass_for(world, false, AFTER_US);
+}
+
+void repair_restarts(struct ring_world *world, uint64_t *whole_us)
+{
+    restart(world, false, whole_us);
+}
+
+void repair_races(struct ring_world *world, uint64_t *whole_us)
+{
+    restart(world, true, whole_us);
 }

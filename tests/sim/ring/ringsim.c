@@ -43,8 +43,17 @@ enum happening {
 };
 
 /* What a run consists of. */
-enum plot { PLOT_LIFE, PLOT_CUT, PLOT_COUNT };
-static const char *const plots[PLOT_COUNT] = {"life", "cut"};
+enum plot { PLOT_LIFE, PLOT_CUT, PLOT_RESTART, PLOT_RACE, PLOT_COUNT };
+static const struct {
+    const char *name;
+    void (*play)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
+    uint64_t tap_seeds; /* 0: some seeds are known to fail; their number is compared by hand */
+} plots[PLOT_COUNT] = {
+    {"life", NULL, TAP_SEEDS},
+    {"cut", repair_cut, TAP_SEEDS},
+    {"restart", repair_restarts, TAP_SEEDS},
+    {"race", repair_races, 0},
+};
 
 enum mutation mutation_active = MUTATION_none;
 
@@ -332,7 +341,7 @@ static void run(enum plot plot, uint64_t seed, bool verbose, struct result *resu
         live(&world, (uint64_t)prng_between(&prng, 1, 30) * SECOND_US, result);
     } else {
         form(&world);
-        repair_cut(&world, &result->formed_us);
+        plots[plot].play(&world, &result->formed_us);
     }
     if (world.check.failure[0] == '\0')
         check_finish(&world.check);
@@ -359,7 +368,7 @@ static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose
         if (result.failure[0] != '\0') {
             failed++;
             printf("# %s\n# replay: ringsim --plot %s --seeds %llu..%llu --verbose\n", result.failure,
-                   plots[plot], (unsigned long long)seed, (unsigned long long)seed);
+                   plots[plot].name, (unsigned long long)seed, (unsigned long long)seed);
         }
         if (result.formed_us > slowest_us)
             slowest_us = result.formed_us;
@@ -370,7 +379,7 @@ static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose
     printf("# %zu deliveries in %zu rings; whole again after %llu ms on average, %llu at most\n", messages,
            rings, (unsigned long long)(formed_us / 1000 / (last - first + 1)),
            (unsigned long long)(slowest_us / 1000));
-    printf("# %s: %llu of %llu seeds failed\n", plots[plot], (unsigned long long)failed,
+    printf("# %s: %llu of %llu seeds failed\n", plots[plot].name, (unsigned long long)failed,
            (unsigned long long)(last - first + 1));
     return failed == 0 ? 0 : 1;
 }
@@ -399,10 +408,15 @@ static int run_tap(void)
 
     printf("1..%zu\n", PLOT_COUNT + 1 + sizeof(mutations) / sizeof(mutations[0]));
     for (int plot = 0; plot < PLOT_COUNT; plot++) {
-        int failed = run_seeds((enum plot)plot, 1, TAP_SEEDS, false);
+        int failed;
 
+        if (plots[plot].tap_seeds == 0) {
+            printf("ok %d - %s # SKIP known to fail: see tests/sim/README.md\n", plot + 1, plots[plot].name);
+            continue;
+        }
+        failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds, false);
         printf("%s %d - %s: rings keep their promises\n", failed == 0 ? "ok" : "not ok", plot + 1,
-               plots[plot]);
+               plots[plot].name);
         status |= failed;
     }
     for (uint64_t seed = 1; seed <= 10; seed++) {
@@ -431,7 +445,7 @@ static bool mutate(const char *name)
 static bool choose_plot(const char *name, enum plot *plot)
 {
     for (int i = 0; i < PLOT_COUNT; i++) {
-        if (strcmp(plots[i], name) == 0) {
+        if (strcmp(plots[i].name, name) == 0) {
             *plot = (enum plot)i;
             return true;
         }
@@ -473,7 +487,7 @@ int main(int argc, char **argv)
             i++;
         } else if (strcmp(argv[i], "--seeds") != 0 || i + 1 == argc ||
                    !parse_seeds(argv[++i], &first, &last)) {
-            fprintf(stderr, "usage: ringsim [--tap] [--plot life|cut] [--seeds N|FIRST..LAST] [--verbose] "
+            fprintf(stderr, "usage: ringsim [--tap] [--plot NAME] [--seeds N|FIRST..LAST] [--verbose] "
                             "[--mutate RULE]\n");
             return 2;
         }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/mutation.h"
 #include "tests/unit/ring_settings.h"
 
 #define ANSWERS_PERMILLE 800 /* clients that answer their own messages at once */
@@ -88,7 +89,7 @@ void ring_world_plan(struct ring_world *world, uint64_t at_us, int kind, uint32_
 
 static void put_on_wire(struct ring_world *world, uint32_t to, const uint8_t *bytes, size_t size)
 {
-    uint64_t delay_us = prng_between(&world->prng, 40, 160);
+    uint64_t delay_us = prng_between(&world->prng, 40, 160 + world->jitter_us);
     struct ring_datagram *datagram = malloc(sizeof(*datagram) + size);
 
     assert(datagram != NULL);
@@ -102,7 +103,8 @@ static void put_on_wire(struct ring_world *world, uint32_t to, const uint8_t *by
 
 static void send_to(struct ring_world *world, uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
-    if (world->cut[from][to] || prng_chance(&world->prng, world->loss_permille))
+    if (world->cut[from][to] || world->now_us < world->up_at_us[from][to] ||
+        prng_chance(&world->prng, world->loss_permille))
         return;
     put_on_wire(world, to, bytes, size);
     if (prng_chance(&world->prng, world->duplicate_permille))
@@ -189,6 +191,10 @@ static void on_change(struct ring_world *world, struct ring_node *node, const st
     if (change->kind == TOTEM_TRANSITIONAL)
         node->sync_ring = (struct totem_ring_id){0, 0};
     tell(world, node, "==", text);
+    if (change->kind == TOTEM_REGULAR && (world->healthy >> node->id & 1) != 0 &&
+        change->member_count <= world->node_count / 2)
+        check_fail(&world->check, "QUORUM: healthy node %u is in a ring of %u of %u nodes", node->id,
+                   change->member_count, world->node_count);
 }
 
 static void drop_inbox(struct ring_node *node)
@@ -204,12 +210,16 @@ static void drop_inbox(struct ring_node *node)
 
 static enum q_err step(struct ring_world *world, struct ring_node *node, struct totem_event *event)
 {
+    const enum mutation mutation = mutation_active;
     enum q_err result;
 
     event->now_ms = world->now_us / 1000;
     event->random = (uint32_t)prng_next(&world->prng);
     totem_actions_reset(&world->actions);
+    if ((world->packaged >> node->id & 1) != 0)
+        mutation_active = MUTATION_packaged;
     result = totem_step(node->totem, event, &world->actions);
+    mutation_active = mutation;
     assert(result != Q_ERR_NO_MEMORY);
     totem_check(node->totem);
     for (size_t i = 0; i < world->actions.list.count; i++) {

@@ -58,8 +58,12 @@ struct ring_world {
     size_t heap_capacity;
     struct totem_settings settings;
     uint32_t node_count;
-    struct ring_node nodes[CHECK_NODES_MAX + 1];        /* by id, from 1 */
-    bool cut[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1]; /* from, to */
+    struct ring_node nodes[CHECK_NODES_MAX + 1];                 /* by id, from 1 */
+    bool cut[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1];          /* from, to */
+    uint64_t up_at_us[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1]; /* from, to: nothing passes before */
+    uint32_t jitter_us; /* every datagram takes up to this much longer */
+    uint32_t packaged;  /* nodes that gather like the packaged daemon, as bits of their ids */
+    uint32_t healthy;   /* nodes that must never be in a ring without a majority (QUORUM), as bits */
     uint32_t loss_permille;
     uint32_t duplicate_permille;
     uint32_t late_permille;
