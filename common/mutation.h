@@ -51,6 +51,7 @@ enum mutation {
     MUTATION_ring_room,      /* any ring number is believed, even if it leaves no room above it */
     MUTATION_ring_claims,    /* a datagram that claims a newer ring makes the node's own JOINs look old */
     MUTATION_begin_again,    /* nodes that join get only the rest of a message that is under way */
+    MUTATION_receive_time,   /* a count of token visits alone decides that a node fails to receive */
     MUTATION_sync_barrier,   /* a service counts as synchronised as soon as one node says so */
     MUTATION_shrink_wait,    /* expected votes fall though nodes taken out of the list may still be quorate */
     MUTATION_newcomers,      /* a node that was not expected takes the place of one that is cut off */

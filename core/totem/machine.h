@@ -120,12 +120,13 @@ struct totem {
     uint32_t last_aru;
     uint32_t seq_passed; /* as I passed the token on */
     struct token_delay delay;
-    uint32_t seq_unchanged; /* visits in a row without a new message */
-    bool token_held;        /* the ring is idle: the representative holds the token */
-    uint32_t aru_unchanged;
-    uint32_t sent_last_visit; /* "trc" */
-    uint32_t backlog_last;    /* "pbl" */
-    uint32_t backlog_now;     /* "cbl" */
+    uint32_t seq_unchanged;    /* visits in a row without a new message */
+    bool token_held;           /* the ring is idle: the representative holds the token */
+    uint32_t aru_unchanged;    /* visits in a row in which the same message was missing somewhere */
+    uint64_t aru_unchanged_ms; /* the first of them */
+    uint32_t sent_last_visit;  /* "trc" */
+    uint32_t backlog_last;     /* "pbl" */
+    uint32_t backlog_now;      /* "cbl" */
 
     /* Recovery. */
     struct datagram_queue recovery_queue;

@@ -432,7 +432,7 @@ void membership_fail_to_receive(struct totem *m)
     act_note(m, LOG_ERR,
              "this node does not receive the ring's messages (%u token visits without progress): forming a "
              "ring alone",
-             m->settings.fail_recv_const);
+             m->aru_unchanged);
     add_failed(m, m->me);
     m->failed_to_receive = true;
     membership_gather(m, "failure to receive");

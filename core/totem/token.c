@@ -3,6 +3,11 @@
 
 #include "core/totem/machine.h"
 
+/* A ring whose token passes waits at least this long for a message that does not. */
+#define STALL_MS 5000
+/* A node leaves the ring because it fails to receive only after this many consensus timeouts more. */
+#define FAIL_RECV_TIMEOUTS 6
+
 void token_pass(struct totem *m, struct datagram *token, bool forward)
 {
     datagram_unref(m->last_token);
@@ -131,13 +136,24 @@ static void update_aru(const struct totem *m, struct totem_token *token)
     }
 }
 
-/* False if this node has failed to receive messages for too long. */
+/*
+ * False if this node has failed to receive messages for too long. That takes a time as well as a count: a
+ * token that is not held makes fail_recv_const visits in a fraction of a second.
+ */
 static bool check_aru(struct totem *m, const struct totem_token *token, uint32_t aru_before)
 {
-    if (token->aru == aru_before && token->aru_node != 0)
-        m->aru_unchanged++;
-    else
+    uint64_t stalled_ms;
+
+    if (token->aru != aru_before || token->aru_node == 0) {
         m->aru_unchanged = 0;
+        return true;
+    }
+    if (m->aru_unchanged++ == 0)
+        m->aru_unchanged_ms = m->now_ms;
+    stalled_ms = m->now_ms - m->aru_unchanged_ms;
+    if (stalled_ms < STALL_MS + FAIL_RECV_TIMEOUTS * (uint64_t)m->settings.consensus_ms &&
+        !MUTATION(receive_time))
+        return true;
     return m->aru_unchanged <= m->settings.fail_recv_const || token->aru_node != m->me;
 }
 

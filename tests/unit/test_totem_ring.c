@@ -244,9 +244,11 @@ static void failure_to_receive_ends_a_recovery(void **state)
     aru = known_up_to();
     assert_true(aru > 0);
     recover_with_1_and_3();
-    for (uint32_t visit = 0; visit < 3000 && state_of_ring() == TOTEM_RECOVERY; visit++)
+    for (uint32_t visit = 0; visit < 3000 && state_of_ring() == TOTEM_RECOVERY; visit++) {
+        now_ms += 5;
         receive_token_of_1_64(&(struct totem_token){
             .token_seq = 1 + 3 * visit, .seq = 9, .aru_node = 2, .retrans_flag = 1, .ring = {1, 64}});
+    }
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
     assert_int_equal(known_up_to(), aru);
 }

@@ -2,6 +2,7 @@
 /*
  * QUORUM: a node on the larger side of a cut is in a ring of more than half of all nodes, while the cut lasts
  * and while the parts merge. So is every node while another one leaves, dies, pauses or returns.
+ * SURVIVE: the ring does not change if large datagrams are lost for HICCUP_US.
  * LIVENESS: within WHOLE_US of the repair there is one ring, and it lasts.
  */
 #include "tests/sim/ring/repair.h"
@@ -16,6 +17,7 @@
 #define WHOLE_US (10 * SECOND_US)
 #define SEND_US (100 * MS_US)
 #define LOSS_PERMILLE_MAX 50
+#define HICCUP_US (5 * SECOND_US)
 #define RESTARTS 4
 /* A node that was away for this long may return just while the consensus timeout expires. */
 #define RACE_FROM_US 1300000
@@ -175,4 +177,35 @@ void repair_restarts(struct ring_world *world, uint64_t *whole_us)
 void repair_races(struct ring_world *world, uint64_t *whole_us)
 {
     restart(world, true, whole_us);
+}
+
+/* ---- large datagrams are lost ---- */
+
+/* To one node, from it, or both. All nodes send one. Returns that node. */
+static uint32_t narrow(struct ring_world *world)
+{
+    const uint32_t id = prng_between(&world->prng, 1, world->node_count);
+    const uint32_t ways = prng_between(&world->prng, 1, 3);
+
+    for (uint32_t other = 1; other <= world->node_count; other++) {
+        world->narrow[id][other] = (ways & 1) != 0;
+        world->narrow[other][id] = (ways & 2) != 0;
+    }
+    tell(world, "large datagrams are lost");
+    for (uint32_t other = 1; other <= world->node_count; other++)
+        ring_world_send(world, other, RING_NARROW_SIZE + 300);
+    return id;
+}
+
+void repair_hiccup(struct ring_world *world, uint64_t *whole_us)
+{
+    const size_t rings = world->nodes[1].log->stay_count;
+
+    (void)narrow(world);
+    pass_for(world, false, HICCUP_US);
+    memset(world->narrow, 0, sizeof(world->narrow));
+    *whole_us = wait_until_whole(world, false, WHOLE_US);
+    pass_for(world, false, WHOLE_US);
+    if (world->nodes[1].log->stay_count != rings)
+        check_fail(&world->check, "SURVIVE: a short loss of large datagrams broke the ring");
 }

@@ -16,4 +16,7 @@ void repair_restarts(struct ring_world *world, uint64_t *whole_us);
 /* The same, but it returns just while the others give it up. Some seeds break QUORUM (../README.md). */
 void repair_races(struct ring_world *world, uint64_t *whole_us);
 
+/* Large datagrams to or from one node are lost for some seconds. */
+void repair_hiccup(struct ring_world *world, uint64_t *whole_us);
+
 #endif

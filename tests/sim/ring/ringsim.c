@@ -43,7 +43,7 @@ enum happening {
 };
 
 /* What a run consists of. */
-enum plot { PLOT_LIFE, PLOT_CUT, PLOT_RESTART, PLOT_RACE, PLOT_COUNT };
+enum plot { PLOT_LIFE, PLOT_CUT, PLOT_RESTART, PLOT_RACE, PLOT_HICCUP, PLOT_COUNT };
 static const struct {
     const char *name;
     void (*play)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
@@ -53,6 +53,7 @@ static const struct {
     {"cut", repair_cut, TAP_SEEDS},
     {"restart", repair_restarts, TAP_SEEDS},
     {"race", repair_races, 0},
+    {"hiccup", repair_hiccup, TAP_SEEDS / 20},
 };
 
 enum mutation mutation_active = MUTATION_none;
@@ -66,6 +67,7 @@ static const struct {
     {"ring_claims", MUTATION_ring_claims, PLOT_LIFE},
     {"begin_again", MUTATION_begin_again, PLOT_LIFE},
     {"consensus_wait", MUTATION_consensus_wait, PLOT_CUT},
+    {"receive_time", MUTATION_receive_time, PLOT_HICCUP},
 };
 
 struct result {
@@ -340,6 +342,7 @@ static void run(enum plot plot, uint64_t seed, bool verbose, struct result *resu
     if (plot == PLOT_LIFE) {
         live(&world, (uint64_t)prng_between(&prng, 1, 30) * SECOND_US, result);
     } else {
+        world.settings.cancel_token_hold_on_retransmit = plot >= PLOT_HICCUP && prng_chance(&prng, 300);
         form(&world);
         plots[plot].play(&world, &result->formed_us);
     }

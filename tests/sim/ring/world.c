@@ -103,6 +103,8 @@ static void put_on_wire(struct ring_world *world, uint32_t to, const uint8_t *by
 
 static void send_to(struct ring_world *world, uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
+    if (world->narrow[from][to] && size > RING_NARROW_SIZE)
+        return;
     if (world->cut[from][to] || world->now_us < world->up_at_us[from][to] ||
         prng_chance(&world->prng, world->loss_permille))
         return;

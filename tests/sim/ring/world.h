@@ -17,6 +17,7 @@
 #include "tests/sim/ring/check.h"
 
 #define RING_MESSAGE_MIN 48
+#define RING_NARROW_SIZE 1000
 
 struct ring_datagram;
 
@@ -64,6 +65,7 @@ struct ring_world {
     uint32_t jitter_us; /* every datagram takes up to this much longer */
     uint32_t packaged;  /* nodes that gather like the packaged daemon, as bits of their ids */
     uint32_t healthy;   /* nodes that must never be in a ring without a majority (QUORUM), as bits */
+    bool narrow[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1]; /* from, to: only RING_NARROW_SIZE bytes pass */
     uint32_t loss_permille;
     uint32_t duplicate_permille;
     uint32_t late_permille;
