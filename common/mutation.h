@@ -46,6 +46,7 @@ enum mutation {
     /* The core's. */
     MUTATION_packaged, /* not a defect: the node gathers as docs/spec/totem-protocol.md says, no better */
     MUTATION_consensus_wait, /* nodes that do not answer are given up at once */
+    MUTATION_reminder,       /* a token lost in a link is not repeated when that link comes up */
     MUTATION_order_gap,      /* a message is delivered although one before it is missing */
     MUTATION_recovered,      /* messages of the old ring that others send again are ignored */
     MUTATION_ring_room,      /* any ring number is believed, even if it leaves no room above it */

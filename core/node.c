@@ -137,6 +137,13 @@ static void on_link_up(void *context)
     node_step(context, &event);
 }
 
+static void on_reachable(void *context)
+{
+    struct stack_event event = {.type = STACK_EV_REACHABLE};
+
+    node_step(context, &event);
+}
+
 /* ---- clients ---- */
 
 static bool on_admits_user(void *context, uid_t uid, gid_t gid)
@@ -212,7 +219,7 @@ const struct config_plugins *node_plugins(void)
 static enum q_err start_transport(struct node *node, struct q_failure *why)
 {
     const struct transport_handlers handlers = {
-        .context = node, .on_datagram = on_datagram, .on_link_up = on_link_up};
+        .context = node, .on_datagram = on_datagram, .on_link_up = on_link_up, .on_reachable = on_reachable};
 
     node->exit_status = NODE_EXIT_FATAL;
     return transport_new(&node->transport, node->loop, &node->config->config, node->id, &handlers, why);

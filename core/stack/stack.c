@@ -288,6 +288,9 @@ static void handle(struct stack *stack, const struct stack_event *event)
     case STACK_EV_DELAY_ENDED:
         ring_step(stack, &(struct totem_event){.type = TOTEM_EV_DELAY_ENDED});
         break;
+    case STACK_EV_REACHABLE:
+        ring_step(stack, &(struct totem_event){.type = TOTEM_EV_REACHABLE});
+        break;
     case STACK_EV_LINK_UP:
         ring_step(stack, &(struct totem_event){.type = TOTEM_EV_LINK_UP});
         break;

@@ -50,6 +50,7 @@ enum stack_event_type {
     STACK_EV_LINKS,       /* how the transport sees the nodes */
     STACK_EV_DELAY_ENDED, /* TOTEM_EV_DELAY_ENDED */
     STACK_EV_LINK_UP,     /* udp, udpu: the interface has come back */
+    STACK_EV_REACHABLE,   /* knet: some node has become reachable */
     STACK_EV_RELOADED,    /* the files have been read again; next NULL: they are refused */
     STACK_EV_SHUTDOWN,    /* a signal: leave cleanly, whatever clients say */
     STACK_EV_TIME

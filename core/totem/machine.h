@@ -230,6 +230,9 @@ uint32_t token_visit_on(struct totem *m, struct totem_token *token, uint32_t all
 /* A node, perhaps this one, has a message to send while the token is held. */
 void token_on_hold_cancel(struct totem *m);
 void token_cancel_hold(struct totem *m);
+/* A link has come up, into which the token may have been lost: reminds all nodes, this one included. */
+void token_on_reachable(struct totem *m);
+void token_on_reminder(struct totem *m);
 void token_on_merge_timer(struct totem *m);
 /* Keeps the token for resending; `forward`: also sends it to the target now. Takes over the reference. */
 void token_pass(struct totem *m, struct datagram *token, bool forward);

@@ -304,6 +304,32 @@ void token_on_hold_cancel(struct totem *m)
     timer_arm(m, TIMER_TOKEN_RETRANSMIT, m->settings.token_retransmit_ms);
 }
 
+/*
+ * knet drops datagrams at either end of a link that it considers down, and only that end learns when it is up
+ * again. The reminder is a HOLD cancel for representative 0, which the packaged daemon ignores.
+ */
+void token_on_reachable(struct totem *m)
+{
+    if (!timer_armed(m, TIMER_TOKEN_RETRANSMIT) || MUTATION(reminder))
+        return;
+    m->sending.header.type = TOTEM_HOLD_CANCEL;
+    m->sending.u.hold_cancel = (struct totem_hold_cancel){.ring = {0, m->ring.seq}};
+    act_multicast(m, m->me, true);
+}
+
+/*
+ * Only anticipates a repetition that is still to come. A later one could keep the next node in a ring that
+ * the others have given up.
+ */
+void token_on_reminder(struct totem *m)
+{
+    const uint64_t due_ms = m->deadlines_ms[TIMER_TOKEN_RETRANSMIT];
+
+    if (m->now_ms <= due_ms && due_ms < m->deadlines_ms[TIMER_TOKEN_LOSS] && m->delay.kind == DELAY_NONE &&
+        !timer_armed(m, TIMER_HOLD))
+        token_resend(m);
+}
+
 void token_on_merge_timer(struct totem *m)
 {
     if (m->state != TOTEM_OPERATIONAL || !i_am_representative(m))

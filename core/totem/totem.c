@@ -178,6 +178,8 @@ static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, cons
     case TOTEM_HOLD_CANCEL:
         if (totem_ring_equal(&message->u.hold_cancel.ring, &m->ring))
             token_on_hold_cancel(m);
+        else if (message->u.hold_cancel.ring.rep == 0 && message->u.hold_cancel.ring.seq == m->ring.seq)
+            token_on_reminder(m);
         break;
     }
 }
@@ -328,6 +330,9 @@ enum q_err totem_step(struct totem *m, const struct totem_event *event, struct t
     case TOTEM_EV_LINK_UP:
         if (m->started)
             membership_gather(m, "the interface is up again");
+        break;
+    case TOTEM_EV_REACHABLE:
+        token_on_reachable(m);
         break;
     case TOTEM_EV_LEAVE:
         if (m->started)

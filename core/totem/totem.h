@@ -69,6 +69,7 @@ enum totem_event_type {
     TOTEM_EV_SYNCED,      /* the services have synchronised after the last regular change */
     TOTEM_EV_SETTINGS,    /* completed settings; timers that run keep their time. netmtu stays as it was */
     TOTEM_EV_LINK_UP,     /* udp, udpu: the interface has come back */
+    TOTEM_EV_REACHABLE,   /* knet: some node has become reachable */
     TOTEM_EV_LEAVE,       /* leave the ring; the machine cannot be used afterwards */
     TOTEM_EV_TIME
 };

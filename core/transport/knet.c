@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include "core/log/logging.h"
@@ -36,6 +37,7 @@ struct knet {
     knet_handle_t handle;
     int data_fd;
     bool is_listening;
+    int reachable_fd; /* an eventfd from libknet's threads to the loop; -1: none */
     struct knet_log log;
     struct knet_links links;
     struct knet_rescue rescue;
@@ -89,7 +91,30 @@ static void on_socket_fault(void *context, int fd, int8_t channel, uint8_t direc
         return;
 }
 
+static void on_host_change(void *context, knet_node_id_t id, uint8_t reachable, uint8_t remote,
+                           uint8_t external)
+{
+    const struct knet *k = context;
+
+    (void)id;
+    (void)remote;
+    (void)external;
+    if (reachable)
+        (void)eventfd_write(k->reachable_fd, 1);
+}
+
 /* ---- receiving and sending ---- */
+
+static int32_t on_reachable(int32_t fd, int32_t events, void *data)
+{
+    const struct transport_handlers *handlers = &((struct knet *)data)->transport.handlers;
+    eventfd_t count;
+
+    (void)events;
+    if (eventfd_read(fd, &count) == 0 && handlers->on_reachable != NULL)
+        handlers->on_reachable(handlers->context);
+    return 0;
+}
 
 static int32_t on_readable(int32_t fd, int32_t events, void *data)
 {
@@ -378,6 +403,10 @@ static void knet_free(struct transport *transport)
         if (knet_handle_free(k->handle) != 0)
             logging_line(LOGGING_TOTEM, LOG_ERR, "knet: libknet does not shut down: %s", strerror(errno));
     }
+    if (k->reachable_fd >= 0) {
+        qb_loop_poll_del(transport->loop, k->reachable_fd);
+        close(k->reachable_fd);
+    }
     knet_log_fini(&k->log);
     receive_batch_fini(&k->received);
     transport_fini(transport);
@@ -457,6 +486,18 @@ static enum q_err open_data(struct knet *k, struct q_failure *why)
     return Q_OK;
 }
 
+static enum q_err watch_hosts(struct knet *k, struct q_failure *why)
+{
+    int result;
+
+    k->reachable_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (k->reachable_fd < 0 || knet_host_enable_status_change_notify(k->handle, k, on_host_change) != 0)
+        return fail("report reachable nodes", why);
+    result = qb_loop_poll_add(k->transport.loop, QB_LOOP_HIGH, k->reachable_fd, POLLIN, k, on_reachable);
+    errno = -result;
+    return result == 0 ? Q_OK : fail("be listened to", why);
+}
+
 static enum q_err start_handle(struct knet *k, const struct transport_start *start)
 {
     const struct core_config *config = start->config;
@@ -472,6 +513,8 @@ static enum q_err start_handle(struct knet *k, const struct transport_start *sta
         err = set_dscp(k, config->ip_dscp, why);
     if (err == Q_OK)
         err = open_data(k, why);
+    if (err == Q_OK)
+        err = watch_hosts(k, why);
     if (err == Q_OK)
         err = knet_crypto_init(&k->crypto, k->handle, start->loop, config, why);
     if (err == Q_OK && knet_handle_setfwd(k->handle, 1) != 0)
@@ -508,7 +551,7 @@ enum q_err transport_new_knet(struct transport **transport, const struct transpo
     if (k == NULL)
         return Q_ERR_NO_MEMORY;
     assert(start->node_id <= UINT16_MAX);
-    k->data_fd = -1;
+    k->data_fd = k->reachable_fd = -1;
     k->log.read_fd = k->log.write_fd = -1;
     send_batch_init(&k->batch);
     set_local(k, start->config);

@@ -36,6 +36,7 @@ struct transport_handlers {
     /* source: the sender's address as text, for the log; NULL with knet, which only receives from nodes. */
     void (*on_datagram)(void *context, const uint8_t *bytes, size_t size, const char *source);
     void (*on_link_up)(void *context); /* udp, udpu: the interface has come back; never from transport_new */
+    void (*on_reachable)(void *context); /* knet: some node has become reachable; may be NULL */
 };
 
 /*

@@ -3,6 +3,7 @@
 
 import re
 
+from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, poll_pause, wait_for
 
 from . import register
@@ -225,3 +226,22 @@ def _damaged_state(lab):
 
 
 register("core_damaged_state", "A node with a damaged ringid file says so, replaces the file and joins the ring.", _damaged_state)
+
+
+def _paused_long_token(lab):
+    """The token is repeated only every 71 s here, which is longer than `settle` waits."""
+    pings = {"linknumber": 0, "knet_ping_interval": 200, "knet_ping_timeout": 1000}
+    cluster = lab.cluster(nodes=3, device=False, cores=_cores("ooo"), token_ms=300000, totem={"hold": 180, "interface": pings})
+    groups = Groups(cluster)
+    groups.add(1, "paused", 100, 20000)
+    for paused, witness in ((cluster.nodes[2], cluster.nodes[3]), (cluster.nodes[3], cluster.nodes[1])):
+        groups.talk(3)
+        paused.hang_corosync()
+        ask = ["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", f"stats.knet.node{paused.id}.link0.connected"]
+        wait_for("the link to go down", lambda witness=witness, ask=ask: witness.host.run(ask).out.split()[-1:] == ["0"], 30)
+        paused.wake_corosync()
+        groups.settle()
+
+
+register("core_paused_long_token", "A core is paused until its knet links are down. When it resumes, the ring goes on without waiting "
+         "for token_retransmit.", _paused_long_token)

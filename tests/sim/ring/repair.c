@@ -99,6 +99,26 @@ void repair_cut(struct ring_world *world, uint64_t *whole_us)
     pass_for(world, false, AFTER_US);
 }
 
+void repair_link(struct ring_world *world, uint64_t *whole_us)
+{
+    const uint32_t from = prng_between(&world->prng, 1, world->node_count);
+    const uint32_t to = from % world->node_count + 1;
+    struct totem_status status;
+    uint64_t up_ms;
+
+    world->cut[from][to] = true;
+    pass_for(world, true, prng_between(&world->prng, 300 * MS_US, 600 * MS_US));
+    world->cut[from][to] = false;
+    up_ms = world->now_us / MS_US;
+    ring_world_reachable(world, prng_chance(&world->prng, 500) ? from : to);
+    pass_for(world, false, 2 * MS_US);
+    totem_get_status(world->nodes[to].totem, &status);
+    if (status.counters->token_at_ms < up_ms)
+        check_fail(&world->check, "LIVENESS: the token waits although its link is up again");
+    *whole_us = wait_until_whole(world, false, WHOLE_US);
+    pass_for(world, false, AFTER_US);
+}
+
 /* ---- everyday faults ---- */
 
 /* As with knet, each end of each link decides by itself when the link is up. */

@@ -11,6 +11,9 @@
 /* Fewer than half of the nodes are cut off. *whole_us: from the repair until all are one ring. */
 void repair_cut(struct ring_world *world, uint64_t *whole_us);
 
+/* A link swallows the token for a moment; one of its ends learns when it is up again. */
+void repair_link(struct ring_world *world, uint64_t *whole_us);
+
 /* One node after the other leaves, dies, pauses or is cut off, and returns. Some may be packaged nodes. */
 void repair_restarts(struct ring_world *world, uint64_t *whole_us);
 /* The same, but it returns just while the others give it up. Some seeds break QUORUM (../README.md). */

@@ -43,7 +43,7 @@ enum happening {
 };
 
 /* What a run consists of. */
-enum plot { PLOT_LIFE, PLOT_CUT, PLOT_RESTART, PLOT_RACE, PLOT_HICCUP, PLOT_COUNT };
+enum plot { PLOT_LIFE, PLOT_CUT, PLOT_LINK, PLOT_RESTART, PLOT_RACE, PLOT_HICCUP, PLOT_COUNT };
 static const struct {
     const char *name;
     void (*play)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
@@ -51,6 +51,7 @@ static const struct {
 } plots[PLOT_COUNT] = {
     {"life", NULL, TAP_SEEDS},
     {"cut", repair_cut, TAP_SEEDS},
+    {"link", repair_link, TAP_SEEDS / 10},
     {"restart", repair_restarts, TAP_SEEDS},
     {"race", repair_races, 0},
     {"hiccup", repair_hiccup, TAP_SEEDS / 20},
@@ -66,6 +67,7 @@ static const struct {
     {"ring_room", MUTATION_ring_room, PLOT_LIFE},
     {"ring_claims", MUTATION_ring_claims, PLOT_LIFE},
     {"begin_again", MUTATION_begin_again, PLOT_LIFE},
+    {"reminder", MUTATION_reminder, PLOT_LINK},
     {"consensus_wait", MUTATION_consensus_wait, PLOT_CUT},
     {"receive_time", MUTATION_receive_time, PLOT_HICCUP},
 };

@@ -364,6 +364,11 @@ void ring_world_pause(struct ring_world *world, uint32_t id, uint64_t for_us)
         node->stopped_until_us = world->now_us + for_us;
 }
 
+void ring_world_reachable(struct ring_world *world, uint32_t id)
+{
+    act(world, &world->nodes[id], &(struct totem_event){.type = TOTEM_EV_REACHABLE});
+}
+
 void ring_world_send(struct ring_world *world, uint32_t id, size_t size)
 {
     struct ring_node *node = &world->nodes[id];

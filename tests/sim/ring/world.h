@@ -88,6 +88,8 @@ void ring_world_boot(struct ring_world *world, uint32_t id);
 void ring_world_crash(struct ring_world *world, uint32_t id);
 void ring_world_leave(struct ring_world *world, uint32_t id);
 void ring_world_pause(struct ring_world *world, uint32_t id, uint64_t for_us);
+/* The transport of this running node reports that a link has come up. */
+void ring_world_reachable(struct ring_world *world, uint32_t id);
 /* Delivers a datagram that no node has sent to one node. */
 void ring_world_forge(struct ring_world *world, uint32_t to, const struct totem_message *message);
 /* Sends a message of this size, if the node runs, has synchronised and has room; its content identifies the
