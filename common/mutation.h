@@ -53,6 +53,16 @@ enum mutation {
     MUTATION_ring_claims,    /* a datagram that claims a newer ring makes the node's own JOINs look old */
     MUTATION_begin_again,    /* nodes that join get only the rest of a message that is under way */
     MUTATION_receive_time,   /* a count of token visits alone decides that a node fails to receive */
+    MUTATION_other_repeats,  /* only the first node that has a missing message sends it again */
+    MUTATION_part_in_time,   /* nodes give each other up before the survey has its say */
+    MUTATION_patience,       /* nodes part as soon as the network looks half deaf */
+    MUTATION_cohesion,       /* a node that returns may displace a member that it does not hear */
+    MUTATION_unreachable,    /* a node that hears nobody is answered again and again */
+    MUTATION_reunion,        /* nodes stay parted after the repair */
+    MUTATION_padded_reports, /* no survey looks for paths that lose large datagrams */
+    MUTATION_unreported,     /* a survey counts although some nodes do not report */
+    MUTATION_withdrawal,     /* a node that packaged nodes keep leaving out keeps calling them */
+    MUTATION_backoff,        /* futile attempts to merge are repeated at once */
     MUTATION_sync_barrier,   /* a service counts as synchronised as soon as one node says so */
     MUTATION_shrink_wait,    /* expected votes fall though nodes taken out of the list may still be quorate */
     MUTATION_newcomers,      /* a node that was not expected takes the place of one that is cut off */

@@ -117,6 +117,7 @@ libcore_logic_a_SOURCES += \
 	core/totem/actions.c \
 	core/totem/assembly.c \
 	core/totem/assembly.h \
+	core/totem/backoff.c \
 	core/totem/commit.c \
 	core/totem/datagram.c \
 	core/totem/datagram.h \
@@ -132,10 +133,13 @@ libcore_logic_a_SOURCES += \
 	core/totem/ordering.c \
 	core/totem/packing.c \
 	core/totem/packing.h \
+	core/totem/parting.c \
 	core/totem/recovery.c \
 	core/totem/settings.h \
 	core/totem/store.c \
 	core/totem/store.h \
+	core/totem/survey.c \
+	core/totem/survey.h \
 	core/totem/token.c \
 	core/totem/token_delay.c \
 	core/totem/totem.c \

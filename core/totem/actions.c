@@ -45,6 +45,8 @@ void act_send(struct totem *m, uint32_t target, struct datagram *datagram)
 {
     struct totem_action *action;
 
+    if (backoff_is_silent(m) && totem_type_of(datagram->bytes) != TOTEM_HOLD_CANCEL)
+        return;
     m->counters.sent[totem_type_of(datagram->bytes)]++;
     if (!hold(m, datagram_ref(datagram)))
         return;

@@ -11,6 +11,7 @@
 #include "core/totem/frame.h"
 #include "core/totem/packing.h"
 #include "core/totem/store.h"
+#include "core/totem/survey.h"
 #include "core/totem/totem.h"
 
 #define PAST_RINGS 16
@@ -39,6 +40,7 @@ enum timer {
     TIMER_JOIN,
     TIMER_SEND_JOIN,
     TIMER_CONSENSUS,
+    TIMER_SURVEY,
     TIMER_WATCHDOG,
     TIMER_COUNT
 };
@@ -53,6 +55,17 @@ struct heard {
     uint64_t shared_ms;    /* when both still were, or the node last showed that it counts from there */
     bool given_up;         /* for its silence, and not heard since */
     uint64_t given_up_seq; /* ring_seq when it was last given up, for whatever reason */
+    bool is_avoided;       /* while a backoff lasts */
+};
+
+/* Attempts to merge are put off (backoff.c). */
+struct backoff {
+    uint64_t until_ms;
+    bool withdraws;        /* until then this node is silent, too */
+    uint32_t futile_rings; /* with the same members in a row, that left out an audible node */
+    uint32_t exclusions;   /* of this node by a majority, since it was last in a ring with others */
+    uint64_t excluded_seq; /* the ring number in the JOIN that announced the last one */
+    uint64_t excluded_ms;
 };
 
 enum token_delay_kind { DELAY_NONE, DELAY_COLLECT, DELAY_ANSWER };
@@ -101,6 +114,11 @@ struct totem {
     uint32_t commit_token_seq;        /* of the last commit token sent */
     bool first_token_sent;
     bool failed_to_receive; /* this node has put itself into `failed` */
+
+    /* Half-deaf networks. */
+    uint64_t gather_ms; /* when this node last stopped being OPERATIONAL */
+    struct survey survey;
+    struct backoff backoff;
 
     /* Messages. */
     struct store *regular;  /* of old_ring; while OPERATIONAL of `ring`, which is the same then */
@@ -201,6 +219,42 @@ void membership_fail_to_receive(struct totem *m);
 void membership_leave(struct totem *m);
 /* A ring of m->members is complete. */
 void membership_on_ring(struct totem *m);
+
+/* ---- survey.c: who hears whom ---- */
+
+/* This node stops being OPERATIONAL. */
+void survey_on_gather(struct totem *m);
+/* The token passes, but some message has not for a long time. */
+void survey_on_stall(struct totem *m);
+/* A JOIN, or a datagram of another ring. */
+void survey_on_activity(struct totem *m, uint32_t node_id, bool is_join);
+/* It has at least one row. */
+void survey_on_report(struct totem *m, const struct totem_report *report);
+void survey_on_timer(struct totem *m);
+/* Empty if the node is unknown. */
+survey_set survey_find(const struct survey *s, uint32_t node_id);
+
+/* ---- parting.c: which nodes to ignore, if all report ---- */
+
+void parting_on_tick(struct totem *m);
+/* Before this node gives up those that have not agreed. */
+void parting_on_giving_up(struct totem *m);
+/* Before a JOIN is handled: its sender may have given up others. */
+void parting_on_join(struct totem *m, const struct totem_join *join);
+bool parting_ignores(const struct totem *m, uint32_t node_id);
+
+/* ---- backoff.c: which nodes to ignore, if some do not report ---- */
+
+/* A ring is complete; `is_same`: it has the members of the one before. */
+void backoff_on_ring(struct totem *m, bool is_same);
+/* Before a JOIN is handled. */
+void backoff_on_join(struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
+                     const struct totem_nodes *failed);
+void backoff_end(struct totem *m);
+bool backoff_is_active(const struct totem *m);
+/* This node has withdrawn, and sends nothing but reports. */
+bool backoff_is_silent(const struct totem *m);
+bool backoff_ignores(const struct totem *m, uint32_t node_id);
 
 /* ---- commit.c: COMMIT ---- */
 

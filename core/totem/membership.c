@@ -40,8 +40,12 @@ void membership_gather(struct totem *m, const char *why)
         act_note(m, LOG_NOTICE, "gathering the members of a new ring: %s", why);
     if (m->state == TOTEM_RECOVERY)
         recovery_abandon(m);
-    if (m->state == TOTEM_OPERATIONAL)
+    if (m->state == TOTEM_OPERATIONAL) {
         remember_members(m);
+        m->gather_ms = m->now_ms;
+        survey_on_gather(m);
+        backoff_end(m);
+    }
     m->delay.kind = DELAY_NONE;
     m->state = TOTEM_GATHER;
     m->counters.entered[TOTEM_GATHER]++;
@@ -165,6 +169,7 @@ void membership_on_consensus_timer(struct totem *m)
     if (m->state != TOTEM_GATHER)
         return;
     m->counters.consensus_timeouts++;
+    parting_on_giving_up(m);
     if (have_consensus(m)) {
         /* All agree, but the lowest node does not act. */
         totem_nodes_set_one(&m->consensus, m->me);
@@ -187,6 +192,7 @@ void membership_on_token_lost(struct totem *m, const char *how)
         membership_gather(m, how);
         break;
     case TOTEM_GATHER:
+        parting_on_giving_up(m);
         if (!have_consensus(m))
             give_up_silent(m);
         membership_gather(m, how);
@@ -365,6 +371,13 @@ static bool hear_ring_seq(struct totem *m, uint64_t ring_seq)
     return ring_seq <= limit;
 }
 
+/* In a half-deaf network, what some nodes send is treated as lost. */
+static bool is_ignored(struct totem *m, uint32_t node_id, bool is_join)
+{
+    survey_on_activity(m, node_id, is_join);
+    return parting_ignores(m, node_id) || backoff_ignores(m, node_id);
+}
+
 void membership_on_join(struct totem *m, const struct totem_header *header, const struct totem_join *join)
 {
     bool is_leave = header->node_id == 0;
@@ -375,6 +388,10 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
 
     totem_nodes_assign(&proc, join->proc, join->proc_count);
     totem_nodes_assign(&failed, join->failed, join->failed_count);
+    parting_on_join(m, join);
+    backoff_on_join(m, join, &proc, &failed);
+    if (is_ignored(m, join->system_from, true))
+        return;
     if (!hear_ring_seq(m, join->ring_seq) || was_overtaken(m, join->system_from, join->ring_seq) ||
         !concerns_me(m, join, &failed))
         return;
@@ -408,7 +425,8 @@ static bool is_of_the_past(const struct totem *m, uint32_t node_id, const struct
 void membership_on_foreign(struct totem *m, uint32_t node_id, const struct totem_ring_id *ring,
                            const char *why)
 {
-    if (is_of_the_past(m, node_id, ring) || was_overtaken(m, node_id, ring->seq))
+    if (is_of_the_past(m, node_id, ring) || is_ignored(m, node_id, false) ||
+        was_overtaken(m, node_id, ring->seq))
         return;
     switch (m->state) {
     case TOTEM_OPERATIONAL:

@@ -204,6 +204,8 @@ static void take_over_store(struct totem *m)
 
 static void complete(struct totem *m)
 {
+    const bool is_same = totem_nodes_equal(&m->members, &m->new_members);
+
     m->saved = false;
     unwrap_old_messages(m);
     ordering_deliver(m);
@@ -213,6 +215,7 @@ static void complete(struct totem *m)
     totem_nodes_copy(&m->proc, &m->members);
     totem_nodes_clear(&m->failed);
     membership_on_ring(m);
+    backoff_on_ring(m, is_same);
     m->failed_to_receive = false;
     m->old_ring = m->ring;
     m->state = TOTEM_OPERATIONAL;

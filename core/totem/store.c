@@ -35,6 +35,7 @@ void store_put(struct store *store, uint32_t seq, struct datagram *datagram)
 {
     assert(store_in_window(store, seq) && store->slots[seq % TOTEM_WINDOW] == NULL);
     store->slots[seq % TOTEM_WINDOW] = datagram;
+    store->missed[seq % TOTEM_WINDOW] = 0;
     note_highest(store, seq);
 }
 

@@ -2,7 +2,7 @@
 /*
  * The messages of one ring by sequence number, starting after the newest one that all nodes have
  * ("released"), up to TOTEM_WINDOW of them. Pure, but for memory. Each number also counts how often it was
- * missed.
+ * missed: by this node until it has the message, then by others.
  */
 #ifndef QUORATE_CORE_TOTEM_STORE_H
 #define QUORATE_CORE_TOTEM_STORE_H

@@ -5,8 +5,13 @@
 
 /* A ring whose token passes waits at least this long for a message that does not. */
 #define STALL_MS 5000
-/* A node leaves the ring because it fails to receive only after this many consensus timeouts more. */
+/*
+ * A node leaves the ring because it fails to receive only after this many consensus timeouts more: by then a
+ * survey has found the broken path, if it can.
+ */
 #define FAIL_RECV_TIMEOUTS 6
+/* A node repeats a message this often before it lets the next node try as well. */
+#define REPEATS_ALONE 2
 
 void token_pass(struct totem *m, struct datagram *token, bool forward)
 {
@@ -60,10 +65,13 @@ static void release_messages(struct totem *m, const struct totem_token *token)
     store_release(m->regular, seq);
 }
 
-/* Resends messages that others miss and this node has, and removes them from the list. */
+/*
+ * Resends messages that others miss and this node has, and removes them from the list. A node that keeps
+ * asking may not hear this one: its request then stays on the list, at most until it has the message itself.
+ */
 static uint32_t serve_requests(struct totem *m, struct totem_token *token, uint32_t allowed)
 {
-    const struct store *store = ordering_store(m);
+    struct store *store = ordering_store(m);
     uint32_t sent = 0;
     uint32_t kept = 0;
 
@@ -75,9 +83,10 @@ static uint32_t serve_requests(struct totem *m, struct totem_token *token, uint3
         if (mcast != NULL && sent < allowed) {
             act_send(m, 0, mcast);
             sent++;
-        } else {
-            token->retransmits[kept++] = *wanted;
+            if (store_miss(store, wanted->seq) <= REPEATS_ALONE || MUTATION(other_repeats))
+                continue;
         }
+        token->retransmits[kept++] = *wanted;
     }
     token->retransmit_count = kept;
     m->counters.retransmitted += sent;
@@ -151,6 +160,8 @@ static bool check_aru(struct totem *m, const struct totem_token *token, uint32_t
     if (m->aru_unchanged++ == 0)
         m->aru_unchanged_ms = m->now_ms;
     stalled_ms = m->now_ms - m->aru_unchanged_ms;
+    if (stalled_ms >= STALL_MS)
+        survey_on_stall(m);
     if (stalled_ms < STALL_MS + FAIL_RECV_TIMEOUTS * (uint64_t)m->settings.consensus_ms &&
         !MUTATION(receive_time))
         return true;
@@ -291,6 +302,7 @@ void token_cancel_hold(struct totem *m)
     m->token_held = false;
     m->sending.header.type = TOTEM_HOLD_CANCEL;
     m->sending.u.hold_cancel.ring = m->ring;
+    m->sending.u.hold_cancel.report.row_count = 0;
     act_multicast(m, m->me, true);
 }
 

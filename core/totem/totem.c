@@ -67,6 +67,9 @@ static void on_timer(struct totem *m, enum timer timer)
     case TIMER_CONSENSUS:
         membership_on_consensus_timer(m);
         break;
+    case TIMER_SURVEY:
+        survey_on_timer(m);
+        break;
     case TIMER_WATCHDOG:
     case TIMER_COUNT:
         break;
@@ -153,7 +156,8 @@ static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, cons
         m->counters.received[message->header.type]++;
     switch (message->header.type) {
     case TOTEM_TOKEN:
-        token_on_receive(m, &message->u.token);
+        if (!parting_ignores(m, message->header.node_id))
+            token_on_receive(m, &message->u.token);
         break;
     case TOTEM_MCAST:
         ordering_on_mcast(m, &message->u.mcast, bytes, size);
@@ -172,11 +176,13 @@ static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, cons
             membership_on_join(m, &message->header, &message->u.join);
         break;
     case TOTEM_COMMIT:
-        if (message->u.commit.ring.seq <= ring_seq_limit(m))
+        if (message->u.commit.ring.seq <= ring_seq_limit(m) && !parting_ignores(m, message->header.node_id))
             commit_on_token(m, &message->u.commit);
         break;
     case TOTEM_HOLD_CANCEL:
-        if (totem_ring_equal(&message->u.hold_cancel.ring, &m->ring))
+        if (message->u.hold_cancel.report.row_count > 0)
+            survey_on_report(m, &message->u.hold_cancel.report);
+        else if (totem_ring_equal(&message->u.hold_cancel.ring, &m->ring))
             token_on_hold_cancel(m);
         else if (message->u.hold_cancel.ring.rep == 0 && message->u.hold_cancel.ring.seq == m->ring.seq)
             token_on_reminder(m);

@@ -168,6 +168,7 @@ struct totem_counters {
     uint64_t entered[TOTEM_STATE_COUNT];
     uint64_t token_lost[TOTEM_STATE_COUNT];
     uint64_t consensus_timeouts;
+    uint64_t partings;         /* decisions to ignore nodes because the network is half deaf */
     uint64_t gathers_in_a_row; /* since the last ring was complete */
     uint64_t token_at_ms;      /* when one was accepted last */
 };

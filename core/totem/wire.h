@@ -8,7 +8,7 @@
  * The decoder checks what the packaged daemon checks (section 12), and also rejects what no packaged sender
  * can produce: node ids of zero where a node is meant, an encapsulation or an index out of its range. Bytes
  * after the end of a message are ignored, as in the packaged daemon, except for MCAST, whose length is that
- * of the datagram.
+ * of the datagram, and for reports.
  */
 #ifndef QUORATE_CORE_TOTEM_WIRE_H
 #define QUORATE_CORE_TOTEM_WIRE_H
@@ -34,6 +34,9 @@
 #define TOTEM_JOIN_SIZE 33 /* without lists */
 #define TOTEM_MERGE_SIZE 29
 #define TOTEM_HOLD_CANCEL_SIZE 25
+#define TOTEM_REPORT_SIZE 29 /* without rows and padding */
+#define TOTEM_REPORT_ROW_SIZE 14
+#define TOTEM_REPORT_ROWS_MAX 32
 #define TOTEM_COMMIT_SIZE 41 /* without list and entries */
 #define TOTEM_COMMIT_ENTRY_SIZE 24
 #define TOTEM_COMMIT_SIZE_MAX (TOTEM_COMMIT_SIZE + TOTEM_NODES_MAX * (4 + TOTEM_COMMIT_ENTRY_SIZE))
@@ -163,8 +166,31 @@ struct totem_commit {
     struct totem_commit_entry entries[TOTEM_NODES_MAX];
 };
 
+enum totem_row_flag {
+    TOTEM_ROW_TROUBLED = 1,  /* it asks all nodes for reports */
+    TOTEM_ROW_STALLED = 2,   /* its ring's messages are stuck: it asks for padded reports, too */
+    TOTEM_ROW_INCOMPLETE = 4 /* it knows of a node that does not report */
+};
+
+/* What one node says about itself. Bit i of a set stands for the node of row i. */
+struct totem_report_row {
+    uint32_t node_id;
+    uint32_t hears;
+    uint32_t members; /* of its last complete ring */
+    uint8_t flags;
+    uint8_t life; /* what is left of the row's lifetime, in 255ths */
+};
+
+/* Our addition (survey.c). It follows a HOLD cancel for ring 0.0, which the packaged daemon ignores. */
+struct totem_report {
+    uint32_t row_count;                                  /* 0: there is no report */
+    uint32_t padding;                                    /* bytes after the rows */
+    struct totem_report_row rows[TOTEM_REPORT_ROWS_MAX]; /* the first is the sender's */
+};
+
 struct totem_hold_cancel {
     struct totem_ring_id ring;
+    struct totem_report report;
 };
 
 struct totem_message {

@@ -172,12 +172,40 @@ static enum totem_wire_error decode_commit(struct totem_reader reader, size_t si
     return TOTEM_WIRE_OK;
 }
 
+static enum totem_wire_error decode_report(struct totem_reader reader, size_t size,
+                                           struct totem_report *report)
+{
+    size_t used;
+
+    report->row_count = read_u32(&reader);
+    if (report->row_count > TOTEM_REPORT_ROWS_MAX)
+        return TOTEM_WIRE_COUNT;
+    used = TOTEM_REPORT_SIZE + (size_t)report->row_count * TOTEM_REPORT_ROW_SIZE;
+    if (size < used)
+        return TOTEM_WIRE_SHORT;
+    report->padding = (uint32_t)(size - used);
+    for (uint32_t i = 0; i < report->row_count; i++) {
+        struct totem_report_row *row = &report->rows[i];
+
+        if (!read_nodes(&reader, &row->node_id, 1))
+            return TOTEM_WIRE_VALUE;
+        row->hears = read_u32(&reader);
+        row->members = read_u32(&reader);
+        row->flags = *reader.at++;
+        row->life = *reader.at++;
+    }
+    return TOTEM_WIRE_OK;
+}
+
 static enum totem_wire_error decode_hold_cancel(struct totem_reader reader, size_t size,
                                                 struct totem_hold_cancel *cancel)
 {
     if (size < TOTEM_HOLD_CANCEL_SIZE)
         return TOTEM_WIRE_SHORT;
     cancel->ring = read_ring(&reader);
+    cancel->report.row_count = 0;
+    if (cancel->ring.rep == 0 && cancel->ring.seq == 0 && size >= TOTEM_REPORT_SIZE)
+        return decode_report(reader, size, &cancel->report);
     return TOTEM_WIRE_OK;
 }
 

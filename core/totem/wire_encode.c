@@ -103,6 +103,32 @@ void totem_encode_mcast_header(uint8_t *out, const struct totem_header *header,
     write_u32(&writer, mcast->guarantee);
 }
 
+static void encode_report(struct writer *writer, const struct totem_report *report)
+{
+    uint32_t noise = 1;
+
+    write_u32(writer, report->row_count);
+    for (uint32_t i = 0; i < report->row_count; i++) {
+        write_u32(writer, report->rows[i].node_id);
+        write_u32(writer, report->rows[i].hears);
+        write_u32(writer, report->rows[i].members);
+        *writer->at++ = report->rows[i].flags;
+        *writer->at++ = report->rows[i].life;
+    }
+    /* Not zeros, which knet might compress. */
+    for (uint32_t i = 0; i < report->padding; i++) {
+        noise = noise * 1664525 + 1013904223;
+        *writer->at++ = (uint8_t)(noise >> 24);
+    }
+}
+
+static size_t hold_cancel_size(const struct totem_report *report)
+{
+    if (report->row_count == 0)
+        return TOTEM_HOLD_CANCEL_SIZE;
+    return TOTEM_REPORT_SIZE + (size_t)report->row_count * TOTEM_REPORT_ROW_SIZE + report->padding;
+}
+
 size_t totem_encoded_size(const struct totem_message *message)
 {
     switch (message->header.type) {
@@ -117,7 +143,7 @@ size_t totem_encoded_size(const struct totem_message *message)
     case TOTEM_COMMIT:
         return TOTEM_COMMIT_SIZE + (size_t)message->u.commit.member_count * (4 + TOTEM_COMMIT_ENTRY_SIZE);
     case TOTEM_HOLD_CANCEL:
-        return TOTEM_HOLD_CANCEL_SIZE;
+        return hold_cancel_size(&message->u.hold_cancel.report);
     }
     return 0;
 }
@@ -151,6 +177,8 @@ void totem_encode(uint8_t *out, const struct totem_message *message)
         break;
     case TOTEM_HOLD_CANCEL:
         write_ring(&writer, &message->u.hold_cancel.ring);
+        if (message->u.hold_cancel.report.row_count > 0)
+            encode_report(&writer, &message->u.hold_cancel.report);
         break;
     }
     assert((size_t)(writer.at - out) == totem_encoded_size(message));

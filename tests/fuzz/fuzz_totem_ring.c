@@ -337,7 +337,7 @@ static void operate(enum operation operation)
         receive_message(TOTEM_MERGE, TOTEM_NOT_MCAST, message.u.merge.system_from);
         break;
     case OP_HOLD_CANCEL:
-        message.u.hold_cancel.ring = some_ring();
+        message.u.hold_cancel = (struct totem_hold_cancel){.ring = some_ring()};
         receive_message(TOTEM_HOLD_CANCEL, TOTEM_NOT_MCAST, node());
         break;
     case OP_SEND:

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #define SOCKET_DATAGRAMS_MAX 300 /* beyond, the kernel drops */
+#define NARROW_SIZE 1000
 
 static void on_arrival(const struct occurrence *occurrence)
 {
@@ -57,6 +58,7 @@ static void send_to(struct node *from, struct node *to, const uint8_t *bytes, si
     struct prng *prng = &from->world->prng;
 
     if (!to->up || to->color != from->color || (lan->cut[from->index] & node_bit(to)) ||
+        (size > NARROW_SIZE && (lan->narrow[from->index] & node_bit(to))) ||
         (lan->loss_permille > 0 && prng_chance(prng, lan->loss_permille))) {
         return;
     }

@@ -57,6 +57,7 @@ void scenario_real_calm(struct sim_cluster *cluster)
 {
     cluster->lan.loss_permille = cluster->lan.late_permille = 0;
     memset(cluster->lan.cut, 0, sizeof cluster->lan.cut);
+    memset(cluster->lan.narrow, 0, sizeof cluster->lan.narrow);
 }
 
 /* ---- what goes wrong ----------------------------------------------------------------------------------- */
@@ -81,19 +82,34 @@ static void on_heard_again(const struct occurrence *occurrence)
     struct sim_cluster *cluster = occurrence->who;
 
     cluster->lan.cut[occurrence->a] &= ~(node_mask)occurrence->b;
+    cluster->lan.narrow[occurrence->a] &= ~(node_mask)occurrence->b;
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        if (occurrence->b & node_bit(&cluster->nodes[i])) {
+            cluster->lan.cut[i] &= ~node_bit(&cluster->nodes[occurrence->a]);
+        }
+    }
     cluster->core->topology_changed(cluster);
 }
 
-/* One direction only. */
+/* Between one node and some others. */
 static void fault_deaf(struct sim_cluster *cluster, struct node *node)
 {
     struct world *world = cluster->world;
     node_mask deaf =
         (node_mask)(1 + prng_below(dice(world), (1u << cluster->node_count) - 1)) & ~node_bit(node);
+    enum { ONE_WAY, BOTH_WAYS, BY_SIZE, KINDS };
+    static const char *const words[KINDS] = {"is not heard by", "neither hears nor is heard by",
+                                             "gets no large datagrams through to"};
+    uint32_t kind = prng_below(dice(world), KINDS);
     char text[64];
 
-    NOTE(world, node, "is not heard by {%s}", mask_text(cluster, deaf, text));
-    cluster->lan.cut[node->index] |= deaf;
+    NOTE(world, node, "%s {%s}", words[kind], mask_text(cluster, deaf, text));
+    (kind == BY_SIZE ? cluster->lan.narrow : cluster->lan.cut)[node->index] |= deaf;
+    for (unsigned i = 0; kind == BOTH_WAYS && i < cluster->node_count; i++) {
+        if (deaf & node_bit(&cluster->nodes[i])) {
+            cluster->lan.cut[i] |= node_bit(node);
+        }
+    }
     cluster->core->topology_changed(cluster);
     if (prng_chance(dice(world), 700)) {
         schedule_add(&world->schedule, world->now_ms + scenario_some_time(world, cluster), on_heard_again,

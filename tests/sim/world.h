@@ -233,8 +233,9 @@ struct lan {
     uint32_t duplicate_permille;
     uint32_t late_permille; /* so many take up to late_ms_max, the others 0 or 1 ms */
     uint32_t late_ms_max;
-    node_mask cut[SIM_NODES_MAX]; /* by sender: who does not hear it */
-    uint32_t idle_visits;         /* of the token, before it is held; 0: the default */
+    node_mask cut[SIM_NODES_MAX];    /* by sender: who does not hear it */
+    node_mask narrow[SIM_NODES_MAX]; /* by sender: who receives only its small datagrams */
+    uint32_t idle_visits;            /* of the token, before it is held; 0: the default */
 };
 
 struct sim_cluster {

@@ -157,6 +157,25 @@ static void give_up_2_and_3(void)
     synced();
 }
 
+static void a_node_that_was_left_out_synchronises_before_it_answers(void **state)
+{
+    uint8_t bytes[512];
+
+    (void)state;
+    be_the_captured_node();
+    receive_join(2, 40, false);
+    message.u.join.failed[message.u.join.failed_count++] = 1;
+    totem_encode(bytes, &message);
+    receive_bytes(bytes, totem_encoded_size(&message));
+    for (int i = 0; i < 200 && state_of_ring() == TOTEM_GATHER; i++)
+        wait_for_deadline();
+    receive_join(2, 44, false);
+    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
+    synced();
+    receive_join(2, 44, false);
+    assert_int_equal(state_of_ring(), TOTEM_GATHER);
+}
+
 /* The commit token shows that all candidates who are not given up agree. */
 static void who_was_given_up_already_is_not_waited_for_again(void **state)
 {
@@ -702,6 +721,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_old_join_sent_again_gives_nobody_up, set_up, tear_down),
         cmocka_unit_test_setup_teardown(forged_lists_leave_room_for_the_silent, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_was_given_up_already_is_not_waited_for_again, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_node_that_was_left_out_synchronises_before_it_answers, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(who_was_heard_since_is_waited_for, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_attempt_without_one_who_is_back_ends_soon, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_attempt_without_one_who_is_late_is_waited_for, set_up, tear_down),

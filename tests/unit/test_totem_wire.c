@@ -339,6 +339,31 @@ static void a_group_prefix_is_read_back(void **state)
     assert_int_equal(groups.body_size, 2);
 }
 
+static void a_report_is_read_back_and_checked(void **state)
+{
+    const size_t rows_end = TOTEM_REPORT_SIZE + 2 * TOTEM_REPORT_ROW_SIZE;
+    const struct totem_report *report = &message.u.hold_cancel.report;
+
+    (void)state;
+    message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_HOLD_CANCEL, TOTEM_NOT_MCAST, 7, 0};
+    message.u.hold_cancel =
+        (struct totem_hold_cancel){.report = {2, 100, {{7, 3, 1, 0, 255}, {9, 2, 3, 5, 80}}}};
+    totem_encode(bytes, &message);
+    memset(&message, 0, sizeof(message));
+    assert_int_equal(totem_decode(bytes, rows_end + 100, &message), TOTEM_WIRE_OK);
+    assert_int_equal(report->padding, 100);
+    assert_int_equal(report->rows[1].node_id, 9);
+    assert_int_equal(report->rows[1].hears, 2);
+    assert_int_equal(report->rows[1].members, 3);
+    assert_int_equal(report->rows[1].flags, 5);
+    assert_int_equal(report->rows[1].life, 80);
+    assert_int_equal(totem_decode(bytes, rows_end - 1, &message), TOTEM_WIRE_SHORT);
+    memset(bytes + TOTEM_REPORT_SIZE, 0, 4);
+    assert_int_equal(totem_decode(bytes, rows_end, &message), TOTEM_WIRE_VALUE);
+    totem_put_u32(bytes + TOTEM_HOLD_CANCEL_SIZE, TOTEM_REPORT_ROWS_MAX + 1, TOTEM_ORDER_OURS);
+    assert_int_equal(totem_decode(bytes, 1000, &message), TOTEM_WIRE_COUNT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +376,7 @@ int main(void)
         cmocka_unit_test(limits_are_the_packaged_ones),
         cmocka_unit_test(the_largest_lists_fit),
         cmocka_unit_test(sequence_numbers_wrap_around),
+        cmocka_unit_test(a_report_is_read_back_and_checked),
         cmocka_unit_test(frames_must_add_up),
         cmocka_unit_test(the_captured_frame_names_its_group),
         cmocka_unit_test(a_group_prefix_is_read_back),

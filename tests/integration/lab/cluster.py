@@ -292,6 +292,10 @@ class Node:
         self.lab.note(f"core of node {self.id} stopped")
         check(status == 0, f"core of node {self.id} ends with status {status}")
 
+    def rings_formed(self):
+        """How many rings its core has logged. Clients do not learn of those that break before the services have synchronised."""
+        return self.corosync.text().count("A new membership")
+
     def start_device(self):
         wait_for(f"corosync of node {self.id}", lambda: self.watch.update().connected, READY_S)
         self.start_device_alone()
@@ -409,6 +413,18 @@ class Cluster:
         self.lab.wires.heal("lan", *self._hosts(self.nodes))
         self.lab.wires.heal("arb", *self._hosts(self.nodes))
         self.lab.note("network healed")
+
+    def deafen(self, *pairs):
+        """For each pair of node ids, the first no longer hears the second."""
+        for pair in pairs:
+            self.lab.wires.deafen("lan", *self._hosts(pair))
+        self.lab.note(", ".join(f"node {one} does not hear node {other}" for one, other in pairs))
+
+    def undeafen(self, *pairs):
+        """Undo `deafen`."""
+        for pair in pairs:
+            self.lab.wires.undeafen("lan", *self._hosts(pair))
+        self.lab.note("the paths are repaired")
 
     def cut_arbiter(self, *ids):
         """Cut these nodes off from the arbiter; packets vanish."""

@@ -37,6 +37,7 @@ class Wires:
         self.bridges = {net: [] for net in self.NETS}
         self.plugs = {net: {} for net in self.NETS}
         self.hosts = {}
+        self.numbers = {}
         self.cut_cables = []
         _ip("link set lo up")
 
@@ -67,6 +68,7 @@ class Wires:
             f"link set {net} up"]) + "\n", ok=True)
         self.plugs[net][host.name] = port
         self.hosts[host.name] = host
+        self.numbers[host.name] = number
 
     def attach(self, net, number):
         """Put the sandbox itself on a net, as host `number`, for peers that are not cluster nodes."""
@@ -97,6 +99,24 @@ class Wires:
             *[f"link set {self.plugs[net][name]} mtu 9000" for name in (*here, *there)])
         for name in (*here, *there):
             self.hosts[name].run(["/usr/sbin/ip", "link", "set", net, "mtu", "9000"], ok=True)
+
+    def set_port_mtu(self, net, name, mtu):
+        """The switch port of this host silently loses larger packets, in both directions."""
+        _ip(f"link set {self.plugs[net][name]} mtu {mtu}")
+
+    def deafen(self, net, name, *speakers):
+        """This host no longer hears these others over IPv4, while everybody else does: they send to an address that nobody has."""
+        for speaker in speakers:
+            self._neighbour(net, speaker, name, "replace {} lladdr 02:00:00:00:00:01 dev {} nud permanent")
+
+    def undeafen(self, net, name, *speakers):
+        """Undo `deafen`."""
+        for speaker in speakers:
+            self._neighbour(net, speaker, name, "del {} dev {}")
+
+    def _neighbour(self, net, speaker, name, line):
+        address = self.address(net, self.numbers[name])
+        self.hosts[speaker].run(["/usr/sbin/ip", "neigh", *line.format(address, net).split()], ok=True)
 
     def loose_ends(self, net, name):
         """Cut a host's cable in two. Returns both ends, (host's, net's), between which nothing passes unless it is carried; from

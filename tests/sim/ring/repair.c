@@ -2,7 +2,13 @@
 /*
  * QUORUM: a node on the larger side of a cut is in a ring of more than half of all nodes, while the cut lasts
  * and while the parts merge. So is every node while another one leaves, dies, pauses or returns.
- * SURVIVE: the ring does not change if large datagrams are lost for HICCUP_US.
+ * SURVIVE: the ring does not change if large datagrams are lost for HICCUP_US, or if only paths
+ * break that the token does not take.
+ * INERT: no node ignores another one because of such everyday faults.
+ * SETTLE: SETTLE_US after the network has become half deaf, there is a ring as large as the largest group in
+ * which all hear each other. It delivers messages, and no ring changes. If that group is a majority, the
+ * ring's members have never been without one (QUORUM). With packaged nodes, two new rings in WATCH_US are
+ * allowed.
  * LIVENESS: within WHOLE_US of the repair there is one ring, and it lasts.
  */
 #include "tests/sim/ring/repair.h"
@@ -18,6 +24,11 @@
 #define SEND_US (100 * MS_US)
 #define LOSS_PERMILLE_MAX 50
 #define HICCUP_US (5 * SECOND_US)
+#define SETTLE_US (15 * SECOND_US)
+#define WATCH_US (10 * SECOND_US)
+/* Nodes notice the repair one after the other, which can cost a commit token and a consensus timeout. */
+#define REUNION_US (3 * SECOND_US)
+#define BACKOFF_US (45 * SECOND_US)
 #define RESTARTS 4
 /* A node that was away for this long may return just while the consensus timeout expires. */
 #define RACE_FROM_US 1300000
@@ -168,6 +179,17 @@ static void take_away(struct ring_world *world, uint32_t id, bool busy, uint32_t
     pass_for(world, busy, skew_us);
 }
 
+static void check_inert(struct ring_world *world)
+{
+    for (uint32_t id = 1; id <= world->node_count; id++) {
+        struct totem_status status;
+
+        totem_get_status(world->nodes[id].totem, &status);
+        if (status.counters->partings > 0)
+            check_fail(&world->check, "INERT: node %u took an everyday fault for a half-deaf network", id);
+    }
+}
+
 static void restart(struct ring_world *world, bool races, uint64_t *whole_us)
 {
     const bool busy = prng_chance(&world->prng, 200);
@@ -185,6 +207,8 @@ static void restart(struct ring_world *world, bool races, uint64_t *whole_us)
         *whole_us = wait_until_whole(world, busy, WHOLE_US);
         pass_for(world, busy, prng_below(&world->prng, SECOND_US / 2));
         (void)wait_until_whole(world, busy, WHOLE_US);
+        if (!races)
+            check_inert(world);
     }
     pass_for(world, false, AFTER_US);
 }
@@ -228,4 +252,194 @@ void repair_hiccup(struct ring_world *world, uint64_t *whole_us)
     pass_for(world, false, WHOLE_US);
     if (world->nodes[1].log->stay_count != rings)
         check_fail(&world->check, "SURVIVE: a short loss of large datagrams broke the ring");
+}
+
+/* ---- half-deaf networks ---- */
+
+/* ways: 1 from a to b, 2 from b to a, 3 both. */
+static void deafen(struct ring_world *world, uint32_t a, uint32_t b, uint32_t ways)
+{
+    world->cut[a][b] |= (ways & 1) != 0;
+    world->cut[b][a] |= (ways & 2) != 0;
+    if (world->verbose)
+        printf("%12.3f     ** %u %s-x-%s %u\n", (double)world->now_us / 1000, a, ways & 2 ? "<" : "",
+               ways & 1 ? ">" : "", b);
+}
+
+static uint32_t any_other(struct ring_world *world, uint32_t id)
+{
+    return (id + prng_below(&world->prng, world->node_count - 1)) % world->node_count + 1;
+}
+
+/* By trying all groups, independently of core/totem/parting.c. */
+static int largest_group(const struct ring_world *world)
+{
+    int largest = 0;
+
+    for (uint32_t group = 2; group < UINT32_C(2) << world->node_count; group += 2) {
+        bool works = true;
+
+        for (uint32_t a = 1; a <= world->node_count; a++)
+            for (uint32_t b = 1; b <= world->node_count; b++)
+                if (a != b && (group >> a & group >> b & 1) && (world->cut[a][b] || world->narrow[a][b]))
+                    works = false;
+        if (works && __builtin_popcount(group) > largest)
+            largest = __builtin_popcount(group);
+    }
+    return largest;
+}
+
+static int ring_size(const struct check_log *log, size_t stay)
+{
+    return __builtin_popcount(log->stays[stay].members);
+}
+
+/* Has the node delivered a message of each member since it had delivered `since`? */
+static bool is_served(const struct check_log *log, size_t since)
+{
+    uint32_t missing = log->stays[log->stay_count - 1].members;
+
+    for (size_t i = since; i < log->message_count; i++)
+        missing &= ~(UINT32_C(1) << log->messages[i].sender);
+    return missing == 0;
+}
+
+/* Since the ring was last whole. */
+static bool has_kept_majority(const struct ring_world *world, const struct check_log *log)
+{
+    for (size_t i = log->stay_count; i-- > 0 && ring_size(log, i) < (int)world->node_count;) {
+        if (2 * ring_size(log, i) <= (int)world->node_count)
+            return false;
+    }
+    return true;
+}
+
+/* All send at least once a second. */
+static void talk_for(struct ring_world *world, bool busy, uint64_t for_us)
+{
+    for (uint64_t seconds = for_us / SECOND_US; seconds > 0; seconds--) {
+        pass_for(world, busy, SECOND_US - SEND_US);
+        pass_for(world, true, SEND_US);
+    }
+}
+
+static void check_settled(struct ring_world *world, bool busy, bool keeps_majority)
+{
+    const int wanted = largest_group(world);
+    const bool is_mixed = world->packaged != 0;
+    struct check_log before[CHECK_NODES_MAX + 1];
+    int served = 0;
+
+    talk_for(world, busy, SETTLE_US);
+    for (uint32_t id = 1; id <= world->node_count; id++)
+        before[id] = *world->nodes[id].log;
+    talk_for(world, busy, WATCH_US);
+    for (uint32_t id = 1; id <= world->node_count; id++) {
+        const struct check_log *log = world->nodes[id].log;
+        const size_t rings = log->stay_count - before[id].stay_count;
+        const bool is_large = ring_size(log, log->stay_count - 1) >= wanted;
+
+        if (is_mixed ? is_large && rings > 2 : rings > 0)
+            check_fail(&world->check, "SETTLE: node %u was in %zu more rings", id, rings);
+        if (keeps_majority && is_large && 2 * wanted > (int)world->node_count &&
+            !has_kept_majority(world, log))
+            check_fail(&world->check, "QUORUM: node %u of the largest ring was without a majority", id);
+        served += is_large && is_served(log, before[id].message_count);
+    }
+    if (served < wanted)
+        check_fail(&world->check, "SETTLE: %d nodes hear each other, but no such ring delivers", wanted);
+}
+
+static uint64_t settle_and_repair(struct ring_world *world, uint64_t bound_us, bool keeps_majority)
+{
+    const bool busy = prng_chance(&world->prng, 100);
+    uint64_t whole_us;
+
+    check_settled(world, busy, keeps_majority);
+    memset(world->cut, 0, sizeof(world->cut));
+    memset(world->narrow, 0, sizeof(world->narrow));
+    whole_us = wait_until_whole(world, busy, bound_us);
+    pass_for(world, false, AFTER_US);
+    return whole_us;
+}
+
+void repair_narrow(struct ring_world *world, uint64_t *whole_us)
+{
+    world->healthy = ~(UINT32_C(1) << narrow(world));
+    *whole_us = settle_and_repair(world, REUNION_US, true);
+}
+
+/* One pair, or several; all of them with node `one`, unless that is 0. */
+static void deafen_some(struct ring_world *world, uint32_t one)
+{
+    uint32_t pairs = prng_chance(&world->prng, 400) ? 1 : prng_between(&world->prng, 2, world->node_count);
+
+    for (; pairs > 0; pairs--) {
+        const uint32_t a = one != 0 ? one : prng_between(&world->prng, 1, world->node_count);
+        const uint32_t b = any_other(world, a);
+
+        deafen(world, a, b, prng_between(&world->prng, 1, 3));
+    }
+}
+
+static bool passes_token(const struct ring_world *world)
+{
+    for (uint32_t id = 1; id <= world->node_count; id++) {
+        if (world->cut[id][id % world->node_count + 1])
+            return false;
+    }
+    return true;
+}
+
+void repair_deaf(struct ring_world *world, uint64_t *whole_us)
+{
+    const uint32_t one = prng_between(&world->prng, 1, world->node_count);
+    const uint32_t story = prng_below(&world->prng, 5);
+    const size_t rings = world->nodes[1].log->stay_count;
+    bool is_harmless = false;
+
+    world->jitter_us = prng_below(&world->prng, JITTER_US_MAX);
+    pass_for(world, false, prng_below(&world->prng, SECOND_US));
+    if (story == 0) { /* a node returns behind a filter */
+        world->healthy = ~(UINT32_C(1) << one);
+        ring_world_leave(world, one);
+        pass_for(world, false, SECOND_US);
+        deafen_some(world, one);
+        ring_world_boot(world, one);
+    } else if (story == 1) { /* the fault moves */
+        deafen_some(world, 0);
+        pass_for(world, false, prng_below(&world->prng, CUT_US_MAX));
+        memset(world->cut, 0, sizeof(world->cut));
+        deafen_some(world, 0);
+    } else {
+        deafen_some(world, story == 2 ? one : 0);
+        is_harmless = passes_token(world);
+    }
+    *whole_us = settle_and_repair(world, REUNION_US, story > 1);
+    if (is_harmless && world->nodes[1].log->stay_count != rings)
+        check_fail(&world->check, "SURVIVE: the ring broke although its token could pass");
+}
+
+void repair_mixed(struct ring_world *world, uint64_t *whole_us)
+{
+    const uint32_t a = prng_between(&world->prng, 1, world->node_count);
+    const uint32_t b = any_other(world, a);
+    const uint32_t ends = UINT32_C(1) << a | UINT32_C(1) << b;
+
+    world->packaged = prng_chance(&world->prng, 500) ? ends : ~ends;
+    tell(world, world->packaged == ends ? "both ends are packaged" : "the middle is packaged");
+    deafen(world, a, b, 3);
+    *whole_us = settle_and_repair(world, BACKOFF_US, false);
+}
+
+void repair_mixed_any(struct ring_world *world, uint64_t *whole_us)
+{
+    const uint32_t a = prng_between(&world->prng, 1, world->node_count);
+    const uint32_t b = any_other(world, a);
+
+    world->packaged = prng_between(&world->prng, 1, (UINT32_C(1) << world->node_count) - 2) << 1;
+    if (world->verbose)
+        printf("# packaged nodes, as bits: %#x\n", world->packaged);
+    deafen(world, a, b, prng_between(&world->prng, 1, 3));
+    *whole_us = settle_and_repair(world, BACKOFF_US, false);
 }

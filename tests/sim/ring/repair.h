@@ -21,5 +21,14 @@ void repair_races(struct ring_world *world, uint64_t *whole_us);
 
 /* Large datagrams to or from one node are lost for some seconds. */
 void repair_hiccup(struct ring_world *world, uint64_t *whole_us);
+/* The same until the rings have settled. */
+void repair_narrow(struct ring_world *world, uint64_t *whole_us);
+
+/* Any pairs of nodes do not hear each other, in one direction or in both. */
+void repair_deaf(struct ring_world *world, uint64_t *whole_us);
+/* Two of three nodes do not hear each other. They are packaged nodes, or the third one is. */
+void repair_mixed(struct ring_world *world, uint64_t *whole_us);
+/* One pair, and packaged nodes anywhere. Some seeds do not settle (../README.md). */
+void repair_mixed_any(struct ring_world *world, uint64_t *whole_us);
 
 #endif

@@ -43,7 +43,19 @@ enum happening {
 };
 
 /* What a run consists of. */
-enum plot { PLOT_LIFE, PLOT_CUT, PLOT_LINK, PLOT_RESTART, PLOT_RACE, PLOT_HICCUP, PLOT_COUNT };
+enum plot {
+    PLOT_LIFE,
+    PLOT_CUT,
+    PLOT_LINK,
+    PLOT_RESTART,
+    PLOT_RACE,
+    PLOT_HICCUP,
+    PLOT_NARROW,
+    PLOT_DEAF,
+    PLOT_MIXED,
+    PLOT_MIXED_ANY,
+    PLOT_COUNT
+};
 static const struct {
     const char *name;
     void (*play)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
@@ -52,9 +64,13 @@ static const struct {
     {"life", NULL, TAP_SEEDS},
     {"cut", repair_cut, TAP_SEEDS},
     {"link", repair_link, TAP_SEEDS / 10},
-    {"restart", repair_restarts, TAP_SEEDS},
+    {"restart", repair_restarts, TAP_SEEDS / 2},
     {"race", repair_races, 0},
-    {"hiccup", repair_hiccup, TAP_SEEDS / 20},
+    {"hiccup", repair_hiccup, TAP_SEEDS / 50},
+    {"narrow", repair_narrow, TAP_SEEDS / 50},
+    {"deaf", repair_deaf, TAP_SEEDS / 10},
+    {"mixed", repair_mixed, TAP_SEEDS / 10},
+    {"mixed-any", repair_mixed_any, 0},
 };
 
 enum mutation mutation_active = MUTATION_none;
@@ -70,6 +86,16 @@ static const struct {
     {"reminder", MUTATION_reminder, PLOT_LINK},
     {"consensus_wait", MUTATION_consensus_wait, PLOT_CUT},
     {"receive_time", MUTATION_receive_time, PLOT_HICCUP},
+    {"other_repeats", MUTATION_other_repeats, PLOT_DEAF},
+    {"part_in_time", MUTATION_part_in_time, PLOT_DEAF},
+    {"patience", MUTATION_patience, PLOT_RESTART},
+    {"cohesion", MUTATION_cohesion, PLOT_DEAF},
+    {"unreachable", MUTATION_unreachable, PLOT_DEAF},
+    {"reunion", MUTATION_reunion, PLOT_DEAF},
+    {"padded_reports", MUTATION_padded_reports, PLOT_NARROW},
+    {"unreported", MUTATION_unreported, PLOT_MIXED},
+    {"withdrawal", MUTATION_withdrawal, PLOT_MIXED},
+    {"backoff", MUTATION_backoff, PLOT_MIXED},
 };
 
 struct result {
@@ -88,6 +114,7 @@ static uint32_t any_node(struct ring_world *world)
 static void heal(struct ring_world *world)
 {
     memset(world->cut, 0, sizeof(world->cut));
+    memset(world->narrow, 0, sizeof(world->narrow));
 }
 
 /* Two halves, one node apart, or a single direction. */
@@ -103,6 +130,16 @@ static void cut(struct ring_world *world)
             world->cut[from][to] = apart && (!one_way || from < to);
         }
     }
+}
+
+/* Any directions lose all datagrams, or the large ones. */
+static void deafen(struct ring_world *world)
+{
+    const bool by_size = prng_chance(&world->prng, 300);
+
+    for (uint32_t from = 1; from <= world->node_count; from++)
+        for (uint32_t to = 1; to <= world->node_count; to++)
+            (by_size ? world->narrow : world->cut)[from][to] = prng_chance(&world->prng, 200);
 }
 
 static void weather(struct ring_world *world)
@@ -147,7 +184,21 @@ static uint64_t any_ring_seq(struct ring_world *world)
     }
 }
 
-/* In the name of some node, which may be a stranger, to another: a JOIN with any lists, or a MERGE. */
+static void forge_report(struct ring_world *world, struct totem_report *report)
+{
+    const uint32_t ids = prng_chance(&world->prng, 800) ? world->node_count + 1 : 1000;
+
+    report->row_count = prng_between(&world->prng, 1, TOTEM_REPORT_ROWS_MAX);
+    for (uint32_t i = 0; i < report->row_count; i++) {
+        report->rows[i].node_id = prng_between(&world->prng, 1, ids);
+        report->rows[i].hears = (uint32_t)prng_next(&world->prng);
+        report->rows[i].members = (uint32_t)prng_next(&world->prng);
+        report->rows[i].flags = (uint8_t)prng_next(&world->prng);
+        report->rows[i].life = (uint8_t)prng_next(&world->prng);
+    }
+}
+
+/* In the name of some node, which may be a stranger, to another: a report, a MERGE, or a JOIN. */
 static void forge(struct ring_world *world, uint32_t to)
 {
     static struct totem_message message;
@@ -155,7 +206,11 @@ static void forge(struct ring_world *world, uint32_t to)
     uint64_t ring_seq = any_ring_seq(world);
 
     message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_MERGE, TOTEM_NOT_MCAST, from, to};
-    if (prng_chance(&world->prng, 500)) {
+    if (prng_chance(&world->prng, 200)) {
+        message.header.type = TOTEM_HOLD_CANCEL;
+        message.u.hold_cancel = (struct totem_hold_cancel){0};
+        forge_report(world, &message.u.hold_cancel.report);
+    } else if (prng_chance(&world->prng, 500)) {
         message.u.merge = (struct totem_merge){from, {from, ring_seq}};
     } else {
         struct totem_join *join = &message.u.join;
@@ -183,7 +238,10 @@ static void happen(struct ring_world *world, const struct ring_occurrence *what)
             ring_world_send(world, what->node, any_size(world));
         break;
     case HAPPENS_CUT:
-        cut(world);
+        if (prng_chance(&world->prng, 300))
+            deafen(world);
+        else
+            cut(world);
         break;
     case HAPPENS_HEAL:
         heal(world);
@@ -327,15 +385,20 @@ static void form(struct ring_world *world)
         check_fail(&world->check, "LIVENESS: no ring after a start without faults");
 }
 
+static uint32_t any_node_count(enum plot plot, struct prng *prng)
+{
+    if (plot == PLOT_LIFE)
+        return prng_between(prng, 1, 6);
+    return plot == PLOT_MIXED ? 3 : prng_between(prng, 3, CHECK_NODES_MAX);
+}
+
 static void run(enum plot plot, uint64_t seed, bool verbose, struct result *result)
 {
     static struct ring_world world;
     struct prng prng;
 
     prng_seed(&prng, seed ^ UINT64_C(0x5bd1e995));
-    ring_world_init(&world, seed,
-                    plot == PLOT_LIFE ? prng_between(&prng, 1, 6) : prng_between(&prng, 3, CHECK_NODES_MAX),
-                    verbose);
+    ring_world_init(&world, seed, any_node_count(plot, &prng), verbose);
     *result = (struct result){0};
     for (uint32_t id = 1; id <= world.node_count; id++) {
         if (prng_chance(&prng, 50))

@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A half-deaf network in which some nodes do not report, above all packaged ones: parting.c cannot choose, so
+ * the membership protocol does. If attempts to merge keep failing, the next one is put off, for longer each
+ * time:
+ *  - a ring with the majority that keeps leaving out an audible node ignores that node;
+ *  - a node that the majority keeps leaving out withdraws: it ignores the majority and sends nothing but
+ *    reports, because packaged nodes would answer.
+ *
+ * Both end early if the majority gathers for another reason, or if a path comes back. As in parting.c, the
+ * membership protocol sees nothing but lost datagrams.
+ */
+#include "core/totem/machine.h"
+
+/* Futile attempts in a row before anything is put off. */
+#define FUTILE_MIN 3
+/* The first delay in consensus timeouts; it doubles this many times. */
+#define DELAY_TIMEOUTS 8
+#define DOUBLINGS_MAX 2
+
+/* Of the nodes that this one has ever heard of. */
+static bool is_majority(const struct totem *m, uint32_t count)
+{
+    return 2 * count > m->heard_count;
+}
+
+static bool is_surveyed(const struct survey *s, uint32_t node_id)
+{
+    return !(s->flags & TOTEM_ROW_INCOMPLETE) && (survey_find(s, node_id) & (s->live | s->ignored)) != 0;
+}
+
+/* An attempt has failed for the `count`th time. */
+static void put_off(struct totem *m, uint32_t count, bool withdraws)
+{
+    uint32_t doublings;
+
+    if (count < FUTILE_MIN || MUTATION(packaged) || (withdraws && MUTATION(withdrawal)) ||
+        (!withdraws && MUTATION(backoff)))
+        return;
+    doublings = count - FUTILE_MIN < DOUBLINGS_MAX ? count - FUTILE_MIN : DOUBLINGS_MAX;
+    m->backoff.until_ms = m->now_ms + ((uint64_t)m->settings.consensus_ms * DELAY_TIMEOUTS << doublings);
+    m->backoff.withdraws = withdraws;
+    m->counters.partings++;
+}
+
+void backoff_on_ring(struct totem *m, bool is_same)
+{
+    struct backoff *b = &m->backoff;
+    uint32_t left_out = 0;
+
+    if (!is_same)
+        b->futile_rings = 0;
+    if (m->members.count == 1)
+        return;
+    b->exclusions = 0;
+    for (uint32_t i = 0; i < m->heard_count; i++) {
+        struct heard *heard = &m->heard[i];
+
+        heard->is_avoided = heard->at_ms >= m->gather_ms && !totem_nodes_has(&m->members, heard->node_id) &&
+                            !is_surveyed(&m->survey, heard->node_id);
+        if (heard->is_avoided)
+            left_out = heard->node_id;
+    }
+    if (left_out == 0 || !is_majority(m, m->members.count))
+        return;
+    put_off(m, ++b->futile_rings, false);
+    if (b->futile_rings == FUTILE_MIN)
+        act_note(m, LOG_WARNING,
+                 "node %u is audible, but no ring forms with it: continuing without node %u and trying less "
+                 "often. Check that it reaches all nodes",
+                 left_out, left_out);
+}
+
+/* A majority is about to form a ring without this node. It says so in many JOINs, which count once. */
+static void on_excluded(struct totem *m, uint64_t ring_seq)
+{
+    struct backoff *b = &m->backoff;
+
+    if (ring_seq == b->excluded_seq || m->now_ms - b->excluded_ms < m->settings.consensus_ms / 2)
+        return;
+    b->excluded_seq = ring_seq;
+    b->excluded_ms = m->now_ms;
+    for (uint32_t i = 0; i < m->heard_count; i++)
+        m->heard[i].is_avoided = m->now_ms - m->heard[i].at_ms < m->settings.consensus_ms;
+    put_off(m, ++b->exclusions, true);
+    if (b->exclusions == FUTILE_MIN)
+        act_note(m, LOG_WARNING,
+                 "the majority keeps forming rings without this node: staying alone and trying less often. "
+                 "Check that this node reaches all others");
+}
+
+void backoff_on_join(struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
+                     const struct totem_nodes *failed)
+{
+    struct totem_nodes others;
+
+    if (join->system_from == m->me)
+        return;
+    totem_nodes_subtract(&others, proc, failed);
+    totem_nodes_remove(&others, m->me);
+    if (!is_majority(m, others.count) || !totem_nodes_has(proc, m->me)) {
+        /* This is not the majority dealing with this node's last attempt: it may have lost a member. */
+        if (backoff_is_silent(m))
+            backoff_end(m);
+    } else if (totem_nodes_has(failed, m->me) && !backoff_is_active(m) &&
+               !is_surveyed(&m->survey, join->system_from) &&
+               (m->state != TOTEM_OPERATIONAL || m->members.count == 1)) {
+        on_excluded(m, join->ring_seq);
+    }
+}
+
+void backoff_end(struct totem *m)
+{
+    m->backoff.until_ms = 0;
+}
+
+bool backoff_is_active(const struct totem *m)
+{
+    return m->backoff.until_ms > m->now_ms;
+}
+
+bool backoff_is_silent(const struct totem *m)
+{
+    return backoff_is_active(m) && m->backoff.withdraws;
+}
+
+/*
+ * A node that has just been left out synchronises before it answers the majority again. Otherwise its clients
+ * might not learn that it has lost quorum until the next attempt has failed, too.
+ */
+static bool is_telling_clients(const struct totem *m)
+{
+    return m->backoff.exclusions > 0 && m->state == TOTEM_OPERATIONAL && m->waiting && !MUTATION(packaged) &&
+           m->now_ms - m->backoff.excluded_ms < 3 * (uint64_t)m->settings.consensus_ms;
+}
+
+bool backoff_ignores(const struct totem *m, uint32_t node_id)
+{
+    if (!(backoff_is_active(m) || is_telling_clients(m)) || node_id == m->me)
+        return false;
+    for (uint32_t i = 0; i < m->heard_count; i++) {
+        if (m->heard[i].node_id == node_id)
+            return m->heard[i].is_avoided;
+    }
+    return false;
+}

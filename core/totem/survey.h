@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the ring's machine knows about a half-deaf network (docs/ring.md): survey.c finds out who hears whom,
+ * parting.c decides from that which nodes to ignore. Part of struct totem (machine.h). All zero unless a
+ * survey is running, so nothing is carried over from one fault to the next.
+ */
+#ifndef QUORATE_CORE_TOTEM_SURVEY_H
+#define QUORATE_CORE_TOTEM_SURVEY_H
+
+#include "core/totem/wire.h"
+
+/* A survey runs in ticks, this many per consensus timeout. */
+#define SURVEY_TICKS 16
+
+/* A set of nodes: bit i stands for survey.nodes[i]. */
+typedef uint32_t survey_set;
+#define SURVEY_BIT(index) ((survey_set)1 << (index))
+#define SURVEY_ME SURVEY_BIT(0)
+
+struct survey_node {
+    uint32_t id;
+    /* Its newest row, from itself or passed on by others. */
+    survey_set hears;
+    survey_set members;
+    uint8_t flags;
+    uint64_t row_until_ms;
+
+    uint64_t heard_until_ms;  /* its own reports arrive here */
+    uint64_t active_until_ms; /* it has sent something else lately */
+    uint32_t unreported;      /* ticks since its last row in which it took part in the protocol */
+};
+
+struct survey {
+    struct survey_node nodes[TOTEM_REPORT_ROWS_MAX]; /* the first is this node */
+    uint32_t count;                                  /* 0: no survey is running */
+    bool overflowed;                                 /* there are more nodes than that */
+    uint64_t troubled_until_ms;
+    uint64_t stalled_until_ms;
+    survey_set joining; /* sent a JOIN since the last tick */
+
+    /* As of the last tick. */
+    survey_set live; /* have a row that is still valid */
+    uint8_t flags;   /* of all these rows together */
+    uint32_t paths;  /* directions that work between them */
+
+    /* parting.c */
+    survey_set others;     /* nodes that do not belong in this node's group */
+    uint32_t stable_ticks; /* since `others` last changed */
+    uint32_t deaf_ticks;   /* since it was last empty */
+    survey_set ignored;
+};
+
+#endif
