@@ -18,6 +18,7 @@
 
 #define WARM_UP_NS 1000000000ull
 #define COOL_DOWN_NS 1500000000ull
+#define PACE_NS 100000000ull
 #define AT_ONCE 64
 #define LATENCIES_MAX 200000
 
@@ -161,6 +162,45 @@ static void lone(cpg_handle_t handle, const char *bytes, size_t size, uint64_t s
     free(latencies_ns);
 }
 
+/*
+ * A message every PACE_NS, whether or not the last one has come back. A refused one is not repeated. Runs for
+ * three periods of `seconds`, and reports the messages of the second.
+ */
+static void paced(cpg_handle_t handle, const char *bytes, size_t size, uint64_t seconds)
+{
+    const size_t tries = seconds * 1000000000u / PACE_NS;
+    uint64_t *times_ns =
+        calloc(3 * tries + 1, sizeof(*times_ns)); /* when it was sent, then how long it took */
+    size_t sent = 0, back = 0;
+    size_t first = 0, end = 0; /* the messages of the second period */
+
+    if (times_ns == NULL)
+        fail("memory", CS_ERR_NO_MEMORY);
+    printf("joined\n");
+    fflush(stdout);
+    for (size_t i = 0; i < 3 * tries; i++) {
+        const uint64_t began_ns = clock_ns();
+
+        if (i == tries)
+            first = sent;
+        if (i == 2 * tries)
+            end = sent;
+        if (send_one(handle, bytes, size))
+            times_ns[sent++] = began_ns;
+        while (clock_ns() < began_ns + PACE_NS) {
+            dispatch(handle, 1);
+            for (; back < now.own_seen; back++)
+                times_ns[back] = clock_ns() - times_ns[back];
+        }
+    }
+    for (; back < sent; back++) /* these took at least this long */
+        times_ns[back] = clock_ns() - times_ns[back];
+    qsort(times_ns + first, end - first, sizeof(*times_ns), compare);
+    printf("{\"tries\": %zu, \"refused\": %zu, \"p50_us\": %.1f}\n", tries, tries - (end - first),
+           end > first ? (double)times_ns[(first + end) / 2] / 1e3 : 0.0);
+    free(times_ns);
+}
+
 static void listen_only(cpg_handle_t handle)
 {
     while (now.members > 1)
@@ -199,7 +239,7 @@ int main(int argc, char **argv)
     char *bytes;
 
     if (argc != 5) {
-        fprintf(stderr, "usage: cpg_load flood|lone|listen SIZE SECONDS MEMBERS\n");
+        fprintf(stderr, "usage: cpg_load flood|lone|paced|listen SIZE SECONDS MEMBERS\n");
         return 2;
     }
     size = strtoul(argv[2], NULL, 10);
@@ -213,6 +253,8 @@ int main(int argc, char **argv)
         flood(handle, bytes, size, seconds);
     else if (strcmp(argv[1], "lone") == 0)
         lone(handle, bytes, size, seconds);
+    else if (strcmp(argv[1], "paced") == 0)
+        paced(handle, bytes, size, seconds);
     else
         listen_only(handle);
     fflush(stdout);
