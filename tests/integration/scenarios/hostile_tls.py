@@ -341,7 +341,7 @@ def hostile_key_updates(lab):
 def hostile_key_updates_at_once(lab):
     """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as fast as they
     can: another cluster is served."""
-    siege = Siege(lab)
+    siege = Siege(lab, "-s", "req", "-S", "init_timeout=3600000")  # on a busy machine the preparation takes over a minute
 
     def prepare(probe):
         probe.introduce("alpha")
