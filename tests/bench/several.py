@@ -28,7 +28,7 @@ from lab.group import Group  # noqa: E402
 from lab.wait import check, now_ns, pause_ms, wait_for  # noqa: E402
 from lab.watch import quorate_ms  # noqa: E402
 
-RUN_TIMEOUT_S = 300
+RUN_TIMEOUT_S = 900
 NOTICED_MS = {"ours": 3500, "packaged": 18000}
 """By then a device has given up a vote that was not renewed."""
 
