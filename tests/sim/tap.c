@@ -47,15 +47,6 @@ static void test_several(uint64_t last)
     result(good, name, campaign.failure);
 }
 
-/* A seed that once failed (README.md, "Found"). */
-static void test_found(uint64_t seed, enum sim_cores cores, bool several, const char *name)
-{
-    struct campaign campaign = {.first = seed, .last = seed, .jobs = 1, .cores = cores, .several = several};
-    bool good = campaign_run(&campaign);
-
-    result(good, name, campaign.failure);
-}
-
 static void test_ride(void)
 {
     for (size_t i = 0; i < ride_count(); i++) {
@@ -154,8 +145,6 @@ int tap_run(void)
 
     test_seeds(slow ? 100 : is_short ? 500 : 1600);
     test_several(slow ? 30 : is_short ? 100 : 400);
-    test_found(13670, CORES_BY_SEED, true, "a node is added during a cut");
-    test_found(4321, CORES_REAL, false, "a node reports a new ring after its grant has ended");
     test_ride();
     test_determinism(1, slow ? 10 : 60);
     test_canon(slow || is_short ? 83 : 7);

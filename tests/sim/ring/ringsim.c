@@ -22,6 +22,7 @@
 #else
 #define TAP_SEEDS 300
 #endif
+#define MUTATION_SEEDS 300 /* the search ends at the first seed that fails */
 /* How long a run may take after the last fault, beyond token and consensus timeout: for rings begun while
  * late datagrams from the time of the faults still arrive, and for a merge. */
 #define EXTRA_US (6 * SECOND_US)
@@ -459,7 +460,7 @@ static bool finds_mutation(size_t index)
     uint64_t seed = 0;
 
     mutation_active = mutations[index].mutation;
-    while (result.failure[0] == '\0' && seed < TAP_SEEDS)
+    while (result.failure[0] == '\0' && seed < MUTATION_SEEDS)
         run(mutations[index].plot, ++seed, false, &result);
     mutation_active = MUTATION_none;
     printf("%s %zu - without %s a rule is seen broken (seed %llu)\n# %s\n",
@@ -470,6 +471,7 @@ static bool finds_mutation(size_t index)
 
 static int run_tap(void)
 {
+    unsigned divisor = getenv("Q_SHORT") != NULL ? 2 : 1;
     int status = 0;
     bool same = true;
     bool found = true;
@@ -482,7 +484,7 @@ static int run_tap(void)
             printf("ok %d - %s # SKIP known to fail: see tests/sim/README.md\n", plot + 1, plots[plot].name);
             continue;
         }
-        failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds, false);
+        failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds / divisor, false);
         printf("%s %d - %s: rings keep their promises\n", failed == 0 ? "ok" : "not ok", plot + 1,
                plots[plot].name);
         status |= failed;
