@@ -38,7 +38,7 @@ _case("silent", "if a device is silent while a ring forms, the nodes wait for it
     ("device-freezes 2", None),
     ("cut 1 | 2", "1: yes 3 2 2 A,V,NMW; 2: no 3 1 2 NA,NV,NMW"),
     ("heal", "1: yes 3 3 2 A,V,NMW; 2: yes 3 2 2 NA,NV,NMW"),
-), nodes=2, timeout_ms=5000, sync_timeout_ms=4000)
+), nodes=2, timeout_ms=5000, sync_timeout_ms=2000)  # the wait ends 4.2 s after the cut; the arbiter votes after 6 to 10 s
 
 _case("lms", "a vote that counts as much as all other nodes: a part against one, the last one.", (
     ("boot 1 2 3", "1,2,3: yes 5 3 3"),
