@@ -189,7 +189,7 @@ def main():
         for name, values in zip(CROWD, zip(*results[0, "ours"])):
             print(f"| {name} | {statistics.median(values):.3g} ({min(values):.3g} to {max(values):.3g}) |")
     else:
-        print("| fault | without quorum: our device | packaged device | both halves quorate |\n|---|---|---|---|")
+        print("| what happens | without quorum: our device | packaged device | both halves quorate |\n|---|---|---|---|")
         for index, name in enumerate(CASES):
             ours, packaged = (results.get((index, flavour), []) for flavour in side_by_side.FLAVOURS)
             if ours or packaged:
