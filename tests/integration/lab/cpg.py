@@ -335,5 +335,8 @@ def check_farewells(client):
     """A client that left cleanly was told so itself, as the last thing."""
     for life in client.lives():
         if life.end == "left":
-            last = [item for item in life.views[-1].items if item.startswith("change ")][-1]
-            check(f" left {life.address}/2 " in last and not life.is_member(), f"{client.name}: left, and was told: {last}")
+            changes = [item for item in life.views[-1].items if item.startswith("change ")]
+            # The packaged core keeps telling a connection that has left (docs/spec/corosync-ipc.md section 6.3).
+            told = changes if client.is_packaged else changes[-1:]
+            check(any(f" left {life.address}/2 " in change for change in told) and not life.is_member(),
+                  f"{client.name}: left, and was told: {told}")
