@@ -55,8 +55,20 @@ static uint32_t device_flags(const struct votequorum *vq)
     return votequorum_own(vq)->flags & VOTEQUORUM_DEVICE_FLAGS;
 }
 
+/* Long enough for a device that waited for the core to find out that its arbiter has dropped it. */
+#define STALE_POLLS_MS 1000
+
+bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms)
+{
+    if (now_ms - since_ms < vq->settings.device_timeout_ms)
+        return false;
+    vq->polls_stale_until_ms = now_ms + STALE_POLLS_MS;
+    return true;
+}
+
 void votequorum_await_device(struct votequorum *vq)
 {
+    vq->polls_stale_until_ms = 0; /* a poll that names this ring cannot be older than the ring */
     vq->device_is_awaited =
         votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_REGISTERED | VOTEQUORUM_FLAG_DEVICE_ALIVE);
     if (vq->device_is_awaited)
@@ -161,7 +173,7 @@ enum cs_error votequorum_poll(struct votequorum *vq, const char *name, struct to
     if (error != CS_ERROR_OK)
         return error;
     flags = device_flags(vq) | VOTEQUORUM_FLAG_DEVICE_ALIVE | VOTEQUORUM_FLAG_DEVICE_CAST_VOTE;
-    if (!vote)
+    if (!vote || vq->now_ms < vq->polls_stale_until_ms)
         flags &= ~(uint32_t)VOTEQUORUM_FLAG_DEVICE_CAST_VOTE;
     vq->device_deadline_ms = vq->now_ms + vq->settings.device_timeout_ms;
     set_flags(vq, flags);

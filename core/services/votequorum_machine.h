@@ -81,8 +81,9 @@ struct votequorum {
     bool master_wins;                       /* as last set by the device, which may have ended since */
     bool device_is_awaited;                 /* by this synchronisation */
     uint64_t device_deadline_ms;
-    bool registering;          /* this node's registration is under way */
-    uint64_t registering_conn; /* who asked for it; 0: has gone */
+    uint64_t polls_stale_until_ms; /* votequorum_was_paused() */
+    bool registering;              /* this node's registration is under way */
+    uint64_t registering_conn;     /* who asked for it; 0: has gone */
     char registering_name[VOTEQUORUM_NAME_SIZE];
 
     bool correcting; /* an own broadcast that came back was out of date; the correction is under way */

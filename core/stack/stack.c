@@ -306,6 +306,22 @@ static void handle(struct stack *stack, const struct stack_event *event)
     }
 }
 
+/* A step that comes this much after its deadline shows that the process was paused, not idle. */
+#define LATE_MS 100
+
+/* After a pause, a vote that has expired must end before any waiting request is answered. */
+static void advance_time(struct stack *stack, uint64_t now_ms)
+{
+    uint64_t before_ms = stack->now_ms;
+
+    stack->now_ms = now_ms;
+    if (stack->votequorum == NULL || before_ms == 0 || now_ms - before_ms < LATE_MS ||
+        now_ms - LATE_MS < stack_deadline_ms(stack))
+        return;
+    if (votequorum_was_paused(stack->votequorum, before_ms, now_ms))
+        stack_service_step(stack, SERVICE_VOTEQUORUM, &(struct service_event){.type = SERVICE_EV_TIME});
+}
+
 enum q_err stack_step(struct stack *stack, const struct stack_event *event, struct stack_actions *out)
 {
     assert(event->now_ms >= stack->now_ms);
@@ -315,7 +331,7 @@ enum q_err stack_step(struct stack *stack, const struct stack_event *event, stru
     stack->ring_done = out->ring.list.count;
     stack->services_done = out->services.count;
     stall_notice(stack, event->now_ms, event->wall_ms);
-    stack->now_ms = event->now_ms;
+    advance_time(stack, event->now_ms);
     stack->random = event->random;
     handle(stack, event);
     if (!stack->synchronising)

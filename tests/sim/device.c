@@ -84,7 +84,10 @@ static void wait_for_core(struct node *node, bool cast, struct wire_ring_id ring
     NOTE(node->world, node, "device waits for an answer of its core");
     node->device_paused = true;
     node->device_resume_ms = node->core_resume_ms;
-    node->tainted = !node->ops->ours && node->view.cast;
+    /* Our core does not count a poll that has waited too long; the packaged one does. */
+    if (node->cluster->core == &core_model && !node->ops->ours) {
+        node->tainted = node->view.cast || cast;
+    }
 }
 
 bool device_poll(struct node *node, bool cast, struct wire_ring_id ring)

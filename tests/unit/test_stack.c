@@ -304,6 +304,51 @@ static void a_vote_settles_a_cut_at_once(void **state)
     assert_false(quorate(2));
 }
 
+/* Node 1 of two, alone in its ring and quorate by its device; returns the device's connection. */
+static uint64_t live_on_vote(void)
+{
+    uint64_t conn;
+
+    stack_cluster_start(&cluster, 1, stack_cluster_config(2, TOTEM, DEVICE));
+    stack_cluster_run_until_ready(&cluster, 1);
+    conn = stack_cluster_connect(&cluster, 1, SERVICE_VOTEQUORUM);
+    register_device(1, conn);
+    assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
+    stack_cluster_run_ms(&cluster, 50);
+    assert_true(quorate(1));
+    return conn;
+}
+
+static void a_vote_that_waited_beyond_its_timeout_does_not_count(void **state)
+{
+    uint64_t conn = live_on_vote();
+
+    (void)state;
+    cluster.now_us += 10000 * 1000;
+    assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
+    assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK); /* the device's timer is overdue, too */
+    for (int i = 0; i < 1000; i++) {
+        assert_false(quorate(1));
+        stack_cluster_run_ms(&cluster, 1);
+    }
+    assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
+    stack_cluster_run_ms(&cluster, 50);
+    assert_true(quorate(1));
+}
+
+static void a_shorter_pause_does_not_cost_the_vote(void **state)
+{
+    uint64_t conn = live_on_vote();
+
+    (void)state;
+    cluster.now_us += 9000 * 1000;
+    assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
+    for (int i = 0; i < 1000; i++) {
+        assert_true(quorate(1));
+        stack_cluster_run_ms(&cluster, 1);
+    }
+}
+
 /* ---- keys ---------------------------------------------------------------------------------------------- */
 
 static void set_key(uint32_t id, uint64_t conn, const char *name, enum cmap_type type, const void *value,
@@ -729,6 +774,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(halves_meet_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(whoever_may_send_has_room_for_the_largest_message, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_vote_settles_a_cut_at_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_vote_that_waited_beyond_its_timeout_does_not_count, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_shorter_pause_does_not_cost_the_vote, set_up, tear_down),
         cmocka_unit_test_setup_teardown(members_have_addresses, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_ring_is_counted, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_was_not_scheduled_for_long_says_so, set_up, tear_down),
