@@ -130,6 +130,8 @@ AS_IF([test "$enable_sanitizers" = yes], [
     Q_CFLAGS="$Q_CFLAGS -U_FORTIFY_SOURCE -fsanitize=address,undefined -fno-sanitize-recover=all"
     Q_CFLAGS="$Q_CFLAGS -fno-omit-frame-pointer"
     Q_LDFLAGS="$Q_LDFLAGS -fsanitize=address,undefined"
+    # Each of 150 programs links the sanitizers' runtime, which lld does three times as fast.
+    Q_TRY_LDFLAG([-fuse-ld=lld], [Q_LDFLAGS])
     AC_DEFINE([Q_SANITIZED], [1], [Define to 1 in builds with sanitizers.])
 ], [
     Q_TRY_CFLAG([-O2 -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3], [q_fortify])

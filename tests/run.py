@@ -7,7 +7,7 @@
 Each BUILD folder has a tests.list (made by its Makefile) of suite, path and, if the test cannot run, the
 reason. The path is a program in the build or a script in the source tree. Tests get Q_BUILD, Q_SRC,
 Q_SANITIZED=1 in a build with sanitizers, and Q_SHORT=1 with --set. Q_EMULATOR runs the unit tests of a build for another machine. Integration tests run one after the
-other and report their progress, the others side by side. The last line is the total: "N passed, N failed, N skipped".
+other and report their progress, the others beside them. The last line is the total: "N passed, N failed, N skipped".
 """
 import argparse
 import concurrent.futures
@@ -149,10 +149,10 @@ def run(suite, path, build, progress):
     return tally, "\n".join(lines), time.monotonic() - start
 
 
-def show_result(line):
-    """One line for each test of a program that runs for minutes."""
-    if RESULT.match(line):
-        print("    " + line, flush=True)
+def show_progress(line):
+    """One line for each test of a program that runs for minutes, and for each that it runs again."""
+    if RESULT.match(line) or line.endswith("runs again"):
+        print("    %s\n" % line, end="", flush=True)
 
 
 def read_list(build):
@@ -228,14 +228,13 @@ def main():
                 order = -1 if path in LONGEST else SUITES.index(suite)
                 jobs[suite in SERIAL].append((order, label, (suite, path, build)))
 
-    for serial in (False, True):
-        workers = 1 if serial else max(1, options.jobs) + 1
-        with concurrent.futures.ThreadPoolExecutor(workers) as pool:
-            work = sorted(jobs[serial], key=lambda job: job[0])
-            progress = show_result if serial else lambda _: None
-            running = {pool.submit(run, *job, progress): label for _, label, job in work}
-            for future in concurrent.futures.as_completed(running):
-                report(total, running[future], *future.result(), options.verbose)
+    pool = concurrent.futures.ThreadPoolExecutor
+    with pool(1) as in_turn, pool(max(1, options.jobs) + (not jobs[True])) as side_by_side:
+        running = {in_turn.submit(run, *job, show_progress): label for _, label, job in jobs[True]}
+        for _, label, job in sorted(jobs[False], key=lambda job: job[0]):
+            running[side_by_side.submit(run, *job, lambda _: None)] = label
+        for future in concurrent.futures.as_completed(running):
+            report(total, running[future], *future.result(), options.verbose)
 
     if total.failures:
         print("\nFailed:")

@@ -376,6 +376,9 @@ def main():
     if foreign:
         skip_all("needs " + foreign)
     with Tap() as tap, tempfile.TemporaryDirectory() as folder:
+        if not EVERYTHING:
+            runner.compile_c("quick-keys.c", f"{folder}/quick-keys.so", "-shared", "-fPIC")
+            os.environ["LD_PRELOAD"] = f"{folder}/quick-keys.so"
         results = multiprocessing.Queue()
         child = in_child(prepare_in_child, pathlib.Path(folder), results)
         steps = next_word(results, [child])

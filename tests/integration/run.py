@@ -111,6 +111,9 @@ SHORT = tuple("""
 """What `make check` runs, the longest first: each algorithm, each of our programs alone and together, killed, frozen and replaced;
 groups and votes compared with the packaged core; certificates; hostile peers."""
 
+LONGEST = ("hostile_rush", "hostile_handshake_flood", "hostile_key_updates_at_once", "core_group_pauses", "doctor_unstable_link", "metrics_and_alerts")
+"""These take a minute or more. They start first, so that the run does not end waiting for them."""
+
 
 def casts(arguments):
     """The casts asked for, in order."""
@@ -265,6 +268,7 @@ def selected(arguments):
                 skipped[label] = f"not settled yet: {one.unsettled}"
             else:
                 works.append((label, cast))
+    works.sort(key=lambda work: not work[0].startswith(LONGEST))
     if arguments.repeat > 1:
         works = [(f"{label}@{i}", cast) for i in range(arguments.repeat) for label, cast in works]
     return works, skipped

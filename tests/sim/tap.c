@@ -138,16 +138,8 @@ static void test_core_mutation(const char *mutation, uint64_t within)
     test_mutation_from(mutation, CORES_REAL, 1, within, false);
 }
 
-int tap_run(void)
+static void test_mutations(bool is_short)
 {
-    bool slow = getenv("Q_SANITIZED") != NULL;
-    bool is_short = getenv("Q_SHORT") != NULL;
-
-    test_seeds(slow ? 100 : is_short ? 500 : 1600);
-    test_several(slow ? 30 : is_short ? 100 : 400);
-    test_ride();
-    test_determinism(1, slow ? 10 : 60);
-    test_canon(slow || is_short ? 83 : 7);
     test_mutation("losers_first", 200, false);
     test_mutation("lease_wait", 200, false);
     test_mutation("stable_view", 200, false);
@@ -169,7 +161,7 @@ int tap_run(void)
     test_core_mutation("order_gap", 100);
     test_core_mutation("sync_barrier", 100);
     test_core_mutation("stale_poll", 200);
-    if (!slow && !is_short) {
+    if (!is_short) {
         test_several_mutation("overtaking", 1000);
         test_several_mutation("unanswered", 1000);
         test_several_mutation("former_stream", 1000);
@@ -182,6 +174,21 @@ int tap_run(void)
         test_mutation("lease_end", 1000, true);
         test_mutation("losers_first", 1000, true);
         test_mutation("lease_wait", 1000, true);
+    }
+}
+
+int tap_run(void)
+{
+    bool slow = getenv("Q_SANITIZED") != NULL;
+    bool is_short = getenv("Q_SHORT") != NULL;
+
+    test_seeds(slow ? 100 : is_short ? 500 : 1600);
+    test_several(slow ? 30 : is_short ? 100 : 400);
+    test_ride();
+    test_determinism(1, slow ? 10 : 60);
+    test_canon(slow || is_short ? 83 : 7);
+    if (!slow) { /* mutations test the checkers, for which one build is enough */
+        test_mutations(is_short);
     }
     (void)printf("1..%u\n", tests_run);
     return tests_failed == 0 ? 0 : 1;

@@ -97,8 +97,6 @@ static void fill(const struct split *split, uint32_t group, struct view_partitio
 
 void split_to_view(const struct split *split, struct split_view *out)
 {
-    bool done[SPLIT_GROUPS_MAX] = {false};
-
     memset(out, 0, sizeof(*out));
     out->config.ids = out->config_ids;
     for (uint32_t i = 0; i < split->node_count; i++)
@@ -109,25 +107,16 @@ void split_to_view(const struct split *split, struct split_view *out)
                               .keep_active_partition = split->keep_active_partition,
                               .recovering = split->recovering,
                               .partitions = out->partitions};
-    for (;;) {
-        size_t n = out->view.partition_count;
-        uint32_t next = split->group_count;
-        struct view_partition best = {.lowest_reporting = UINT32_MAX};
-        uint32_t scratch[SPLIT_NODES_MAX];
+    for (uint32_t group = 0; group < split->group_count; group++) {
+        struct view_partition one;
+        size_t at = out->view.partition_count;
 
-        for (uint32_t group = 0; group < split->group_count; group++) {
-            struct view_partition one;
-
-            fill(split, group, &one, scratch);
-            if (done[group] || one.reporting == 0 || one.lowest_reporting >= best.lowest_reporting)
-                continue;
-            best = one;
-            next = group;
-        }
-        if (next == split->group_count)
-            return;
-        done[next] = true;
-        fill(split, next, &out->partitions[n], out->ids[n]);
+        fill(split, group, &one, out->ids[group]);
+        if (one.reporting == 0)
+            continue;
+        for (; at > 0 && out->partitions[at - 1].lowest_reporting > one.lowest_reporting; at--)
+            out->partitions[at] = out->partitions[at - 1];
+        out->partitions[at] = one;
         out->view.partition_count++;
     }
 }

@@ -235,7 +235,11 @@ static void a_restart_does_not_give_the_name_away(void **state)
 /* ---- every order --------------------------------------------------------------------------------------- */
 
 #define NODES 5
+#ifdef Q_SANITIZED
+#define STEPS 5 /* two more take half a minute */
+#else
 #define STEPS 7
+#endif
 
 static const unsigned identity_of[NODES] = {NONE, A, A, B, B};
 

@@ -88,7 +88,8 @@ def certificates_path(scratch):
     return scratch / "certificates"
 
 
-def _compile(source, target, *options):
+def compile_c(source, target, *options):
+    """Compile one file of this folder."""
     done = subprocess.run([os.environ.get("CC", "cc").split()[0], "-std=gnu17", "-O2", "-Wall", "-o", target, HERE / source,
                            *options], capture_output=True, text=True, check=False)
     if done.returncode != 0:
@@ -98,10 +99,10 @@ def _compile(source, target, *options):
 def prepare(scratch, flavour="ours"):
     """Compile the tests' own programs and make the certificates, with our tools or the packaged ones; call it inside the
     sandbox."""
-    _compile("quorum-watcher.c", watcher_path(scratch), "-lvotequorum")
-    _compile("stall-witness.c", witness_path(scratch), "-lpthread")
-    _compile("cpg-client.c", cpg_client_path(scratch), "-lcpg")
-    _compile("clock-shift.c", clock_shift_path(scratch), "-shared", "-fPIC")
+    compile_c("quorum-watcher.c", watcher_path(scratch), "-lvotequorum")
+    compile_c("stall-witness.c", witness_path(scratch), "-lpthread")
+    compile_c("cpg-client.c", cpg_client_path(scratch), "-lcpg")
+    compile_c("clock-shift.c", clock_shift_path(scratch), "-shared", "-fPIC")
     certificates_path(scratch).mkdir()
     tools = certs.Tools(program("corosync-qnetd-certutil", flavour), program("corosync-qdevice-net-certutil", flavour))
     certs.make(certificates_path(scratch), scratch / "ca", tools)
