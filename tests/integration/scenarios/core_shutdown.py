@@ -41,7 +41,7 @@ REQUEST, REGARDLESS, IMMEDIATE = "0", "1", "2"
 OK, BUSY = "1", "10"
 
 
-class _Voter:
+class Voter:
     def __init__(self, node, reply):
         self.process = node.host.start(["/usr/bin/python3", "-c", _VOTER, reply], log="voter")
         self.wait("tracks 1")
@@ -63,7 +63,7 @@ def _ask(node, flags):
 
 
 def _round(node, replies):
-    voters = [_Voter(node, reply) for reply in replies]
+    voters = [Voter(node, reply) for reply in replies]
     answer = _ask(node, REQUEST)
     for voter, reply in zip(voters, replies, strict=True):
         voter.wait("asked 0" if reply == "silent" else "replied 1")
@@ -80,7 +80,7 @@ def _act(cluster, flavour):
         said[f"{replies}"] = _round(node, replies)
         check_equal(said[f"{replies}"][0], (BUSY, "silent" in replies), f"{flavour}: a shutdown with {replies}")
     for replies, flags in ((("yes", "yes"), REQUEST), (("no", "yes"), REGARDLESS), (("no", "silent"), REGARDLESS), (("no",), IMMEDIATE)):
-        voters = [_Voter(node, reply) for reply in replies]
+        voters = [Voter(node, reply) for reply in replies]
         answer = _ask(node, flags)
         check_equal(answer, (OK, "silent" in replies), f"{flavour}: a shutdown with {replies}, flags {flags}")
         said[f"{replies} {flags}"] = answer, node.corosync.wait(SETTLED_S)

@@ -16,6 +16,7 @@ from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from . import register
+from .core_shutdown import Voter
 from .core_twins import Follower
 
 SETTLED_S = 20
@@ -272,6 +273,37 @@ def _tools(core):
     return run
 
 
+def _end_nodes(cluster, flavour):
+    """Node 1 kills node 2, and then shuts itself down against the will of a client. Returns what the tool said and how the cores ended."""
+    one, two = cluster.nodes.values()
+    tool = f"{_folder(flavour)}/corosync-cfgtool"
+    one.start_corosync()
+    two.start_corosync()
+    cluster.wait_belief(1, [1, 2])
+    wait_for("the end of the synchronisation", lambda: not _synchronising(one), SETTLED_S)
+    killed = repr(one.host.run([tool, "-k", "2"])), two.corosync.wait(SETTLED_S)
+    two.watch.update().died(now_ns())
+    wait_for("node 1 alone", lambda: one.watch.update().members == {1}, SETTLED_S)
+    wait_for("the end of the synchronisation", lambda: not _synchronising(one), SETTLED_S)
+    Voter(one, "no")
+    refused = one.host.run([tool, "-H"])
+    forced = repr(one.host.run([tool, "-H", "--force"])), one.corosync.wait(SETTLED_S)
+    one.watch.update().died(now_ns())
+    return (refused.status, refused.out, refused.err), killed, forced
+
+
+def _ending(core):
+    def run(lab):
+        cluster = lab.cluster(start=False, device=False, cores={1: core, 2: core})
+        packaged, ours = (_end_nodes(cluster, flavour) for flavour in ("packaged", "ours"))
+        # The packaged tool ends with 0 although the node keeps running.
+        check(_same("-H", (1, *packaged[0][1:]), ours[0]), f"a refused shutdown: {packaged[0]}, but ours says {ours[0]}")
+        check_equal(ours[1:], packaged[1:], "a killed node and a forced shutdown")
+    return run
+
+
 for _core in ("packaged", "ours"):
+    register(f"core_tools_end_nodes_{_core}", f"corosync-cfgtool -k, -H and -H --force do the same as the packaged tool over the {_core} core.",
+             _ending(_core))
     register(f"core_tools_{_core}", f"Our tools and the packaged ones say the same over the {_core} core: quorate or not, with and "
              "without a device's vote, while it synchronises, and where no core runs.", _tools(_core))
