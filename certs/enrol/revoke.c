@@ -29,7 +29,7 @@ static enum q_err choose_identity(const struct revoke_params *params, const stru
     if (err == Q_OK && !known)
         fprintf(stderr,
                 "Note: this arbiter knows no cluster \"%s\" with the identity %s; its certificates, if there "
-                "are any, are revoked all the same.\n",
+                "are any, are still revoked.\n",
                 params->cluster, params->identity);
     return err == Q_ERR_NOT_FOUND ? Q_OK : err; /* those of the packaged flow have no identity */
 }

@@ -125,7 +125,7 @@ static enum q_err check_nothing_issued(const struct certs_folder *folder, struct
     return q_fail(
         why, Q_ERR_BUSY,
         "The certificates in %s are damaged: the authority that signed those on record is missing, or "
-        "its key is. Restore the folder from a backup. To begin anew, which locks out all nodes, "
+        "its key is. Restore the folder from a backup. To start over, which locks out all nodes, "
         "delete it first",
         folder->path);
 }

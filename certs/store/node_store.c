@@ -68,7 +68,7 @@ static enum q_err find_key(const struct certs_store *store, struct certs_identit
     if (err == Q_ERR_NOT_FOUND)
         return q_fail(why, err,
                       "The certificate does not belong to any key in %s: it answers a request that was made "
-                      "on another node, or for a database that has been made anew since. Make a new request "
+                      "on another node, or for a database that has been recreated since. Make a new request "
                       "here (-r) and have it signed.",
                       store->folder.path);
     return err;
@@ -114,7 +114,7 @@ static enum q_err choose_authorities(const struct certs_place *place, const stru
         return q_fail(why, Q_ERR_BUSY,
                       "The authority in the file is not the one that %s trusts: the file is for another "
                       "arbiter, or the "
-                      "arbiter's certificates have been made anew. In the latter case remove that "
+                      "arbiter's certificates have been recreated. In the latter case remove that "
                       "directory and begin again "
                       "with -i.",
                       place->dir);

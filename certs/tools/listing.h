@@ -19,7 +19,7 @@ struct json_t;
 struct listing {
     struct json_t *array; /* NULL: text */
     int64_t now;
-    const struct revocations *revoked; /* borrowed; NULL: nobody says who is */
+    const struct revocations *revoked; /* borrowed; NULL: there is no list */
     /* those listed, borrowed; NULL: none. By them issuers are told apart */
     const STACK_OF(X509) * authorities;
     bool any;

@@ -160,7 +160,7 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
     if (err != Q_OK)
         return q_fail(
             p->why, err,
-            "%s. If the arbiter's certificates have been made anew, this node needs its new authority: begin "
+            "%s. If the arbiter's certificates have been recreated, this node needs its new authority: begin "
             "again with -i, or --join.",
             tls_channel_error(&p->stream.channel));
     snprintf(p->result->tls_version, sizeof(p->result->tls_version), "%s",

@@ -540,8 +540,8 @@ int main(int argc, char **argv)
         return run_checks(&call);
     default:
         usage(argv[0]);
-        /* Front ends run it without anything to see whether it is there; one that forgot the operation shall
-         * not "succeed". */
+        /* Front ends run it without arguments to see whether it exists; a command that lacks only the
+         * operation must fail. */
         return call.common.operation == 'h' || argc == 1 ? TOOL_OK : TOOL_FAILED;
     }
 }

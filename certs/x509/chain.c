@@ -58,7 +58,7 @@ static const char *remedy(int code)
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
         return " (field issuer: an authority of this name is trusted here, but another one signed it). The "
                "arbiter's "
-               "certificates have probably been made anew: begin again with its qnetd-cacert.crt";
+               "certificates have probably been recreated: begin again with its qnetd-cacert.crt";
     case X509_V_ERR_INVALID_PURPOSE:
         return " (field extendedKeyUsage or keyUsage)";
     case X509_V_ERR_CERT_HAS_EXPIRED:

@@ -15,7 +15,7 @@ struct process_usage {
     uint64_t resident_bytes; /* now */
 };
 
-/* False if the process has gone. */
+/* False if the process has ended. */
 bool process_usage_read(pid_t pid, struct process_usage *usage);
 
 /* Monotonic time in ns. */

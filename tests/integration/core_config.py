@@ -208,7 +208,7 @@ RELOADS = {
     "timers": replaced(("token: 1000", "token: 2000\ntoken_coefficient: 5\nmerge: 300\nsend_join: 5")),
     "fewer timers": replaced(("token: 1000", "")),
     "a bad timer": replaced(("token: 1000", "token: 5")),
-    "what is no number": replaced(("token: 1000", "token: x")),
+    "a token that is not a number": replaced(("token: 1000", "token: x")),
     "other keys of totem": with_totem("link_mode: active", "clear_node_high_bit: yes", "secauth: off", "nodeid: 7",
                                       "block_unlisted_ips: no", "knet_compression_model: zlib", "own: key"),
     "interface": with_totem("interface {\nknet_link_priority: 3\nmcastaddr: 239.1.1.1\n}"),

@@ -20,7 +20,7 @@ void arbiter_host_crash(struct arbiter_host *host, enum arbiter_crash kind);
 void arbiter_host_stop(struct arbiter_host *host);
 /* `with_clock`: as a virtual machine that its hypervisor pauses. */
 void arbiter_host_pause(struct arbiter_host *host, uint32_t duration_ms, bool with_clock);
-/* One of several has learned that its key is gone: it starts anew. */
+/* One of several has learned that its key is gone: it starts over. */
 void arbiter_host_restart(struct arbiter_host *host);
 /* While it is dead: what happens to its state. */
 void arbiter_host_lose_disk(struct arbiter_host *host);

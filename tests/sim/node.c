@@ -355,7 +355,7 @@ static void on_guard(const struct occurrence *occurrence)
     uint64_t until_ms;
 
     if (!node->up || node->boot != occurrence->b) {
-        return; /* votequorum has gone too */
+        return; /* votequorum has ended too */
     }
     if (node_frozen(node, &until_ms)) {
         schedule_add(&node->world->schedule, until_ms, on_guard, node, occurrence->a, occurrence->b, 0);

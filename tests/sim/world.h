@@ -274,7 +274,7 @@ struct arbiter_host {
     bool paused;
     uint64_t resume_ms;
     uint32_t life;            /* which incarnation */
-    uint64_t clock_offset_ms; /* its clock starts anew each time */
+    uint64_t clock_offset_ms; /* its clock restarts each time */
     uint64_t generation;      /* of connections */
     struct conn *slots[SIM_SLOTS_MAX];
 

@@ -63,7 +63,7 @@ void split_each(struct split *split, void (*visit)(struct split *split));
 /* Calls visit for each combination of heuristics of the reporting nodes. */
 void split_each_heuristics(struct split *split, void (*visit)(struct split *split));
 
-/* Calls visit for each tie-breaker: lowest, highest, each node, and one that is no node. */
+/* Calls visit for each tie-breaker: lowest, highest, each node, and one that is not a node. */
 void split_each_tie_breaker(struct split *split, void (*visit)(struct split *split));
 
 /* Calls visit with nobody, each group, one node of each group, and everybody as granted last; flag off and

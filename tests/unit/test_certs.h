@@ -23,7 +23,7 @@ struct test_cert {
     EVP_PKEY *key;
 };
 
-/* What a certificate shall be. Zero values are useful: RSA, valid for ten years from yesterday. */
+/* Describes a certificate. Zero values are useful: RSA, valid for ten years from yesterday. */
 struct test_cert_wish {
     const char *common_name;         /* NULL: no common name at all */
     size_t common_name_length;       /* 0: strlen */

@@ -426,7 +426,7 @@ static void all_agree(void **state)
     (void)out_answer(&driver, B, 9, 24, CS_ERROR_EXIST);
     send_u32(B, REPLY_SHUTDOWN, 1);
     (void)out_answer(&driver, B, 13, 24, CS_ERROR_OK);
-    send_u32(B, REPLY_SHUTDOWN, 77); /* once more, which is no second voice */
+    send_u32(B, REPLY_SHUTDOWN, 77); /* once more, which does not count twice */
     (void)out_answer(&driver, B, 13, 24, CS_ERROR_OK);
     send_u32(A, REPLY_SHUTDOWN, 1); /* was not asked */
     (void)out_answer(&driver, A, 13, 24, CS_ERROR_OK);

@@ -338,7 +338,7 @@ static void p10_ghosts_count_as_nodes(void **state)
     for (const struct member *member = driver_cluster(&d)->members; member != NULL; member = member->next)
         members++;
     assert_int_equal(members, 5);
-    driver_join(&d, 1, 3, LMS, "1,2,3,4,5"); /* who is known is let in */
+    driver_join(&d, 1, 3, LMS, "1,2,3,4,5"); /* a known node is admitted */
     assert_int_equal(driver_cluster(&d)->connected_count, 1);
     driver_fini(&d);
 }

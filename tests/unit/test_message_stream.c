@@ -58,7 +58,7 @@ static void an_end_without_goodbye_sends_nothing_more(void **state)
     close(peer);
 }
 
-/* It comes as fast as it is read: others have their turn all the same. */
+/* It comes as fast as it is read: others still get their turn. */
 static void an_endless_message_does_not_prolong_a_turn(void **state)
 {
     static const uint8_t endless[4096] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};

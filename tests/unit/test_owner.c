@@ -338,7 +338,7 @@ static void test_record_is_completed(void **state)
     assert_null(strstr(d.record, "incomplete"));
 }
 
-/* The node has gone while the store was asked. */
+/* The node disconnected while the store was asked. */
 static void test_nobody_waits(void **state)
 {
     (void)state;

@@ -121,7 +121,7 @@ static void another_arbiter_in_between_is_noticed(void **state)
     lock.directory_before.modified_ns++; /* it left nothing, but was there */
     assert_non_null(doubt(&marker, &lock));
     after_stop(&marker, &lock);
-    lock.directory_before.inode++; /* the directory was made anew */
+    lock.directory_before.inode++; /* the directory was recreated */
     assert_non_null(doubt(&marker, &lock));
 }
 

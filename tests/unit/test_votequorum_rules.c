@@ -75,7 +75,7 @@ struct rule_case {
     bool weighted;       /* node i has i votes instead of one */
     uint32_t device_votes;
     uint32_t own_flags;
-    bool allowed;        /* master wins, by our device, which may have gone since */
+    bool allowed;        /* master wins, by our device, which may have ended since */
     uint32_t peer_flags; /* of the lowest other voter */
     uint32_t own_expected;
     uint32_t quorum;

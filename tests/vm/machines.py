@@ -154,7 +154,7 @@ class Machine:
         status, output = self.run(text)
         journal = "" if status == 0 else self.run("journalctl --no-pager -n 25 -o cat")[1]
         if not check(status == 0, f"{self.name}: " + "; ".join(text.strip().splitlines()), f"status {status}\n{output}\n{journal}"):
-            raise Failure("somebody who does this is stuck here")
+            raise Failure("a user who follows these steps is stuck here")
         return output
 
     def says(self, text, *patterns):

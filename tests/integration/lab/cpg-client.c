@@ -20,7 +20,7 @@
  *   quiet                                        nothing is sent any more
  *   error <call> <cs_error>                       other than "try again", and than those of a core that has
  *   gone
- *   down                                          the core has gone
+ *   down                                          the core has ended
  *   left                                          in order, after the last change
  */
 #define _GNU_SOURCE /* ppoll */

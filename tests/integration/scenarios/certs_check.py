@@ -91,7 +91,7 @@ def certs_check(lab):
     hands.qnetd("ours", "-i")
     hands.arbiter.start()
     check("new authority" in node_check()["TLS"], "another authority at the arbiter")
-    wait_for("the plain status of the arbiter to tell of its nodes", lambda: "refused in the last" in hands.arbiter.tool("-s").out, 30)
+    wait_for("the plain status of the arbiter to mention its nodes", lambda: "refused in the last" in hands.arbiter.tool("-s").out, 30)
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
     check("corosync-qdevice-net-certutil --check tells what to do" in found["clients"], f"nodes that the arbiter turns away: {found}")
     seen_from_outside(arbiter, f"{ARBITER_DB}/key4.db").chmod(0o600)

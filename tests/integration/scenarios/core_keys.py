@@ -60,7 +60,7 @@ def _keys_take_effect(lab):
     check(one.host.run(ask).status != 0, "a stranger is let in")
     _set(one, f"uidgid.uid.{NOBODY}", "u8", "1")
     result = one.host.run(ask)
-    check(result.status == 0, f"who was let in is refused: {result}")
+    check(result.status == 0, f"an admitted user is refused: {result}")
 
     before = _ring_id(one)
     _set(one, "runtime.force_gather", "str", "yes")

@@ -176,7 +176,7 @@ def _check_keys(node):
 
 
 def _check_monitors(monitors):
-    """Both have told of the node's last state, and of the same."""
+    """Both have printed the node's last state, and they agree."""
     for monitor in monitors:
         wait_for(f"the whole status from {monitor.line}",
                  lambda monitor=monitor: re.search(r"Nodes: +1\n.*\(local\)\n[ \d]+Qdevice\n\n\Z", monitor.process.text(), re.DOTALL), SETTLED_S)

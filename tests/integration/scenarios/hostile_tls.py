@@ -281,7 +281,7 @@ def _gets_in(siege, patience_s):
 
 @scenario(ours_only=True)
 def hostile_neighbour(lab):
-    """Handshakes from a node's own address, always more than are served within the node's patience: the node gets in all the same."""
+    """Handshakes from a node's own address, always more than are served within the node's patience: the node still gets in."""
     siege = Siege(lab, "-s", "req", "-S", "max_handshakes=60")
     with _Neighbours(siege, 400):
         siege.served("while the flood comes from another address")

@@ -190,7 +190,7 @@ def hooks_in_order(lab):
     check_equal(told("link")[:4], ["link_down", "link_up"] * 2, "what happened to the link")
     check_equal(one.host.path("log", "hung").read_text(encoding="ascii").split()[0], events.read_text(encoding="utf-8").split()[0],
                 "what the hook that hangs was told")
-    check(not one.host.path("log", "wrong").exists(), "what is no hook was run")
+    check(not one.host.path("log", "wrong").exists(), "a file that is not a hook was run")
 
 
 def _secrets(host):
