@@ -59,7 +59,7 @@ def debian_trees():
 
 
 def check(good, name, detail=""):
-    print(("ok - " if good else "not ok - ") + name, flush=True)
+    print(("ok - " if good else "not ok - ") + name + "\n", end="", flush=True)  # in one piece: threads call this
     if not good:
         for line in str(detail).splitlines():
             print("# " + line)

@@ -1,0 +1,51 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The five commands of docs/several-arbiters.md, taken from its text: each of the three machines gets a member of etcd and an arbiter."""
+import concurrent.futures
+import shutil
+
+from machines import BOOT, HOSTS, SSH, Machine, allow_ssh, reboot, run_play
+from trees import PACKAGES, base, blocks, ours_depend
+
+
+def tree():
+    return base("etcd", BOOT + SSH + ours_depend(), ["libcurl4", "etcd-server", "etcd-client", "openssl", "rsync"])
+
+
+def follow(machine, step):
+    """Run that step of the document, with the addresses of these machines."""
+    commands = blocks("docs/several-arbiters.md")["sh", step].replace("ME=10.0.0.1", f"ME={HOSTS[machine.name]}")
+    for number, address in enumerate(HOSTS.values(), 1):
+        commands = commands.replace(f"10.0.0.{number}", address)
+    machine.play(commands.replace("apt install", "apt install -y"))
+
+
+def wait_group(hosts):
+    """Each of these arbiters lists exactly these, and has no warning."""
+    for host in hosts:
+        host.wait_says("corosync-qnetd-tool -s", r"^etcd:.*answers in", rf"^etcd:.*\n(Arbiter .*\n){{{len(hosts)}}}(?!Arbiter)", r"(?s)\A(?!.*Warning)")
+
+
+def play(machines):
+    for name in HOSTS:
+        machines[name] = Machine("several", name, tree(), config=None)
+        shutil.copy(next(PACKAGES.glob("quorate-arbiter_*.deb")), machines[name].tree / "root")
+    hosts = list(machines.values())
+    reboot(hosts)
+    allow_ssh(hosts)
+    for host in hosts:
+        follow(host, "install")
+    follow(hosts[0], "certificate")
+    follow(hosts[0], "copy")
+    with concurrent.futures.ThreadPoolExecutor(len(hosts)) as pool:  # the first member waits for the second
+        list(pool.map(lambda host: follow(host, "etcd"), hosts))
+    for host in hosts:
+        follow(host, "arbiter")
+    wait_group(hosts)
+    reboot(hosts)
+    wait_group(hosts)
+    hosts[0].end()
+    wait_group(hosts[1:])
+
+
+run_play(tree, play)
