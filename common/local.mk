@@ -69,6 +69,8 @@ libshell_a_SOURCES = \
 	common/file.h \
 	common/log.c \
 	common/log.h \
+	common/log_writer.c \
+	common/log_writer.h \
 	common/loop_timer.c \
 	common/loop_timer.h \
 	common/notify.c \

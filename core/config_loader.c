@@ -18,7 +18,7 @@
 
 static void cannot_read(struct conf_report *report, const char *path, const char *reason)
 {
-    conf_report_add(report, CONF_ERROR, CONF_STAGE_READ, (struct conf_place){.file = NULL}, NULL,
+    conf_report_add(report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){.file = NULL}, NULL,
                     "Can't read file %s: %s", path, reason);
 }
 
@@ -115,7 +115,7 @@ enum q_err config_load(struct config_loaded *loaded, const char *path, const str
     facts.compression_models = plugins->compression_models;
     err = host_facts_begin(&facts);
     if (err == Q_ERR_IO) {
-        conf_report_add(&loaded->report, CONF_ERROR, CONF_STAGE_READ, (struct conf_place){.file = NULL}, NULL,
+        conf_report_add(&loaded->report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){.file = NULL}, NULL,
                         "Can't find out this host's name and addresses: %s", strerror(errno));
         err = Q_ERR_INVALID;
     }

@@ -12,7 +12,7 @@
 #include "common/log.h"
 #include "common/notify.h"
 #include "core/config/config_start.h"
-#include "core/log/logging.h"
+#include "core/logging.h"
 #include "core/node_internal.h"
 #include "core/scheduling.h"
 
@@ -37,12 +37,12 @@ static void every(struct core_daemon *daemon, uint64_t interval_ms, qb_loop_time
     qb_loop_timer_handle handle;
 
     if (qb_loop_timer_add(daemon->loop, QB_LOOP_MED, interval_ms * MS_TO_NS, daemon, on_tick, &handle) != 0)
-        logging_line(LOGGING_MAIN, LOG_ERR, "Cannot set a timer: out of memory");
+        log_line(LOG_ERR, "Cannot set a timer: out of memory");
 }
 
 static void on_log_tick(void *data)
 {
-    logging_flush();
+    log_flush();
     every(data, LOG_FLUSH_MS, on_log_tick);
 }
 
@@ -58,8 +58,7 @@ static int32_t on_stop_signal(int32_t signal_number, void *data)
 {
     struct core_daemon *daemon = data;
 
-    logging_line(LOGGING_MAIN, LOG_NOTICE, "Stopping: received signal %d (%s)", (int)signal_number,
-                 strsignal(signal_number));
+    log_line(LOG_NOTICE, "Stopping: received signal %d (%s)", (int)signal_number, strsignal(signal_number));
     notify_stopping();
     node_shut_down(&daemon->node);
     return 0;
@@ -89,7 +88,7 @@ static bool handle_signals(struct core_daemon *daemon)
 
 static int fail(int status, const char *why)
 {
-    logging_line(LOGGING_MAIN, LOG_CRIT, "%s", why);
+    log_line(LOG_CRIT, "%s", why);
     return status;
 }
 
@@ -113,8 +112,7 @@ static enum q_err load_when_names_resolve(const struct core_settings *settings, 
          err == Q_ERR_INVALID && loaded->report.transient_count == loaded->report.error_count; attempt++) {
         if (attempt % ATTEMPTS_PER_LINE == 0) {
             node_log_findings(&loaded->report);
-            logging_line(LOGGING_MAIN, LOG_WARNING,
-                         "Waiting for the name service: starting continues when it answers");
+            log_line(LOG_WARNING, "Waiting for the name service: starting continues when it answers");
         }
         notify_extend(NAMES_TIMEOUT_S);
         poll(NULL, 0, ATTEMPT_INTERVAL_MS);
@@ -137,7 +135,7 @@ static int read_configuration(const struct core_settings *settings, struct confi
     }
     if (logging_configure(&loaded->config.logging, &why) != Q_OK)
         return fail(EXIT_LOGGING, why.text);
-    logging_line(LOGGING_MAIN, LOG_NOTICE, "Quorate membership core %s starting up", PACKAGE_VERSION);
+    log_line(LOG_NOTICE, "Quorate membership core %s starting up", PACKAGE_VERSION);
     node_log_findings(&loaded->report); /* warnings */
     if (chdir(loaded->config.system.state_dir) == 0)
         return 0;
@@ -197,7 +195,7 @@ int core_daemon_run(struct core_daemon *daemon)
         on_watchdog_tick(daemon);
     node_run(&daemon->node);
     qb_loop_run(daemon->loop);
-    logging_line(LOGGING_MAIN, LOG_NOTICE, "Left the ring in an orderly way: exiting");
+    log_line(LOG_NOTICE, "Left the ring in an orderly way: exiting");
     return daemon->node.exit_status;
 }
 
@@ -230,7 +228,7 @@ int core_daemon_test_configuration(const struct core_settings *settings)
         char text[CONF_FINDING_TEXT_SIZE];
 
         conf_finding_text(&loaded->report.items[i], text, sizeof(text));
-        fprintf(stderr, "%s%s\n", loaded->report.items[i].severity == CONF_WARNING ? "warning: " : "", text);
+        fprintf(stderr, "%s%s\n", loaded->report.items[i].severity == LOG_WARNING ? "warning: " : "", text);
     }
     status = err == Q_OK && loaded->report.error_count == 0 ? 0 : exit_status_of(loaded);
     config_loaded_fini(loaded);

@@ -19,7 +19,7 @@
 #include "core/closer.h"
 #include "core/ipc_server_internal.h"
 #include "core/ipc_watch.h"
-#include "core/log/logging.h"
+#include "common/log.h"
 #include "core/services/ipc_wire.h"
 
 #define RETRY_MS_MIN 1 /* a ring of 1 MiB each: as fast as any client reads */
@@ -155,9 +155,8 @@ static void on_doom_job(void *data)
 /* Later, since libqb may be working on this connection now. */
 static void doom(struct ipc_server *server, struct ipc_connection *connection, const char *why)
 {
-    logging_line(LOGGING_MAIN, LOG_WARNING,
-                 "Client %s (process %" PRIu32 ") of service %s is disconnected: %s",
-                 connection->process_name, connection->pid, service_names[connection->service], why);
+    log_line(LOG_WARNING, "Client %s (process %" PRIu32 ") of service %s is disconnected: %s",
+             connection->process_name, connection->pid, service_names[connection->service], why);
     connection->doomed = true;
     clear_queues(connection);
     if (!server->job_is_set && qb_loop_job_add(server->loop, QB_LOOP_MED, server, on_doom_job) == 0)

@@ -14,7 +14,7 @@
 
 #include "common/qb_listener.h"
 #include "core/closer.h"
-#include "core/log/logging.h"
+#include "common/log.h"
 
 #define PRIORITY QB_LOOP_MED
 

@@ -179,10 +179,8 @@ libcore_a_SOURCES = \
 	core/ipc_watch.h \
 	core/closer.c \
 	core/closer.h \
-	core/log/log_writer.c \
-	core/log/log_writer.h \
-	core/log/logging.c \
-	core/log/logging.h \
+	core/logging.c \
+	core/logging.h \
 	core/node.c \
 	core/node.h \
 	core/node_actions.c \

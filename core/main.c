@@ -10,7 +10,7 @@
 
 #include "common/daemonize.h"
 #include "core/daemon.h"
-#include "core/log/logging.h"
+#include "core/logging.h"
 #include "core/settings.h"
 
 #define PROGRAM "corosync-core"
@@ -44,7 +44,7 @@ static int run(const struct core_settings *settings)
     logging_open(settings->foreground);
     status = core_daemon_start(&daemon, settings);
     if (status == 0) {
-        logging_start_completed();
+        log_start_completed();
         daemonize_completed();
         status = core_daemon_run(&daemon);
     }

@@ -11,14 +11,14 @@
 
 #include "common/clock.h"
 #include "core/config/votequorum_config.h"
-#include "core/log/logging.h"
+#include "core/logging.h"
 #include "core/node_internal.h"
 
 #define TIMER_REST_MS 20 /* the least interval between postponements of the timer */
 
 void node_die(int status, const char *why)
 {
-    logging_line(LOGGING_MAIN, LOG_CRIT, "%s", why);
+    log_line(LOG_CRIT, "%s", why);
     logging_close();
     _exit(status);
 }

@@ -5,7 +5,7 @@
 
 #include "common/notify.h"
 #include "core/client_file.h"
-#include "core/log/logging.h"
+#include "core/logging.h"
 #include "core/node_internal.h"
 
 #define TEXT_SIZE 512
@@ -112,8 +112,7 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
         unlink_file(node, item->conn, text);
         break;
     case OUTBOX_READY:
-        logging_line(LOGGING_MAIN, LOG_NOTICE,
-                     "Completed service synchronization, ready to provide service.");
+        log_line(LOG_NOTICE, "Completed service synchronization, ready to provide service.");
         notify_ready();
         break;
     case OUTBOX_LEAVE:
@@ -122,6 +121,11 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
 }
 
 /* ---- the services ---- */
+
+static const enum logging_subsystem subsystems[] = {
+    [SERVICE_CMAP] = LOGGING_CMAP,     [SERVICE_CFG] = LOGGING_CFG,          [SERVICE_CPG] = LOGGING_CPG,
+    [SERVICE_QUORUM] = LOGGING_QUORUM, [SERVICE_VOTEQUORUM] = LOGGING_VOTEQ, [SERVICE_TOTEM] = LOGGING_TOTEM,
+    [SERVICE_SYNC] = LOGGING_SYNC,     [SERVICE_MAIN] = LOGGING_MAIN};
 
 static void carry_out_service(struct node *node, const struct outbox_item *item)
 {
@@ -137,7 +141,7 @@ static void carry_out_service(struct node *node, const struct outbox_item *item)
         ipc_server_send(node->ipc, item->conn, IPC_EVENT, head, item->head_size, item->body, item->body_size);
         break;
     case OUTBOX_NOTE:
-        logging_line(logging_of_service(item->service), item->priority, "%.*s", (int)item->head_size,
+        logging_line(subsystems[item->service], item->priority, "%.*s", (int)item->head_size,
                      (const char *)head);
         break;
     case OUTBOX_TASK:

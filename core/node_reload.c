@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "core/config/config_reload.h"
-#include "core/log/logging.h"
+#include "core/logging.h"
 #include "core/node_internal.h"
 
 void node_log_findings(const struct conf_report *report)
@@ -12,12 +12,10 @@ void node_log_findings(const struct conf_report *report)
         char text[CONF_FINDING_TEXT_SIZE];
 
         conf_finding_text(&report->items[i], text, sizeof(text));
-        logging_line(LOGGING_MAIN, report->items[i].severity == CONF_ERROR ? LOG_ERR : LOG_WARNING, "%s",
-                     text);
+        log_line(report->items[i].severity, "%s", text);
     }
     if (report->left_out > 0)
-        logging_line(LOGGING_MAIN, LOG_WARNING, "%zu more problems in the configuration are not shown",
-                     report->left_out);
+        log_line(LOG_WARNING, "%zu more problems in the configuration are not shown", report->left_out);
 }
 
 /* ---- reload ---- */
@@ -34,7 +32,7 @@ static enum q_err apply(struct node *node, const struct core_config *next, bool 
     *crypto_differs = transport_crypto_differs(node->transport, next);
     err = transport_reconfigure(node->transport, next, why);
     if (err != Q_OK && logging_configure(&node->config->config.logging, &undo_why) != Q_OK)
-        logging_line(LOGGING_MAIN, LOG_ERR, "Logging cannot continue as before: %s", undo_why.text);
+        log_line(LOG_ERR, "Logging cannot continue as before: %s", undo_why.text);
     return err;
 }
 
@@ -55,7 +53,7 @@ static enum q_err prepare(struct node *node, struct config_loaded *next, bool *c
         return err;
     err = apply(node, &next->config, crypto_differs, why);
     if (err != Q_OK)
-        logging_line(LOGGING_MAIN, LOG_ERR, "%s", why->text);
+        log_line(LOG_ERR, "%s", why->text);
     return err;
 }
 
@@ -78,15 +76,14 @@ static void reload_one(struct node *node)
         config_loaded_fini(node->config);
         free(node->config);
         node->config = next;
-        logging_line(LOGGING_MAIN, LOG_NOTICE, "The configuration has been reloaded");
+        log_line(LOG_NOTICE, "The configuration has been reloaded");
         return;
     }
     event.u.reloaded.reason = why.text;
     node_step(node, &event);
     config_loaded_fini(next);
     free(next);
-    logging_line(LOGGING_MAIN, LOG_ERR,
-                 "The new configuration was refused: the previous one stays in effect");
+    log_line(LOG_ERR, "The new configuration was refused: the previous one stays in effect");
 }
 
 void node_reload(struct node *node)
@@ -119,7 +116,7 @@ static void apply_to_logging(struct node *node)
     err = core_config_read_logging(&scratch, stack_keys(node->stack), &report);
     node_log_findings(&report);
     if (err == Q_OK && logging_configure(&scratch.logging, &why) != Q_OK)
-        logging_line(LOGGING_MAIN, LOG_ERR, "Logging continues unchanged: %s", why.text);
+        log_line(LOG_ERR, "Logging continues unchanged: %s", why.text);
     core_config_fini(&scratch);
     conf_report_fini(&report);
 }

@@ -14,7 +14,7 @@
 
 #include "common/real_time.h"
 #include "core/config/config_start.h"
-#include "core/log/logging.h"
+#include "common/log.h"
 
 static void set_nice(const char *priority)
 {
@@ -31,8 +31,7 @@ static void set_nice(const char *priority)
     if (nice_value == 0)
         return;
     if (setpriority(PRIO_PROCESS, 0, nice_value) != 0)
-        logging_line(LOGGING_MAIN, LOG_WARNING, "Could not set priority %d: %s", (int)nice_value,
-                     strerror(errno));
+        log_line(LOG_WARNING, "Could not set priority %d: %s", (int)nice_value, strerror(errno));
 }
 
 void scheduling_apply(const struct core_system *settings)
@@ -68,15 +67,13 @@ void scheduling_lock_memory(void)
     struct rlimit unlimited = {RLIM_INFINITY, RLIM_INFINITY};
 
     if (setrlimit(RLIMIT_MEMLOCK, &unlimited) != 0 && !may_lock_all()) {
-        logging_line(LOGGING_MAIN, LOG_WARNING,
-                     "Could not increase RLIMIT_MEMLOCK, not locking memory: %s (%d)", strerror(errno),
-                     errno);
+        log_line(LOG_WARNING, "Could not increase RLIMIT_MEMLOCK, not locking memory: %s (%d)",
+                 strerror(errno), errno);
         return;
     }
     /* Later mappings are locked page by page on first use: thread stacks and client buffers are mostly
      * empty. */
     if (mlockall(MCL_CURRENT) != 0 || mlockall(MCL_FUTURE | MCL_ONFAULT) != 0)
-        logging_line(LOGGING_MAIN, LOG_WARNING,
-                     "Could not lock memory of service to avoid page faults: %s (%d)", strerror(errno),
-                     errno);
+        log_line(LOG_WARNING, "Could not lock memory of service to avoid page faults: %s (%d)",
+                 strerror(errno), errno);
 }

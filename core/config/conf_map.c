@@ -112,8 +112,8 @@ static void fail(struct map_reading *r, const char *key, const char *advice, con
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    conf_report_add(r->report, CONF_ERROR, CONF_STAGE_PARSER,
-                    (struct conf_place){r->file, r->reader.line, key}, advice, "%s", text);
+    conf_report_add(r->report, LOG_ERR, CONF_STAGE_PARSER, (struct conf_place){r->file, r->reader.line, key},
+                    advice, "%s", text);
 }
 
 /* ---- storing ---- */

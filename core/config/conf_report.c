@@ -38,14 +38,14 @@ static bool copy(char **to, const char *from)
     return *to != NULL;
 }
 
-void conf_report_add(struct conf_report *report, enum conf_severity severity, enum conf_stage stage,
-                     struct conf_place place, const char *advice, const char *format, ...)
+void conf_report_add(struct conf_report *report, int severity, enum conf_stage stage, struct conf_place place,
+                     const char *advice, const char *format, ...)
 {
     struct conf_finding finding = {.severity = severity, .stage = stage, .line = place.line};
     char text[CONF_FINDING_TEXT_SIZE];
     va_list arguments;
 
-    report->error_count += severity == CONF_ERROR;
+    report->error_count += severity == LOG_ERR;
     if (report->count == CONF_FINDINGS_MAX) {
         report->left_out++;
         return;
@@ -65,7 +65,7 @@ void conf_report_add(struct conf_report *report, enum conf_severity severity, en
 const struct conf_finding *conf_report_first_error(const struct conf_report *report)
 {
     for (size_t i = 0; i < report->count; i++)
-        if (report->items[i].severity == CONF_ERROR)
+        if (report->items[i].severity == LOG_ERR)
             return &report->items[i];
     return NULL;
 }
@@ -114,9 +114,9 @@ void conf_finding_text(const struct conf_finding *finding, char *text, size_t si
     bool has_place = finding->stage != CONF_STAGE_PARSER && finding->file != NULL;
 
     text[0] = '\0';
-    if (finding->severity == CONF_ERROR && finding->stage == CONF_STAGE_PARSER)
+    if (finding->severity == LOG_ERR && finding->stage == CONF_STAGE_PARSER)
         append(text, size, "parser error: %s:%u: ", finding->file, finding->line);
-    else if (finding->severity == CONF_ERROR &&
+    else if (finding->severity == LOG_ERR &&
              (finding->stage == CONF_STAGE_LOGGING || finding->stage == CONF_STAGE_CHECK))
         append(text, size, "parse error in config: ");
     append(text, size, "%s", finding->text);

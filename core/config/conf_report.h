@@ -11,11 +11,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <syslog.h>
 
 #define CONF_FINDINGS_MAX 100 /* more are only counted */
 #define CONF_FINDING_TEXT_SIZE 2048
-
-enum conf_severity { CONF_WARNING, CONF_ERROR };
 
 /* How the packaged daemon words it, and with which status it ends (docs/spec/corosync-conf.md sections 1 and
  * 8). */
@@ -36,7 +35,7 @@ struct conf_place {
 };
 
 struct conf_finding {
-    enum conf_severity severity;
+    int severity; /* LOG_ERR or LOG_WARNING */
     enum conf_stage stage;
     uint32_t line;
     char *file, *key; /* or NULL */
@@ -57,9 +56,8 @@ void conf_report_init(struct conf_report *report);
 void conf_report_fini(struct conf_report *report);
 
 /* advice: a sentence, or NULL. */
-void conf_report_add(struct conf_report *report, enum conf_severity severity, enum conf_stage stage,
-                     struct conf_place place, const char *advice, const char *format, ...)
-    __attribute__((format(printf, 6, 7)));
+void conf_report_add(struct conf_report *report, int severity, enum conf_stage stage, struct conf_place place,
+                     const char *advice, const char *format, ...) __attribute__((format(printf, 6, 7)));
 
 /* NULL: no error. */
 const struct conf_finding *conf_report_first_error(const struct conf_report *report);

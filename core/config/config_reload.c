@@ -57,7 +57,7 @@ static const char *const swept_prefixes[] = {
 static void fail(struct conf_report *report, const struct conf_map *map, const char *key, const char *advice,
                  const char *text)
 {
-    conf_report_add(report, CONF_ERROR, CONF_STAGE_READ, conf_map_place(map, key), advice, "%s", text);
+    conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, key), advice, "%s", text);
 }
 
 /* ---- fixed keys ---- */
@@ -73,7 +73,7 @@ static enum q_err keep_fixed(struct conf_map *map, const struct cmap_store *live
     cmap_store_get(&map->keys, key, &next);
     if (cmap_value_equal(&now, &next))
         return Q_OK;
-    conf_report_add(report, CONF_WARNING, CONF_STAGE_READ, conf_map_place(map, key),
+    conf_report_add(report, LOG_WARNING, CONF_STAGE_READ, conf_map_place(map, key),
                     "it takes effect when the daemon is started again",
                     "Modified entry '%s' in corosync.conf cannot be changed at run-time", key);
     error = now.type == CMAP_NONE ? cmap_store_delete(&map->keys, key, NULL)

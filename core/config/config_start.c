@@ -31,7 +31,7 @@ static void check_priority(const struct core_config *config, const struct conf_m
     if (priority == NULL || strcmp(priority, "max") == 0 || strcmp(priority, "min") == 0 ||
         config_priority_number(priority, &number))
         return;
-    conf_report_add(report, CONF_ERROR, CONF_STAGE_READ, conf_map_place(map, "system.priority"),
+    conf_report_add(report, LOG_ERR, CONF_STAGE_READ, conf_map_place(map, "system.priority"),
                     "use max, min or a nice value", "Priority value %s is invalid", priority);
 }
 
@@ -43,7 +43,7 @@ static void check_netmtu(const struct core_config *config, const struct conf_map
     uint32_t netmtu = config->totem.netmtu;
 
     if (netmtu < TOTEM_NETMTU_MIN || netmtu > TOTEM_NETMTU_KNET)
-        conf_report_add(report, CONF_ERROR, CONF_STAGE_CHECK, conf_map_place(map, "totem.netmtu"), NULL,
+        conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(map, "totem.netmtu"), NULL,
                         "The netmtu parameter (%u) must be between %d and %d.", netmtu, TOTEM_NETMTU_MIN,
                         TOTEM_NETMTU_KNET);
 }
@@ -77,7 +77,7 @@ static void check_votequorum(const struct core_config *config, const struct conf
     report->no_memory |= err == Q_ERR_NO_MEMORY;
     for (size_t i = 0; complaints.texts[i] != NULL; i++)
         conf_report_add(
-            report, i == 0 && err == Q_ERR_INVALID ? CONF_ERROR : CONF_WARNING, CONF_STAGE_SERVICE,
+            report, i == 0 && err == Q_ERR_INVALID ? LOG_ERR : LOG_WARNING, CONF_STAGE_SERVICE,
             (struct conf_place){.file = conf_map_place(map, "quorum.provider").file, .key = "quorum"},
             i == 0 ? complaints.remedy : NULL, "%s", complaints.texts[i]);
     votequorum_settings_fini(&settings);
@@ -91,7 +91,7 @@ void config_start_check(const struct core_config *config, const struct conf_map 
     check_netmtu(config, map, report);
     check_priority(config, map, report);
     if (provider != NULL && strcmp(provider, "corosync_votequorum") != 0)
-        conf_report_add(report, CONF_ERROR, CONF_STAGE_SERVICE, conf_map_place(map, "quorum.provider"),
+        conf_report_add(report, LOG_ERR, CONF_STAGE_SERVICE, conf_map_place(map, "quorum.provider"),
                         "use corosync_votequorum, the only one there is", "Invalid quorum provider");
     else if (provider != NULL)
         check_votequorum(config, map, report);

@@ -58,8 +58,8 @@ bool config_number(const struct config_reading *r, const char *key, enum cmap_ty
     return cmap_store_number(r->keys, key, type, number);
 }
 
-static void add_finding(struct config_reading *r, enum conf_severity severity, enum conf_stage stage,
-                        const char *key, const char *advice, const char *format, va_list arguments)
+static void add_finding(struct config_reading *r, int severity, enum conf_stage stage, const char *key,
+                        const char *advice, const char *format, va_list arguments)
 {
     struct conf_place place = key == NULL ? (struct conf_place){.file = NULL} : conf_map_place(r->map, key);
     char text[CONF_FINDING_TEXT_SIZE];
@@ -74,7 +74,7 @@ void config_fail(struct config_reading *r, enum conf_stage stage, const char *ke
     va_list arguments;
 
     va_start(arguments, format);
-    add_finding(r, CONF_ERROR, stage, key, advice, format, arguments);
+    add_finding(r, LOG_ERR, stage, key, advice, format, arguments);
     va_end(arguments);
 }
 
@@ -83,7 +83,7 @@ void config_warn(struct config_reading *r, const char *key, const char *advice, 
     va_list arguments;
 
     va_start(arguments, format);
-    add_finding(r, CONF_WARNING, CONF_STAGE_READ, key, advice, format, arguments);
+    add_finding(r, LOG_WARNING, CONF_STAGE_READ, key, advice, format, arguments);
     va_end(arguments);
 }
 

@@ -23,25 +23,22 @@ bool cpg_list_add(struct cpg *cpg, uint32_t node_id, uint32_t pid, enum cpg_reas
     return true;
 }
 
-void cpg_complain(struct cpg *cpg, struct cpg_complaints *complaints, const char *format, ...)
+void cpg_complain(struct cpg *cpg, struct log_budget *complaints, const char *format, ...)
 {
     char text[NOTE_SIZE];
     va_list arguments;
+    uint64_t left_out;
 
-    if (cpg->now_ms < complaints->next_ms) {
-        complaints->silent_count++;
+    if (!log_budget_take(complaints, 1, CPG_COMPLAINT_MS, cpg->now_ms, &left_out))
         return;
-    }
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    if (complaints->silent_count == 0)
+    if (left_out == 0)
         outbox_note(cpg->out, SERVICE_CPG, LOG_WARNING, "%s: ignored", text);
     else
         outbox_note(cpg->out, SERVICE_CPG, LOG_WARNING, "%s: ignored, and %" PRIu64 " others before", text,
-                    complaints->silent_count);
-    complaints->next_ms = cpg->now_ms + CPG_COMPLAINT_MS;
-    complaints->silent_count = 0;
+                    left_out);
 }
 
 /* ---- connections --------------------------------------------------------------------------------------- */

@@ -11,6 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/log_budget.h"
 #include "common/node_set.h"
 #include "core/config/name_tree.h"
 #include "core/services/cpg.h"
@@ -99,11 +100,6 @@ struct cpg_sync {
 /* One complaint of each kind per CPG_COMPLAINT_MS is logged, the others are counted. */
 #define CPG_COMPLAINT_MS 10000
 
-struct cpg_complaints {
-    uint64_t next_ms;
-    uint64_t silent_count;
-};
-
 struct cpg {
     uint32_t node_id;
     struct cpg_conn **conns; /* ascending by id; none that is gone */
@@ -117,7 +113,7 @@ struct cpg {
     uint64_t sequence; /* of what happens to members, to compare */
     uint64_t next_iteration;
     size_t iteration_bytes;
-    struct cpg_complaints peers, clients;
+    struct log_budget peers, clients;
     struct cpg_address *list; /* scratch: added or removed members */
     size_t list_count, list_capacity;
     /* during a step */
@@ -130,7 +126,7 @@ struct cpg {
 
 /* Resets a connection to UNJOINED, or frees it if it has ended. */
 void cpg_conn_unjoin(struct cpg *cpg, struct cpg_conn *conn);
-void cpg_complain(struct cpg *cpg, struct cpg_complaints *complaints, const char *format, ...)
+void cpg_complain(struct cpg *cpg, struct log_budget *complaints, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* ---- cpg_group.c --------------------------------------------------------------------------------------- */

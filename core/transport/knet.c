@@ -16,7 +16,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "core/log/logging.h"
+#include "common/log.h"
 #include "core/totem/wire.h"
 #include "core/transport/transport_internal.h"
 #include "core/transport/receive_batch.h"

@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 #include <qb/qbutil.h>
 
-#include "core/log/logging.h"
+#include "common/log.h"
 #include "core/transport/key_file.h"
 
 #define FORGET_MS 5000

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
-#include "core/log/logging.h"
+#include "common/log.h"
 
 #define LINES_AT_ONCE 5000 /* a few for each link when a large cluster starts */
 #define LINE_INTERVAL_MS 50

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "core/log/logging.h"
+#include "common/log.h"
 
 #define TICK_MS 1000
 #define FIRST_TICK 1 /* a successful measurement takes less than a second */

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "core/log/logging.h"
+#include "common/log.h"
 
 #define QUIET_MS 10000 /* between log lines about datagrams that could not be sent */
 
@@ -18,14 +18,12 @@ void send_batch_init(struct send_batch *batch)
 
 static void note_fault(struct send_batch *batch, int fault)
 {
-    uint64_t now_ms = clock_monotonic_ms();
+    uint64_t left_out;
 
-    if (now_ms < batch->quiet_until_ms)
-        return;
-    batch->quiet_until_ms = now_ms + QUIET_MS;
-    logging_line(LOGGING_TOTEM, LOG_WARNING,
-                 "transport: a datagram could not be sent and was dropped (%" PRIu64 " so far): %s",
-                 batch->dropped, strerror(fault));
+    if (log_budget_take(&batch->budget, 1, QUIET_MS, clock_monotonic_ms(), &left_out))
+        logging_line(LOGGING_TOTEM, LOG_WARNING,
+                     "transport: a datagram could not be sent and was dropped (%" PRIu64 " so far): %s",
+                     batch->dropped, strerror(fault));
 }
 
 void send_batch_flush(struct send_batch *batch)
@@ -39,7 +37,6 @@ void send_batch_flush(struct send_batch *batch)
         unsigned lost;
         if (sent > 0) {
             done += (unsigned)sent;
-            batch->sent += (unsigned)sent;
             continue;
         }
         if (sent < 0 && fault == EINTR)

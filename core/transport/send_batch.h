@@ -10,6 +10,8 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
+#include "common/log_budget.h"
+
 #define SEND_BATCH_MAX 64
 
 struct send_batch {
@@ -17,8 +19,8 @@ struct send_batch {
     struct iovec pieces[SEND_BATCH_MAX];
     struct mmsghdr messages[SEND_BATCH_MAX];
     unsigned count;
-    uint64_t sent, dropped;
-    uint64_t quiet_until_ms; /* when dropped datagrams may be logged again */
+    uint64_t dropped;
+    struct log_budget budget;
 };
 
 void send_batch_init(struct send_batch *batch);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/log/logging.h"
+#include "common/log.h"
 #include "core/totem/wire.h"
 #include "core/transport/ip_address.h"
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "core/log/logging.h"
+#include "common/log.h"
 #include "core/transport/ip_address.h"
 #include "core/transport/source_filter.h"
 #include "core/transport/udp_base.h"

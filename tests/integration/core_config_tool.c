@@ -38,7 +38,7 @@ static void print_findings(const struct conf_report *report)
     for (size_t i = 0; i < report->count; i++) {
         char text[CONF_FINDING_TEXT_SIZE];
         conf_finding_text(&report->items[i], text, sizeof(text));
-        fprintf(stderr, "%c %s\n", report->items[i].severity == CONF_ERROR ? 'E' : 'W', text);
+        fprintf(stderr, "%c %s\n", report->items[i].severity == LOG_ERR ? 'E' : 'W', text);
     }
 }
 

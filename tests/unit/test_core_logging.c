@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "core/log/log_writer.h"
-#include "core/log/logging.h"
+#include "common/log_writer.h"
+#include "core/logging.h"
 
 static char directory[64];
 

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Writes lines to files, and to whatever standard error leads to, from a thread of its own: a disk that is
- * busy, or a pipe that nobody reads, must not hold the token. Lines keep their order. Lines beyond
+ * busy, or a pipe that nobody reads, must not delay the token. Lines keep their order. Lines beyond
  * LOG_WRITER_MAX are dropped and counted, and the count is logged. One per process, owned by
- * core/log/logging.c; the thread has ordinary priority, so it is started before the process gets a higher
+ * common/log.c; the thread has ordinary priority, so it is started before the process gets a higher
  * one.
  */
-#ifndef QUORATE_CORE_LOG_LOG_WRITER_H
-#define QUORATE_CORE_LOG_LOG_WRITER_H
+#ifndef QUORATE_COMMON_LOG_WRITER_H
+#define QUORATE_COMMON_LOG_WRITER_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-#define LOG_WRITER_MAX (4u << 20) /* bytes that wait */
+#define LOG_WRITER_MAX (4u << 20) /* queued bytes */
 
-/* If the thread cannot be started, every line is written at once. */
+/* Until then, or if the thread cannot be started, every line is written at once. */
 void log_writer_start(void);
-/* Waits until all is written, for a second at most. */
+/* Waits until everything is written, for a second at most. */
 void log_writer_drain(void);
 /* The same, and ends the thread. */
 void log_writer_stop(void);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "core/log/log_writer.h"
+#include "common/log_writer.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -26,7 +26,7 @@ static struct {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t wanted, idle;
-    struct q_buf waiting; /* records; what follows is under the mutex too */
+    struct q_buf waiting; /* records; the mutex protects this and the following fields */
     uint64_t lost_count;
     bool stopping, busy;
 } state;
@@ -133,14 +133,14 @@ void log_writer_start(void)
     pthread_cond_init(&state.idle, NULL);
     pthread_attr_init(&attributes);
     (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
-    sigfillset(&all); /* signals are the loop's */
+    sigfillset(&all); /* the main thread handles signals */
     pthread_sigmask(SIG_SETMASK, &all, &before);
     state.running = pthread_create(&state.thread, &attributes, run, NULL) == 0;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     pthread_attr_destroy(&attributes);
 }
 
-/* Whether nothing waits any more. */
+/* Returns whether everything has been written. */
 static bool drain(void)
 {
     struct timespec until;
