@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/host_facts.h"
 
-#include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
@@ -18,6 +17,7 @@
 
 #include "common/options.h"
 #include "core/config/core_config.h"
+#include "core/transport/ip_address.h"
 #include "core/transport/key_file.h"
 
 #define ADDRESSES_MAX 64 /* of one name; more are left out */
@@ -27,19 +27,10 @@
 /* False: neither IPv4 nor IPv6. */
 static bool from_sockaddr(const struct sockaddr *sockaddr, struct conf_address *address)
 {
-    memset(address, 0, sizeof(*address));
-    if (sockaddr->sa_family == AF_INET) {
-        const struct sockaddr_in *in = (const struct sockaddr_in *)(const void *)sockaddr;
-        address->family = 4;
-        memcpy(address->bytes, &in->sin_addr, 4);
-        inet_ntop(AF_INET, address->bytes, address->text, sizeof(address->text));
-    } else if (sockaddr->sa_family == AF_INET6) {
-        const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)(const void *)sockaddr;
-        address->family = 6;
-        memcpy(address->bytes, &in6->sin6_addr, 16);
-        inet_ntop(AF_INET6, address->bytes, address->text, sizeof(address->text));
-    }
-    return address->family != 0;
+    if (!ip_address_from_sockaddr(sockaddr, address))
+        return false;
+    ip_address_format(address);
+    return true;
 }
 
 enum q_err host_facts_begin(struct conf_facts *facts)

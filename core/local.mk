@@ -222,11 +222,8 @@ libcore_a_SOURCES += \
 	core/transport/transport.h \
 	core/transport/transport_internal.h \
 	core/transport/udp.c \
-	core/transport/udp_base.c \
-	core/transport/udp_base.h \
 	core/transport/udp_socket.c \
-	core/transport/udp_socket.h \
-	core/transport/udpu.c
+	core/transport/udp_socket.h
 
 sbin_PROGRAMS += corosync-core
 corosync_core_SOURCES = core/main.c

@@ -5,10 +5,7 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-
-#define SET_CAPACITY_MIN 8
 
 socklen_t ip_address_to_sockaddr(const struct conf_address *address, uint16_t port, uint32_t interface_index,
                                  struct sockaddr_storage *storage)
@@ -86,101 +83,18 @@ enum q_err ip_address_find_interface(const struct conf_address *address, uint32_
     return Q_OK;
 }
 
-void ip_source_text(const struct sockaddr_storage *source, char text[INET6_ADDRSTRLEN])
+bool ip_address_from_sockaddr(const void *sockaddr, struct conf_address *address)
 {
-    text[0] = '\0';
-    if (source->ss_family == AF_INET || source->ss_family == AF_INET6)
-        inet_ntop(source->ss_family, bytes_of((const struct sockaddr *)(const void *)source), text,
-                  INET6_ADDRSTRLEN);
+    int family = ((const struct sockaddr *)sockaddr)->sa_family;
+
+    *address = (struct conf_address){.family = family == AF_INET ? 4 : family == AF_INET6 ? 6 : 0};
+    if (address->family != 0)
+        memcpy(address->bytes, bytes_of(sockaddr), family == AF_INET ? 4 : 16);
+    return address->family != 0;
 }
 
-/* ---- sets ---- */
-
-static size_t slot_of(const struct ip_set *set, const struct ip_set_entry *entry)
+void ip_address_format(struct conf_address *address)
 {
-    uint64_t hash = 0xcbf29ce484222325u;
-
-    for (size_t i = 0; i < sizeof(entry->bytes); i++)
-        hash = (hash ^ entry->bytes[i]) * 0x100000001b3u;
-    return (size_t)(hash ^ (hash >> 32)) & (set->capacity - 1);
-}
-
-static bool is_equal(const struct ip_set_entry *a, const struct ip_set_entry *b)
-{
-    return a->family == b->family && memcmp(a->bytes, b->bytes, sizeof(a->bytes)) == 0;
-}
-
-/* The entry itself, or the free place where it belongs. */
-static struct ip_set_entry *find(const struct ip_set *set, const struct ip_set_entry *entry)
-{
-    size_t slot = slot_of(set, entry);
-
-    while (set->entries[slot].family != 0 && !is_equal(&set->entries[slot], entry))
-        slot = (slot + 1) & (set->capacity - 1);
-    return &set->entries[slot];
-}
-
-static void entry_of_address(const struct conf_address *address, struct ip_set_entry *entry)
-{
-    memset(entry, 0, sizeof(*entry));
-    entry->family = address->family == 4 ? AF_INET : AF_INET6;
-    memcpy(entry->bytes, address->bytes, address->family == 4 ? 4 : 16);
-}
-
-static void entry_of_source(const struct sockaddr_storage *source, struct ip_set_entry *entry)
-{
-    const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)(const void *)source;
-
-    memset(entry, 0, sizeof(*entry));
-    entry->family = source->ss_family;
-    if (source->ss_family == AF_INET) {
-        memcpy(entry->bytes, bytes_of((const struct sockaddr *)(const void *)source), 4);
-    } else if (source->ss_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&in6->sin6_addr)) {
-        entry->family = AF_INET;
-        memcpy(entry->bytes, in6->sin6_addr.s6_addr + 12, 4);
-    } else if (source->ss_family == AF_INET6) {
-        memcpy(entry->bytes, &in6->sin6_addr, 16);
-    }
-}
-
-void ip_set_fini(struct ip_set *set)
-{
-    free(set->entries);
-    *set = (struct ip_set){0};
-}
-
-enum q_err ip_set_fill(struct ip_set *set, const struct conf_address *addresses, size_t count)
-{
-    struct ip_set filled = {.capacity = SET_CAPACITY_MIN};
-
-    while (filled.capacity < 2 * count)
-        filled.capacity *= 2;
-    filled.entries = calloc(filled.capacity, sizeof(filled.entries[0]));
-    if (filled.entries == NULL)
-        return Q_ERR_NO_MEMORY;
-    for (size_t i = 0; i < count; i++) {
-        struct ip_set_entry entry;
-        entry_of_address(&addresses[i], &entry);
-        *find(&filled, &entry) = entry;
-    }
-    ip_set_fini(set);
-    *set = filled;
-    return Q_OK;
-}
-
-bool ip_set_has(const struct ip_set *set, const struct sockaddr_storage *source)
-{
-    struct ip_set_entry entry;
-
-    entry_of_source(source, &entry);
-    return set->capacity > 0 && entry.family != 0 && find(set, &entry)->family != 0;
-}
-
-bool ip_address_is(const struct conf_address *address, const struct sockaddr_storage *source)
-{
-    struct ip_set_entry a, b;
-
-    entry_of_address(address, &a);
-    entry_of_source(source, &b);
-    return is_equal(&a, &b);
+    inet_ntop(address->family == 4 ? AF_INET : AF_INET6, address->bytes, address->text,
+              sizeof(address->text));
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Converts nodes' addresses for the kernel, finds the interface that has one, and provides sets of addresses
- * with constant-time lookup of a source. Used by the transports; sets are embedded and own their table.
+ * Converts nodes' addresses for the kernel and back, and finds the interface that has one. Used by the
+ * transports; keeps no state.
  */
 #ifndef QUORATE_CORE_TRANSPORT_IP_ADDRESS_H
 #define QUORATE_CORE_TRANSPORT_IP_ADDRESS_H
@@ -23,31 +23,15 @@ socklen_t ip_address_to_sockaddr(const struct conf_address *address, uint16_t po
                                  struct sockaddr_storage *storage);
 const char *ip_endpoint_text(const struct conf_address *address, uint16_t port,
                              char text[IP_ENDPOINT_TEXT_SIZE]);
-/* The address of a datagram's source without its port; "" if it is neither IPv4 nor IPv6. */
-void ip_source_text(const struct sockaddr_storage *source, char text[INET6_ADDRSTRLEN]);
+/* Family and bytes of a socket address, without the text. False, family 0: neither IPv4 nor IPv6. */
+bool ip_address_from_sockaddr(const void *sockaddr, struct conf_address *address);
+/* Fills in the text. */
+void ip_address_format(struct conf_address *address);
 
 /*
  * The interface that has the address: its index, and whether it is up. 0: none has. An address within the
- * network of a loopback interface is its own. Q_ERR_IO: the system does not tell.
+ * network of a loopback interface is its own. Q_ERR_IO: the interfaces cannot be listed.
  */
 enum q_err ip_address_find_interface(const struct conf_address *address, uint32_t *index, bool *is_up);
-
-struct ip_set_entry {
-    int family; /* AF_INET, AF_INET6; 0: free */
-    uint8_t bytes[16];
-};
-
-struct ip_set {
-    struct ip_set_entry *entries;
-    size_t capacity; /* a power of two, at least twice what is in it; 0: empty */
-};
-
-void ip_set_fini(struct ip_set *set);
-/* Replaces the content; on Q_ERR_NO_MEMORY nothing has changed. */
-enum q_err ip_set_fill(struct ip_set *set, const struct conf_address *addresses, size_t count);
-/* IPv4 in IPv6 counts as IPv4. */
-bool ip_set_has(const struct ip_set *set, const struct sockaddr_storage *source);
-
-bool ip_address_is(const struct conf_address *address, const struct sockaddr_storage *source);
 
 #endif

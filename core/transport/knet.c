@@ -5,13 +5,10 @@
  * fragmentation. A datagram's header says which node it is for; libknet's threads call back to read that.
  */
 #include <assert.h>
-#include <endian.h>
 #include <errno.h>
 #include <libknet.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -19,17 +16,13 @@
 #include "common/log.h"
 #include "core/totem/wire.h"
 #include "core/transport/transport_internal.h"
-#include "core/transport/receive_batch.h"
 #include "core/transport/knet_crypto.h"
 #include "core/transport/knet_links.h"
 #include "core/transport/knet_log.h"
 #include "core/transport/knet_rescue.h"
 #include "core/transport/knet_statistics.h"
-#include "core/transport/send_batch.h"
 
-#define BUDGET 128 /* datagrams of one wake-up */
 #define CHANNEL 0
-#define LOCAL_MTU 65535 /* of the link of this node to itself, as the packaged daemon says */
 #define MODELS_MAX 32
 
 struct knet {
@@ -42,8 +35,6 @@ struct knet {
     struct knet_links links;
     struct knet_rescue rescue;
     struct knet_crypto crypto;
-    struct receive_batch received;
-    struct send_batch batch;
     struct conf_address local[CORE_LINKS_MAX];   /* for status; family 0: no such link */
     struct knet_handle_compress_cfg compression; /* these as libknet has them */
     bool access_lists;
@@ -116,42 +107,34 @@ static int32_t on_reachable(int32_t fd, int32_t events, void *data)
     return 0;
 }
 
+static void on_datagram(void *context, const uint8_t *bytes, size_t size,
+                        const struct sockaddr_storage *source)
+{
+    const struct transport_handlers *handlers = context;
+
+    (void)source;
+    handlers->on_datagram(handlers->context, bytes, size, NULL);
+}
+
 static int32_t on_readable(int32_t fd, int32_t events, void *data)
 {
-    struct knet *k = data;
-    const struct transport_handlers *handlers = &k->transport.handlers;
-    struct received_datagram datagram;
-    unsigned count;
+    struct transport *transport = data;
 
     (void)events;
-    for (unsigned handled = 0; handled < BUDGET; handled += count) {
-        count = receive_batch_read(&k->received, fd);
-        while (receive_batch_take(&k->received, &datagram))
-            handlers->on_datagram(handlers->context, datagram.bytes, datagram.size, NULL);
-        if (count < RECEIVE_BATCH_MAX)
-            break;
-    }
+    receive_batch_serve(&transport->received, fd, on_datagram, &transport->handlers);
     return 0;
 }
 
 static void drain(struct transport *transport)
 {
-    struct knet *k = (struct knet *)transport;
-
-    receive_batch_drop(&k->received);
-    receive_batch_drain(k->data_fd);
+    receive_batch_drain(&transport->received, ((struct knet *)transport)->data_fd);
 }
 
 static void send_datagram(struct transport *transport, uint32_t target_node_id, const uint8_t *bytes,
                           size_t size)
 {
     assert(size >= TOTEM_HEADER_SIZE && totem_target_of(bytes) == target_node_id);
-    send_batch_add(&((struct knet *)transport)->batch, NULL, 0, bytes, size);
-}
-
-static void flush(struct transport *transport)
-{
-    send_batch_flush(&((struct knet *)transport)->batch);
+    send_batch_add(&transport->batch, NULL, 0, bytes, size);
 }
 
 /* ---- status and statistics ---- */
@@ -164,7 +147,7 @@ static void get_own_links(const struct knet *k, struct node_link_status *status)
 {
     struct link_status *own = &status->links[0];
     /* otherwise corosync-cfgtool has no other node from which to see which links exist */
-    bool is_alone = k->transport.node_count == 1;
+    bool is_alone = k->transport.nodes.count == 1;
 
     status->reachable = true;
     for (size_t i = 0; i < CORE_LINKS_MAX; i++) {
@@ -173,31 +156,15 @@ static void get_own_links(const struct knet *k, struct node_link_status *status)
         snprintf(status->links[i].source, sizeof(status->links[i].source), "%s", k->local[i].text);
     }
     own->enabled = own->connected = true;
-    own->mtu = LOCAL_MTU;
+    own->mtu = KNET_LINKS_LOCAL_MTU;
     snprintf(own->destination, sizeof(own->destination), "%s", k->local[0].text);
-}
-
-static void get_link(const struct knet *k, knet_node_id_t id, uint8_t number, struct link_status *link)
-{
-    struct knet_link_status values;
-
-    memset(&values, 0, sizeof(values));
-    if (knet_link_get_status(k->handle, id, number, &values, sizeof(values)) != 0)
-        return;
-    link->exists = true;
-    link->enabled = values.enabled != 0;
-    link->connected = values.connected != 0;
-    link->dynconnected = values.dynconnected != 0;
-    link->mtu = values.mtu;
-    snprintf(link->source, sizeof(link->source), "%.*s", KNET_MAX_HOST_LEN - 1, values.src_ipaddr);
-    snprintf(link->destination, sizeof(link->destination), "%.*s", KNET_MAX_HOST_LEN - 1, values.dst_ipaddr);
 }
 
 static void get_links(struct transport *transport, struct node_link_status *status)
 {
     const struct knet *k = (const struct knet *)transport;
     const struct knet_host *host = knet_links_find(&k->links, status->node_id);
-    struct knet_host_status values;
+    struct knet_host_status values = {0};
 
     if (status->node_id == transport->node_id) {
         get_own_links(k, status);
@@ -205,50 +172,30 @@ static void get_links(struct transport *transport, struct node_link_status *stat
     }
     if (host == NULL || !host->exists)
         return;
-    memset(&values, 0, sizeof(values));
     if (knet_host_get_status(k->handle, (knet_node_id_t)host->node_id, &values) == 0) {
         status->reachable = values.reachable != 0;
         status->remote = values.remote != 0;
         status->external = values.external != 0;
     }
-    for (uint8_t link = 0; link < CORE_LINKS_MAX; link++)
-        if (host->links[link].exists)
-            get_link(k, (knet_node_id_t)host->node_id, link, &status->links[link]);
-}
+    for (uint8_t i = 0; i < CORE_LINKS_MAX; i++) {
+        struct link_status *link = &status->links[i];
+        struct knet_link_status now;
 
-static void get_own_statistics(const struct knet *k, struct cmap_store *statistics)
-{
-    struct knet_link_status own;
-
-    memset(&own, 0, sizeof(own));
-    own.enabled = own.connected = 1;
-    own.mtu = LOCAL_MTU;
-    own.stats.latency_min = UINT32_MAX;
-    own.stats.up_count = 1;
-    knet_statistics_of_link(statistics, k->transport.node_id, 0, &own);
+        if (!knet_links_status(&k->links, host, i, &now))
+            continue;
+        link->exists = true;
+        link->enabled = now.enabled != 0;
+        link->connected = now.connected != 0;
+        link->dynconnected = now.dynconnected != 0;
+        link->mtu = now.mtu;
+        snprintf(link->source, sizeof(link->source), "%.*s", KNET_MAX_HOST_LEN - 1, now.src_ipaddr);
+        snprintf(link->destination, sizeof(link->destination), "%.*s", KNET_MAX_HOST_LEN - 1, now.dst_ipaddr);
+    }
 }
 
 static void get_statistics(struct transport *transport, struct cmap_store *statistics)
 {
-    const struct knet *k = (const struct knet *)transport;
-    struct knet_handle_stats of_handle;
-    struct knet_link_status of_link;
-
-    memset(&of_handle, 0, sizeof(of_handle));
-    of_handle.size = sizeof(of_handle);
-    if (knet_handle_get_stats(k->handle, &of_handle, sizeof(of_handle)) == 0)
-        knet_statistics_of_handle(statistics, &of_handle);
-    knet_statistics_prune(statistics, &k->links);
-    get_own_statistics(k, statistics);
-    for (size_t i = 0; i < k->links.host_count; i++) {
-        const struct knet_host *host = &k->links.hosts[i];
-        for (uint8_t link = 0; link < CORE_LINKS_MAX; link++) {
-            memset(&of_link, 0, sizeof(of_link));
-            if (host->links[link].exists && knet_link_get_status(k->handle, (knet_node_id_t)host->node_id,
-                                                                 link, &of_link, sizeof(of_link)) == 0)
-                knet_statistics_of_link(statistics, host->node_id, link, &of_link);
-        }
-    }
+    knet_statistics_refresh(statistics, &((struct knet *)transport)->links);
 }
 
 static void clear_statistics(struct transport *transport)
@@ -386,13 +333,12 @@ static void crypto_forget(struct transport *transport)
 /* ---- begin and end ---- */
 
 /* Queued datagrams are sent first: switching off waits for that. */
-static void knet_free(struct transport *transport)
+static void knet_close(struct transport *transport)
 {
     struct knet *k = (struct knet *)transport;
 
     if (k->is_listening)
         qb_loop_poll_del(transport->loop, k->data_fd);
-    send_batch_flush(&k->batch);
     knet_rescue_stop(&k->rescue);
     knet_crypto_fini(&k->crypto);
     if (k->handle != NULL) {
@@ -408,9 +354,6 @@ static void knet_free(struct transport *transport)
         close(k->reachable_fd);
     }
     knet_log_fini(&k->log);
-    receive_batch_fini(&k->received);
-    transport_fini(transport);
-    free(k);
 }
 
 static knet_handle_t open_handle(struct knet *k, const struct core_config *config)
@@ -428,23 +371,23 @@ static knet_handle_t open_handle(struct knet *k, const struct core_config *confi
 }
 
 /* libknet's threads inherit the signal mask: signals must go to the main thread. */
-static enum q_err new_handle(struct knet *k, const struct transport_start *start)
+static enum q_err new_handle(struct knet *k, const struct core_config *config, struct q_failure *why)
 {
     sigset_t all, before;
     int fault;
 
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
-    k->handle = open_handle(k, start->config);
+    k->handle = open_handle(k, config);
     fault = errno;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (k->handle != NULL)
         return Q_OK;
     if (fault == ENAMETOOLONG)
-        return q_fail(start->why, Q_ERR_IO,
+        return q_fail(why, Q_ERR_IO,
                       "libknet cannot make its socket buffers large enough: run the daemon as root, raise "
                       "net.core.rmem_max and wmem_max, or set system.allow_knet_handle_fallback: yes");
-    return q_fail(start->why, Q_ERR_IO, "libknet cannot be started: %s", strerror(fault));
+    return q_fail(why, Q_ERR_IO, "libknet cannot be started: %s", strerror(fault));
 }
 
 /* Before there are links. */
@@ -469,44 +412,36 @@ static enum q_err open_data(struct knet *k, struct q_failure *why)
 {
     int8_t channel = CHANNEL;
     int fd = 0;
-    int result;
 
     if (knet_handle_enable_filter(k->handle, k, find_destination) != 0 ||
         knet_handle_enable_sock_notify(k->handle, k, on_socket_fault) != 0 ||
         knet_handle_add_datafd(k->handle, &fd, &channel) != 0)
         return fail("open its data socket", why);
     k->data_fd = fd;
-    k->batch.fd = fd;
-    result = qb_loop_poll_add(k->transport.loop, QB_LOOP_HIGH, fd, POLLIN, k, on_readable);
-    if (result != 0) {
-        errno = -result;
-        return fail("be listened to", why);
-    }
-    k->is_listening = true;
-    return Q_OK;
-}
-
-static enum q_err watch_hosts(struct knet *k, struct q_failure *why)
-{
-    int result;
-
+    k->transport.batch.fd = fd;
     k->reachable_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (k->reachable_fd < 0 || knet_host_enable_status_change_notify(k->handle, k, on_host_change) != 0)
+    if (!transport_listen(&k->transport, k->reachable_fd, on_reachable) ||
+        knet_host_enable_status_change_notify(k->handle, k, on_host_change) != 0)
         return fail("report reachable nodes", why);
-    result = qb_loop_poll_add(k->transport.loop, QB_LOOP_HIGH, k->reachable_fd, POLLIN, k, on_reachable);
-    errno = -result;
-    return result == 0 ? Q_OK : fail("be listened to", why);
+    k->is_listening = transport_listen(&k->transport, fd, on_readable);
+    return k->is_listening ? Q_OK : fail("be added to the event loop", why);
 }
 
-static enum q_err start_handle(struct knet *k, const struct transport_start *start)
+static enum q_err knet_open(struct transport *transport, const struct core_config *config,
+                            struct q_failure *why)
 {
-    const struct core_config *config = start->config;
-    struct q_failure *why = start->why;
-    enum q_err err = new_handle(k, start);
+    struct knet *k = (struct knet *)transport;
+    enum q_err err;
 
+    assert(transport->node_id <= UINT16_MAX);
+    k->data_fd = k->reachable_fd = -1;
+    set_local(k, config);
+    if (knet_log_init(&k->log, transport->loop) != Q_OK)
+        return fail("open a pipe for its log", why);
+    err = new_handle(k, config, why);
     if (err != Q_OK)
         return err;
-    knet_links_init(&k->links, k->handle, start->node_id);
+    knet_links_init(&k->links, k->handle, transport->node_id);
     snprintf(k->compression.compress_model, sizeof(k->compression.compress_model), "none");
     err = set_settings(k, &config->totem, why);
     if (err == Q_OK)
@@ -514,24 +449,24 @@ static enum q_err start_handle(struct knet *k, const struct transport_start *sta
     if (err == Q_OK)
         err = open_data(k, why);
     if (err == Q_OK)
-        err = watch_hosts(k, why);
-    if (err == Q_OK)
-        err = knet_crypto_init(&k->crypto, k->handle, start->loop, config, why);
+        err = knet_crypto_init(&k->crypto, k->handle, transport->loop, config, why);
     if (err == Q_OK && knet_handle_setfwd(k->handle, 1) != 0)
         err = fail("forward datagrams", why);
     if (err == Q_OK)
         err = knet_links_extend(&k->links, config, why);
     if (err == Q_OK) {
         knet_links_settle(&k->links, true);
-        knet_rescue_start(&k->rescue, start->loop, &k->links, config->totem.knet_mtu);
+        knet_rescue_start(&k->rescue, transport->loop, &k->links, config->totem.knet_mtu);
     }
+    knet_log_drain(&k->log);
     return err;
 }
 
-static const struct transport_backend knet_backend = {
-    .free = knet_free,
+const struct transport_backend transport_knet = {
+    .size = sizeof(struct knet),
+    .open = knet_open,
+    .close = knet_close,
     .send = send_datagram,
-    .flush = flush,
     .drain = drain,
     .get_links = get_links,
     .get_statistics = get_statistics,
@@ -542,34 +477,6 @@ static const struct transport_backend knet_backend = {
     .crypto_use = crypto_use,
     .crypto_forget = crypto_forget,
 };
-
-enum q_err transport_new_knet(struct transport **transport, const struct transport_start *start)
-{
-    struct knet *k = calloc(1, sizeof(*k));
-    enum q_err err;
-
-    if (k == NULL)
-        return Q_ERR_NO_MEMORY;
-    assert(start->node_id <= UINT16_MAX);
-    k->data_fd = k->reachable_fd = -1;
-    k->log.read_fd = k->log.write_fd = -1;
-    send_batch_init(&k->batch);
-    set_local(k, start->config);
-    err = transport_init(&k->transport, &knet_backend, start);
-    if (err == Q_OK)
-        err = receive_batch_init(&k->received);
-    if (err == Q_OK && knet_log_init(&k->log, start->loop) != Q_OK)
-        err = fail("be given a pipe for its log", start->why);
-    if (err == Q_OK)
-        err = start_handle(k, start);
-    knet_log_drain(&k->log);
-    if (err != Q_OK) {
-        knet_free(&k->transport);
-        return err;
-    }
-    *transport = &k->transport;
-    return Q_OK;
-}
 
 /* ---- plugins ---- */
 

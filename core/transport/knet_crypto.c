@@ -13,6 +13,9 @@
 
 #define FORGET_MS 5000
 
+static const struct knet_handle_crypto_cfg no_crypto = {
+    .crypto_model = "none", .crypto_cipher_type = "none", .crypto_hash_type = "none"};
+
 static bool is_on(const struct core_config *config)
 {
     return strcmp(config->crypto_cipher, "none") != 0 || strcmp(config->crypto_hash, "none") != 0;
@@ -52,9 +55,7 @@ static enum q_err read_settings(const struct core_config *config, struct knet_ha
 {
     memset(out, 0, sizeof(*out));
     if (!is_on(config)) {
-        copy_name(out->crypto_model, sizeof(out->crypto_model), "none");
-        copy_name(out->crypto_cipher_type, sizeof(out->crypto_cipher_type), "none");
-        copy_name(out->crypto_hash_type, sizeof(out->crypto_hash_type), "none");
+        memcpy(out, &no_crypto, sizeof(*out));
         return Q_OK;
     }
     if (!copy_name(out->crypto_model, sizeof(out->crypto_model), config->crypto_model) ||
@@ -123,13 +124,9 @@ static void stop_timer(struct knet_crypto *crypto)
 
 static void forget_former(struct knet_crypto *crypto)
 {
-    struct knet_handle_crypto_cfg none;
+    struct knet_handle_crypto_cfg none = no_crypto;
     struct q_failure why;
 
-    memset(&none, 0, sizeof(none));
-    copy_name(none.crypto_model, sizeof(none.crypto_model), "none");
-    copy_name(none.crypto_cipher_type, sizeof(none.crypto_cipher_type), "none");
-    copy_name(none.crypto_hash_type, sizeof(none.crypto_hash_type), "none");
     if (crypto->other_slot != 0 && set_slot(crypto, crypto->other_slot, &none, &why) != Q_OK)
         logging_line(LOGGING_TOTEM, LOG_ERR, "knet: the previous key cannot be discarded: %s", why.text);
     if (!allow_clear(crypto, crypto->slot == 0))

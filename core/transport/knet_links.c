@@ -76,6 +76,14 @@ const struct knet_host *knet_links_find(const struct knet_links *links, uint32_t
     return find(links->hosts, links->host_count, node_id);
 }
 
+bool knet_links_status(const struct knet_links *links, const struct knet_host *host, uint8_t link,
+                       struct knet_link_status *status)
+{
+    memset(status, 0, sizeof(*status));
+    return host->links[link].exists && knet_link_get_status(links->handle, (knet_node_id_t)host->node_id,
+                                                            link, status, sizeof(*status)) == 0;
+}
+
 /* ---- steps that can fail ---- */
 
 /* One round of changes: only the first error is reported. */
@@ -213,18 +221,9 @@ static void set_host(struct round *round, struct knet_host *host, const struct k
     }
 }
 
-static uint8_t policy_of(enum core_link_mode mode)
-{
-    switch (mode) {
-    case CORE_LINK_PASSIVE:
-        return KNET_LINK_POLICY_PASSIVE;
-    case CORE_LINK_ACTIVE:
-        return KNET_LINK_POLICY_ACTIVE;
-    case CORE_LINK_RR:
-        return KNET_LINK_POLICY_RR;
-    }
-    return KNET_LINK_POLICY_PASSIVE;
-}
+static const uint8_t policies[] = {[CORE_LINK_PASSIVE] = KNET_LINK_POLICY_PASSIVE,
+                                   [CORE_LINK_ACTIVE] = KNET_LINK_POLICY_ACTIVE,
+                                   [CORE_LINK_RR] = KNET_LINK_POLICY_RR};
 
 /* ---- a change ---- */
 
@@ -281,7 +280,7 @@ static void reduce(struct round *round, const struct knet_host *wanted, size_t w
 enum q_err knet_links_extend(struct knet_links *links, const struct core_config *config,
                              struct q_failure *why)
 {
-    struct round round = {.links = links, .policy = policy_of(config->link_mode), .why = why};
+    struct round round = {.links = links, .policy = policies[config->link_mode], .why = why};
     struct knet_host *hosts;
     size_t count;
 

@@ -20,6 +20,8 @@
 #include "common/err.h"
 #include "core/config/core_config.h"
 
+#define KNET_LINKS_LOCAL_MTU 65535 /* of this node's link to itself, as the packaged daemon reports it */
+
 struct knet_link {
     bool exists;
     bool is_sctp;
@@ -58,5 +60,9 @@ void knet_links_settle(struct knet_links *links, bool accepted);
 
 /* NULL: no such host. */
 const struct knet_host *knet_links_find(const struct knet_links *links, uint32_t node_id);
+
+/* False: the host has no such link, or libknet cannot report on it. */
+bool knet_links_status(const struct knet_links *links, const struct knet_host *host, uint8_t link,
+                       struct knet_link_status *status);
 
 #endif

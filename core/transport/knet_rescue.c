@@ -11,17 +11,13 @@
 #define FIRST_TICK 1 /* a successful measurement takes less than a second */
 #define INTERVAL_TICKS_MAX 16
 
-static bool is_connected(knet_handle_t handle, const struct knet_host *host)
+static bool is_connected(const struct knet_links *links, const struct knet_host *host)
 {
     struct knet_link_status status;
 
-    for (uint8_t link = 0; link < CORE_LINKS_MAX; link++) {
-        memset(&status, 0, sizeof(status));
-        if (host->links[link].exists &&
-            knet_link_get_status(handle, (knet_node_id_t)host->node_id, link, &status, sizeof(status)) == 0 &&
-            status.connected != 0)
+    for (uint8_t link = 0; link < CORE_LINKS_MAX; link++)
+        if (knet_links_status(links, host, link, &status) && status.connected != 0)
             return true;
-    }
     return false;
 }
 
@@ -37,7 +33,7 @@ static const struct knet_host *find_in_need(const struct knet_links *links)
 {
     for (size_t i = 0; i < links->host_count; i++) {
         const struct knet_host *host = &links->hosts[i];
-        if (host->exists && !is_reachable(links->handle, host) && is_connected(links->handle, host))
+        if (host->exists && !is_reachable(links->handle, host) && is_connected(links, host))
             return host;
     }
     return NULL;

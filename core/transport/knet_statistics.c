@@ -89,41 +89,21 @@ static const struct counter link_counters[] = {
     OF_LINK32(up_count),
 };
 
-static uint64_t value_of(const struct counter *counter, const void *values)
-{
-    const char *at = (const char *)values + counter->offset;
-    uint32_t number32;
-    uint64_t number64;
-
-    if (counter->type == CMAP_U8)
-        return *(const uint8_t *)at;
-    if (counter->type == CMAP_U32) {
-        memcpy(&number32, at, sizeof(number32));
-        return number32;
-    }
-    memcpy(&number64, at, sizeof(number64));
-    return number64;
-}
-
 /* If the map is full, some keys are missing. */
 static void set_all(struct cmap_store *statistics, const char *prefix, const struct counter *counters,
                     size_t count, const void *values)
 {
     for (size_t i = 0; i < count; i++) {
+        const struct cmap_value value = {counters[i].type, cmap_type_size(counters[i].type),
+                                         (const char *)values + counters[i].offset};
         char name[CMAP_NAME_MAX + 1];
         snprintf(name, sizeof(name), "%s.%s", prefix, counters[i].name);
-        cmap_store_set_number(statistics, name, counters[i].type, value_of(&counters[i], values), NULL);
+        cmap_store_set(statistics, name, value, NULL);
     }
 }
 
-void knet_statistics_of_handle(struct cmap_store *statistics, const struct knet_handle_stats *values)
-{
-    set_all(statistics, "stats.knet.handle", handle_counters,
-            sizeof(handle_counters) / sizeof(handle_counters[0]), values);
-}
-
-void knet_statistics_of_link(struct cmap_store *statistics, uint32_t node_id, size_t link,
-                             const struct knet_link_status *values)
+static void set_link(struct cmap_store *statistics, uint32_t node_id, size_t link,
+                     const struct knet_link_status *values)
 {
     char prefix[64];
 
@@ -144,7 +124,7 @@ static bool is_there(const struct knet_links *links, const char *name)
     return host != NULL && host->links[link].exists;
 }
 
-void knet_statistics_prune(struct cmap_store *statistics, const struct knet_links *links)
+static void prune(struct cmap_store *statistics, const struct knet_links *links)
 {
     struct cmap_value value;
     char name[CMAP_NAME_MAX + 1] = "";
@@ -155,4 +135,23 @@ void knet_statistics_prune(struct cmap_store *statistics, const struct knet_link
         if (!is_there(links, name))
             cmap_store_delete(statistics, name, NULL);
     }
+}
+
+void knet_statistics_refresh(struct cmap_store *statistics, const struct knet_links *links)
+{
+    struct knet_handle_stats totals = {.size = sizeof(totals)};
+    struct knet_link_status status = {.enabled = 1,
+                                      .connected = 1,
+                                      .mtu = KNET_LINKS_LOCAL_MTU,
+                                      .stats = {.latency_min = UINT32_MAX, .up_count = 1}};
+
+    if (knet_handle_get_stats(links->handle, &totals, sizeof(totals)) == 0)
+        set_all(statistics, "stats.knet.handle", handle_counters,
+                sizeof(handle_counters) / sizeof(handle_counters[0]), &totals);
+    prune(statistics, links);
+    set_link(statistics, links->node_id, 0, &status);
+    for (size_t i = 0; i < links->host_count; i++)
+        for (uint8_t link = 0; link < CORE_LINKS_MAX; link++)
+            if (knet_links_status(links, &links->hosts[i], link, &status))
+                set_link(statistics, links->hosts[i].node_id, link, &status);
 }

@@ -9,6 +9,7 @@
 
 /* A flood cannot keep this loop running: a socket's buffer holds less than this. */
 #define DRAIN_BATCHES_MAX 1024
+#define SERVE_BATCHES_MAX 8 /* per wake-up */
 
 enum q_err receive_batch_init(struct receive_batch *batch)
 {
@@ -46,38 +47,32 @@ unsigned receive_batch_read(struct receive_batch *batch, int fd)
     return batch->count;
 }
 
-bool receive_batch_take(struct receive_batch *batch, struct received_datagram *datagram)
+void receive_batch_deliver(struct receive_batch *batch, receive_fn *receive, void *context)
 {
     while (batch->next < batch->count) {
         unsigned i = batch->next++;
-        const struct mmsghdr *message = &batch->messages[i];
-        if ((message->msg_hdr.msg_flags & MSG_TRUNC) != 0)
-            continue;
-        *datagram = (struct received_datagram){
-            .bytes = batch->pieces[i].iov_base, .size = message->msg_len, .source = &batch->sources[i]};
-        return true;
+
+        if ((batch->messages[i].msg_hdr.msg_flags & MSG_TRUNC) == 0)
+            receive(context, batch->pieces[i].iov_base, batch->messages[i].msg_len, &batch->sources[i]);
     }
-    return false;
 }
 
-void receive_batch_drop(struct receive_batch *batch)
+void receive_batch_serve(struct receive_batch *batch, int fd, receive_fn *receive, void *context)
 {
+    unsigned count = RECEIVE_BATCH_MAX;
+
+    for (int i = 0; i < SERVE_BATCHES_MAX && count == RECEIVE_BATCH_MAX; i++) {
+        count = receive_batch_read(batch, fd);
+        receive_batch_deliver(batch, receive, context);
+    }
+}
+
+void receive_batch_drain(struct receive_batch *batch, int fd)
+{
+    struct mmsghdr messages[RECEIVE_BATCH_MAX] = {0}; /* without buffers: the kernel discards the bytes */
+
     batch->next = batch->count;
-}
-
-void receive_batch_drain(int fd)
-{
-    uint8_t byte[RECEIVE_BATCH_MAX];
-    struct iovec pieces[RECEIVE_BATCH_MAX];
-    struct mmsghdr messages[RECEIVE_BATCH_MAX];
-    int count = 1;
-
-    memset(messages, 0, sizeof(messages));
-    for (size_t i = 0; i < RECEIVE_BATCH_MAX; i++) {
-        pieces[i] = (struct iovec){.iov_base = &byte[i], .iov_len = 1};
-        messages[i].msg_hdr.msg_iov = &pieces[i];
-        messages[i].msg_hdr.msg_iovlen = 1;
-    }
-    for (int batch = 0; batch < DRAIN_BATCHES_MAX && count > 0; batch++)
-        count = recvmmsg(fd, messages, RECEIVE_BATCH_MAX, MSG_DONTWAIT, NULL);
+    for (int i = 0; i < DRAIN_BATCHES_MAX && fd >= 0; i++)
+        if (recvmmsg(fd, messages, RECEIVE_BATCH_MAX, MSG_DONTWAIT, NULL) <= 0)
+            break;
 }

@@ -16,11 +16,9 @@
 
 #define RECEIVE_BATCH_MAX 16
 
-struct received_datagram {
-    const uint8_t *bytes;
-    size_t size;
-    const struct sockaddr_storage *source; /* of internet sockets */
-};
+/* `source` is only meaningful for internet sockets. */
+typedef void receive_fn(void *context, const uint8_t *bytes, size_t size,
+                        const struct sockaddr_storage *source);
 
 struct receive_batch {
     uint8_t *buffer;
@@ -36,11 +34,11 @@ void receive_batch_fini(struct receive_batch *batch);
 
 /* Reads a batch without blocking, replacing the previous one. Returns the number of datagrams; 0: none. */
 unsigned receive_batch_read(struct receive_batch *batch, int fd);
-/* Datagrams that were too large for the buffer are left out. False: the batch is empty. */
-bool receive_batch_take(struct receive_batch *batch, struct received_datagram *datagram);
-/* Drops the rest of the batch. */
-void receive_batch_drop(struct receive_batch *batch);
-/* Drops what waits in the socket. */
-void receive_batch_drain(int fd);
+/* Hands over the rest of the batch. Datagrams that were too large for the buffer are left out. */
+void receive_batch_deliver(struct receive_batch *batch, receive_fn *receive, void *context);
+/* Reads and hands over a bounded number of batches, so that the loop serves others too. */
+void receive_batch_serve(struct receive_batch *batch, int fd, receive_fn *receive, void *context);
+/* Drops the rest of the batch and what is queued in the socket (-1: none). */
+void receive_batch_drain(struct receive_batch *batch, int fd);
 
 #endif

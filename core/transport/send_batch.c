@@ -10,12 +10,6 @@
 
 #define QUIET_MS 10000 /* between log lines about datagrams that could not be sent */
 
-void send_batch_init(struct send_batch *batch)
-{
-    memset(batch, 0, sizeof(*batch));
-    batch->fd = -1;
-}
-
 static void note_fault(struct send_batch *batch, int fault)
 {
     uint64_t left_out;

@@ -23,8 +23,7 @@ struct send_batch {
     struct log_budget budget;
 };
 
-void send_batch_init(struct send_batch *batch);
-/* Sends what is in it if it is full. address: NULL for a socket that is connected. */
+/* Flushes the batch when it is full. address: NULL for a socket that is connected. */
 void send_batch_add(struct send_batch *batch, const struct sockaddr_storage *address, socklen_t address_size,
                     const uint8_t *bytes, size_t size);
 void send_batch_flush(struct send_batch *batch);

@@ -1,83 +1,54 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/transport/transport_internal.h"
 
-static int compare_ids(const void *a, const void *b)
-{
-    uint32_t left = *(const uint32_t *)a, right = *(const uint32_t *)b;
-
-    return (left > right) - (left < right);
-}
-
 static enum q_err take_nodes(struct transport *transport, const struct core_config *config)
 {
-    uint32_t *ids = calloc(config->node_count, sizeof(ids[0]));
-    struct node_link_status *links = calloc(config->node_count, sizeof(links[0]));
-
-    if (ids == NULL || links == NULL) {
-        free(ids);
-        free(links);
-        return Q_ERR_NO_MEMORY;
-    }
+    free(transport->links);
+    transport->links = calloc(config->node_count, sizeof(transport->links[0]));
+    node_set_fini(&transport->nodes);
     for (size_t i = 0; i < config->node_count; i++)
-        ids[i] = config->nodes[i].id;
-    qsort(ids, config->node_count, sizeof(ids[0]), compare_ids);
-    free(transport->node_ids);
-    free(transport->links);
-    transport->node_ids = ids;
-    transport->links = links;
-    transport->node_count = config->node_count;
+        if (transport->links == NULL || node_set_add(&transport->nodes, config->nodes[i].id) != Q_OK)
+            return Q_ERR_NO_MEMORY;
     return Q_OK;
-}
-
-enum q_err transport_init(struct transport *transport, const struct transport_backend *backend,
-                          const struct transport_start *start)
-{
-    transport->backend = backend;
-    transport->loop = start->loop;
-    transport->node_id = start->node_id;
-    transport->handlers = start->handlers;
-    return take_nodes(transport, start->config);
-}
-
-void transport_fini(struct transport *transport)
-{
-    free(transport->node_ids);
-    free(transport->links);
 }
 
 enum q_err transport_new(struct transport **transport, qb_loop_t *loop, const struct core_config *config,
                          uint32_t node_id, const struct transport_handlers *handlers, struct q_failure *why)
 {
-    const struct transport_start start = {
-        .loop = loop, .config = config, .node_id = node_id, .handlers = *handlers, .why = why};
-    enum q_err err = Q_ERR_INVALID;
+    const struct transport_backend *backend =
+        config->transport == CORE_TRANSPORT_KNET ? &transport_knet : &transport_udp;
+    struct transport *made = calloc(1, backend->size);
+    enum q_err err = Q_ERR_NO_MEMORY;
 
     assert(node_id != 0 && config->node_count > 0 && config->local_index < config->node_count);
     why->text[0] = '\0';
-    *transport = NULL;
-    switch (config->transport) {
-    case CORE_TRANSPORT_KNET:
-        err = transport_new_knet(transport, &start);
-        break;
-    case CORE_TRANSPORT_UDPU:
-        err = transport_new_udpu(transport, &start);
-        break;
-    case CORE_TRANSPORT_UDP:
-        err = transport_new_udp(transport, &start);
-        break;
+    if (made != NULL)
+        *made = (struct transport){.loop = loop, .node_id = node_id, .handlers = *handlers, .batch.fd = -1};
+    if (made != NULL && take_nodes(made, config) == Q_OK && receive_batch_init(&made->received) == Q_OK) {
+        made->backend = backend;
+        err = backend->open(made, config, why);
     }
+    *transport = err == Q_OK ? made : NULL;
+    if (err != Q_OK)
+        transport_free(made);
     return err == Q_ERR_NO_MEMORY ? q_fail(why, err, "no memory for the transport") : err;
 }
 
 void transport_free(struct transport *transport)
 {
-    if (transport != NULL)
-        transport->backend->free(transport);
+    if (transport == NULL)
+        return;
+    transport_flush(transport);
+    if (transport->backend != NULL)
+        transport->backend->close(transport);
+    receive_batch_fini(&transport->received);
+    node_set_fini(&transport->nodes);
+    free(transport->links);
+    free(transport);
 }
 
 void transport_send(struct transport *transport, uint32_t target_node_id, const uint8_t *bytes, size_t size)
@@ -89,7 +60,7 @@ void transport_send(struct transport *transport, uint32_t target_node_id, const 
 
 void transport_flush(struct transport *transport)
 {
-    transport->backend->flush(transport);
+    send_batch_flush(&transport->batch);
 }
 
 void transport_drain(struct transport *transport)
@@ -99,12 +70,12 @@ void transport_drain(struct transport *transport)
 
 const struct link_status_table *transport_links(struct transport *transport)
 {
-    memset(transport->links, 0, transport->node_count * sizeof(transport->links[0]));
-    for (size_t i = 0; i < transport->node_count; i++) {
-        transport->links[i].node_id = transport->node_ids[i];
+    memset(transport->links, 0, transport->nodes.count * sizeof(transport->links[0]));
+    for (size_t i = 0; i < transport->nodes.count; i++) {
+        transport->links[i].node_id = transport->nodes.ids[i];
         transport->backend->get_links(transport, &transport->links[i]);
     }
-    transport->table = (struct link_status_table){.nodes = transport->links, .count = transport->node_count};
+    transport->table = (struct link_status_table){.nodes = transport->links, .count = transport->nodes.count};
     return &transport->table;
 }
 
@@ -139,7 +110,7 @@ enum q_err transport_apply(struct transport *transport, const struct totem_setti
                            struct q_failure *why)
 {
     why->text[0] = '\0';
-    return transport->backend->apply != NULL ? transport->backend->apply(transport, totem, why) : Q_OK;
+    return transport->backend->apply(transport, totem, why);
 }
 
 void transport_crypto_use(struct transport *transport)

@@ -1,19 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The interface of a kind of transport: the operations behind transport.h, and the state that all kinds
- * share. Each kind embeds struct transport as its first member and is made by its own function; transport.c
- * calls the operations.
+ * share. Each kind embeds struct transport as its first member; transport.c allocates it and calls the
+ * operations.
  */
 #ifndef QUORATE_CORE_TRANSPORT_TRANSPORT_INTERNAL_H
 #define QUORATE_CORE_TRANSPORT_TRANSPORT_INTERNAL_H
 
+#include <errno.h>
+#include <poll.h>
+
+#include "common/node_set.h"
+#include "core/transport/receive_batch.h"
+#include "core/transport/send_batch.h"
 #include "core/transport/transport.h"
 
 /* Operations that a kind has no use for are NULL. */
 struct transport_backend {
-    void (*free)(struct transport *transport);
+    size_t size; /* of the kind's structure */
+    /* The kind's own fields are zero. `close` is called even if this fails. */
+    enum q_err (*open)(struct transport *transport, const struct core_config *config, struct q_failure *why);
+    void (*close)(struct transport *transport);
     void (*send)(struct transport *transport, uint32_t target_node_id, const uint8_t *bytes, size_t size);
-    void (*flush)(struct transport *transport);
     void (*drain)(struct transport *transport);
     /* Fills in one entry, whose node_id is set and whose rest is zero. */
     void (*get_links)(struct transport *transport, struct node_link_status *status);
@@ -28,33 +36,26 @@ struct transport_backend {
     void (*crypto_forget)(struct transport *transport);
 };
 
-struct transport_start {
-    qb_loop_t *loop;
-    const struct core_config *config;
-    uint32_t node_id;
-    struct transport_handlers handlers;
-    struct q_failure *why;
-};
-
 struct transport {
     const struct transport_backend *backend;
     qb_loop_t *loop;
     uint32_t node_id;
     struct transport_handlers handlers;
-    uint32_t *node_ids;             /* all, ascending, this node among them */
+    struct node_set nodes;          /* including this one */
     struct node_link_status *links; /* room for each of them */
-    size_t node_count;
     struct link_status_table table;
+    struct receive_batch received;
+    struct send_batch batch;
 };
 
-/* Initialises the shared part, which takes over the nodes of the configuration. Q_ERR_NO_MEMORY. */
-enum q_err transport_init(struct transport *transport, const struct transport_backend *backend,
-                          const struct transport_start *start);
-void transport_fini(struct transport *transport);
+extern const struct transport_backend transport_knet, transport_udp;
 
-/* Constructors of the kinds; NULL on failure. */
-enum q_err transport_new_udpu(struct transport **transport, const struct transport_start *start);
-enum q_err transport_new_udp(struct transport **transport, const struct transport_start *start);
-enum q_err transport_new_knet(struct transport **transport, const struct transport_start *start);
+/* Calls on_readable with the transport, at high priority. False: fd is -1, or errno says why. */
+static inline bool transport_listen(struct transport *transport, int fd, qb_loop_poll_dispatch_fn on_readable)
+{
+    if (fd >= 0)
+        errno = -qb_loop_poll_add(transport->loop, QB_LOOP_HIGH, fd, POLLIN, transport, on_readable);
+    return fd >= 0 && errno == 0;
+}
 
 #endif

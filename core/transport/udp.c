@@ -1,59 +1,188 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * udp (docs/spec/totem-wire.md section 11.2): datagrams for all nodes are multicast or broadcast, tokens are
- * sent to a single node. Everything is sent from the port below the ring's. Tokens and other datagrams arrive
- * at two sockets, so their order must be restored: a token is processed after everything that arrived before
- * it.
+ * The two transports over plain UDP (docs/spec/totem-wire.md sections 11.1 and 11.2).
+ *
+ * udpu sends a datagram for all nodes to each node separately. One socket does everything, so that a node's
+ * datagrams arrive in order, and the source of each datagram is looked up in the list of nodes.
+ *
+ * udp sends datagrams for all nodes to a multicast group or as broadcasts, and tokens to a single node, all
+ * from the port below the ring's. Tokens and other datagrams arrive at two sockets, so their order must be
+ * restored: a token is processed after everything that arrived before it.
+ *
+ * Sockets exist while the interface is up. While it is down nothing is sent or received, and the ring shrinks
+ * to this node (docs/spec/totem-protocol.md section 10.8).
  */
-#include <errno.h>
-#include <poll.h>
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "common/log.h"
+#include "core/totem/wire.h"
+#include "core/transport/interface_watch.h"
 #include "core/transport/ip_address.h"
-#include "core/transport/udp_base.h"
+#include "core/transport/source_filter.h"
+#include "core/transport/transport_internal.h"
+#include "core/transport/udp_socket.h"
 
-struct udp {
-    struct udp_base base;
-    struct conf_address group;
-    struct sockaddr_storage group_endpoint;
-    socklen_t group_endpoint_size;
-    uint8_t ttl;
-    int sender_fd, group_fd, token_fd; /* -1: the interface is down */
-    struct receive_batch tokens;       /* base.received is the group's */
+/* The part of netmtu that is reserved for headers (docs/spec/totem-wire.md section 6.2). */
+#define FRAME_HEADERS (2 * TOTEM_MCAST_SIZE)
+
+struct udp_peer {
+    uint32_t node_id;
+    struct conf_address address;
+    struct sockaddr_storage endpoint;
+    socklen_t endpoint_size;
 };
 
-/* ---- hearing ---- */
+struct udp {
+    struct transport transport;
+    bool has_group;         /* udp, not udpu */
+    struct udp_place place; /* this node */
+    struct interface_watch watch;
+    int fd;              /* bound to `place`; -1 while the interface is down */
+    uint32_t frame_size; /* size of the ring's frames, which is shown as the link's MTU */
+    size_t peer_count;
+    struct udp_peer peers[CORE_NODES_MAX];      /* the other nodes, ascending by id */
+    struct conf_address listed[CORE_NODES_MAX]; /* their addresses, ascending */
 
-static void hand_over(struct udp *u, struct receive_batch *batch)
+    /* udpu */
+    bool block_unlisted;
+    uint64_t unlisted_count;
+
+    /* udp */
+    struct udp_peer group;
+    uint8_t ttl;
+    int sender_fd, group_fd;
+    struct receive_batch tokens; /* transport.received is for the group */
+};
+
+/* ---- the other nodes ---- */
+
+static int compare_peers(const void *a, const void *b)
 {
-    const struct transport_handlers *handlers = &u->base.transport.handlers;
-    struct received_datagram datagram;
+    const struct udp_peer *left = a, *right = b;
 
-    while (receive_batch_take(batch, &datagram))
-        /* Broadcasts come back. */
-        if (!ip_address_is(&u->base.place.address, datagram.source))
-            handlers->on_datagram(handlers->context, datagram.bytes, datagram.size,
-                                  udp_base_source(&u->base, datagram.source));
+    return (left->node_id > right->node_id) - (left->node_id < right->node_id);
 }
 
-/* Serves both sockets: tokens are read first and handed over last. */
+/* The socket and all addresses of a link have the same family. */
+static int compare_addresses(const void *a, const void *b)
+{
+    const struct conf_address *left = a, *right = b;
+
+    return memcmp(left->bytes, right->bytes, left->family == 4 ? 4 : 16);
+}
+
+/* NULL: not in the list, or not on the link. */
+static const struct udp_peer *find_peer(const struct udp *u, uint32_t node_id)
+{
+    const struct udp_peer key = {.node_id = node_id};
+
+    return bsearch(&key, u->peers, u->peer_count, sizeof(key), compare_peers);
+}
+
+static void set_endpoint(const struct udp *u, struct udp_peer *peer)
+{
+    peer->endpoint_size =
+        ip_address_to_sockaddr(&peer->address, u->place.port, u->place.interface_index, &peer->endpoint);
+}
+
+/* Datagrams that the kernel drops use no buffer space. on_datagram checks again, in case this fails. */
+static void set_filter(const struct udp *u)
+{
+    if (u->fd >= 0 && u->block_unlisted)
+        source_filter_set(u->fd, u->listed, u->peer_count);
+    else if (u->fd >= 0)
+        source_filter_clear(u->fd);
+}
+
+static enum q_err apply(struct transport *transport, const struct totem_settings *totem,
+                        struct q_failure *why)
+{
+    struct udp *u = (struct udp *)transport;
+
+    (void)why;
+    u->block_unlisted = totem->block_unlisted_ips && !u->has_group;
+    set_filter(u);
+    return Q_OK;
+}
+
+static enum q_err reconfigure(struct transport *transport, const struct core_config *next,
+                              struct q_failure *why)
+{
+    struct udp *u = (struct udp *)transport;
+
+    assert(next->node_count <= CORE_NODES_MAX);
+    send_batch_flush(&transport->batch); /* it points to the endpoints */
+    u->peer_count = 0;
+    for (size_t i = 0; i < next->node_count; i++) {
+        const struct core_node *node = &next->nodes[i];
+        struct udp_peer *peer = &u->peers[u->peer_count];
+
+        if (node->id == transport->node_id || node->addresses[0].family == 0)
+            continue;
+        peer->node_id = node->id;
+        peer->address = node->addresses[0];
+        set_endpoint(u, peer);
+        u->listed[u->peer_count++] = peer->address;
+    }
+    qsort(u->peers, u->peer_count, sizeof(u->peers[0]), compare_peers);
+    qsort(u->listed, u->peer_count, sizeof(u->listed[0]), compare_addresses);
+    return apply(transport, &next->totem, why);
+}
+
+/* As in the packaged daemon, a link has only one address; the membership shows who is reachable. */
+static void get_links(struct transport *transport, struct node_link_status *status)
+{
+    const struct udp *u = (const struct udp *)transport;
+    const struct udp_peer *peer = find_peer(u, status->node_id);
+    bool is_here = status->node_id == transport->node_id;
+    struct link_status *link = &status->links[0];
+
+    if (peer == NULL && !is_here)
+        return;
+    status->reachable = link->connected = is_here || u->fd >= 0;
+    link->exists = link->enabled = true;
+    link->mtu = u->frame_size;
+    snprintf(link->source, sizeof(link->source), "%s", is_here ? u->place.address.text : peer->address.text);
+}
+
+/* ---- receiving and sending ---- */
+
+static void on_datagram(void *context, const uint8_t *bytes, size_t size,
+                        const struct sockaddr_storage *source)
+{
+    struct udp *u = context;
+    const struct conf_address *sender;
+    struct conf_address address;
+
+    ip_address_from_sockaddr(source, &address);
+    sender = bsearch(&address, u->listed, u->peer_count, sizeof(address), compare_addresses);
+    if (sender == NULL) {
+        /* This node's own broadcasts come back to it. */
+        if (u->block_unlisted || conf_address_equal(&address, &u->place.address)) {
+            u->unlisted_count++;
+            return;
+        }
+        ip_address_format(&address);
+    } else {
+        address = *sender; /* the handler may reconfigure the transport */
+    }
+    u->transport.handlers.on_datagram(u->transport.handlers.context, bytes, size, address.text);
+}
+
+/* With a group this serves both sockets: tokens are read first and handed over last. */
 static int32_t on_readable(int32_t fd, int32_t events, void *data)
 {
     struct udp *u = data;
-    unsigned count;
 
-    (void)fd;
     (void)events;
-    receive_batch_read(&u->tokens, u->token_fd);
-    for (unsigned handled = 0; handled < UDP_BUDGET; handled += count) {
-        count = receive_batch_read(&u->base.received, u->group_fd);
-        hand_over(u, &u->base.received);
-        if (count < RECEIVE_BATCH_MAX)
-            break;
-    }
-    hand_over(u, &u->tokens);
+    if (u->has_group)
+        receive_batch_read(&u->tokens, u->fd);
+    receive_batch_serve(&u->transport.received, u->has_group ? u->group_fd : fd, on_datagram, u);
+    receive_batch_deliver(&u->tokens, on_datagram, u);
     return 0;
 }
 
@@ -61,144 +190,164 @@ static void drain(struct transport *transport)
 {
     struct udp *u = (struct udp *)transport;
 
-    receive_batch_drop(&u->base.received);
-    receive_batch_drop(&u->tokens);
-    if (u->base.is_open) {
-        receive_batch_drain(u->group_fd);
-        receive_batch_drain(u->token_fd);
-    }
+    /* Both batches and both sockets, as far as they are in use. */
+    receive_batch_drain(&transport->received, u->group_fd);
+    receive_batch_drain(&u->tokens, u->fd);
 }
-
-/* ---- speaking ---- */
 
 static void send_datagram(struct transport *transport, uint32_t target_node_id, const uint8_t *bytes,
                           size_t size)
 {
-    struct udp *u = (struct udp *)transport;
+    const struct udp *u = (const struct udp *)transport;
+    const struct udp_peer *to = u->has_group ? &u->group : u->peers;
+    size_t count = u->has_group ? 1 : u->peer_count;
 
-    if (target_node_id != 0)
-        udp_base_send_to(&u->base, target_node_id, bytes, size);
-    else
-        send_batch_add(&u->base.batch, &u->group_endpoint, u->group_endpoint_size, bytes, size);
+    if (target_node_id != 0) {
+        to = find_peer(u, target_node_id);
+        count = to != NULL ? 1 : 0;
+    }
+    for (size_t i = 0; i < count; i++)
+        send_batch_add(&transport->batch, &to[i].endpoint, to[i].endpoint_size, bytes, size);
 }
 
 /* ---- the interface ---- */
 
-static void close_one(struct udp *u, int *fd)
+static void close_socket(struct udp *u, int *fd)
 {
     if (*fd < 0)
         return;
     if (fd != &u->sender_fd)
-        qb_loop_poll_del(u->base.transport.loop, *fd);
+        qb_loop_poll_del(u->transport.loop, *fd);
     close(*fd);
     *fd = -1;
 }
 
-static void close_sockets(struct udp_base *base)
+static void close_sockets(struct udp *u)
 {
-    struct udp *u = (struct udp *)base;
-
-    base->batch.fd = -1;
-    close_one(u, &u->token_fd);
-    close_one(u, &u->group_fd);
-    close_one(u, &u->sender_fd);
+    send_batch_flush(&u->transport.batch);
+    u->transport.batch.fd = -1;
+    close_socket(u, &u->fd);
+    close_socket(u, &u->group_fd);
+    close_socket(u, &u->sender_fd);
 }
 
-static bool listen_to(struct udp *u, int fd)
+static bool open_group(struct udp *u)
 {
-    int result =
-        fd < 0 ? 0 : qb_loop_poll_add(u->base.transport.loop, QB_LOOP_HIGH, fd, POLLIN, u, on_readable);
-
-    if (result < 0)
-        errno = -result;
-    return fd >= 0 && result == 0;
-}
-
-static enum q_err open_sockets(struct udp_base *base)
-{
-    struct udp *u = (struct udp *)base;
-    struct udp_place sender = base->place;
-    int fault;
+    struct udp_place sender = u->place;
 
     sender.port--;
-    u->group_endpoint_size =
-        ip_address_to_sockaddr(&u->group, base->place.port, base->place.interface_index, &u->group_endpoint);
+    set_endpoint(u, &u->group);
     u->sender_fd = udp_socket_open(&sender);
-    if (u->sender_fd >= 0 && udp_socket_send_to_group(u->sender_fd, &base->place, &u->group, u->ttl) == 0) {
-        u->group_fd = udp_socket_open_group(&base->place, &u->group);
-        if (listen_to(u, u->group_fd)) {
-            u->token_fd = udp_socket_open(&base->place);
-            if (listen_to(u, u->token_fd)) {
-                base->batch.fd = u->sender_fd;
-                return Q_OK;
-            }
-        }
+    if (u->sender_fd < 0 || udp_socket_send_to_group(u->sender_fd, &u->place, &u->group.address, u->ttl) != 0)
+        return false;
+    u->group_fd = udp_socket_open_group(&u->place, &u->group.address);
+    return transport_listen(&u->transport, u->group_fd, on_readable);
+}
+
+/* Returns 0, or an error number; in that case nothing stays open. */
+static int open_sockets(struct udp *u)
+{
+    /* Link-local addresses belong to an interface, which may have a different number when it comes back. */
+    u->place.interface_index = u->watch.index;
+    for (size_t i = 0; i < u->peer_count; i++)
+        set_endpoint(u, &u->peers[i]);
+    if (!u->has_group || open_group(u))
+        u->fd = udp_socket_open(&u->place);
+    if (!transport_listen(&u->transport, u->fd, on_readable)) {
+        int error = errno;
+
+        close_sockets(u);
+        return error;
     }
-    fault = errno;
-    close_sockets(base);
-    errno = fault;
-    return Q_ERR_IO;
+    u->transport.batch.fd = u->has_group ? u->sender_fd : u->fd;
+    set_filter(u);
+    return 0;
 }
 
-/* An interface that briefly lost its addresses has also lost its group memberships. */
-static void refresh(struct udp_base *base)
+static void log_state(const struct udp *u, int priority, const char *state, const char *detail)
 {
-    struct udp *u = (struct udp *)base;
+    char text[IP_ENDPOINT_TEXT_SIZE];
 
-    udp_socket_join_again(u->group_fd, &base->place, &u->group);
+    logging_line(LOGGING_TOTEM, priority, "%s: %s %s: %s", u->has_group ? "udp" : "udpu",
+                 ip_endpoint_text(&u->place.address, u->place.port, text), state, detail);
 }
 
-/* ---- begin, change, end ---- */
-
-static enum q_err reconfigure(struct transport *transport, const struct core_config *next,
-                              struct q_failure *why)
+static void on_interface_change(void *context)
 {
-    enum q_err err = udp_base_set_peers((struct udp_base *)transport, next);
+    struct udp *u = context;
+    int error;
 
-    return err == Q_OK ? Q_OK
-                       : q_fail(why, err, "no memory for the addresses of %zu nodes", next->node_count);
+    if (u->fd >= 0 && (!u->watch.is_up || u->watch.index != u->place.interface_index)) {
+        close_sockets(u);
+        log_state(u, LOG_WARNING, "is unavailable because its interface is down",
+                  "this node is alone until it comes back");
+    } else if (u->group_fd >= 0) {
+        /* An interface that briefly lost its addresses has also lost its group memberships. */
+        udp_socket_join_again(u->group_fd, &u->place, &u->group.address);
+    }
+    if (u->fd >= 0 || !u->watch.is_up)
+        return;
+    error = open_sockets(u);
+    if (error != 0) {
+        log_state(u, LOG_ERR, "cannot be opened although its interface is up", strerror(error));
+        return;
+    }
+    log_state(u, LOG_NOTICE, "is available", "its interface is up");
+    u->transport.handlers.on_link_up(u->transport.handlers.context);
 }
 
-static void udp_free(struct transport *transport)
+/* ---- start and end ---- */
+
+static enum q_err udp_open(struct transport *transport, const struct core_config *config,
+                           struct q_failure *why)
+{
+    struct udp *u = (struct udp *)transport;
+    const struct core_link *link = &config->links[0];
+    char text[IP_ENDPOINT_TEXT_SIZE];
+    int error;
+
+    assert(link->exists && link->local.family != 0);
+    u->has_group = config->transport == CORE_TRANSPORT_UDP;
+    u->place = (struct udp_place){.address = link->local, .port = link->port, .dscp = config->ip_dscp};
+    u->fd = u->sender_fd = u->group_fd = -1;
+    u->frame_size = config->totem.netmtu > FRAME_HEADERS ? config->totem.netmtu - FRAME_HEADERS : 0;
+    u->group.address = link->multicast;
+    u->ttl = link->ttl;
+    interface_watch_init(&u->watch, transport->loop, &link->local, on_interface_change, u);
+    if (u->has_group && receive_batch_init(&u->tokens) != Q_OK)
+        return Q_ERR_NO_MEMORY;
+    (void)reconfigure(transport, config, why);
+    /* An address may also exist without being usable yet: IPv6 looks for duplicates first. */
+    error = u->watch.is_up ? open_sockets(u) : EADDRNOTAVAIL;
+    if (error == EADDRNOTAVAIL)
+        log_state(u, LOG_WARNING, "is unavailable because its interface is down",
+                  "this node is alone until it comes up");
+    else if (error != 0)
+        return q_fail(why, Q_ERR_IO, "%s cannot use %s: %s", u->has_group ? "udp" : "udpu",
+                      ip_endpoint_text(&u->place.address, u->place.port, text), strerror(error));
+    return Q_OK;
+}
+
+static void udp_close(struct transport *transport)
 {
     struct udp *u = (struct udp *)transport;
 
-    udp_base_fini(&u->base);
+    if (u->unlisted_count > 0 && !u->has_group)
+        logging_line(LOGGING_TOTEM, LOG_DEBUG,
+                     "udpu: %llu datagrams came from addresses that are not in the node list",
+                     (unsigned long long)u->unlisted_count);
+    close_sockets(u);
+    interface_watch_fini(&u->watch);
     receive_batch_fini(&u->tokens);
-    free(u);
 }
 
-static const struct udp_kind udp_kind = {
-    .name = "udp", .open = open_sockets, .close = close_sockets, .refresh = refresh};
-
-static const struct transport_backend udp_backend = {
-    .free = udp_free,
+const struct transport_backend transport_udp = {
+    .size = sizeof(struct udp),
+    .open = udp_open,
+    .close = udp_close,
     .send = send_datagram,
-    .flush = udp_base_flush,
     .drain = drain,
-    .get_links = udp_base_get_links,
+    .get_links = get_links,
     .reconfigure = reconfigure,
+    .apply = apply,
 };
-
-enum q_err transport_new_udp(struct transport **transport, const struct transport_start *start)
-{
-    const struct core_link *link = &start->config->links[0];
-    struct udp *u = calloc(1, sizeof(*u));
-    enum q_err err;
-
-    if (u == NULL)
-        return Q_ERR_NO_MEMORY;
-    u->group = link->multicast;
-    u->ttl = link->ttl;
-    u->sender_fd = u->group_fd = u->token_fd = -1;
-    err = receive_batch_init(&u->tokens);
-    if (err == Q_OK)
-        err = udp_base_init(&u->base, &udp_kind, &udp_backend, start);
-    if (err != Q_OK) {
-        receive_batch_fini(&u->tokens);
-        free(u);
-        return err;
-    }
-    *transport = &u->base.transport;
-    return Q_OK;
-}

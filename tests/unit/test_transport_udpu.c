@@ -326,35 +326,6 @@ static void test_ipv6(void **state)
     assert_true(lab_wait_heard(1, 1, 1));
 }
 
-static void test_address_sets(void **state)
-{
-    struct conf_address addresses[CORE_NODES_MAX];
-    struct sockaddr_storage source;
-    struct ip_set set = {0};
-
-    (void)state;
-    ip_address_to_sockaddr(&(struct conf_address){.family = 4, .bytes = {10, 0, 0, 1}}, 1, 0, &source);
-    assert_false(ip_set_has(&set, &source));
-    for (size_t i = 0; i < CORE_NODES_MAX; i++)
-        addresses[i] = (struct conf_address){.family = i % 2 == 0 ? 4 : 6,
-                                             .bytes = {10, 0, (uint8_t)(i >> 8), (uint8_t)i, [10] = 0}};
-    assert_int_equal(ip_set_fill(&set, addresses, CORE_NODES_MAX), Q_OK);
-    for (size_t i = 0; i < CORE_NODES_MAX; i++) {
-        ip_address_to_sockaddr(&addresses[i], (uint16_t)i, 0, &source);
-        assert_true(ip_set_has(&set, &source));
-        addresses[i].family = 10 - addresses[i].family;
-        ip_address_to_sockaddr(&addresses[i], (uint16_t)i, 0, &source);
-        assert_false(ip_set_has(&set, &source));
-    }
-    /* 10.0.0.0, as seen by a socket for both families. */
-    ip_address_to_sockaddr(
-        &(struct conf_address){.family = 6, .bytes = {[10] = 0xff, [11] = 0xff, [12] = 10}}, 1, 0, &source);
-    assert_true(ip_set_has(&set, &source));
-    assert_int_equal(ip_set_fill(&set, addresses, 0), Q_OK);
-    assert_false(ip_set_has(&set, &source));
-    ip_set_fini(&set);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,7 +342,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_address_in_use, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_interface_is_down, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_ipv6, set_up, tear_down),
-        cmocka_unit_test(test_address_sets),
         cmocka_unit_test(test_source_filter),
     };
 
