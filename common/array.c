@@ -19,3 +19,18 @@ bool array_grow(void *items, size_t *capacity, size_t item_size)
     *capacity = wanted;
     return true;
 }
+
+void array_insert(void *items, size_t *count, size_t item_size, size_t index)
+{
+    char *at = (char *)items + index * item_size;
+
+    memmove(at + item_size, at, ((*count)++ - index) * item_size);
+    memset(at, 0, item_size);
+}
+
+void array_remove(void *items, size_t *count, size_t item_size, size_t index)
+{
+    char *at = (char *)items + index * item_size;
+
+    memmove(at, at + item_size, (--*count - index) * item_size);
+}

@@ -14,6 +14,7 @@
 
 #include <qb/qbdefs.h>
 
+#include "common/array.h"
 #include "common/clock.h"
 #include "common/qb_listener.h"
 #include "core/closer.h"
@@ -488,7 +489,7 @@ void ipc_server_free(struct ipc_server *server)
     if (server == NULL)
         return;
     server->closing = true;
-    for (size_t i = 0; i < sizeof(closing_order) / sizeof(closing_order[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(closing_order); i++) {
         if (server->services[closing_order[i]].qb != NULL)
             qb_ipcs_destroy(server->services[closing_order[i]].qb);
     }

@@ -10,17 +10,10 @@ void cmap_changes_init(struct cmap_changes *changes)
     memset(changes, 0, sizeof(*changes));
 }
 
-static void change_fini(struct cmap_change *change)
-{
-    free(change->name);
-    free((void *)change->new_value.bytes);
-    free((void *)change->old_value.bytes);
-}
-
 void cmap_changes_reset(struct cmap_changes *changes)
 {
     for (size_t i = 0; i < changes->count; i++)
-        change_fini(&changes->items[i]);
+        free(changes->items[i].name);
     changes->count = 0;
     changes->notice_count = 0;
 }
@@ -42,10 +35,7 @@ static bool add_notice(struct cmap_changes *changes, const struct cmap_handle *t
     return true;
 }
 
-/*
- * Notifies the trackers of exactly this key (length: that of the whole name), or of all keys that begin with
- * its first characters.
- */
+/* Notifies those that track `name` as a whole key, or those that track it as a prefix. */
 static bool add_notices(const struct cmap_store *store, struct cmap_changes *changes, const char *name,
                         enum cmap_track event, bool as_prefix)
 {
@@ -53,7 +43,8 @@ static bool add_notices(const struct cmap_store *store, struct cmap_changes *cha
 
     if (tracked == NULL)
         return true;
-    for (const struct cmap_handle *tracker = tracked->first; tracker != NULL; tracker = tracker->tracked_next)
+    for (const struct cmap_handle *tracker = TAILQ_FIRST(&tracked->trackers); tracker != NULL;
+         tracker = TAILQ_NEXT(tracker, in_tracked))
         if (((tracker->bits & CMAP_ON_PREFIX) != 0) == as_prefix && (tracker->bits & event) != 0 &&
             !add_notice(changes, tracker))
             return false;
@@ -78,36 +69,25 @@ static bool collect_notices(const struct cmap_store *store, struct cmap_changes 
     return true;
 }
 
-static bool copy_value(struct cmap_value *copy, const struct cmap_value *value)
+static struct cmap_value copy_value(char *to, const struct cmap_value *value)
 {
-    void *bytes;
-
-    *copy = (struct cmap_value){.type = value->type, .size = value->size};
-    if (value->size == 0)
-        return true;
-    bytes = malloc(value->size);
-    if (bytes == NULL)
-        return false;
-    memcpy(bytes, value->bytes, value->size);
-    copy->bytes = bytes;
-    return true;
+    return (struct cmap_value){value->type, value->size,
+                               value->size > 0 ? memcpy(to, value->bytes, value->size) : NULL};
 }
 
 static bool add_change(struct cmap_changes *changes, const char *name, enum cmap_track event,
                        const struct cmap_value *new_value, const struct cmap_value *old_value)
 {
-    struct cmap_change change = {.event = event, .name = strdup(name)};
+    size_t size = strlen(name) + 1;
+    char *copy;
 
-    if (!ARRAY_HAS_ROOM(changes->items, changes->count, changes->capacity))
-        goto fail;
-    if (change.name == NULL || !copy_value(&change.new_value, new_value) ||
-        !copy_value(&change.old_value, old_value))
-        goto fail;
-    changes->items[changes->count++] = change;
+    if (!ARRAY_HAS_ROOM(changes->items, changes->count, changes->capacity) ||
+        (copy = malloc(size + new_value->size + old_value->size)) == NULL)
+        return false;
+    changes->items[changes->count++] =
+        (struct cmap_change){event, memcpy(copy, name, size), copy_value(copy + size, new_value),
+                             copy_value(copy + size + new_value->size, old_value)};
     return true;
-fail:
-    change_fini(&change);
-    return false;
 }
 
 enum cs_error cmap_changes_record(const struct cmap_store *store, struct cmap_changes *changes,

@@ -3,112 +3,74 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/config/cmap_store_internal.h"
 
-/* ---- the table of handles ---- */
+/* ---- the handles of a client ---- */
 
-/* A handle's number is its slot + 1 in the low half and a generation in the high half, so that none is ever
- * 0. */
-
-static bool grow_table(struct cmap_store *store)
+/* NO_RESOURCES, NO_MEMORY. */
+static enum cs_error handle_add(struct cmap_store *store, struct cmap_client *client,
+                                enum cmap_handle_kind kind, struct cmap_handle **handle)
 {
-    uint32_t count = store->slot_count == 0 ? 16 : store->slot_count * 2;
-    struct cmap_slot *larger = reallocarray(store->slots, count, sizeof(*larger));
-
-    if (larger == NULL)
-        return false;
-    for (uint32_t i = store->slot_count; i < count; i++)
-        larger[i] = (struct cmap_slot){.next_free = i + 1};
-    store->slots = larger;
-    store->slot_count = count;
-    return true;
+    if (client->handle_count >= CMAP_HANDLES_PER_CLIENT_MAX)
+        return CS_ERROR_NO_RESOURCES;
+    if (!ARRAY_HAS_ROOM(client->handles, client->handle_count, client->handle_capacity) ||
+        (*handle = malloc(sizeof(**handle))) == NULL)
+        return CS_ERROR_NO_MEMORY;
+    **handle = (struct cmap_handle){.kind = kind, .number = ++store->last_handle, .client = client};
+    client->handles[client->handle_count++] = *handle;
+    store->handle_count++;
+    return CS_ERROR_OK;
 }
 
-/* A handle of the client in the table; NULL: CS_ERROR_NO_MEMORY. */
-static struct cmap_handle *handle_add(struct cmap_store *store, struct cmap_client *client,
-                                      enum cmap_handle_kind kind)
+static size_t handle_place(const struct cmap_client *client, uint64_t number)
 {
-    struct cmap_handle *handle;
-    uint32_t slot;
+    size_t i;
 
-    if (store->free_slot == store->slot_count && !grow_table(store))
-        return NULL;
-    handle = calloc(1, sizeof(*handle));
-    if (handle == NULL)
-        return NULL;
-    slot = store->free_slot;
-    store->free_slot = store->slots[slot].next_free;
-    store->slots[slot].handle = handle;
-    store->handle_count++;
-    handle->kind = kind;
-    handle->number = (uint64_t)++store->generation << 32 | (slot + 1);
-    handle->client = client;
-    handle->client_next = client->handles;
-    if (client->handles != NULL)
-        client->handles->client_previous = handle;
-    client->handles = handle;
-    return handle;
+    ARRAY_BISECT(i, client->handle_count, client->handles[i]->number < number);
+    return i;
 }
 
 static void handle_free(struct cmap_store *store, struct cmap_handle *handle)
 {
-    uint32_t slot = (uint32_t)handle->number - 1;
+    struct cmap_client *client = handle->client;
+    struct cmap_tracked *tracked = handle->tracked;
 
-    assert(store->slots[slot].handle == handle);
-    store->slots[slot] = (struct cmap_slot){.next_free = store->free_slot};
-    store->free_slot = slot;
+    if (tracked != NULL)
+        TAILQ_REMOVE(&tracked->trackers, handle, in_tracked);
+    if (tracked != NULL && TAILQ_EMPTY(&tracked->trackers)) {
+        store->tracked_by_length[strlen(tracked->name)]--;
+        name_tree_remove(&store->tracked, &tracked->node);
+        free(tracked);
+    }
+    ARRAY_REMOVE(client->handles, client->handle_count, handle_place(client, handle->number));
     store->handle_count--;
-    if (handle->client_previous == NULL)
-        handle->client->handles = handle->client_next;
-    else
-        handle->client_previous->client_next = handle->client_next;
-    if (handle->client_next != NULL)
-        handle->client_next->client_previous = handle->client_previous;
     free(handle->prefix);
     free(handle);
 }
 
-static struct cmap_handle *handle_find(const struct cmap_store *store, const struct cmap_client *client,
-                                       uint64_t number, enum cmap_handle_kind kind)
+static struct cmap_handle *handle_find(const struct cmap_client *client, uint64_t number,
+                                       enum cmap_handle_kind kind)
 {
-    uint32_t slot = (uint32_t)number - 1;
-    struct cmap_handle *handle;
+    size_t i = handle_place(client, number);
+    struct cmap_handle *handle = i < client->handle_count ? client->handles[i] : NULL;
 
-    if (slot >= store->slot_count)
-        return NULL;
-    handle = store->slots[slot].handle;
-    if (handle == NULL || handle->number != number || handle->client != client || handle->kind != kind)
-        return NULL;
-    return handle;
-}
-
-static bool client_is_full(const struct cmap_client *client)
-{
-    return client->iterator_count + client->tracker_count >= CMAP_HANDLES_PER_CLIENT_MAX;
+    return handle != NULL && handle->number == number && handle->kind == kind ? handle : NULL;
 }
 
 /* ---- iterators ---- */
-
-static void iterator_free(struct cmap_store *store, struct cmap_handle *iterator)
-{
-    iterator->client->iterator_count--;
-    handle_free(store, iterator);
-}
 
 enum cs_error cmap_iterator_add(struct cmap_store *store, struct cmap_client *client, const char *prefix,
                                 uint64_t *handle)
 {
     struct cmap_handle *iterator;
+    enum cs_error error = handle_add(store, client, CMAP_HANDLE_ITERATOR, &iterator);
 
-    if (client_is_full(client))
-        return CS_ERROR_NO_RESOURCES;
-    iterator = handle_add(store, client, CMAP_HANDLE_ITERATOR);
-    if (iterator == NULL)
-        return CS_ERROR_NO_MEMORY;
-    client->iterator_count++;
+    if (error != CS_ERROR_OK)
+        return error;
     iterator->prefix = strdup(prefix);
     if (iterator->prefix == NULL) {
-        iterator_free(store, iterator);
+        handle_free(store, iterator);
         return CS_ERROR_NO_MEMORY;
     }
     *handle = iterator->number;
@@ -118,7 +80,7 @@ enum cs_error cmap_iterator_add(struct cmap_store *store, struct cmap_client *cl
 enum cs_error cmap_iterator_next(struct cmap_store *store, struct cmap_client *client, uint64_t handle,
                                  const char **name, struct cmap_value *value)
 {
-    struct cmap_handle *iterator = handle_find(store, client, handle, CMAP_HANDLE_ITERATOR);
+    struct cmap_handle *iterator = handle_find(client, handle, CMAP_HANDLE_ITERATOR);
     const char *next;
 
     if (iterator == NULL)
@@ -133,11 +95,11 @@ enum cs_error cmap_iterator_next(struct cmap_store *store, struct cmap_client *c
 
 enum cs_error cmap_iterator_remove(struct cmap_store *store, struct cmap_client *client, uint64_t handle)
 {
-    struct cmap_handle *iterator = handle_find(store, client, handle, CMAP_HANDLE_ITERATOR);
+    struct cmap_handle *iterator = handle_find(client, handle, CMAP_HANDLE_ITERATOR);
 
     if (iterator == NULL)
         return CS_ERROR_BAD_HANDLE;
-    iterator_free(store, iterator);
+    handle_free(store, iterator);
     return CS_ERROR_OK;
 }
 
@@ -154,31 +116,11 @@ static struct cmap_tracked *tracked_get(struct cmap_store *store, const char *na
     if (tracked == NULL)
         return NULL;
     memcpy(tracked->name, name, length + 1);
+    TAILQ_INIT(&tracked->trackers);
     tracked->node.name = tracked->name;
     name_tree_add(&store->tracked, &tracked->node);
     store->tracked_by_length[length]++;
     return tracked;
-}
-
-static void tracker_free(struct cmap_store *store, struct cmap_handle *tracker)
-{
-    struct cmap_tracked *tracked = tracker->tracked;
-
-    if (tracker->tracked_previous == NULL)
-        tracked->first = tracker->tracked_next;
-    else
-        tracker->tracked_previous->tracked_next = tracker->tracked_next;
-    if (tracker->tracked_next == NULL)
-        tracked->last = tracker->tracked_previous;
-    else
-        tracker->tracked_next->tracked_previous = tracker->tracked_previous;
-    if (tracked->first == NULL) {
-        store->tracked_by_length[strlen(tracked->name)]--;
-        name_tree_remove(&store->tracked, &tracked->node);
-        free(tracked);
-    }
-    tracker->client->tracker_count--;
-    handle_free(store, tracker);
 }
 
 enum cs_error cmap_tracker_add(struct cmap_store *store, struct cmap_client *client, const char *name,
@@ -186,29 +128,22 @@ enum cs_error cmap_tracker_add(struct cmap_store *store, struct cmap_client *cli
 {
     const uint32_t known = CMAP_ON_DELETE | CMAP_ON_MODIFY | CMAP_ON_ADD | CMAP_ON_PREFIX;
     struct cmap_handle *tracker;
+    enum cs_error error;
 
     assert(strlen(name) <= CMAP_NAME_MAX);
     if ((bits & ~known) != 0)
         return CS_ERROR_INVALID_PARAM;
-    if (client_is_full(client))
-        return CS_ERROR_NO_RESOURCES;
-    tracker = handle_add(store, client, CMAP_HANDLE_TRACKER);
-    if (tracker == NULL)
-        return CS_ERROR_NO_MEMORY;
+    error = handle_add(store, client, CMAP_HANDLE_TRACKER, &tracker);
+    if (error != CS_ERROR_OK)
+        return error;
     tracker->tracked = tracked_get(store, name);
     if (tracker->tracked == NULL) {
         handle_free(store, tracker);
         return CS_ERROR_NO_MEMORY;
     }
-    client->tracker_count++;
     tracker->bits = bits;
     tracker->cookie = cookie;
-    tracker->tracked_previous = tracker->tracked->last;
-    if (tracker->tracked->last == NULL)
-        tracker->tracked->first = tracker;
-    else
-        tracker->tracked->last->tracked_next = tracker;
-    tracker->tracked->last = tracker;
+    TAILQ_INSERT_TAIL(&tracker->tracked->trackers, tracker, in_tracked);
     *handle = tracker->number;
     return CS_ERROR_OK;
 }
@@ -216,12 +151,12 @@ enum cs_error cmap_tracker_add(struct cmap_store *store, struct cmap_client *cli
 enum cs_error cmap_tracker_remove(struct cmap_store *store, struct cmap_client *client, uint64_t handle,
                                   uint64_t *cookie)
 {
-    struct cmap_handle *tracker = handle_find(store, client, handle, CMAP_HANDLE_TRACKER);
+    struct cmap_handle *tracker = handle_find(client, handle, CMAP_HANDLE_TRACKER);
 
     if (tracker == NULL)
         return CS_ERROR_BAD_HANDLE;
     *cookie = tracker->cookie;
-    tracker_free(store, tracker);
+    handle_free(store, tracker);
     return CS_ERROR_OK;
 }
 
@@ -234,11 +169,8 @@ void cmap_client_init(struct cmap_client *client, uint64_t id)
 
 void cmap_client_fini(struct cmap_store *store, struct cmap_client *client)
 {
-    while (client->handles != NULL) {
-        if (client->handles->kind == CMAP_HANDLE_ITERATOR)
-            iterator_free(store, client->handles);
-        else
-            tracker_free(store, client->handles);
-    }
-    assert(client->iterator_count == 0 && client->tracker_count == 0);
+    while (client->handle_count > 0)
+        handle_free(store, client->handles[client->handle_count - 1]);
+    free(client->handles);
+    cmap_client_init(client, client->id);
 }

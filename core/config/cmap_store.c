@@ -2,16 +2,17 @@
 #include "core/config/cmap_store.h"
 
 #include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/config/cmap_store_internal.h"
 
 struct item {
-    struct name_node node; /* first: removing returns the entry */
-    enum cmap_type type;
-    size_t size;
-    void *bytes;
+    struct name_node node;   /* first: removing returns the entry */
+    struct cmap_value value; /* owns its bytes */
     char name[];
 };
 
@@ -22,11 +23,6 @@ static struct item *find(const struct cmap_store *store, const char *name)
     return (struct item *)name_tree_find(&store->items, name);
 }
 
-static struct cmap_value value_of(const struct item *item)
-{
-    return (struct cmap_value){item->type, item->size, item->bytes};
-}
-
 void cmap_store_init(struct cmap_store *store)
 {
     memset(store, 0, sizeof(*store));
@@ -34,8 +30,8 @@ void cmap_store_init(struct cmap_store *store)
 
 static void item_free(struct cmap_store *store, struct item *item)
 {
-    store->byte_count -= strlen(item->name) + item->size;
-    free(item->bytes);
+    store->byte_count -= strlen(item->name) + item->value.size;
+    free((void *)item->value.bytes);
     free(item);
 }
 
@@ -48,7 +44,6 @@ void cmap_store_fini(struct cmap_store *store)
         item_free(store, item);
     }
     assert(store->byte_count == 0);
-    free(store->slots);
     cmap_store_init(store);
 }
 
@@ -76,7 +71,7 @@ static enum cs_error copy_bytes(struct cmap_value *value)
 
 static bool has_room(const struct cmap_store *store, const struct item *item, const char *name, size_t size)
 {
-    size_t freed = item == NULL ? 0 : item->size;
+    size_t freed = item == NULL ? 0 : item->value.size;
     size_t added = size + (item == NULL ? strlen(name) : 0);
 
     if (item == NULL && store->items.count >= CMAP_KEYS_MAX)
@@ -84,45 +79,33 @@ static bool has_room(const struct cmap_store *store, const struct item *item, co
     return store->byte_count - freed + added <= CMAP_BYTES_MAX;
 }
 
-/* Takes over bytes, which copy_bytes made, if it succeeds. */
-static enum cs_error add_item(struct cmap_store *store, const char *name, const struct cmap_value *value,
-                              struct cmap_changes *changes)
+/* item: NULL for a new key. On success the map owns the value's bytes. */
+static enum cs_error put_item(struct cmap_store *store, struct item *item, const char *name,
+                              struct cmap_value value, struct cmap_changes *changes)
 {
-    size_t name_size = strlen(name);
-    struct item *item = malloc(sizeof(*item) + name_size + 1);
+    struct item *added = NULL;
     enum cs_error error;
 
+    if (!has_room(store, item, name, value.size))
+        return CS_ERROR_NO_RESOURCES;
+    if (item == NULL)
+        item = added = calloc(1, sizeof(*item) + strlen(name) + 1);
     if (item == NULL)
         return CS_ERROR_NO_MEMORY;
-    error = cmap_changes_record(store, changes, name, CMAP_ON_ADD, *value, no_value);
+    error = cmap_changes_record(store, changes, name, added != NULL ? CMAP_ON_ADD : CMAP_ON_MODIFY, value,
+                                item->value);
     if (error != CS_ERROR_OK) {
-        free(item);
+        free(added);
         return error;
     }
-    memcpy(item->name, name, name_size + 1);
-    item->node.name = item->name;
-    item->type = value->type;
-    item->size = value->size;
-    item->bytes = (void *)value->bytes;
-    name_tree_add(&store->items, &item->node);
-    store->byte_count += name_size + item->size;
-    return CS_ERROR_OK;
-}
-
-static enum cs_error modify_item(struct cmap_store *store, struct item *item, const struct cmap_value *value,
-                                 struct cmap_changes *changes)
-{
-    enum cs_error error =
-        cmap_changes_record(store, changes, item->name, CMAP_ON_MODIFY, *value, value_of(item));
-
-    if (error != CS_ERROR_OK)
-        return error;
-    store->byte_count += value->size;
-    store->byte_count -= item->size;
-    free(item->bytes);
-    item->type = value->type;
-    item->size = value->size;
-    item->bytes = (void *)value->bytes;
+    if (added != NULL) {
+        item->node.name = strcpy(item->name, name);
+        name_tree_add(&store->items, &item->node);
+        store->byte_count += strlen(name);
+    }
+    store->byte_count = store->byte_count - item->value.size + value.size;
+    free((void *)item->value.bytes);
+    item->value = value;
     return CS_ERROR_OK;
 }
 
@@ -139,19 +122,11 @@ enum cs_error cmap_store_set(struct cmap_store *store, const char *name, struct 
     error = copy_bytes(&value);
     if (error != CS_ERROR_OK)
         return error;
-    if (item != NULL) {
-        struct cmap_value old_value = value_of(item);
-        if (cmap_value_equal(&old_value, &value)) {
-            free((void *)value.bytes);
-            return CS_ERROR_OK;
-        }
+    if (item != NULL && cmap_value_equal(&item->value, &value)) {
+        free((void *)value.bytes);
+        return CS_ERROR_OK;
     }
-    if (!has_room(store, item, name, value.size))
-        error = CS_ERROR_NO_RESOURCES;
-    else if (item == NULL)
-        error = add_item(store, name, &value, changes);
-    else
-        error = modify_item(store, item, &value, changes);
+    error = put_item(store, item, name, value, changes);
     if (error != CS_ERROR_OK)
         free((void *)value.bytes);
     return error;
@@ -160,15 +135,13 @@ enum cs_error cmap_store_set(struct cmap_store *store, const char *name, struct 
 enum cs_error cmap_store_set_text(struct cmap_store *store, const char *name, const char *text,
                                   struct cmap_changes *changes)
 {
-    return cmap_store_set(store, name, (struct cmap_value){CMAP_TEXT, strlen(text), text}, changes);
+    return cmap_store_set(store, name, cmap_text(text), changes);
 }
 
 enum cs_error cmap_store_set_number(struct cmap_store *store, const char *name, enum cmap_type type,
                                     uint64_t number, struct cmap_changes *changes)
 {
-    struct cmap_number value = cmap_number(type, number);
-
-    return cmap_store_set(store, name, cmap_number_value(&value), changes);
+    return cmap_store_set(store, name, CMAP_INTEGER(type, number), changes);
 }
 
 enum cs_error cmap_store_delete(struct cmap_store *store, const char *name, struct cmap_changes *changes)
@@ -178,7 +151,7 @@ enum cs_error cmap_store_delete(struct cmap_store *store, const char *name, stru
 
     if (item == NULL)
         return CS_ERROR_NOT_EXIST;
-    error = cmap_changes_record(store, changes, item->name, CMAP_ON_DELETE, no_value, value_of(item));
+    error = cmap_changes_record(store, changes, item->name, CMAP_ON_DELETE, no_value, item->value);
     if (error != CS_ERROR_OK)
         return error;
     name_tree_remove(&store->items, &item->node);
@@ -190,18 +163,53 @@ enum cs_error cmap_store_adjust(struct cmap_store *store, const char *name, int3
                                 struct cmap_changes *changes)
 {
     struct item *item = find(store, name);
-    struct cmap_value value;
 
     if (item == NULL)
         return CS_ERROR_NOT_EXIST;
-    if (!cmap_type_is_integer(item->type))
+    if (!cmap_type_is_integer(item->value.type))
         return CS_ERROR_INVALID_PARAM;
-    value = value_of(item);
-    return cmap_store_set_number(store, name, item->type,
-                                 cmap_value_unsigned(&value) + (uint64_t)(int64_t)step, changes);
+    return cmap_store_set_number(store, name, item->value.type,
+                                 cmap_value_unsigned(&item->value) + (uint64_t)(int64_t)step, changes);
+}
+
+void cmap_write(struct cmap_writer *writer, struct cmap_value value, const char *format, ...)
+{
+    char name[CMAP_NAME_MAX + 2]; /* a name that is too long must stay too long */
+    enum cs_error error;
+    va_list arguments;
+
+    va_start(arguments, format);
+    vsnprintf(name, sizeof(name), format, arguments);
+    va_end(arguments);
+    error = cmap_store_set(writer->store, name, value, writer->changes);
+    if (writer->error == CS_ERROR_OK || error == CS_ERROR_NO_MEMORY)
+        writer->error = error;
+}
+
+enum cs_error cmap_store_prune(struct cmap_store *store, const char *prefix,
+                               bool (*stays)(const void *context, const char *name), const void *context,
+                               struct cmap_changes *changes)
+{
+    enum cs_error error = CS_ERROR_OK;
+    struct cmap_value value;
+    const char *next = cmap_store_next(store, prefix, "", &value);
+
+    while (next != NULL && error == CS_ERROR_OK) {
+        const char *name = next;
+
+        next = cmap_store_next(store, prefix, name, &value);
+        if (stays == NULL || !stays(context, name))
+            error = cmap_store_delete(store, name, changes);
+    }
+    return error;
 }
 
 /* ---- getting ---- */
+
+bool cmap_store_has(const void *store, const char *name)
+{
+    return find(store, name) != NULL;
+}
 
 enum cs_error cmap_store_get(const struct cmap_store *store, const char *name, struct cmap_value *value)
 {
@@ -209,7 +217,7 @@ enum cs_error cmap_store_get(const struct cmap_store *store, const char *name, s
 
     if (item == NULL)
         return CS_ERROR_NOT_EXIST;
-    *value = value_of(item);
+    *value = item->value;
     return CS_ERROR_OK;
 }
 
@@ -217,19 +225,17 @@ const char *cmap_store_text(const struct cmap_store *store, const char *name)
 {
     const struct item *item = find(store, name);
 
-    return item == NULL || item->type != CMAP_TEXT ? NULL : item->bytes;
+    return item == NULL || item->value.type != CMAP_TEXT ? NULL : item->value.bytes;
 }
 
 bool cmap_store_number(const struct cmap_store *store, const char *name, enum cmap_type type,
                        uint64_t *number)
 {
     const struct item *item = find(store, name);
-    struct cmap_value value;
 
-    if (item == NULL || item->type != type)
+    if (item == NULL || item->value.type != type)
         return false;
-    value = value_of(item);
-    *number = cmap_value_unsigned(&value);
+    *number = cmap_value_unsigned(&item->value);
     return true;
 }
 
@@ -245,7 +251,7 @@ const char *cmap_store_next(const struct cmap_store *store, const char *prefix, 
         node = name_tree_after(&store->items, after);
     if (node == NULL || strncmp(node->name, prefix, strlen(prefix)) != 0)
         return NULL;
-    *value = value_of((const struct item *)node);
+    *value = ((const struct item *)node)->value;
     return node->name;
 }
 
@@ -259,7 +265,7 @@ bool cmap_is_for_root(const char *name)
                                            "runtime.", "system.",   "totem.",
                                            "uidgid."};
 
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++)
         if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
     return false;
@@ -300,14 +306,13 @@ bool cmap_store_is_read_only(const struct cmap_store *store, const char *name)
         "quorum.last_man_standing",     "quorum.last_man_standing_window",
         "quorum.wait_for_all"};
 
-    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes); i++)
         if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++)
         if (strcmp(name, names[i]) == 0)
             return true;
-    for (size_t i = 0; store->votequorum_runs && i < sizeof(votequorum_names) / sizeof(votequorum_names[0]);
-         i++)
+    for (size_t i = 0; store->votequorum_runs && i < ARRAY_COUNT(votequorum_names); i++)
         if (strcmp(name, votequorum_names[i]) == 0)
             return true;
     return false;

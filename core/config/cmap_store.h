@@ -6,8 +6,8 @@
  *
  * Iterators and trackers belong to a struct cmap_client: one per connection, and one for each part of the
  * core that follows keys. It is embedded in its owner and must be ended with cmap_client_fini before the
- * store. Handles contain a generation: those of a finished iterator or tracker, and those of another client,
- * are bad handles.
+ * store. Handle numbers are never reused: those of a finished iterator or tracker, and those of another
+ * client, are bad handles.
  *
  * There are no callbacks. Notifications are appended to struct cmap_changes, in the order in which they are
  * to be sent: each change once, with its old and new value, and a notice for each tracker concerned. Code
@@ -15,7 +15,7 @@
  * daemon's crash on quorum.cancel_wait_for_all, section 11 no. 1). A change that fails leaves store and
  * changes as they were.
  *
- * All operations take logarithmic time, a change also time for each of its trackers.
+ * Lookups take logarithmic time; a change also takes time for each of its trackers.
  */
 #ifndef QUORATE_CORE_CONFIG_CMAP_STORE_H
 #define QUORATE_CORE_CONFIG_CMAP_STORE_H
@@ -39,7 +39,7 @@ enum cmap_track { CMAP_ON_DELETE = 1, CMAP_ON_MODIFY = 2, CMAP_ON_ADD = 4, CMAP_
 
 struct cmap_change {
     enum cmap_track event;       /* DELETE, MODIFY or ADD */
-    char *name;                  /* all owned by the changes */
+    char *name;                  /* one allocation, owned by the changes, with both values behind the name */
     struct cmap_value new_value; /* CMAP_NONE: deleted */
     struct cmap_value old_value; /* CMAP_NONE: new */
 };
@@ -60,14 +60,9 @@ struct cmap_changes {
 struct cmap_handle; /* an iterator or a tracker */
 
 struct cmap_client {
-    uint64_t id; /* the owner's, found again in notices */
-    struct cmap_handle *handles;
-    uint32_t iterator_count, tracker_count;
-};
-
-struct cmap_slot {
-    struct cmap_handle *handle; /* NULL: free */
-    uint32_t next_free;
+    uint64_t id;                  /* the owner's, found again in notices */
+    struct cmap_handle **handles; /* ascending by number */
+    size_t handle_count, handle_capacity;
 };
 
 struct cmap_store {
@@ -76,8 +71,8 @@ struct cmap_store {
     bool votequorum_runs;                          /* makes some keys of quorum. read-only for clients */
     struct name_tree tracked;                      /* names that are tracked */
     uint32_t tracked_by_length[CMAP_NAME_MAX + 1]; /* how many of them have that length */
-    struct cmap_slot *slots;
-    uint32_t slot_count, free_slot, handle_count, generation; /* free_slot: slot_count if all are taken */
+    size_t handle_count;                           /* of all clients */
+    uint64_t last_handle;                          /* the number that was given out last */
 };
 
 void cmap_changes_init(struct cmap_changes *changes);
@@ -121,6 +116,23 @@ bool cmap_store_number(const struct cmap_store *store, const char *name, enum cm
  */
 const char *cmap_store_next(const struct cmap_store *store, const char *prefix, const char *after,
                             struct cmap_value *value);
+
+/* Deletes the keys with this prefix, except those for which `stays` (may be NULL) is true. NO_MEMORY. */
+enum cs_error cmap_store_prune(struct cmap_store *store, const char *prefix,
+                               bool (*stays)(const void *context, const char *name), const void *context,
+                               struct cmap_changes *changes);
+/* A `stays` whose context is another map: whether that map has the key. */
+bool cmap_store_has(const void *store, const char *name);
+
+/* Sets several keys, named by printf formats, so that the caller checks for errors only once. */
+struct cmap_writer {
+    struct cmap_store *store;
+    struct cmap_changes *changes;
+    enum cs_error error; /* starts as OK; keeps the first error, but NO_MEMORY overrides others */
+};
+
+void cmap_write(struct cmap_writer *writer, struct cmap_value value, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* ---- for clients ---- */
 

@@ -6,6 +6,8 @@
 #ifndef QUORATE_CORE_CONFIG_CMAP_STORE_INTERNAL_H
 #define QUORATE_CORE_CONFIG_CMAP_STORE_INTERNAL_H
 
+#include <sys/queue.h>
+
 #include "core/config/cmap_store.h"
 
 enum cmap_handle_kind { CMAP_HANDLE_ITERATOR, CMAP_HANDLE_TRACKER };
@@ -13,21 +15,20 @@ enum cmap_handle_kind { CMAP_HANDLE_ITERATOR, CMAP_HANDLE_TRACKER };
 /* A tracked name with its trackers, oldest first. */
 struct cmap_tracked {
     struct name_node node;
-    struct cmap_handle *first, *last;
+    TAILQ_HEAD(, cmap_handle) trackers;
     char name[];
 };
 
 struct cmap_handle {
     enum cmap_handle_kind kind;
-    uint64_t number; /* what the client knows it by: generation and slot */
+    uint64_t number; /* identifies it to the client; never 0 */
     struct cmap_client *client;
-    struct cmap_handle *client_previous, *client_next;
     /* iterator */
     char *prefix;
     char last[CMAP_NAME_MAX + 1]; /* what was given out last; "": nothing yet */
     /* tracker */
     struct cmap_tracked *tracked;
-    struct cmap_handle *tracked_previous, *tracked_next;
+    TAILQ_ENTRY(cmap_handle) in_tracked;
     uint32_t bits;
     uint64_t cookie;
 };

@@ -14,27 +14,16 @@ bool cmap_name_is_valid(const char *name)
 
 size_t cmap_type_size(enum cmap_type type)
 {
-    switch (type) {
-    case CMAP_I8:
-    case CMAP_U8:
-        return 1;
-    case CMAP_I16:
-    case CMAP_U16:
-        return 2;
-    case CMAP_I32:
-    case CMAP_U32:
-    case CMAP_FLOAT:
-        return 4;
-    case CMAP_I64:
-    case CMAP_U64:
-    case CMAP_DOUBLE:
-        return 8;
-    case CMAP_NONE:
-    case CMAP_TEXT:
-    case CMAP_BINARY:
-        break;
-    }
-    return 0;
+    static const uint8_t sizes[] = {
+        [CMAP_I8] = 1,  [CMAP_U8] = 1,  [CMAP_I16] = 2, [CMAP_U16] = 2,   [CMAP_I32] = 4,
+        [CMAP_U32] = 4, [CMAP_I64] = 8, [CMAP_U64] = 8, [CMAP_FLOAT] = 4, [CMAP_DOUBLE] = 8};
+
+    return (size_t)type < sizeof(sizes) ? sizes[type] : 0;
+}
+
+bool cmap_type_is_signed(enum cmap_type type)
+{
+    return type == CMAP_I8 || type == CMAP_I16 || type == CMAP_I32 || type == CMAP_I64;
 }
 
 bool cmap_type_is_integer(enum cmap_type type)
@@ -69,82 +58,41 @@ bool cmap_value_equal(const struct cmap_value *a, const struct cmap_value *b)
  * matter.
  */
 
-struct cmap_number cmap_number(enum cmap_type type, uint64_t number)
+struct cmap_value cmap_integer(union cmap_number *room, enum cmap_type type, uint64_t number)
 {
-    struct cmap_number result = {.type = type};
-    uint8_t n8 = (uint8_t)number;
-    uint16_t n16 = (uint16_t)number;
-    uint32_t n32 = (uint32_t)number;
+    size_t size = cmap_type_size(type);
 
     assert(cmap_type_is_integer(type));
-    switch (cmap_type_size(type)) {
-    case 1:
-        memcpy(result.bytes, &n8, sizeof(n8));
-        break;
-    case 2:
-        memcpy(result.bytes, &n16, sizeof(n16));
-        break;
-    case 4:
-        memcpy(result.bytes, &n32, sizeof(n32));
-        break;
-    default:
-        memcpy(result.bytes, &number, sizeof(number));
-        break;
-    }
-    return result;
+    if (size == 1)
+        room->u8 = (uint8_t)number;
+    else if (size == 2)
+        room->u16 = (uint16_t)number;
+    else if (size == 4)
+        room->u32 = (uint32_t)number;
+    else
+        room->u64 = number;
+    return (struct cmap_value){type, size, room};
 }
 
-struct cmap_value cmap_number_value(const struct cmap_number *number)
+struct cmap_value cmap_text(const char *text)
 {
-    return (struct cmap_value){number->type, cmap_type_size(number->type), number->bytes};
+    return (struct cmap_value){CMAP_TEXT, strlen(text), text};
 }
 
 uint64_t cmap_value_unsigned(const struct cmap_value *value)
 {
-    uint8_t n8;
-    uint16_t n16;
-    uint32_t n32;
-    uint64_t n64;
+    union cmap_number number;
+    size_t size = value->size;
 
-    assert(cmap_type_is_integer(value->type) && value->size == cmap_type_size(value->type));
-    switch (value->size) {
-    case 1:
-        memcpy(&n8, value->bytes, sizeof(n8));
-        return n8;
-    case 2:
-        memcpy(&n16, value->bytes, sizeof(n16));
-        return n16;
-    case 4:
-        memcpy(&n32, value->bytes, sizeof(n32));
-        return n32;
-    default:
-        memcpy(&n64, value->bytes, sizeof(n64));
-        return n64;
-    }
+    assert(cmap_type_is_integer(value->type) && size == cmap_type_size(value->type));
+    memcpy(&number, value->bytes, size);
+    return size == 1 ? number.u8 : size == 2 ? number.u16 : size == 4 ? number.u32 : number.u64;
 }
 
 int64_t cmap_value_signed(const struct cmap_value *value)
 {
     uint64_t number = cmap_value_unsigned(value);
+    uint64_t sign = cmap_type_is_signed(value->type) ? UINT64_C(1) << (8 * value->size - 1) : 0;
 
-    switch (value->type) {
-    case CMAP_I8:
-        return (int8_t)number;
-    case CMAP_I16:
-        return (int16_t)number;
-    case CMAP_I32:
-        return (int32_t)number;
-    case CMAP_I64:
-    case CMAP_U8:
-    case CMAP_U16:
-    case CMAP_U32:
-    case CMAP_U64:
-    case CMAP_NONE:
-    case CMAP_FLOAT:
-    case CMAP_DOUBLE:
-    case CMAP_TEXT:
-    case CMAP_BINARY:
-        break;
-    }
-    return (int64_t)number;
+    return (int64_t)((number ^ sign) - sign); /* extends the sign bit */
 }

@@ -44,6 +44,7 @@ bool cmap_name_is_valid(const char *name);
 /* Size of a value of that type; 0 for text, binary and unknown types. */
 size_t cmap_type_size(enum cmap_type type);
 bool cmap_type_is_integer(enum cmap_type type);
+bool cmap_type_is_signed(enum cmap_type type); /* and an integer */
 
 /*
  * Whether a submitted value may be stored: a known type, the exact size for numbers, for text no terminator
@@ -52,15 +53,22 @@ bool cmap_type_is_integer(enum cmap_type type);
 bool cmap_value_is_valid(const struct cmap_value *value);
 bool cmap_value_equal(const struct cmap_value *a, const struct cmap_value *b);
 
-/* A value of eight bytes at most, kept in place: numbers on their way into or out of the map. */
-struct cmap_number {
-    enum cmap_type type;
-    uint8_t bytes[8];
+/* Room for a number of any type. */
+union cmap_number {
+    uint8_t u8;
+    uint16_t u16;
+    uint32_t u32;
+    uint64_t u64;
+    float flt;
+    double dbl;
 };
 
-/* The low bytes of `number` as a value of an integer type. */
-struct cmap_number cmap_number(enum cmap_type type, uint64_t number);
-struct cmap_value cmap_number_value(const struct cmap_number *number);
+/* The low bytes of `number` as a value of an integer type, stored in `room`. */
+struct cmap_value cmap_integer(union cmap_number *room, enum cmap_type type, uint64_t number);
+/* The same, valid until the end of the enclosing block. */
+#define CMAP_INTEGER(type, number) cmap_integer(&(union cmap_number){0}, type, number)
+/* A view of a text, without its terminator. */
+struct cmap_value cmap_text(const char *text);
 /* The number of a value of an integer type, with its sign for the types that have one. */
 int64_t cmap_value_signed(const struct cmap_value *value);
 uint64_t cmap_value_unsigned(const struct cmap_value *value);

@@ -138,19 +138,6 @@ static void store_value(struct map_reading *r, const char *name, struct cmap_val
          "Can't store key \"%s\" into icmap, returned error is %s", name, why);
 }
 
-static void store_text(struct map_reading *r, const char *name, const char *text, uint32_t line)
-{
-    store_value(r, name, (struct cmap_value){CMAP_TEXT, strlen(text), text}, line);
-}
-
-static void store_number(struct map_reading *r, const char *name, enum cmap_type type, uint64_t number,
-                         uint32_t line)
-{
-    struct cmap_number value = cmap_number(type, number);
-
-    store_value(r, name, cmap_number_value(&value), line);
-}
-
 /* Text or number, as `type` says; a number has been checked before. */
 static void store(struct map_reading *r, const char *name, enum cmap_type type, const char *text,
                   uint32_t line)
@@ -158,9 +145,9 @@ static void store(struct map_reading *r, const char *name, enum cmap_type type, 
     uint64_t number;
 
     if (type == CMAP_TEXT)
-        store_text(r, name, text, line);
+        store_value(r, name, cmap_text(text), line);
     else if (conf_parse_integer(text, type, &number))
-        store_number(r, name, type, number, line);
+        store_value(r, name, CMAP_INTEGER(type, number), line);
 }
 
 /* ---- sections whose keys are held until their end ---- */
@@ -213,7 +200,7 @@ static void store_held_text(struct map_reading *r, const char *prefix, bool skip
         if (held_value(r, held->key) != held->value || (skip_name && strcmp(held->key, "name") == 0))
             continue;
         snprintf(name, sizeof(name), "%s.%s", prefix, held->key);
-        store_text(r, name, held->value, held->line);
+        store_value(r, name, cmap_text(held->value), held->line);
     }
 }
 
@@ -288,7 +275,7 @@ static void read_account(struct map_reading *r, enum conf_fact_kind kind, const 
         return;
     }
     snprintf(name, sizeof(name), "uidgid.config.%s.%" PRIu64, is_user ? "uid" : "gid", account->number);
-    store_number(r, name, CMAP_U8, 1, r->reader.line);
+    store_value(r, name, CMAP_INTEGER(CMAP_U8, 1), r->reader.line);
 }
 
 static void read_interface_key(struct map_reading *r, const char *key, const char *value, const char *name)
@@ -301,7 +288,7 @@ static void read_interface_key(struct map_reading *r, const char *key, const cha
     } else if (conf_interface_key_is_known(key)) {
         hold(r, key, value);
     } else {
-        store_text(r, name, value, r->reader.line);
+        store_value(r, name, cmap_text(value), r->reader.line);
     }
 }
 

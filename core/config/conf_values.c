@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+#include "common/array.h"
 
 /* ---- sections ---- */
 
@@ -36,7 +36,7 @@ enum conf_section conf_section_inside(enum conf_section outer, const char *name)
         {CONF_RESOURCES, "process", CONF_MONITORED},
     };
 
-    for (size_t i = 0; i < COUNT(sections); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(sections); i++)
         if (sections[i].outer == outer && strcmp(sections[i].name, name) == 0)
             return sections[i].section;
     return outer == CONF_MONITORED ? CONF_MONITORED : CONF_PLAIN;
@@ -117,7 +117,7 @@ enum cmap_type conf_value_type(enum conf_section section, const char *key)
         {CONF_MONITORED, CMAP_U64, "poll_period"},
     };
 
-    for (size_t i = 0; i < COUNT(typed); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(typed); i++)
         if (typed[i].section == section && strcmp(typed[i].key, key) == 0)
             return typed[i].type;
     return CMAP_TEXT;
@@ -127,7 +127,7 @@ bool conf_interface_key_is_known(const char *key)
 {
     static const char *const texts[] = {"bindnetaddr", "broadcast", "knet_transport", "mcastaddr"};
 
-    for (size_t i = 0; i < COUNT(texts); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++)
         if (strcmp(texts[i], key) == 0)
             return true;
     return conf_value_type(CONF_INTERFACE, key) != CMAP_TEXT;
@@ -144,7 +144,7 @@ static struct range range_of(enum cmap_type type)
 {
     size_t bits = cmap_type_size(type) * 8;
     uint64_t all = bits == 64 ? UINT64_MAX : ((uint64_t)1 << bits) - 1;
-    bool has_sign = type == CMAP_I8 || type == CMAP_I16 || type == CMAP_I32 || type == CMAP_I64;
+    bool has_sign = cmap_type_is_signed(type);
 
     assert(cmap_type_is_integer(type));
     return has_sign ? (struct range){-(int64_t)(all / 2) - 1, all / 2} : (struct range){0, all};
@@ -250,7 +250,7 @@ bool conf_word_is_wrong(enum conf_section section, const char *key, const char *
          false},
     };
 
-    for (size_t i = 0; i < COUNT(rules); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(rules); i++) {
         if (rules[i].section != section || strcmp(rules[i].key, key) != 0)
             continue;
         if (is_one_of(value, rules[i].words))

@@ -8,8 +8,6 @@
 
 #include "core/config/core_config.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
 struct config_reading {
     struct core_config *config;
     const struct conf_map *map;

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/array.h"
 #include "core/config/config_internal.h"
 
 #define SUBSYSTEM_PREFIX "logging.logger_subsys."
@@ -65,7 +66,7 @@ static void read_word(struct config_reading *r, const char *prefix, const struct
 #define RULE(key, words, any_case, sentence)                                                                 \
     &(const struct rule)                                                                                     \
     {                                                                                                        \
-        key, words, COUNT(words), any_case, sentence                                                         \
+        key, words, ARRAY_COUNT(words), any_case, sentence                                                   \
     }
 
 static void read_switch(struct config_reading *r, const char *prefix, const char *key, bool *value)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/config/config_internal.h"
 
 #define PREFIX "nodelist.node."
@@ -186,7 +187,7 @@ static void find_by_listed_names(struct config_reading *r)
 
     for (size_t i = 0; i < config->node_count; i++) {
         const char *const texts[] = {config->nodes[i].name, config->nodes[i].address_texts[0]};
-        for (size_t j = 0; j < COUNT(texts); j++) {
+        for (size_t j = 0; j < ARRAY_COUNT(texts); j++) {
             const struct conf_fact *fact =
                 texts[j] == NULL ? NULL : conf_facts_ask(r->facts, CONF_FACT_ADDRESSES, texts[j]);
             if (config->local_index == SIZE_MAX && is_local(r->facts, fact))

@@ -3,74 +3,41 @@
 
 #include "core/config/config_internal.h"
 
-/* Sets several keys in a row and keeps the first error. */
-struct publishing {
-    struct cmap_store *keys;
-    struct cmap_changes *changes;
-    enum cs_error error;
-};
+#define LINK "totem.interface.%zu."
+#define RUNTIME_LINK "runtime.config." LINK
 
-static void set_number(struct publishing *p, const char *name, enum cmap_type type, uint64_t number)
-{
-    if (p->error == CS_ERROR_OK)
-        p->error = cmap_store_set_number(p->keys, name, type, number, p->changes);
-}
-
-static void set_text(struct publishing *p, const char *name, const char *text)
-{
-    if (p->error == CS_ERROR_OK)
-        p->error = cmap_store_set_text(p->keys, name, text, p->changes);
-}
-
-static void publish_nodes(struct publishing *p, const struct core_config *config)
-{
-    char name[CMAP_NAME_MAX + 1];
-
-    for (size_t i = 0; i < config->node_count; i++) {
-        if (!config->nodes[i].id_is_generated)
-            continue;
-        snprintf(name, sizeof(name), "nodelist.node.%u.nodeid", config->nodes[i].position);
-        set_number(p, name, CMAP_U32, config->nodes[i].id);
-    }
-    if (config->local_index != SIZE_MAX)
-        set_number(p, "nodelist.local_node_pos", CMAP_U32, config->nodes[config->local_index].position);
-}
-
-static void publish_link(struct publishing *p, const struct core_config *config, size_t link)
+static void publish_link(struct cmap_writer *w, const struct core_config *config, size_t link)
 {
     const struct core_link *l = &config->links[link];
-    char name[CMAP_NAME_MAX + 1];
-    struct cmap_value value;
+    char port_key[CMAP_NAME_MAX + 1];
 
-    if (l->local_text != NULL) {
-        snprintf(name, sizeof(name), "totem.interface.%zu.bindnetaddr", link);
-        set_text(p, name, l->local_text);
-    }
+    if (l->local_text != NULL)
+        cmap_write(w, cmap_text(l->local_text), LINK "bindnetaddr", link);
     if (config->transport == CORE_TRANSPORT_UDP && l->multicast_text != NULL) {
-        snprintf(name, sizeof(name), "totem.interface.%zu.mcastaddr", link);
-        set_text(p, name, l->multicast_text);
-        snprintf(name, sizeof(name), "totem.interface.%zu.mcastport", link);
-        if (cmap_store_get(p->keys, name, &value) == CS_ERROR_NOT_EXIST)
-            set_number(p, name, CMAP_U16, l->port);
+        cmap_write(w, cmap_text(l->multicast_text), LINK "mcastaddr", link);
+        snprintf(port_key, sizeof(port_key), LINK "mcastport", link);
+        if (!cmap_store_has(w->store, port_key))
+            cmap_write(w, CMAP_INTEGER(CMAP_U16, l->port), "%s", port_key);
     }
-    snprintf(name, sizeof(name), "runtime.config.totem.interface.%zu.mcastport", link);
-    set_number(p, name, CMAP_U16, l->port);
-    snprintf(name, sizeof(name), "runtime.config.totem.interface.%zu.knet_ping_interval", link);
-    set_number(p, name, CMAP_U32, l->knet_ping_interval_ms);
-    snprintf(name, sizeof(name), "runtime.config.totem.interface.%zu.knet_ping_timeout", link);
-    set_number(p, name, CMAP_U32, l->knet_ping_timeout_ms);
+    cmap_write(w, CMAP_INTEGER(CMAP_U16, l->port), RUNTIME_LINK "mcastport", link);
+    cmap_write(w, CMAP_INTEGER(CMAP_U32, l->knet_ping_interval_ms), RUNTIME_LINK "knet_ping_interval", link);
+    cmap_write(w, CMAP_INTEGER(CMAP_U32, l->knet_ping_timeout_ms), RUNTIME_LINK "knet_ping_timeout", link);
 }
 
 enum cs_error core_config_publish(const struct core_config *config, struct cmap_store *keys,
                                   struct cmap_changes *changes)
 {
-    struct publishing p = {keys, changes, CS_ERROR_OK};
+    struct cmap_writer w = {keys, changes, CS_ERROR_OK};
+    const struct core_node *nodes = config->nodes;
 
-    publish_nodes(&p, config);
+    for (size_t i = 0; i < config->node_count; i++)
+        if (nodes[i].id_is_generated)
+            cmap_write(&w, CMAP_INTEGER(CMAP_U32, nodes[i].id), "nodelist.node.%u.nodeid", nodes[i].position);
+    if (config->local_index != SIZE_MAX)
+        cmap_write(&w, CMAP_INTEGER(CMAP_U32, nodes[config->local_index].position),
+                   "nodelist.local_node_pos");
     for (size_t link = 0; link < CORE_LINKS_MAX; link++)
         if (config->links[link].exists)
-            publish_link(&p, config, link);
-    if (p.error != CS_ERROR_OK)
-        return p.error;
-    return totem_config_publish(&config->totem, keys, changes);
+            publish_link(&w, config, link);
+    return w.error != CS_ERROR_OK ? w.error : totem_config_publish(&config->totem, keys, changes);
 }

@@ -4,9 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/config/config_start.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 #define ERROR_MESSAGE "config.reload_error_message" /* as corosync 3.1.9 and later have it */
 
@@ -84,7 +83,7 @@ static enum q_err keep_fixed(struct conf_map *map, const struct cmap_store *live
 enum q_err config_reload_keep_fixed(struct conf_map *map, const struct cmap_store *live,
                                     struct conf_report *report)
 {
-    for (size_t i = 0; i < COUNT(fixed_keys); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(fixed_keys); i++) {
         enum q_err err = keep_fixed(map, live, fixed_keys[i], report);
         if (err != Q_OK)
             return err;
@@ -94,21 +93,13 @@ enum q_err config_reload_keep_fixed(struct conf_map *map, const struct cmap_stor
 
 /* ---- what is refused ---- */
 
-static const struct core_node *find_node(const struct core_config *config, uint32_t id)
-{
-    for (size_t i = 0; i < config->node_count; i++)
-        if (config->nodes[i].id == id)
-            return &config->nodes[i];
-    return NULL;
-}
-
 /* A node that stays keeps its address on a link that stays. */
 static void check_addresses(const struct core_config *now, const struct core_config *next,
                             const struct conf_map *map, struct conf_report *report)
 {
     for (size_t i = 0; i < next->node_count; i++) {
         const struct core_node *node = &next->nodes[i];
-        const struct core_node *before = find_node(now, node->id);
+        const struct core_node *before = core_config_node(now, node->id);
         for (size_t link = 0; before != NULL && link < CORE_LINKS_MAX; link++) {
             char key[CMAP_NAME_MAX + 1];
             char text[512];
@@ -195,36 +186,18 @@ enum q_err config_reload_check(const struct core_config *now, const struct core_
 
 /* ---- the keys ---- */
 
-static enum cs_error sweep(struct cmap_store *live, const struct cmap_store *next, const char *prefix,
-                           struct cmap_changes *changes)
-{
-    char name[CMAP_NAME_MAX + 1] = "";
-    struct cmap_value value, kept;
-    const char *found;
-
-    while ((found = cmap_store_next(live, prefix, name, &value)) != NULL) {
-        memcpy(name, found, strlen(found) + 1);
-        if (cmap_store_get(next, name, &kept) == CS_ERROR_NOT_EXIST) {
-            enum cs_error error = cmap_store_delete(live, name, changes);
-            if (error != CS_ERROR_OK)
-                return error;
-        }
-    }
-    return CS_ERROR_OK;
-}
-
 enum cs_error config_reload_apply(struct cmap_store *live, struct conf_map *map,
                                   const struct core_config *next, struct cmap_changes *changes)
 {
     enum cs_error error = core_config_publish(next, &map->keys, NULL);
     struct cmap_value value;
 
-    for (size_t i = 0; i < COUNT(swept_prefixes) && error == CS_ERROR_OK; i++)
-        error = sweep(live, &map->keys, swept_prefixes[i], changes);
+    for (size_t i = 0; i < ARRAY_COUNT(swept_prefixes) && error == CS_ERROR_OK; i++)
+        error = cmap_store_prune(live, swept_prefixes[i], cmap_store_has, &map->keys, changes);
     for (const char *name = cmap_store_next(&map->keys, "", "", &value); name != NULL && error == CS_ERROR_OK;
          name = cmap_store_next(&map->keys, "", name, &value))
-        if (strcmp(name, "totem.key") !=
-            0) /* clients could read it, and it would end up in reports of support tools */
+        /* Clients could read the secret key, and it would end up in support reports. */
+        if (strcmp(name, "totem.key") != 0)
             error = cmap_store_set(live, name, value, changes);
     return error;
 }
@@ -244,14 +217,12 @@ enum cs_error config_reload_begin(struct cmap_store *live, struct cmap_changes *
 enum cs_error config_reload_end(struct cmap_store *live, enum cs_error result, const char *reason,
                                 struct cmap_changes *changes)
 {
-    enum cs_error error =
-        cmap_store_set_number(live, "config.reload_status", CMAP_I32, (uint64_t)result, changes);
+    struct cmap_writer w = {live, changes, CS_ERROR_OK};
 
-    if (error == CS_ERROR_OK && reason != NULL)
-        error = cmap_store_set_text(live, ERROR_MESSAGE, reason, changes);
-    if (error == CS_ERROR_OK)
-        error = cmap_store_set_number(live, "config.totemconfig_reload_in_progress", CMAP_U8, 0, changes);
-    if (error == CS_ERROR_OK)
-        error = cmap_store_set_number(live, "config.reload_in_progress", CMAP_U8, 0, changes);
-    return error;
+    cmap_write(&w, CMAP_INTEGER(CMAP_I32, result), "config.reload_status");
+    if (reason != NULL)
+        cmap_write(&w, cmap_text(reason), ERROR_MESSAGE);
+    cmap_write(&w, CMAP_INTEGER(CMAP_U8, 0), "config.totemconfig_reload_in_progress");
+    cmap_write(&w, CMAP_INTEGER(CMAP_U8, 0), "config.reload_in_progress");
+    return w.error;
 }

@@ -30,6 +30,14 @@ void core_config_fini(struct core_config *config)
     core_config_init(config);
 }
 
+const struct core_node *core_config_node(const struct core_config *config, uint32_t node_id)
+{
+    for (size_t i = 0; config != NULL && i < config->node_count; i++)
+        if (config->nodes[i].id == node_id)
+            return &config->nodes[i];
+    return NULL;
+}
+
 /* ---- helpers ---- */
 
 const char *config_keep(struct config_reading *r, const char *text)
@@ -98,7 +106,7 @@ const struct conf_address *config_resolve(struct config_reading *r, const char *
     *is_wanted = fact == NULL;
     if (fact == NULL)
         return NULL;
-    for (size_t f = 0; f < COUNT(families); f++)
+    for (size_t f = 0; f < ARRAY_COUNT(families); f++)
         for (size_t i = 0; i < fact->address_count; i++)
             if (fact->addresses[i].family == families[f])
                 return &fact->addresses[i];

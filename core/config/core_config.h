@@ -112,6 +112,8 @@ struct core_config {
 
 void core_config_init(struct core_config *config);
 void core_config_fini(struct core_config *config);
+/* NULL: the node is not listed, or `config` is NULL. */
+const struct core_node *core_config_node(const struct core_config *config, uint32_t node_id);
 
 /*
  * Reads the keys of files that were read without errors. Q_ERR_INVALID: errors have been added to the report.

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/config/conf_map.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
-
+#define RUNTIME "runtime.config.totem."
 #define TOKEN_MS_DEFAULT 3000
 #define TOKEN_COEFFICIENT_MS_DEFAULT 650
 #define TIMEOUT_MS_MIN 30
@@ -249,39 +249,27 @@ static bool member_flag(const struct totem_settings *s, const struct setting *me
 
 bool totem_config_equal(const struct totem_settings *a, const struct totem_settings *b)
 {
-    for (size_t i = 0; i < COUNT(numbers); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(numbers); i++)
         if (member_number(a, &numbers[i]) != member_number(b, &numbers[i]))
             return false;
-    for (size_t i = 0; i < COUNT(flags); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(flags); i++)
         if (member_flag(a, &flags[i]) != member_flag(b, &flags[i]))
             return false;
     return a->knet_compression_level == b->knet_compression_level &&
            strcmp(a->knet_compression_model, b->knet_compression_model) == 0;
 }
 
-static enum cs_error set_number(struct cmap_store *keys, const char *key, enum cmap_type type,
-                                uint64_t number, struct cmap_changes *changes)
-{
-    char name[CMAP_NAME_MAX + 1];
-
-    snprintf(name, sizeof(name), "runtime.config.totem.%s", key);
-    return cmap_store_set_number(keys, name, type, number, changes);
-}
-
 enum cs_error totem_config_publish(const struct totem_settings *s, struct cmap_store *keys,
                                    struct cmap_changes *changes)
 {
-    enum cs_error error = CS_ERROR_OK;
+    struct cmap_writer w = {keys, changes, CS_ERROR_OK};
 
-    for (size_t i = 0; i < COUNT(numbers) && error == CS_ERROR_OK; i++)
-        error = set_number(keys, numbers[i].name, CMAP_U32, member_number(s, &numbers[i]), changes);
-    for (size_t i = 0; i < COUNT(flags) && error == CS_ERROR_OK; i++)
-        error = set_number(keys, flags[i].name, CMAP_U32, member_flag(s, &flags[i]), changes);
-    if (error == CS_ERROR_OK)
-        error = set_number(keys, "knet_compression_level", CMAP_I32,
-                           (uint64_t)(int64_t)s->knet_compression_level, changes);
-    if (error == CS_ERROR_OK)
-        error = cmap_store_set_text(keys, "runtime.config.totem.knet_compression_model",
-                                    s->knet_compression_model, changes);
-    return error;
+    for (size_t i = 0; i < ARRAY_COUNT(numbers); i++)
+        cmap_write(&w, CMAP_INTEGER(CMAP_U32, member_number(s, &numbers[i])), RUNTIME "%s", numbers[i].name);
+    for (size_t i = 0; i < ARRAY_COUNT(flags); i++)
+        cmap_write(&w, CMAP_INTEGER(CMAP_U32, member_flag(s, &flags[i])), RUNTIME "%s", flags[i].name);
+    cmap_write(&w, CMAP_INTEGER(CMAP_I32, (uint64_t)s->knet_compression_level),
+               RUNTIME "knet_compression_level");
+    cmap_write(&w, cmap_text(s->knet_compression_model), RUNTIME "knet_compression_model");
+    return w.error;
 }

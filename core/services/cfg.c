@@ -82,9 +82,7 @@ static struct cfg_reload reloads_take(struct cfg_reloads *reloads, size_t index)
 {
     struct cfg_reload reload = reloads->items[index];
 
-    reloads->count--;
-    memmove(&reloads->items[index], &reloads->items[index + 1],
-            (reloads->count - index) * sizeof(reloads->items[0]));
+    ARRAY_REMOVE(reloads->items, reloads->count, index);
     return reload;
 }
 

@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdlib.h>
-#include <string.h>
 
 #include "common/array.h"
 #include "core/services/cfg_machine.h"
@@ -162,8 +160,7 @@ void cfg_untrack(struct cfg *cfg, uint64_t conn, struct outbox *out)
 
     if (tracker == NULL)
         return;
-    cfg->tracker_count--;
-    memmove(tracker, tracker + 1, (size_t)(&cfg->trackers[cfg->tracker_count] - tracker) * sizeof(*tracker));
+    ARRAY_REMOVE(cfg->trackers, cfg->tracker_count, (size_t)(tracker - cfg->trackers));
     count_replies(cfg, out);
 }
 

@@ -99,18 +99,10 @@ void cfg_tell_rings(const struct cfg *cfg, uint64_t conn, struct outbox *out)
 
 /* ---- addresses of a node ---- */
 
-static const struct core_node *configured_node(const struct cfg *cfg, uint32_t node_id)
-{
-    for (size_t i = 0; cfg->config != NULL && i < cfg->config->node_count; i++)
-        if (cfg->config->nodes[i].id == node_id)
-            return &cfg->config->nodes[i];
-    return NULL;
-}
-
 /* An answer has one address family, that of the first address, and only contains addresses of it. */
 void cfg_tell_addresses(const struct cfg *cfg, uint64_t conn, uint32_t node_id, struct outbox *out)
 {
-    const struct core_node *node = configured_node(cfg, node_id == 0 ? cfg->node_id : node_id);
+    const struct core_node *node = core_config_node(cfg->config, node_id == 0 ? cfg->node_id : node_id);
     uint8_t addresses[CORE_LINKS_MAX * ADDRESS_SIZE] = {0};
     uint8_t *bytes;
     size_t count = 0;

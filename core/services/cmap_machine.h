@@ -21,11 +21,6 @@ struct cmap_connection {
     struct cmap_client keys, statistics, sampled;
 };
 
-struct cmap_node {
-    uint32_t node_id;
-    char *ip_text;
-};
-
 struct cmap_service {
     uint32_t node_id;
     struct cmap_store *keys;
@@ -39,8 +34,7 @@ struct cmap_service {
     struct cmap_connection **connections; /* ascending by conn */
     size_t connection_count, connection_capacity;
 
-    struct cmap_node *nodes; /* ascending by id */
-    size_t node_count, node_capacity;
+    const struct core_config *config; /* borrowed; may be NULL */
 
     struct node_set members; /* those whose status is "joined" */
     bool has_ring;

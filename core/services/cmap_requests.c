@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/services/cmap_machine.h"
 #include "core/services/ipc_wire.h"
 
@@ -96,7 +97,7 @@ static enum cs_error clear_statistics(const char *name, struct outbox *out)
     if (strncmp(name, prefix, strlen(prefix)) != 0)
         return CS_ERROR_ACCESS;
     name += strlen(prefix);
-    for (size_t i = 0; out != NULL && i < sizeof(what) / sizeof(what[0]); i++) {
+    for (size_t i = 0; out != NULL && i < ARRAY_COUNT(what); i++) {
         if (strncmp(name, what[i], strlen(what[i])) == 0) {
             outbox_task(out, OUTBOX_CLEAR_STATS, 0, what[i]);
             return CS_ERROR_OK;
@@ -247,8 +248,8 @@ static void on_track_end(struct cmap_service *service, const struct request *req
 
 static bool has_handles(const struct cmap_connection *connection)
 {
-    return connection->keys.handles != NULL || connection->statistics.handles != NULL ||
-           connection->sampled.handles != NULL;
+    return connection->keys.handle_count > 0 || connection->statistics.handle_count > 0 ||
+           connection->sampled.handle_count > 0;
 }
 
 static void on_set_map(const struct request *request, struct outbox *out)

@@ -1,30 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <string.h>
 
 #include "core/services/cmap_machine.h"
 
-/* Updates the copy from the statistics, walking both side by side, since both are ordered by name. */
+/* Updates the copy from the statistics. */
 static enum cs_error take_sample(struct cmap_service *service, struct cmap_changes *changes)
 {
-    char name[CMAP_NAME_MAX + 1] = "", gone[CMAP_NAME_MAX + 1] = "";
-    enum cs_error error = CS_ERROR_OK;
-    struct cmap_value value, now;
-    const char *next;
+    const struct cmap_store *now = &service->statistics;
+    enum cs_error error = cmap_store_prune(&service->sampled, "", cmap_store_has, now, changes);
+    struct cmap_value value;
+    const char *name = "";
 
-    while ((next = cmap_store_next(&service->sampled, "", gone, &value)) != NULL) {
-        memcpy(gone, next, strlen(next) + 1);
-        if (cmap_store_get(&service->statistics, gone, &now) != CS_ERROR_OK)
-            error = cmap_store_delete(&service->sampled, gone, changes);
-        if (error != CS_ERROR_OK)
-            return error;
-    }
-    while ((next = cmap_store_next(&service->statistics, "", name, &now)) != NULL) {
-        memcpy(name, next, strlen(next) + 1);
-        error = cmap_store_set(&service->sampled, name, now, changes);
-        if (error != CS_ERROR_OK)
-            return error;
-    }
-    return CS_ERROR_OK;
+    while (error == CS_ERROR_OK && (name = cmap_store_next(now, "", name, &value)) != NULL)
+        error = cmap_store_set(&service->sampled, name, value, changes);
+    return error;
 }
 
 static void forget_sample(struct cmap_service *service)

@@ -11,7 +11,7 @@
 #include "core/services/cmap_wire.h"
 #include "core/services/ipc_wire.h"
 
-#define MEMBER_KEY_SIZE 64
+#define MEMBER "runtime.members.%u."
 
 /* ---- life ---- */
 
@@ -54,9 +54,6 @@ void cmap_service_free(struct cmap_service *service)
     for (size_t i = 0; i < service->connection_count; i++)
         connection_free(service, service->connections[i]);
     free(service->connections);
-    for (size_t i = 0; i < service->node_count; i++)
-        free(service->nodes[i].ip_text);
-    free(service->nodes);
     cmap_client_fini(service->keys, &service->self);
     cmap_store_fini(&service->statistics);
     cmap_store_fini(&service->sampled);
@@ -75,17 +72,10 @@ struct cmap_store *cmap_service_statistics(struct cmap_service *service)
 /* Where the entry is, or would be. */
 static size_t connection_place(const struct cmap_service *service, uint64_t conn)
 {
-    size_t low = 0, high = service->connection_count;
+    size_t i;
 
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-
-        if (service->connections[middle]->conn < conn)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    ARRAY_BISECT(i, service->connection_count, service->connections[i]->conn < conn);
+    return i;
 }
 
 struct cmap_connection *cmap_service_connection(const struct cmap_service *service, uint64_t conn)
@@ -103,20 +93,18 @@ static enum q_err connect_client(struct cmap_service *service, uint64_t conn)
     struct cmap_connection *connection;
 
     assert(conn != 0 && cmap_service_connection(service, conn) == NULL);
-    if (!ARRAY_HAS_ROOM(service->connections, service->connection_count, service->connection_capacity))
-        return Q_ERR_NO_MEMORY;
     connection = calloc(1, sizeof(*connection));
-    if (connection == NULL)
+    if (connection == NULL ||
+        !ARRAY_INSERT(service->connections, service->connection_count, service->connection_capacity, place)) {
+        free(connection);
         return Q_ERR_NO_MEMORY;
+    }
     connection->conn = conn;
     connection->map = CMAP_MAP_KEYS;
     cmap_client_init(&connection->keys, conn);
     cmap_client_init(&connection->statistics, conn);
     cmap_client_init(&connection->sampled, conn);
-    memmove(&service->connections[place + 1], &service->connections[place],
-            (service->connection_count - place) * sizeof(service->connections[0]));
     service->connections[place] = connection;
-    service->connection_count++;
     return Q_OK;
 }
 
@@ -126,9 +114,7 @@ static void client_gone(struct cmap_service *service, uint64_t conn)
 
     assert(place < service->connection_count && service->connections[place]->conn == conn);
     connection_free(service, service->connections[place]);
-    service->connection_count--;
-    memmove(&service->connections[place], &service->connections[place + 1],
-            (service->connection_count - place) * sizeof(service->connections[0]));
+    ARRAY_REMOVE(service->connections, service->connection_count, place);
     cmap_sample_tidy(service);
 }
 
@@ -229,50 +215,9 @@ void cmap_service_changed_by_client(struct cmap_service *service, struct outbox 
 
 /* ---- members ---- */
 
-static size_t node_place(const struct cmap_service *service, uint32_t node_id)
+void cmap_service_set_config(struct cmap_service *service, const struct core_config *config)
 {
-    size_t place = 0;
-
-    while (place < service->node_count && service->nodes[place].node_id < node_id)
-        place++;
-    return place;
-}
-
-enum q_err cmap_service_set_node(struct cmap_service *service, uint32_t node_id, const char *ip_text)
-{
-    size_t place = node_place(service, node_id);
-    char *text = strdup(ip_text);
-
-    if (text == NULL)
-        return Q_ERR_NO_MEMORY;
-    if (place < service->node_count && service->nodes[place].node_id == node_id) {
-        free(service->nodes[place].ip_text);
-        service->nodes[place].ip_text = text;
-        return Q_OK;
-    }
-    if (!ARRAY_HAS_ROOM(service->nodes, service->node_count, service->node_capacity)) {
-        free(text);
-        return Q_ERR_NO_MEMORY;
-    }
-    memmove(&service->nodes[place + 1], &service->nodes[place],
-            (service->node_count - place) * sizeof(service->nodes[0]));
-    service->nodes[place] = (struct cmap_node){node_id, text};
-    service->node_count++;
-    return Q_OK;
-}
-
-static const char *ip_text_of(const struct cmap_service *service, uint32_t node_id)
-{
-    size_t place = node_place(service, node_id);
-
-    return place < service->node_count && service->nodes[place].node_id == node_id
-               ? service->nodes[place].ip_text
-               : "";
-}
-
-static void member_key(char key[MEMBER_KEY_SIZE], uint32_t node_id, const char *what)
-{
-    (void)snprintf(key, MEMBER_KEY_SIZE, "runtime.members.%u.%s", node_id, what);
+    service->config = config;
 }
 
 /* If clients have filled up the map, updates about members are lost; only lack of memory stops the node. */
@@ -281,54 +226,44 @@ static enum q_err kept(enum cs_error error)
     return error == CS_ERROR_NO_MEMORY ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
-static enum q_err set_status(struct cmap_service *service, uint32_t node_id, const char *status)
+static void member_arrived(const struct cmap_service *service, struct cmap_writer *w, uint32_t node_id)
 {
-    char key[MEMBER_KEY_SIZE];
+    const struct core_node *node = core_config_node(service->config, node_id);
+    char key[64], ip[CORE_LINKS_MAX * (CONF_ADDRESS_TEXT_SIZE + 16)] = "";
+    uint64_t count = 0;
+    size_t at = 0;
 
-    member_key(key, node_id, "status");
-    return kept(cmap_store_set_text(service->keys, key, status, &service->changes));
-}
-
-static enum q_err member_arrived(struct cmap_service *service, uint32_t node_id)
-{
-    char key[MEMBER_KEY_SIZE];
-    enum cs_error error;
-    uint64_t count;
-
-    member_key(key, node_id, "join_count");
-    if (cmap_store_number(service->keys, key, CMAP_U32, &count)) {
-        error = cmap_store_adjust(service->keys, key, 1, &service->changes);
-    } else {
-        member_key(key, node_id, "ip");
-        error = cmap_store_set_text(service->keys, key, ip_text_of(service, node_id), &service->changes);
-        if (error != CS_ERROR_NO_MEMORY) {
-            member_key(key, node_id, "join_count");
-            error = cmap_store_set_number(service->keys, key, CMAP_U32, 1, &service->changes);
-        }
-    }
-    return error == CS_ERROR_NO_MEMORY ? Q_ERR_NO_MEMORY : set_status(service, node_id, "joined");
+    for (unsigned link = 0; node != NULL && link < CORE_LINKS_MAX; link++)
+        if (node->addresses[link].family != 0)
+            at +=
+                (size_t)snprintf(ip + at, sizeof(ip) - at, "r(%u) ip(%s) ", link, node->addresses[link].text);
+    snprintf(key, sizeof(key), MEMBER "join_count", node_id);
+    if (!cmap_store_number(service->keys, key, CMAP_U32, &count))
+        cmap_write(w, cmap_text(ip), MEMBER "ip", node_id);
+    cmap_write(w, CMAP_INTEGER(CMAP_U32, count + 1), "%s", key);
+    cmap_write(w, cmap_text("joined"), MEMBER "status", node_id);
 }
 
 /* A node that has left and come back at once does both. */
 static enum q_err record_members(struct cmap_service *service, const struct node_set *members,
                                  const struct node_set *transitional)
 {
-    struct node_set stayed = {0};
-    enum q_err err = node_set_copy(&stayed, &service->members);
+    struct cmap_writer w = {service->keys, &service->changes, CS_ERROR_OK};
 
-    node_set_intersect(&stayed, members);
-    node_set_intersect(&stayed, transitional);
-    for (uint32_t i = 0; i < service->members.count && err == Q_OK; i++)
-        if (!node_set_has(&stayed, service->members.ids[i]) && service->members.ids[i] != service->node_id)
-            err = set_status(service, service->members.ids[i], "left");
-    for (uint32_t i = 0; i < members->count && err == Q_OK; i++)
-        if (!node_set_has(&stayed, members->ids[i]) &&
-            (members->ids[i] != service->node_id || !node_set_has(&service->members, members->ids[i])))
-            err = member_arrived(service, members->ids[i]);
-    if (err == Q_OK)
-        err = node_set_copy(&service->members, members);
-    node_set_fini(&stayed);
-    return err;
+    for (uint32_t i = 0; i < service->members.count; i++) {
+        uint32_t id = service->members.ids[i];
+
+        if (id != service->node_id && !(node_set_has(members, id) && node_set_has(transitional, id)))
+            cmap_write(&w, cmap_text("left"), MEMBER "status", id);
+    }
+    for (uint32_t i = 0; i < members->count; i++) {
+        uint32_t id = members->ids[i];
+
+        if (!node_set_has(&service->members, id) ||
+            (id != service->node_id && !node_set_has(transitional, id)))
+            member_arrived(service, &w, id);
+    }
+    return node_set_copy(&service->members, members) != Q_OK ? Q_ERR_NO_MEMORY : kept(w.error);
 }
 
 /* ---- synchronisation ---- */
@@ -356,20 +291,18 @@ static enum q_err on_delivered(struct cmap_service *service, const struct servic
                                struct outbox *out)
 {
     uint32_t sender = event->u.delivered.sender;
-    char key[MEMBER_KEY_SIZE];
+    struct cmap_writer w = {service->keys, &service->changes, CS_ERROR_OK};
     uint64_t version;
-    enum q_err err;
 
     if (!node_set_has(&service->members, sender) ||
         !cmap_wire_decode(event->u.delivered.bytes, event->u.delivered.size, event->u.delivered.order,
                           &version))
         return Q_OK;
-    member_key(key, sender, "config_version");
-    err = kept(cmap_store_set_number(service->keys, key, CMAP_U64, version, &service->changes));
+    cmap_write(&w, CMAP_INTEGER(CMAP_U64, version), MEMBER "config_version", sender);
     if (sender != service->node_id && version > service->version_highest)
         service->version_highest = version;
     cmap_service_tell(service, &service->changes, out);
-    return err;
+    return kept(w.error);
 }
 
 /*

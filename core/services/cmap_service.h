@@ -25,6 +25,7 @@
 
 #include "common/err.h"
 #include "core/config/cmap_store.h"
+#include "core/config/core_config.h"
 #include "core/services/outbox.h"
 #include "core/services/service.h"
 
@@ -39,10 +40,10 @@ struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys)
 void cmap_service_free(struct cmap_service *service);
 
 /*
- * The text of runtime.members.<node_id>.ip when the node is seen for the first time: "r(L) ip(ADDRESS) " for
- * each of its links. Nodes for which this was not called get an empty one. Q_ERR_NO_MEMORY.
+ * Supplies runtime.members.<node_id>.ip when a node is seen for the first time: "r(L) ip(ADDRESS) " for each
+ * of its links, or an empty text if it is not listed. The pointer is kept.
  */
-enum q_err cmap_service_set_node(struct cmap_service *service, uint32_t node_id, const char *ip_text);
+void cmap_service_set_config(struct cmap_service *service, const struct core_config *config);
 
 /* Q_OK or Q_ERR_NO_MEMORY. */
 enum q_err cmap_service_step(struct cmap_service *service, const struct service_event *event,

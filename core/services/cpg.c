@@ -45,18 +45,10 @@ void cpg_complain(struct cpg *cpg, struct log_budget *complaints, const char *fo
 
 static size_t find_place(const struct cpg *cpg, uint64_t id)
 {
-    size_t low = 0;
-    size_t high = cpg->conn_count;
+    size_t i;
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (cpg->conns[middle]->id < id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    ARRAY_BISECT(i, cpg->conn_count, cpg->conns[i]->id < id);
+    return i;
 }
 
 static struct cpg_conn *find_conn(const struct cpg *cpg, uint64_t id)
@@ -71,24 +63,21 @@ static void on_connect(struct cpg *cpg, uint64_t id)
 {
     size_t index = find_place(cpg, id);
     struct cpg_conn *conn = calloc(1, sizeof(*conn));
-    struct cpg_conn **place;
 
-    if (conn == NULL || !ARRAY_HAS_ROOM(cpg->conns, cpg->conn_count, cpg->conn_capacity)) {
+    assert(id != 0 && (index == cpg->conn_count || cpg->conns[index]->id != id));
+    if (conn == NULL || !ARRAY_INSERT(cpg->conns, cpg->conn_count, cpg->conn_capacity, index)) {
         cpg->no_memory = true;
         free(conn);
         return;
     }
-    place = &cpg->conns[index];
-    assert(id != 0 && (index == cpg->conn_count || (*place)->id != id));
-    memmove(place + 1, place, (cpg->conn_count - index) * sizeof(*place));
     conn->id = id;
-    *place = conn;
-    cpg->conn_count++;
+    cpg->conns[index] = conn;
 }
 
 void cpg_conn_unjoin(struct cpg *cpg, struct cpg_conn *conn)
 {
-    cpg_group_exit(conn->group, conn);
+    TAILQ_REMOVE(&conn->group->conns, conn, in_group);
+    conn->group = NULL;
     cpg->local_count--;
     if (conn->gone) {
         free(conn);
@@ -104,8 +93,7 @@ static void on_gone(struct cpg *cpg, uint64_t id)
     size_t index = find_place(cpg, id);
     struct cpg_conn *conn = find_conn(cpg, id);
 
-    cpg->conn_count--;
-    memmove(cpg->conns + index, cpg->conns + index + 1, (cpg->conn_count - index) * sizeof(conn));
+    ARRAY_REMOVE(cpg->conns, cpg->conn_count, index);
     cpg_iterations_free(cpg, conn);
     conn->gone = true;
     switch (conn->state) {
@@ -138,13 +126,8 @@ struct cpg *cpg_new(uint32_t node_id)
 
 static void free_group(struct cpg *cpg, struct cpg_group *group)
 {
-    while (group->first != NULL) {
-        struct cpg_conn *conn = group->first;
-
-        cpg_group_exit(group, conn);
-        if (conn->gone)
-            free(conn);
-    }
+    while (!TAILQ_EMPTY(&group->conns))
+        cpg_conn_unjoin(cpg, TAILQ_FIRST(&group->conns));
     group->member_count = 0;
     cpg_group_tidy(cpg, group);
 }

@@ -10,7 +10,6 @@ static void check_conn(const struct cpg *cpg, const struct cpg_group *group, con
 
     assert(conn->group == group);
     assert(conn->state != CPG_UNJOINED);
-    assert(conn->next == NULL ? group->last == conn : conn->next->previous == conn);
     assert(cpg_group_conn(group, conn->pid) == conn); /* no other is the same member */
     assert(!conn->gone || (conn->state == CPG_LEAVING && conn->iterations == NULL));
     if (conn->state == CPG_JOINING)
@@ -29,9 +28,10 @@ static size_t check_group(const struct cpg *cpg, const struct cpg_group *group)
 {
     size_t local_count = 0;
 
-    assert(group->member_count > 0 || group->first != NULL);
+    assert(group->member_count > 0 || !TAILQ_EMPTY(&group->conns));
     assert(cpg_group_find(cpg, cpg_group_name(group)) == group);
-    for (const struct cpg_conn *conn = group->first; conn != NULL; conn = conn->next) {
+    for (const struct cpg_conn *conn = TAILQ_FIRST(&group->conns); conn != NULL;
+         conn = TAILQ_NEXT(conn, in_group)) {
         check_conn(cpg, group, conn);
         local_count++;
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
+#include "common/array.h"
 #include "core/services/cpg_machine.h"
 #include "core/services/ipc_wire.h"
 
@@ -41,7 +42,7 @@ static const struct {
     [REQUEST_FRAGMENT] = {18, 56},
 };
 
-#define REQUEST_COUNT (sizeof(requests) / sizeof(requests[0]))
+#define REQUEST_COUNT (ARRAY_COUNT(requests))
 
 #define GROUP 16 /* in JOIN, MEMBERSHIP */
 #define HANDLE 16
@@ -125,7 +126,8 @@ static enum cs_error join(struct cpg *cpg, struct cpg_conn *conn, const uint8_t 
     conn->state = CPG_JOINING;
     conn->pid = pid;
     conn->wants_ring = (ipc_get_u32(bytes, JOIN_FLAGS) & JOIN_WANTS_RING) != 0;
-    cpg_group_enter(group, conn);
+    conn->group = group;
+    TAILQ_INSERT_TAIL(&group->conns, conn, in_group);
     cpg->local_count++;
     send_process(cpg, conn, CPG_JOIN, CPG_REASON_JOIN);
     return CS_ERROR_OK;

@@ -52,9 +52,9 @@ static bool listens(const struct cpg_conn *conn)
 static const struct cpg_conn *next_listener(const struct cpg_group *group, const struct cpg_conn *conn,
                                             uint64_t sequence)
 {
-    conn = conn == NULL ? group->first : conn->next;
+    conn = conn == NULL ? TAILQ_FIRST(&group->conns) : TAILQ_NEXT(conn, in_group);
     while (conn != NULL && !(listens(conn) && conn->joined_at < sequence))
-        conn = conn->next;
+        conn = TAILQ_NEXT(conn, in_group);
     return conn;
 }
 
@@ -147,7 +147,8 @@ void cpg_tell_change(struct cpg *cpg, struct cpg_group *group, bool joined)
     for (size_t start = 0; start < cpg->list_count; start += LIST_MAX)
         tell_part(cpg, group, joined, start, at_most(cpg->list_count - start));
     cpg->list_count = 0;
-    for (struct cpg_conn *conn = group->first; conn != NULL; conn = conn->next) {
+    for (struct cpg_conn *conn = TAILQ_FIRST(&group->conns); conn != NULL;
+         conn = TAILQ_NEXT(conn, in_group)) {
         conn->interrupted = true;
         if (!conn->wants_ring || !listens(conn))
             continue;

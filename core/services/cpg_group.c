@@ -60,6 +60,7 @@ struct cpg_group *cpg_group_get(struct cpg *cpg, struct cpg_name name)
         return NULL;
     make_key(name, group->key);
     cpg_put_name(group->name, name);
+    TAILQ_INIT(&group->conns);
     group->node.name = group->key;
     name_tree_add(&cpg->groups, &group->node);
     return group;
@@ -73,7 +74,7 @@ struct cpg_group *cpg_group_after(const struct cpg *cpg, const struct cpg_group 
 
 void cpg_group_tidy(struct cpg *cpg, struct cpg_group *group)
 {
-    if (group->member_count > 0 || group->first != NULL)
+    if (group->member_count > 0 || !TAILQ_EMPTY(&group->conns))
         return;
     name_tree_remove(&cpg->groups, &group->node);
     free(group->members);
@@ -82,40 +83,12 @@ void cpg_group_tidy(struct cpg *cpg, struct cpg_group *group)
 
 /* ---- connections --------------------------------------------------------------------------------------- */
 
-void cpg_group_enter(struct cpg_group *group, struct cpg_conn *conn)
-{
-    conn->group = group;
-    conn->previous = group->last;
-    conn->next = NULL;
-    if (group->last != NULL)
-        group->last->next = conn;
-    else
-        group->first = conn;
-    group->last = conn;
-}
-
-void cpg_group_exit(struct cpg_group *group, struct cpg_conn *conn)
-{
-    assert(conn->group == group);
-    if (conn->previous != NULL)
-        conn->previous->next = conn->next;
-    else
-        group->first = conn->next;
-    if (conn->next != NULL)
-        conn->next->previous = conn->previous;
-    else
-        group->last = conn->previous;
-    conn->group = NULL;
-    conn->previous = NULL;
-    conn->next = NULL;
-}
-
 struct cpg_conn *cpg_group_conn(const struct cpg_group *group, uint32_t pid)
 {
-    struct cpg_conn *conn = group->first;
+    struct cpg_conn *conn = TAILQ_FIRST(&group->conns);
 
     while (conn != NULL && conn->pid != pid)
-        conn = conn->next;
+        conn = TAILQ_NEXT(conn, in_group);
     return conn;
 }
 
@@ -123,35 +96,20 @@ struct cpg_conn *cpg_group_conn(const struct cpg_group *group, uint32_t pid)
 
 struct cpg_node *cpg_node_find(struct cpg *cpg, uint32_t node_id)
 {
-    size_t low = 0;
-    size_t high = cpg->node_count;
+    size_t i;
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (cpg->nodes[middle].id < node_id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low < cpg->node_count && cpg->nodes[low].id == node_id ? &cpg->nodes[low] : NULL;
+    ARRAY_BISECT(i, cpg->node_count, cpg->nodes[i].id < node_id);
+    return i < cpg->node_count && cpg->nodes[i].id == node_id ? &cpg->nodes[i] : NULL;
 }
 
 size_t cpg_member_from(const struct cpg_group *group, uint32_t node_id, uint32_t pid)
 {
-    size_t low = 0;
-    size_t high = group->member_count;
+    const struct cpg_member *all = group->members;
+    size_t i;
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        const struct cpg_member *member = &group->members[middle];
-
-        if (member->node_id < node_id || (member->node_id == node_id && member->pid < pid))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    ARRAY_BISECT(i, group->member_count,
+                 all[i].node_id < node_id || (all[i].node_id == node_id && all[i].pid < pid));
+    return i;
 }
 
 struct cpg_member *cpg_member_find(const struct cpg_group *group, uint32_t node_id, uint32_t pid)
@@ -177,14 +135,12 @@ struct cpg_member *cpg_member_add(struct cpg *cpg, struct cpg_group *group, uint
     struct cpg_node *node = cpg_node_find(cpg, node_id);
     struct cpg_member *place;
 
-    if (!ARRAY_HAS_ROOM(group->members, group->member_count, group->member_capacity)) {
+    if (!ARRAY_INSERT(group->members, group->member_count, group->member_capacity, index)) {
         cpg->no_memory = true;
         return NULL;
     }
     place = &group->members[index];
-    memmove(place + 1, place, (group->member_count - index) * sizeof(*place));
     *place = (struct cpg_member){.node_id = node_id, .pid = pid};
-    group->member_count++;
     if (node != NULL)
         node->member_count++;
     return place;
@@ -198,6 +154,5 @@ void cpg_member_remove(struct cpg *cpg, struct cpg_group *group, size_t index)
     assert(index < group->member_count);
     if (node != NULL)
         node->member_count--;
-    group->member_count--;
-    memmove(place, place + 1, (group->member_count - index) * sizeof(*place));
+    ARRAY_REMOVE(group->members, group->member_count, index);
 }

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "common/log_budget.h"
 #include "common/node_set.h"
@@ -39,10 +40,10 @@ struct cpg_conn {
     bool wants_ring;  /* the first change of its group is to be followed by the ring's membership */
     bool interrupted; /* its group has changed since its first fragment */
     struct cpg_pieces sent;
-    uint64_t joined_at;               /* a number of cpg->sequence */
-    uint32_t pid;                     /* as given by the client when it joined */
-    struct cpg_group *group;          /* NULL: UNJOINED */
-    struct cpg_conn *previous, *next; /* in the group */
+    uint64_t joined_at;      /* a number of cpg->sequence */
+    uint32_t pid;            /* as given by the client when it joined */
+    struct cpg_group *group; /* NULL: UNJOINED */
+    TAILQ_ENTRY(cpg_conn) in_group;
     struct cpg_iteration *iterations;
     uint32_t iteration_count;
 };
@@ -63,8 +64,8 @@ struct cpg_group {
     struct name_node node;      /* named `key`: text in the order of the names */
     struct cpg_member *members; /* ascending by node and process */
     size_t member_count, member_capacity;
-    struct cpg_conn *first, *last; /* of this node, in the order of their joins */
-    uint8_t name[CPG_NAME_SIZE];   /* as in messages, in our order */
+    TAILQ_HEAD(, cpg_conn) conns; /* of this node, in the order of their joins */
+    uint8_t name[CPG_NAME_SIZE];  /* as in messages, in our order */
     char key[CPG_KEY_SIZE];
 };
 
@@ -142,8 +143,6 @@ struct cpg_group *cpg_group_after(const struct cpg *cpg, const struct cpg_group 
 /* Frees it if nobody is left. */
 void cpg_group_tidy(struct cpg *cpg, struct cpg_group *group);
 
-void cpg_group_enter(struct cpg_group *group, struct cpg_conn *conn);
-void cpg_group_exit(struct cpg_group *group, struct cpg_conn *conn);
 struct cpg_conn *cpg_group_conn(const struct cpg_group *group, uint32_t pid);
 
 /* The first at or after this place; member_count if there is none. */

@@ -43,10 +43,7 @@ void cpg_on_sync_abort(struct cpg *cpg)
     cpg->sync.running = false;
 }
 
-/*
- * ---- outgoing
- * ----------------------------------------------------------------------------------------------------
- */
+/* ---- outgoing ---- */
 
 static void send_down_list(struct cpg *cpg)
 {
@@ -84,30 +81,19 @@ void cpg_on_sync_process(struct cpg *cpg)
     outbox_sync_done(cpg->out, SERVICE_CPG);
 }
 
-/*
- * ---- incoming
- * ---------------------------------------------------------------------------------------------------
- */
+/* ---- incoming ---- */
 
 static struct cpg_report *report_of(struct cpg *cpg, uint32_t node_id)
 {
     struct cpg_sync *sync = &cpg->sync;
-    struct cpg_report *place;
-    size_t index = 0;
+    size_t i;
 
-    while (index < sync->report_count && sync->reports[index].node_id < node_id)
-        index++;
-    if (index < sync->report_count && sync->reports[index].node_id == node_id)
-        return &sync->reports[index];
-    if (!ARRAY_HAS_ROOM(sync->reports, sync->report_count, sync->report_capacity)) {
-        cpg->no_memory = true;
+    ARRAY_BISECT(i, sync->report_count, sync->reports[i].node_id < node_id);
+    if ((i == sync->report_count || sync->reports[i].node_id != node_id) &&
+        !ARRAY_INSERT(sync->reports, sync->report_count, sync->report_capacity, i))
         return NULL;
-    }
-    place = &sync->reports[index];
-    memmove(place + 1, place, (sync->report_count - index) * sizeof(*place));
-    sync->report_count++;
-    *place = (struct cpg_report){.node_id = node_id};
-    return place;
+    sync->reports[i].node_id = node_id;
+    return &sync->reports[i];
 }
 
 /* The last list from a node counts: a packaged daemon may first send one that was meant for an aborted

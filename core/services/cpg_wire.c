@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/array.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/service.h"
 
@@ -44,7 +45,7 @@ static const size_t sizes[] = {
     [CPG_FRAGMENT] = CPG_FRAGMENT_SIZE,
 };
 
-#define TYPE_COUNT (sizeof(sizes) / sizeof(sizes[0]))
+#define TYPE_COUNT (ARRAY_COUNT(sizes))
 
 bool cpg_get_name(const uint8_t *bytes, enum totem_order order, struct cpg_name *name)
 {

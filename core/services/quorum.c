@@ -215,8 +215,7 @@ static void on_gone(struct quorum *quorum, uint64_t conn)
 {
     struct quorum_client *client = find_client(quorum, conn);
 
-    quorum->client_count--;
-    memmove(client, client + 1, (size_t)(quorum->clients + quorum->client_count - client) * sizeof(*client));
+    ARRAY_REMOVE(quorum->clients, quorum->client_count, (size_t)(client - quorum->clients));
 }
 
 static enum cs_error start_tracking(const struct quorum *quorum, struct quorum_client *client, uint32_t flags,
@@ -236,7 +235,7 @@ static enum cs_error start_tracking(const struct quorum *quorum, struct quorum_c
 
 #define PARAMETER 16 /* TRACK_START flags, MODEL_GET_TYPE model */
 #define ANSWER_VALUE_SIZE 32
-#define REQUEST_COUNT (sizeof(messages) / sizeof(messages[0]))
+#define REQUEST_COUNT (ARRAY_COUNT(messages))
 
 static const struct {
     size_t request_size; /* up to the end of the last field; anything after it is padding */

@@ -75,7 +75,7 @@ static void put_info(struct votequorum *vq, const struct votequorum_node *node, 
         vq->device_votes,
     };
 
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(fields); i++)
         ipc_put_u32(bytes, INFO_FIELDS + 4 * i, fields[i]);
     memcpy(bytes + INFO_DEVICE_NAME, vq->device_name, VOTEQUORUM_NAME_SIZE);
 }
@@ -172,8 +172,7 @@ static bool remove_tracker(struct votequorum *vq, uint64_t conn)
 
     if (i == vq->tracker_count)
         return false;
-    vq->tracker_count--;
-    memmove(&vq->trackers[i], &vq->trackers[i + 1], (vq->tracker_count - i) * sizeof(*vq->trackers));
+    ARRAY_REMOVE(vq->trackers, vq->tracker_count, i);
     return true;
 }
 
@@ -208,8 +207,7 @@ static bool is_terminated(const uint8_t *name)
 
 static bool is_valid(const uint8_t *bytes, size_t size, enum votequorum_request_type type)
 {
-    return type < sizeof(request_sizes) / sizeof(request_sizes[0]) &&
-           ipc_request_is_whole(bytes, size, request_sizes[type]) &&
+    return type < ARRAY_COUNT(request_sizes) && ipc_request_is_whole(bytes, size, request_sizes[type]) &&
            (type < VOTEQUORUM_REGISTER || is_terminated(bytes + NAME)) &&
            (type != VOTEQUORUM_RENAME || is_terminated(bytes + RENAME_NEW));
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/services/votequorum_machine.h"
 
 #define WAIT_FOR_ALL_STATUS "runtime.votequorum.wait_for_all_status"
@@ -13,18 +14,10 @@
 /* Where the entry is, or would be. */
 static size_t position(const struct votequorum *vq, uint32_t node_id)
 {
-    size_t low = 0;
-    size_t high = vq->node_count;
+    size_t i;
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (vq->nodes[middle].node_id < node_id)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    ARRAY_BISECT(i, vq->node_count, vq->nodes[i].node_id < node_id);
+    return i;
 }
 
 struct votequorum_node *votequorum_find_node(const struct votequorum *vq, uint32_t node_id)
@@ -42,36 +35,15 @@ struct votequorum_node *votequorum_own(const struct votequorum *vq)
     return own;
 }
 
-static bool make_room(struct votequorum *vq)
-{
-    size_t capacity = vq->node_capacity > 0 ? 2 * vq->node_capacity : 8;
-    struct votequorum_node *nodes;
-    struct votequorum_voter *voters;
-
-    if (vq->node_count < vq->node_capacity)
-        return true;
-    nodes = realloc(vq->nodes, capacity * sizeof(*nodes));
-    if (nodes != NULL)
-        vq->nodes = nodes;
-    voters = realloc(vq->voters, capacity * sizeof(*voters));
-    if (voters != NULL)
-        vq->voters = voters;
-    if (nodes == NULL || voters == NULL)
-        return false;
-    vq->node_capacity = capacity;
-    return true;
-}
-
 struct votequorum_node *votequorum_add_node(struct votequorum *vq, uint32_t node_id)
 {
     size_t i = position(vq, node_id);
 
-    if (!make_room(vq)) {
+    if (!ARRAY_HAS_ROOM(vq->voters, vq->node_count, vq->voter_capacity) ||
+        !ARRAY_INSERT(vq->nodes, vq->node_count, vq->node_capacity, i)) {
         vq->out->no_memory = true;
         return NULL;
     }
-    memmove(&vq->nodes[i + 1], &vq->nodes[i], (vq->node_count - i) * sizeof(*vq->nodes));
-    vq->node_count++;
     vq->nodes[i] = (struct votequorum_node){.node_id = node_id, .state = VOTEQUORUM_DEAD};
     return &vq->nodes[i];
 }

@@ -47,7 +47,7 @@ struct votequorum {
     uint32_t own_id;
     struct votequorum_node *nodes;
     size_t node_count;
-    size_t node_capacity;
+    size_t node_capacity, voter_capacity;
     struct votequorum_voter *voters; /* room for all nodes */
     uint32_t device_votes;
     uint32_t quorum;

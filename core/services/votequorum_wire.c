@@ -4,6 +4,8 @@
 
 #include "core/services/votequorum_wire.h"
 
+#include "common/array.h"
+
 #define HEADER_SIZE 16
 #define HEADER_ID 0
 #define HEADER_LENGTH 8
@@ -37,7 +39,7 @@ static const size_t size_of[] = {
     [VOTEQUORUM_DEVICE_RENAME] = RENAME_SIZE,
 };
 
-#define TYPE_COUNT (sizeof(size_of) / sizeof(size_of[0]))
+#define TYPE_COUNT (ARRAY_COUNT(size_of))
 
 static void put_name(uint8_t *bytes, const char *name)
 {

@@ -3,7 +3,6 @@
  * The map of keys: its initial content, what follows when a client changes it, and reloads of the
  * configuration.
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "core/config/config_reload.h"
@@ -11,89 +10,47 @@
 #include "core/stack/stack_internal.h"
 
 static const struct {
-    const char *name;
+    const char *name, *full_name;
     uint32_t functions; /* exec messages */
 } services[SERVICE_COUNT] = {
-    [SERVICE_CMAP] = {"cmap", 1},
-    [SERVICE_CFG] = {"cfg", 5},
-    [SERVICE_CPG] = {"cpg", 7},
-    [SERVICE_QUORUM] = {"quorum", 0},
-    [SERVICE_VOTEQUORUM] = {"votequorum", 4},
+    [SERVICE_CMAP] = {"cmap", "corosync_cmap", 1},
+    [SERVICE_CFG] = {"cfg", "corosync_cfg", 5},
+    [SERVICE_CPG] = {"cpg", "corosync_cpg", 7},
+    [SERVICE_QUORUM] = {"quorum", "corosync_quorum", 0},
+    [SERVICE_VOTEQUORUM] = {"votequorum", "corosync_votequorum", 4},
 };
 
 /* ---- the start ----------------------------------------------------------------------------------------- */
 
-static enum cs_error publish_service(struct cmap_store *keys, enum service_id service)
-{
-    char name[CMAP_NAME_MAX + 1];
-    char text[64];
-    enum cs_error error;
-
-    snprintf(name, sizeof(name), "internal_configuration.service.%d.name", (int)service);
-    snprintf(text, sizeof(text), "corosync_%s", services[service].name);
-    error = cmap_store_set_text(keys, name, text, NULL);
-    if (error != CS_ERROR_OK)
-        return error;
-    snprintf(name, sizeof(name), "internal_configuration.service.%d.ver", (int)service);
-    error = cmap_store_set_number(keys, name, CMAP_U32, 0, NULL);
-    if (error != CS_ERROR_OK)
-        return error;
-    snprintf(name, sizeof(name), "runtime.services.%s.service_id", services[service].name);
-    return cmap_store_set_number(keys, name, CMAP_U16, service, NULL);
-}
-
-static enum cs_error publish(struct stack *stack, const struct stack_start *start)
-{
-    enum cs_error error = config_reload_apply(&stack->keys, start->map, start->config, NULL);
-
-    for (uint32_t service = 0; service < SERVICE_COUNT && error == CS_ERROR_OK; service++)
-        if (stack_has_service(stack, (enum service_id)service))
-            error = publish_service(&stack->keys, (enum service_id)service);
-    if (error == CS_ERROR_OK)
-        error = cmap_store_set_text(&stack->keys, "runtime.force_gather", "no", NULL);
-    if (error == CS_ERROR_OK)
-        error = cmap_store_set_text(&stack->keys, "runtime.blackbox.dump_flight_data", "no", NULL);
-    if (error == CS_ERROR_OK)
-        error = cmap_store_set_text(&stack->keys, "runtime.blackbox.dump_state", "no", NULL);
-    return error;
-}
-
-/* The addresses shown for a node when it joins. */
-static void address_text(const struct core_node *node, char *text, size_t size)
-{
-    size_t at = 0;
-
-    text[0] = '\0';
-    for (unsigned link = 0; link < CORE_LINKS_MAX && at < size; link++)
-        if (node->addresses[link].family != 0)
-            at += (size_t)snprintf(text + at, size - at, "r(%u) ip(%s) ", link, node->addresses[link].text);
-}
-
-static void name_nodes(struct stack *stack, const struct core_config *config)
-{
-    char text[CORE_LINKS_MAX * (CONF_ADDRESS_TEXT_SIZE + 16)];
-
-    for (size_t i = 0; i < config->node_count; i++) {
-        address_text(&config->nodes[i], text, sizeof(text));
-        stack_failed(stack, cmap_service_set_node(stack->cmap, config->nodes[i].id, text));
-    }
-}
-
 enum q_err keys_start(struct stack *stack, const struct stack_start *start)
 {
-    enum cs_error error = publish(stack, start);
+    struct cmap_writer w = {&stack->keys, NULL,
+                            config_reload_apply(&stack->keys, start->map, start->config, NULL)};
 
-    name_nodes(stack, start->config);
-    if (stack->out_of_memory)
-        return Q_ERR_NO_MEMORY;
+    for (uint32_t id = 0; id < SERVICE_COUNT; id++) {
+        if (!stack_has_service(stack, (enum service_id)id))
+            continue;
+        cmap_write(&w, cmap_text(services[id].full_name), "internal_configuration.service.%u.name", id);
+        cmap_write(&w, CMAP_INTEGER(CMAP_U32, 0), "internal_configuration.service.%u.ver", id);
+        cmap_write(&w, CMAP_INTEGER(CMAP_U16, id), "runtime.services.%s.service_id", services[id].name);
+    }
+    cmap_write(&w, cmap_text("no"), "runtime.force_gather");
+    cmap_write(&w, cmap_text("no"), "runtime.blackbox.dump_flight_data");
+    cmap_write(&w, cmap_text("no"), "runtime.blackbox.dump_state");
+    cmap_service_set_config(stack->cmap, start->config);
     stack->settings = start->config->totem;
     stack->counters_changed = true;
-    if (error == CS_ERROR_NO_MEMORY)
+    if (w.error == CS_ERROR_NO_MEMORY)
         return Q_ERR_NO_MEMORY;
-    return error == CS_ERROR_OK ? Q_OK : Q_ERR_INVALID;
+    return w.error == CS_ERROR_OK ? Q_OK : Q_ERR_INVALID;
 }
 
 /* ---- changes ------------------------------------------------------------------------------------------- */
+
+void keys_check(struct stack *stack, enum cs_error error)
+{
+    stack_failed(stack, error == CS_ERROR_NO_MEMORY ? Q_ERR_NO_MEMORY : Q_OK);
+}
 
 void keys_tell(struct stack *stack)
 {
@@ -133,8 +90,7 @@ static void on_totem_key(struct stack *stack)
     conf_report_init(&report);
     err = totem_config_update(&stack->settings, &stack->keys, stack->config->token_node_count, &report);
     if (err == Q_OK) {
-        if (totem_config_publish(&stack->settings, &stack->keys, &stack->changes) == CS_ERROR_NO_MEMORY)
-            err = Q_ERR_NO_MEMORY;
+        keys_check(stack, totem_config_publish(&stack->settings, &stack->keys, &stack->changes));
         keys_tell(stack);
         apply_ring_settings(stack);
     } else if (err == Q_ERR_INVALID) {
@@ -156,9 +112,7 @@ static void on_force_gather(struct stack *stack)
         return;
     outbox_note(&stack->out->services, SERVICE_TOTEM, LOG_NOTICE,
                 "runtime.force_gather requested a new membership");
-    if (cmap_store_set_text(&stack->keys, "runtime.force_gather", "no", &stack->changes) ==
-        CS_ERROR_NO_MEMORY)
-        stack_failed(stack, Q_ERR_NO_MEMORY);
+    keys_check(stack, cmap_store_set_text(&stack->keys, "runtime.force_gather", "no", &stack->changes));
     keys_tell(stack);
     ring_step(stack, &(struct totem_event){.type = TOTEM_EV_LINK_UP});
 }
@@ -204,7 +158,7 @@ static enum cs_error take_over(struct stack *stack, const struct stack_event *ev
 
     keys_tell(stack);
     stack->config = next;
-    name_nodes(stack, next);
+    cmap_service_set_config(stack->cmap, next);
     cfg_set_view(stack->cfg, next, &stack->keys, &stack->links);
     stack->settings = next->totem;
     if (ring_differs)
@@ -218,14 +172,12 @@ void keys_on_reloaded(struct stack *stack, const struct stack_event *event)
 {
     enum cs_error result = CS_ERROR_INVALID_PARAM;
 
-    if (config_reload_begin(&stack->keys, &stack->changes) == CS_ERROR_NO_MEMORY)
-        stack_failed(stack, Q_ERR_NO_MEMORY);
+    keys_check(stack, config_reload_begin(&stack->keys, &stack->changes));
     keys_tell(stack);
     if (event->u.reloaded.next != NULL)
         result = take_over(stack, event);
-    if (result == CS_ERROR_NO_MEMORY || config_reload_end(&stack->keys, result, event->u.reloaded.reason,
-                                                          &stack->changes) == CS_ERROR_NO_MEMORY)
-        stack_failed(stack, Q_ERR_NO_MEMORY);
+    keys_check(stack, result);
+    keys_check(stack, config_reload_end(&stack->keys, result, event->u.reloaded.reason, &stack->changes));
     keys_tell(stack);
     cfg_reloaded(stack->cfg, result, &stack->out->services);
     if (event->u.reloaded.next != NULL && event->u.reloaded.crypto_differs)
@@ -234,18 +186,10 @@ void keys_on_reloaded(struct stack *stack, const struct stack_event *event)
 
 /* ---- counters ------------------------------------------------------------------------------------------ */
 
-static void set_counter(struct stack *stack, enum service_id service, uint32_t function, const char *what,
-                        uint64_t value)
-{
-    char name[CMAP_NAME_MAX + 1];
-
-    snprintf(name, sizeof(name), "runtime.services.%s.%u.%s", services[service].name, function, what);
-    if (cmap_store_set_number(&stack->keys, name, CMAP_U64, value, &stack->changes) == CS_ERROR_NO_MEMORY)
-        stack_failed(stack, Q_ERR_NO_MEMORY);
-}
-
 void keys_refresh_counters(struct stack *stack)
 {
+    struct cmap_writer w = {&stack->keys, &stack->changes, CS_ERROR_OK};
+
     if (!stack->counters_changed)
         return;
     stack->counters_changed = false;
@@ -253,11 +197,12 @@ void keys_refresh_counters(struct stack *stack)
         if (!stack_has_service(stack, (enum service_id)service))
             continue;
         for (uint32_t function = 0; function < services[service].functions; function++) {
-            set_counter(stack, (enum service_id)service, function, "tx",
-                        stack->counters[service][function].sent);
-            set_counter(stack, (enum service_id)service, function, "rx",
-                        stack->counters[service][function].received);
+            cmap_write(&w, CMAP_INTEGER(CMAP_U64, stack->counters[service][function].sent),
+                       "runtime.services.%s.%u.tx", services[service].name, function);
+            cmap_write(&w, CMAP_INTEGER(CMAP_U64, stack->counters[service][function].received),
+                       "runtime.services.%s.%u.rx", services[service].name, function);
         }
     }
+    keys_check(stack, w.error);
     keys_tell(stack);
 }

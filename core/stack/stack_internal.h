@@ -106,6 +106,9 @@ void sync_driver_on_done(struct stack *stack, uint32_t service);
 
 /* Q_ERR_INVALID, Q_ERR_NO_MEMORY. */
 enum q_err keys_start(struct stack *stack, const struct stack_start *start);
+/* A full map only loses keys; lack of memory stops the node. */
+void keys_check(struct stack *stack, enum cs_error error);
+
 void keys_tell(struct stack *stack);
 void keys_on_changed(struct stack *stack, const char *name);
 void keys_on_reloaded(struct stack *stack, const struct stack_event *event);

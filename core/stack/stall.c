@@ -6,37 +6,25 @@
  * token timeout (TIMER_WATCHDOG of the ring).
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "core/stack/stack_internal.h"
 
 /* Fraction of the token timeout: after a longer pause the others may have missed the token. */
 #define THRESHOLD 0.8
-#define NAME_SIZE 64
-
-static const char *name_of(char name[NAME_SIZE], size_t index, const char *what)
-{
-    (void)snprintf(name, NAME_SIZE, "stats.schedmiss.%zu.%s", index, what);
-    return name;
-}
+#define PREFIX "stats.schedmiss."
 
 static void publish(struct stack *stack)
 {
-    struct cmap_store *statistics = cmap_service_statistics(stack->cmap);
-    char name[NAME_SIZE];
+    struct cmap_writer w = {cmap_service_statistics(stack->cmap), NULL, CS_ERROR_OK};
 
     for (size_t i = 0; i < stack->stall_count; i++) {
         float delay_ms = (float)stack->stalls[i].delay_ms;
-        uint8_t bytes[sizeof(delay_ms)];
 
-        memcpy(bytes, &delay_ms, sizeof(bytes));
-        if (cmap_store_set_number(statistics, name_of(name, i, "timestamp"), CMAP_U64,
-                                  stack->stalls[i].wall_ms, NULL) == CS_ERROR_NO_MEMORY ||
-            cmap_store_set(statistics, name_of(name, i, "delay"),
-                           (struct cmap_value){CMAP_FLOAT, sizeof(bytes), bytes}, NULL) == CS_ERROR_NO_MEMORY)
-            stack_failed(stack, Q_ERR_NO_MEMORY);
+        cmap_write(&w, CMAP_INTEGER(CMAP_U64, stack->stalls[i].wall_ms), PREFIX "%zu.timestamp", i);
+        cmap_write(&w, (struct cmap_value){CMAP_FLOAT, sizeof(delay_ms), &delay_ms}, PREFIX "%zu.delay", i);
     }
+    keys_check(stack, w.error);
 }
 
 static void tell(struct stack *stack, uint64_t wall_ms, uint64_t delay_ms, double threshold_ms)
@@ -67,12 +55,6 @@ void stall_notice(struct stack *stack, uint64_t now_ms, uint64_t wall_ms)
 
 void stall_clear(struct stack *stack)
 {
-    struct cmap_store *statistics = cmap_service_statistics(stack->cmap);
-    char name[NAME_SIZE];
-
-    for (size_t i = 0; i < stack->stall_count; i++) {
-        (void)cmap_store_delete(statistics, name_of(name, i, "timestamp"), NULL);
-        (void)cmap_store_delete(statistics, name_of(name, i, "delay"), NULL);
-    }
+    (void)cmap_store_prune(cmap_service_statistics(stack->cmap), PREFIX, NULL, NULL, NULL);
     stack->stall_count = 0;
 }

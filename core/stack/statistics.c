@@ -4,9 +4,9 @@
  * (docs/spec/corosync-ipc.md section 5.9). These are not measured here and are left out: avg_backlog_calc,
  * avg_token_workload, mtt_rx_token, continuous_sendmsg_failures and firewall_enabled_or_nic_failure.
  */
-#include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
 #include "core/stack/stack_internal.h"
 
 struct statistic {
@@ -14,16 +14,6 @@ struct statistic {
     enum cmap_type type;
     uint64_t value;
 };
-
-static void set(struct stack *stack, const struct statistic *statistic)
-{
-    char name[64];
-
-    (void)snprintf(name, sizeof(name), "stats.%s", statistic->name);
-    if (cmap_store_set_number(cmap_service_statistics(stack->cmap), name, statistic->type, statistic->value,
-                              NULL) == CS_ERROR_NO_MEMORY)
-        stack_failed(stack, Q_ERR_NO_MEMORY);
-}
 
 /* Since they were cleared. */
 static void subtract(struct totem_counters *counters, const struct totem_counters *cleared)
@@ -43,6 +33,7 @@ static void subtract(struct totem_counters *counters, const struct totem_counter
 
 void statistics_refresh(struct stack *stack)
 {
+    struct cmap_writer w = {cmap_service_statistics(stack->cmap), NULL, CS_ERROR_OK};
     struct totem_status status;
     struct totem_counters counters;
 
@@ -80,8 +71,9 @@ void statistics_refresh(struct stack *stack)
         {"srp.token_hold_cancel_tx", CMAP_U64, counters.sent[TOTEM_HOLD_CANCEL]},
     };
 
-    for (size_t i = 0; i < sizeof(statistics) / sizeof(statistics[0]); i++)
-        set(stack, &statistics[i]);
+    for (size_t i = 0; i < ARRAY_COUNT(statistics); i++)
+        cmap_write(&w, CMAP_INTEGER(statistics[i].type, statistics[i].value), "stats.%s", statistics[i].name);
+    keys_check(stack, w.error);
 }
 
 static bool is(const char *what, size_t size, const char *word)

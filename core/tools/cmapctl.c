@@ -17,6 +17,7 @@
 #include "common/file.h"
 #include "common/printable.h"
 #include "core/config/cmap_value.h"
+#include "core/config/conf_values.h"
 #include "core/tools/tool.h"
 
 #define PROGRAM "corosync-cmapctl"
@@ -101,23 +102,13 @@ static struct cmap_value view(const struct cmap_notify_value *value)
     return (struct cmap_value){(enum cmap_type)value->type, value->len, value->data};
 }
 
-static bool is_signed(cmap_value_types_t type)
-{
-    return cmap_type_is_integer((enum cmap_type)type) && type % 2 == 1;
-}
-
 /* A value of type flt or dbl. */
 static double real(const struct cmap_notify_value *value)
 {
-    float narrow = 0;
-    double wide = 0;
+    union cmap_number number;
 
-    if (value->type == CMAP_VALUETYPE_DOUBLE) {
-        memcpy(&wide, value->data, sizeof(wide));
-        return wide;
-    }
-    memcpy(&narrow, value->data, sizeof(narrow));
-    return narrow;
+    memcpy(&number, value->data, cmap_type_size((enum cmap_type)value->type));
+    return value->type == CMAP_VALUETYPE_DOUBLE ? number.dbl : number.flt;
 }
 
 /* ---- text and JSON ---- */
@@ -136,7 +127,7 @@ static void print_value(const struct cmap_notify_value *value)
 {
     struct cmap_value seen = view(value);
 
-    if (is_signed(value->type))
+    if (cmap_type_is_signed(seen.type))
         printf("%lld", (long long)cmap_value_signed(&seen));
     else if (cmap_type_is_integer(seen.type))
         printf("%llu", (unsigned long long)cmap_value_unsigned(&seen));
@@ -165,7 +156,7 @@ static json_t *value_json(const struct cmap_notify_value *value)
     struct cmap_value seen = view(value);
     char text[4 * CMAP_VALUE_MAX + 1];
 
-    if (is_signed(value->type))
+    if (cmap_type_is_signed(seen.type))
         return json_integer(cmap_value_signed(&seen));
     if (cmap_type_is_integer(seen.type)) /* jansson has no unsigned integers */
         return cmap_value_unsigned(&seen) > INT64_MAX ? json_real((double)cmap_value_unsigned(&seen))
@@ -331,45 +322,23 @@ static int track(cmap_handle_t map, struct cmapctl_options *options, char **name
 
 /* ---- changing ---- */
 
-static bool parse_integer(cmap_value_types_t type, const char *text, struct cmap_number *number)
-{
-    unsigned bits = 8 * (unsigned)cmap_type_size((enum cmap_type)type);
-    char *end;
-    uint64_t value;
-
-    errno = 0;
-    if (is_signed(type)) {
-        int64_t limit = INT64_MAX >> (64 - bits), parsed = strtoll(text, &end, 10);
-
-        if (parsed > limit || parsed < -limit - 1)
-            return false;
-        value = (uint64_t)parsed;
-    } else {
-        value = strtoull(text, &end, 10);
-        if (value > UINT64_MAX >> (64 - bits) || strchr(text, '-') != NULL)
-            return false;
-    }
-    *number = cmap_number((enum cmap_type)type, value);
-    return end != text && *end == '\0' && errno == 0;
-}
-
 /* A number's text as bytes; false: it is not a number, or too large for its type. */
-static bool parse_number(cmap_value_types_t type, const char *text, struct cmap_number *number)
+static bool parse_number(enum cmap_type type, const char *text, union cmap_number *number)
 {
+    uint64_t integer;
     char *end;
 
-    errno = 0;
-    if (type == CMAP_VALUETYPE_FLOAT) {
-        float narrow = strtof(text, &end);
-
-        memcpy(number->bytes, &narrow, sizeof(narrow));
-    } else if (type == CMAP_VALUETYPE_DOUBLE) {
-        double wide = strtod(text, &end);
-
-        memcpy(number->bytes, &wide, sizeof(wide));
-    } else {
-        return parse_integer(type, text, number);
+    if (cmap_type_is_integer(type)) {
+        if (!conf_parse_integer(text, type, &integer))
+            return false;
+        cmap_integer(number, type, integer);
+        return cmap_type_is_signed(type) || strchr(text, '-') == NULL;
     }
+    errno = 0;
+    if (type == CMAP_FLOAT)
+        number->flt = strtof(text, &end);
+    else
+        number->dbl = strtod(text, &end);
     return end != text && *end == '\0' && errno == 0;
 }
 
@@ -401,14 +370,14 @@ static int set_binary(cmap_handle_t map, const char *key, const char *path)
 static int set(cmap_handle_t map, const char *key, const char *type_text, const char *text)
 {
     cmap_value_types_t type = type_of_name(type_text);
-    struct cmap_number number;
+    union cmap_number number;
 
     if (type == CMAP_VALUETYPE_STRING)
         return set_bytes(map, key, type, text, strlen(text));
     if (type == CMAP_VALUETYPE_BINARY)
         return set_binary(map, key, text);
-    if (type != 0 && parse_number(type, text, &number))
-        return set_bytes(map, key, type, number.bytes, cmap_type_size((enum cmap_type)type));
+    if (type != 0 && parse_number((enum cmap_type)type, text, &number))
+        return set_bytes(map, key, type, &number, cmap_type_size((enum cmap_type)type));
     if (type == 0)
         fprintf(stderr, "Unknown type %s\n", type_text);
     else

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/array.h"
+
 #define NODES "stats.knet.node"
 
 struct counter {
@@ -108,11 +110,12 @@ static void set_link(struct cmap_store *statistics, uint32_t node_id, size_t lin
     char prefix[64];
 
     snprintf(prefix, sizeof(prefix), NODES "%u.link%zu", node_id, link);
-    set_all(statistics, prefix, link_counters, sizeof(link_counters) / sizeof(link_counters[0]), values);
+    set_all(statistics, prefix, link_counters, ARRAY_COUNT(link_counters), values);
 }
 
-static bool is_there(const struct knet_links *links, const char *name)
+static bool link_exists(const void *context, const char *name)
 {
+    const struct knet_links *links = context;
     const struct knet_host *host;
     unsigned node_id, link;
 
@@ -124,19 +127,6 @@ static bool is_there(const struct knet_links *links, const char *name)
     return host != NULL && host->links[link].exists;
 }
 
-static void prune(struct cmap_store *statistics, const struct knet_links *links)
-{
-    struct cmap_value value;
-    char name[CMAP_NAME_MAX + 1] = "";
-
-    for (const char *next = cmap_store_next(statistics, NODES, "", &value); next != NULL;
-         next = cmap_store_next(statistics, NODES, name, &value)) {
-        snprintf(name, sizeof(name), "%s", next);
-        if (!is_there(links, name))
-            cmap_store_delete(statistics, name, NULL);
-    }
-}
-
 void knet_statistics_refresh(struct cmap_store *statistics, const struct knet_links *links)
 {
     struct knet_handle_stats totals = {.size = sizeof(totals)};
@@ -146,9 +136,8 @@ void knet_statistics_refresh(struct cmap_store *statistics, const struct knet_li
                                       .stats = {.latency_min = UINT32_MAX, .up_count = 1}};
 
     if (knet_handle_get_stats(links->handle, &totals, sizeof(totals)) == 0)
-        set_all(statistics, "stats.knet.handle", handle_counters,
-                sizeof(handle_counters) / sizeof(handle_counters[0]), &totals);
-    prune(statistics, links);
+        set_all(statistics, "stats.knet.handle", handle_counters, ARRAY_COUNT(handle_counters), &totals);
+    cmap_store_prune(statistics, NODES, link_exists, links, NULL);
     set_link(statistics, links->node_id, 0, &status);
     for (size_t i = 0; i < links->host_count; i++)
         for (uint8_t link = 0; link < CORE_LINKS_MAX; link++)

@@ -72,7 +72,9 @@ static void start(struct play *play, const uint8_t *data, size_t size)
     assert(cmap_store_set_number(&play->keys, "totem.version", CMAP_U32, 2, NULL) == CS_ERROR_OK);
     play->service = cmap_service_new(OWN, &play->keys);
     assert(play->service != NULL);
-    assert(cmap_service_set_node(play->service, OWN, "r(0) ip(10.0.0.2) ") == Q_OK);
+    static struct core_node own = {.id = OWN, .addresses = {{.family = 4, .text = "10.0.0.2"}}};
+    static const struct core_config config = {.nodes = &own, .node_count = 1};
+    cmap_service_set_config(play->service, &config);
     statistic(play, 0, 1);
     play->world.service = play->service;
     play->world.step = step;

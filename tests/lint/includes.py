@@ -17,6 +17,7 @@ COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate")
 LOGIC = ("qnetd/logic", "qdevice/logic", "core/totem", "core/services", "core/config", "core/stack", "certs/logic", "quorate/logic")
 C_HEADERS = {"assert.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "search.h", "stdalign.h", "stdarg.h",
              "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h", "string.h", "strings.h",
+             "sys/queue.h",  # only macros
              "syslog.h"}  # for its priorities; symbols.py finds the calls
 INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)

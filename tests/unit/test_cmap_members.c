@@ -61,11 +61,13 @@ static uint64_t number(const char *name, enum cmap_type type)
 
 static void members_come_and_go(void **state)
 {
+    static struct core_node nodes[] = {{.id = 2, .addresses = {{.family = 4, .text = "10.0.0.2"}}},
+                                       {.id = 1, .addresses = {{.family = 4, .text = "10.0.0.1"}}}};
+    static const struct core_config config = {.nodes = nodes, .node_count = 2};
+
     (void)state;
     send_track(A, "runtime.members.", CMAP_ON_ADD | CMAP_ON_MODIFY | CMAP_ON_PREFIX, 1);
-    assert_int_equal(cmap_service_set_node(service, 2, "wrong"), Q_OK);
-    assert_int_equal(cmap_service_set_node(service, 1, "r(0) ip(10.0.0.1) "), Q_OK);
-    assert_int_equal(cmap_service_set_node(service, 2, "r(0) ip(10.0.0.2) "), Q_OK);
+    cmap_service_set_config(service, &config);
     ring((uint32_t[]){2}, 1, NULL, 0);
     event_is(0, CMAP_ON_ADD, "runtime.members.2.ip");
     event_is(1, CMAP_ON_ADD, "runtime.members.2.join_count");
@@ -77,7 +79,7 @@ static void members_come_and_go(void **state)
     ring((uint32_t[]){1, 2, 3}, 3, (uint32_t[]){2}, 1);
     assert_string_equal(status("runtime.members.1.status"), "joined");
     assert_string_equal(status("runtime.members.1.ip"), "r(0) ip(10.0.0.1) ");
-    assert_string_equal(status("runtime.members.3.ip"), ""); /* nobody has said */
+    assert_string_equal(status("runtime.members.3.ip"), ""); /* it is not listed */
     assert_int_equal(out_count(&driver, OUTBOX_EVENT), 6);
 
     ring((uint32_t[]){2, 3}, 2, (uint32_t[]){2, 3}, 2);

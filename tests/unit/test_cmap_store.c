@@ -159,8 +159,7 @@ static void test_signs(void **state)
 {
     (void)state;
     for (int t = CMAP_I8; t <= CMAP_U64; t++) {
-        struct cmap_number number = cmap_number((enum cmap_type)t, UINT64_MAX);
-        struct cmap_value value = cmap_number_value(&number);
+        struct cmap_value value = CMAP_INTEGER((enum cmap_type)t, UINT64_MAX);
         bool has_sign = t % 2 == 1 || t == CMAP_U64; /* 64 bits wide there is no room for another answer */
         assert_int_equal(cmap_value_signed(&value), has_sign ? -1 : (int64_t)narrow(UINT64_MAX, value.size));
     }
@@ -389,9 +388,9 @@ static void test_handles_are_the_clients_own(void **state)
     assert_int_equal(cmap_tracker_remove(&store, &one, tracker, &cookie), CS_ERROR_OK);
     assert_int_equal(cookie, 7);
     assert_int_equal(cmap_tracker_remove(&store, &one, tracker, &cookie), CS_ERROR_BAD_HANDLE);
-    /* the slot is used again, the handle is another */
+    /* a number is never used again */
     assert_int_equal(cmap_iterator_add(&store, &one, "", &cookie), CS_ERROR_OK);
-    assert_int_equal((uint32_t)cookie, (uint32_t)tracker);
+    assert_int_not_equal(cookie, iterator);
     assert_int_not_equal(cookie, tracker);
 }
 
