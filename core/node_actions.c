@@ -8,8 +8,6 @@
 #include "core/logging.h"
 #include "core/node_internal.h"
 
-#define TEXT_SIZE 512
-
 /* ---- the ring ---- */
 
 static void carry_out_ring(struct node *node, const struct totem_action *action)
@@ -130,7 +128,7 @@ static const enum logging_subsystem subsystems[] = {
 static void carry_out_service(struct node *node, const struct outbox_item *item)
 {
     const uint8_t *head = outbox_head_of(&node->actions.services, item);
-    char text[TEXT_SIZE];
+    const char *text = (const char *)head; /* NOTE, TASK */
 
     switch (item->type) {
     case OUTBOX_ANSWER:
@@ -141,11 +139,9 @@ static void carry_out_service(struct node *node, const struct outbox_item *item)
         ipc_server_send(node->ipc, item->conn, IPC_EVENT, head, item->head_size, item->body, item->body_size);
         break;
     case OUTBOX_NOTE:
-        logging_line(subsystems[item->service], item->priority, "%.*s", (int)item->head_size,
-                     (const char *)head);
+        logging_line(subsystems[item->service], item->priority, "%s", text);
         break;
     case OUTBOX_TASK:
-        snprintf(text, sizeof(text), "%.*s", (int)item->head_size, (const char *)head);
         carry_out_task(node, item, text);
         break;
     case OUTBOX_MULTICAST:
@@ -170,8 +166,8 @@ void node_carry_out(struct node *node)
     }
     if (!token_stays)
         transport_flush(node->transport);
-    for (size_t i = 0; i < node->actions.services.count; i++)
-        carry_out_service(node, &node->actions.services.items[i]);
+    for (size_t i = 0; i < node->actions.services.list.count; i++)
+        carry_out_service(node, outbox_at(&node->actions.services, i));
     if (token_stays)
         transport_flush(node->transport);
 }

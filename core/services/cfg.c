@@ -10,8 +10,6 @@
 #include "core/services/ipc_wire.h"
 
 /* Messages between nodes (docs/spec/totem-wire.md section 8.6). */
-#define MESSAGE_ID 0
-#define MESSAGE_SIZE 8
 #define KILL_NODE 16
 #define KILL_REASON_LENGTH 24
 #define KILL_REASON 32
@@ -63,8 +61,7 @@ uint8_t *cfg_multicast(struct outbox *out, enum cfg_message message, size_t size
 
     outbox_add(out, OUTBOX_MULTICAST);
     bytes = outbox_head(out, size);
-    totem_put_u32(bytes + MESSAGE_ID, service_message_id(SERVICE_CFG, message), TOTEM_ORDER_OURS);
-    totem_put_u32(bytes + MESSAGE_SIZE, (uint32_t)size, TOTEM_ORDER_OURS);
+    service_header_put(bytes, service_message_id(SERVICE_CFG, message), size, TOTEM_ORDER_OURS);
     return bytes;
 }
 
@@ -234,6 +231,16 @@ static void printable(char text[KILL_REASON_SIZE + 1], const uint8_t *bytes, siz
     text[count] = '\0';
 }
 
+void cfg_send_kill(struct outbox *out, uint32_t node_id, const char *reason, size_t length)
+{
+    uint8_t *bytes = cfg_multicast(out, CFG_MESSAGE_KILL, KILL_SIZE);
+
+    length = strnlen(reason, length < KILL_REASON_SIZE ? length : KILL_REASON_SIZE - 1);
+    ipc_put_u32(bytes, KILL_NODE, node_id);
+    ipc_put_u16(bytes, KILL_REASON_LENGTH, (uint16_t)(length + 1)); /* counts the terminator */
+    memcpy(bytes + KILL_REASON, reason, length);
+}
+
 static void on_kill(const struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
     const uint8_t *bytes = event->u.delivered.bytes;
@@ -257,7 +264,7 @@ static enum q_err on_delivered(struct cfg *cfg, const struct service_event *even
 
     if (event->u.delivered.size < SERVICE_MESSAGE_HEADER_SIZE)
         return Q_OK;
-    id = totem_get_u32(event->u.delivered.bytes + MESSAGE_ID, event->u.delivered.order);
+    id = totem_get_u32(event->u.delivered.bytes, event->u.delivered.order);
     if (id == service_message_id(SERVICE_CFG, CFG_MESSAGE_KILL))
         on_kill(cfg, event, out);
     else if (id == service_message_id(SERVICE_CFG, CFG_MESSAGE_SHUTDOWN))
@@ -306,5 +313,5 @@ enum q_err cfg_step(struct cfg *cfg, const struct service_event *event, struct o
 {
     enum q_err err = apply(cfg, event, out);
 
-    return err == Q_OK && out->no_memory ? Q_ERR_NO_MEMORY : err;
+    return err == Q_OK && out->list.failed ? Q_ERR_NO_MEMORY : err;
 }

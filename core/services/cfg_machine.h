@@ -91,6 +91,9 @@ uint8_t *cfg_multicast(struct outbox *out, enum cfg_message message, size_t size
 /* cfg.c */
 enum q_err cfg_order_reload(struct cfg *cfg, uint64_t conn, struct outbox *out);
 
+/* `reason` need not be terminated; at most 255 bytes of it are read. */
+void cfg_send_kill(struct outbox *out, uint32_t node_id, const char *reason, size_t length);
+
 /* cfg_requests.c */
 enum q_err cfg_request(struct cfg *cfg, const struct service_event *event, struct outbox *out);
 

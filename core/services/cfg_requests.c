@@ -1,6 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdio.h>
-#include <string.h>
 
 #include "core/services/cfg_machine.h"
 #include "core/services/ipc_wire.h"
@@ -14,12 +12,6 @@
 
 #define LOCAL_ANSWER_NODE 24
 #define LOCAL_ANSWER_SIZE 32
-
-/* Offsets in the message between nodes. */
-#define KILL_MESSAGE_NODE 16
-#define KILL_MESSAGE_LENGTH 24
-#define KILL_MESSAGE_REASON 32
-#define KILL_MESSAGE_SIZE 288
 
 static const struct {
     size_t request_size; /* up to the end of the last field; anything after it is padding */
@@ -50,25 +42,15 @@ void cfg_answer_short(struct outbox *out, enum cfg_request_type type, uint64_t c
     outbox_answer(out, conn, messages[type].answer_id, error);
 }
 
-/* The length on the wire counts the terminator, which clients may have left out. */
-static void kill_node(const struct cfg *cfg, const uint8_t *request, uint64_t conn, struct outbox *out)
+static enum cs_error kill_node(const struct cfg *cfg, const uint8_t *request, struct outbox *out)
 {
     uint32_t node_id = ipc_get_u32(request, ONLY_FIELD);
-    size_t length = ipc_get_u16(request, KILL_REASON_LENGTH);
-    uint8_t *message;
 
-    if (!cfg_has_joined(cfg, node_id)) {
-        cfg_answer_short(out, CFG_KILL, conn, CS_ERROR_NOT_EXIST);
-        return;
-    }
-    if (length > KILL_REASON_SIZE - 1)
-        length = KILL_REASON_SIZE - 1;
-    length = strnlen((const char *)request + KILL_REASON, length);
-    message = cfg_multicast(out, CFG_MESSAGE_KILL, KILL_MESSAGE_SIZE);
-    totem_put_u32(message + KILL_MESSAGE_NODE, node_id, TOTEM_ORDER_OURS);
-    totem_put_u16(message + KILL_MESSAGE_LENGTH, (uint16_t)(length + 1), TOTEM_ORDER_OURS);
-    memcpy(message + KILL_MESSAGE_REASON, request + KILL_REASON, length);
-    cfg_answer_short(out, CFG_KILL, conn, CS_ERROR_OK);
+    if (!cfg_has_joined(cfg, node_id))
+        return CS_ERROR_NOT_EXIST;
+    cfg_send_kill(out, node_id, (const char *)request + KILL_REASON,
+                  ipc_get_u16(request, KILL_REASON_LENGTH));
+    return CS_ERROR_OK;
 }
 
 static enum q_err carry_out(struct cfg *cfg, const struct service_event *event, enum cfg_request_type type,
@@ -86,7 +68,7 @@ static enum q_err carry_out(struct cfg *cfg, const struct service_event *event, 
         cfg_answer_short(out, type, conn, CS_ERROR_NOT_SUPPORTED);
         return Q_OK;
     case CFG_KILL:
-        kill_node(cfg, bytes, conn, out);
+        cfg_answer_short(out, type, conn, kill_node(cfg, bytes, out));
         return Q_OK;
     case CFG_TRY_SHUTDOWN:
         cfg_try_shutdown(cfg, conn, ipc_get_u32(bytes, ONLY_FIELD), event->now_ms, out);

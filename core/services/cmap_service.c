@@ -362,7 +362,7 @@ enum q_err cmap_service_step(struct cmap_service *service, const struct service_
     enum q_err err = apply(service, event, out);
 
     assert(service->changes.count == 0);
-    return err == Q_OK && out->no_memory ? Q_ERR_NO_MEMORY : err;
+    return err == Q_OK && out->list.failed ? Q_ERR_NO_MEMORY : err;
 }
 
 uint64_t cmap_service_deadline_ms(const struct cmap_service *service)

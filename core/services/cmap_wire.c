@@ -6,8 +6,6 @@
 #include "core/config/cmap_value.h"
 #include "core/services/service.h"
 
-#define HEADER_ID 0
-#define HEADER_SIZE 8
 #define REASON 16
 #define ITEM_COUNT 24
 #define ITEMS 48
@@ -26,8 +24,7 @@ size_t cmap_wire_encode(uint8_t bytes[CMAP_WIRE_SIZE_MAX], enum cmap_wire_reason
     uint8_t *item = bytes + ITEMS;
     size_t size = ITEMS + ITEM_VALUE + (has_version ? sizeof(version) : 0);
 
-    totem_put_u32(bytes + HEADER_ID, service_message_id(SERVICE_CMAP, 0), TOTEM_ORDER_OURS);
-    totem_put_u32(bytes + HEADER_SIZE, (uint32_t)size, TOTEM_ORDER_OURS);
+    service_header_put(bytes, service_message_id(SERVICE_CMAP, 0), size, TOTEM_ORDER_OURS);
     bytes[REASON] = (uint8_t)reason;
     bytes[ITEM_COUNT] = 1;
     totem_put_u16(item + ITEM_NAME_LENGTH, (uint16_t)strlen(version_key), TOTEM_ORDER_OURS);

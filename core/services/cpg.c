@@ -186,5 +186,5 @@ enum q_err cpg_step(struct cpg *cpg, const struct service_event *event, struct o
         break;
     }
     cpg->out = NULL;
-    return cpg->no_memory || out->no_memory ? Q_ERR_NO_MEMORY : Q_OK;
+    return cpg->no_memory || out->list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }

@@ -250,9 +250,7 @@ static void refuse_buffer(struct cpg *cpg, const struct cpg_conn *conn, const ui
     if (memchr(path, '\0', BUFFER_PATH_SIZE) == NULL || strncmp(path, buffer_prefix, prefix_size) != 0 ||
         path[prefix_size] == '\0' || strchr(path + prefix_size, '/') != NULL)
         return;
-    outbox_task(cpg->out, OUTBOX_UNLINK_FILE, 0, path);
-    if (cpg->out->count > 0)
-        cpg->out->items[cpg->out->count - 1].conn = conn->id;
+    outbox_task(cpg->out, OUTBOX_UNLINK_FILE, 0, path)->conn = conn->id;
 }
 
 /* ---- all of them --------------------------------------------------------------------------------------- */

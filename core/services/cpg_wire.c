@@ -7,8 +7,6 @@
 #include "core/services/ipc_wire.h"
 #include "core/services/service.h"
 
-#define HEADER_ID 0
-#define HEADER_LENGTH 8
 #define GROUP 16
 #define NAME_BYTES 8 /* in a name, behind its length */
 
@@ -120,15 +118,15 @@ enum q_err cpg_message_decode(const uint8_t *bytes, size_t size, enum totem_orde
 {
     bool good = true;
     uint32_t id;
-    uint32_t meant;
+    size_t meant;
 
     if (size < SERVICE_MESSAGE_HEADER_SIZE)
         return Q_ERR_INVALID;
-    id = totem_get_u32(bytes + HEADER_ID, order) - service_message_id(SERVICE_CPG, 0);
-    meant = totem_get_u32(bytes + HEADER_LENGTH, order);
+    id = totem_get_u32(bytes, order) - service_message_id(SERVICE_CPG, 0);
     if (id >= TYPE_COUNT)
         return Q_ERR_NOT_FOUND;
-    if (meant > size || meant < sizes[id])
+    meant = service_header_size(bytes, size, sizes[id], order);
+    if (meant == 0)
         return Q_ERR_INVALID;
     *message = (struct cpg_message){.type = (enum cpg_message_type)id, .order = order};
     switch (message->type) {
@@ -156,8 +154,7 @@ enum q_err cpg_message_decode(const uint8_t *bytes, size_t size, enum totem_orde
 
 static void put_header(uint8_t *bytes, enum cpg_message_type type, size_t size)
 {
-    ipc_put_u32(bytes, HEADER_ID, service_message_id(SERVICE_CPG, (uint32_t)type));
-    ipc_put_u32(bytes, HEADER_LENGTH, (uint32_t)size);
+    service_header_put(bytes, service_message_id(SERVICE_CPG, type), size, TOTEM_ORDER_OURS);
 }
 
 static void put_source(uint8_t *bytes, size_t offset, const struct cpg_source *source)

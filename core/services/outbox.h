@@ -16,7 +16,7 @@
 #include <stdint.h>
 #include <syslog.h>
 
-#include "common/buf.h"
+#include "common/actions.h"
 #include "core/config/cs_error.h"
 
 enum outbox_type {
@@ -24,8 +24,8 @@ enum outbox_type {
     OUTBOX_EVENT,     /* to conn, header first */
     OUTBOX_MULTICAST, /* to all nodes in order, this one too: an exec message from its header on */
     OUTBOX_SYNC_DONE, /* PROCESS of `service` is done */
-    OUTBOX_NOTE,      /* head: text without terminator */
-    OUTBOX_TASK       /* task, number; head: text without terminator */
+    OUTBOX_NOTE,      /* head: text, with a terminator that head_size does not count */
+    OUTBOX_TASK       /* task, number; head: text, likewise */
 };
 
 enum outbox_task {
@@ -61,12 +61,11 @@ struct outbox_item {
 };
 
 struct outbox {
-    struct outbox_item *items;
-    size_t count;
-    size_t capacity;
-    struct q_buf heads;
-    /* an action is missing: the node must stop, because it cannot stay consistent with the others */
-    bool no_memory;
+    /*
+     * Of struct outbox_item, with the heads as data. If it has failed, an action is missing: the node must
+     * stop, because it cannot stay consistent with the others.
+     */
+    struct actions list;
 };
 
 void outbox_init(struct outbox *out);
@@ -83,6 +82,8 @@ uint8_t *outbox_head(struct outbox *out, size_t size);
 void outbox_body(struct outbox *out, const uint8_t *body, size_t size);
 /* The newest item, an event, for another connection too; the bytes are not copied. */
 void outbox_repeat(struct outbox *out, uint64_t conn);
+const struct outbox_item *outbox_at(const struct outbox *out, size_t index);
+
 /* The bytes of an item's head. */
 const uint8_t *outbox_head_of(const struct outbox *out, const struct outbox_item *item);
 
@@ -94,8 +95,8 @@ uint8_t *outbox_to_client(struct outbox *out, enum outbox_type type, uint64_t co
 void outbox_answer(struct outbox *out, uint64_t conn, int32_t id, enum cs_error error);
 void outbox_note(struct outbox *out, uint32_t service, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
-/* text: NULL for none. */
-void outbox_task(struct outbox *out, enum outbox_task task, uint64_t number, const char *text);
+/* text: NULL for none. The item is valid until the next one. */
+struct outbox_item *outbox_task(struct outbox *out, enum outbox_task task, uint64_t number, const char *text);
 void outbox_sync_done(struct outbox *out, uint32_t service);
 
 #endif

@@ -150,7 +150,7 @@ static void subtract(struct node_set *to, const struct node_set *all, const stru
     node_set_fini(to);
     for (uint32_t i = 0; i < all->count; i++)
         if (!node_set_has(some, all->ids[i]) && node_set_add(to, all->ids[i]) != Q_OK)
-            out->no_memory = true;
+            out->list.failed = true;
 }
 
 /*
@@ -161,7 +161,7 @@ static void on_sync_init(struct quorum *quorum, const struct service_event *even
 {
     quorum->next_ring_id = event->u.init.ring_id;
     if (node_set_copy(&quorum->next_members, event->u.init.members) != Q_OK)
-        out->no_memory = true;
+        out->list.failed = true;
     node_set_intersect(&quorum->carried, event->u.init.transitional);
     node_set_intersect(&quorum->carried, event->u.init.members);
 }
@@ -173,7 +173,7 @@ static void on_sync_activate(struct quorum *quorum, struct outbox *out)
     quorum->ring_id = quorum->next_ring_id;
     if (node_set_copy(&quorum->members, &quorum->next_members) != Q_OK ||
         node_set_copy(&quorum->carried, &quorum->next_members) != Q_OK)
-        out->no_memory = true;
+        out->list.failed = true;
     for (size_t i = 0; i < quorum->client_count; i++)
         if (quorum->clients[i].tracks)
             tell_nodelist(quorum, &quorum->clients[i], &quorum->joined, &quorum->left, out);
@@ -185,7 +185,7 @@ void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id rin
     quorum->quorate = quorate;
     quorum->view_ring_id = ring_id;
     if (node_set_copy(&quorum->view, members) != Q_OK)
-        out->no_memory = true;
+        out->list.failed = true;
     for (size_t i = 0; i < quorum->client_count; i++)
         if (quorum->clients[i].tracks)
             tell_quorum(quorum, &quorum->clients[i], out);
@@ -198,7 +198,7 @@ static void on_connect(struct quorum *quorum, uint64_t conn, struct outbox *out)
     if (ARRAY_HAS_ROOM(quorum->clients, quorum->client_count, quorum->client_capacity))
         quorum->clients[quorum->client_count++] = (struct quorum_client){.conn = conn};
     else
-        out->no_memory = true;
+        out->list.failed = true;
 }
 
 static struct quorum_client *find_client(const struct quorum *quorum, uint64_t conn)
@@ -318,5 +318,5 @@ enum q_err quorum_step(struct quorum *quorum, const struct service_event *event,
     case SERVICE_EV_TIME:
         break;
     }
-    return out->no_memory ? Q_ERR_NO_MEMORY : Q_OK;
+    return out->list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }

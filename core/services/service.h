@@ -89,4 +89,19 @@ static inline uint32_t service_message_id(enum service_id service, uint32_t func
     return (uint32_t)service << 16 | function;
 }
 
+static inline void service_header_put(uint8_t *bytes, uint32_t id, size_t size, enum totem_order order)
+{
+    totem_put_u32(bytes, id, order);
+    totem_put_u32(bytes + 8, (uint32_t)size, order);
+}
+
+/* The size in the header; 0 if it is more than the `arrived` bytes, or less than the layout needs. */
+static inline size_t service_header_size(const uint8_t *bytes, size_t arrived, size_t needed,
+                                         enum totem_order order)
+{
+    uint32_t size = totem_get_u32(bytes + 8, order);
+
+    return size >= needed && size <= arrived ? size : 0;
+}
+
 #endif

@@ -7,12 +7,7 @@
 
 void sync_init(struct sync *sync, enum totem_order order, uint64_t services)
 {
-    memset(sync, 0, sizeof(*sync));
-    sync->order = order;
-    sync->services = services;
-    node_set_init(&sync->members);
-    node_set_init(&sync->transitional);
-    node_set_init(&sync->heard);
+    *sync = (struct sync){.order = order, .services = services};
 }
 
 void sync_fini(struct sync *sync)
@@ -22,12 +17,10 @@ void sync_fini(struct sync *sync)
     node_set_fini(&sync->heard);
 }
 
-static struct sync_action *add(struct sync_actions *out, enum sync_action_type type)
+static struct sync_action *add(struct actions *out, enum sync_action_type type)
 {
-    struct sync_action *action = &out->items[out->count++];
+    struct sync_action *action = actions_add(out);
 
-    assert(out->count <= SYNC_ACTIONS_MAX);
-    memset(action, 0, offsetof(struct sync_action, bytes));
     action->type = type;
     return action;
 }
@@ -37,24 +30,24 @@ static bool is_ours(const struct sync *sync, uint32_t service)
     return (sync->services >> service & 1) != 0;
 }
 
-static void call(const struct sync *sync, struct sync_actions *out, enum sync_action_type what,
-                 uint32_t service)
+static void call(const struct sync *sync, struct actions *out, enum sync_action_type what, uint32_t service)
 {
     if (is_ours(sync, service))
         add(out, what)->service = service;
 }
 
-static void send(const struct sync *sync, struct sync_actions *out, enum sync_message_type type)
+static void send(const struct sync *sync, struct actions *out, enum sync_message_type type)
 {
     struct sync_message message = {.type = type, .ring_id = sync->ring_id, .services = sync->services};
-    struct sync_action *action = add(out, SYNC_ACT_SEND);
+    uint8_t bytes[SYNC_MESSAGE_SIZE_MAX];
+    size_t size = sync_message_encode(&message, sync->order, bytes);
 
-    action->size = sync_message_encode(&message, sync->order, action->bytes);
+    add(out, SYNC_ACT_SEND)->bytes = actions_put(out, bytes, size);
 }
 
-/* ---- the walk ------------------------------------------------------------------------------------------ */
+/* ---- one service after the other ---- */
 
-static void enter_barrier(struct sync *sync, struct sync_actions *out)
+static void enter_barrier(struct sync *sync, struct actions *out)
 {
     sync->state = SYNC_BARRIER_WAIT;
     send(sync, out, SYNC_BARRIER);
@@ -62,7 +55,7 @@ static void enter_barrier(struct sync *sync, struct sync_actions *out)
 
 /* Calls the first service of the union at or after `from`; if there is none, the synchronisation is
  * complete. */
-static void enter_process(struct sync *sync, struct sync_actions *out, uint32_t from)
+static void enter_process(struct sync *sync, struct actions *out, uint32_t from)
 {
     node_set_fini(&sync->heard);
     sync->current = from;
@@ -79,7 +72,7 @@ static void enter_process(struct sync *sync, struct sync_actions *out, uint32_t 
         enter_barrier(sync, out);
 }
 
-static void abort_sync(struct sync *sync, struct sync_actions *out)
+static void abort_sync(struct sync *sync, struct actions *out)
 {
     if (sync->state == SYNC_PROCESS || sync->state == SYNC_BARRIER_WAIT)
         call(sync, out, SYNC_ACT_ABORT, sync->current);
@@ -88,7 +81,7 @@ static void abort_sync(struct sync *sync, struct sync_actions *out)
 
 /* ---- events -------------------------------------------------------------------------------------------- */
 
-static enum q_err on_begin(struct sync *sync, const struct sync_event *event, struct sync_actions *out)
+static void on_begin(struct sync *sync, const struct sync_event *event, struct actions *out)
 {
     enum q_err err;
 
@@ -99,51 +92,43 @@ static enum q_err on_begin(struct sync *sync, const struct sync_event *event, st
     if (err == Q_OK)
         err = node_set_assign(&sync->transitional, event->u.begin.transitional,
                               event->u.begin.transitional_count);
-    if (err != Q_OK)
-        return err;
+    out->failed |= err != Q_OK;
     node_set_intersect(&sync->transitional, &sync->members);
     sync->all_services = sync->services;
     sync->state = SYNC_BUILD;
     send(sync, out, SYNC_SERVICES);
     for (uint32_t service = 0; service < SYNC_SERVICES_MAX; service++)
         call(sync, out, SYNC_ACT_INIT, service);
-    return Q_OK;
 }
 
 /* A node has sent the expected message; true: all have. */
-static bool hear(struct sync *sync, uint32_t sender, enum q_err *err)
+static bool hear(struct sync *sync, uint32_t sender, struct actions *out)
 {
-    *err = node_set_add(&sync->heard, sender);
-    return *err == Q_OK && node_set_is_subset(&sync->members, &sync->heard);
+    out->failed |= node_set_add(&sync->heard, sender) != Q_OK;
+    return node_set_is_subset(&sync->members, &sync->heard);
 }
 
-static enum q_err on_services(struct sync *sync, uint32_t sender, uint64_t services, struct sync_actions *out)
+static void on_services(struct sync *sync, uint32_t sender, uint64_t services, struct actions *out)
 {
-    enum q_err err = Q_OK;
-
     if (sync->state != SYNC_BUILD)
-        return Q_OK;
+        return;
     sync->all_services |= services;
-    if (hear(sync, sender, &err))
+    if (hear(sync, sender, out))
         enter_process(sync, out, 0);
-    return err;
 }
 
 /* This node's own message is expected too, so no node continues before it has finished with the service. */
-static enum q_err on_barrier(struct sync *sync, uint32_t sender, struct sync_actions *out)
+static void on_barrier(struct sync *sync, uint32_t sender, struct actions *out)
 {
-    enum q_err err = Q_OK;
-
     if (sync->state != SYNC_PROCESS && sync->state != SYNC_BARRIER_WAIT)
-        return Q_OK;
-    if ((hear(sync, sender, &err) || MUTATION(sync_barrier)) && sync->state == SYNC_BARRIER_WAIT) {
+        return;
+    if ((hear(sync, sender, out) || MUTATION(sync_barrier)) && sync->state == SYNC_BARRIER_WAIT) {
         call(sync, out, SYNC_ACT_ACTIVATE, sync->current);
         enter_process(sync, out, sync->current + 1);
     }
-    return err;
 }
 
-static enum q_err on_delivered(struct sync *sync, const struct sync_event *event, struct sync_actions *out)
+static void on_delivered(struct sync *sync, const struct sync_event *event, struct actions *out)
 {
     uint32_t sender = event->u.delivered.sender;
     struct sync_message message;
@@ -151,35 +136,34 @@ static enum q_err on_delivered(struct sync *sync, const struct sync_event *event
                                          event->u.delivered.order, &message);
 
     if (sync->state == SYNC_IDLE || (err == Q_OK && !totem_ring_equal(&message.ring_id, &sync->ring_id)))
-        return Q_OK;
+        return;
     if (err != Q_OK || !node_set_has(&sync->members, sender)) {
         add(out, SYNC_ACT_IGNORED)->node_id = sender;
-        return Q_OK;
+        return;
     }
-    switch (message.type) {
-    case SYNC_BARRIER:
-        return on_barrier(sync, sender, out);
-    case SYNC_SERVICES:
-        return on_services(sync, sender, message.services, out);
-    }
-    return Q_OK;
+    if (message.type == SYNC_BARRIER)
+        on_barrier(sync, sender, out);
+    else
+        on_services(sync, sender, message.services, out);
 }
 
-enum q_err sync_step(struct sync *sync, const struct sync_event *event, struct sync_actions *out)
+enum q_err sync_step(struct sync *sync, const struct sync_event *event, struct actions *out)
 {
-    out->count = 0;
+    actions_reset(out);
     switch (event->type) {
     case SYNC_EV_BEGIN:
-        return on_begin(sync, event, out);
+        on_begin(sync, event, out);
+        break;
     case SYNC_EV_DELIVERED:
-        return on_delivered(sync, event, out);
+        on_delivered(sync, event, out);
+        break;
     case SYNC_EV_DONE:
         assert(sync->state == SYNC_PROCESS);
         enter_barrier(sync, out);
-        return Q_OK;
+        break;
     case SYNC_EV_ABORT:
         abort_sync(sync, out);
-        return Q_OK;
+        break;
     }
-    return Q_OK;
+    return actions_result(out);
 }

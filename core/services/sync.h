@@ -9,10 +9,9 @@
  *   state   | BEGIN | SERVICES of all members | service says DONE | BARRIER of all members       | ABORT
  *   IDLE    | BUILD | -                       | -                 | -                            | IDLE
  *   BUILD   | BUILD | PROCESS of the first    | -                 | -                            | IDLE
- *   PROCESS | BUILD | -                       | BARRIER           | (counted: peers are faster)  | IDLE,
- *   service is told
- *   BARRIER | BUILD | -                       | -                 | PROCESS of the next, or IDLE | IDLE,
- *   service is told
+ *   PROCESS | BUILD | -                       | BARRIER           | (counted: peers are faster)  | IDLE (1)
+ *   BARRIER | BUILD | -                       | -                 | PROCESS of the next, or IDLE | IDLE (1)
+ *   (1) the current service gets an ABORT
  *
  *  - A service takes part if it is in `services`: INIT before anything of the new ring is delivered, PROCESS
  *    when its turn has come, answered by DONE at once or later, ACTIVATE when all members have answered. For
@@ -29,6 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/actions.h"
 #include "common/err.h"
 #include "common/node_set.h"
 #include "core/services/sync_wire.h"
@@ -68,19 +68,9 @@ enum sync_action_type {
 
 struct sync_action {
     enum sync_action_type type;
-    uint32_t service; /* INIT to ABORT */
-    uint32_t node_id; /* IGNORED: the sender */
-    size_t size;      /* SEND */
-    uint8_t bytes[SYNC_MESSAGE_SIZE_MAX];
-};
-
-/* One step gives at most: INIT of all services and what they send, an abort, one service's end, the next
- * one's begin. */
-#define SYNC_ACTIONS_MAX (SYNC_SERVICES_MAX + 8)
-
-struct sync_actions {
-    struct sync_action items[SYNC_ACTIONS_MAX];
-    size_t count;
+    uint32_t service;  /* INIT to ABORT */
+    uint32_t node_id;  /* IGNORED: the sender */
+    struct span bytes; /* SEND */
 };
 
 /* Embedded; owns its node sets. */
@@ -100,9 +90,9 @@ void sync_init(struct sync *sync, enum totem_order order, uint64_t services);
 void sync_fini(struct sync *sync);
 
 /*
- * `out` is overwritten. Q_ERR_NO_MEMORY: the node must stop, because it cannot stay consistent with the
- * others.
+ * `out`, a list of struct sync_action, is overwritten. Q_ERR_NO_MEMORY: the node must stop, because it cannot
+ * stay consistent with the others.
  */
-enum q_err sync_step(struct sync *sync, const struct sync_event *event, struct sync_actions *out);
+enum q_err sync_step(struct sync *sync, const struct sync_event *event, struct actions *out);
 
 #endif

@@ -3,8 +3,8 @@
 
 #include "core/services/sync_wire.h"
 
-#define HEADER_ID 0
-#define HEADER_LENGTH 8
+#include "core/services/service.h"
+
 #define RING_NODE 16
 #define RING_SEQ 20 /* not aligned: the ring id is packed */
 #define BARRIER_SIZE 32
@@ -21,8 +21,7 @@ size_t sync_message_encode(const struct sync_message *message, enum totem_order 
     uint32_t count = 0;
 
     memset(bytes, 0, size);
-    totem_put_u32(bytes + HEADER_ID, (uint32_t)message->type, order);
-    totem_put_u32(bytes + HEADER_LENGTH, (uint32_t)size, order);
+    service_header_put(bytes, message->type, size, order);
     totem_put_u32(bytes + RING_NODE, message->ring_id.rep, order);
     totem_put_u64(bytes + RING_SEQ, message->ring_id.seq, order);
     if (message->type == SYNC_BARRIER)
@@ -54,19 +53,15 @@ enum q_err sync_message_decode(const uint8_t *bytes, size_t size, enum totem_ord
                                struct sync_message *message)
 {
     uint32_t id;
-    uint32_t meant;
-    size_t layout_size;
 
     if (size < BARRIER_SIZE)
         return Q_ERR_INVALID;
-    id = totem_get_u32(bytes + HEADER_ID, order);
+    id = totem_get_u32(bytes, order);
     if (id != SYNC_BARRIER && id != SYNC_SERVICES)
         return Q_ERR_NOT_FOUND;
     memset(message, 0, sizeof(*message));
     message->type = (enum sync_message_type)id;
-    layout_size = message->type == SYNC_BARRIER ? BARRIER_SIZE : SERVICES_SIZE;
-    meant = totem_get_u32(bytes + HEADER_LENGTH, order);
-    if (size < layout_size || meant < layout_size || meant > size)
+    if (service_header_size(bytes, size, id == SYNC_BARRIER ? BARRIER_SIZE : SERVICES_SIZE, order) == 0)
         return Q_ERR_INVALID;
     message->ring_id.rep = totem_get_u32(bytes + RING_NODE, order);
     message->ring_id.seq = totem_get_u64(bytes + RING_SEQ, order);

@@ -84,7 +84,7 @@ static void start(struct votequorum *vq, const struct votequorum_config *config)
     }
     own = err == Q_OK ? votequorum_add_node(vq, config->node_id) : NULL;
     if (own == NULL) {
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
         return;
     }
     vq->configured = true;
@@ -173,8 +173,8 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
 
     if (node_set_copy(&vq->members, event->u.init.members) != Q_OK ||
         node_set_copy(&vq->previous, &vq->settled) != Q_OK)
-        vq->out->no_memory = true;
-    assert(vq->out->no_memory || node_set_has(&vq->members, vq->own_id));
+        vq->out->list.failed = true;
+    assert(vq->out->list.failed || node_set_has(&vq->members, vq->own_id));
     vq->ring_id = event->u.init.ring_id;
     vq->synchronising = true;
     vq->pass_is_due = false;
@@ -183,7 +183,7 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
     view = votequorum_view(vq);
     if (votequorum_starts_window(&view))
         vq->window_end_ms = vq->now_ms + vq->settings.last_man_standing_window_ms;
-    if (!vq->out->no_memory)
+    if (!vq->out->list.failed)
         mark_dead(vq);
     votequorum_expect_newcomers(vq);
     votequorum_await_device(vq);
@@ -212,7 +212,7 @@ static void on_activate(struct votequorum *vq)
 {
     assert(!vq->pass_is_due);
     if (node_set_copy(&vq->settled, &vq->members) != Q_OK)
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
     votequorum_count(vq, (struct votequorum_question){false, false});
     vq->synchronising = false;
     votequorum_report(vq);
@@ -292,7 +292,7 @@ enum q_err votequorum_step(struct votequorum *vq, const struct service_event *ev
         on_window_time(vq);
         break;
     }
-    return out->no_memory ? Q_ERR_NO_MEMORY : Q_OK;
+    return out->list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
 void votequorum_check(const struct votequorum *vq)

@@ -163,7 +163,7 @@ static void add_tracker(struct votequorum *vq, struct votequorum_tracker tracker
     if (ARRAY_HAS_ROOM(vq->trackers, vq->tracker_count, vq->tracker_capacity))
         vq->trackers[vq->tracker_count++] = tracker;
     else
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
 }
 
 static bool remove_tracker(struct votequorum *vq, uint64_t conn)

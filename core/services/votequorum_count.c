@@ -41,7 +41,7 @@ struct votequorum_node *votequorum_add_node(struct votequorum *vq, uint32_t node
 
     if (!ARRAY_HAS_ROOM(vq->voters, vq->node_count, vq->voter_capacity) ||
         !ARRAY_INSERT(vq->nodes, vq->node_count, vq->node_capacity, i)) {
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
         return NULL;
     }
     vq->nodes[i] = (struct votequorum_node){.node_id = node_id, .state = VOTEQUORUM_DEAD};
@@ -138,7 +138,7 @@ static void remember_membership(struct votequorum *vq, const struct votequorum_v
     node_set_fini(&vq->quorate_with);
     for (size_t i = 0; i < view->voter_count; i++)
         if (node_set_add(&vq->quorate_with, view->voters[i].node_id) != Q_OK)
-            vq->out->no_memory = true;
+            vq->out->list.failed = true;
     vq->lowest_node_id = node_set_lowest(&vq->quorate_with);
     vq->highest_node_id = node_set_highest(&vq->quorate_with);
     votequorum_publish(vq, "runtime.votequorum.lowest_node_id", CMAP_U32, vq->lowest_node_id);

@@ -43,7 +43,7 @@ void votequorum_expect_newcomers(struct votequorum *vq)
         node_set_intersect(&vq->counted, &vq->previous);
     has_newcomer = !node_set_is_subset(&vq->members, &vq->counted);
     if (node_set_unite(&vq->counted, &vq->members) != Q_OK)
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
     /* If no node is missing, the ordinary count raises them when the newcomer reports. */
     if (!has_newcomer || node_set_equal(&vq->counted, &vq->members) ||
         own->expected_votes >= counted_votes(vq) || MUTATION(newcomers))

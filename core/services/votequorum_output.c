@@ -126,5 +126,5 @@ void votequorum_publish(struct votequorum *vq, const char *name, enum cmap_type 
 {
     if (cmap_store_set_number(vq->surroundings.keys, name, type, value, vq->surroundings.changes) ==
         CS_ERROR_NO_MEMORY)
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
 }

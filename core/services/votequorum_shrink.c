@@ -46,7 +46,7 @@ static void copy_node_list(struct votequorum *vq, const struct votequorum_config
     vq->node_list = calloc(config->node_count + 1, sizeof(*vq->node_list));
     vq->node_list_count = vq->node_list != NULL ? config->node_count : 0;
     if (vq->node_list == NULL)
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
     for (size_t i = 0; i < vq->node_list_count; i++)
         vq->node_list[i] = config->nodes[i];
 }
@@ -63,12 +63,12 @@ void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *c
     node_set_init(&listed);
     for (size_t i = 0; i < config->node_count; i++)
         if (node_set_add(&listed, config->nodes[i].node_id) != Q_OK)
-            vq->out->no_memory = true;
+            vq->out->list.failed = true;
     is_shorter = config->node_count > 0 && !node_set_is_subset(&vq->listed, &listed);
     node_set_fini(&vq->listed);
     vq->listed = listed;
     if (node_set_copy(&vq->informed, &vq->members) != Q_OK)
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
     node_set_intersect(&vq->informed, &vq->listed);
     if (own->expected_votes >= former_votes || vq->settings.has_device || MUTATION(shrink_wait))
         vq->former_votes = 0;
@@ -82,7 +82,7 @@ void votequorum_on_told_expected(struct votequorum *vq, uint32_t node_id, uint32
 {
     if (vq->former_votes > 0 && expected_votes == vq->settings.own_expected_votes &&
         node_set_has(&vq->listed, node_id) && node_set_add(&vq->informed, node_id) != Q_OK)
-        vq->out->no_memory = true;
+        vq->out->list.failed = true;
 }
 
 static bool concerns_this_ring(const struct votequorum *vq)

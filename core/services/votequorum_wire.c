@@ -5,10 +5,7 @@
 #include "core/services/votequorum_wire.h"
 
 #include "common/array.h"
-
-#define HEADER_SIZE 16
-#define HEADER_ID 0
-#define HEADER_LENGTH 8
+#include "core/services/service.h"
 
 /* Offsets and sizes of docs/spec/totem-wire.md section 8.3; each layout ends at a multiple of eight. */
 #define NODE_INFO_ID 16
@@ -67,8 +64,7 @@ size_t votequorum_message_encode(const struct votequorum_message *message, enum 
     size_t size = size_of[message->type];
 
     memset(bytes, 0, size);
-    totem_put_u32(bytes + HEADER_ID, (uint32_t)VOTEQUORUM_SERVICE_ID << 16 | (uint32_t)message->type, order);
-    totem_put_u32(bytes + HEADER_LENGTH, (uint32_t)size, order);
+    service_header_put(bytes, service_message_id(SERVICE_VOTEQUORUM, message->type), size, order);
     switch (message->type) {
     case VOTEQUORUM_NODE_INFO:
         totem_put_u32(bytes + NODE_INFO_ID, message->u.node_info.node_id, order);
@@ -116,31 +112,20 @@ static bool get_registration(const uint8_t *bytes, enum totem_order order, struc
     return get_name(bytes + REGISTRATION_NAME, message->u.registration.name);
 }
 
-/*
- * The size in the header is what the sender meant to send; it must cover the whole layout and have arrived
- * completely.
- */
-static bool is_whole(const uint8_t *bytes, size_t size, enum totem_order order, size_t layout_size)
-{
-    uint32_t meant = totem_get_u32(bytes + HEADER_LENGTH, order);
-
-    return size >= layout_size && meant >= layout_size && meant <= size;
-}
-
 enum q_err votequorum_message_decode(const uint8_t *bytes, size_t size, enum totem_order order,
                                      struct votequorum_message *message)
 {
     uint32_t id;
     bool valid = false;
 
-    if (size < HEADER_SIZE)
+    if (size < SERVICE_MESSAGE_HEADER_SIZE)
         return Q_ERR_INVALID;
-    id = totem_get_u32(bytes + HEADER_ID, order);
-    if (id >> 16 != VOTEQUORUM_SERVICE_ID || (id & 0xffff) >= TYPE_COUNT)
+    id = totem_get_u32(bytes, order);
+    if (id >> 16 != SERVICE_VOTEQUORUM || (id & 0xffff) >= TYPE_COUNT)
         return Q_ERR_NOT_FOUND;
     memset(message, 0, sizeof(*message));
     message->type = (enum votequorum_message_type)(id & 0xffff);
-    if (!is_whole(bytes, size, order, size_of[message->type]))
+    if (service_header_size(bytes, size, size_of[message->type], order) == 0)
         return Q_ERR_INVALID;
     switch (message->type) {
     case VOTEQUORUM_NODE_INFO:

@@ -18,7 +18,6 @@
 #include "common/err.h"
 #include "core/totem/octets.h"
 
-#define VOTEQUORUM_SERVICE_ID 5
 #define VOTEQUORUM_NAME_SIZE 255 /* of a device, with the terminator */
 #define VOTEQUORUM_MESSAGE_SIZE_MAX 528
 

@@ -69,10 +69,7 @@ void stack_service_step(struct stack *stack, enum service_id service, struct ser
     }
 }
 
-/*
- * ---- the consequences of a step
- * ---------------------------------------------------------------------------------
- */
+/* ---- the consequences of a step ---- */
 
 static void on_shutdown(struct stack *stack)
 {
@@ -100,8 +97,7 @@ static void on_key_changed(struct stack *stack, const struct outbox_item *item)
     char name[CMAP_NAME_MAX + 1];
 
     assert(item->head_size < sizeof(name));
-    memcpy(name, outbox_head_of(&stack->out->services, item), item->head_size);
-    name[item->head_size] = '\0';
+    memcpy(name, outbox_head_of(&stack->out->services, item), item->head_size + 1);
     keys_on_changed(stack, name);
 }
 
@@ -122,8 +118,7 @@ static void carry_out(struct stack *stack, const struct outbox_item *item)
         else if (item->task == OUTBOX_STORE_EXPECTED)
             stack->stored_expected_votes = (uint32_t)item->number;
         else if (item->task == OUTBOX_CLEAR_STATS)
-            statistics_clear(stack, (const char *)outbox_head_of(&stack->out->services, item),
-                             item->head_size);
+            statistics_clear(stack, (const char *)outbox_head_of(&stack->out->services, item));
         break;
     case OUTBOX_ANSWER:
     case OUTBOX_EVENT:
@@ -138,9 +133,9 @@ static void settle(struct stack *stack)
 {
     const struct stack_actions *out = stack->out;
 
-    while (!stack->out_of_memory && !out->services.no_memory) {
-        if (stack->services_done < out->services.count) {
-            const struct outbox_item item = out->services.items[stack->services_done++];
+    while (!stack->out_of_memory && !out->services.list.failed) {
+        if (stack->services_done < out->services.list.count) {
+            const struct outbox_item item = *outbox_at(&out->services, stack->services_done++);
 
             carry_out(stack, &item);
         } else if (stack->ring_done < out->ring.list.count) {
@@ -329,7 +324,7 @@ enum q_err stack_step(struct stack *stack, const struct stack_event *event, stru
         return Q_OK;
     stack->out = out;
     stack->ring_done = out->ring.list.count;
-    stack->services_done = out->services.count;
+    stack->services_done = out->services.list.count;
     stall_notice(stack, event->now_ms, event->wall_ms);
     advance_time(stack, event->now_ms);
     stack->random = event->random;
@@ -341,7 +336,7 @@ enum q_err stack_step(struct stack *stack, const struct stack_event *event, stru
     while (go_on_leaving(stack));
     update_flow(stack);
     stack->out = NULL;
-    return stack->out_of_memory || out->services.no_memory ? Q_ERR_NO_MEMORY : Q_OK;
+    return stack->out_of_memory || out->services.list.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
 static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
@@ -424,7 +419,7 @@ enum q_err stack_new(struct stack **made, const struct stack_start *start)
     stack->flow = STACK_FLOW_FAST;
     cmap_store_init(&stack->keys);
     cmap_changes_init(&stack->changes);
-    node_set_init(&stack->transitional);
+    actions_init(&stack->sync_actions, sizeof(struct sync_action));
     assert(stack->me != 0);
     err = make(stack, start);
     if (err != Q_OK)
@@ -446,6 +441,7 @@ void stack_free(struct stack *stack)
     quorum_free(stack->quorum);
     votequorum_free(stack->votequorum);
     sync_fini(&stack->sync);
+    actions_fini(&stack->sync_actions);
     node_set_fini(&stack->transitional);
     message_queue_clear(&stack->backlog);
     free(stack->link_nodes);

@@ -54,7 +54,7 @@ struct stack {
 
     struct totem *totem;
     struct sync sync;
-    struct sync_actions sync_actions;
+    struct actions sync_actions;
     struct node_set transitional; /* of the last transitional change */
     bool synchronising;           /* from a change to the end of the synchronisation */
     bool synced_is_due;           /* the ring is to be told so */
@@ -121,7 +121,7 @@ void keys_configure_votequorum(struct stack *stack);
 
 void statistics_refresh(struct stack *stack);
 /* Text of OUTBOX_CLEAR_STATS. */
-void statistics_clear(struct stack *stack, const char *what, size_t size);
+void statistics_clear(struct stack *stack, const char *what);
 
 /* ---- stall.c: did this process stand still? ---- */
 

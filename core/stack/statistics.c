@@ -76,19 +76,14 @@ void statistics_refresh(struct stack *stack)
     keys_check(stack, w.error);
 }
 
-static bool is(const char *what, size_t size, const char *word)
-{
-    return size == strlen(word) && memcmp(what, word, size) == 0;
-}
-
-void statistics_clear(struct stack *stack, const char *what, size_t size)
+void statistics_clear(struct stack *stack, const char *what)
 {
     struct totem_status status;
-    bool all = is(what, size, "all");
+    bool all = strcmp(what, "all") == 0;
 
     totem_get_status(stack->totem, &status);
-    if (all || is(what, size, "totem"))
+    if (all || strcmp(what, "totem") == 0)
         stack->cleared = *status.counters;
-    if (all || is(what, size, "schedmiss"))
+    if (all || strcmp(what, "schedmiss") == 0)
         stall_clear(stack);
 }

@@ -32,15 +32,15 @@ static void on_complete(struct stack *stack)
 
 static void step(struct stack *stack, const struct sync_event *event)
 {
-    struct sync_actions *actions = &stack->sync_actions;
+    struct actions *actions = &stack->sync_actions;
 
     stack_failed(stack, sync_step(&stack->sync, event, actions));
-    for (size_t i = 0; i < actions->count; i++) {
-        const struct sync_action *action = &actions->items[i];
+    for (size_t i = 0; i < actions->count && !stack->out_of_memory; i++) {
+        const struct sync_action *action = actions_at(actions, i);
 
         switch (action->type) {
         case SYNC_ACT_SEND:
-            ring_send_sync(stack, action->bytes, action->size);
+            ring_send_sync(stack, actions_bytes(actions, action->bytes), action->bytes.size);
             break;
         case SYNC_ACT_INIT:
             call(stack, action->service, SERVICE_EV_SYNC_INIT);

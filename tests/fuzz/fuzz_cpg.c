@@ -172,8 +172,8 @@ static void step(struct game *game, struct service_event *event)
     game->done = 0;
     outbox_reset(&game->out);
     assert(cpg_step(game->cpg, event, &game->out) == Q_OK);
-    for (size_t i = 0; i < game->out.count; i++)
-        carry_out(game, &game->out.items[i]);
+    for (size_t i = 0; i < game->out.list.count; i++)
+        carry_out(game, outbox_at(&game->out, i));
     cpg_check(game->cpg);
 }
 

@@ -31,8 +31,8 @@ static unsigned take_answers(struct servers *servers)
 {
     unsigned answers = 0;
 
-    for (size_t i = 0; i < servers->out.count; i++) {
-        const struct outbox_item *item = &servers->out.items[i];
+    for (size_t i = 0; i < servers->out.list.count; i++) {
+        const struct outbox_item *item = outbox_at(&servers->out, i);
         const uint8_t *bytes = outbox_head_of(&servers->out, item);
 
         if (item->type != OUTBOX_ANSWER && item->type != OUTBOX_EVENT)

@@ -117,10 +117,10 @@ static void check_item(struct world *world, const struct outbox_item *item)
 /* What the last call has given out. */
 static void check(struct world *world)
 {
-    assert(!world->out.no_memory);
+    assert(!world->out.list.failed);
     world->answers = 0;
-    for (size_t i = 0; i < world->out.count; i++)
-        check_item(world, &world->out.items[i]);
+    for (size_t i = 0; i < world->out.list.count; i++)
+        check_item(world, outbox_at(&world->out, i));
     outbox_reset(&world->out);
     votequorum_check(world->machine);
     assert(world->synchronising || quorum_is_quorate(world->quorum) == votequorum_is_quorate(world->machine));
@@ -369,7 +369,7 @@ static uint64_t run(struct input input)
     assert(world.machine != NULL);
     read_config(&world, &input);
     votequorum_configure(world.machine, &world.config, &world.out);
-    if (world.out.items[0].type != OUTBOX_TASK || world.out.items[0].task != OUTBOX_DIE) {
+    if (outbox_at(&world.out, 0)->type != OUTBOX_TASK || outbox_at(&world.out, 0)->task != OUTBOX_DIE) {
         check(&world);
         while (input.size > 0)
             happen(&world, &input);

@@ -145,9 +145,9 @@ static void check_item(struct service_world *world, const struct outbox_item *it
 
 void world_check(struct service_world *world)
 {
-    assert(!world->out.no_memory);
-    for (size_t i = 0; i < world->out.count; i++)
-        check_item(world, &world->out.items[i]);
+    assert(!world->out.list.failed);
+    for (size_t i = 0; i < world->out.list.count; i++)
+        check_item(world, outbox_at(&world->out, i));
     outbox_reset(&world->out);
 }
 

@@ -119,7 +119,7 @@ static void carry_out_task(struct stack_host *host, const struct outbox_item *it
 static void to_client(struct stack_host *host, size_t index)
 {
     const struct outbox *out = &host->actions.services;
-    const struct outbox_item *item = &out->items[index];
+    const struct outbox_item *item = outbox_at(out, index);
     const uint8_t *head = outbox_head_of(out, item);
 
     world_mix(host->node->world,
@@ -140,8 +140,8 @@ static void carry_out(struct stack_host *host)
     for (size_t i = 0; i < actions->ring.list.count; i++) {
         carry_out_ring(host, actions_at(&actions->ring.list, i));
     }
-    for (size_t i = 0; i < actions->services.count; i++) {
-        const struct outbox_item *item = &actions->services.items[i];
+    for (size_t i = 0; i < actions->services.list.count; i++) {
+        const struct outbox_item *item = outbox_at(&actions->services, i);
 
         if (item->type == OUTBOX_ANSWER || item->type == OUTBOX_EVENT) {
             to_client(host, i);

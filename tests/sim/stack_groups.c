@@ -18,15 +18,15 @@
 static bool comes_with_ring(const struct stack_host *host, size_t index)
 {
     const struct outbox *out = &host->actions.services;
-    const uint8_t *bytes = outbox_head_of(out, &out->items[index]);
+    const uint8_t *bytes = outbox_head_of(out, outbox_at(out, index));
     uint32_t members = ipc_get_u32(bytes, 160);
     uint32_t left = ipc_get_u32(bytes, 176);
     const uint8_t *first = bytes + 184 + 24 * (size_t)members;
     uint32_t reason = ipc_get_u32(first, 16);
 
     if (reason == REASON_DIED && left > 0 && ipc_get_u32(first, 0) != host->node->id) {
-        for (size_t i = index + 1; i < out->count; i++) {
-            const struct outbox_item *next = &out->items[i];
+        for (size_t i = index + 1; i < out->list.count; i++) {
+            const struct outbox_item *next = outbox_at(out, i);
 
             if (next->type == OUTBOX_EVENT && next->conn == host->client.conn) {
                 uint32_t id = ipc_get_u32(outbox_head_of(out, next), 0);
@@ -44,7 +44,7 @@ static bool comes_with_ring(const struct stack_host *host, size_t index)
 void stack_groups_on_item(struct stack_host *host, size_t index)
 {
     const struct outbox *out = &host->actions.services;
-    const struct outbox_item *item = &out->items[index];
+    const struct outbox_item *item = outbox_at(out, index);
     const uint8_t *head = outbox_head_of(out, item);
     uint32_t id = ipc_get_u32(head, 0);
 

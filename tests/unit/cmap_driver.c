@@ -25,7 +25,7 @@ int set_up_cmap(void **state)
     driver_init(&driver, service, step);
     driver_connect(&driver, B); /* the later one first */
     driver_connect(&driver, A);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     return 0;
 }
 

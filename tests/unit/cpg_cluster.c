@@ -230,8 +230,8 @@ static void step(struct cluster *cluster, uint32_t id, struct service_event *eve
     event->now_ms = cluster->now_ms;
     outbox_reset(&cluster->out);
     assert_int_equal(cpg_step(node->cpg, event, &cluster->out), Q_OK);
-    for (size_t i = 0; i < cluster->out.count; i++)
-        carry_out(cluster, node, &cluster->out.items[i]);
+    for (size_t i = 0; i < cluster->out.list.count; i++)
+        carry_out(cluster, node, outbox_at(&cluster->out, i));
     if (!cluster->unchecked)
         cpg_check(node->cpg);
 }

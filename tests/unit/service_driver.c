@@ -30,7 +30,7 @@ void driver_step(struct service_driver *driver, struct service_event event)
     event.now_ms = driver->now_ms;
     outbox_reset(&driver->out);
     assert_int_equal(driver->step(driver->service, &event, &driver->out), Q_OK);
-    assert_false(driver->out.no_memory);
+    assert_false(driver->out.list.failed);
 }
 
 void driver_connect(struct service_driver *driver, uint64_t conn)
@@ -129,9 +129,9 @@ void request_send_part(struct service_driver *driver, uint64_t conn, size_t size
 
 const struct outbox_item *out_item(const struct service_driver *driver, enum outbox_type type, size_t n)
 {
-    for (size_t i = 0; i < driver->out.count; i++)
-        if (driver->out.items[i].type == type && n-- == 0)
-            return &driver->out.items[i];
+    for (size_t i = 0; i < driver->out.list.count; i++)
+        if (outbox_at(&driver->out, i)->type == type && n-- == 0)
+            return outbox_at(&driver->out, i);
     return NULL;
 }
 

@@ -185,8 +185,8 @@ static void carry_out(struct stack_cluster *cluster, struct stack_host *host)
 
     for (size_t i = 0; i < actions->ring.list.count; i++)
         carry_out_ring(cluster, host, actions_at(&actions->ring.list, i));
-    for (size_t i = 0; i < actions->services.count; i++) {
-        const struct outbox_item *item = &actions->services.items[i];
+    for (size_t i = 0; i < actions->services.list.count; i++) {
+        const struct outbox_item *item = outbox_at(&actions->services, i);
 
         if (item->type == OUTBOX_ANSWER || item->type == OUTBOX_EVENT)
             to_client(cluster, host, item);

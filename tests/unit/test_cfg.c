@@ -275,7 +275,7 @@ static void a_member_is_killed(void **state)
     (void)state;
     send_kill(1, "because", 8);
     (void)out_answer(&driver, A, 8, 24, CS_ERROR_NOT_EXIST);
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
     assert_int_equal(cmap_store_set_text(&keys, "runtime.members.1.status", "left", NULL), CS_ERROR_OK);
     send_kill(1, "because", 8);
     (void)out_answer(&driver, A, 8, 24, CS_ERROR_NOT_EXIST);
@@ -290,7 +290,7 @@ static void a_member_is_killed(void **state)
     for (size_t i = 39; i < 288; i++)
         assert_int_equal(bytes[i], 0);
     deliver(ME, bytes, 288); /* that is not us */
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     ipc_put_u32(bytes, 16, ME);
     deliver(1, bytes, 288);
     assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "Killed by node 1 : because");
@@ -324,7 +324,7 @@ static void reasons_are_what_they_may_be(void **state)
     assert_int_equal(strlen(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE))), 256);
     for (size_t size = 0; size < 288; size++) {
         driver_deliver(&driver, 3, TOTEM_BIG_ENDIAN, bytes, size);
-        assert_int_equal(driver.out.count, 0);
+        assert_int_equal(driver.out.list.count, 0);
     }
 }
 
@@ -371,7 +371,7 @@ static void we_leave(void)
     deliver(1, bytes, 16); /* somebody else's */
     assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)),
                         "Node 1 was shut down by sysadmin");
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
     deliver(ME, bytes, 16);
     (void)out_task(&driver, 0, OUTBOX_LEAVE);
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
@@ -389,7 +389,7 @@ static void alone_nobody_is_asked(void **state)
     we_leave();
     send_u32(B, TRY_SHUTDOWN, 0);
     (void)out_answer(&driver, B, 9, 24, CS_ERROR_OK);
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
 }
 
 static void at_once_nobody_is_asked(void **state)
@@ -407,7 +407,7 @@ static void unknown_flags_are_invalid(void **state)
     (void)state;
     send_u32(A, TRY_SHUTDOWN, 3);
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_INVALID_PARAM);
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
 }
 
 static void all_agree(void **state)
@@ -420,7 +420,7 @@ static void all_agree(void **state)
     send_u32(A, TRY_SHUTDOWN, 0);
     asked(0, B, 0);
     asked(1, C, 0);
-    assert_int_equal(driver.out.count, 2);
+    assert_int_equal(driver.out.list.count, 2);
     assert_int_equal(cfg_deadline_ms(cfg), 6000);
     send_u32(B, TRY_SHUTDOWN, 0);
     (void)out_answer(&driver, B, 9, 24, CS_ERROR_EXIST);
@@ -446,13 +446,13 @@ static void one_objects(void **state)
     send_u32(C, REPLY_SHUTDOWN, 0);
     answered(0, A, 9, CS_ERROR_BUSY);
     answered(1, C, 13, CS_ERROR_OK);
-    assert_int_equal(driver.out.count, 2);
+    assert_int_equal(driver.out.list.count, 2);
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
     send_u32(C, REPLY_SHUTDOWN, 1);
     (void)out_answer(&driver, C, 13, 24, CS_ERROR_ACCESS);
     send_u32(A, TRY_SHUTDOWN, 0); /* old replies are forgotten */
     assert_int_equal(out_count(&driver, OUTBOX_EVENT), 2);
-    assert_int_equal(driver.out.count, 2);
+    assert_int_equal(driver.out.list.count, 2);
 }
 
 static void objections_may_be_disregarded(void **state)
@@ -476,10 +476,10 @@ static void silence_objects(void **state)
     send_u32(B, REPLY_SHUTDOWN, 1);
     assert_int_equal(cfg_deadline_ms(cfg), 1300);
     driver_time(&driver, 1299);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     driver_time(&driver, 1300);
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_BUSY);
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
     send_u32(A, TRY_SHUTDOWN, 1);
     driver_time(&driver, 1600);
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_OK);
@@ -493,7 +493,7 @@ static void who_goes_agrees(void **state)
     track(C);
     send_u32(A, TRY_SHUTDOWN, 0);
     driver_gone(&driver, B);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     send_plain(C, TRACK_STOP);
     answered(0, A, 9, CS_ERROR_OK);
     answered(1, C, 3, CS_ERROR_OK);
@@ -511,7 +511,7 @@ static void who_comes_is_asked_too(void **state)
     request_send(&driver, C);
     asked(0, C, 0);
     send_u32(B, REPLY_SHUTDOWN, 1);
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
     send_u32(C, REPLY_SHUTDOWN, 0);
     answered(0, A, 9, CS_ERROR_BUSY);
 }
@@ -522,7 +522,7 @@ static void without_who_has_asked_it_is_off(void **state)
     track(B);
     send_u32(A, TRY_SHUTDOWN, 0);
     driver_gone(&driver, A);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     send_u32(B, REPLY_SHUTDOWN, 1);
     (void)out_answer(&driver, B, 13, 24, CS_ERROR_ACCESS);
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
@@ -537,7 +537,7 @@ static void a_signal_asks_nobody(void **state)
     (void)out_answer(&driver, A, 9, 24, CS_ERROR_OK);
     we_leave();
     cfg_shutdown(cfg, fresh());
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 static void haste_overtakes_a_vote(void **state)
@@ -559,10 +559,10 @@ static void without_a_ring_patience_ends(void **state)
     (void)message(2, 16);
     assert_int_equal(cfg_deadline_ms(cfg), 0); /* the time is not known yet */
     driver_time(&driver, 2000);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     assert_int_equal(cfg_deadline_ms(cfg), 7000);
     cfg_shutdown(cfg, fresh());
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     driver_time(&driver, 7000);
     (void)out_task(&driver, 0, OUTBOX_LEAVE);
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
@@ -576,7 +576,7 @@ static void reloads_are_answered_one_by_one(void **state)
 
     (void)state;
     send_plain(A, RELOAD);
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
     memcpy(first, message(3, 32), 32);
     assert_int_equal(ipc_get_u32(first, 16), ME);
     assert_int_equal(ipc_get_u32(first, 20), 0);
@@ -590,7 +590,7 @@ static void reloads_are_answered_one_by_one(void **state)
     deliver(ME, first, 32);
     assert_int_equal(out_task(&driver, 0, OUTBOX_RELOAD)->number, 1);
     cfg_reloaded(cfg, CS_ERROR_OK, fresh());
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     deliver(ME, second, 32);
     cfg_reloaded(cfg, CS_ERROR_INVALID_PARAM, fresh());
     (void)out_answer(&driver, A, 14, 24, CS_ERROR_INVALID_PARAM);
@@ -609,14 +609,14 @@ static void nobody_waits_for_a_reload(void **state)
     deliver(ME, bytes, 32);
     assert_int_equal(out_task(&driver, 0, OUTBOX_RELOAD)->number, 0);
     cfg_reloaded(cfg, CS_ERROR_OK, fresh());
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 
     send_plain(B, RELOAD);
     memcpy(bytes, message(3, 32), 32);
     deliver(ME, bytes, 32);
     driver_gone(&driver, B); /* while it is carried out */
     cfg_reloaded(cfg, CS_ERROR_OK, fresh());
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 /* An order without terminator, or one that we did not give, still counts. */
@@ -637,7 +637,7 @@ static void any_order_to_reload_counts(void **state)
     driver_deliver(&driver, 3, TOTEM_BIG_ENDIAN, bytes, 32);
     assert_int_equal(out_task(&driver, 0, OUTBOX_RELOAD)->number, 0);
     cfg_reloaded(cfg, CS_ERROR_OK, fresh());
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 static void logs_are_reopened(void **state)
@@ -664,7 +664,7 @@ static void requests_cut_off_are_invalid(void **state)
             request_begin(&driver, id, size);
             request_send(&driver, A);
             (void)out_answer(&driver, A, requests[id].answer_id, 24, CS_ERROR_INVALID_PARAM);
-            assert_int_equal(driver.out.count, 1);
+            assert_int_equal(driver.out.list.count, 1);
         }
         request_begin(&driver, id, 400);
         request_send_part(&driver, A, 399);
@@ -693,7 +693,7 @@ static void unknown_messages_do_nothing(void **state)
     }
     for (enum service_event_type type = SERVICE_EV_SYNC_INIT; type <= SERVICE_EV_SYNC_ABORT; type++) {
         driver_step(&driver, (struct service_event){.type = type});
-        assert_int_equal(driver.out.count, 0);
+        assert_int_equal(driver.out.list.count, 0);
     }
 }
 

@@ -77,21 +77,21 @@ static void a_new_key_has_two_phases(void **state)
     memcpy(first, announcement(), MESSAGE_SIZE);
     assert_int_equal(ipc_get_u32(first, 16), 1);
     deliver(1, first);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     driver_deliver(&driver, ME, TOTEM_ORDER_OURS, first, 23);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     deliver(ME, first);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
     memcpy(second, announcement(), MESSAGE_SIZE);
     assert_int_equal(ipc_get_u32(second, 16), 2);
     deliver(3, second);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     deliver(ME, first); /* comes from nowhere */
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     deliver(ME, second);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_FORGET);
     deliver(ME, second);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 /* A node that uses a key which another member has not loaded is not heard there. */
@@ -106,7 +106,7 @@ static void a_new_key_waits_for_all_members(void **state)
     cfg_crypto_changed(cfg, fresh());
     memcpy(first, announcement(), MESSAGE_SIZE);
     deliver(ME, first);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     for (uint64_t now_ms = 10000; now_ms < 16000; now_ms += 1000) {
         driver_time(&driver, now_ms);
         assert_int_equal(cfg_deadline_ms(cfg), now_ms + 1000);
@@ -117,7 +117,7 @@ static void a_new_key_waits_for_all_members(void **state)
             assert_non_null(
                 strstr(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "node 1 has not loaded it"));
         deliver(ME, first);
-        assert_int_equal(driver.out.count, 0);
+        assert_int_equal(driver.out.list.count, 0);
     }
     deliver(1, first);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
@@ -133,13 +133,13 @@ static void a_key_that_was_replaced_is_not_used(void **state)
     memcpy(first, announcement(), MESSAGE_SIZE);
     cfg_crypto_changed(cfg, fresh());
     deliver(ME, first);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     deliver(ME, first);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
     memcpy(second, announcement(), MESSAGE_SIZE);
     cfg_crypto_changed(cfg, fresh()); /* while the former one is about to be forgotten */
     deliver(ME, second);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     deliver(ME, first);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
     deliver(ME, second);

@@ -72,7 +72,7 @@ static void members_come_and_go(void **state)
     event_is(0, CMAP_ON_ADD, "runtime.members.2.ip");
     event_is(1, CMAP_ON_ADD, "runtime.members.2.join_count");
     event_is(2, CMAP_ON_ADD, "runtime.members.2.status");
-    assert_int_equal(driver.out.count, 3);
+    assert_int_equal(driver.out.list.count, 3);
     assert_string_equal(status("runtime.members.2.ip"), "r(0) ip(10.0.0.2) ");
     assert_int_equal(number("runtime.members.2.join_count", CMAP_U32), 1);
 
@@ -84,7 +84,7 @@ static void members_come_and_go(void **state)
 
     ring((uint32_t[]){2, 3}, 2, (uint32_t[]){2, 3}, 2);
     assert_string_equal(status("runtime.members.1.status"), "left");
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
 
     ring((uint32_t[]){1, 2, 3}, 3, (uint32_t[]){2, 3}, 2);
     event_is(0, CMAP_ON_MODIFY, "runtime.members.1.join_count");
@@ -96,7 +96,7 @@ static void members_come_and_go(void **state)
     event_is(0, CMAP_ON_MODIFY, "runtime.members.3.status");
     event_is(1, CMAP_ON_MODIFY, "runtime.members.3.join_count");
     event_is(2, CMAP_ON_MODIFY, "runtime.members.3.status");
-    assert_int_equal(driver.out.count, 3);
+    assert_int_equal(driver.out.list.count, 3);
     assert_int_equal(number("runtime.members.2.join_count", CMAP_U32), 1);
 }
 
@@ -154,9 +154,9 @@ static void the_version_is_announced(void **state)
     memset(expected + 12, 0, 4);
     assert_memory_equal(sent_message(328), expected, 328);
     assert_true(out_item(&driver, OUTBOX_MULTICAST, 0)->for_this_ring);
-    assert_int_equal(driver.out.items[1].type, OUTBOX_SYNC_DONE);
-    assert_int_equal(driver.out.items[1].service, SERVICE_CMAP);
-    assert_int_equal(driver.out.count, 2);
+    assert_int_equal(outbox_at(&driver.out, 1)->type, OUTBOX_SYNC_DONE);
+    assert_int_equal(outbox_at(&driver.out, 1)->service, SERVICE_CMAP);
+    assert_int_equal(driver.out.list.count, 2);
 
     set_version(7);
     sync_step(SERVICE_EV_SYNC_PROCESS);
@@ -177,7 +177,7 @@ static void a_change_of_the_version_is_announced(void **state)
                      CS_ERROR_OK);
     outbox_reset(&driver.out);
     cmap_service_tell(service, &changes, &driver.out); /* before the first ring: nobody is there */
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 
     ring((uint32_t[]){2}, 1, NULL, 0);
     assert_int_equal(cmap_store_set_number(&keys, "totem.config_version", CMAP_U64, 4, &changes),
@@ -283,7 +283,7 @@ static void an_old_configuration_leaves(void **state)
     ring((uint32_t[]){2}, 1, NULL, 0);
     hear_version(2, 3);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     ring((uint32_t[]){1, 2}, 2, (uint32_t[]){2}, 1);
     hear_version(1, 4);
     hear_version(2, 3);
@@ -301,12 +301,12 @@ static void a_newer_configuration_stays(void **state)
     ring((uint32_t[]){1, 2}, 2, (uint32_t[]){2}, 1);
     hear_version(1, 4);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     ring((uint32_t[]){1, 2, 3}, 3, (uint32_t[]){1, 2}, 2); /* looked at once only */
     hear_version(3, 9);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
     sync_step(SERVICE_EV_SYNC_ABORT);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 static void without_a_version_nobody_leaves(void **state)
@@ -316,7 +316,7 @@ static void without_a_version_nobody_leaves(void **state)
     ring((uint32_t[]){1, 2}, 2, (uint32_t[]){2}, 1);
     hear_version(1, 4);
     sync_step(SERVICE_EV_SYNC_ACTIVATE);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 int main(void)

@@ -129,7 +129,7 @@ static void a_value_is_set_read_and_deleted(void **state)
     set_text(A, "own.key", "abc");
     assert_string_equal(cmap_store_text(&keys, "own.key"), "abc");
     assert_string_equal(out_text(&driver, out_task(&driver, 0, OUTBOX_KEY_CHANGED)), "own.key");
-    assert_int_equal(driver.out.count, 2);
+    assert_int_equal(driver.out.list.count, 2);
 
     send_get(B, "own.key", 0);
     bytes = out_answer(&driver, B, 2, 40, CS_ERROR_OK);
@@ -151,7 +151,7 @@ static void a_value_is_set_read_and_deleted(void **state)
     is_zero(out_answer(&driver, B, 2, 40, CS_ERROR_NOT_EXIST), 24, 40);
     send_delete(B, "own.key");
     (void)out_answer(&driver, B, 1, 24, CS_ERROR_NOT_EXIST);
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
 }
 
 static void room_without_end_is_not_filled(void **state)
@@ -299,11 +299,11 @@ static void changes_are_told_before_the_answer(void **state)
     assert_int_equal(bytes[304], CMAP_TEXT);
 
     set_text(A, "own.key", "d");
-    assert_int_equal(driver.out.items[0].type, OUTBOX_EVENT);
-    assert_int_equal(driver.out.items[1].type, OUTBOX_EVENT);
-    assert_int_equal(driver.out.items[2].type, OUTBOX_ANSWER);
-    assert_int_equal(driver.out.items[3].type, OUTBOX_TASK);
-    assert_int_equal(driver.out.count, 4);
+    assert_int_equal(outbox_at(&driver.out, 0)->type, OUTBOX_EVENT);
+    assert_int_equal(outbox_at(&driver.out, 1)->type, OUTBOX_EVENT);
+    assert_int_equal(outbox_at(&driver.out, 2)->type, OUTBOX_ANSWER);
+    assert_int_equal(outbox_at(&driver.out, 3)->type, OUTBOX_TASK);
+    assert_int_equal(driver.out.list.count, 4);
     bytes = event_is(0, B, 200, CMAP_ON_MODIFY, "own.key");
     assert_string_equal((const char *)bytes + 336, "d");
     assert_string_equal((const char *)bytes + 338, "abc");
@@ -311,7 +311,7 @@ static void changes_are_told_before_the_answer(void **state)
     (void)event_is(1, A, 100, CMAP_ON_MODIFY, "own.key");
 
     set_text(A, "own.key", "d"); /* nothing new */
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
 
     send_delete(B, "own.key");
     bytes = event_is(0, A, 100, CMAP_ON_DELETE, "own.key");
@@ -363,7 +363,7 @@ static void changes_of_the_daemon_are_told(void **state)
     cmap_service_tell(service, &changes, &driver.out);
     assert_int_equal(changes.count, 0);
     (void)event_is(0, A, 9, CMAP_ON_ADD, "runtime.config.x");
-    assert_int_equal(driver.out.count, 1);
+    assert_int_equal(driver.out.list.count, 1);
     cmap_changes_fini(&changes);
 }
 
@@ -434,13 +434,13 @@ static void statistics_can_only_be_cleared(void **state)
         if (cases[i].what != NULL)
             assert_string_equal(out_text(&driver, out_task(&driver, 0, OUTBOX_CLEAR_STATS)), cases[i].what);
         else
-            assert_int_equal(driver.out.count, 1);
+            assert_int_equal(driver.out.list.count, 1);
         send_delete(A, cases[i].name);
         (void)out_answer(&driver, A, 1, 24, cases[i].other);
-        assert_int_equal(driver.out.count, 1);
+        assert_int_equal(driver.out.list.count, 1);
         send_adjust(A, cases[i].name, 1);
         (void)out_answer(&driver, A, 3, 24, cases[i].other);
-        assert_int_equal(driver.out.count, 1);
+        assert_int_equal(driver.out.list.count, 1);
     }
     assert_int_equal(keys.items.count, 0);
 }
@@ -464,16 +464,16 @@ static void statistics_are_sampled_for_trackers(void **state)
 
     statistic("stats.srp.a", 2);
     driver_time(&driver, 2499);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
     driver_time(&driver, 2500);
-    assert_int_equal(driver.out.count, 1); /* changes of a whole family are not told */
+    assert_int_equal(driver.out.list.count, 1); /* changes of a whole family are not told */
     assert_int_equal(ipc_get_u64(event_is(0, A, 1, CMAP_ON_MODIFY, "stats.srp.a"), 336), 2);
     assert_int_equal(cmap_service_deadline_ms(service), 4000);
 
     statistic("stats.srp.c", 3);
     assert_int_equal(cmap_store_delete(cmap_service_statistics(service), "stats.srp.b", NULL), CS_ERROR_OK);
     driver_time(&driver, 4100);
-    assert_int_equal(driver.out.count, 2);
+    assert_int_equal(driver.out.list.count, 2);
     (void)event_is(0, B, 2, CMAP_ON_DELETE, "stats.srp.b");
     (void)event_is(1, B, 2, CMAP_ON_ADD, "stats.srp.c");
 
@@ -486,7 +486,7 @@ static void statistics_are_sampled_for_trackers(void **state)
     driver_gone(&driver, A);
     assert_int_equal(cmap_service_deadline_ms(service), SERVICE_NEVER);
     driver_time(&driver, 9000);
-    assert_int_equal(driver.out.count, 0);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 static void clients_of_statistics_are_seen_soon(void **state)
@@ -525,7 +525,7 @@ static void requests_cut_off_are_invalid(void **state)
             request_begin(&driver, id, size);
             request_send(&driver, A);
             (void)out_answer(&driver, A, requests[id].answer_id, requests[id].answer, CS_ERROR_INVALID_PARAM);
-            assert_int_equal(driver.out.count, 1);
+            assert_int_equal(driver.out.list.count, 1);
         }
         /* It claims more than has arrived, or less than it needs. */
         request_begin(&driver, id, 400);

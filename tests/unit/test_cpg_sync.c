@@ -445,17 +445,17 @@ static void our_lists_are_those_of_the_wire(void **state)
 
         outbox_init(&out);
         assert_int_equal(cpg_step(node->cpg, &event, &out), Q_OK);
-        assert_int_equal(out.count, 3);
-        assert_int_equal(out.items[0].type, OUTBOX_MULTICAST);
-        assert_true(out.items[0].for_this_ring && out.items[1].for_this_ring);
-        assert_int_equal(out.items[0].head_size, 1568);
-        bytes = outbox_head_of(&out, &out.items[0]);
+        assert_int_equal(out.list.count, 3);
+        assert_int_equal(outbox_at(&out, 0)->type, OUTBOX_MULTICAST);
+        assert_true(outbox_at(&out, 0)->for_this_ring && outbox_at(&out, 1)->for_this_ring);
+        assert_int_equal(outbox_at(&out, 0)->head_size, 1568);
+        bytes = outbox_head_of(&out, outbox_at(&out, 0));
         assert_int_equal(ipc_get_u32(bytes, 0), 0x20005);
         assert_int_equal(ipc_get_u32(bytes, 8), 1568);
         assert_int_equal(ipc_get_u32(bytes, 16), 1); /* members before */
         assert_int_equal(ipc_get_u32(bytes, 24), 0);
-        assert_int_equal(out.items[1].head_size, 24 + 2 * 144);
-        bytes = outbox_head_of(&out, &out.items[1]);
+        assert_int_equal(outbox_at(&out, 1)->head_size, 24 + 2 * 144);
+        bytes = outbox_head_of(&out, outbox_at(&out, 1));
         assert_int_equal(ipc_get_u32(bytes, 0), 0x20002);
         assert_int_equal(ipc_get_u32(bytes, 8), 24 + 2 * 144);
         assert_int_equal(ipc_get_u32(bytes, 16), 0);
@@ -464,8 +464,8 @@ static void our_lists_are_those_of_the_wire(void **state)
         assert_memory_equal(bytes + 40, "b\0\0", 3);
         assert_int_equal(ipc_get_u32(bytes, 168), 10);
         assert_memory_equal(bytes + 184, "grpA", 5);
-        assert_int_equal(out.items[2].type, OUTBOX_SYNC_DONE);
-        assert_int_equal(out.items[2].service, SERVICE_CPG);
+        assert_int_equal(outbox_at(&out, 2)->type, OUTBOX_SYNC_DONE);
+        assert_int_equal(outbox_at(&out, 2)->service, SERVICE_CPG);
         outbox_fini(&out);
     }
     cluster_free(cluster);

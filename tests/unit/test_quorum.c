@@ -97,8 +97,8 @@ static void tell_event(const uint8_t *bytes, size_t size)
 static const char *told(void)
 {
     text[0] = '\0';
-    for (size_t i = 0; i < driver.out.count; i++) {
-        const struct outbox_item *item = &driver.out.items[i];
+    for (size_t i = 0; i < driver.out.list.count; i++) {
+        const struct outbox_item *item = outbox_at(&driver.out, i);
         const uint8_t *bytes = outbox_head_of(&driver.out, item);
 
         assert_int_equal(ipc_get_u32(bytes, 8), item->head_size);

@@ -111,7 +111,12 @@ static uint32_t node_count;
 static uint64_t services_of[NODES + 1];
 static struct entry entries[LOG_MAX]; /* of the present ring, in the one order it delivers in */
 static size_t entry_count;
-static struct sync_actions actions;
+static struct actions actions = {.item_size = sizeof(struct sync_action)};
+
+static const struct sync_action *action_at(size_t index)
+{
+    return actions_at(&actions, index);
+}
 static uint32_t random_state;
 
 static uint32_t draw(uint32_t below)
@@ -142,8 +147,8 @@ static void carry_out(uint32_t id, const struct sync_action *action)
     case SYNC_ACT_SEND:
         assert_true(entry_count++ < LOG_MAX);
         entry->sender = id;
-        entry->size = action->size;
-        memcpy(entry->bytes, action->bytes, action->size);
+        entry->size = action->bytes.size;
+        memcpy(entry->bytes, actions_bytes(&actions, action->bytes), action->bytes.size);
         break;
     case SYNC_ACT_INIT:
         assert_int_equal(node->done | node->active, 0); /* S3 */
@@ -179,7 +184,7 @@ static void step(uint32_t id, const struct sync_event *event)
 {
     assert_int_equal(sync_step(&nodes[id].sync, event, &actions), Q_OK);
     for (size_t i = 0; i < actions.count; i++)
-        carry_out(id, &actions.items[i]);
+        carry_out(id, action_at(i));
 }
 
 static void deliver(uint32_t id)
@@ -313,8 +318,8 @@ static void what_is_not_of_this_ring_is_not_heard(void **state)
     sync_message_encode(&message, TOTEM_BIG_ENDIAN, bytes);
     event.u.delivered.sender = 7;
     assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
-    assert_int_equal(actions.items[0].type, SYNC_ACT_IGNORED);
-    assert_int_equal(actions.items[0].node_id, 7);
+    assert_int_equal(action_at(0)->type, SYNC_ACT_IGNORED);
+    assert_int_equal(action_at(0)->node_id, 7);
     assert_int_equal(sync.heard.count, 0);
     /* The same twice, and then everybody. */
     event.u.delivered.sender = 2;
@@ -332,18 +337,20 @@ static void without_any_service_it_is_complete_when_all_have_said_so(void **stat
 {
     static const uint32_t members[] = {1};
     struct sync_event event = {.type = SYNC_EV_BEGIN, .u.begin = {{1, 9}, members, 1, members, 1}};
-    struct sync_action sent;
+    uint8_t sent[SYNC_MESSAGE_SIZE_MAX];
+    size_t size;
     struct sync sync;
 
     (void)state;
     sync_init(&sync, TOTEM_LITTLE_ENDIAN, 0);
     assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
     assert_int_equal(actions.count, 1);
-    sent = actions.items[0];
-    event = (struct sync_event){.type = SYNC_EV_DELIVERED,
-                                .u.delivered = {1, TOTEM_LITTLE_ENDIAN, sent.bytes, sent.size}};
+    size = action_at(0)->bytes.size;
+    memcpy(sent, actions_bytes(&actions, action_at(0)->bytes), size);
+    event =
+        (struct sync_event){.type = SYNC_EV_DELIVERED, .u.delivered = {1, TOTEM_LITTLE_ENDIAN, sent, size}};
     assert_int_equal(sync_step(&sync, &event, &actions), Q_OK);
-    assert_int_equal(actions.items[0].type, SYNC_ACT_COMPLETE);
+    assert_int_equal(action_at(0)->type, SYNC_ACT_COMPLETE);
     assert_int_equal(sync.state, SYNC_IDLE);
     sync_fini(&sync);
 }

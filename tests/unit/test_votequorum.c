@@ -525,8 +525,9 @@ static void what_cannot_be_sent_is_refused(void **state)
         event.u.client.size = vq_request_encode(&request, bytes);
         outbox_reset(&cluster.out);
         assert_int_equal(votequorum_step(cluster.nodes[1].machine, &event, &cluster.out), Q_OK);
-        assert_int_equal(cluster.out.count, 1);
-        assert_int_equal(ipc_get_u32(outbox_head_of(&cluster.out, &cluster.out.items[0]), 16), wanted[i]);
+        assert_int_equal(cluster.out.list.count, 1);
+        assert_int_equal(ipc_get_u32(outbox_head_of(&cluster.out, outbox_at(&cluster.out, 0)), 16),
+                         wanted[i]);
     }
 }
 

@@ -138,9 +138,9 @@ static void carry_out_item(const struct vq_cluster *cluster, struct vq_node *nod
 
 static void carry_out(struct vq_cluster *cluster, uint32_t id)
 {
-    assert(!cluster->out.no_memory);
-    for (size_t i = 0; i < cluster->out.count; i++)
-        carry_out_item(cluster, &cluster->nodes[id], &cluster->out.items[i]);
+    assert(!cluster->out.list.failed);
+    for (size_t i = 0; i < cluster->out.list.count; i++)
+        carry_out_item(cluster, &cluster->nodes[id], outbox_at(&cluster->out, i));
     outbox_reset(&cluster->out);
 }
 
