@@ -13,7 +13,6 @@
 #include "common/notify.h"
 #include "core/config/config_start.h"
 #include "core/logging.h"
-#include "core/node_internal.h"
 #include "core/scheduling.h"
 
 #define MS_TO_NS UINT64_C(1000000)

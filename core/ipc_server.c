@@ -16,17 +16,65 @@
 
 #include "common/array.h"
 #include "common/clock.h"
+#include "common/loop_timer.h"
 #include "common/qb_listener.h"
 #include "core/closer.h"
-#include "core/ipc_server_internal.h"
 #include "core/ipc_watch.h"
 #include "common/log.h"
 #include "core/services/ipc_wire.h"
+#include "core/services/message_queue.h"
 
 #define RETRY_MS_MIN 1 /* a ring of 1 MiB each: as fast as any client reads */
 #define RETRY_MS_MAX 16
-#define STUCK_MS                                                                                             \
-    100 /* it may also be waiting for the answer to a request that was deferred with all others */
+/* A stuck client may also be waiting for the answer to a request that was deferred with all the others. */
+#define STUCK_MS 100
+
+/*
+ * A connection's id is a serial number, never used twice, above the index of its slot. So it leads to the
+ * connection directly, and ascends with time.
+ */
+#define IPC_SLOT_BITS 16
+#define IPC_CONNECTIONS_MAX ((1u << IPC_SLOT_BITS) - 1)
+
+struct ipc_connection {
+    uint64_t id;       /* 0: it has ended */
+    bool is_announced; /* the daemon knows of it */
+    enum service_id service;
+    qb_ipcs_connection_t *qb;
+    uid_t uid;
+    uint32_t pid;
+    int fd;                         /* that the loop watches */
+    bool is_closing;                /* to be disconnected from the loop */
+    bool is_stuck;                  /* it has not read anything for a while */
+    uint64_t taken_ms;              /* when it last read something, or began to fall behind */
+    struct message_queue queues[2]; /* by enum ipc_message */
+    uint64_t events_sent, invalid_requests, overloads;
+    char process_name[16];
+};
+
+struct ipc_service {
+    qb_ipcs_service_t *qb; /* NULL: not open */
+    enum stack_flow flow;  /* in effect: the stack's, or off while its clients are behind */
+    size_t backlog;        /* bytes in queues of its clients */
+    bool is_behind;
+};
+
+struct ipc_server {
+    qb_loop_t *loop;
+    const struct stack *stack;
+    ipc_event_fn *on_event;
+    void *context;
+    struct ipc_service services[SERVICE_COUNT];
+    struct ipc_connection **slots; /* NULL: free */
+    size_t slot_count, slot_capacity;
+    uint64_t serial;
+    uint64_t active_count, closed_count;
+    size_t blocked_count; /* connections with something in a queue */
+    uint64_t retry_ms;    /* until the next attempt */
+    struct loop_timer retry;
+    bool job_is_set, closing;
+    uint8_t *request; /* copy of the request that is passed on */
+};
 
 static const char *const service_names[SERVICE_COUNT] = {[SERVICE_CMAP] = "cmap",
                                                          [SERVICE_CFG] = "cfg",
@@ -85,25 +133,34 @@ static void set_stuck(struct ipc_connection *connection, bool is_stuck)
 }
 
 /* Gives the connection an id; false: no room. */
-static bool enlist(struct ipc_server *server, struct ipc_connection *connection)
+static bool assign_id(struct ipc_server *server, struct ipc_connection *connection)
 {
     size_t slot = 0;
 
     while (slot < server->slot_count && server->slots[slot] != NULL)
         slot++;
-    if (slot == server->slot_count) {
-        size_t count = slot + 32;
-        struct ipc_connection **larger;
-
-        if (count > IPC_CONNECTIONS_MAX || (larger = realloc(server->slots, count * sizeof(*larger))) == NULL)
-            return false;
-        memset(larger + slot, 0, (count - slot) * sizeof(*larger));
-        server->slots = larger;
-        server->slot_count = count;
-    }
+    if (slot == server->slot_count &&
+        (slot == IPC_CONNECTIONS_MAX ||
+         !ARRAY_INSERT(server->slots, server->slot_count, server->slot_capacity, slot)))
+        return false;
     server->slots[slot] = connection;
     connection->id = ++server->serial << IPC_SLOT_BITS | slot;
     return true;
+}
+
+/* `size`: of the request in server->request, otherwise 0. */
+static void report(const struct ipc_connection *connection, uint64_t id, enum stack_event_type type,
+                   size_t size)
+{
+    struct stack_event event = {.type = type,
+                                .u.client = {.conn = id,
+                                             .service = connection->service,
+                                             .is_guest = connection->uid != 0,
+                                             .pid = connection->pid,
+                                             .bytes = the_server->request,
+                                             .size = size}};
+
+    the_server->on_event(the_server->context, &event);
 }
 
 /* It has ended; libqb may still use it, but this file no longer does. */
@@ -121,7 +178,7 @@ static void forget(struct ipc_server *server, struct ipc_connection *connection)
     server->active_count--;
     server->closed_count++;
     if (!server->closing)
-        server->handlers.on_gone(server->handlers.context, id, connection->service);
+        report(connection, id, STACK_EV_GONE, 0);
 }
 
 static void read_process_name(struct ipc_connection *connection)
@@ -141,26 +198,26 @@ static void read_process_name(struct ipc_connection *connection)
 
 /* ---- disconnecting clients that do not read ---- */
 
-static void on_doom_job(void *data)
+static void on_disconnect_job(void *data)
 {
     struct ipc_server *server = data;
 
     server->job_is_set = false;
     for (size_t i = 0; i < server->slot_count; i++) {
-        if (server->slots[i] != NULL && server->slots[i]->doomed)
+        if (server->slots[i] != NULL && server->slots[i]->is_closing)
             qb_ipcs_disconnect(server->slots[i]->qb);
     }
     malloc_trim(0); /* free their queues, which would otherwise stay locked in memory */
 }
 
 /* Later, since libqb may be working on this connection now. */
-static void doom(struct ipc_server *server, struct ipc_connection *connection, const char *why)
+static void disconnect_later(struct ipc_server *server, struct ipc_connection *connection, const char *why)
 {
     log_line(LOG_WARNING, "Client %s (process %" PRIu32 ") of service %s is disconnected: %s",
              connection->process_name, connection->pid, service_names[connection->service], why);
-    connection->doomed = true;
+    connection->is_closing = true;
     clear_queues(connection);
-    if (!server->job_is_set && qb_loop_job_add(server->loop, QB_LOOP_MED, server, on_doom_job) == 0)
+    if (!server->job_is_set && qb_loop_job_add(server->loop, QB_LOOP_MED, server, on_disconnect_job) == 0)
         server->job_is_set = true;
 }
 
@@ -211,7 +268,7 @@ static void apply_flow(struct ipc_server *server, enum service_id service)
     enum stack_flow flow;
 
     own->is_behind = own->backlog > (own->is_behind ? IPC_BACKLOG_MAX / 2 : IPC_BACKLOG_MAX);
-    flow = own->is_behind ? STACK_FLOW_OFF : own->wanted;
+    flow = own->is_behind ? STACK_FLOW_OFF : stack_flow(server->stack, service);
     if (own->qb == NULL || own->flow == flow)
         return;
     if ((own->flow == STACK_FLOW_OFF) != (flow == STACK_FLOW_OFF)) {
@@ -224,10 +281,10 @@ static void apply_flow(struct ipc_server *server, enum service_id service)
     qb_ipcs_request_rate_limit(own->qb, rates[flow]);
 }
 
-void ipc_server_set_flow(struct ipc_server *server, enum service_id service, enum stack_flow flow)
+void ipc_server_update_flow(struct ipc_server *server)
 {
-    server->services[service].wanted = flow;
-    apply_flow(server, service);
+    for (int id = 0; id < SERVICE_COUNT; id++)
+        apply_flow(server, (enum service_id)id);
 }
 
 /* ---- trying again ---- */
@@ -272,8 +329,7 @@ static void on_retry(void *data)
         server->retry_ms = RETRY_MS_MIN;
     else if (server->retry_ms < RETRY_MS_MAX)
         server->retry_ms *= 2;
-    for (int service = 0; service < SERVICE_COUNT; service++)
-        apply_flow(server, (enum service_id)service);
+    ipc_server_update_flow(server);
     set_retry(server);
 }
 
@@ -285,16 +341,16 @@ static void enqueue(struct ipc_server *server, struct ipc_connection *connection
 
     connection->overloads++;
     if (size > (size_t)qb_ipcs_connection_get_buffer_size(connection->qb)) {
-        doom(server, connection, "its buffer is too small for the event");
+        disconnect_later(server, connection, "its buffer is too small for the event");
         return;
     }
     if (queued_bytes(connection) + size > IPC_QUEUE_MAX) {
-        doom(server, connection, "it does not read what it is sent");
+        disconnect_later(server, connection, "it does not read what it is sent");
         return;
     }
     if (!message_queue_add(&connection->queues[kind], parts[0].iov_base, parts[0].iov_len,
                            count > 1 ? parts[1].iov_base : NULL, count > 1 ? parts[1].iov_len : 0, false)) {
-        doom(server, connection, "there is no memory to queue what it does not read");
+        disconnect_later(server, connection, "there is no memory to queue what it does not read");
         return;
     }
     if (!connection->is_stuck)
@@ -314,7 +370,7 @@ void ipc_server_send(struct ipc_server *server, uint64_t conn, enum ipc_message 
     struct iovec parts[2] = {{(void *)(uintptr_t)head, head_size}, {(void *)(uintptr_t)body, body_size}};
     size_t count = body == NULL || body_size == 0 ? 1 : 2;
 
-    if (connection == NULL || connection->doomed)
+    if (connection == NULL || connection->is_closing)
         return;
     if (kind == IPC_EVENT)
         connection->events_sent++;
@@ -328,7 +384,7 @@ static int32_t on_accept(qb_ipcs_connection_t *qb, uid_t uid, gid_t gid)
 {
     struct ipc_server *server = the_server;
     enum service_id service = (enum service_id)qb_ipcs_service_id_get(qb);
-    enum stack_admission admission = server->handlers.admit(server->handlers.context, service, uid, gid);
+    enum stack_admission admission = stack_admits(server->stack, service, uid, gid);
     struct ipc_connection *connection;
 
     if (admission == STACK_NOT_YET)
@@ -341,7 +397,7 @@ static int32_t on_accept(qb_ipcs_connection_t *qb, uid_t uid, gid_t gid)
         return -EACCES;
     }
     connection = calloc(1, sizeof(*connection));
-    if (connection == NULL || !enlist(server, connection)) {
+    if (connection == NULL || !assign_id(server, connection)) {
         free(connection);
         return -ENOMEM;
     }
@@ -365,8 +421,7 @@ static void on_created(qb_ipcs_connection_t *qb)
     read_process_name(connection);
     connection->is_announced = true;
     server->active_count++;
-    server->handlers.on_connect(server->handlers.context, connection->id, connection->service,
-                                connection->pid);
+    report(connection, connection->id, STACK_EV_CONNECT, 0);
 }
 
 static void refuse(struct ipc_connection *connection)
@@ -385,15 +440,14 @@ static int32_t on_request(qb_ipcs_connection_t *qb, void *data, size_t size)
     struct ipc_connection *connection = qb_ipcs_context_get(qb);
     int32_t buffer_size = qb_ipcs_connection_get_buffer_size(qb);
 
-    if (connection->id == 0 || connection->doomed)
+    if (connection->id == 0 || connection->is_closing)
         return -1;
     if (size < IPC_REQUEST_SIZE || buffer_size < 0 || size > (size_t)buffer_size || size > IPC_MESSAGE_MAX) {
         refuse(connection);
         return ipc_watch_spend(0) ? 0 : -1;
     }
     memcpy(server->request, data, size);
-    server->handlers.on_request(server->handlers.context, connection->id, connection->service,
-                                server->request, size);
+    report(connection, connection->id, STACK_EV_REQUEST, size);
     /* -1: this client's turn is over; the rest waits for the next one */
     return ipc_watch_spend(size) ? 0 : -1;
 }
@@ -418,14 +472,15 @@ static void on_destroyed(qb_ipcs_connection_t *qb)
     qb_ipcs_context_set(qb, NULL);
 }
 
-static bool on_knock(uid_t uid, gid_t gid)
+static bool admits_user(uid_t uid, gid_t gid)
 {
-    return the_server->handlers.admits_user(the_server->handlers.context, uid, gid);
+    return stack_admits_user(the_server->stack, uid, gid);
 }
 
 /* ---- start, flow, end ---- */
 
-struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct ipc_handlers *handlers)
+struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ipc_event_fn *on_event,
+                                  void *context)
 {
     struct ipc_server *server = calloc(1, sizeof(*server));
 
@@ -440,10 +495,12 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct ipc_handlers *ha
         return NULL;
     }
     server->loop = loop;
-    server->handlers = *handlers;
+    server->stack = stack;
+    server->on_event = on_event;
+    server->context = context;
     server->retry_ms = RETRY_MS_MIN;
     the_server = server;
-    ipc_watch_init(loop, on_knock);
+    ipc_watch_init(loop, admits_user);
     return server;
 }
 
@@ -462,7 +519,7 @@ enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service,
     if (own->qb == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Cannot create the service %s: %s", service_names[service],
                       strerror(errno));
-    own->flow = own->wanted = STACK_FLOW_NORMAL;
+    own->flow = STACK_FLOW_NORMAL;
     qb_ipcs_poll_handlers_set(own->qb, ipc_watch_handlers());
     result = qb_ipcs_run(own->qb);
     if (result == 0)
@@ -499,4 +556,64 @@ void ipc_server_free(struct ipc_server *server)
     free(server->request);
     free(server);
     the_server = NULL;
+}
+
+/* ---- statistics (docs/spec/corosync-ipc.md section 5.9) ---- */
+
+/* Where the packaged daemon's keys have a memory address, ours have the connection's id. */
+static void write_statistics(struct cmap_writer *w, const struct ipc_connection *connection)
+{
+    const struct message_queue *events = &connection->queues[IPC_EVENT];
+    struct qb_ipcs_connection_stats qb = {0};
+    char prefix[96];
+
+    (void)qb_ipcs_connection_stats_get(connection->qb, &qb, QB_FALSE);
+    snprintf(prefix, sizeof(prefix), "stats.ipcs.service%d.%" PRIu32 ".0x%" PRIx64, (int)connection->service,
+             connection->pid, connection->id);
+    cmap_write(w, cmap_text(connection->process_name), "%s.procname", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, connection->events_sent), "%s.dispatched", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U32, (uint32_t)qb.flow_control_state), "%s.flow_control", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, qb.flow_control_count), "%s.flow_control_count", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, connection->invalid_requests), "%s.invalid_request", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, connection->overloads), "%s.overload", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U32, events->count), "%s.queued", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_I32, events->first != NULL), "%s.queueing", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, qb.recv_retries), "%s.recv_retries", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, qb.requests), "%s.requests", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, qb.responses), "%s.responses", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U64, qb.send_retries), "%s.send_retries", prefix);
+    cmap_write(w, CMAP_INTEGER(CMAP_U32, qb.events), "%s.sent", prefix);
+}
+
+static bool is_of_live_connection(const void *server, const char *key)
+{
+    const char *id = strstr(key, ".0x");
+
+    return id == NULL || find(server, strtoull(id + 1, NULL, 16)) != NULL;
+}
+
+void ipc_server_statistics(struct ipc_server *server, struct cmap_store *keys)
+{
+    struct cmap_writer w = {keys, NULL, CS_ERROR_OK};
+
+    cmap_store_prune(keys, "stats.ipcs.service", is_of_live_connection, server, NULL);
+    cmap_write(&w, CMAP_INTEGER(CMAP_U64, server->active_count), "stats.ipcs.global.active");
+    cmap_write(&w, CMAP_INTEGER(CMAP_U64, server->closed_count), "stats.ipcs.global.closed");
+    for (size_t i = 0; i < server->slot_count; i++)
+        if (server->slots[i] != NULL && server->slots[i]->is_announced)
+            write_statistics(&w, server->slots[i]);
+}
+
+void ipc_server_clear_statistics(struct ipc_server *server)
+{
+    server->closed_count = 0;
+    for (size_t i = 0; i < server->slot_count; i++) {
+        struct ipc_connection *connection = server->slots[i];
+        struct qb_ipcs_connection_stats statistics;
+
+        if (connection == NULL)
+            continue;
+        (void)qb_ipcs_connection_stats_get(connection->qb, &statistics, QB_TRUE);
+        connection->events_sent = connection->invalid_requests = connection->overloads = 0;
+    }
 }

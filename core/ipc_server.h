@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The local clients: libqb's servers of all services under the packaged names (docs/spec/corosync-ipc.md
- * section 1). One per process (libqb's handlers have no context), owned by the daemon, whose handlers pass on
- * what happens; they are called from the loop only, never from within a sending function of this file.
+ * section 1). One per process (libqb's handlers have no context), owned by the daemon, whose handler passes
+ * events on to the stack; it is called from the loop only, never from within a sending function of this file.
  *
  * Requests are copied out of the memory shared with the client before they are examined, and a client may
  * only make so many at a time that datagrams, which have priority in the loop, need not wait. What a client
@@ -40,19 +40,13 @@
 
 struct ipc_server;
 
-struct ipc_handlers {
-    void *context;
-    bool (*admits_user)(void *context, uid_t uid, gid_t gid);
-    enum stack_admission (*admit)(void *context, enum service_id service, uid_t uid, gid_t gid);
-    void (*on_connect)(void *context, uint64_t conn, enum service_id service, uint32_t pid);
-    void (*on_request)(void *context, uint64_t conn, enum service_id service, const uint8_t *bytes,
-                       size_t size);
-    void (*on_gone)(void *context, uint64_t conn, enum service_id service);
-};
+/* Receives STACK_EV_CONNECT, STACK_EV_REQUEST and STACK_EV_GONE, without their time. */
+typedef void ipc_event_fn(void *context, struct stack_event *event);
 
-/* NULL without memory. */
-struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct ipc_handlers *handlers);
-/* Disconnects the remaining clients, in the packaged order of services; handlers are not called. */
+/* The stack decides who may connect, and must outlive the server. NULL without memory. */
+struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ipc_event_fn *on_event,
+                                  void *context);
+/* Disconnects the remaining clients, in the packaged order of services; the handler is not called. */
 void ipc_server_free(struct ipc_server *server);
 
 /* Opens the listening point of a service. Q_ERR_IO: `why` is a sentence. */
@@ -64,8 +58,8 @@ enum ipc_message { IPC_ANSWER, IPC_EVENT };
 void ipc_server_send(struct ipc_server *server, uint64_t conn, enum ipc_message kind, const void *head,
                      size_t head_size, const void *body, size_t body_size);
 
-/* Sets how fast clients of a service may send requests; cheap if nothing has changed. */
-void ipc_server_set_flow(struct ipc_server *server, enum service_id service, enum stack_flow flow);
+/* Applies stack_flow to all services; cheap if nothing has changed. */
+void ipc_server_update_flow(struct ipc_server *server);
 
 /* False: the connection has ended. */
 bool ipc_server_peer(const struct ipc_server *server, uint64_t conn, uid_t *uid);

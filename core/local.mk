@@ -173,8 +173,6 @@ libcore_a_SOURCES = \
 	core/host_facts.h \
 	core/ipc_server.c \
 	core/ipc_server.h \
-	core/ipc_server_internal.h \
-	core/ipc_statistics.c \
 	core/ipc_watch.c \
 	core/ipc_watch.h \
 	core/closer.c \
@@ -183,9 +181,6 @@ libcore_a_SOURCES = \
 	core/logging.h \
 	core/node.c \
 	core/node.h \
-	core/node_actions.c \
-	core/node_internal.h \
-	core/node_reload.c \
 	core/ring_store.c \
 	core/ring_store.h \
 	core/scheduling.c \

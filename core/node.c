@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,13 +11,19 @@
 #include <unistd.h>
 
 #include "common/clock.h"
+#include "common/notify.h"
+#include "core/client_file.h"
+#include "core/config/config_reload.h"
 #include "core/config/votequorum_config.h"
 #include "core/logging.h"
-#include "core/node_internal.h"
 
 #define TIMER_REST_MS 20 /* the least interval between postponements of the timer */
 
-void node_die(int status, const char *why)
+/* Applies an event, whose time is set here, and carries out its actions. Steps must not nest. */
+static void node_step(struct node *node, struct stack_event *event);
+
+/* Ends the process without leaving the ring: the other nodes must see it as failed. */
+static _Noreturn void node_die(int status, const char *why)
 {
     log_line(LOG_CRIT, "%s", why);
     logging_close();
@@ -40,15 +47,20 @@ static void set_timer(struct node *node, uint64_t now_ms)
     loop_timer_set(&node->timer, at_ms);
 }
 
+static void refresh_statistics(struct node *node, uint64_t conn)
+{
+    if (!stack_wants_statistics(node->stack, conn))
+        return;
+    ipc_server_statistics(node->ipc, stack_statistics(node->stack));
+    transport_statistics(node->transport, stack_statistics(node->stack));
+}
+
 static void on_timer(void *data)
 {
     struct node *node = data;
     struct stack_event event = {.type = STACK_EV_TIME};
 
-    if (stack_wants_statistics(node->stack, 0)) {
-        ipc_server_statistics(node->ipc, stack_statistics(node->stack));
-        transport_statistics(node->transport, stack_statistics(node->stack));
-    }
+    refresh_statistics(node, 0);
     node_step(node, &event);
 }
 
@@ -69,6 +81,293 @@ static enum q_err open_timers(struct node *node, struct q_failure *why)
     return err == Q_OK ? Q_OK : q_fail(why, err, "Cannot make a timer: %s", strerror(errno));
 }
 
+void node_log_findings(const struct conf_report *report)
+{
+    for (size_t i = 0; i < report->count; i++) {
+        char text[CONF_FINDING_TEXT_SIZE];
+
+        conf_finding_text(&report->items[i], text, sizeof(text));
+        log_line(report->items[i].severity, "%s", text);
+    }
+    if (report->left_out > 0)
+        log_line(LOG_WARNING, "%zu more problems in the configuration are not shown", report->left_out);
+}
+
+/* ---- reload ---- */
+
+/* Applies the new configuration to log and transport; on failure both stay as before. */
+static enum q_err apply_config(struct node *node, const struct core_config *next, bool *crypto_differs,
+                               struct q_failure *why)
+{
+    struct q_failure undo_why;
+    enum q_err err = logging_configure(&next->logging, why);
+
+    if (err != Q_OK)
+        return err;
+    *crypto_differs = transport_crypto_differs(node->transport, next);
+    err = transport_reconfigure(node->transport, next, why);
+    if (err != Q_OK && logging_configure(&node->config->config.logging, &undo_why) != Q_OK)
+        log_line(LOG_ERR, "Logging cannot continue as before: %s", undo_why.text);
+    return err;
+}
+
+/* Q_ERR_INVALID, Q_ERR_IO: refused, `why` is for the administrator and has been logged. */
+static enum q_err load_next(struct node *node, struct config_loaded *next, bool *crypto_differs,
+                            struct q_failure *why)
+{
+    enum q_err err = config_load(next, node->config_file, node_plugins(), stack_keys(node->stack));
+    const struct conf_finding *finding;
+
+    if (err == Q_OK)
+        err = config_reload_check(&node->config->config, &next->config, &next->map, &next->report);
+    node_log_findings(&next->report);
+    finding = conf_report_first_error(&next->report);
+    if (finding != NULL)
+        conf_finding_text(finding, why->text, sizeof(why->text));
+    if (err != Q_OK)
+        return err;
+    err = apply_config(node, &next->config, crypto_differs, why);
+    if (err != Q_OK)
+        log_line(LOG_ERR, "%s", why->text);
+    return err;
+}
+
+static void reload_one(struct node *node)
+{
+    struct config_loaded *next = malloc(sizeof(*next));
+    struct stack_event event = {.type = STACK_EV_RELOADED, .u.reloaded = {.next = NULL}};
+    struct q_failure why = {""};
+    enum q_err err =
+        next != NULL ? load_next(node, next, &event.u.reloaded.crypto_differs, &why) : Q_ERR_NO_MEMORY;
+
+    if (err == Q_ERR_NO_MEMORY)
+        node_die(NODE_EXIT_FATAL, "Out of memory");
+    if (err == Q_OK) {
+        event.u.reloaded.map = &next->map;
+        event.u.reloaded.next = &next->config;
+        node_step(node, &event);
+        config_loaded_fini(node->config);
+        free(node->config);
+        node->config = next;
+        log_line(LOG_NOTICE, "The configuration has been reloaded");
+        return;
+    }
+    event.u.reloaded.reason = why.text;
+    node_step(node, &event);
+    config_loaded_fini(next);
+    free(next);
+    log_line(LOG_ERR, "The new configuration was refused: the previous one stays in effect");
+}
+
+/* Carries out all pending reloads, one after the other, each in its own step. */
+static void node_reload(struct node *node)
+{
+    node->reloading = true;
+    for (; node->reloads_due > 0 && !node->is_left; node->reloads_due--)
+        reload_one(node);
+    node->reloading = false;
+}
+
+/* ---- keys that clients change ---- */
+
+static void apply_to_transport(struct node *node)
+{
+    struct q_failure why;
+
+    if (transport_apply(node->transport, stack_ring_settings(node->stack), &why) != Q_OK)
+        logging_line(LOGGING_TOTEM, LOG_ERR, "%s", why.text);
+}
+
+static void apply_to_logging(struct node *node)
+{
+    struct core_config scratch;
+    struct conf_report report;
+    struct q_failure why;
+    enum q_err err;
+
+    core_config_init(&scratch);
+    conf_report_init(&report);
+    err = core_config_read_logging(&scratch, stack_keys(node->stack), &report);
+    node_log_findings(&report);
+    if (err == Q_OK && logging_configure(&scratch.logging, &why) != Q_OK)
+        log_line(LOG_ERR, "Logging continues unchanged: %s", why.text);
+    core_config_fini(&scratch);
+    conf_report_fini(&report);
+}
+
+static void node_on_key_changed(struct node *node, const char *name)
+{
+    if (strncmp(name, "logging.", 8) == 0)
+        apply_to_logging(node);
+    if (strncmp(name, "logging.", 8) == 0 || strncmp(name, "totem.knet_", 11) == 0 ||
+        strcmp(name, "totem.block_unlisted_ips") == 0)
+        apply_to_transport(node);
+}
+
+/* ---- the ring ---- */
+
+static void carry_out_ring(struct node *node, const struct totem_action *action)
+{
+    struct q_failure why;
+
+    switch (action->type) {
+    case TOTEM_ACT_SEND:
+        transport_send(node->transport, action->node_id, action->bytes, action->size);
+        break;
+    case TOTEM_ACT_PERSIST:
+        /* Send earlier datagrams before waiting for the disk. */
+        transport_flush(node->transport);
+        if (ring_store_save(&node->store, action->ring_seq, &why) != Q_OK)
+            node_die(NODE_EXIT_RING_STORE, why.text);
+        break;
+    case TOTEM_ACT_DELAY:
+        loop_timer_set_in_us(&node->token_delay, action->us);
+        break;
+    case TOTEM_ACT_DRAIN:
+        transport_drain(node->transport);
+        break;
+    case TOTEM_ACT_NOTE:
+        logging_line(LOGGING_TOTEM, action->priority, "%s",
+                     actions_text(&node->actions.ring.list, action->text));
+        break;
+    case TOTEM_ACT_DELIVER:
+    case TOTEM_ACT_CHANGE:
+        break; /* the stack's */
+    }
+}
+
+/* ---- tasks ---- */
+
+static void clear_statistics(struct node *node, const char *what)
+{
+    bool all = strcmp(what, "all") == 0;
+
+    if (all || strcmp(what, "knet") == 0)
+        transport_clear_statistics(node->transport);
+    if (all || strcmp(what, "ipc") == 0)
+        ipc_server_clear_statistics(node->ipc);
+}
+
+static void unlink_file(struct node *node, uint64_t conn, const char *path)
+{
+    uid_t owner;
+
+    if (!ipc_server_peer(node->ipc, conn, &owner))
+        return;
+    if (client_file_remove(path, owner) == Q_ERR_INVALID)
+        logging_line(
+            LOGGING_CPG, LOG_WARNING,
+            "A client of uid %ld asked to remove a file that is not its own zero-copy buffer: ignored",
+            (long)owner);
+}
+
+static void store_expected(struct node *node, uint64_t number)
+{
+    struct q_failure why;
+
+    if (ring_store_save_expected(&node->store, (uint32_t)number, &why) != Q_OK)
+        logging_line(LOGGING_VOTEQ, LOG_ERR,
+                     "The highest expected votes (%" PRIu64 ") will be forgotten at a restart: %s", number,
+                     why.text);
+}
+
+static void carry_out_task(struct node *node, const struct outbox_item *item, const char *text)
+{
+    switch (item->task) {
+    case OUTBOX_RELOAD:
+        node->reloads_due++; /* node_step does it next */
+        break;
+    case OUTBOX_REOPEN_LOGS:
+        (void)logging_reopen();
+        break;
+    case OUTBOX_EXIT:
+        node->is_left = true;
+        qb_loop_stop(node->loop);
+        break;
+    case OUTBOX_DIE:
+        transport_flush(node->transport);
+        node_die(NODE_EXIT_TOLD_TO, text);
+    case OUTBOX_CRYPTO_USE:
+        transport_crypto_use(node->transport);
+        break;
+    case OUTBOX_CRYPTO_FORGET:
+        transport_crypto_forget(node->transport);
+        break;
+    case OUTBOX_KEY_CHANGED:
+        node_on_key_changed(node, text);
+        break;
+    case OUTBOX_STORE_EXPECTED:
+        store_expected(node, item->number);
+        break;
+    case OUTBOX_CLEAR_STATS:
+        clear_statistics(node, text);
+        break;
+    case OUTBOX_UNLINK_FILE:
+        unlink_file(node, item->conn, text);
+        break;
+    case OUTBOX_READY:
+        log_line(LOG_NOTICE, "Completed service synchronization, ready to provide service.");
+        notify_ready();
+        break;
+    case OUTBOX_LEAVE:
+        break; /* the stack's */
+    }
+}
+
+/* ---- the services ---- */
+
+static const enum logging_subsystem subsystems[] = {
+    [SERVICE_CMAP] = LOGGING_CMAP,     [SERVICE_CFG] = LOGGING_CFG,          [SERVICE_CPG] = LOGGING_CPG,
+    [SERVICE_QUORUM] = LOGGING_QUORUM, [SERVICE_VOTEQUORUM] = LOGGING_VOTEQ, [SERVICE_TOTEM] = LOGGING_TOTEM,
+    [SERVICE_SYNC] = LOGGING_SYNC,     [SERVICE_MAIN] = LOGGING_MAIN};
+
+static void carry_out_service(struct node *node, const struct outbox_item *item)
+{
+    const uint8_t *head = outbox_head_of(&node->actions.services, item);
+    const char *text = (const char *)head; /* NOTE, TASK */
+
+    switch (item->type) {
+    case OUTBOX_ANSWER:
+        ipc_server_send(node->ipc, item->conn, IPC_ANSWER, head, item->head_size, item->body,
+                        item->body_size);
+        break;
+    case OUTBOX_EVENT:
+        ipc_server_send(node->ipc, item->conn, IPC_EVENT, head, item->head_size, item->body, item->body_size);
+        break;
+    case OUTBOX_NOTE:
+        logging_line(subsystems[item->service], item->priority, "%s", text);
+        break;
+    case OUTBOX_TASK:
+        carry_out_task(node, item, text);
+        break;
+    case OUTBOX_MULTICAST:
+    case OUTBOX_SYNC_DONE:
+        break; /* the stack's */
+    }
+}
+
+/*
+ * Datagrams to other nodes go first, since the ring waits for them; but if the token stays here, it waits for
+ * a client, which should get its message first.
+ */
+static void node_carry_out(struct node *node)
+{
+    bool token_stays = false;
+
+    for (size_t i = 0; i < node->actions.ring.list.count; i++) {
+        const struct totem_action *action = actions_at(&node->actions.ring.list, i);
+
+        carry_out_ring(node, action);
+        token_stays = token_stays || action->type == TOTEM_ACT_DELAY;
+    }
+    if (!token_stays)
+        transport_flush(node->transport);
+    for (size_t i = 0; i < node->actions.services.list.count; i++)
+        carry_out_service(node, outbox_at(&node->actions.services, i));
+    if (token_stays)
+        transport_flush(node->transport);
+}
+
 /* ---- steps ---- */
 
 /* xorshift64: it only has to differ from node to node. */
@@ -80,14 +379,7 @@ static uint32_t next_random(struct node *node)
     return (uint32_t)(node->random >> 16);
 }
 
-static void update_flow(struct node *node)
-{
-    for (int service = 0; service < SERVICE_COUNT; service++)
-        ipc_server_set_flow(node->ipc, (enum service_id)service,
-                            stack_flow(node->stack, (enum service_id)service));
-}
-
-void node_step(struct node *node, struct stack_event *event)
+static void node_step(struct node *node, struct stack_event *event)
 {
     assert(!node->stepping);
     if (node->is_left)
@@ -103,7 +395,7 @@ void node_step(struct node *node, struct stack_event *event)
     node->stepping = false;
     if (node->is_left)
         return;
-    update_flow(node);
+    ipc_server_update_flow(node->ipc);
     set_timer(node, event->now_ms);
     /*
      * Done before anything else: when the token has gone round after a reload, all nodes are assumed to have
@@ -146,63 +438,15 @@ static void on_reachable(void *context)
 
 /* ---- clients ---- */
 
-static bool on_admits_user(void *context, uid_t uid, gid_t gid)
-{
-    const struct node *node = context;
-
-    return stack_admits_user(node->stack, (uint32_t)uid, (uint32_t)gid);
-}
-
-static enum stack_admission on_admit(void *context, enum service_id service, uid_t uid, gid_t gid)
-{
-    const struct node *node = context;
-
-    return stack_admits(node->stack, service, (uint32_t)uid, (uint32_t)gid);
-}
-
-static struct stack_event client_event(const struct node *node, enum stack_event_type type, uint64_t conn,
-                                       enum service_id service)
-{
-    uid_t uid;
-    bool is_root = ipc_server_peer(node->ipc, conn, &uid) && uid == 0;
-
-    return (struct stack_event){.type = type,
-                                .u.client = {.conn = conn, .service = service, .is_guest = !is_root}};
-}
-
-static void on_connect(void *context, uint64_t conn, enum service_id service, uint32_t pid)
-{
-    struct stack_event event = client_event(context, STACK_EV_CONNECT, conn, service);
-
-    event.u.client.pid = pid;
-    node_step(context, &event);
-}
-
-static void on_request(void *context, uint64_t conn, enum service_id service, const uint8_t *bytes,
-                       size_t size)
+static void on_client(void *context, struct stack_event *event)
 {
     struct node *node = context;
-    struct stack_event event = client_event(node, STACK_EV_REQUEST, conn, service);
 
-    event.u.client.bytes = bytes;
-    event.u.client.size = size;
-    if (service == SERVICE_CFG) {
-        struct stack_event links = {.type = STACK_EV_LINKS};
-
-        links.u.links = *transport_links(node->transport);
-        node_step(node, &links);
-    } else if (service == SERVICE_CMAP && stack_wants_statistics(node->stack, conn)) {
-        ipc_server_statistics(node->ipc, stack_statistics(node->stack));
-        transport_statistics(node->transport, stack_statistics(node->stack));
-    }
-    node_step(node, &event);
-}
-
-static void on_gone(void *context, uint64_t conn, enum service_id service)
-{
-    struct stack_event event = client_event(context, STACK_EV_GONE, conn, service);
-
-    node_step(context, &event);
+    if (event->type == STACK_EV_REQUEST && event->u.client.service == SERVICE_CFG)
+        event->u.client.links = *transport_links(node->transport);
+    if (event->type == STACK_EV_REQUEST && event->u.client.service == SERVICE_CMAP)
+        refresh_statistics(node, event->u.client.conn);
+    node_step(node, event);
 }
 
 /* ---- start and stop ---- */
@@ -237,7 +481,7 @@ static enum q_err start_stack(struct node *node, struct q_failure *why)
         if (why->text[0] != '\0')
             logging_line(LOGGING_VOTEQ, LOG_ERR, "%s", why->text);
     }
-    node->exit_status = 20;
+    node->exit_status = NODE_EXIT_SERVICE;
     err = stack_new(&node->stack, &start);
     if (err == Q_ERR_INVALID)
         return q_fail(why, err, "The configuration has too many keys");
@@ -246,15 +490,8 @@ static enum q_err start_stack(struct node *node, struct q_failure *why)
 
 static enum q_err start_clients(struct node *node, struct q_failure *why)
 {
-    const struct ipc_handlers handlers = {.context = node,
-                                          .admits_user = on_admits_user,
-                                          .admit = on_admit,
-                                          .on_connect = on_connect,
-                                          .on_request = on_request,
-                                          .on_gone = on_gone};
-
-    node->exit_status = 13;
-    node->ipc = ipc_server_new(node->loop, &handlers);
+    node->exit_status = NODE_EXIT_IPC;
+    node->ipc = ipc_server_new(node->loop, node->stack, on_client, node);
     if (node->ipc == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
     for (int service = 0; service < SERVICE_COUNT; service++) {
@@ -313,8 +550,7 @@ void node_stop(struct node *node)
 {
     ipc_server_free(node->ipc);
     stack_free(node->stack);
-    if (node->transport != NULL)
-        transport_free(node->transport);
+    transport_free(node->transport);
     loop_timer_close(&node->timer);
     loop_timer_close(&node->token_delay);
     ring_store_close(&node->store);

@@ -24,6 +24,13 @@
 #include "core/stack/stack.h"
 #include "core/transport/transport.h"
 
+/* Exit statuses of the packaged daemon. */
+#define NODE_EXIT_IPC 13
+#define NODE_EXIT_FATAL 15
+#define NODE_EXIT_SERVICE 20
+#define NODE_EXIT_RING_STORE 21
+#define NODE_EXIT_TOLD_TO 255
+
 struct node {
     qb_loop_t *loop;
     const char *config_file;
@@ -55,13 +62,13 @@ enum q_err node_start(struct node *node, qb_loop_t *loop, struct config_loaded *
 void node_run(struct node *node);
 void node_stop(struct node *node);
 
-/* Applies an event, whose time is set here, and carries out what follows. Not within another. */
-void node_step(struct node *node, struct stack_event *event);
-
 /* Leave in order. */
 void node_shut_down(struct node *node);
 
 /* The plug-ins that a configuration may name. */
 const struct config_plugins *node_plugins(void);
+
+/* Logs the findings about a configuration. */
+void node_log_findings(const struct conf_report *report);
 
 #endif

@@ -30,20 +30,7 @@ static const struct {
 
 bool stack_has_service(const struct stack *stack, enum service_id service)
 {
-    switch (service) {
-    case SERVICE_CMAP:
-    case SERVICE_CFG:
-    case SERVICE_CPG:
-    case SERVICE_QUORUM:
-        return true;
-    case SERVICE_VOTEQUORUM:
-        return stack->votequorum != NULL;
-    case SERVICE_COUNT:
-    case SERVICE_SYNC:
-    case SERVICE_MAIN:
-        break;
-    }
-    return false;
+    return service <= SERVICE_QUORUM || (service == SERVICE_VOTEQUORUM && stack->votequorum != NULL);
 }
 
 static bool is_listed(const struct stack *stack, const char *format, uint32_t id)
@@ -109,6 +96,7 @@ static void execute(struct stack *stack, const struct stack_event *event)
         else
             keys_refresh_counters(stack);
     }
+    stack->links = event->u.client.links;
     stack_service_step(stack, event->u.client.service, &request);
 }
 

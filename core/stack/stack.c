@@ -223,23 +223,6 @@ static void on_start(struct stack *stack, uint64_t ring_seq)
     ring_step(stack, &(struct totem_event){.type = TOTEM_EV_START, .u.ring_seq = ring_seq});
 }
 
-static void on_links(struct stack *stack, const struct link_status_table *links)
-{
-    if (links->count > stack->link_capacity) {
-        struct node_link_status *nodes = realloc(stack->link_nodes, links->count * sizeof(*nodes));
-
-        if (nodes == NULL) {
-            stack_failed(stack, Q_ERR_NO_MEMORY);
-            return;
-        }
-        stack->link_nodes = nodes;
-        stack->link_capacity = links->count;
-    }
-    if (links->count > 0)
-        memcpy(stack->link_nodes, links->nodes, links->count * sizeof(*links->nodes));
-    stack->links = (struct link_status_table){stack->link_nodes, links->count};
-}
-
 static void on_time(struct stack *stack)
 {
     if (totem_deadline_ms(stack->totem) <= stack->now_ms)
@@ -276,9 +259,6 @@ static void handle(struct stack *stack, const struct stack_event *event)
         break;
     case STACK_EV_GONE:
         requests_on_client(stack, event, SERVICE_EV_GONE);
-        break;
-    case STACK_EV_LINKS:
-        on_links(stack, &event->u.links);
         break;
     case STACK_EV_DELAY_ENDED:
         ring_step(stack, &(struct totem_event){.type = TOTEM_EV_DELAY_ENDED});
@@ -444,7 +424,6 @@ void stack_free(struct stack *stack)
     actions_fini(&stack->sync_actions);
     node_set_fini(&stack->transitional);
     message_queue_clear(&stack->backlog);
-    free(stack->link_nodes);
     cmap_changes_fini(&stack->changes);
     cmap_store_fini(&stack->keys);
     free(stack);

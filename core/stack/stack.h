@@ -17,7 +17,7 @@
  *  - PERSIST must succeed before the actions after it are carried out; if it fails, stop the process.
  *  - stack_admits decides for each client whether it may connect; service 4 and those that are not loaded
  *    have no listening point. A client's first event is CONNECT, its last is GONE.
- *  - LINKS comes before each request of a client of cfg, so that the answer is up to date.
+ *  - Each request to cfg comes with the current `links`, so that the answer is up to date.
  *  - OUTBOX_RELOAD is answered by RELOADED, in a later step; OUTBOX_EXIT ends the loop.
  *  - Q_ERR_NO_MEMORY: actions are missing, stop the process.
  */
@@ -47,7 +47,6 @@ enum stack_event_type {
     STACK_EV_CONNECT, /* a client, which has been admitted */
     STACK_EV_REQUEST,
     STACK_EV_GONE,
-    STACK_EV_LINKS,       /* how the transport sees the nodes */
     STACK_EV_DELAY_ENDED, /* TOTEM_EV_DELAY_ENDED */
     STACK_EV_LINK_UP,     /* udp, udpu: the interface has come back */
     STACK_EV_REACHABLE,   /* knet: some node has become reachable */
@@ -75,8 +74,8 @@ struct stack_event {
             uint32_t pid;         /* CONNECT */
             const uint8_t *bytes; /* REQUEST: the bytes that have arrived, whatever their size field says */
             size_t size;
+            struct link_status_table links; /* REQUEST to cfg: how the transport sees the nodes */
         } client;
-        struct link_status_table links; /* copied */
         struct {
             struct conf_map *map;
             const struct core_config *next; /* checked (config_reload.h); the stack keeps the pointer */

@@ -66,11 +66,9 @@ struct stack {
     struct quorum *quorum;
     struct votequorum *votequorum; /* NULL: no provider */
 
-    bool is_outdated;             /* its configuration is older than that of the others, so it leaves */
-    struct message_queue backlog; /* messages that the ring has no room for yet */
-    struct node_link_status *link_nodes;
-    struct link_status_table links;
-    size_t link_capacity;
+    bool is_outdated;               /* its configuration is older than that of the others, so it leaves */
+    struct message_queue backlog;   /* messages that the ring has no room for yet */
+    struct link_status_table links; /* borrowed from the current request */
     struct {
         uint64_t sent, received;
     } counters[SERVICE_COUNT][STACK_FUNCTIONS_MAX];
