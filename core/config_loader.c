@@ -124,7 +124,7 @@ enum q_err config_load(struct config_loaded *loaded, const char *path, const str
         err = load_once(loaded, path, live, &facts);
         if (err != Q_ERR_AGAIN)
             break;
-        host_facts_find(&facts);
+        conf_facts_resolve(&facts, host_facts_look_up);
     }
     conf_facts_fini(&facts);
     return err;

@@ -20,10 +20,6 @@
 #include "core/transport/ip_address.h"
 #include "core/transport/key_file.h"
 
-#define ADDRESSES_MAX 64 /* of one name; more are left out */
-
-/* ---- addresses ---- */
-
 /* False: neither IPv4 nor IPv6. */
 static bool from_sockaddr(const struct sockaddr *sockaddr, struct conf_address *address)
 {
@@ -37,12 +33,12 @@ enum q_err host_facts_begin(struct conf_facts *facts)
 {
     struct utsname names;
     struct ifaddrs *list;
-    enum q_err err;
+    enum q_err err = Q_OK;
 
     if (uname(&names) != 0 || getifaddrs(&list) != 0)
         return Q_ERR_IO;
     facts->state_dir = getenv("STATE_DIRECTORY"); /* systemd.exec(5) */
-    err = conf_facts_set_node_name(facts, names.nodename);
+    snprintf(facts->node_name, sizeof(facts->node_name), "%s", names.nodename);
     for (const struct ifaddrs *i = list; i != NULL && err == Q_OK; i = i->ifa_next) {
         struct conf_address address;
         if (i->ifa_addr != NULL && from_sockaddr(i->ifa_addr, &address))
@@ -52,150 +48,94 @@ enum q_err host_facts_begin(struct conf_facts *facts)
     return err;
 }
 
-/* "No such name" is an answer too. */
-static void set_unresolved(struct conf_facts *facts, struct conf_fact *fact, int error)
+static void find_host(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
 {
-    if (error == EAI_AGAIN || error == EAI_SYSTEM)
-        conf_fact_set_no_answer(facts, fact, error == EAI_SYSTEM ? strerror(errno) : gai_strerror(error));
-    else
-        conf_fact_set_missing(facts, fact, 0, NULL);
-}
-
-static void find_addresses(struct conf_facts *facts, struct conf_fact *fact)
-{
-    const struct addrinfo hints = {
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM, .ai_protocol = IPPROTO_UDP};
-    struct conf_address addresses[ADDRESSES_MAX];
+    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM,
+                                   .ai_protocol = IPPROTO_UDP,
+                                   .ai_flags = kind == CONF_FACT_HOST_NAME ? AI_NUMERICHOST : 0};
     struct addrinfo *list = NULL;
-    size_t count = 0;
-    int error =
-        conf_fact_text(fact)[0] == '\0' ? EAI_NONAME : getaddrinfo(conf_fact_text(fact), NULL, &hints, &list);
+    int error = name[0] == '\0' ? EAI_NONAME : getaddrinfo(name, NULL, &hints, &list);
 
-    if (error != 0) {
-        set_unresolved(facts, fact, error);
-        return;
-    }
-    for (const struct addrinfo *i = list; i != NULL && count < ADDRESSES_MAX; i = i->ai_next)
-        count += from_sockaddr(i->ai_addr, &addresses[count]);
-    freeaddrinfo(list);
-    conf_fact_set_addresses(facts, fact, addresses, count);
+    for (struct addrinfo *i = list; i != NULL && fact->address_count < CONF_FACT_ADDRESSES_MAX;
+         i = i->ai_next)
+        fact->address_count += from_sockaddr(i->ai_addr, &fact->addresses[fact->address_count]);
+    if (error == 0 && kind == CONF_FACT_HOST_NAME)
+        error = getnameinfo(list->ai_addr, list->ai_addrlen, fact->text, CONF_FACT_TEXT_SIZE, NULL, 0,
+                            NI_NAMEREQD);
+    fact->found = error == 0 && fact->address_count > 0;
+    fact->no_answer = error == EAI_AGAIN || error == EAI_SYSTEM; /* "no such name" is an answer */
+    if (fact->no_answer)
+        snprintf(fact->text, CONF_FACT_TEXT_SIZE, "%s",
+                 error == EAI_SYSTEM ? strerror(errno) : gai_strerror(error));
+    if (list != NULL)
+        freeaddrinfo(list);
 }
 
-static void find_host_name(struct conf_facts *facts, struct conf_fact *fact)
+static bool find_account(enum conf_fact_kind kind, const char *name, uint64_t *id)
 {
-    const struct addrinfo hints = {
-        .ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST};
-    struct addrinfo *list = NULL;
-    char name[NI_MAXHOST];
-    int error;
-
-    if (getaddrinfo(conf_fact_text(fact), NULL, &hints, &list) != 0) {
-        conf_fact_set_missing(facts, fact, 0, NULL);
-        return;
-    }
-    error = getnameinfo(list->ai_addr, list->ai_addrlen, name, sizeof(name), NULL, 0, NI_NAMEREQD);
-    if (error == 0)
-        conf_fact_set_text(facts, fact, name);
-    else
-        set_unresolved(facts, fact, error);
-    freeaddrinfo(list);
-}
-
-/* ---- accounts ---- */
-
-static void find_account(struct conf_facts *facts, struct conf_fact *fact)
-{
-    const char *name = conf_fact_text(fact);
-    uint64_t id;
+    const struct passwd *user = NULL;
+    const struct group *group = NULL;
 
     /* A number need not belong to an account; the highest one means "no user" to the kernel. */
-    if (option_parse_number(name, 0, UINT32_MAX - 1, &id)) {
-        conf_fact_set_number(facts, fact, id);
-    } else if (fact->kind == CONF_FACT_USER) {
-        const struct passwd *user = getpwnam(name);
-        if (user != NULL)
-            conf_fact_set_number(facts, fact, user->pw_uid);
-        else
-            conf_fact_set_missing(facts, fact, 0, NULL);
-    } else {
-        const struct group *group = getgrnam(name);
-        if (group != NULL)
-            conf_fact_set_number(facts, fact, group->gr_gid);
-        else
-            conf_fact_set_missing(facts, fact, 0, NULL);
-    }
+    if (option_parse_number(name, 0, UINT32_MAX - 1, id))
+        return true;
+    if (kind == CONF_FACT_USER && (user = getpwnam(name)) != NULL)
+        *id = user->pw_uid;
+    if (kind == CONF_FACT_GROUP && (group = getgrnam(name)) != NULL)
+        *id = group->gr_gid;
+    return user != NULL || group != NULL;
 }
 
-/* ---- files ---- */
-
-static void find_key_file(struct conf_facts *facts, struct conf_fact *fact)
+static void find_key_file(const char *path, struct conf_fact *fact)
 {
-    const char *path = conf_fact_text(fact);
     uint8_t key[CORE_KEY_SIZE_MAX];
     struct q_failure why;
     size_t size;
 
-    if (key_file_read(path, key, &size, &why) == Q_ERR_IO)
-        conf_fact_set_missing(facts, fact, errno, why.text);
-    else
-        conf_fact_set_number(facts, fact, size); /* whether it is enough is the configuration's question */
+    fact->found = key_file_read(path, key, &size, &why) != Q_ERR_IO;
+    fact->number = size; /* core/config decides whether that is enough */
+    if (!fact->found)
+        snprintf(fact->text, CONF_FACT_TEXT_SIZE, "%s", why.text);
     explicit_bzero(key, sizeof(key));
 }
 
-static void find_log_file(struct conf_facts *facts, struct conf_fact *fact)
+/* These two return 0 or an error number. */
+static int try_log_file(const char *path)
 {
-    int fd = open(conf_fact_text(fact), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
+    int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 
-    if (fd < 0) {
-        conf_fact_set_missing(facts, fact, errno, strerror(errno));
-        return;
-    }
-    close(fd);
-    conf_fact_set_number(facts, fact, 0);
+    return fd >= 0 && close(fd) == 0 ? 0 : errno;
 }
 
-static void find_directory(struct conf_facts *facts, struct conf_fact *fact)
+static int try_directory(const char *path)
 {
     struct stat st;
-    int error = 0;
 
-    if (stat(conf_fact_text(fact), &st) != 0)
-        error = errno;
-    else if (!S_ISDIR(st.st_mode))
-        error = ENOTDIR;
-    else if (access(conf_fact_text(fact), X_OK) != 0)
-        error = errno;
-    if (error != 0)
-        conf_fact_set_missing(facts, fact, error, strerror(error));
-    else
-        conf_fact_set_number(facts, fact, 0);
+    if (stat(path, &st) == 0 && !S_ISDIR(st.st_mode))
+        return ENOTDIR;
+    return access(path, X_OK) == 0 ? 0 : errno;
 }
 
-void host_facts_find(struct conf_facts *facts)
+void host_facts_look_up(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
 {
-    struct conf_fact *fact;
-
-    while ((fact = conf_facts_wanted(facts)) != NULL) {
-        switch (fact->kind) {
-        case CONF_FACT_ADDRESSES:
-            find_addresses(facts, fact);
-            break;
-        case CONF_FACT_HOST_NAME:
-            find_host_name(facts, fact);
-            break;
-        case CONF_FACT_USER:
-        case CONF_FACT_GROUP:
-            find_account(facts, fact);
-            break;
-        case CONF_FACT_KEY_FILE:
-            find_key_file(facts, fact);
-            break;
-        case CONF_FACT_LOG_FILE:
-            find_log_file(facts, fact);
-            break;
-        case CONF_FACT_DIRECTORY:
-            find_directory(facts, fact);
-            break;
-        }
+    switch (kind) {
+    case CONF_FACT_ADDRESSES:
+    case CONF_FACT_HOST_NAME:
+        find_host(kind, name, fact);
+        break;
+    case CONF_FACT_USER:
+    case CONF_FACT_GROUP:
+        fact->found = find_account(kind, name, &fact->number);
+        break;
+    case CONF_FACT_KEY_FILE:
+        find_key_file(name, fact);
+        break;
+    case CONF_FACT_LOG_FILE:
+    case CONF_FACT_DIRECTORY:
+        fact->error_number = kind == CONF_FACT_LOG_FILE ? try_log_file(name) : try_directory(name);
+        fact->found = fact->error_number == 0;
+        if (!fact->found)
+            snprintf(fact->text, CONF_FACT_TEXT_SIZE, "%s", strerror(fact->error_number));
+        break;
     }
 }

@@ -10,7 +10,7 @@
 
 /* The host's own name and addresses. Q_ERR_IO, Q_ERR_NO_MEMORY. */
 enum q_err host_facts_begin(struct conf_facts *facts);
-/* Finds out every fact that is asked for. */
-void host_facts_find(struct conf_facts *facts);
+/* For conf_facts_resolve; blocks on files and on the name service. */
+conf_lookup_fn host_facts_look_up;
 
 #endif

@@ -3,7 +3,7 @@
  * Facts outside the text on which a configuration's meaning depends: names to resolve, accounts, files, the
  * host's own addresses. Pure: nothing is looked up here. Reading a configuration asks for facts by kind and
  * text; those not known yet are recorded as wanted, reading ends with Q_ERR_AGAIN, the shell finds them out
- * (conf_facts_wanted, conf_fact_*), and the configuration is read again. One set serves one reading of the
+ * (conf_facts_resolve), and the configuration is read again. One set serves one reading of the
  * files: a reload starts with an empty one, so that names are resolved again.
  */
 #ifndef QUORATE_CORE_CONFIG_CONF_FACTS_H
@@ -31,24 +31,22 @@ enum conf_fact_kind {
     CONF_FACT_HOST_NAME = 'h', /* the name that a numeric address of this host resolves to */
     CONF_FACT_USER = 'u',      /* numeric id of a user given by name or number */
     CONF_FACT_GROUP = 'g',
-    CONF_FACT_KEY_FILE = 'k',  /* size in bytes, read up to CONF_KEY_SIZE_MAX */
+    CONF_FACT_KEY_FILE = 'k',  /* size in bytes, read up to CORE_KEY_SIZE_MAX */
     CONF_FACT_DIRECTORY = 'd', /* whether it can be entered */
     CONF_FACT_LOG_FILE = 'l'   /* whether it can be opened for writing */
 };
 
+#define CONF_FACT_ADDRESSES_MAX 64 /* of one name; more are left out */
+#define CONF_FACT_TEXT_SIZE 2048
+
 struct conf_fact {
-    struct name_node node;
-    enum conf_fact_kind kind;
-    bool known;
     bool found;
     bool no_answer;   /* not found because the name service did not answer */
     int error_number; /* why not found; 0: not known */
-    char *error_text; /* what the packaged daemon would say; NULL */
     uint64_t number;  /* id or size */
-    char *text_found; /* host name */
+    char *text;       /* found: the host name; otherwise the reason, as the packaged daemon words it; or "" */
     struct conf_address *addresses;
     size_t address_count;
-    char name[]; /* kind, then what was asked for */
 };
 
 struct conf_facts {
@@ -58,7 +56,7 @@ struct conf_facts {
     bool no_answer; /* to some question about a name */
     /* the directory that the service manager has created for the daemon; NULL: none; not owned */
     const char *state_dir;
-    char *node_name;            /* of uname */
+    char node_name[256];        /* of uname */
     struct conf_address *local; /* addresses of this host's interfaces, in the system's order */
     size_t local_count;
     const char *const *crypto_models; /* of the installed libknet, NULL-terminated; not owned */
@@ -67,8 +65,7 @@ struct conf_facts {
 
 void conf_facts_init(struct conf_facts *facts);
 void conf_facts_fini(struct conf_facts *facts);
-/* These two before anything is read. */
-enum q_err conf_facts_set_node_name(struct conf_facts *facts, const char *name);
+/* Call this, and set node_name, before anything is read. */
 enum q_err conf_facts_add_local(struct conf_facts *facts, const struct conf_address *address);
 
 /* ---- for the reading ---- */
@@ -78,18 +75,9 @@ const struct conf_fact *conf_facts_ask(struct conf_facts *facts, enum conf_fact_
 
 /* ---- for the shell ---- */
 
-/* One of the wanted facts; NULL: none is wanted. */
-struct conf_fact *conf_facts_wanted(const struct conf_facts *facts);
-/* What was asked for. */
-const char *conf_fact_text(const struct conf_fact *fact);
-/* The answers; each makes the fact known. text: may be NULL. */
-void conf_fact_set_missing(struct conf_facts *facts, struct conf_fact *fact, int error_number,
-                           const char *text);
-/* The name service did not answer: `text` is the resolver's reason. */
-void conf_fact_set_no_answer(struct conf_facts *facts, struct conf_fact *fact, const char *text);
-void conf_fact_set_number(struct conf_facts *facts, struct conf_fact *fact, uint64_t number);
-void conf_fact_set_text(struct conf_facts *facts, struct conf_fact *fact, const char *text);
-void conf_fact_set_addresses(struct conf_facts *facts, struct conf_fact *fact,
-                             const struct conf_address *addresses, size_t count);
+/* Looks `name` up. `fact` starts as not found, with room for the longest text and list of addresses. */
+typedef void conf_lookup_fn(enum conf_fact_kind kind, const char *name, struct conf_fact *fact);
+/* Makes all wanted facts known. Without memory it sets no_memory. */
+void conf_facts_resolve(struct conf_facts *facts, conf_lookup_fn *look_up);
 
 #endif

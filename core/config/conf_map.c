@@ -3,7 +3,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -74,7 +73,8 @@ void conf_map_fini(struct conf_map *map)
 
 struct conf_place conf_map_place(const struct conf_map *map, const char *key)
 {
-    const struct origin *origin = (const struct origin *)name_tree_find(&map->origins, key);
+    const struct origin *origin =
+        map == NULL || key == NULL ? NULL : (const struct origin *)name_tree_find(&map->origins, key);
 
     if (origin == NULL)
         return (struct conf_place){.key = key};
@@ -101,20 +101,10 @@ static bool note_origin(struct map_reading *r, const char *name, uint32_t line)
 
 /* ---- findings ---- */
 
-static void fail(struct map_reading *r, const char *key, const char *advice, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
-
-static void fail(struct map_reading *r, const char *key, const char *advice, const char *format, ...)
-{
-    char text[CONF_FINDING_TEXT_SIZE];
-    va_list arguments;
-
-    va_start(arguments, format);
-    vsnprintf(text, sizeof(text), format, arguments);
-    va_end(arguments);
-    conf_report_add(r->report, LOG_ERR, CONF_STAGE_PARSER, (struct conf_place){r->file, r->reader.line, key},
-                    advice, "%s", text);
-}
+/* An error in the current line. */
+#define fail(r, key, advice, ...)                                                                            \
+    conf_report_add((r)->report, LOG_ERR, CONF_STAGE_PARSER,                                                 \
+                    (struct conf_place){(r)->file, (r)->reader.line, key}, advice, __VA_ARGS__)
 
 /* ---- storing ---- */
 

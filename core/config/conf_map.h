@@ -37,7 +37,7 @@ void conf_map_fini(struct conf_map *map);
 enum q_err conf_map_read(struct conf_map *map, const char *file_name, const void *text, size_t size,
                          bool is_uidgid_file, struct conf_facts *facts, struct conf_report *report);
 
-/* Where a key was last set; no file if it did not come from one. */
+/* Where a key was last set; no file if it did not come from one, or if `map` or `key` is NULL. */
 struct conf_place conf_map_place(const struct conf_map *map, const char *key);
 
 #endif

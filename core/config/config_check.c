@@ -105,7 +105,7 @@ static void check_version(struct config_reading *r)
 {
     uint64_t version;
 
-    if (!config_number(r, "totem.version", CMAP_U32, &version) || version != 2)
+    if (!cmap_store_number(r->keys, "totem.version", CMAP_U32, &version) || version != 2)
         config_fail(r, CONF_STAGE_CHECK, "totem.version", "write \"version: 2\" in section totem",
                     "This totem parser can only parse version 2 configurations.");
 }

@@ -10,7 +10,7 @@
 
 struct config_reading {
     struct core_config *config;
-    const struct conf_map *map;
+    const struct conf_map *map;    /* NULL: live keys, which come from no file */
     const struct cmap_store *keys; /* the map's */
     struct conf_facts *facts;
     struct conf_report *report;
@@ -24,14 +24,13 @@ struct config_reading {
 const char *config_keep(struct config_reading *r, const char *text);
 /* The key's text, kept; NULL: not set. */
 const char *config_text(struct config_reading *r, const char *key);
-/* False, *number untouched: not set. */
-bool config_number(const struct config_reading *r, const char *key, enum cmap_type type, uint64_t *number);
 
 /* An error about a key, whose place is looked up in the map. key: NULL if it is not about a single key. */
-void config_fail(struct config_reading *r, enum conf_stage stage, const char *key, const char *advice,
-                 const char *format, ...) __attribute__((format(printf, 5, 6)));
-void config_warn(struct config_reading *r, const char *key, const char *advice, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+#define config_fail(r, stage, key, advice, ...)                                                              \
+    conf_report_add((r)->report, LOG_ERR, stage, conf_map_place((r)->map, key), advice, __VA_ARGS__)
+#define config_warn(r, key, advice, ...)                                                                     \
+    conf_report_add((r)->report, LOG_WARNING, CONF_STAGE_READ, conf_map_place((r)->map, key), advice,        \
+                    __VA_ARGS__)
 
 /*
  * The first address of a name that ip_version allows. NULL: none, or not known yet (the facts then want it;

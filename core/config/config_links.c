@@ -19,25 +19,24 @@ static uint64_t number_or(struct config_reading *r, size_t link, const char *key
     char name[CMAP_NAME_MAX + 1];
     uint64_t number;
 
-    return config_number(r, link_key(link, key, name), type, &number) ? number : otherwise;
+    return cmap_store_number(r->keys, link_key(link, key, name), type, &number) ? number : otherwise;
 }
 
 /* ---- this node's own addresses ---- */
 
-static void set_local(struct config_reading *r, size_t link, const char *key, const char *text)
+/* Sets *address and *kept_text if `text` (may be NULL) resolves. `what`: as for config_fail_address. */
+static void set_address(struct config_reading *r, const char *key, const char *what, const char *text,
+                        struct conf_address *address, const char **kept_text)
 {
-    const struct conf_address *address;
-    bool is_wanted;
+    bool is_wanted = true;
+    const struct conf_address *found = text != NULL ? config_resolve(r, text, &is_wanted) : NULL;
 
-    address = config_resolve(r, text, &is_wanted);
-    if (is_wanted)
-        return;
-    if (address == NULL) {
-        config_fail_address(r, key, "bindnet", text);
-        return;
+    if (found != NULL) {
+        *address = *found;
+        *kept_text = config_keep(r, text);
+    } else if (!is_wanted) {
+        config_fail_address(r, key, what, text);
     }
-    r->config->links[link].local = *address;
-    r->config->links[link].local_text = config_keep(r, text);
 }
 
 void config_read_local_addresses(struct config_reading *r)
@@ -48,10 +47,10 @@ void config_read_local_addresses(struct config_reading *r)
         return;
     node = &r->config->nodes[r->config->local_index];
     for (size_t link = 0; link < CORE_LINKS_MAX; link++) {
+        struct core_link *l = &r->config->links[link];
         char key[CMAP_NAME_MAX + 1];
         snprintf(key, sizeof(key), "nodelist.node.%u.ring%zu_addr", node->position, link);
-        if (node->address_texts[link] != NULL)
-            set_local(r, link, key, node->address_texts[link]);
+        set_address(r, key, "bindnet", node->address_texts[link], &l->local, &l->local_text);
     }
 }
 
@@ -106,39 +105,17 @@ static void warn_of_old_keys(struct config_reading *r)
     }
 }
 
-static void read_multicast(struct config_reading *r, size_t link)
-{
-    struct core_link *l = &r->config->links[link];
-    char name[CMAP_NAME_MAX + 1];
-    const char *text = cmap_store_text(r->keys, link_key(link, "mcastaddr", name));
-    const struct conf_address *address;
-    bool is_wanted;
-
-    if (text == NULL)
-        return;
-    address = config_resolve(r, text, &is_wanted);
-    if (is_wanted)
-        return;
-    if (address == NULL) {
-        config_fail_address(r, name, "mcast", text);
-        return;
-    }
-    l->multicast = *address;
-    l->multicast_text = config_keep(r, text);
-}
-
 static void read_section(struct config_reading *r, size_t link)
 {
     struct core_link *l = &r->config->links[link];
     char name[CMAP_NAME_MAX + 1];
     const char *text;
 
-    if (l->local.family == 0) {
-        text = cmap_store_text(r->keys, link_key(link, "bindnetaddr", name));
-        if (text != NULL)
-            set_local(r, link, name, text);
-    }
-    read_multicast(r, link);
+    text = cmap_store_text(r->keys, link_key(link, "bindnetaddr", name));
+    if (l->local.family == 0)
+        set_address(r, name, "bindnet", text, &l->local, &l->local_text);
+    text = cmap_store_text(r->keys, link_key(link, "mcastaddr", name));
+    set_address(r, name, "mcast", text, &l->multicast, &l->multicast_text);
     text = cmap_store_text(r->keys, link_key(link, "broadcast", name));
     l->is_broadcast = text != NULL && strcmp(text, "yes") == 0;
     text = cmap_store_text(r->keys, link_key(link, "knet_transport", name));
@@ -210,7 +187,6 @@ static void set_knet_defaults(struct config_reading *r, size_t link)
     l->knet_ping_precision = precision != 0 ? (uint32_t)precision : 2048;
     l->knet_ping_timeout_is_set = timeout_ms != 0;
     l->knet_ping_timeout_ms = timeout_ms != 0 ? (uint32_t)timeout_ms : token_ms / l->knet_pong_count;
-    l->knet_ping_interval_is_set = interval_ms != 0;
     l->knet_ping_interval_ms =
         interval_ms != 0 ? (uint32_t)interval_ms : (uint32_t)(token_ms / (2 * (uint64_t)l->knet_pong_count));
 }

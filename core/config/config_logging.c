@@ -91,8 +91,7 @@ static void read_log_file(struct config_reading *r, const char *prefix, struct c
     fact = conf_facts_ask(r->facts, CONF_FACT_LOG_FILE, path);
     if (fact != NULL && !fact->found)
         config_fail(r, CONF_STAGE_LOGGING, name, "name a file in a directory that exists",
-                    "Can't open logfile '%s' for reason: %s (%d).", path,
-                    fact->error_text == NULL ? "" : fact->error_text, fact->error_number);
+                    "Can't open logfile '%s' for reason: %s (%d).", path, fact->text, fact->error_number);
 }
 
 static void warn_of_old_key(struct config_reading *r, const char *prefix, const char *key, const char *now)
@@ -131,16 +130,13 @@ static void read_format(struct config_reading *r)
 {
     struct core_logging *logging = &r->config->logging;
     int timestamp = CORE_TIMESTAMP_HIRES;
-    int fileline = 0, function_name = 0, blackbox = 1;
+    int unused; /* these keys are checked, but have no effect */
 
-    read_word(r, "logging.", RULE("fileline", on_off, false, NULL), &fileline);
-    read_word(r, "logging.", RULE("function_name", on_off, false, NULL), &function_name);
+    read_word(r, "logging.", RULE("fileline", on_off, false, NULL), &unused);
+    read_word(r, "logging.", RULE("function_name", on_off, false, NULL), &unused);
     read_word(r, "logging.", RULE("timestamp", timestamps, false, NULL), &timestamp);
-    read_word(r, "logging.", RULE("blackbox", on_off, false, NULL), &blackbox);
+    read_word(r, "logging.", RULE("blackbox", on_off, false, NULL), &unused);
     logging->timestamp = (enum core_timestamp)timestamp;
-    logging->fileline = fileline;
-    logging->function_name = function_name;
-    logging->blackbox = blackbox;
 }
 
 /* Adds a target with the daemon's settings. NULL: no memory. */

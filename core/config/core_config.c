@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/config/core_config.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -61,40 +60,6 @@ const char *config_text(struct config_reading *r, const char *key)
     return config_keep(r, cmap_store_text(r->keys, key));
 }
 
-bool config_number(const struct config_reading *r, const char *key, enum cmap_type type, uint64_t *number)
-{
-    return cmap_store_number(r->keys, key, type, number);
-}
-
-static void add_finding(struct config_reading *r, int severity, enum conf_stage stage, const char *key,
-                        const char *advice, const char *format, va_list arguments)
-{
-    struct conf_place place = key == NULL ? (struct conf_place){.file = NULL} : conf_map_place(r->map, key);
-    char text[CONF_FINDING_TEXT_SIZE];
-
-    vsnprintf(text, sizeof(text), format, arguments);
-    conf_report_add(r->report, severity, stage, place, advice, "%s", text);
-}
-
-void config_fail(struct config_reading *r, enum conf_stage stage, const char *key, const char *advice,
-                 const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    add_finding(r, LOG_ERR, stage, key, advice, format, arguments);
-    va_end(arguments);
-}
-
-void config_warn(struct config_reading *r, const char *key, const char *advice, const char *format, ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    add_finding(r, LOG_WARNING, CONF_STAGE_READ, key, advice, format, arguments);
-    va_end(arguments);
-}
-
 const struct conf_address *config_resolve(struct config_reading *r, const char *text, bool *is_wanted)
 {
     const struct conf_fact *fact = conf_facts_ask(r->facts, CONF_FACT_ADDRESSES, text);
@@ -119,8 +84,7 @@ void config_fail_address(struct config_reading *r, const char *key, const char *
     bool no_answer = fact != NULL && fact->no_answer;
     char advice[256];
 
-    snprintf(advice, sizeof(advice), "the name service did not answer: %s",
-             no_answer && fact->error_text != NULL ? fact->error_text : "");
+    snprintf(advice, sizeof(advice), "the name service did not answer: %s", no_answer ? fact->text : "");
     r->report->transient_count += no_answer;
     config_fail(r, CONF_STAGE_READ, key,
                 no_answer ? advice
@@ -164,7 +128,7 @@ static void check_key_file(struct config_reading *r, const char *key)
         return;
     if (!fact->found)
         config_fail(r, CONF_STAGE_READ, key, "every node needs the same key file: corosync-keygen makes one",
-                    "%s", fact->error_text == NULL ? "Could not read the key file" : fact->error_text);
+                    "%s", fact->text);
     else if (fact->number < CORE_KEY_SIZE_MIN)
         config_fail(r, CONF_STAGE_READ, key, "a key must have 128 to 4096 bytes: corosync-keygen makes one",
                     "Could only read %u bits of minimum %u bits from %s.", (unsigned)fact->number * 8,
@@ -268,9 +232,9 @@ static void read_rest_of_totem(struct config_reading *r)
     uint64_t number;
 
     config->cluster_name = config_text(r, "totem.cluster_name");
-    config_number(r, "totem.config_version", CMAP_U64, &config->config_version);
+    cmap_store_number(r->keys, "totem.config_version", CMAP_U64, &config->config_version);
     config->totem.netmtu = config->transport == CORE_TRANSPORT_KNET ? TOTEM_NETMTU_KNET : TOTEM_NETMTU_UDP;
-    if (config_number(r, "totem.netmtu", CMAP_U32, &number) && number != 0)
+    if (cmap_store_number(r->keys, "totem.netmtu", CMAP_U32, &number) && number != 0)
         config->totem.netmtu = (uint32_t)number;
     config->token_node_count = count_for_token(config);
     totem_config_read(&config->totem, r->keys, config->token_node_count);
@@ -307,8 +271,7 @@ static void check_state_dir(struct config_reading *r)
 
     if (fact != NULL && !fact->found)
         config_fail(r, CONF_STAGE_STATE, "system.state_dir", "make the directory, or name one that exists",
-                    "Cannot chdir to state directory %s. %s", r->config->system.state_dir,
-                    fact->error_text == NULL ? "" : fact->error_text);
+                    "Cannot chdir to state directory %s. %s", r->config->system.state_dir, fact->text);
 }
 
 /* ---- all of it ---- */
@@ -358,18 +321,14 @@ enum q_err core_config_read(struct core_config *config, const struct conf_map *m
 enum q_err core_config_read_logging(struct core_config *config, const struct cmap_store *keys,
                                     struct conf_report *report)
 {
-    struct conf_map nowhere; /* live keys do not come from a file */
     struct conf_facts facts;
-    struct config_reading r = {
-        .config = config, .map = &nowhere, .keys = keys, .facts = &facts, .report = report};
+    struct config_reading r = {.config = config, .keys = keys, .facts = &facts, .report = report};
     bool no_memory;
 
-    conf_map_init(&nowhere);
     conf_facts_init(&facts);
     config_read_logging(&r);
     no_memory = r.no_memory || facts.no_memory || report->no_memory;
     conf_facts_fini(&facts);
-    conf_map_fini(&nowhere);
     if (no_memory)
         return Q_ERR_NO_MEMORY;
     return report->error_count == 0 ? Q_OK : Q_ERR_INVALID;

@@ -53,7 +53,7 @@ struct core_link {
     bool is_sctp;
     uint8_t knet_priority;
     uint32_t knet_ping_interval_ms, knet_ping_timeout_ms, knet_ping_precision, knet_pong_count;
-    bool knet_ping_interval_is_set, knet_ping_timeout_is_set;
+    bool knet_ping_timeout_is_set;
 };
 
 enum core_debug { CORE_DEBUG_OFF, CORE_DEBUG_ON, CORE_DEBUG_TRACE };
@@ -74,7 +74,6 @@ struct core_logging {
     struct core_log_target *targets; /* [0]: the daemon */
     size_t target_count;
     enum core_timestamp timestamp;
-    bool fileline, function_name, blackbox;
 };
 
 enum core_cgroup { CORE_CGROUP_YES, CORE_CGROUP_NO, CORE_CGROUP_AUTO };

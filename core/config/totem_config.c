@@ -113,11 +113,6 @@ struct checking {
     struct conf_report *report;
 };
 
-static struct conf_place place_of(const struct checking *c, const char *key)
-{
-    return c->map == NULL ? (struct conf_place){.key = key} : conf_map_place(c->map, key);
-}
-
 static void check_minimum(const struct checking *c, const char *what, const char *key, uint32_t value_ms,
                           uint32_t minimum_ms)
 {
@@ -126,7 +121,7 @@ static void check_minimum(const struct checking *c, const char *what, const char
     if (value_ms >= minimum_ms)
         return;
     snprintf(advice, sizeof(advice), "set it to %u or more, or leave it out", minimum_ms);
-    conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, place_of(c, key), advice,
+    conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(c->map, key), advice,
                     "The %s parameter (%d ms) may not be less than (%u ms).", what, (int)value_ms,
                     minimum_ms);
 }
@@ -139,7 +134,7 @@ static void check_retransmit(const struct checking *c, const struct totem_settin
         check_minimum(c, "token retransmit timeout", "totem.token_retransmit", s->token_retransmit_ms,
                       TIMEOUT_MS_MIN);
     else if (s->token_ms >= TIMEOUT_MS_MIN && s->token_retransmit_ms < TIMEOUT_MS_MIN)
-        conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, place_of(c, "totem.token"),
+        conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(c->map, "totem.token"),
                         "token / (token_retransmits_before_loss_const + 0.2) must be 30 ms or more: "
                         "raise the first or lower the second",
                         "Not appropriate token or token_retransmits_before_loss_const value set");
@@ -153,7 +148,7 @@ static void check_consensus(const struct checking *c, const struct totem_setting
         return;
     check_minimum(c, "consensus timeout", "totem.consensus", s->consensus_ms, TIMEOUT_MS_MIN);
     if (s->consensus_ms >= TIMEOUT_MS_MIN && s->join_ms >= TIMEOUT_MS_MIN && s->consensus_ms < s->join_ms)
-        conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, place_of(c, "totem.consensus"),
+        conf_report_add(c->report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(c->map, "totem.consensus"),
                         "consensus (1.2 times token if it is not set) must not be less than join",
                         "The consensus timeout parameter (%d ms) may not be less than join timeout (%d ms).",
                         (int)s->consensus_ms, (int)s->join_ms);
@@ -168,7 +163,7 @@ void totem_config_check(const struct totem_settings *s, const struct cmap_store 
                   TIMEOUT_MS_MIN);
     check_minimum(&c, "token timeout", "totem.token", s->token_ms, TIMEOUT_MS_MIN);
     if (s->token_warning_percent > 100)
-        conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, place_of(&c, "totem.token_warning"),
+        conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(map, "totem.token_warning"),
                         "it is a percentage of the token timeout",
                         "The token warning parameter (%d%%) must be between 0 (disabled) and 100.",
                         (int)s->token_warning_percent);

@@ -45,7 +45,7 @@ static inline void config_host_begin_at(struct conf_facts *facts, const char *ow
     conf_facts_init(facts);
     facts->crypto_models = config_host_crypto;
     facts->compression_models = config_host_compression;
-    conf_facts_set_node_name(facts, "n1");
+    strcpy(facts->node_name, "n1");
     for (size_t i = 0; i < sizeof(locals) / sizeof(locals[0]); i++) {
         struct conf_address address;
         config_host_address(locals[i], &address);
@@ -58,46 +58,36 @@ static inline void config_host_begin(struct conf_facts *facts)
     config_host_begin_at(facts, NULL);
 }
 
-static inline void config_host_answer(struct conf_facts *facts, struct conf_fact *fact)
+static inline void config_host_answer(enum conf_fact_kind kind, const char *text, struct conf_fact *fact)
 {
-    const char *text = conf_fact_text(fact);
     size_t digits = strlen(text);
-    struct conf_address address;
 
-    switch (fact->kind) {
+    while (digits > 0 && text[digits - 1] >= '0' && text[digits - 1] <= '9')
+        digits--;
+    fact->number = strtoul(text + digits, NULL, 10);
+    switch (kind) {
     case CONF_FACT_ADDRESSES:
-        if (strncmp(text, "silent", 6) == 0) {
-            conf_fact_set_no_answer(facts, fact, "Temporary failure");
-            return;
-        }
-        conf_fact_set_addresses(facts, fact, &address, config_host_address(text, &address));
+        fact->no_answer = strncmp(text, "silent", 6) == 0;
+        if (fact->no_answer)
+            strcpy(fact->text, "Temporary failure");
+        fact->found = config_host_address(text, fact->addresses);
+        fact->address_count = fact->found;
         return;
     case CONF_FACT_USER:
     case CONF_FACT_GROUP:
-        if (strcmp(text, "root") == 0)
-            conf_fact_set_number(facts, fact, 0);
-        else if (text[0] != '\0' && strlen(text) < 4 && strspn(text, "0123456789") == strlen(text))
-            conf_fact_set_number(facts, fact, strtoul(text, NULL, 10));
-        else
-            conf_fact_set_missing(facts, fact, 0, NULL);
+        fact->found = strcmp(text, "root") == 0 || (text[0] != '\0' && strlen(text) < 4 && digits == 0);
         return;
     case CONF_FACT_HOST_NAME:
-        conf_fact_set_missing(facts, fact, 0, NULL);
         return;
     case CONF_FACT_KEY_FILE:
-        while (digits > 0 && text[digits - 1] >= '0' && text[digits - 1] <= '9')
-            digits--;
-        if (strncmp(text, "/missing", 8) == 0)
-            conf_fact_set_missing(facts, fact, 2, "Could not open it");
-        else
-            conf_fact_set_number(facts, fact, strtoul(text + digits, NULL, 10));
-        return;
     case CONF_FACT_LOG_FILE:
     case CONF_FACT_DIRECTORY:
-        if (strncmp(text, "/missing", 8) == 0)
-            conf_fact_set_missing(facts, fact, 2, "No such file or directory");
-        else
-            conf_fact_set_number(facts, fact, 0);
+        fact->found = strncmp(text, "/missing", 8) != 0;
+        if (!fact->found) {
+            fact->error_number = 2;
+            strcpy(fact->text,
+                   kind == CONF_FACT_KEY_FILE ? "Could not open it" : "No such file or directory");
+        }
         return;
     }
 }
@@ -134,7 +124,6 @@ static inline enum q_err config_host_load_at(struct config_host_loaded *loaded, 
     config_host_loaded_init(loaded);
     loaded->rounds = 0;
     for (;;) {
-        struct conf_fact *fact;
         err = conf_map_read(&loaded->map, "/etc/conf", text, size, false, &facts, &loaded->report);
         if (err == Q_OK && live != NULL)
             err = config_reload_keep_fixed(&loaded->map, live, &loaded->report);
@@ -142,8 +131,7 @@ static inline enum q_err config_host_load_at(struct config_host_loaded *loaded, 
             err = core_config_read(&loaded->config, &loaded->map, &facts, &loaded->report);
         if (err != Q_ERR_AGAIN)
             break;
-        while ((fact = conf_facts_wanted(&facts)) != NULL)
-            config_host_answer(&facts, fact);
+        conf_facts_resolve(&facts, config_host_answer);
         loaded->rounds++;
         config_host_loaded_fini(loaded);
         config_host_loaded_init(loaded);
