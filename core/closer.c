@@ -39,7 +39,7 @@ bool closer_start(void)
 
     if (sigaction(SIGURG, &action, NULL) != 0 || pipe2(queue, O_CLOEXEC) != 0)
         return false;
-    sigfillset(&blocked); /* other signals are the loop's */
+    sigfillset(&blocked); /* the main thread handles the other signals */
     sigdelset(&blocked, SIGURG);
     pthread_attr_init(&attributes);
     (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);

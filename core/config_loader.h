@@ -3,7 +3,7 @@
  * Reads the daemon's configuration: the file, uidgid.d beside it, and every fact about the host that its
  * meaning depends on (core/config decides which). Shell: blocks on files and on the resolver, as the packaged
  * daemon does, so it is only used at start, for -t and for reloads. The result is embedded and must always be
- * ended.
+ * released.
  */
 #ifndef QUORATE_CORE_CONFIG_LOADER_H
 #define QUORATE_CORE_CONFIG_LOADER_H

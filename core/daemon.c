@@ -111,7 +111,7 @@ static enum q_err load_when_names_resolve(const struct core_settings *settings, 
          err == Q_ERR_INVALID && loaded->report.transient_count == loaded->report.error_count; attempt++) {
         if (attempt % ATTEMPTS_PER_LINE == 0) {
             node_log_findings(&loaded->report);
-            log_line(LOG_WARNING, "Waiting for the name service: starting continues when it answers");
+            log_line(LOG_WARNING, "Waiting for the name service: startup continues when it answers");
         }
         notify_extend(NAMES_TIMEOUT_S);
         poll(NULL, 0, ATTEMPT_INTERVAL_MS);

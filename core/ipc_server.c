@@ -43,7 +43,7 @@ struct ipc_connection {
     qb_ipcs_connection_t *qb;
     uid_t uid;
     uint32_t pid;
-    int fd;                         /* that the loop watches */
+    int fd;                         /* watched by the loop */
     bool is_closing;                /* to be disconnected from the loop */
     bool is_stuck;                  /* it has not read anything for a while */
     uint64_t taken_ms;              /* when it last read something, or began to fall behind */
@@ -433,7 +433,7 @@ static void refuse(struct ipc_connection *connection)
     ipc_server_send(the_server, connection->id, IPC_ANSWER, answer, sizeof(answer), NULL, 0);
 }
 
-/* libqb believes the size that the client has written; the shared memory bounds what it can be. */
+/* libqb trusts the size that the client has written; the shared memory bounds what it can be. */
 static int32_t on_request(qb_ipcs_connection_t *qb, void *data, size_t size)
 {
     struct ipc_server *server = the_server;

@@ -49,7 +49,7 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ip
 /* Disconnects the remaining clients, in the packaged order of services; the handler is not called. */
 void ipc_server_free(struct ipc_server *server);
 
-/* Opens the listening point of a service. Q_ERR_IO: `why` is a sentence. */
+/* Opens the listening socket of a service. Q_ERR_IO: `why` is a sentence. */
 enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service, struct q_failure *why);
 
 enum ipc_message { IPC_ANSWER, IPC_EVENT };

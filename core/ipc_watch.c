@@ -32,7 +32,7 @@
 struct ipc_watch {
     bool used, paused;
     bool is_listener;
-    bool is_new; /* accepted, and libqb has not heard its request yet */
+    bool is_new; /* accepted, and libqb has not read its request yet */
     uid_t uid;
     uint64_t stranger; /* increases with each connection; 0: not a connection, or it is being closed */
     int32_t events;
@@ -172,7 +172,7 @@ static bool may_stay(int fd, const struct ucred *peer)
 }
 
 /*
- * A client's first message says how large its buffers shall be, and libqb takes memory for that before it
+ * A client's first message says how large its buffers should be, and libqb allocates them before it
  * asks whether the client may connect at all: 24 bytes, with the size at 16. libqb's clients send it in one
  * piece, and without descriptors, which libqb would close by reading it.
  */
@@ -233,7 +233,7 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
         return 0;
     }
     if (watch->is_new && (revents & POLLIN) != 0 && is_bad_request(fd, watch->uid))
-        revents = POLLHUP; /* for libqb it has hung up */
+        revents = POLLHUP; /* libqb treats it as disconnected */
     state.spent = 0;
     state.accepting = watch->is_listener;
     result = watch->dispatch(fd, revents, watch->data);
@@ -259,7 +259,7 @@ static int32_t on_add(enum qb_loop_priority priority, int32_t fd, int32_t events
         keep(fd);
         return -EMFILE; /* libqb closes it */
     }
-    if (state.kept >= 0) { /* libqb has admitted the client, and watches its socket anew */
+    if (state.kept >= 0) { /* libqb has admitted the client, and watches its socket again */
         close(state.kept);
         state.kept = -1;
     }

@@ -78,7 +78,7 @@ static enum q_err open_timers(struct node *node, struct q_failure *why)
     node->exit_status = NODE_EXIT_FATAL;
     if (err == Q_OK)
         err = loop_timer_open(&node->token_delay, node->loop, QB_LOOP_HIGH, on_delay_ended, node);
-    return err == Q_OK ? Q_OK : q_fail(why, err, "Cannot make a timer: %s", strerror(errno));
+    return err == Q_OK ? Q_OK : q_fail(why, err, "Cannot create a timer: %s", strerror(errno));
 }
 
 void node_log_findings(const struct conf_report *report)
@@ -107,7 +107,7 @@ static enum q_err apply_config(struct node *node, const struct core_config *next
     *crypto_differs = transport_crypto_differs(node->transport, next);
     err = transport_reconfigure(node->transport, next, why);
     if (err != Q_OK && logging_configure(&node->config->config.logging, &undo_why) != Q_OK)
-        log_line(LOG_ERR, "Logging cannot continue as before: %s", undo_why.text);
+        log_line(LOG_ERR, "The previous logging settings cannot be restored: %s", undo_why.text);
     return err;
 }
 
@@ -232,7 +232,7 @@ static void carry_out_ring(struct node *node, const struct totem_action *action)
         break;
     case TOTEM_ACT_DELIVER:
     case TOTEM_ACT_CHANGE:
-        break; /* the stack's */
+        break; /* the stack has handled it */
     }
 }
 
@@ -310,7 +310,7 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
         notify_ready();
         break;
     case OUTBOX_LEAVE:
-        break; /* the stack's */
+        break; /* the stack has handled it */
     }
 }
 
@@ -342,7 +342,7 @@ static void carry_out_service(struct node *node, const struct outbox_item *item)
         break;
     case OUTBOX_MULTICAST:
     case OUTBOX_SYNC_DONE:
-        break; /* the stack's */
+        break; /* the stack has handled it */
     }
 }
 

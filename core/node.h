@@ -43,7 +43,7 @@ struct node {
     struct stack_actions actions;
     uint64_t random;
     bool stepping;
-    bool is_left; /* goodbye has been said: the loop ends */
+    bool is_left; /* the node has left the ring: the loop ends */
     uint32_t reloads_due;
     bool reloading;
     struct loop_timer timer; /* never set for later than the stack's deadline */
@@ -53,8 +53,8 @@ struct node {
 };
 
 /*
- * Opens state, transport, stack and clients' listening points; takes ownership of `config`, even on failure.
- * node_stop is needed in any case. On failure `why` is a sentence and node->exit_status the program's.
+ * Opens state, transport, stack and clients' listening sockets; takes ownership of `config`, even on failure.
+ * node_stop is needed in any case. On failure `why` has the reason and node->exit_status the exit status.
  */
 enum q_err node_start(struct node *node, qb_loop_t *loop, struct config_loaded *config,
                       const char *config_file, struct q_failure *why);
@@ -62,7 +62,7 @@ enum q_err node_start(struct node *node, qb_loop_t *loop, struct config_loaded *
 void node_run(struct node *node);
 void node_stop(struct node *node);
 
-/* Leave in order. */
+/* Starts a clean shutdown. */
 void node_shut_down(struct node *node);
 
 /* The plug-ins that a configuration may name. */

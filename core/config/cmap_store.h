@@ -5,7 +5,7 @@
  * it are such maps too.
  *
  * Iterators and trackers belong to a struct cmap_client: one per connection, and one for each part of the
- * core that follows keys. It is embedded in its owner and must be ended with cmap_client_fini before the
+ * core that follows keys. It is embedded in its owner and must be released with cmap_client_fini before the
  * store. Handle numbers are never reused: those of a finished iterator or tracker, and those of another
  * client, are bad handles.
  *
@@ -60,7 +60,7 @@ struct cmap_changes {
 struct cmap_handle; /* an iterator or a tracker */
 
 struct cmap_client {
-    uint64_t id;                  /* the owner's, found again in notices */
+    uint64_t id;                  /* chosen by the owner; appears in notices */
     struct cmap_handle **handles; /* ascending by number */
     size_t handle_count, handle_capacity;
 };
@@ -137,7 +137,7 @@ void cmap_write(struct cmap_writer *writer, struct cmap_value value, const char 
 /* ---- for clients ---- */
 
 void cmap_client_init(struct cmap_client *client, uint64_t id);
-/* Ends its iterators and trackers. */
+/* Removes its iterators and trackers. */
 void cmap_client_fini(struct cmap_store *store, struct cmap_client *client);
 
 /*
@@ -146,7 +146,7 @@ void cmap_client_fini(struct cmap_store *store, struct cmap_client *client);
  * set other keys.
  */
 bool cmap_is_for_root(const char *name);
-/* Then guests (service.h) add nothing more: the rest is for the daemon and for root. */
+/* If so, guests (service.h) may add nothing more: the rest is for the daemon and for root. */
 bool cmap_store_is_half_full(const struct cmap_store *store);
 /* ACCESS for read-only keys (section 5.8), else as above. */
 bool cmap_store_is_read_only(const struct cmap_store *store, const char *name);

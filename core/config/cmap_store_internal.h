@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the files of the key/value map share: cmap_store.c (values), cmap_handles.c (clients, iterators,
- * trackers) and cmap_changes.c (notifications). Nobody else includes it.
+ * trackers) and cmap_changes.c (notifications). No other file includes it.
  */
 #ifndef QUORATE_CORE_CONFIG_CMAP_STORE_INTERNAL_H
 #define QUORATE_CORE_CONFIG_CMAP_STORE_INTERNAL_H

@@ -124,7 +124,7 @@ static void store_value(struct map_reading *r, const char *name, struct cmap_val
     why = error == CS_ERROR_NAME_TOO_LONG  ? "CS_ERR_NAME_TOO_LONG"
           : error == CS_ERROR_NO_RESOURCES ? "CS_ERR_NO_RESOURCES"
                                            : "CS_ERR_INVALID_PARAM";
-    fail(r, NULL, "a key's whole name has 3 to 255 characters out of A-Z a-z 0-9 . _ - / :",
+    fail(r, NULL, "a key's full name must have 3 to 255 characters from A-Z a-z 0-9 . _ - / :",
          "Can't store key \"%s\" into icmap, returned error is %s", name, why);
 }
 
@@ -182,7 +182,7 @@ static const char *held_value(const struct map_reading *r, const char *key)
     return NULL;
 }
 
-/* Stores what is held as PREFIX.key; of a repeated key the last. */
+/* Stores the held keys as PREFIX.key; if a key is repeated, the last value counts. */
 static void store_held_text(struct map_reading *r, const char *prefix, bool skip_name)
 {
     for (const struct held *held = r->held; held != NULL; held = held->next) {
@@ -287,11 +287,12 @@ static bool check_value(struct map_reading *r, enum conf_section section, const 
                         const char *name)
 {
     enum cmap_type type = conf_value_type(section, key);
-    char text[256];
+    struct q_failure why;
+    char text[64];
     uint64_t number;
 
-    if (conf_word_is_wrong(section, key, value, r->facts, text, sizeof(text))) {
-        fail(r, name, NULL, "%s", text);
+    if (conf_word_is_wrong(section, key, value, r->facts, &why)) {
+        fail(r, name, NULL, "%s", why.text);
         return false;
     }
     if (type == CMAP_TEXT || conf_parse_integer(value, type, &number))

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The keys that configuration files make (docs/spec/corosync-conf.md section 3), and where each was set, so
+ * The keys that configuration files define (docs/spec/corosync-conf.md section 3), and where each was set, so
  * that later errors about a value can still name file and line. Pure. One map per reading of the files: the
  * main file first, then those of uidgid.d in the order of their names. At start its keys become the daemon's
  * own; at a reload they are compared with those.

@@ -27,7 +27,7 @@ enum conf_stage {
     CONF_STAGE_SERVICE  /* as it is, 20: votequorum refuses to start; not looked at by -t */
 };
 
-/* Where something stands. */
+/* A position in the configuration. */
 struct conf_place {
     const char *file; /* NULL: nowhere in particular */
     uint32_t line;    /* 0: not in one line */

@@ -228,7 +228,7 @@ static void list_words(const char *const *words, char *text, size_t size)
 }
 
 bool conf_word_is_wrong(enum conf_section section, const char *key, const char *value,
-                        const struct conf_facts *facts, char *text, size_t size)
+                        const struct conf_facts *facts, struct q_failure *why)
 {
     const struct {
         enum conf_section section;
@@ -255,9 +255,9 @@ bool conf_word_is_wrong(enum conf_section section, const char *key, const char *
             continue;
         if (is_one_of(value, rules[i].words))
             return false;
-        snprintf(text, size, "%s", rules[i].sentence);
+        (void)q_fail(why, Q_ERR_INVALID, "%s", rules[i].sentence);
         if (rules[i].is_list)
-            list_words(rules[i].words, text, size);
+            list_words(rules[i].words, why->text, sizeof(why->text));
         return true;
     }
     return false;

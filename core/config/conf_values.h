@@ -33,7 +33,7 @@ enum conf_section {
 
 /* The kind of a section with that name inside another one. */
 enum conf_section conf_section_inside(enum conf_section outer, const char *name);
-/* Whether sections may stand in it. */
+/* Whether it may contain sections. */
 bool conf_section_may_nest(enum conf_section section);
 
 /* CMAP_TEXT, or the integer type of a key. */
@@ -50,6 +50,6 @@ void conf_integer_range(enum cmap_type type, char *text, size_t size);
 
 /* Writes the packaged daemon's sentence if the value is not one of the words allowed for the key. */
 bool conf_word_is_wrong(enum conf_section section, const char *key, const char *value,
-                        const struct conf_facts *facts, char *text, size_t size);
+                        const struct conf_facts *facts, struct q_failure *why);
 
 #endif

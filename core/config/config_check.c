@@ -21,7 +21,7 @@ static void fail_about_link(struct config_reading *r, size_t link, const char *k
 }
 
 /*
- * libknet accepts shorter timeouts, but then takes healthy links for dead, because its own thread does not
+ * libknet accepts shorter timeouts, but then declares healthy links dead, because its own thread does not
  * run that often.
  */
 static void check_ping_timeout(struct config_reading *r, size_t link)
@@ -50,7 +50,7 @@ static bool check_interfaces_exist(struct config_reading *r)
         r->report->transient_count += r->facts->no_answer;
         config_fail(
             r, CONF_STAGE_CHECK, NULL,
-            "name or ring0_addr of one node of the nodelist must be this host's name or an address of it",
+            "name or ring0_addr of one node of the nodelist must be this host's name or one of its addresses",
             "No valid name found for local host");
     } else if (r->link_is_too_high)
         config_fail(r, CONF_STAGE_CHECK, NULL, "links have the numbers 0 to 7",
@@ -75,10 +75,10 @@ static void check_udp_link(struct config_reading *r, size_t link)
         fail_about_link(r, link, "mcastport", "this node needs an address on the link",
                         "No multicast port specified");
     else if (!l->is_broadcast && l->multicast.family != l->local.family)
-        fail_about_link(r, link, "mcastaddr", "the group and this node's address must be of one family",
+        fail_about_link(r, link, "mcastaddr", "the group and this node's address must have the same family",
                         "Multicast address family does not match bind address family");
     else if (!l->is_broadcast && !is_multicast(&l->multicast))
-        fail_about_link(r, link, "mcastaddr", "use an address of 239.0.0.0/8 or ff00::/8",
+        fail_about_link(r, link, "mcastaddr", "use an address in 239.0.0.0/8 or ff00::/8",
                         "mcastaddr is not a correct multicast address");
 }
 
@@ -89,8 +89,7 @@ static void check_link(struct config_reading *r, size_t link)
     if (r->config->transport == CORE_TRANSPORT_UDP)
         check_udp_link(r, link);
     else if (l->port == 0)
-        fail_about_link(r, link, "mcastport",
-                        "the node of this host has no address on a link that others are on",
+        fail_about_link(r, link, "mcastport", "this node has no address on a link that other nodes use",
                         "No multicast port specified");
     if (l->ttl != 1 && r->config->transport != CORE_TRANSPORT_UDP)
         fail_about_link(r, link, "ttl", "leave it out", "Can only set ttl on multicast transport types");
@@ -131,7 +130,7 @@ static void check_names(struct config_reading *r)
         if (r->config->nodes[i].name != NULL)
             continue;
         snprintf(key, sizeof(key), "nodelist.node.%u.name", r->config->nodes[i].position);
-        config_fail(r, CONF_STAGE_CHECK, key, "give every node its host's name as name",
+        config_fail(r, CONF_STAGE_CHECK, key, "set name to the host name in every node section",
                     "for a multi-link configuration, all nodes must have a 'name' attribute");
         return;
     }
@@ -179,7 +178,7 @@ static void check_duplicate_ids(struct config_reading *r)
             if (nodes[i].id == 0 || nodes[i].id != nodes[j].id)
                 continue;
             snprintf(key, sizeof(key), "nodelist.node.%u.nodeid", nodes[j].position);
-            config_fail(r, CONF_STAGE_READ, key, "give every node a nodeid of its own",
+            config_fail(r, CONF_STAGE_READ, key, "give every node a unique nodeid",
                         "Nodeid %u appears twice in corosync.conf", nodes[i].id);
             return;
         }

@@ -54,7 +54,7 @@ static void read_word(struct config_reading *r, const char *prefix, const struct
             *number = rule->words[i].number;
             return;
         }
-        snprintf(allowed + length, sizeof(allowed) - length, "%s%s", i == 0 ? "allowed are " : ", ",
+        snprintf(allowed + length, sizeof(allowed) - length, "%s%s", i == 0 ? "use one of: " : ", ",
                  rule->words[i].text);
     }
     if (rule->sentence != NULL)

@@ -104,7 +104,7 @@ void config_read_nodes(struct config_reading *r)
         read_node_key(r, node, name, key);
     }
     if (r->config->node_count > CORE_NODES_MAX)
-        config_fail(r, CONF_STAGE_READ, NULL, "a ring message has room for no more",
+        config_fail(r, CONF_STAGE_READ, NULL, "the protocol does not allow more",
                     "The nodelist has more than %d nodes", CORE_NODES_MAX);
 }
 
@@ -238,7 +238,7 @@ static void read_local_id(struct config_reading *r)
         return;
     if (r->config->transport == CORE_TRANSPORT_KNET) {
         config_fail(r, CONF_STAGE_READ, node_key(node, "nodeid", name),
-                    "give every node a nodeid of its own, 1 to 65535",
+                    "give every node a unique nodeid, 1 to 65535",
                     "Knet requires an explicit nodeid for the local node");
         return;
     }
@@ -246,7 +246,7 @@ static void read_local_id(struct config_reading *r)
         if (r->config->links[link].local.family != 0)
             address = &r->config->links[link].local;
     if (address != NULL && !generate_id(r, node, address))
-        config_fail(r, CONF_STAGE_READ, node_key(node, "nodeid", name), "give every node a nodeid of its own",
+        config_fail(r, CONF_STAGE_READ, node_key(node, "nodeid", name), "give every node a unique nodeid",
                     "An IPV6 network requires that a node ID be specified");
 }
 
@@ -266,7 +266,7 @@ void config_read_node_ids(struct config_reading *r)
 
 static bool check_knet_id(struct config_reading *r, const struct core_node *node, const char *address)
 {
-    const char *advice = "give every node a nodeid of its own, 1 to 65535";
+    const char *advice = "give every node a unique nodeid, 1 to 65535";
     char name[CMAP_NAME_MAX + 1];
 
     node_key(node, "nodeid", name);
@@ -293,7 +293,7 @@ static void read_member(struct config_reading *r, struct core_node *node, size_t
     if (is_wanted)
         return;
     if (node->id == 0 && !generate_id(r, node, address)) {
-        config_fail(r, CONF_STAGE_READ, node_key(node, "nodeid", name), "give every node a nodeid of its own",
+        config_fail(r, CONF_STAGE_READ, node_key(node, "nodeid", name), "give every node a unique nodeid",
                     "An IPV6 network requires that a node ID be specified for address '%s'.", text);
         return;
     }

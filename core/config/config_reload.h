@@ -5,10 +5,10 @@
  * reload is
  *
  *     conf_map_read               the files
- *     config_reload_keep_fixed    takes back what must stay
+ *     config_reload_keep_fixed    reverts the keys that cannot change
  *     core_config_read            as at the start
  *     config_reload_check         refuses what cannot change
- *     ... log and transport take it over, or the shell sets them back ...
+ *     ... log and transport apply it, or the shell rolls them back ...
  *     config_reload_begin
  *     config_reload_apply         the keys
  *     config_reload_end(..., CS_ERROR_OK, NULL)

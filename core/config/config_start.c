@@ -92,7 +92,7 @@ void config_start_check(const struct core_config *config, const struct conf_map 
     check_priority(config, map, report);
     if (provider != NULL && strcmp(provider, "corosync_votequorum") != 0)
         conf_report_add(report, LOG_ERR, CONF_STAGE_SERVICE, conf_map_place(map, "quorum.provider"),
-                        "use corosync_votequorum, the only one there is", "Invalid quorum provider");
+                        "use corosync_votequorum, the only provider", "Invalid quorum provider");
     else if (provider != NULL)
         check_votequorum(config, map, report);
 }

@@ -22,8 +22,8 @@ void config_start_check(const struct core_config *config, const struct conf_map 
 bool config_priority_number(const char *priority, int32_t *number);
 
 /*
- * votequorum's settings by the keys, those of the files or the live ones, and the nodes of the configuration.
- * The keys still own the texts. The caller adds the votes kept on disk.
+ * Builds votequorum's configuration from the keys (of the files, or the live ones) and the nodes of the
+ * configuration. The keys still own the texts. The caller adds the votes kept on disk.
  */
 void config_votequorum(const struct core_config *config, const struct cmap_store *keys,
                        struct votequorum_config *votequorum,

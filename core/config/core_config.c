@@ -127,10 +127,10 @@ static void check_key_file(struct config_reading *r, const char *key)
     if (fact == NULL)
         return;
     if (!fact->found)
-        config_fail(r, CONF_STAGE_READ, key, "every node needs the same key file: corosync-keygen makes one",
-                    "%s", fact->text);
+        config_fail(r, CONF_STAGE_READ, key,
+                    "every node needs the same key file: corosync-keygen creates one", "%s", fact->text);
     else if (fact->number < CORE_KEY_SIZE_MIN)
-        config_fail(r, CONF_STAGE_READ, key, "a key must have 128 to 4096 bytes: corosync-keygen makes one",
+        config_fail(r, CONF_STAGE_READ, key, "a key must have 128 to 4096 bytes: corosync-keygen creates one",
                     "Could only read %u bits of minimum %u bits from %s.", (unsigned)fact->number * 8,
                     CORE_KEY_SIZE_MIN * 8, path);
 }
@@ -270,7 +270,7 @@ static void check_state_dir(struct config_reading *r)
     const struct conf_fact *fact = conf_facts_ask(r->facts, CONF_FACT_DIRECTORY, r->config->system.state_dir);
 
     if (fact != NULL && !fact->found)
-        config_fail(r, CONF_STAGE_STATE, "system.state_dir", "make the directory, or name one that exists",
+        config_fail(r, CONF_STAGE_STATE, "system.state_dir", "create the directory, or name one that exists",
                     "Cannot chdir to state directory %s. %s", r->config->system.state_dir, fact->text);
 }
 

@@ -33,7 +33,7 @@ struct core_node {
     uint32_t position; /* N of nodelist.node.N */
     uint32_t id;
     bool id_is_generated; /* from its address: udp and udpu only */
-    uint32_t key_count;   /* that its section has */
+    uint32_t key_count;   /* in its section */
     const char *name;     /* NULL: none */
     uint32_t votes;
     const char *address_texts[CORE_LINKS_MAX]; /* ringL_addr as written; NULL: none */
@@ -92,8 +92,8 @@ struct core_config {
     enum core_ip_version ip_version;
     const char *crypto_model, *crypto_cipher, *crypto_hash; /* never NULL; "none" */
     const char *key_file; /* to be read if crypto_hash is not none and key_text is NULL */
-    const char
-        *key_text; /* by totem.key: the key is its characters and its terminator, as in the packaged daemon */
+    /* totem.key: the key is its characters and its terminator, as in the packaged daemon */
+    const char *key_text;
     enum core_link_mode link_mode;
     uint8_t ip_dscp; /* 0: left to the transport */
     struct totem_settings totem;
@@ -117,7 +117,7 @@ const struct core_node *core_config_node(const struct core_config *config, uint3
 /*
  * Reads the keys of files that were read without errors. Q_ERR_INVALID: errors have been added to the report.
  * Q_ERR_AGAIN: facts are missing; start again with an empty config and the report as it was. Q_ERR_NO_MEMORY.
- * The config must always be ended.
+ * Always call core_config_fini.
  */
 enum q_err core_config_read(struct core_config *config, const struct conf_map *map, struct conf_facts *facts,
                             struct conf_report *report);

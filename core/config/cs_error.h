@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The answers that the client libraries know, by the numbers that stand in responses
+ * The result codes of the client libraries, with the numbers used in responses
  * (docs/spec/corosync-ipc.md section 2.3). Services answer clients with these; internal errors remain enum
  * q_err.
  */

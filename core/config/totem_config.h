@@ -19,8 +19,8 @@
 struct conf_map;
 
 /*
- * Everything but netmtu, which stays as it is. node_count: members of link 0 in the node list. Keys of
- * another type than theirs count as not set.
+ * Everything but netmtu, which stays as it is. node_count: members of link 0 in the node list. Keys of the
+ * wrong type count as not set.
  */
 void totem_config_read(struct totem_settings *settings, const struct cmap_store *keys, size_t node_count);
 
@@ -40,7 +40,7 @@ enum q_err totem_config_update(struct totem_settings *settings, const struct cma
 
 bool totem_config_equal(const struct totem_settings *a, const struct totem_settings *b);
 
-/* The keys runtime.config.totem.*, as far as they are not of one link. NO_MEMORY, NO_RESOURCES. */
+/* The keys runtime.config.totem.*, except those of links. NO_MEMORY, NO_RESOURCES. */
 enum cs_error totem_config_publish(const struct totem_settings *settings, struct cmap_store *keys,
                                    struct cmap_changes *changes);
 

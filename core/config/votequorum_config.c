@@ -9,7 +9,7 @@
 #define DEVICE_TIMEOUT_MS_DEFAULT 10000
 #define DEVICE_SYNC_TIMEOUT_MS_DEFAULT 30000
 
-/* The least that the nodes must have of the expected votes, besides the device. */
+/* The nodes' minimum share of the expected votes, not counting the device. */
 #define NODE_VOTES_MIN 2
 /* No cluster shrinks to less than a thousandth. */
 #define STORED_FACTOR_MAX 1000

@@ -62,9 +62,9 @@ struct votequorum_config {
     uint32_t device_sync_timeout_ms;
 };
 
-/* The meaning of missing keys. */
+/* Sets the defaults. */
 void votequorum_config_default(struct votequorum_config *config);
-/* By the keys of quorum.; those of another type than theirs count as missing. The rest is for the caller. */
+/* Reads the keys quorum.*; those of the wrong type count as missing. The caller fills in the rest. */
 void votequorum_config_read(struct votequorum_config *config, const struct cmap_store *keys);
 
 /* The values are those of runtime.votequorum.atb_type. */
@@ -119,7 +119,7 @@ enum q_err votequorum_settings_start(struct votequorum_settings *settings,
                                      struct votequorum_complaints *complaints);
 
 /*
- * Later. What is read at start only stays (options except two_node and what follows from it). Q_ERR_INVALID:
+ * At run time. Options keep their value from the start, except two_node and what it implies. Q_ERR_INVALID:
  * everything stays as it is, the first complaint says why.
  */
 enum q_err votequorum_settings_update(struct votequorum_settings *settings,

@@ -23,7 +23,7 @@
 #define CRYPTO_REPEAT_MS 1000
 #define CRYPTO_PATIENCE 5 /* repetitions before a late member is named */
 
-/* ---- life ---- */
+/* ---- lifetime ---- */
 
 struct cfg *cfg_new(uint32_t node_id, uint64_t private_id)
 {
@@ -116,7 +116,7 @@ static enum q_err on_reload(struct cfg *cfg, const struct service_event *event, 
         }
     }
     if (!cfg->crypto_waits)
-        node_set_fini(&cfg->crypto_loaded); /* what was said of a former key */
+        node_set_fini(&cfg->crypto_loaded); /* these announced an earlier key */
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Config reload requested by node %u",
                 event->u.delivered.sender);
     outbox_task(out, OUTBOX_RELOAD, reload.conn != 0, NULL);
@@ -133,7 +133,7 @@ void cfg_reloaded(struct cfg *cfg, enum cs_error result, struct outbox *out)
         cfg_answer_short(out, CFG_RELOAD, reload.conn, result);
 }
 
-/* ---- another key ---- */
+/* ---- a new key ---- */
 
 static void send_phase(struct outbox *out, enum cfg_crypto_phase phase)
 {
@@ -168,9 +168,10 @@ static uint32_t find_late_member(const struct cfg *cfg)
 }
 
 /*
- * A node that used the new key too early would be heard by nobody. Each node, a packaged one too, says when
- * it has loaded the key (docs/spec/totem-protocol.md section 15.5); it is used when all members have said so,
- * and when this node's own newest message has arrived: a key that has been replaced meanwhile is not used.
+ * A node that used the new key too early could not be decrypted by the others. Each node, a packaged one too,
+ * says when it has loaded the key (docs/spec/totem-protocol.md section 15.5); it is used when all members
+ * have said so, and when this node's own newest message has arrived: a key that has been replaced meanwhile
+ * is not used.
  */
 static enum q_err on_crypto(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
@@ -217,7 +218,7 @@ static void repeat_loaded(struct cfg *cfg, uint64_t now_ms, struct outbox *out)
     cfg->crypto_deadline_ms = now_ms + CRYPTO_REPEAT_MS;
 }
 
-/* ---- the end of a node ---- */
+/* ---- killing a node ---- */
 
 /* The text in printable form: up to its terminator, with question marks for unprintable bytes. */
 static void printable(char text[KILL_REASON_SIZE + 1], const uint8_t *bytes, size_t size)
@@ -292,7 +293,7 @@ static enum q_err apply(struct cfg *cfg, const struct service_event *event, stru
         cfg_shutdown_time(cfg, event->now_ms, out);
         repeat_loaded(cfg, event->now_ms, out);
         return Q_OK;
-    case SERVICE_EV_SYNC_INIT: /* it takes no part in that */
+    case SERVICE_EV_SYNC_INIT: /* cfg needs no synchronisation */
     case SERVICE_EV_SYNC_PROCESS:
     case SERVICE_EV_SYNC_ACTIVATE:
     case SERVICE_EV_SYNC_ABORT:

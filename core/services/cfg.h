@@ -4,7 +4,7 @@
  * 9, totem-wire.md section 8.6): nodes and links as the transport sees them, reload, reopening of logs,
  * killing a node, a clean shutdown that clients may refuse, and the two phases in which all nodes switch to a
  * new key. Pure. One per daemon, stepped by the stack under the contract of service.h; it takes no part in
- * the synchronisation. What cfg_set_view names is owned by the stack.
+ * the synchronisation. The arguments of cfg_set_view are owned by the stack.
  *
  *  - A reload is requested by multicast; every node emits OUTBOX_RELOAD when the request arrives, with number
  *    1 if a client of this node is waiting for the result, and expects one cfg_reloaded for each, in the same
@@ -39,7 +39,7 @@ enum cfg_message {
 
 struct cfg;
 
-/* private_id: marks the orders of this run of the daemon among all of its node's. NULL: no memory. */
+/* private_id: distinguishes this run's reload requests from earlier ones of the node. NULL: no memory. */
 struct cfg *cfg_new(uint32_t node_id, uint64_t private_id);
 /* NULL is allowed. */
 void cfg_free(struct cfg *cfg);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files of the service cfg share: cfg.c (life, messages between nodes, reload, new keys),
+ * What the files of the service cfg share: cfg.c (setup, messages between nodes, reload, new keys),
  * cfg_shutdown.c (the vote on a shutdown, and the end), cfg_requests.c (what clients ask) and cfg_status.c
- * (answers about nodes and links). Nobody else includes it.
+ * (answers about nodes and links). No other file includes it.
  */
 #ifndef QUORATE_CORE_SERVICES_CFG_MACHINE_H
 #define QUORATE_CORE_SERVICES_CFG_MACHINE_H
@@ -29,7 +29,7 @@ enum cfg_request_type {
 
 enum cfg_crypto_phase { CFG_CRYPTO_USE = 1, CFG_CRYPTO_FORGET = 2 };
 
-/* One that is asked before a shutdown. */
+/* A client that is asked before a shutdown. */
 struct cfg_tracker {
     uint64_t conn;
     enum { CFG_NOT_ASKED, CFG_ASKED, CFG_SAID_YES, CFG_SAID_NO } reply;
@@ -62,7 +62,7 @@ struct cfg {
     size_t tracker_count, tracker_capacity;
 
     enum cfg_shutdown_state shutdown;
-    uint64_t requester; /* ASKING; 0: has gone */
+    uint64_t requester; /* ASKING; 0: it has disconnected */
     uint32_t flags;     /* ASKING: of the request */
     /*
      * ASKING: how long to wait for replies; ENDING: how long to wait for the ring. 0: to be set as soon as
@@ -75,17 +75,17 @@ struct cfg {
 
     /* own messages of each phase that are still in the ring */
     uint32_t crypto_first_count, crypto_second_count;
-    struct node_set crypto_loaded; /* nodes that say so of the newest key */
+    struct node_set crypto_loaded; /* nodes that have loaded the newest key */
     bool crypto_waits;             /* this node has loaded it and does not use it yet */
     uint32_t crypto_announcements;
     uint64_t crypto_deadline_ms; /* of the next announcement; 0: to be set as soon as the time is known */
 };
 
-/* The answer to a request of this type, zeroed but for its header. */
+/* The answer to a request of this type, zeroed except for its header. */
 uint8_t *cfg_answer(struct outbox *out, enum cfg_request_type type, uint64_t conn, enum cs_error error,
                     size_t size);
 void cfg_answer_short(struct outbox *out, enum cfg_request_type type, uint64_t conn, enum cs_error error);
-/* A message to all nodes, zeroed but for its header. */
+/* A message to all nodes, zeroed except for its header. */
 uint8_t *cfg_multicast(struct outbox *out, enum cfg_message message, size_t size);
 
 /* cfg.c */

@@ -3,8 +3,8 @@
 #include "core/services/cfg_machine.h"
 #include "core/services/ipc_wire.h"
 
-#define ONLY_FIELD                                                                                           \
-    16 /* KILL, NODE_ADDRESSES, NODE_STATUS node id; TRY_SHUTDOWN flags; REPLY_SHUTDOWN; TRACK flags */
+/* KILL, NODE_ADDRESSES, NODE_STATUS: node id; TRY_SHUTDOWN, TRACK: flags; REPLY_SHUTDOWN: the reply. */
+#define ONLY_FIELD 16
 #define KILL_REASON_LENGTH 24
 #define KILL_REASON 26
 #define KILL_REASON_SIZE 256

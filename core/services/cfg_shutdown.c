@@ -10,8 +10,10 @@
 
 /* ---- the end ---- */
 
-/* All nodes are told before it begins: when this node's own message comes back, or when no ring delivers
- * it. */
+/*
+ * Tells all nodes first. The shutdown begins when this node's own message comes back, or when no ring
+ * delivers it.
+ */
 static void begin_end(struct cfg *cfg, struct outbox *out)
 {
     cfg->shutdown = CFG_ENDING;
@@ -70,7 +72,7 @@ static void count_replies(struct cfg *cfg, struct outbox *out)
     decide(cfg, all_agree, out);
 }
 
-static void ask(struct cfg *cfg, struct cfg_tracker *tracker, struct outbox *out)
+static void ask_client(struct cfg *cfg, struct cfg_tracker *tracker, struct outbox *out)
 {
     uint8_t *bytes;
 
@@ -107,7 +109,7 @@ void cfg_try_shutdown(struct cfg *cfg, uint64_t conn, uint32_t flags, uint64_t n
         cfg_answer_short(out, CFG_TRY_SHUTDOWN, conn, CS_ERROR_EXIST);
         return;
     }
-    if (cfg->shutdown == CFG_ASKING) /* a client does not wait for that */
+    if (cfg->shutdown == CFG_ASKING) /* an immediate shutdown overrides the vote */
         cfg_answer_short(out, CFG_TRY_SHUTDOWN, cfg->requester, CS_ERROR_OK);
     if (flags == CFG_SHUTDOWN_IMMEDIATE || is_alone(cfg, conn)) {
         cfg_answer_short(out, CFG_TRY_SHUTDOWN, conn, CS_ERROR_OK);
@@ -121,7 +123,7 @@ void cfg_try_shutdown(struct cfg *cfg, uint64_t conn, uint32_t flags, uint64_t n
     for (size_t i = 0; i < cfg->tracker_count; i++) {
         cfg->trackers[i].reply = CFG_NOT_ASKED;
         if (cfg->trackers[i].conn != conn)
-            ask(cfg, &cfg->trackers[i], out);
+            ask_client(cfg, &cfg->trackers[i], out);
     }
 }
 
@@ -149,7 +151,7 @@ enum q_err cfg_track(struct cfg *cfg, uint64_t conn, struct outbox *out)
         tracker = &cfg->trackers[cfg->tracker_count++];
         *tracker = (struct cfg_tracker){conn, CFG_NOT_ASKED};
         if (cfg->shutdown == CFG_ASKING && conn != cfg->requester)
-            ask(cfg, tracker, out);
+            ask_client(cfg, tracker, out);
     }
     return Q_OK;
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files of the service cmap share: cmap_service.c (life, members, changes), cmap_requests.c (what
- * clients ask), cmap_samples.c (trackers of statistics). Nobody else includes it.
+ * What the files of the service cmap share: cmap_service.c (setup, members, changes), cmap_requests.c (what
+ * clients ask), cmap_samples.c (trackers of statistics). No other file includes it.
  *
  * A client has a struct cmap_client for each map it can have handles in: that of keys, that of statistics for
  * iterators, and `sampled`, a copy of the statistics of the last sample, for trackers.

@@ -74,7 +74,7 @@ struct request {
     char name[NAME_SIZE + 1]; /* of requests that have one; too long if it fills its field */
 };
 
-/* The answer of a request, zeroed but for its header; `more` bytes behind its fixed part. */
+/* The answer of a request, zeroed except for its header; `more` bytes behind its fixed part. */
 static uint8_t *answer(struct outbox *out, const struct request *request, enum cs_error error, size_t more)
 {
     return outbox_to_client(out, OUTBOX_ANSWER, request->connection->conn, messages[request->type].answer_id,

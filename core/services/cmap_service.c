@@ -13,7 +13,7 @@
 
 #define MEMBER "runtime.members.%u."
 
-/* ---- life ---- */
+/* ---- lifetime ---- */
 
 struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys)
 {

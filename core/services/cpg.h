@@ -53,7 +53,7 @@ void cpg_free(struct cpg *cpg);
  * others. */
 enum q_err cpg_step(struct cpg *cpg, const struct service_event *event, struct outbox *out);
 
-/* Asserts what must always be so (tests, simulator, fuzzers). */
+/* Asserts the invariants (tests, simulator, fuzzers). */
 void cpg_check(const struct cpg *cpg);
 
 #endif

@@ -109,7 +109,7 @@ void cpg_on_delivered(struct cpg *cpg, const struct service_event *event)
                                         event->u.delivered.order, &message);
 
     if (err != Q_OK) {
-        cpg_complain(cpg, &cpg->peers, "node %u: message of cpg: %s", sender, q_err_text(err));
+        cpg_complain(cpg, &cpg->peers, "node %u: bad cpg message: %s", sender, q_err_text(err));
         return;
     }
     if (message.type == CPG_JOIN_LIST) {

@@ -58,7 +58,7 @@ static const struct cpg_conn *next_listener(const struct cpg_group *group, const
     return conn;
 }
 
-/* To all that follow the newest item's receiver. */
+/* Repeats the newest event for the listeners after `first`. */
 static void repeat(struct cpg *cpg, const struct cpg_group *group, const struct cpg_conn *first,
                    uint64_t sequence)
 {
@@ -67,7 +67,7 @@ static void repeat(struct cpg *cpg, const struct cpg_group *group, const struct 
         outbox_repeat(cpg->out, conn->id);
 }
 
-/* A header and, unless `size` is 0, the name of the group. */
+/* Starts an event of `size` bytes, of which `head_size` are in the outbox. */
 static uint8_t *begin(struct cpg *cpg, uint64_t conn, int32_t id, size_t head_size, size_t size)
 {
     uint8_t *head = outbox_to_client(cpg->out, OUTBOX_EVENT, conn, id, head_size, CS_ERROR_OK);

@@ -2,7 +2,7 @@
 /*
  * What the files of cpg share: cpg.c (connections, the step), cpg_group.c (the table of members),
  * cpg_client.c (requests), cpg_iteration.c, cpg_event.c (what clients are told), cpg_delivered.c (messages of
- * nodes), cpg_sync.c and cpg_check.c. Nobody else includes it.
+ * nodes), cpg_sync.c and cpg_check.c. No other file includes it.
  */
 #ifndef QUORATE_CORE_SERVICES_CPG_MACHINE_H
 #define QUORATE_CORE_SERVICES_CPG_MACHINE_H
@@ -36,7 +36,7 @@ struct cpg_conn {
     uint64_t id;
     enum cpg_conn_state state;
     bool gone;        /* only kept until its leave comes back */
-    bool silent;      /* has said `finalize` */
+    bool silent;      /* has called `finalize` */
     bool wants_ring;  /* the first change of its group is to be followed by the ring's membership */
     bool interrupted; /* its group has changed since its first fragment */
     struct cpg_pieces sent;
@@ -103,7 +103,7 @@ struct cpg_sync {
 
 struct cpg {
     uint32_t node_id;
-    struct cpg_conn **conns; /* ascending by id; none that is gone */
+    struct cpg_conn **conns; /* ascending by id; without disconnected ones */
     size_t conn_count, conn_capacity;
     size_t local_count; /* connections that are not UNJOINED, gone ones included */
     struct name_tree groups;
@@ -111,7 +111,7 @@ struct cpg {
     size_t node_count;
     struct totem_ring_id ring_id; /* of `nodes` */
     struct cpg_sync sync;
-    uint64_t sequence; /* of what happens to members, to compare */
+    uint64_t sequence; /* orders joins and first fragments */
     uint64_t next_iteration;
     size_t iteration_bytes;
     struct log_budget peers, clients;
@@ -136,11 +136,11 @@ struct cpg_node *cpg_node_find(struct cpg *cpg, uint32_t node_id);
 
 struct cpg_name cpg_group_name(const struct cpg_group *group);
 struct cpg_group *cpg_group_find(const struct cpg *cpg, struct cpg_name name);
-/* Made if there is none; NULL without memory. */
+/* Creates the group if necessary; NULL without memory. */
 struct cpg_group *cpg_group_get(struct cpg *cpg, struct cpg_name name);
 /* In byte order of the names; the first after NULL. */
 struct cpg_group *cpg_group_after(const struct cpg *cpg, const struct cpg_group *group);
-/* Frees it if nobody is left. */
+/* Frees the group if it is empty. */
 void cpg_group_tidy(struct cpg *cpg, struct cpg_group *group);
 
 struct cpg_conn *cpg_group_conn(const struct cpg_group *group, uint32_t pid);
@@ -149,7 +149,7 @@ struct cpg_conn *cpg_group_conn(const struct cpg_group *group, uint32_t pid);
 size_t cpg_member_from(const struct cpg_group *group, uint32_t node_id, uint32_t pid);
 struct cpg_member *cpg_member_find(const struct cpg_group *group, uint32_t node_id, uint32_t pid);
 bool cpg_group_has_node(const struct cpg_group *group, uint32_t node_id);
-/* Must not be there. NULL: no memory. */
+/* The member must not exist yet. NULL: no memory. */
 struct cpg_member *cpg_member_add(struct cpg *cpg, struct cpg_group *group, uint32_t node_id, uint32_t pid);
 void cpg_member_remove(struct cpg *cpg, struct cpg_group *group, size_t index);
 
@@ -191,7 +191,7 @@ void cpg_sync_fini(struct cpg *cpg);
 
 /* Whether a fragment fits what came before it, which is then brought up to date. */
 bool cpg_pieces_take(struct cpg_pieces *pieces, enum cpg_fragment type, uint32_t whole_size, uint32_t size);
-/* An address into a list of cpg_address as clients know it. */
+/* Appends to cpg->list. False: no memory. */
 bool cpg_list_add(struct cpg *cpg, uint32_t node_id, uint32_t pid, enum cpg_reason reason);
 
 #endif

@@ -208,7 +208,7 @@ static void tell_fresh(struct cpg *cpg, struct cpg_group *group)
     cpg_tell_change(cpg, group, true);
 }
 
-/* Members whose node does not know them any more: a change for each. */
+/* Removes the members that their node no longer reports, each as a separate change. */
 static void drop_unreported(struct cpg *cpg, struct cpg_group *group)
 {
     size_t index = 0;

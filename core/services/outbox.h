@@ -87,7 +87,7 @@ const struct outbox_item *outbox_at(const struct outbox *out, size_t index);
 /* The bytes of an item's head. */
 const uint8_t *outbox_head_of(const struct outbox *out, const struct outbox_item *item);
 
-/* An answer or event of `size` bytes, zeroed but for its header (docs/spec/corosync-ipc.md section 1.2).
+/* An answer or event of `size` bytes, zeroed except for its header (docs/spec/corosync-ipc.md section 1.2).
  * Valid until the next call. */
 uint8_t *outbox_to_client(struct outbox *out, enum outbox_type type, uint64_t conn, int32_t id, size_t size,
                           enum cs_error error);

@@ -92,7 +92,7 @@ bool quorum_is_quorate(const struct quorum *quorum)
 #define NODELIST_NODES 60
 #define NODELIST_SIZE 64
 
-/* The offset behind them. */
+/* Returns the offset after the list. */
 static size_t put_nodes(uint8_t *bytes, size_t offset, const struct node_set *set)
 {
     for (uint32_t i = 0; i < set->count; i++)

@@ -102,7 +102,7 @@ static void on_begin(struct sync *sync, const struct sync_event *event, struct a
 }
 
 /* A node has sent the expected message; true: all have. */
-static bool hear(struct sync *sync, uint32_t sender, struct actions *out)
+static bool mark_received(struct sync *sync, uint32_t sender, struct actions *out)
 {
     out->failed |= node_set_add(&sync->heard, sender) != Q_OK;
     return node_set_is_subset(&sync->members, &sync->heard);
@@ -113,7 +113,7 @@ static void on_services(struct sync *sync, uint32_t sender, uint64_t services, s
     if (sync->state != SYNC_BUILD)
         return;
     sync->all_services |= services;
-    if (hear(sync, sender, out))
+    if (mark_received(sync, sender, out))
         enter_process(sync, out, 0);
 }
 
@@ -122,7 +122,7 @@ static void on_barrier(struct sync *sync, uint32_t sender, struct actions *out)
 {
     if (sync->state != SYNC_PROCESS && sync->state != SYNC_BARRIER_WAIT)
         return;
-    if ((hear(sync, sender, out) || MUTATION(sync_barrier)) && sync->state == SYNC_BARRIER_WAIT) {
+    if ((mark_received(sync, sender, out) || MUTATION(sync_barrier)) && sync->state == SYNC_BARRIER_WAIT) {
         call(sync, out, SYNC_ACT_ACTIVATE, sync->current);
         enter_process(sync, out, sync->current + 1);
     }

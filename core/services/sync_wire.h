@@ -36,7 +36,7 @@ struct sync_message {
 size_t sync_message_encode(const struct sync_message *message, enum totem_order order,
                            uint8_t bytes[SYNC_MESSAGE_SIZE_MAX]);
 
-/* Q_ERR_NOT_FOUND: neither of the two. Q_ERR_INVALID: damaged, or with a service that cannot be. */
+/* Q_ERR_NOT_FOUND: neither of the two. Q_ERR_INVALID: damaged, or with a service id out of range. */
 enum q_err sync_message_decode(const uint8_t *bytes, size_t size, enum totem_order order,
                                struct sync_message *message);
 

@@ -78,8 +78,10 @@ enum votequorum_info_flag {
 
 struct votequorum;
 
-/* What it changes besides itself, all owned by the caller: the stack tells the `changes` of `keys` after each
- * call. */
+/*
+ * The outside state that it changes, all owned by the caller: the stack reports the `changes` of `keys` after
+ * each call.
+ */
 struct votequorum_surroundings {
     struct quorum *quorum;   /* is given each verdict */
     struct cmap_store *keys; /* runtime.votequorum.* (spec section 7.1) */
@@ -112,7 +114,7 @@ void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id);
 /* This node is about to leave cleanly: flush what is sent. */
 void votequorum_shutdown(struct votequorum *vq, struct outbox *out);
 
-/* Asserts what must always be so (tests, simulator, fuzzers). */
+/* Asserts the invariants (tests, simulator, fuzzers). */
 void votequorum_check(const struct votequorum *vq);
 bool votequorum_is_quorate(const struct votequorum *vq);
 

@@ -83,7 +83,7 @@ struct votequorum {
     uint64_t device_deadline_ms;
     uint64_t polls_stale_until_ms; /* votequorum_was_paused() */
     bool registering;              /* this node's registration is under way */
-    uint64_t registering_conn;     /* who asked for it; 0: has gone */
+    uint64_t registering_conn;     /* the requesting client; 0: it has disconnected */
     char registering_name[VOTEQUORUM_NAME_SIZE];
 
     bool correcting; /* an own broadcast that came back was out of date; the correction is under way */
@@ -96,7 +96,7 @@ struct votequorum {
     struct outbox *out;
 };
 
-/* ---- votequorum_output.c: what a step gives out ---- */
+/* ---- votequorum_output.c: the output of a step ---- */
 
 void votequorum_send(struct votequorum *vq, const struct votequorum_message *message);
 void votequorum_send_own_info(struct votequorum *vq);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a step gives out: messages to all nodes, events for clients and the service quorum, keys. */
+/* The output of a step: messages to all nodes, events for clients and the service quorum, keys. */
 #include <string.h>
 
 #include "core/services/ipc_wire.h"

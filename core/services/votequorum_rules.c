@@ -38,7 +38,7 @@ static uint64_t total(const struct votequorum_view *view, bool device_casts_vote
     return votes_of_voters(view) + (device_casts_vote ? view->device_votes : 0);
 }
 
-/* `own_expected`: ours may just have risen. `by_nodes`: 0, or what the expected votes are counted anew to. */
+/* `own_expected`: ours may just have risen. `by_nodes`: 0, or the recounted expected votes. */
 static uint64_t quorum_of(const struct votequorum_view *view, uint64_t own_expected, uint64_t by_nodes,
                           bool allow_decrease)
 {

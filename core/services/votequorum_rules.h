@@ -6,7 +6,7 @@
  * All sums are taken in 64 bits, so that no number of votes wraps; what does not fit the 32 bits that clients
  * and peers have room for is shown as the largest that does.
  *
- * The rules in words. "Voters" are the nodes in the membership that have told their votes, T the sum of their
+ * The rules in words. "Voters" are the nodes in the membership that have sent their votes, T the sum of their
  * votes and of the device's if our own device casts its vote, N their number, the device counted likewise.
  *
  *  expected     Our expected votes rise to the votes of all voters and of the device (whether it votes or
@@ -15,19 +15,19 @@
  *  quorum       More than half of the highest expected votes of any voter, and more than half of T. It never
  *               falls unless that is allowed. With two_node it is 1 as long as N is at most 2, unless nodes
  *               that were taken out of the node list may still be quorate without us.
- *  waiting      Who waits for all is not quorate before T is exactly the expected votes; then waiting is
+ *  waiting      A node that waits for all is not quorate until T equals the expected votes; then the wait is
  *               over. It begins again whenever a node is found not quorate.
  *  by votes     Quorate: T reaches the quorum.
- *  tie-breaker  Quorate: T is half of our expected votes, fewer nodes than the quorum have gone since the
- *               voters were quorate by votes last, and the tie is ours: the lowest (highest) node they had
- *               then is here; or, of the list, nobody was with them who stands before the first of those who
- *               are here.
- *  master wins  Quorate: our device has said that masters win, be it that it has gone since, and some voter
+ *  tie-breaker  Quorate: T is half of our expected votes, fewer nodes than the quorum have left since the
+ *               voters were last quorate by votes, and we win the tie: the lowest (highest) node of that
+ *               membership is here; or, with a list, that membership had no node that is listed before the
+ *               first listed node that is here.
+ *  master wins  Quorate: our device has said that masters win, even if it has since stopped, and some voter
  *               whose device casts its vote says so too.
  *
- * One rule is stricter than the packaged daemon's, which counts those who have gone, and looks for nodes of
- * the list, in the ring before this one only: there a half that has lost the tie wins it as soon as its ring
- * is formed once more. Who has never been quorate by votes is judged by the ring before, here as there.
+ * One rule is stricter than the packaged daemon's, which counts lost nodes and looks for listed nodes only in
+ * the previous ring: there, a half that has lost the tie wins it as soon as its ring forms again. Both use
+ * the previous ring for a node that has never been quorate by votes.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H

@@ -117,6 +117,6 @@ void votequorum_settle_shrink(struct votequorum *vq)
         outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_WARNING,
                     "the expected votes stay at %u until all listed nodes have read the shorter node list: "
                     "start them, or reload "
-                    "again when all are there",
+                    "again when all are members",
                     expected_votes);
 }

@@ -161,6 +161,6 @@ void ring_carry_out(struct stack *stack, const struct totem_action *action)
     case TOTEM_ACT_DELAY:
     case TOTEM_ACT_DRAIN:
     case TOTEM_ACT_NOTE:
-        break; /* the shell's */
+        break; /* for the shell */
     }
 }

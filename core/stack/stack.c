@@ -123,7 +123,7 @@ static void carry_out(struct stack *stack, const struct outbox_item *item)
     case OUTBOX_ANSWER:
     case OUTBOX_EVENT:
     case OUTBOX_NOTE:
-        break; /* the shell's */
+        break; /* for the shell */
     }
 }
 
@@ -187,7 +187,7 @@ static bool go_on_leaving(struct stack *stack)
 
 /*
  * Between the bands the level stays as it is (docs/spec/corosync-ipc.md section 1.5). While clients may send,
- * there is room for the largest message: cpg's have no answer, so that one which does not fit would be lost
+ * there is room for the largest message: cpg messages get no answer, so one that does not fit would be lost
  * unnoticed.
  */
 static void update_flow(struct stack *stack)
@@ -337,7 +337,7 @@ uint64_t stack_deadline_ms(const struct stack *stack)
     return stack->leaving == STACK_STAYING ? deadline_ms : earlier(deadline_ms, stack->leave_deadline_ms);
 }
 
-/* ---- life ---------------------------------------------------------------------------------------------- */
+/* ---- lifetime ------------------------------------------------------------------------------------------ */
 
 static uint64_t services_in_sync(const struct stack *stack)
 {

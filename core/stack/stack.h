@@ -16,7 +16,7 @@
  *    datagrams and requests of the event, which the shell owns and must keep as long as the actions.
  *  - PERSIST must succeed before the actions after it are carried out; if it fails, stop the process.
  *  - stack_admits decides for each client whether it may connect; service 4 and those that are not loaded
- *    have no listening point. A client's first event is CONNECT, its last is GONE.
+ *    have no listening socket. A client's first event is CONNECT, its last is GONE.
  *  - Each request to cfg comes with the current `links`, so that the answer is up to date.
  *  - OUTBOX_RELOAD is answered by RELOADED, in a later step; OUTBOX_EXIT ends the loop.
  *  - Q_ERR_NO_MEMORY: actions are missing, stop the process.
@@ -111,7 +111,7 @@ enum q_err stack_step(struct stack *stack, const struct stack_event *event, stru
 /* When STACK_EV_TIME is due; coming early or late is harmless. */
 uint64_t stack_deadline_ms(const struct stack *stack);
 
-/* Asserts what must always be so (tests, simulator, fuzzers). */
+/* Asserts the invariants (tests, simulator, fuzzers). */
 void stack_check(const struct stack *stack);
 
 /* ---- what the shell asks ------------------------------------------------------------------------------- */

@@ -73,7 +73,7 @@ struct stack {
         uint64_t sent, received;
     } counters[SERVICE_COUNT][STACK_FUNCTIONS_MAX];
     bool counters_changed;
-    struct totem_counters cleared;   /* what they were when a client had them cleared */
+    struct totem_counters cleared;   /* the counters when a client last cleared them */
     struct stall stalls[STALLS_MAX]; /* newest first */
     size_t stall_count;
 
@@ -112,7 +112,7 @@ void keys_on_changed(struct stack *stack, const char *name);
 void keys_on_reloaded(struct stack *stack, const struct stack_event *event);
 /* Counters of messages into the map. */
 void keys_refresh_counters(struct stack *stack);
-/* By the configuration and the live keys; the first time it starts. */
+/* Passes the configuration and the live keys to votequorum; the first call starts it. */
 void keys_configure_votequorum(struct stack *stack);
 
 /* ---- statistics.c: the ring's part of the map of statistics ---- */
@@ -121,9 +121,9 @@ void statistics_refresh(struct stack *stack);
 /* Text of OUTBOX_CLEAR_STATS. */
 void statistics_clear(struct stack *stack, const char *what);
 
-/* ---- stall.c: did this process stand still? ---- */
+/* ---- stall.c: pauses of this process ---- */
 
-/* At the beginning of a step, before its time is taken over. */
+/* At the beginning of a step, before stack->now_ms is updated. */
 void stall_notice(struct stack *stack, uint64_t now_ms, uint64_t wall_ms);
 void stall_clear(struct stack *stack);
 

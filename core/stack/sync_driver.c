@@ -66,7 +66,6 @@ static void step(struct stack *stack, const struct sync_event *event)
     }
 }
 
-/* "1, 2, 7" */
 static void note_members(struct stack *stack, const struct totem_action *change)
 {
     char text[256];

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-blackbox: has the packaged core write its black box to a file, which it has done by the time it
- * answers, and lets qb-blackbox print that. Ours keeps none (docs/spec/corosync-ipc.md section 14).
+ * corosync-blackbox: asks the packaged core to write its black box to a file, which is complete when the core
+ * answers, and runs qb-blackbox to print it. Our core keeps none (docs/spec/corosync-ipc.md section 14).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -22,8 +22,8 @@
 static const char help[] =
     "usage: " PROGRAM "\n"
     "\n"
-    "Prints the black box of corosync: the newest lines of its log, debug messages among them. If it is not\n"
-    "running: what it wrote when it crashed, or when it was last asked.\n"
+    "Prints the black box of corosync: its most recent log lines, including debug messages. If it is not\n"
+    "running, prints what it wrote when it crashed, or when it was last asked.\n"
     "\n"
     "  -h, --help              this text\n"
     "      --version           the version of Quorate\n"
@@ -31,7 +31,7 @@ static const char help[] =
     "Exit status: 0 done, 1 there is no black box, 127 qb-blackbox (package libqb-tools) is not installed.\n";
 
 /* Any change of these keys is a request. */
-static cs_error_t ask(void)
+static cs_error_t request_dump(void)
 {
     char now[24];
     cmap_handle_t map;
@@ -68,7 +68,7 @@ int main(int argc, char **argv)
     if (!core_tool_read(&tool, &options, argc, argv, &status))
         return status;
     before = written_ns();
-    error = ask();
+    error = request_dump();
     after = written_ns();
     if (error != CS_OK)
         core_tool_fail(error, "Failed to initialize the cmap API. Error %s", cs_strerror(error));

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-cfgtool: links, addresses, reload, stop, as the packaged tool has them (docs/spec/votequorum.md
- * section 9.4). */
+/*
+ * corosync-cfgtool: links, addresses, reload, stop, compatible with the packaged tool
+ * (docs/spec/votequorum.md section 9.4).
+ */
 #include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
@@ -21,14 +23,14 @@ static const char help[] =
     "\n"
     "Shows the links between the nodes; controls corosync.\n"
     "\n"
-    "  -s, --status            links of this node, and who is reached over each\n"
+    "  -s, --status            links of this node, and the nodes it reaches over each\n"
     "  -n, --nodes             reachable nodes, and the links to each\n"
     "  -a, --addresses=NODE_ID addresses of a node\n"
-    "  -R, --reload            have all nodes read corosync.conf again\n"
-    "  -L, --reopen-logs       open the log files anew, after they have been moved\n"
+    "  -R, --reload            reload corosync.conf on all nodes\n"
+    "  -L, --reopen-logs       reopen the log files, after log rotation\n"
     "  -k, --kill=NODE_ID      stop corosync on another node, at once\n"
     "  -H, --shutdown          stop corosync on this node, unless a program that uses it objects\n"
-    "      --force             with -H: even then\n"
+    "      --force             with -H: even if a program objects\n"
     "\n"
     "  -b, --brief             with -s: one character for each node: n this one; 1 the link is enabled, 2 "
     "connected, 3 both\n"
@@ -37,7 +39,7 @@ static const char help[] =
     "  -h, --help              this text\n"
     "      --version           the version of Quorate\n"
     "\n"
-    "Exit status: 0 done, 1 failed; -R: the number of the error.\n";
+    "Exit status: 0 done, 1 failed; -R: the error code.\n";
 
 enum {
     STATUS = 's',
@@ -80,7 +82,7 @@ static int by_id(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* Those of the configuration. */
+/* Reads the status of all configured nodes. */
 static bool read_nodes(struct cfgtool *connection, struct nodes *nodes)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -107,8 +109,8 @@ static bool read_nodes(struct cfgtool *connection, struct nodes *nodes)
 }
 
 /*
- * This node's address on a link, which stands in the status of the nodes at its other end; without knet,
- * where links have no other end, and on a node alone, in its own. NULL: there is no such link.
+ * This node's address on a link, which is found in the status of the nodes at its other end; without knet,
+ * where links have no other end, and on a single node, in its own. NULL: there is no such link.
  */
 static const char *link_address(const struct cfgtool *connection, const struct nodes *nodes, size_t link)
 {
@@ -300,7 +302,7 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
 
 /* ---- control ---- */
 
-/* The core says why in a key, those of Debian 12 only in the log. */
+/* The core puts the reason for a failure in a key; Debian 12's only logs it. */
 static int reload(struct cfgtool *connection)
 {
     cs_error_t error = corosync_cfg_reload_config(connection->cfg);
@@ -315,7 +317,7 @@ static int reload(struct cfgtool *connection)
         why = NULL;
     fflush(stdout);
     fprintf(stderr, "Could not reload configuration. Error %s: %s\n", cs_strerror(error),
-            why != NULL ? why : "the log of corosync says why; nothing has changed");
+            why != NULL ? why : "see the corosync log; nothing has changed");
     free(why);
     return (int)error;
 }

@@ -27,20 +27,20 @@ static const char help[] =
     "       " PROGRAM " [-bq] [-m MAP] [--format=text|json] -g KEY... | -t KEY... | -T PREFIX...\n"
     "       " PROGRAM " -s KEY TYPE VALUE | -d KEY... | -D PREFIX... | -p FILE | -C KIND\n"
     "\n"
-    "Shows the keys of corosync on this node, those whose names begin with a PREFIX or all; changes them.\n"
+    "Shows or changes corosync's keys on this node. Lists all keys, or those that begin with a PREFIX.\n"
     "\n"
     "  -g, --get               the values of these keys\n"
-    "  -t, --track             follow changes of these keys, until the input ends or is q\n"
-    "  -T, --track-prefix      the same, of all keys with these prefixes\n"
+    "  -t, --track             track changes to these keys, until end of input or q\n"
+    "  -T, --track-prefix      the same, for all keys with these prefixes\n"
     "  -s, --set               give a key a value; TYPE is i8, u8, i16, u16, i32, u32, i64, u64, flt, dbl, "
     "str or bin; the\n"
     "                          VALUE of bin is a file, - for the standard input\n"
     "  -d, --delete            delete keys\n"
     "  -D, --delete-prefix     delete all keys with these prefixes\n"
-    "  -p, --load=FILE         a change in each line: KEY TYPE VALUE; what this tool prints, KEY (TYPE) = "
+    "  -p, --load=FILE         one change per line: KEY TYPE VALUE; what this tool prints, KEY (TYPE) = "
     "VALUE; ^KEY deletes,\n"
     "                          ^^PREFIX too\n"
-    "  -C, --clear=KIND        set statistics to 0: knet, totem, ipc, schedmiss or all\n"
+    "  -C, --clear=KIND        reset statistics: knet, totem, ipc, schedmiss or all\n"
     "\n"
     "  -m, --map=MAP           icmap (default) or stats, the statistics\n"
     "  -b, --binary            show values of type bin, too\n"
@@ -113,7 +113,7 @@ static double real(const struct cmap_notify_value *value)
 
 /* ---- text and JSON ---- */
 
-/* Admitted users may have written it: it must neither steer root's terminal nor look like another key. */
+/* Admitted users may have written it: it must neither control root's terminal nor look like another key. */
 static void print_text(const struct cmap_notify_value *value)
 {
     char text[CMAP_VALUE_MAX + 1] = "";
@@ -460,7 +460,7 @@ static int load_line(cmap_handle_t map, char *line)
     return CORE_TOOL_FAILED;
 }
 
-/* Ends at the first line that cannot be carried out; but goes on if that was to delete something. */
+/* Stops at the first line that fails, unless that line is a deletion. */
 static int load(cmap_handle_t map, const char *path)
 {
     FILE *file = fopen(path, "r");
@@ -499,7 +499,7 @@ static int clear(cmap_handle_t map, const char *kind)
 
 /* ---- command line ---- */
 
-/* What needs words behind the options, and how many. */
+/* Checks that the operation has enough arguments. */
 static bool has_words(int operation, char **words)
 {
     if (operation == LIST || operation == LOAD || operation == CLEAR)

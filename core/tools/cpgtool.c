@@ -74,7 +74,7 @@ static json_t *name_json(const struct cpg_name *name)
     return json_string(text);
 }
 
-/* Adds the member to the last group, or a group if it has another name than that. */
+/* Adds the member to the last group, or to a new group. */
 static void add_json(json_t *groups, const struct cpg_iteration_description_t *member, bool new_group)
 {
     if (new_group)
@@ -84,7 +84,7 @@ static void add_json(json_t *groups, const struct cpg_iteration_description_t *m
         json_pack("{s:I, s:I}", "node_id", (json_int_t)member->nodeid, "pid", (json_int_t)member->pid));
 }
 
-/* Members come by group. */
+/* Members arrive sorted by group. */
 static cs_error_t show_members(const struct cpgtool *connection, const struct cpgtool_options *options,
                                cpg_iteration_handle_t iterator)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-keygen: makes the key that the nodes of a cluster share, as the packaged tool does. */
+/* corosync-keygen: generates the key that the nodes of a cluster share, as the packaged tool does. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -20,8 +20,7 @@
 static const char help[] =
     "usage: " PROGRAM " [-k FILE] [-s BYTES] [-r FILE]\n"
     "\n"
-    "Makes a key for the encryption between nodes. Copy it to all nodes of the cluster, readable to root "
-    "only.\n"
+    "Generates a key for encrypting cluster traffic. Copy it to all nodes, readable only by root.\n"
     "\n"
     "  -k, --key-file=FILE     where to write it (default: " Q_CONFDIR "/authkey); an older key is replaced\n"
     "  -s, --size=BYTES        128 to 4096 (default: 256)\n"

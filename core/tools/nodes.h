@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the tools call a node: its name in the configuration, its addresses. Asks the core through the
+ * How the tools identify a node: its name in the configuration, its addresses. Asks the core through the
  * caller's handles of libcmap and libcfg, and keeps nothing.
  */
 #ifndef QUORATE_CORE_TOOLS_NODES_H
@@ -21,7 +21,7 @@ struct node_addresses {
     char text[NODE_LINKS_MAX][NODE_ADDRESS_SIZE];
 };
 
-/* The addresses of a node, one for each link; as names, where they have some, unless `numeric`. Fails as
+/* The addresses of a node, one for each link; as names, where they resolve, unless `numeric`. Fails as
  * libcfg does. */
 cs_error_t node_addresses_get(corosync_cfg_handle_t cfg, uint32_t node_id, bool numeric,
                               struct node_addresses *addresses);

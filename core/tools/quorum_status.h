@@ -33,7 +33,7 @@ struct quorum_member {
 };
 
 struct quorum_status {
-    bool known; /* the core has told */
+    bool known; /* the core has reported */
     bool quorate;
     struct quorum_ring_id ring_id;
     struct votequorum_info own;
@@ -57,7 +57,7 @@ struct quorum_view {
 bool quorum_connect(struct quorum_connection *connection);
 
 /*
- * Waits for the core's next word about quorum, which after quorum_trackstart with CS_TRACK_CURRENT comes at
+ * Waits for the core's next quorum notification, which after quorum_trackstart with CS_TRACK_CURRENT comes at
  * once, and reads the rest. False: the reason has been printed.
  */
 bool quorum_status_read(struct quorum_connection *connection, const struct quorum_view *view,

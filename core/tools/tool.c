@@ -48,7 +48,7 @@ static const char *meaning(cs_error_t error)
 {
     switch ((int)error) {
     case CS_ERR_LIBRARY:
-        return "corosync is not running on this node, or has just ended";
+        return "corosync is not running on this node, or has just exited";
     case CS_ERR_TIMEOUT:
     case CS_ERR_TRY_AGAIN:
         return "corosync is busy, or has not joined its cluster yet; try again";
@@ -62,13 +62,13 @@ static const char *meaning(cs_error_t error)
         return "not permitted: try as root; some keys cannot be changed at all";
     case CS_ERR_NOT_EXIST:
     case CS_ERR_NAME_NOT_FOUND:
-        return "there is none";
+        return "it does not exist";
     case CS_ERR_NAME_TOO_LONG:
-        return "a name has 3 to 255 letters, digits and . _ - / :";
+        return "a name must have 3 to 255 letters, digits and . _ - / :";
     case CS_ERR_NOT_SUPPORTED:
-        return "this corosync does not offer it";
+        return "this corosync does not support it";
     default:
-        return "corosync could not do it; its log may say why";
+        return "the request failed; see the corosync log";
     }
 }
 

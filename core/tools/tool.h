@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the core's tools (corosync-quorumtool and its sisters) have in common: --help, --version, --format,
+ * What the core's tools (corosync-quorumtool and the others) have in common: --help, --version, --format,
  * and what an error of the client libraries means. Each tool's own structure of options begins with struct
  * core_tool_options. They run one command and exit with CORE_TOOL_OK or CORE_TOOL_FAILED, unless their manual
  * page says otherwise.
@@ -48,8 +48,8 @@ bool core_tool_read(const struct core_tool *tool, struct core_tool_options *opti
 /*
  * To be called before a client library connects to this service (common/qb_listener.h says why). CS_OK: root
  * serves it. CS_ERR_LIBRARY, as from the library: corosync does not run; if somebody else has taken its
- * place, stderr says who. A running corosync serves "cmap", "cfg", "cpg" and "quorum", so that one answer is
- * good for these, but "votequorum" only if it counts votes.
+ * place, stderr says who. A running corosync serves "cmap", "cfg", "cpg" and "quorum", so that one check
+ * covers these, but "votequorum" only if it counts votes.
  */
 cs_error_t core_tool_reach(const char *service);
 

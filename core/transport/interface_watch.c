@@ -15,7 +15,7 @@
 #define READS_MAX 64 /* of one wake-up */
 
 /* If the system does not report it, the interface counts as up: opening sockets then succeeds or fails. */
-static void look(struct interface_watch *watch)
+static void read_state(struct interface_watch *watch)
 {
     if (ip_address_find_interface(&watch->address, &watch->index, &watch->is_up) != Q_OK)
         watch->is_up = true;
@@ -80,7 +80,7 @@ static int32_t on_readable(int32_t fd, int32_t events, void *data)
     (void)fd;
     (void)events;
     if (read_messages(watch)) {
-        look(watch);
+        read_state(watch);
         watch->on_change(watch->context);
     }
     return 0;
@@ -106,7 +106,7 @@ void interface_watch_init(struct interface_watch *watch, qb_loop_t *loop, const 
         logging_line(LOGGING_TOTEM, LOG_WARNING,
                      "transport: the kernel does not report when the interface of %s goes down or comes up",
                      address->text);
-    look(watch);
+    read_state(watch);
 }
 
 void interface_watch_fini(struct interface_watch *watch)

@@ -36,7 +36,7 @@ struct knet {
     struct knet_rescue rescue;
     struct knet_crypto crypto;
     struct conf_address local[CORE_LINKS_MAX];   /* for status; family 0: no such link */
-    struct knet_handle_compress_cfg compression; /* these as libknet has them */
+    struct knet_handle_compress_cfg compression; /* this and the next two: as set in libknet */
     bool access_lists;
     uint32_t mtu;
 };
@@ -77,7 +77,7 @@ static void on_socket_fault(void *context, int fd, int8_t channel, uint8_t direc
     (void)channel;
     (void)direction;
     snprintf(message.msg, sizeof(message.msg), "the data socket failed: %d, errno %d", error, error_number);
-    /* As libknet does itself: a pipe that is full takes no more. */
+    /* Like libknet, drop the message if the pipe is full. */
     if (write(k->log.write_fd, &message, sizeof(message)) < 0)
         return;
 }
@@ -244,7 +244,7 @@ static enum q_err set_settings(struct knet *k, const struct totem_settings *tote
     if (knet_handle_pmtud_getfreq(k->handle, &interval_s) != 0 ||
         (interval_s != totem->knet_pmtud_interval_s &&
          knet_handle_pmtud_setfreq(k->handle, totem->knet_pmtud_interval_s) != 0))
-        return fail("look for the path MTU in the interval of knet_pmtud_interval", why);
+        return fail("use knet_pmtud_interval", why);
     if (totem->knet_mtu != k->mtu && knet_handle_pmtud_set(k->handle, totem->knet_mtu) != 0)
         return fail("use knet_mtu", why);
     k->mtu = k->rescue.mtu = totem->knet_mtu;
@@ -347,7 +347,7 @@ static void knet_close(struct transport *transport)
         if (k->data_fd >= 0)
             knet_handle_remove_datafd(k->handle, k->data_fd);
         if (knet_handle_free(k->handle) != 0)
-            logging_line(LOGGING_TOTEM, LOG_ERR, "knet: libknet does not shut down: %s", strerror(errno));
+            logging_line(LOGGING_TOTEM, LOG_ERR, "knet: libknet failed to shut down: %s", strerror(errno));
     }
     if (k->reachable_fd >= 0) {
         qb_loop_poll_del(transport->loop, k->reachable_fd);
@@ -390,7 +390,7 @@ static enum q_err new_handle(struct knet *k, const struct core_config *config, s
     return q_fail(why, Q_ERR_IO, "libknet cannot be started: %s", strerror(fault));
 }
 
-/* Before there are links. */
+/* Must be called before links are added. */
 static enum q_err set_dscp(struct knet *k, uint8_t dscp, struct q_failure *why)
 {
     if (dscp == 0)

@@ -101,7 +101,7 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
 
     if (!is_on(config)) {
         if (!allow_clear(crypto, true))
-            return q_fail(why, Q_ERR_IO, "libknet does not allow clear traffic: %s", strerror(errno));
+            return q_fail(why, Q_ERR_IO, "libknet cannot allow clear traffic: %s", strerror(errno));
         crypto->other_slot = 0;
     } else {
         err = set_slot(crypto, slot, settings, why);
@@ -155,7 +155,7 @@ enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config
     if (err == Q_OK && !digest_of(&settings, digest))
         err = q_fail(why, Q_ERR_IO, "the key cannot be hashed");
     if (err == Q_OK && memcmp(digest, crypto->digest, sizeof(digest)) != 0) {
-        /* Its place is needed. */
+        /* The new key needs the slot of the previous one. */
         stop_timer(crypto);
         if (crypto->phase == KNET_CRYPTO_USED)
             forget_former(crypto);
@@ -229,10 +229,10 @@ enum q_err knet_crypto_init(struct knet_crypto *crypto, knet_handle_t handle, qb
     if (err != Q_OK)
         return err;
     if (crypto->other_slot != 0 && knet_handle_crypto_use_config(handle, crypto->other_slot) != 0)
-        return q_fail(why, Q_ERR_IO, "libknet does not use its key: %s", strerror(errno));
+        return q_fail(why, Q_ERR_IO, "libknet cannot use the key: %s", strerror(errno));
     crypto->slot = crypto->other_slot;
     if (crypto->slot != 0 && !allow_clear(crypto, false))
-        return q_fail(why, Q_ERR_IO, "libknet does not refuse clear traffic: %s", strerror(errno));
+        return q_fail(why, Q_ERR_IO, "libknet cannot refuse clear traffic: %s", strerror(errno));
     crypto->phase = KNET_CRYPTO_IDLE;
     return Q_OK;
 }

@@ -42,7 +42,7 @@ static void want_link(const struct core_link *link, const struct conf_address *d
     };
 }
 
-/* All others of the configuration, ascending; none of them exists yet. */
+/* All other nodes of the configuration, ascending; none of them exists yet. */
 static struct knet_host *want_hosts(const struct knet_links *links, const struct core_config *config,
                                     size_t *count)
 {
@@ -176,7 +176,7 @@ static bool tune_link(struct round *round, uint32_t node_id, size_t link, struct
     return true;
 }
 
-/* Half a link is taken down again. */
+/* A link that cannot be set up completely is removed again. */
 static void add_link(struct round *round, struct knet_host *host, size_t link, const struct knet_link *wanted)
 {
     knet_handle_t handle = round->links->handle;

@@ -33,9 +33,9 @@ struct knet_log {
 
 /* Q_ERR_IO: errno. */
 enum q_err knet_log_init(struct knet_log *log, qb_loop_t *loop);
-/* After libknet's handle is gone. Takes over what is still in the pipe. */
+/* After libknet's handle is gone. Logs what is still in the pipe. */
 void knet_log_fini(struct knet_log *log);
-/* Takes over what is in the pipe, for when the loop does not run. */
+/* Logs what is in the pipe, for when the loop does not run. */
 void knet_log_drain(struct knet_log *log);
 
 #endif

@@ -29,7 +29,7 @@ static bool is_reachable(knet_handle_t handle, const struct knet_host *host)
 }
 
 /* NULL: no node needs it. */
-static const struct knet_host *find_in_need(const struct knet_links *links)
+static const struct knet_host *find_unmeasured(const struct knet_links *links)
 {
     for (size_t i = 0; i < links->host_count; i++) {
         const struct knet_host *host = &links->hosts[i];
@@ -39,9 +39,9 @@ static const struct knet_host *find_in_need(const struct knet_links *links)
     return NULL;
 }
 
-static void look(struct knet_rescue *rescue)
+static void check_hosts(struct knet_rescue *rescue)
 {
-    const struct knet_host *host = find_in_need(rescue->links);
+    const struct knet_host *host = find_unmeasured(rescue->links);
 
     if (host == NULL) {
         rescue->ticks = 0;
@@ -55,7 +55,7 @@ static void look(struct knet_rescue *rescue)
                  "knet: node %u has a link, but libknet has not measured its MTU yet: asking it to try again",
                  host->node_id);
     if (knet_handle_pmtud_set(rescue->links->handle, rescue->mtu) != 0)
-        logging_line(LOGGING_TOTEM, LOG_WARNING, "knet: libknet does not measure the MTU again: %s",
+        logging_line(LOGGING_TOTEM, LOG_WARNING, "knet: libknet cannot measure the MTU again: %s",
                      strerror(errno));
 }
 
@@ -63,7 +63,7 @@ static void on_tick(void *data)
 {
     struct knet_rescue *rescue = data;
 
-    look(rescue);
+    check_hosts(rescue);
     loop_timer_set(&rescue->timer, clock_monotonic_ms() + TICK_MS);
 }
 

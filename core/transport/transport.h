@@ -66,7 +66,7 @@ const struct link_status_table *transport_links(struct transport *transport);
 void transport_statistics(struct transport *transport, struct cmap_store *statistics);
 void transport_clear_statistics(struct transport *transport);
 
-/* Whether `next` asks for another key, cipher or hash than what was loaded last; reads the key file. */
+/* Whether `next` has a different key, cipher or hash from what was loaded last; reads the key file. */
 bool transport_crypto_differs(struct transport *transport, const struct core_config *next);
 
 /*
@@ -85,7 +85,7 @@ enum q_err transport_apply(struct transport *transport, const struct totem_setti
                            struct q_failure *why);
 
 /*
- * The two phases of another key (docs/spec/totem-protocol.md section 15.5); without a pending key they do
+ * The two phases of a key change (docs/spec/totem-protocol.md section 15.5); without a pending key they do
  * nothing.
  */
 void transport_crypto_use(struct transport *transport);

@@ -165,7 +165,7 @@ static void test_a_checked_value_names_its_place(void **state)
     load_bad("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key100\n}\n" NODES,
              "Could only read 800 bits of minimum 1024 bits from /key100. [/etc/conf:4: totem.keyfile:");
     load_bad("totem {\nversion: 2\n}\nlogging {\nlogger_subsys {\nsubsys: CPG\ndebug: x\n}\n}\n" NODES,
-             "unknown value for debug. [/etc/conf:7: logging.logger_subsys.CPG.debug: allowed are on, off, "
+             "unknown value for debug. [/etc/conf:7: logging.logger_subsys.CPG.debug: use one of: on, off, "
              "trace]");
     assert_int_equal(conf_report_exit_status(&loaded.report), 7);
     load_bad("totem {\nversion: 2\n}\nsystem {\nstate_dir: /missing\n}\n" NODES,

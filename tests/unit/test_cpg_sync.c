@@ -555,7 +555,7 @@ static void damaged_messages_of_peers_change_nothing(void **state)
     cluster_ask_members(cluster, 1, 0, "g");
     SAID(cluster, 1, 0, "answer 3: 1 1:10 2:20\n");
     /* One line for all of that. */
-    assert_string_equal(cluster_notes(cluster, 1), "node 2: message of cpg: invalid input: ignored\n");
+    assert_string_equal(cluster_notes(cluster, 1), "node 2: bad cpg message: invalid input: ignored\n");
     cluster_free(cluster);
 }
 
