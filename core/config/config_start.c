@@ -90,6 +90,10 @@ void config_start_check(const struct core_config *config, const struct conf_map 
 
     check_netmtu(config, map, report);
     check_priority(config, map, report);
+    if (config->transport != CORE_TRANSPORT_KNET && config->links[0].local.family == 0)
+        conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(map, "totem.transport"),
+                        "give every node a ring0_addr, or use knet",
+                        "udp and udpu use only link 0, and this node has no address on it");
     if (provider != NULL && strcmp(provider, "corosync_votequorum") != 0)
         conf_report_add(report, LOG_ERR, CONF_STAGE_SERVICE, conf_map_place(map, "quorum.provider"),
                         "use corosync_votequorum, the only provider", "Invalid quorum provider");

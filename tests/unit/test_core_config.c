@@ -480,6 +480,11 @@ static void test_what_only_a_start_looks_at(void **state)
     load_good("totem {\nversion: 2\n}\nquorum {\nprovider: corosync_ykd\n}\n" NODES);
     config_start_check(&loaded.config, &loaded.map, &loaded.report);
     assert_int_equal(conf_report_exit_status(&loaded.report), 20);
+    load_good("totem {\nversion: 2\ntransport: udpu\n}\n"
+              "nodelist {\nnode {\nname: n1\nnodeid: 1\nring1_addr: n1\n}\n}\n");
+    config_start_check(&loaded.config, &loaded.map, &loaded.report);
+    assert_int_equal(conf_report_exit_status(&loaded.report), 8);
+    assert_non_null(strstr(finding(0), "use only link 0"));
     assert_true(config_priority_number("-20", &number) && number == -20);
     assert_true(config_priority_number("", &number) && number == 0);
     assert_false(config_priority_number("max", &number));
