@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Whole nodes: what happens when ring, synchronisation and services work together. Each has its own tests
- * for what it does alone.
- */
+/* Whole nodes: ring, synchronisation and services working together. Each also has its own tests. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
