@@ -4,6 +4,7 @@
 then Debian's again. Throughout, there is quorum, and what ran runs again.
 """
 import contextlib
+import itertools
 import re
 import shutil
 
@@ -15,17 +16,19 @@ from trees import FOLDER, PACKAGES, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
 DEBIANS["n2"] = DEBIANS["n1"]
+_WATCHES = itertools.count()
 
 
 @contextlib.contextmanager
 def quorum_throughout(nodes, what):
     """These nodes have quorum meanwhile, according to every notification of votequorum."""
+    unit = f"watch{next(_WATCHES)}"  # systemd may keep a stopped unit loaded
     for node in nodes:
-        node.play("rm -f /srv/watch; systemd-run -q --unit=watch -p StandardOutput=file:/srv/watch stdbuf -oL corosync-quorumtool -m")
+        node.play(f"rm -f /srv/watch; systemd-run -q --unit={unit} -p StandardOutput=file:/srv/watch stdbuf -oL corosync-quorumtool -m")
         node.wait_says("cat /srv/watch", "^Quorate:")
     yield
     for node in nodes:
-        status, _ = node.run("systemctl is-active watch && systemctl stop watch")
+        status, _ = node.run(f"systemctl is-active {unit} && systemctl stop {unit}")
         text = (node.tree / "srv/watch").read_text()
         answers = re.findall(r"^Quorate:\s+(\w+)", text, re.M)
         check(status == 0 and answers and set(answers) == {"Yes"}, f"{node.name} has quorum while {what}", f"status {status}\n{text}")
