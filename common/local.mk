@@ -51,18 +51,16 @@ libshell_a_SOURCES = \
 	common/control/answer.c \
 	common/control/client.c \
 	common/control/client.h \
-	common/control/explain.c \
-	common/control/explain.h \
+	common/control/tool.c \
+	common/control/tool.h \
 	common/control/json.c \
 	common/control/json.h \
-	common/control/tool_options.c \
-	common/control/tool_options.h \
 	common/control/request.c \
 	common/control/request.h \
 	common/control/server.c \
 	common/control/server.h \
-	common/daemon_options.c \
-	common/daemon_options.h \
+	common/daemon.c \
+	common/daemon.h \
 	common/daemonize.c \
 	common/daemonize.h \
 	common/file.c \
@@ -81,8 +79,6 @@ libshell_a_SOURCES = \
 	common/pid_lock.h \
 	common/real_time.c \
 	common/real_time.h \
-	common/program_options.c \
-	common/program_options.h \
 	common/syslog_socket.c \
 	common/syslog_socket.h \
 	common/qb_listener.c \

@@ -2,101 +2,56 @@
 #include "common/options.h"
 
 #include <assert.h>
+#include <err.h>
+#include <getopt.h>
 #include <grp.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
-static bool parse_choice(const char *text, const char *const *choices, int *value)
+#include "common/array.h"
+#include "common/text.h"
+
+#define OPTIONS_MAX 64
+
+static char **kept;
+static size_t kept_count, kept_capacity;
+
+char *options_keep(const char *format, ...)
 {
-    for (int i = 0; choices[i] != NULL; i++) {
-        if (strcasecmp(text, choices[i]) == 0) {
-            *value = i;
-            return true;
-        }
-    }
-    return false;
+    va_list arguments;
+
+    va_start(arguments, format);
+    if (!ARRAY_HAS_ROOM(kept, kept_count, kept_capacity) ||
+        vasprintf(&kept[kept_count], format, arguments) < 0)
+        errx(EXIT_FAILURE, "Out of memory");
+    va_end(arguments);
+    return kept[kept_count++];
 }
 
-static bool parse_bool(const char *text, bool *value)
-{
-    static const char *const words[] = {"off", "on", "no", "yes", "0", "1", NULL};
-    int index;
+/* ---- values ---- */
 
-    if (!parse_choice(text, words, &index))
+/* Digits after the third decimal are ignored. */
+static bool parse_permille(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
+{
+    int whole = (int)strcspn(text, ".");
+    const char *fraction = text[whole] == '.' ? text + whole + 1 : "0";
+    char *digits = options_keep("%.*s%s00", whole, text, fraction);
+
+    if (whole == 0 || fraction[0] == '\0' || digits[strspn(digits, "0123456789")] != '\0')
         return false;
-    *value = index % 2 == 1;
-    return true;
+    digits[whole + 3] = '\0';
+    return text_parse_number(digits, minimum, maximum, value);
 }
 
-bool option_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
+static bool parse_umask(const char *text, int64_t *value)
 {
-    uint64_t number = 0;
-
-    if (*text == '\0')
-        return false;
-    for (; *text != '\0'; text++) {
-        if (*text < '0' || *text > '9')
-            return false;
-        if (__builtin_mul_overflow(number, 10, &number) ||
-            __builtin_add_overflow(number, (uint64_t)(*text - '0'), &number))
-            return false;
-    }
-    if (number < minimum || number > maximum)
-        return false;
-    *value = number;
-    return true;
+    *value = *text == '\0' ? -1 : strtoll(text, NULL, 8);
+    return text[strspn(text, "01234567")] == '\0' && *value <= 0777;
 }
 
-bool option_parse_permille(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
-{
-    const char *point = strchr(text, '.');
-    size_t whole_length = point == NULL ? strlen(text) : (size_t)(point - text);
-    uint64_t number, unit = 100;
-    char whole[16];
-
-    if (whole_length == 0 || whole_length >= sizeof(whole))
-        return false;
-    memcpy(whole, text, whole_length);
-    whole[whole_length] = '\0';
-    if (!option_parse_number(whole, 0, UINT32_MAX, &number))
-        return false;
-    number *= 1000;
-    if (point != NULL && point[1] == '\0')
-        return false;
-    for (text = point == NULL ? "" : point + 1; *text != '\0'; text++) {
-        if (*text < '0' || *text > '9')
-            return false;
-        number += (uint64_t)(*text - '0') * unit; /* digits after the third are ignored */
-        unit /= 10;
-    }
-    if (number < minimum || number > maximum)
-        return false;
-    *value = number;
-    return true;
-}
-
-bool option_parse_umask(const char *text, int64_t *value)
-{
-    int64_t mask = 0;
-
-    if (*text == '\0') {
-        *value = -1;
-        return true;
-    }
-    for (; *text != '\0'; text++) {
-        if (*text < '0' || *text > '7')
-            return false;
-        mask = mask * 8 + (*text - '0');
-        if (mask > 0777)
-            return false;
-    }
-    *value = mask;
-    return true;
-}
-
-bool option_parse_group(const char *text, int64_t *value)
+static bool parse_group(const char *text, int64_t *value)
 {
     const struct group *group;
     uint64_t number;
@@ -105,7 +60,7 @@ bool option_parse_group(const char *text, int64_t *value)
         *value = -1;
         return true;
     }
-    if (option_parse_number(text, 0, UINT32_MAX, &number)) {
+    if (text_parse_number(text, 0, UINT32_MAX, &number)) {
         *value = (int64_t)number;
         return true;
     }
@@ -116,125 +71,164 @@ bool option_parse_group(const char *text, int64_t *value)
     return true;
 }
 
-static enum q_err store_text(char **field, const char *value)
+static bool has_argument(const struct option_row *row)
 {
-    char *copy = strdup(value);
+    return row->text || row->number || row->number32 || row->permille || row->on_off || row->json ||
+           row->choice || row->umask || row->group || row->settings || row->take;
+}
 
-    if (copy == NULL)
-        return Q_ERR_NO_MEMORY;
-    free(*field);
-    *field = copy;
+/* False: the argument is not valid. */
+static bool store(const struct option_row *row, const char *argument)
+{
+    uint64_t number = 0, max = row->max != 0 ? row->max : UINT32_MAX;
+    bool valid = true;
+
+    if (row->text != NULL) {
+        *row->text = argument;
+    } else if (row->number != NULL) {
+        valid = text_parse_number(argument, row->min, max, row->number);
+    } else if (row->number32 != NULL) {
+        valid = text_parse_number(argument, row->min, max, &number);
+        *row->number32 = (uint32_t)number;
+    } else if (row->permille != NULL) {
+        valid = parse_permille(argument, row->min, max, &number);
+        *row->permille = (uint32_t)number;
+    } else if (row->on_off != NULL) {
+        valid = text_parse_bool(argument, row->on_off);
+    } else if (row->json != NULL) {
+        *row->json = strcasecmp(argument, "json") == 0;
+        valid = *row->json || strcasecmp(argument, "text") == 0;
+    } else if (row->choice != NULL) {
+        valid = text_parse_choice(argument, row->choices, row->choice);
+    } else if (row->umask != NULL) {
+        valid = parse_umask(argument, row->umask);
+    } else if (row->group != NULL) {
+        valid = parse_group(argument, row->group);
+    } else if (row->take != NULL) {
+        row->take(row->context, argument);
+    }
+    return valid;
+}
+
+/* ---- tables ---- */
+
+/* The row itself or, at the end of a table, the first one of the next table; NULL after the last. */
+static const struct option_row *follow(const struct option_row *row)
+{
+    while (row != NULL && row->key == 0 && row->name == NULL)
+        row = row->more;
+    return row;
+}
+
+static bool has_letter(const struct option_row *row)
+{
+    return row->key > 0 && row->key < OPTION_LONG;
+}
+
+static enum q_err apply_settings(const struct option_row *rows, char *list, struct q_failure *why)
+{
+    for (char *item; (item = strsep(&list, ",")) != NULL && *item != '\0';) {
+        const char *name = strsep(&item, "="), *value = item != NULL ? item : "";
+        const struct option_row *row = follow(rows);
+
+        while (row != NULL && strcasecmp(row->name, name) != 0)
+            row = follow(row + 1);
+        if (row == NULL)
+            return q_fail(why, Q_ERR_INVALID, "Option -S: Unknown option '%s'", name);
+        if (!store(row, value))
+            return q_fail(why, Q_ERR_INVALID, "Option -S: Invalid value '%s' for option '%s'", value,
+                          row->name);
+        if (row->is_obsolete)
+            (void)q_fail(why, Q_OK, "Option '%s' is obsolete and has no effect", row->name);
+    }
     return Q_OK;
 }
 
-enum q_err option_store(const struct option_def *def, void *base, const char *value)
+static enum q_err apply(const struct option_row *row, const char *argument, struct q_failure *why)
 {
-    void *field = (char *)base + def->offset;
-    bool valid = false;
-    int choice;
+    const char *expected = row->json != NULL ? "must be text or json" : row->expected;
 
-    switch (def->kind) {
-    case OPTION_BOOL:
-        valid = parse_bool(value, field);
-        break;
-    case OPTION_EITHER:
-        valid = parse_choice(value, def->choices, &choice);
-        if (valid)
-            *(bool *)field = choice == 1;
-        break;
-    case OPTION_NUMBER:
-        valid = option_parse_number(value, def->minimum, def->maximum, field);
-        break;
-    case OPTION_PERMILLE:
-        valid = option_parse_permille(value, def->minimum, def->maximum, field);
-        break;
-    case OPTION_TEXT:
-        return store_text(field, value);
-    case OPTION_CHOICE:
-        valid = parse_choice(value, def->choices, field);
-        break;
-    case OPTION_UMASK:
-        valid = option_parse_umask(value, field);
-        break;
-    case OPTION_GROUP:
-        valid = option_parse_group(value, field);
-        break;
-    case OPTION_OBSOLETE:
-        valid = true;
-        break;
+    if (row->select != NULL)
+        *row->select = row->key;
+    if (row->flag != NULL)
+        *row->flag = true;
+    if (row->count != NULL)
+        ++*row->count;
+    if (row->settings != NULL)
+        return apply_settings(row->settings, options_keep("%s", argument), why);
+    if (argument == NULL || store(row, argument))
+        return Q_OK;
+    if (has_letter(row))
+        return q_fail(why, Q_ERR_INVALID, "Option -%c: '%s' %s", row->key, argument, expected);
+    return q_fail(why, Q_ERR_INVALID, "--%s: '%s' %s", row->name, argument, expected);
+}
+
+/* ---- the command line ---- */
+
+static enum q_err parse(const struct option_row *rows, bool like_script, int argc, char **argv,
+                        struct q_failure *why)
+{
+    const struct option_row *by_key[OPTION_LONG + OPTIONS_MAX] = {
+        NULL}; /* of two rows the later one counts */
+    struct option longs[OPTIONS_MAX + 1] = {{0}}, *next_long = longs;
+    char letters[2 * OPTIONS_MAX + 2], *end = stpcpy(letters, like_script ? ":" : "");
+    int key, count = 0;
+
+    for (const struct option_row *row = follow(rows); row != NULL; row = follow(row + 1), count++) {
+        assert(count < OPTIONS_MAX);
+        key = has_letter(row) ? row->key : OPTION_LONG + count;
+        by_key[key] = row;
+        if (has_letter(row))
+            end += snprintf(end, 3, "%c%s", key, has_argument(row) ? ":" : "");
+        if (row->name != NULL)
+            *next_long++ = (struct option){
+                row->name, row->is_optional ? optional_argument : has_argument(row), NULL, key};
     }
-    return valid ? Q_OK : Q_ERR_INVALID;
-}
-
-bool option_default_text(char **field, const char *text)
-{
-    if (*field == NULL)
-        *field = strdup(text);
-    return *field != NULL;
-}
-
-static const struct option_def *find(const struct option_set *set, const char *name)
-{
-    for (; set != NULL; set = set->next) {
-        for (size_t i = 0; i < set->count; i++) {
-            if (strcasecmp(set->defs[i].name, name) == 0)
-                return &set->defs[i];
-        }
-    }
-    return NULL;
-}
-
-static enum q_err apply_item(const struct option_set *set, void *base, char *item, struct q_failure *why)
-{
-    char *value = strchr(item, '=');
-    const struct option_def *def;
-    enum q_err err;
-
-    if (value != NULL)
-        *value++ = '\0';
-    def = find(set, item);
-    if (def == NULL)
-        return q_fail(why, Q_ERR_INVALID, "Unknown option '%s'", item);
-    err = option_store(def, base, value == NULL ? "" : value);
-    if (err == Q_ERR_INVALID)
-        return q_fail(why, err, "Invalid value '%s' for option '%s'", value == NULL ? "" : value, def->name);
-    if (err != Q_OK)
-        return q_fail(why, err, "Out of memory");
-    if (def->kind == OPTION_OBSOLETE)
-        return q_fail(why, Q_OK, "Option '%s' is obsolete and has no effect", def->name); /* a warning */
-    return Q_OK;
-}
-
-enum q_err options_apply(const struct option_set *set, void *base, const char *list, struct q_failure *why)
-{
-    char *copy = strdup(list);
-    enum q_err err = Q_OK;
-    char *rest = copy;
-
+    while (kept_count > 0)
+        free(kept[--kept_count]);
     why->text[0] = '\0';
-    if (copy == NULL)
-        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
-    while (err == Q_OK && rest != NULL) {
-        char *item = strsep(&rest, ",");
+    optind = 0; /* glibc: start again, even if the last run ended early */
+    while ((key = getopt_long(argc, argv, letters, longs, NULL)) != -1 && by_key[key] != NULL) {
+        enum q_err result = apply(by_key[key], optarg, why);
 
-        if (*item == '\0')
-            break;
-        err = apply_item(set, base, item, why);
+        if (result != Q_OK || by_key[key]->ends)
+            return result;
     }
-    free(copy);
-    return err;
+    if (key != -1 && like_script)
+        fprintf(stderr, key == ':' ? "Option %s requires an argument.\n" : "Invalid option: %s\n",
+                optopt > 0 && optopt < 128 ? options_keep("-%c", optopt) : argv[optind - 1]);
+    return key == -1 ? Q_OK : q_fail(why, Q_ERR_INVALID, "%s", "");
 }
 
-void options_free(const struct option_set *set, void *base)
+enum q_err options_parse(const struct option_row *rows, int argc, char **argv, struct q_failure *why)
 {
-    for (; set != NULL; set = set->next) {
-        for (size_t i = 0; i < set->count; i++) {
-            if (set->defs[i].kind == OPTION_TEXT) {
-                char **field = (char **)(void *)((char *)base + set->defs[i].offset);
+    return parse(rows, false, argc, argv, why);
+}
 
-                free(*field);
-                *field = NULL;
-            }
-        }
+void options_read(const struct option_program *program, const struct option_row *rows, int argc, char **argv)
+{
+    bool help = false, version = false;
+    const struct option_row with_version[] = {
+        {0, "version", .flag = &version, .ends = true},
+        {.more = rows},
+    };
+    const struct option_row with_help[] = {
+        {'h', .flag = &help, .ends = true},
+        {0, "help", .flag = &help, .ends = true},
+        {.more = with_version},
+    };
+    struct q_failure why;
+
+    if (parse(program->help != NULL ? with_help : with_version, program->like_script, argc, argv, &why) !=
+        Q_OK) {
+        if (why.text[0] != '\0')
+            fprintf(stderr, "%s: %s\n", program->name, why.text);
+        else if (program->usage != NULL)
+            fputs(program->usage, stdout);
+        exit(program->usage_status);
+    }
+    if (help || version) {
+        fputs(help ? program->help : options_keep("%s %s\n", program->name, PACKAGE_VERSION), stdout);
+        exit(EXIT_SUCCESS);
     }
 }

@@ -1,74 +1,79 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Advanced settings as both daemons take them: `-S name=value[,name2=value2...]` (docs/spec/tools.md section
- * 7, docs/spec/qdevice-daemon.md section 2). A daemon describes its settings in a table; this module parses,
- * checks ranges and stores into the daemon's struct. Names are case-insensitive; the last of a repeated name
- * wins; a list ends at its first empty item. Used at start only.
+ * The command line of every daemon and tool. A table has one row per option, which points to the variable
+ * that it sets. getopt_long(3) does the splitting, so letters can be combined, long names abbreviated, and
+ * options can follow other words; those begin at optind afterwards. Used at start only.
+ *
+ * The same kind of table describes the daemons' advanced settings, `-S name=value[,name2=value2...]`
+ * (docs/spec/tools.md section 7, docs/spec/qdevice-daemon.md section 2). Their names are case-insensitive,
+ * the last of a repeated name wins, and a list ends at its first empty item.
  */
 #ifndef QUORATE_COMMON_OPTIONS_H
 #define QUORATE_COMMON_OPTIONS_H
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 #include "common/err.h"
 
-enum option_kind {
-    OPTION_BOOL,     /* bool: on/yes/1, off/no/0 */
-    OPTION_EITHER,   /* bool: whether it is the second of two choices */
-    OPTION_NUMBER,   /* uint64_t, decimal, minimum..maximum */
-    OPTION_PERMILLE, /* uint64_t: a decimal fraction times 1000, minimum..maximum of the result */
-    OPTION_TEXT,     /* char *, allocated; NULL before */
-    OPTION_CHOICE,   /* int: index into choices */
-    OPTION_UMASK,    /* int64_t: octal 0..0777; empty: -1 */
-    OPTION_GROUP,    /* int64_t: name or number of a group; empty or -1: -1 */
-    OPTION_OBSOLETE  /* accepted with a warning, ignored */
+/* Keys from here on are not letters. */
+#define OPTION_LONG 1000
+
+struct option_row {
+    int key;          /* the letter; without one 0, or for `select` a number from OPTION_LONG on */
+    const char *name; /* NULL: a letter only */
+
+    int *select; /* becomes the key */
+    bool *flag;  /* becomes true */
+    int *count;  /* is incremented */
+    bool ends;   /* like --help: the rest of the line is ignored */
+
+    /* An option with any of these takes an argument. */
+    const char **text;                 /* lives as long as argv and options_keep's texts */
+    uint64_t *number;                  /* decimal, min..max */
+    uint32_t *number32;                /* the same */
+    uint32_t *permille;                /* a decimal fraction times 1000; min..max applies to the result */
+    bool *on_off;                      /* on, yes, 1; off, no, 0 */
+    bool *json;                        /* text or json */
+    int *choice;                       /* an index into `choices` */
+    int64_t *umask;                    /* octal 0..0777; empty: -1 */
+    int64_t *group;                    /* name or number of a group; empty or -1: -1 */
+    const struct option_row *settings; /* a list as for -S */
+    void (*take)(void *context, const char *argument); /* anything else; exits if it is not valid */
+
+    uint64_t min, max;          /* max 0: UINT32_MAX */
+    const char *const *choices; /* ends with NULL */
+    void *context;
+    const char *expected; /* the error message is "'ARGUMENT' EXPECTED"; not for `json` or within -S */
+    bool is_optional;     /* --name or --name=argument */
+    bool is_obsolete;     /* within -S: ignored with a warning */
+
+    /* A table ends with {0}, or with {.more = table} to continue there. At most 64 options in all. */
+    const struct option_row *more;
 };
 
-struct option_def {
-    const char *name;
-    enum option_kind kind;
-    size_t offset; /* of the field in the struct given to options_apply */
-    uint64_t minimum;
-    uint64_t maximum;
-    const char *const *choices; /* OPTION_CHOICE, OPTION_EITHER; ended by NULL */
-};
-
-/* A row of a table: the field of a structure, and its range (0, 0: it has none). */
-#define OPTION_DEF(kind_, name_, structure_, field_, minimum_, maximum_)                                     \
-    {                                                                                                        \
-        .name = (name_), .kind = (kind_), .offset = offsetof(structure_, field_), .minimum = (minimum_),     \
-        .maximum = (maximum_)                                                                                \
-    }
-
-/* A daemon's own table, and the shared one, whose structure is the beginning of the daemon's. */
-struct option_set {
-    const struct option_def *defs;
-    size_t count;
-    const struct option_set *next; /* NULL: that is all */
-};
+/* The rest of a row for a time that is given in seconds and stored in milliseconds. */
+#define OPTION_SECONDS(ms)                                                                                   \
+    .permille = (ms), .min = 100, .max = 86400000, .expected = "is not a number of seconds (0.1 to 86400)"
 
 /*
- * Applies one argument of -S to the struct at `base`. Q_ERR_INVALID: unknown name or value out of range,
- * explained in why; settings before it in the list have been applied. A warning (obsolete name) is left
- * in why with Q_OK, which otherwise is "". Q_ERR_NO_MEMORY.
+ * Applies the options in order. Q_ERR_INVALID: why says what is wrong; if it is "", getopt has reported an
+ * unknown option or a missing argument on stderr. With Q_OK, why is a warning or "".
  */
-enum q_err options_apply(const struct option_set *set, void *base, const char *list, struct q_failure *why);
+enum q_err options_parse(const struct option_row *rows, int argc, char **argv, struct q_failure *why);
 
-/* Frees the texts that were stored. */
-void options_free(const struct option_set *set, void *base);
+struct option_program {
+    const char *name;
+    const char *help;  /* for --help, and -h unless that has a row; NULL: both have rows */
+    const char *usage; /* printed on stdout after an unknown option; may be NULL */
+    int usage_status;  /* exit status for wrong usage */
+    bool like_script;  /* report unknown options in the words of the packaged shell scripts */
+};
 
-/* Parses one value. Q_ERR_INVALID: wrong kind or out of range; Q_ERR_NO_MEMORY. */
-enum q_err option_store(const struct option_def *def, void *base, const char *value);
+/* options_parse for a tool: prints the help, the version or the error and exits, or else returns. */
+void options_read(const struct option_program *program, const struct option_row *rows, int argc, char **argv);
 
-/* A text that was not set becomes a copy of `text`; false: out of memory. */
-bool option_default_text(char **field, const char *text);
-
-/* The single parsers, also for command line options. False: not a value of that kind. */
-bool option_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value);
-bool option_parse_permille(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value);
-bool option_parse_umask(const char *text, int64_t *value);
-bool option_parse_group(const char *text, int64_t *value);
+/* Formats a text that lives until the next command line is parsed. Exits without memory. */
+char *options_keep(const char *format, ...) __attribute__((format(printf, 1, 2), returns_nonnull));
 
 #endif

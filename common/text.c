@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <strings.h>
 
 #define GUESS 128 /* most pieces fit, and need formatting only once */
 
@@ -30,4 +31,45 @@ void text_append(struct q_buf *buf, const char *format, ...)
         }
         room = (size_t)length + 1;
     }
+}
+
+bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
+{
+    uint64_t number = 0;
+
+    if (*text == '\0')
+        return false;
+    for (; *text != '\0'; text++) {
+        if (*text < '0' || *text > '9')
+            return false;
+        if (__builtin_mul_overflow(number, 10, &number) ||
+            __builtin_add_overflow(number, (uint64_t)(*text - '0'), &number))
+            return false;
+    }
+    if (number < minimum || number > maximum)
+        return false;
+    *value = number;
+    return true;
+}
+
+bool text_parse_choice(const char *text, const char *const *choices, int *value)
+{
+    for (int i = 0; choices[i] != NULL; i++) {
+        if (strcasecmp(text, choices[i]) == 0) {
+            *value = i;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool text_parse_bool(const char *text, bool *value)
+{
+    static const char *const words[] = {"off", "on", "no", "yes", "0", "1", NULL};
+    int index;
+
+    if (!text_parse_choice(text, words, &index))
+        return false;
+    *value = index % 2 == 1;
+    return true;
 }

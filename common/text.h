@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Formatted text at the end of a byte buffer, for status output. Pure. The buffer is the caller's; like every
- * append it marks the buffer as failed without memory, so that a writer checks once at the end.
+ * Formats text into the caller's buffer, for status output, and parses the values of options, configuration
+ * keys and requests. Pure.
  */
 #ifndef QUORATE_COMMON_TEXT_H
 #define QUORATE_COMMON_TEXT_H
 
 #include "common/buf.h"
 
-/* Appends, without a terminator. */
+/* Appends, without a terminator. Without memory the buffer is marked as failed: check once at the end. */
 void text_append(struct q_buf *buf, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* These parse the whole text, ignoring case. False: it is not valid, and *value is unchanged. */
+bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value); /* digits */
+bool text_parse_bool(const char *text, bool *value); /* on, yes, 1; off, no, 0 */
+/* *value becomes the index into `choices`, which ends with NULL. */
+bool text_parse_choice(const char *text, const char *const *choices, int *value);
 
 #endif

@@ -15,7 +15,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "common/options.h"
+#include "common/text.h"
 #include "core/config/core_config.h"
 #include "core/transport/ip_address.h"
 #include "core/transport/key_file.h"
@@ -77,7 +77,7 @@ static bool find_account(enum conf_fact_kind kind, const char *name, uint64_t *i
     const struct group *group = NULL;
 
     /* A number need not belong to an account; the highest one means "no user" to the kernel. */
-    if (option_parse_number(name, 0, UINT32_MAX - 1, id))
+    if (text_parse_number(name, 0, UINT32_MAX - 1, id))
         return true;
     if (kind == CONF_FACT_USER && (user = getpwnam(name)) != NULL)
         *id = user->pw_uid;

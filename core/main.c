@@ -56,28 +56,22 @@ static int run(const struct core_settings *settings)
 int main(int argc, char **argv)
 {
     struct core_settings settings;
-    int status = EXIT_FAILURE;
 
     if (core_settings_parse(&settings, argc, argv) != Q_OK) {
         fputs(core_settings_usage(), stderr);
-    } else {
-        switch ((enum core_command)settings.command) {
-        case CORE_SHOW_HELP:
-            fputs(core_settings_usage(), stdout);
-            status = EXIT_SUCCESS;
-            break;
-        case CORE_SHOW_VERSION:
-            show_version();
-            status = EXIT_SUCCESS;
-            break;
-        case CORE_TEST:
-            status = core_daemon_test_configuration(&settings);
-            break;
-        case CORE_RUN:
-            status = run(&settings);
-            break;
-        }
+        return EXIT_FAILURE;
     }
-    core_settings_fini(&settings);
-    return status;
+    switch ((enum core_command)settings.command) {
+    case CORE_SHOW_HELP:
+        fputs(core_settings_usage(), stdout);
+        break;
+    case CORE_SHOW_VERSION:
+        show_version();
+        break;
+    case CORE_TEST:
+        return core_daemon_test_configuration(&settings);
+    case CORE_RUN:
+        return run(&settings);
+    }
+    return EXIT_SUCCESS;
 }

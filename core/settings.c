@@ -1,69 +1,41 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/settings.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
+#include <limits.h>
 #include <unistd.h>
 
-#include "common/program_options.h"
+#include "common/options.h"
 
-/* The words of the command line, before they become paths. */
-struct core_arguments {
-    int command;
-    bool foreground;
-    const char *config_file;
-    const char *lock_file;
-};
-
-static const struct program_option options[] = {
-    {'c', "config-file", .has_argument = true, .text = offsetof(struct core_arguments, config_file)},
-    {'f', "foreground", .flag = offsetof(struct core_arguments, foreground)},
-    {'l', "lock-file", .has_argument = true, .text = offsetof(struct core_arguments, lock_file)},
-    {CORE_TEST, "test", .is_operation = true},
-    {CORE_SHOW_VERSION, "version", .is_operation = true, .ends = true},
-    {CORE_SHOW_HELP, "help", .is_operation = true, .ends = true},
-};
-
-/* NULL without memory. */
-static char *absolute_path(const char *path)
+/* The daemon leaves the directory that it is started in. */
+static const char *absolute_path(const char *path)
 {
-    char *directory, *absolute;
+    char directory[PATH_MAX];
 
-    directory = path[0] == '/' ? NULL : getcwd(NULL, 0);
-    if (directory == NULL)
-        return strdup(path);
-    if (asprintf(&absolute, "%s/%s", directory, path) < 0)
-        absolute = NULL;
-    free(directory);
-    return absolute;
+    return path[0] == '/' || getcwd(directory, sizeof(directory)) == NULL
+               ? path
+               : options_keep("%s/%s", directory, path);
 }
 
 enum q_err core_settings_parse(struct core_settings *settings, int argc, char **argv)
 {
-    const struct program_options line = {.own = options,
-                                         .own_count = sizeof(options) / sizeof(options[0]),
-                                         .operation = offsetof(struct core_arguments, command)};
-    struct core_arguments call = {.command = CORE_RUN,
-                                  .config_file = Q_CONFDIR "/corosync.conf",
-                                  .lock_file = Q_RUNDIR "/corosync.pid"};
-    struct program_result result;
-    enum program_outcome outcome = program_options_read(&line, &call, argc, argv, 0, &result);
+    const struct option_row rows[] = {
+        {'c', "config-file", .text = &settings->config_file},
+        {'f', "foreground", .flag = &settings->foreground},
+        {'l', "lock-file", .text = &settings->lock_file},
+        {CORE_TEST, "test", .select = &settings->command},
+        {CORE_SHOW_VERSION, "version", .select = &settings->command, .ends = true},
+        {CORE_SHOW_HELP, "help", .select = &settings->command, .ends = true},
+        {0},
+    };
+    struct q_failure why;
 
-    *settings = (struct core_settings){.command = call.command, .foreground = call.foreground};
-    if (outcome == PROGRAM_ENDED)
-        return Q_OK;
-    if (outcome != PROGRAM_READ)
+    *settings = (struct core_settings){.config_file = Q_CONFDIR "/corosync.conf",
+                                       .lock_file = Q_RUNDIR "/corosync.pid"};
+    if (options_parse(rows, argc, argv, &why) != Q_OK)
         return Q_ERR_INVALID;
-    settings->config_file = absolute_path(call.config_file);
-    settings->lock_file = absolute_path(call.lock_file);
-    return settings->config_file != NULL && settings->lock_file != NULL ? Q_OK : Q_ERR_NO_MEMORY;
-}
-
-void core_settings_fini(struct core_settings *settings)
-{
-    free(settings->config_file);
-    free(settings->lock_file);
+    settings->config_file = absolute_path(settings->config_file);
+    settings->lock_file = absolute_path(settings->lock_file);
+    return Q_OK;
 }
 
 const char *core_settings_usage(void)

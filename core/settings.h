@@ -14,22 +14,21 @@
 /* The release of Corosync that the core and its tools stand in for; programs ask for it. */
 #define COROSYNC_VERSION "3.1.7"
 
-/* The key of the option that says so. */
+/* The action for main: the key of the option that selects it. */
 enum core_command { CORE_RUN = 0, CORE_TEST = 't', CORE_SHOW_HELP = 'h', CORE_SHOW_VERSION = 'v' };
 
 struct core_settings {
     int command; /* enum core_command */
     bool foreground;
-    char *config_file; /* absolute, as the next: the daemon leaves the directory it is started in */
-    char *lock_file;
+    const char *config_file; /* absolute */
+    const char *lock_file;   /* absolute */
 };
 
 /*
  * Q_ERR_INVALID: getopt has said on stderr what is wrong. Words after the options are ignored, as in the
- * packaged daemon. Q_ERR_NO_MEMORY. To be ended in every case.
+ * packaged daemon.
  */
 enum q_err core_settings_parse(struct core_settings *settings, int argc, char **argv);
-void core_settings_fini(struct core_settings *settings);
 
 const char *core_settings_usage(void);
 

@@ -5,7 +5,6 @@
 #include <errno.h>
 #include <poll.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -310,7 +309,7 @@ static void on_keys(void *context, const struct keys *keys)
     struct device_config config;
     struct q_failure why;
 
-    if (device_config_parse(keys, &device->limits, &config, &why) != Q_OK)
+    if (device_config_parse(keys, &device->settings->limits, &config, &why) != Q_OK)
         refuse_config(device, why.text[0] != '\0' ? why.text : "out of memory");
     else
         take_config(device, &config);
@@ -386,16 +385,10 @@ static enum q_err open_control(struct device *device, struct q_failure *why)
 
 /* ---- signals ---- */
 
-static int32_t on_stop_signal(int32_t signal_number, void *data)
-{
-    log_line(LOG_NOTICE, "Stopping: received signal %d (%s)", (int)signal_number, strsignal(signal_number));
-    shut_down(data);
-    return 0;
-}
-
 /* On SIGHUP, or when the certificate files have changed. */
-static void reload(struct device *device)
+static void reload(void *context)
 {
+    struct device *device = context;
     struct q_failure why;
     struct tls_credentials *fresh;
 
@@ -409,28 +402,15 @@ static void reload(struct device *device)
     }
 }
 
-static int32_t on_reload_signal(int32_t signal_number, void *data)
+static void on_tick(void *context)
 {
-    (void)signal_number;
-    notify_reloading();
-    reload(data);
-    notify_ready();
-    return 0;
+    struct device *device = context;
+
+    if (device->credentials != NULL && credentials_are_old(device->settings, &device->files))
+        reload(device);
 }
 
-static enum q_err handle_signals(struct device *device)
-{
-    qb_loop_signal_handle handle;
-
-    signal(SIGPIPE, SIG_IGN);
-    if (qb_loop_signal_add(device->loop, QB_LOOP_HIGH, SIGTERM, device, on_stop_signal, &handle) != 0 ||
-        qb_loop_signal_add(device->loop, QB_LOOP_HIGH, SIGINT, device, on_stop_signal, &handle) != 0 ||
-        qb_loop_signal_add(device->loop, QB_LOOP_HIGH, SIGHUP, device, on_reload_signal, &handle) != 0)
-        return Q_ERR_NO_MEMORY;
-    return Q_OK;
-}
-
-/* ---- life ---- */
+/* ---- start and stop ---- */
 
 /* The lease must be kept alive when every service starts at once, after a failover. Heuristics and lookups
  * can wait. */
@@ -469,14 +449,15 @@ static enum q_err start_core(struct device *device, struct q_failure *why)
                                                   .on_expected_votes = on_expected_votes};
     struct core_params config = {.loop = device->loop,
                                  .device_name = device->settings->votequorum_device_name,
-                                 .master_wins = device->settings->master_wins == SETTINGS_MASTER_WINS_ON,
+                                 .master_wins = device->settings->master_wins,
                                  .handlers = &handlers,
                                  .context = device};
 
     return core_new(&config, &device->core) == Q_OK ? Q_OK : q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
 }
 
-enum q_err device_start(struct device *device, const struct qdevice_settings *settings, struct q_failure *why)
+/* Forks the helpers, takes the lock, opens the control socket and begins to look for the core. */
+static enum q_err start(struct device *device, const struct qdevice_settings *settings, struct q_failure *why)
 {
     static const struct voter_watch_handlers voter_handlers = {
         .on_carried_out = on_carried_out, .on_core_hung = on_core_hung, .on_failed = on_voter_failed};
@@ -488,20 +469,18 @@ enum q_err device_start(struct device *device, const struct qdevice_settings *se
                                                            settings->net_min_msg_send_size};
     enum q_err err;
 
-    memset(device, 0, sizeof(*device));
     device->settings = settings;
     device->lock.fd = -1;
     device->voter.voter = (struct voter){-1, -1};
     device->timer_at_ms = AGENT_NEVER;
     actions_init(&device->actions, sizeof(struct agent_action));
-    qdevice_settings_for_config(settings, &device->limits);
     be_prompt(); /* first: if this changes the control group, the voter needs the same one */
     err = start_helpers(device, why);
     if (err != Q_OK)
         return err;
-    device->loop = qb_loop_create();
+    device->loop = daemon_loop_new((struct daemon_handlers){shut_down, reload, on_tick, device});
     device->agent = agent_new();
-    if (device->loop == NULL || device->agent == NULL || handle_signals(device) != Q_OK ||
+    if (device->loop == NULL || device->agent == NULL ||
         getrandom(&device->instance, sizeof(device->instance), 0) != (ssize_t)sizeof(device->instance))
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't create the event loop");
     err = pid_lock_take(&device->lock, settings->daemon.lock_file, why);
@@ -516,39 +495,7 @@ enum q_err device_start(struct device *device, const struct qdevice_settings *se
     return start_core(device, why);
 }
 
-static void on_second(void *data)
-{
-    struct device *device = data;
-    qb_loop_timer_handle handle;
-
-    log_flush();
-    if (device->credentials != NULL && credentials_are_old(device->settings, &device->files))
-        reload(device);
-    qb_loop_timer_add(device->loop, QB_LOOP_LOW, 1000 * NS_PER_MS, device, on_second, &handle);
-}
-
-static void on_watchdog(void *data)
-{
-    struct device *device = data;
-    qb_loop_timer_handle handle;
-
-    notify_watchdog();
-    qb_loop_timer_add(device->loop, QB_LOOP_LOW, notify_watchdog_interval_ms() * NS_PER_MS, device,
-                      on_watchdog, &handle);
-}
-
-int device_run(struct device *device)
-{
-    on_second(device);
-    if (notify_watchdog_interval_ms() > 0)
-        on_watchdog(device);
-    if (!device->failed)
-        qb_loop_run(device->loop);
-    notify_stopping();
-    return device->failed ? EXIT_FAILURE : EXIT_SUCCESS;
-}
-
-void device_stop(struct device *device)
+static void stop(struct device *device)
 {
     struct pid_lock_trace directory;
 
@@ -568,4 +515,20 @@ void device_stop(struct device *device)
     }
     if (device->loop != NULL)
         qb_loop_destroy(device->loop);
+}
+
+int device_run(const struct qdevice_settings *settings)
+{
+    static struct device device; /* holds a decoded message: too large for the stack */
+    struct q_failure why;
+    bool started = start(&device, settings, &why) == Q_OK;
+
+    if (started)
+        log_line(LOG_NOTICE, "Device %s started", PACKAGE_VERSION);
+    else
+        log_line(LOG_CRIT, "%s", why.text);
+    if (started && !device.failed)
+        daemon_loop_run();
+    stop(&device);
+    return started && !device.failed ? EXIT_SUCCESS : EXIT_FAILURE;
 }

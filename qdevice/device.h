@@ -56,7 +56,6 @@ struct device {
     qb_loop_timer_handle timer;
     uint64_t timer_at_ms; /* AGENT_NEVER: none */
 
-    struct device_limits limits;
     struct device_config config; /* in force */
     bool configured;
     uint64_t instance;
@@ -66,21 +65,12 @@ struct device {
 };
 
 /*
- * Forks the helpers, takes the lock, opens the control socket and begins to look for the core. On failure why
- * says what is wrong; device_stop is due in any case.
- */
-enum q_err device_start(struct device *device, const struct qdevice_settings *settings,
-                        struct q_failure *why);
-
-/*
  * For status: the vote that votequorum has actually received, or that it is waiting; not the one that was to
  * be cast.
  */
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status);
 
-/* Until the end. The exit status. */
-int device_run(struct device *device);
-
-void device_stop(struct device *device);
+/* Runs the device until it is stopped or fails. Returns the exit status. */
+int device_run(const struct qdevice_settings *settings);
 
 #endif

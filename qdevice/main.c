@@ -6,27 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/log.h"
 #include "qdevice/device.h"
 #include "qdevice/settings.h"
 
-static int run(const struct daemon_options *options)
-{
-    static struct device device; /* holds a decoded message: too large for the stack */
-    struct q_failure why;
-    int status = EXIT_FAILURE;
+static struct qdevice_settings command_line;
 
-    if (device_start(&device, (const struct qdevice_settings *)options /* which begins with them */, &why) ==
-        Q_OK) {
-        log_line(LOG_NOTICE, "Device %s started", PACKAGE_VERSION);
-        if (!device.failed)
-            daemon_start_completed();
-        status = device_run(&device);
-    } else {
-        log_line(LOG_CRIT, "%s", why.text);
-    }
-    device_stop(&device);
-    return status;
+static int run(void)
+{
+    return device_run(&command_line);
 }
 
 static void show_version(void)
@@ -36,15 +23,11 @@ static void show_version(void)
 
 int main(int argc, char **argv)
 {
-    const struct daemon_program program = {.name = "corosync-qdevice",
-                                           .usage = qdevice_settings_usage(),
-                                           .show_version = show_version,
-                                           .run = run};
-    struct qdevice_settings settings;
+    static const char usage[] = "usage: corosync-qdevice [-dfhv] [-S option=value[,option2=value2,...]]\n"
+                                "       corosync-qdevice --help | --version\n";
+    const struct daemon_program program = {"corosync-qdevice", usage, show_version, run};
     struct q_failure why;
-    enum q_err parsed = qdevice_settings_parse(&settings, argc, argv, &why);
-    int status = daemon_program_main(&program, &settings.daemon, parsed, why.text);
+    enum q_err parsed = qdevice_settings_parse(&command_line, argc, argv, &why);
 
-    qdevice_settings_fini(&settings);
-    return status;
+    return daemon_main(&program, &command_line.daemon, parsed, why.text);
 }

@@ -11,54 +11,29 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/daemon_options.h"
+#include "common/daemon.h"
 #include "common/err.h"
+#include "common/tls/credentials.h"
 #include "qdevice/logic/device_config.h"
 
 struct qdevice_settings {
     struct daemon_options daemon; /* the options shared with the arbiter */
 
-    /* accepted, without effect: the device waits for the core as long as it takes */
-    uint64_t max_cs_try_again;
-    char *votequorum_device_name;
-    int master_wins;                               /* enum settings_master_wins */
-    uint64_t heuristics_ipc_max_send_buffers;      /* accepted, without effect */
-    uint64_t heuristics_ipc_max_send_receive_size; /* accepted, without effect */
-    uint64_t heuristics_min_timeout, heuristics_max_timeout;
-    uint64_t heuristics_min_interval, heuristics_max_interval;
-    uint64_t heuristics_max_execs;
+    struct device_limits limits; /* the configuration is checked against these */
+    struct tls_source_nss nss;
+    struct tls_source_pem pem; /* all NULL: the NSS database is used */
+    const char *votequorum_device_name;
+    bool master_wins;
     bool heuristics_use_execvp;
     uint64_t heuristics_max_processes;
-    /* accepted, without effect: leftover processes are killed within a second */
-    uint64_t heuristics_kill_list_interval;
-    char *net_nss_db_dir;
-    uint64_t net_initial_msg_receive_size, net_initial_msg_send_size; /* accepted, without effect */
     uint64_t net_min_msg_send_size, net_max_msg_receive_size;
     uint64_t net_max_send_buffers;
-    char *net_nss_qnetd_cn;
-    char *net_nss_client_cert_nickname;
-    uint64_t net_heartbeat_interval_min, net_heartbeat_interval_max;
-    uint64_t net_min_connect_timeout, net_max_connect_timeout;
-    bool net_test_algorithm_enabled;
-
-    /* Ours. */
-    char *net_tls_cert_file; /* PEM; NULL: the NSS database is used */
-    char *net_tls_key_file;
-    char *net_tls_ca_file;
-    char *net_nss_pwd_file;
+    const char *net_nss_qnetd_cn;
     bool net_accept_expired_cert; /* of the arbiter, as the packaged device does */
 };
 
-enum settings_master_wins { SETTINGS_MASTER_WINS_MODEL, SETTINGS_MASTER_WINS_ON, SETTINGS_MASTER_WINS_OFF };
-
-/* Q_ERR_INVALID, Q_ERR_NO_MEMORY: why says what is wrong. qdevice_settings_fini is needed in any case. */
+/* Sets the defaults, then applies the command line. Errors and lifetime: see options_parse. */
 enum q_err qdevice_settings_parse(struct qdevice_settings *settings, int argc, char **argv,
                                   struct q_failure *why);
-void qdevice_settings_fini(struct qdevice_settings *settings);
-
-/* The part that the configuration is checked against. */
-void qdevice_settings_for_config(const struct qdevice_settings *settings, struct device_limits *limits);
-
-const char *qdevice_settings_usage(void);
 
 #endif

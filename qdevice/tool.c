@@ -8,9 +8,7 @@
 #include <unistd.h>
 
 #include "common/clock.h"
-#include "common/control/explain.h"
-#include "common/control/tool_options.h"
-#include "common/text.h"
+#include "common/control/tool.h"
 
 #define PROGRAM "corosync-qdevice-tool"
 #define USAGE "usage: " PROGRAM " [-Hhsv] [-p qdevice_ipc_socket_path]\n"
@@ -44,50 +42,31 @@ static bool is_json(const struct control_answer *answer)
     return answer->body.size > 0 && q_buf_bytes(&answer->body)[0] == '{';
 }
 
-static enum tool_exit ask(const struct tool_options *options, struct q_buf *body)
+static enum tool_exit run_once(const struct control_tool *options)
 {
+    const char *word = options->operation == TOOL_SHUTDOWN ? "shutdown" : "status";
     struct control_answer answer;
-    struct q_buf request;
     enum tool_exit status;
+    char words[32];
 
-    q_buf_init(&request);
-    text_append(&request, "%s %s\n", options->operation == TOOL_SHUTDOWN ? "shutdown" : "status",
-                options->json      ? "json "
-                : options->verbose ? "verbose "
-                                   : "");
-    control_ask(options->socket_path, (const char *)q_buf_bytes(&request), request.size, options->timeout_ms,
-                &answer);
-    status = control_explain(&answer, PROGRAM, "Can't connect to QDevice socket (is QDevice running?)");
+    snprintf(words, sizeof(words), "%s%s", word, options->json ? " json" : "");
+    control_tool_ask(options, words, options->verbose && !options->json, &answer);
+    status = control_tool_explain(options, &answer);
     if (status == TOOL_EXIT_OK && options->json && !is_json(&answer)) {
         fprintf(stderr, PROGRAM ": This device cannot answer in JSON (the packaged corosync-qdevice cannot); "
                                 "use --format=text\n");
         status = TOOL_EXIT_REFUSED;
     } else if (status == TOOL_EXIT_OK) {
-        q_buf_append(body, q_buf_bytes(&answer.body), answer.body.size);
+        fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
     }
     control_answer_fini(&answer);
-    q_buf_fini(&request);
-    return status;
-}
-
-static enum tool_exit run_once(const struct tool_options *options)
-{
-    struct q_buf body;
-    enum tool_exit status;
-
-    q_buf_init(&body);
-    status = ask(options, &body);
-    if (status == TOOL_EXIT_OK && body.size > 0)
-        fwrite(q_buf_bytes(&body), 1, body.size, stdout);
-    q_buf_fini(&body);
     return status;
 }
 
 /* Until interrupted, or until the device stops answering. */
-static enum tool_exit run_watch(const struct tool_options *options)
+static enum tool_exit run_watch(const struct control_tool *options)
 {
     bool terminal = isatty(STDOUT_FILENO) == 1;
-    struct pollfd nothing = {.fd = -1};
     enum tool_exit status;
 
     for (;;) {
@@ -101,7 +80,7 @@ static enum tool_exit run_watch(const struct tool_options *options)
         printf("\n");
         if (status != TOOL_EXIT_OK || fflush(stdout) != 0)
             return status;
-        poll(&nothing, 1, (int)options->watch_interval_ms);
+        poll(NULL, 0, (int)options->watch_interval_ms);
     }
 }
 
@@ -109,11 +88,10 @@ static enum tool_exit run_watch(const struct tool_options *options)
 
 int main(int argc, char **argv)
 {
-    static const struct tool_program program = {PROGRAM, USAGE, help, NULL, 0};
-    struct tool_options options = {.socket_path = Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"};
-    int status;
+    struct control_tool options = {.program = {PROGRAM, help, USAGE, .usage_status = TOOL_EXIT_USAGE},
+                                   .cannot_connect = "Can't connect to QDevice socket (is QDevice running?)",
+                                   .socket_path = Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"};
 
-    if (!tool_options_read(&program, &options, argc, argv, &status))
-        return status;
+    control_tool_init(&options, NULL, argc, argv);
     return (int)(options.operation == TOOL_WATCH ? run_watch(&options) : run_once(&options));
 }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/clock.h"
-#include "common/options.h"
+#include "common/text.h"
 
 static const struct status_source *status_now(void *context)
 {
@@ -57,7 +57,7 @@ static struct filter read_filter(const struct control_request *request)
             uint64_t *number = find_number(&filter, request, i);
 
             if (number == NULL || i + 1 >= request->word_count ||
-                !option_parse_number(request->words[++i], 0, UINT64_MAX, number))
+                !text_parse_number(request->words[++i], 0, UINT64_MAX, number))
                 break;
         }
         i++;

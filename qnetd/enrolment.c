@@ -43,7 +43,7 @@ void enrolment_end(struct enrolment *enrolment)
 
 bool enrolment_offered(const struct enrolment *enrolment)
 {
-    return enrolment->settings->enrolment && enrolment->settings->tls != (int)WIRE_TLS_UNSUPPORTED;
+    return enrolment->settings->enrolment && enrolment->settings->logic.tls != WIRE_TLS_UNSUPPORTED;
 }
 
 bool enrolment_is_wanted(int fd)

@@ -8,7 +8,6 @@
 
 #include <openssl/evp.h>
 
-#include "common/options.h"
 #include "common/text.h"
 
 #define ID_DIGITS 16
@@ -140,7 +139,7 @@ static bool read_revision(const json_t *object, const char *field, uint64_t *rev
 {
     const char *text = json_string_value(json_object_get(object, field));
 
-    return text != NULL && option_parse_number(text, 1, INT64_MAX, revision);
+    return text != NULL && text_parse_number(text, 1, INT64_MAX, revision);
 }
 
 static bool read_id(const uint8_t *bytes, uint64_t *id)

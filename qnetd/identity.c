@@ -14,23 +14,23 @@ void identity_source(const struct settings *settings, struct tls_credentials_sou
 {
     struct certs_place place;
 
-    *source = (struct tls_credentials_source){.client_cert_required = settings->client_cert_required};
-    certs_place_choose(false, settings->nss_db_dir, CERTS_ARBITER_PEM, &place);
-    if (settings->tls_cert_file != NULL) {
+    *source = (struct tls_credentials_source){.client_cert_required = settings->logic.client_cert_required};
+    certs_place_choose(false, settings->nss.dir, CERTS_ARBITER_PEM, &place);
+    if (settings->pem.cert_file != NULL) {
         source->kind = TLS_SOURCE_PEM;
-        source->pem = (struct tls_source_pem){.cert_file = settings->tls_cert_file,
-                                              .key_file = settings->tls_key_file,
-                                              .ca_file = settings->tls_ca_file};
-    } else if (place.form == CERTS_PEM && strcmp(settings->nss_db_dir, CERTS_ARBITER_NSS) == 0) {
+        source->pem = (struct tls_source_pem){.cert_file = settings->pem.cert_file,
+                                              .key_file = settings->pem.key_file,
+                                              .ca_file = settings->pem.ca_file};
+    } else if (place.form == CERTS_PEM && strcmp(settings->nss.dir, CERTS_ARBITER_NSS) == 0) {
         source->kind = TLS_SOURCE_PEM;
         source->pem = (struct tls_source_pem){.cert_file = CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER,
                                               .key_file = CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER,
                                               .ca_file = CERTS_ARBITER_PEM "/" CERTS_PEM_AUTHORITY};
     } else {
         source->kind = TLS_SOURCE_NSS;
-        source->nss = (struct tls_source_nss){.dir = settings->nss_db_dir,
-                                              .nickname = settings->cert_nickname,
-                                              .password_file = settings->nss_pwd_file};
+        source->nss = (struct tls_source_nss){.dir = settings->nss.dir,
+                                              .nickname = settings->nss.nickname,
+                                              .password_file = settings->nss.password_file};
     }
 }
 
@@ -70,7 +70,7 @@ enum q_err identity_open(struct identity *identity, const struct settings *setti
     enum q_err err;
 
     *identity = (struct identity){0};
-    if (settings->tls == (int)WIRE_TLS_UNSUPPORTED)
+    if (settings->logic.tls == WIRE_TLS_UNSUPPORTED)
         return Q_OK;
     /* An expired certificate does not keep the arbiter from starting: packaged devices accept it. */
     err = load(settings, true, &identity->files, &identity->credentials, why);

@@ -43,8 +43,6 @@ libqnetd_a_SOURCES = \
 	qnetd/connection_table.h \
 	qnetd/control.c \
 	qnetd/control.h \
-	qnetd/daemon.c \
-	qnetd/daemon.h \
 	qnetd/decisions.c \
 	qnetd/decisions.h \
 	qnetd/enrolment.c \

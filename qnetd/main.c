@@ -1,16 +1,244 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-qnetd: the arbiter. Command line, start into the background, exit status (docs/spec/tools.md
- * section 6).
+ * corosync-qnetd, the arbiter's process: command line, everything that is opened at start and closed at the
+ * end, in order, and the exit status (docs/spec/tools.md section 6).
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "common/clock.h"
 #include "common/log.h"
-#include "common/wire/wire.h"
+#include "common/notify.h"
 #include "common/wire/protocol_text.h"
-#include "qnetd/daemon.h"
-#include "qnetd/settings.h"
+#include "qnetd/control.h"
+#include "qnetd/listener.h"
+#include "qnetd/logic/lease.h"
+#include "qnetd/server.h"
+
+#define DAY_S 86400
+
+struct daemon {
+    const struct settings *settings;
+    qb_loop_t *loop;
+    struct pid_lock lock;
+    struct identity identity;
+    struct enrolment enrolment;
+    struct revocation_watch revoked;
+    struct state_dir state;
+    struct decisions decisions;
+    struct arbiter *arbiter;
+    struct server server;
+    bool server_started;
+    struct control_server *control;
+    struct status_source status; /* for the control socket */
+    uint64_t seconds;            /* ticks since the start */
+};
+
+static struct settings command_line;
+
+/* ---- ticks and signals --------------------------------------------------------------------------------- */
+
+/* On SIGHUP, or when the certificate files have changed. */
+static void reload(void *data)
+{
+    struct daemon *daemon = data;
+
+    identity_reload(&daemon->identity, daemon->settings);
+    enrolment_end(&daemon->enrolment);
+    revocation_reload(&daemon->revoked);
+}
+
+static void on_tick(void *data)
+{
+    struct daemon *daemon = data;
+
+    if (++daemon->seconds % DAY_S == 0)
+        identity_warn_of_expiry(&daemon->identity);
+    if (daemon->seconds % (STATE_DIR_TOUCH_MS / 1000) != 0)
+        return;
+    state_dir_touch(&daemon->state);
+    server_tidy(&daemon->server);
+    if (identity_is_old(&daemon->identity, daemon->settings))
+        reload(daemon);
+}
+
+/* ---- start --------------------------------------------------------------------------------------------- */
+
+static void on_restored_record(void *context, const struct grant_record *record)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_RESTORE};
+    struct server *server = context;
+
+    event.u.record = record;
+    if (server->group == NULL) /* one of several serves only the clusters that etcd gives it */
+        server_step(server, &event);
+}
+
+static void restore(struct daemon *daemon)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_RESTORED};
+
+    state_dir_restore(&daemon->state, on_restored_record, &daemon->server);
+    if (daemon->server.group != NULL)
+        return;
+    event.u.restored.complete = daemon->state.unknown_since_ms == 0;
+    if (event.u.restored.complete)
+        log_line(LOG_INFO, "The votes granted before the restart are known");
+    else
+        log_line(LOG_NOTICE,
+                 "Votes granted by an earlier arbiter are not known for certain (%s): no exclusive votes are "
+                 "granted until those must have expired",
+                 daemon->state.start_reason);
+    server_step(&daemon->server, &event);
+    state_dir_touch(&daemon->state);
+}
+
+static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
+{
+    /* The caution lasts from the moment since which every vote is known. */
+    uint64_t start_ms =
+        daemon->state.unknown_since_ms != 0 ? daemon->state.unknown_since_ms : clock_monotonic_ms();
+    struct server_parts parts = {
+        .loop = daemon->loop,
+        .settings = daemon->settings,
+        .identity = &daemon->identity,
+        .enrolment = &daemon->enrolment,
+        .revoked = &daemon->revoked,
+        .state = &daemon->state,
+        .decisions = &daemon->decisions,
+    };
+    enum q_err err;
+
+    daemon->arbiter = arbiter_new(&daemon->settings->logic, start_ms);
+    if (daemon->arbiter == NULL)
+        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
+    parts.arbiter = daemon->arbiter;
+    daemon->status.arbiter = daemon->arbiter;
+    err = listener_open(daemon->settings, &parts.listener_fd, why);
+    if (err != Q_OK)
+        return err;
+    daemon->server_started = true;
+    return server_init(&daemon->server, &parts, why);
+}
+
+/*
+ * No vote lasts longer than 9/4 of the longest heartbeat interval, plus margins (qnetd/logic/lease.h). An
+ * earlier arbiter may have allowed the packaged device its default even if this one does not.
+ */
+static uint64_t longest_vote_ms(const struct settings *settings)
+{
+    uint64_t heartbeat_ms = settings->logic.heartbeat_ms_max;
+
+    if (heartbeat_ms < LEASE_PACKAGED_HEARTBEAT_DEFAULT_MS)
+        heartbeat_ms = LEASE_PACKAGED_HEARTBEAT_DEFAULT_MS;
+    return heartbeat_ms * 5 / 2 + settings->logic.lease_margin_ms;
+}
+
+static void warn_of_looseness(const struct settings *settings)
+{
+    if (settings->logic.tls == WIRE_TLS_UNSUPPORTED)
+        log_line(LOG_WARNING, "TLS is off (-s off): anyone who can reach the port can vote for any cluster");
+    else if (settings->logic.tls == WIRE_TLS_SUPPORTED)
+        log_line(LOG_WARNING, "TLS is not required (-s on): plain-text clients are not authenticated");
+    if (settings->logic.tls != WIRE_TLS_UNSUPPORTED && !settings->logic.client_cert_required)
+        log_line(LOG_WARNING, "Client certificates are not required (-c off): clients are not authenticated");
+    if (!settings->logic.strict)
+        log_line(LOG_WARNING,
+                 "vote_lease=packaged: two halves can both be quorate for seconds; use it only with "
+                 "fencing");
+}
+
+static void on_revocations(void *data)
+{
+    struct daemon *daemon = data;
+
+    server_drop_revoked(&daemon->server);
+}
+
+/* Opens everything. On failure why is the line for the log; stop is needed in any case. */
+static enum q_err start(struct daemon *daemon, const struct settings *settings, struct q_failure *why)
+{
+    enum q_err err;
+
+    daemon->settings = settings;
+    daemon->lock.fd = -1;
+    enrolment_init(&daemon->enrolment, settings);
+    daemon->revoked.fd = -1;
+    daemon->state = (struct state_dir){.fd = -1, .marker_fd = -1};
+    daemon->status = (struct status_source){.settings = settings,
+                                            .identity = &daemon->identity,
+                                            .state = &daemon->state,
+                                            .decisions = &daemon->decisions,
+                                            .refusals = &daemon->server.refusals,
+                                            .history = &daemon->server.history,
+                                            .started_wall_ms = clock_wall_ms()};
+    decisions_init(&daemon->decisions);
+
+    daemon->loop =
+        daemon_loop_new((struct daemon_handlers){.reload = reload, .tick = on_tick, .context = daemon});
+    if (daemon->loop == NULL)
+        return q_fail(why, Q_ERR_NO_MEMORY, "Can't create the event loop");
+    err = pid_lock_take(&daemon->lock, settings->daemon.lock_file, why);
+    if (err != Q_OK)
+        return err;
+    err = identity_open(&daemon->identity, settings, why);
+    if (err != Q_OK)
+        return err;
+    state_dir_open(&daemon->state, settings->state_dir, &daemon->lock, longest_vote_ms(settings),
+                   settings->logic.strict && settings->etcd == NULL);
+    if (settings->logic.tls != WIRE_TLS_UNSUPPORTED)
+        revocation_open(&daemon->revoked, daemon->loop, settings, on_revocations, daemon);
+    err = start_server(daemon, why);
+    if (err != Q_OK)
+        return err;
+    daemon->status.group = server_group_view(&daemon->server);
+    err = control_open(daemon->loop, &daemon->status, &daemon->control, why);
+    if (err != Q_OK)
+        return err;
+    /* Last, because this takes over the earlier arbiter's state. */
+    restore(daemon);
+    warn_of_looseness(settings);
+    return Q_OK;
+}
+
+/* ---- run and stop -------------------------------------------------------------------------------------- */
+
+static void stop(struct daemon *daemon)
+{
+    struct pid_lock_trace lock_directory;
+
+    control_server_free(daemon->control);
+    enrolment_end(&daemon->enrolment);
+    revocation_close(&daemon->revoked);
+    if (daemon->server_started)
+        server_fini(&daemon->server);
+    arbiter_free(daemon->arbiter);
+    identity_close(&daemon->identity);
+    decisions_fini(&daemon->decisions);
+    pid_lock_remove(&daemon->lock, &lock_directory);
+    state_dir_close(&daemon->state, &lock_directory);
+    pid_lock_release(&daemon->lock);
+    if (daemon->loop != NULL)
+        qb_loop_destroy(daemon->loop);
+}
+
+static int run(void)
+{
+    static struct daemon daemon; /* holds a decoded message: too large for the stack */
+    struct q_failure why;
+    bool started = start(&daemon, &command_line, &why) == Q_OK;
+
+    if (started) {
+        log_line(LOG_NOTICE, "Arbiter %s started", PACKAGE_VERSION);
+        notify_ready();
+        daemon_loop_run();
+    } else {
+        log_line(LOG_CRIT, "%s", why.text);
+    }
+    stop(&daemon);
+    return started ? EXIT_SUCCESS : EXIT_FAILURE;
+}
 
 static void show_version(void)
 {
@@ -24,33 +252,15 @@ static void show_version(void)
     printf("\n");
 }
 
-static int run(const struct daemon_options *options)
-{
-    static struct daemon daemon; /* holds a decoded message: too large for the stack */
-    struct q_failure why;
-    bool started =
-        daemon_start(&daemon, (const struct settings *)options /* which begins with them */, &why) == Q_OK;
-
-    if (started) {
-        log_line(LOG_NOTICE, "Arbiter %s started", PACKAGE_VERSION);
-        daemon_start_completed();
-        daemon_run(&daemon);
-    } else {
-        log_line(LOG_CRIT, "%s", why.text);
-    }
-    daemon_stop(&daemon);
-    return started ? EXIT_SUCCESS : EXIT_FAILURE;
-}
-
 int main(int argc, char **argv)
 {
-    const struct daemon_program program = {
-        .name = "corosync-qnetd", .usage = settings_usage(), .show_version = show_version, .run = run};
-    struct settings settings;
+    static const char usage[] = "usage: corosync-qnetd [-46dfhv] [-l listen_addr] [-p listen_port] [-s tls]\n"
+                                "              [-c client_cert_required] [-m max_clients] [-S "
+                                "option=value[,option2=value2,...]]\n"
+                                "       corosync-qnetd --help | --version\n";
+    const struct daemon_program program = {"corosync-qnetd", usage, show_version, run};
     struct q_failure why;
-    enum q_err parsed = settings_parse(&settings, argc, argv, &why);
-    int status = daemon_program_main(&program, &settings.daemon, parsed, why.text);
+    enum q_err parsed = settings_parse(&command_line, argc, argv, &why);
 
-    settings_fini(&settings);
-    return status;
+    return daemon_main(&program, &command_line.daemon, parsed, why.text);
 }

@@ -483,7 +483,7 @@ static void on_accepted(struct server *server, int fd, const struct listener_pee
         return;
     }
     server->accept_refused = false;
-    if (server->settings->max_client_receive_size > STRANGER_MESSAGE_SIZE)
+    if (server->settings->logic.maximum_request_size > STRANGER_MESSAGE_SIZE)
         wire_framer_set_size_max(&connection->stream.framer, STRANGER_MESSAGE_SIZE);
     connection_table_put(&server->connections, id, connection);
     ++*server_newcomers(server, connection);
@@ -615,9 +615,9 @@ enum q_err server_init(struct server *server, const struct server_parts *parts, 
     server->timer_at_ms = ARBITER_NEVER;
     server->connections_max = raise_descriptor_limit();
     server->limits = (struct message_stream_limits){
-        .receive_size = settings->max_client_receive_size,
+        .receive_size = settings->logic.maximum_request_size,
         .queued_messages = (uint32_t)settings->max_client_send_buffers,
-        .queued_bytes = settings->max_client_send_buffers * settings->max_client_send_size,
+        .queued_bytes = settings->max_client_send_buffers * settings->logic.maximum_reply_size,
     };
     connection_table_init(&server->connections);
     actions_init(&server->actions, sizeof(struct arbiter_action));

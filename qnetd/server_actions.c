@@ -21,7 +21,7 @@ void server_note_member(struct server *server, struct connection *connection)
         return;
     connection->member = true;
     --*server_newcomers(server, connection);
-    wire_framer_set_size_max(&connection->stream.framer, server->settings->max_client_receive_size);
+    wire_framer_set_size_max(&connection->stream.framer, server->settings->logic.maximum_request_size);
 }
 
 void server_handshake_begins(struct server *server, struct connection *connection)

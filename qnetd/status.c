@@ -64,13 +64,13 @@ static bool looseness_warning(const struct settings *settings, unsigned number,
 {
     const char *warning = NULL;
 
-    if (number == 0 && settings->tls == (int)WIRE_TLS_UNSUPPORTED)
+    if (number == 0 && settings->logic.tls == WIRE_TLS_UNSUPPORTED)
         warning = "TLS is off: clients are not authenticated";
-    if (number == 0 && settings->tls == (int)WIRE_TLS_SUPPORTED)
+    if (number == 0 && settings->logic.tls == WIRE_TLS_SUPPORTED)
         warning = "TLS is not required: plain-text clients are not authenticated";
-    if (number == 1 && settings->tls != (int)WIRE_TLS_UNSUPPORTED && !settings->client_cert_required)
+    if (number == 1 && settings->logic.tls != WIRE_TLS_UNSUPPORTED && !settings->logic.client_cert_required)
         warning = "Client certificates are not required: clients are not authenticated";
-    if (number == 2 && settings->vote_lease == SETTINGS_LEASE_PACKAGED)
+    if (number == 2 && !settings->logic.strict)
         warning = "vote_lease=packaged: two halves can both be quorate for seconds";
     if (warning == NULL)
         return false;

@@ -113,9 +113,9 @@ static json_t *tls_value(const struct status_source *source)
     static const char *const modes[] = {"off", "on", "required"};
     const struct settings *settings = source->settings;
     const struct identity *identity = source->identity;
-    bool required = settings->tls != (int)WIRE_TLS_UNSUPPORTED && settings->client_cert_required;
+    bool required = settings->logic.tls != WIRE_TLS_UNSUPPORTED && settings->logic.client_cert_required;
     json_t *object =
-        json_pack("{s:s, s:b}", "mode", modes[settings->tls], "client_certificate_required", required);
+        json_pack("{s:s, s:b}", "mode", modes[settings->logic.tls], "client_certificate_required", required);
     json_t *authorities = json_array();
     const struct tls_facts *facts;
 
@@ -141,10 +141,10 @@ static json_t *limits_value(const struct settings *settings)
 {
     return json_pack("{s:o, s:o, s:o, s:o, s:o}", "clients",
                      settings->clients_max == 0 ? json_null() : number(settings->clients_max), "send_size",
-                     number(settings->max_client_send_size), "receive_size",
-                     number(settings->max_client_receive_size), "heartbeat_ms_min",
-                     number(settings->heartbeat_interval_min), "heartbeat_ms_max",
-                     number(settings->heartbeat_interval_max));
+                     number(settings->logic.maximum_reply_size), "receive_size",
+                     number(settings->logic.maximum_request_size), "heartbeat_ms_min",
+                     number(settings->logic.heartbeat_ms_min), "heartbeat_ms_max",
+                     number(settings->logic.heartbeat_ms_max));
 }
 
 static json_t *quarantine_value(const struct status_source *source, uint64_t end_ms)
@@ -178,13 +178,13 @@ void status_json(const struct status_source *source, struct q_buf *out)
 
     for (unsigned i = 0; (warning = status_warning(source, i, text)) != NULL; i++)
         append(&warnings, text_value(warning));
-    root = with(new_root(source),
-                json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "version", PACKAGE_VERSION, "address",
-                          text_or_null(settings->listen_address), "port", number(settings->listen_port),
-                          "clients", number(arbiter_client_count(source->arbiter)), "clusters",
-                          number(arbiter_cluster_count(source->arbiter)), "tls", tls_value(source),
-                          "vote_lease", settings->vote_lease == SETTINGS_LEASE_STRICT ? "strict" : "packaged",
-                          "limits", limits_value(settings)));
+    root =
+        with(new_root(source),
+             json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "version", PACKAGE_VERSION, "address",
+                       text_or_null(settings->listen_address), "port", number(settings->listen_port),
+                       "clients", number(arbiter_client_count(source->arbiter)), "clusters",
+                       number(arbiter_cluster_count(source->arbiter)), "tls", tls_value(source), "vote_lease",
+                       settings->logic.strict ? "strict" : "packaged", "limits", limits_value(settings)));
     if (source->group != NULL)
         root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
     if (source->state != NULL)

@@ -13,7 +13,7 @@
 
 /* ---- status -------------------------------------------------------------------------------------------- */
 
-static const char *tls_text(int tls)
+static const char *tls_text(enum wire_tls_supported tls)
 {
     static const char *const texts[] = {"Unsupported", "Supported", "Required"};
 
@@ -72,13 +72,13 @@ static void put_own_lines(const struct status_source *source, struct q_buf *out)
 void status_text(const struct status_source *source, bool verbose, struct q_buf *out)
 {
     const struct settings *settings = source->settings;
-    bool certificates = settings->tls != (int)WIRE_TLS_UNSUPPORTED && settings->client_cert_required;
+    bool certificates = settings->logic.tls != WIRE_TLS_UNSUPPORTED && settings->logic.client_cert_required;
     char text[STATUS_WARNING_SIZE];
 
     text_append(out, "QNetd address:\t\t\t%s:%u\n",
                 settings->listen_address == NULL ? "*" : settings->listen_address,
                 (unsigned)settings->listen_port);
-    text_append(out, "TLS:\t\t\t\t%s%s\n", tls_text(settings->tls),
+    text_append(out, "TLS:\t\t\t\t%s%s\n", tls_text(settings->logic.tls),
                 certificates ? " (client certificate required)" : "");
     text_append(out, "Connected clients:\t\t%" PRIu32 "\n", arbiter_client_count(source->arbiter));
     text_append(out, "Connected clusters:\t\t%" PRIu32 "\n", arbiter_cluster_count(source->arbiter));
@@ -90,8 +90,8 @@ void status_text(const struct status_source *source, bool verbose, struct q_buf 
     }
     if (settings->clients_max != 0)
         text_append(out, "Maximum allowed clients:\t%" PRIu64 "\n", settings->clients_max);
-    text_append(out, "Maximum send/receive size:\t%" PRIu64 "/%" PRIu64 " bytes\n",
-                settings->max_client_send_size, settings->max_client_receive_size);
+    text_append(out, "Maximum send/receive size:\t%" PRIu32 "/%" PRIu32 " bytes\n",
+                settings->logic.maximum_reply_size, settings->logic.maximum_request_size);
     put_own_lines(source, out);
 }
 

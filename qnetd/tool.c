@@ -8,7 +8,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/control/request.h"
 #include "common/printable.h"
 #include "qnetd/what_if.h"
 
@@ -43,87 +42,57 @@ static const char help[] = USAGE
 
 /* ---- text ---------------------------------------------------------------------------------------------- */
 
-enum tool_exit tool_explain(const struct control_answer *answer)
-{
-    return control_explain(answer, TOOL_PROGRAM, "Can't connect to qnetd socket (is QNetd running?)");
-}
-
 static const char *operation_word(int operation)
 {
     if (operation == TOOL_STATUS)
-        return "status ";
+        return "status";
     if (operation == TOOL_HISTORY)
-        return "history ";
-    return operation == TOOL_LIST ? "list " : "shutdown ";
+        return "history";
+    return operation == TOOL_LIST ? "list" : "shutdown";
 }
 
-static enum tool_exit run_text(const struct qnetd_tool_options *options)
+static enum tool_exit run_text(const struct control_tool *options)
 {
     struct control_answer answer;
-    struct q_buf request;
     enum tool_exit status;
-    const char *word = operation_word(options->common.operation);
 
-    q_buf_init(&request);
-    q_buf_append(&request, word, strlen(word));
-    if (options->common.verbose)
-        q_buf_append(&request, "verbose ", strlen("verbose "));
-    if (options->cluster != NULL) {
-        q_buf_append(&request, "cluster ", strlen("cluster "));
-        control_request_append_quoted(&request, options->cluster);
-    }
-    q_buf_append(&request, "\n", 1);
-    if (request.failed) {
-        fprintf(stderr, TOOL_PROGRAM ": Out of memory\n");
-        return TOOL_EXIT_INTERNAL;
-    }
-    control_ask(options->common.socket_path, (const char *)q_buf_bytes(&request), request.size,
-                options->common.timeout_ms, &answer);
-    status = tool_explain(&answer);
+    control_tool_ask(options, operation_word(options->operation), options->verbose, &answer);
+    status = control_tool_explain(options, &answer);
     if (answer.outcome == CONTROL_OK) {
         /* The packaged arbiter shows clusters' names as strangers send them. */
         printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
         fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
-        if (options->common.operation == TOOL_LIST && options->cluster != NULL &&
-            options->cluster[0] != '\0' && answer.body.size == 0)
+        if (options->operation == TOOL_LIST && options->cluster != NULL && options->cluster[0] != '\0' &&
+            answer.body.size == 0)
             fprintf(stderr, TOOL_PROGRAM ": No node of cluster \"%s\" is connected\n", options->cluster);
     }
     control_answer_fini(&answer);
-    q_buf_fini(&request);
     return status;
 }
 
 /* ---- command line -------------------------------------------------------------------------------------- */
 
-static bool take_what_if(void *call, const char *argument, int *status)
-{
-    (void)call;
-    (void)argument;
-    (void)status;
-    fprintf(stderr, TOOL_PROGRAM ": --what-if must be the first option\n");
-    return false;
-}
-
-static const struct program_option own[] = {
-    {TOOL_LIST, "list", .is_operation = true},
-    {'c', "cluster", .has_argument = true, .text = offsetof(struct qnetd_tool_options, cluster)},
-    {TOOL_DECISIONS, "decisions", .is_operation = true},
-    {TOOL_HISTORY, "history", .is_operation = true},
-    {TOOL_WHAT_IF, "what-if", .take = take_what_if},
-};
-
 int main(int argc, char **argv)
 {
-    static const struct tool_program program = {TOOL_PROGRAM, USAGE, help, own, sizeof(own) / sizeof(own[0])};
-    struct qnetd_tool_options options = {.common.socket_path =
-                                             Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"};
-    int status;
+    struct control_tool options = {.program = {TOOL_PROGRAM, help, USAGE, .usage_status = TOOL_EXIT_USAGE},
+                                   .cannot_connect = "Can't connect to qnetd socket (is QNetd running?)",
+                                   .socket_path = Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"};
+    const struct option_row rows[] = {
+        {TOOL_LIST, "list", .select = &options.operation},
+        {TOOL_DECISIONS, "decisions", .select = &options.operation},
+        {TOOL_HISTORY, "history", .select = &options.operation},
+        {TOOL_WHAT_IF, "what-if", .select = &options.operation, .ends = true},
+        {'c', "cluster", .text = &options.cluster},
+        {0},
+    };
 
     if (argc > 1 && strcmp(argv[1], "--what-if") == 0)
         return what_if_main(argc, argv);
-    if (!tool_options_read(&program, &options.common, argc, argv, &status))
-        return status;
-    switch (options.common.operation) {
+    control_tool_init(&options, rows, argc, argv);
+    switch (options.operation) {
+    case TOOL_WHAT_IF:
+        fprintf(stderr, TOOL_PROGRAM ": --what-if must be the first option\n");
+        return TOOL_EXIT_USAGE;
     case TOOL_DECISIONS:
         return (int)tool_run_decisions(&options);
     case TOOL_WATCH:
@@ -132,6 +101,6 @@ int main(int argc, char **argv)
     case TOOL_HISTORY:
         return (int)run_text(&options);
     default: /* status, list */
-        return (int)(options.common.json ? tool_run_json(&options) : run_text(&options));
+        return (int)(options.json ? tool_run_json(&options) : run_text(&options));
     }
 }

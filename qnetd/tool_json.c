@@ -6,8 +6,6 @@
 #include <string.h>
 
 #include "common/control/json.h"
-#include "common/control/request.h"
-#include "common/text.h"
 #include "qnetd/tool.h"
 
 #define PAGE_SIZE 200 /* clusters per answer */
@@ -40,27 +38,13 @@ static json_t *parse(const struct control_answer *answer, size_t *budget, bool q
     return NULL;
 }
 
-static json_t *ask(const struct qnetd_tool_options *options, const char *words, bool with_cluster,
-                   size_t *budget, bool quiet, enum tool_exit *status)
+static json_t *ask(const struct control_tool *options, const char *words, size_t *budget, bool quiet,
+                   enum tool_exit *status)
 {
     struct control_answer answer;
-    struct q_buf request;
     json_t *value = NULL;
 
-    q_buf_init(&request);
-    text_append(&request, "%s ", words);
-    if (with_cluster && options->cluster != NULL) {
-        text_append(&request, "cluster ");
-        control_request_append_quoted(&request, options->cluster);
-    }
-    text_append(&request, "\n");
-    *status = TOOL_EXIT_INTERNAL;
-    if (request.failed) {
-        fprintf(stderr, TOOL_PROGRAM ": Out of memory\n");
-        return NULL;
-    }
-    control_ask(options->common.socket_path, (const char *)q_buf_bytes(&request), request.size,
-                options->common.timeout_ms, &answer);
+    control_tool_ask(options, words, false, &answer);
     *status = TOOL_EXIT_OK;
     if (answer.outcome == CONTROL_OK || (answer.outcome == CONTROL_REFUSED && answer.body.size > 15 &&
                                          memcmp(q_buf_bytes(&answer.body), "Unknown command", 15) == 0)) {
@@ -68,22 +52,21 @@ static json_t *ask(const struct qnetd_tool_options *options, const char *words, 
     } else if (quiet) {
         *status = TOOL_EXIT_UNREACHABLE;
     } else {
-        *status = tool_explain(&answer);
+        *status = control_tool_explain(options, &answer);
     }
     control_answer_fini(&answer);
-    q_buf_fini(&request);
     return value;
 }
 
-json_t *tool_ask_json(const struct qnetd_tool_options *options, const char *words, bool with_cluster,
-                      bool quiet, enum tool_exit *status)
+json_t *tool_ask_json(const struct control_tool *options, const char *words, bool quiet,
+                      enum tool_exit *status)
 {
     size_t budget = CONTROL_JSON_BUDGET;
 
-    return ask(options, words, with_cluster, &budget, quiet, status);
+    return ask(options, words, &budget, quiet, status);
 }
 
-json_t *tool_ask_list(const struct qnetd_tool_options *options, bool quiet, enum tool_exit *status)
+json_t *tool_ask_list(const struct control_tool *options, bool quiet, enum tool_exit *status)
 {
     size_t budget = CONTROL_JSON_BUDGET;
     json_t *whole = NULL;
@@ -95,7 +78,7 @@ json_t *tool_ask_list(const struct qnetd_tool_options *options, bool quiet, enum
 
         snprintf(words, sizeof(words), "list json offset %" JSON_INTEGER_FORMAT " limit %d", offset,
                  PAGE_SIZE);
-        page = ask(options, words, true, &budget, quiet, status);
+        page = ask(options, words, &budget, quiet, status);
         if (page == NULL) {
             json_decref(whole);
             return NULL;
@@ -126,17 +109,16 @@ static enum tool_exit print_value(json_t *value, enum tool_exit status)
     return status;
 }
 
-enum tool_exit tool_run_json(const struct qnetd_tool_options *options)
+enum tool_exit tool_run_json(const struct control_tool *options)
 {
     enum tool_exit status;
-    json_t *value = options->common.operation == TOOL_LIST
-                        ? tool_ask_list(options, false, &status)
-                        : tool_ask_json(options, "status json", false, false, &status);
+    json_t *value = options->operation == TOOL_LIST ? tool_ask_list(options, false, &status)
+                                                    : tool_ask_json(options, "status json", false, &status);
 
     return print_value(value, status);
 }
 
-void tool_print_decisions(const struct qnetd_tool_options *options, json_t *answer, json_int_t *since)
+void tool_print_decisions(const struct control_tool *options, json_t *answer, json_int_t *since)
 {
     json_t *decision;
     size_t index;
@@ -145,7 +127,7 @@ void tool_print_decisions(const struct qnetd_tool_options *options, json_t *answ
     {
         json_t *node = json_object_get(decision, "node_id");
 
-        if (options->common.json) {
+        if (options->json) {
             json_dumpf(decision, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
             putchar('\n');
             continue;
@@ -159,13 +141,13 @@ void tool_print_decisions(const struct qnetd_tool_options *options, json_t *answ
     fflush(stdout);
 }
 
-enum tool_exit tool_run_decisions(const struct qnetd_tool_options *options)
+enum tool_exit tool_run_decisions(const struct control_tool *options)
 {
     json_int_t since = 0;
     enum tool_exit status;
-    json_t *answer = tool_ask_json(options, "decisions since 0 json", true, false, &status);
+    json_t *answer = tool_ask_json(options, "decisions since 0 json", false, &status);
 
-    if (answer == NULL || options->common.json)
+    if (answer == NULL || options->json)
         return print_value(answer, status);
     tool_print_decisions(options, answer, &since);
     json_decref(answer);

@@ -4,9 +4,9 @@
  * or pipe only the decisions are printed, one per line. Polls the daemon, and waits while it is not running.
  */
 #include <inttypes.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/terminal.h"
@@ -79,7 +79,7 @@ static void put_status(struct q_buf *out, json_t *status)
 }
 
 /* What the bottom of the screen shows now. */
-static void compose(const struct qnetd_tool_options *options, json_t *status, struct q_buf *out)
+static void compose(const struct control_tool *options, json_t *status, struct q_buf *out)
 {
     enum tool_exit ignored;
     json_t *list, *cluster;
@@ -99,14 +99,6 @@ static void compose(const struct qnetd_tool_options *options, json_t *status, st
     json_decref(list);
 }
 
-static void pause_for(uint64_t milliseconds)
-{
-    struct timespec pause = {.tv_sec = (time_t)(milliseconds / 1000),
-                             .tv_nsec = (long)(milliseconds % 1000) * 1000000};
-
-    nanosleep(&pause, NULL);
-}
-
 struct status_watch {
     struct terminal terminal;
     bool is_terminal;
@@ -122,7 +114,7 @@ static void on_daemon_gone(struct status_watch *watch)
     watch->lost = true;
 }
 
-static void refresh(const struct qnetd_tool_options *options, struct status_watch *watch, json_t *status)
+static void refresh(const struct control_tool *options, struct status_watch *watch, json_t *status)
 {
     char words[64];
     enum tool_exit ignored;
@@ -136,7 +128,7 @@ static void refresh(const struct qnetd_tool_options *options, struct status_watc
         snprintf(watch->started, sizeof(watch->started), "%s", tool_string(status, "started"));
     }
     snprintf(words, sizeof(words), "decisions since %" JSON_INTEGER_FORMAT " json", watch->since);
-    decisions = tool_ask_json(options, words, true, true, &ignored);
+    decisions = tool_ask_json(options, words, true, &ignored);
     q_buf_init(&block);
     if (watch->is_terminal) {
         compose(options, status, &block);
@@ -151,13 +143,13 @@ static void refresh(const struct qnetd_tool_options *options, struct status_watc
     q_buf_fini(&block);
 }
 
-enum tool_exit tool_run_watch(const struct qnetd_tool_options *options)
+enum tool_exit tool_run_watch(const struct control_tool *options)
 {
-    struct status_watch watch = {.is_terminal = isatty(STDOUT_FILENO) == 1 && !options->common.json};
+    struct status_watch watch = {.is_terminal = isatty(STDOUT_FILENO) == 1 && !options->json};
     enum tool_exit result;
     /* A daemon that cannot do this, or is not running, is an error at the start; later the tool waits for
      * it. */
-    json_t *status = tool_ask_json(options, "status json", false, false, &result);
+    json_t *status = tool_ask_json(options, "status json", false, &result);
     json_int_t newest;
 
     if (status == NULL)
@@ -172,8 +164,8 @@ enum tool_exit tool_run_watch(const struct qnetd_tool_options *options)
         } else {
             on_daemon_gone(&watch);
         }
-        pause_for(options->common.watch_interval_ms);
-        status = tool_ask_json(options, "status json", false, true, &result);
+        (void)poll(NULL, 0, (int)options->watch_interval_ms);
+        status = tool_ask_json(options, "status json", true, &result);
     }
     json_decref(status);
     return TOOL_EXIT_OK;

@@ -10,7 +10,8 @@
 
 #include <jansson.h>
 
-#include "common/program_options.h"
+#include "common/options.h"
+#include "common/text.h"
 #include "qnetd/what_if.h"
 
 #define CELL_SIZE 256
@@ -56,7 +57,7 @@ static bool parse_number(const char *text, uint32_t minimum, uint32_t maximum, u
 {
     uint64_t value;
 
-    if (!option_parse_number(text, minimum, maximum, &value))
+    if (!text_parse_number(text, minimum, maximum, &value))
         return false;
     *number = (uint32_t)value;
     return true;
@@ -179,35 +180,33 @@ static uint32_t default_device_votes(const struct what_if_cluster *cluster)
     return votes > 0 ? votes - 1 : 0;
 }
 
-#define AT(member) offsetof(struct what_if_request, member)
-
-static const struct program_option options[] = {
-    {PROGRAM_OPTION_LONG + 0, "nodes", .has_argument = true, .text = AT(nodes)},
-    {PROGRAM_OPTION_LONG + 1, "algorithm", .has_argument = true, .text = AT(algorithm)},
-    {PROGRAM_OPTION_LONG + 2, "tie-breaker", .has_argument = true, .text = AT(tie_breaker)},
-    {PROGRAM_OPTION_LONG + 3, "votes", .has_argument = true, .text = AT(votes)},
-    {PROGRAM_OPTION_LONG + 4, "device-votes", .has_argument = true, .text = AT(device_votes)},
-    {PROGRAM_OPTION_LONG + 5, "heuristics-pass", .has_argument = true, .text = AT(pass)},
-    {PROGRAM_OPTION_LONG + 6, "heuristics-fail", .has_argument = true, .text = AT(fail)},
-    {PROGRAM_OPTION_LONG + 7, "partitions", .has_argument = true, .text = AT(partitions)},
-    {PROGRAM_OPTION_LONG + 8, "all", .flag = AT(every)},
-    {PROGRAM_OPTION_LONG + 9, "format", .has_argument = true, .text = AT(format)},
-    {'h', "help", .ends = true},
-};
-
 /* -1: go on; otherwise the exit status. */
 static int parse(int argc, char **argv, struct what_if_request *request)
 {
-    const struct program_options line = {.own = options, .own_count = sizeof(options) / sizeof(options[0])};
+    bool help = false;
+    const struct option_row rows[] = {
+        {0, "nodes", .text = &request->nodes},
+        {0, "algorithm", .text = &request->algorithm},
+        {0, "tie-breaker", .text = &request->tie_breaker},
+        {0, "votes", .text = &request->votes},
+        {0, "device-votes", .text = &request->device_votes},
+        {0, "heuristics-pass", .text = &request->pass},
+        {0, "heuristics-fail", .text = &request->fail},
+        {0, "partitions", .text = &request->partitions},
+        {0, "all", .flag = &request->every},
+        {0, "format", .text = &request->format},
+        {'h', "help", .flag = &help, .ends = true},
+        {0},
+    };
     struct what_if_cluster *cluster = &request->cluster;
-    struct program_result result;
-    enum program_outcome outcome = program_options_read(&line, request, argc, argv, 0, &result);
+    struct q_failure why;
+    enum q_err err = options_parse(rows, argc, argv, &why);
 
-    if (outcome == PROGRAM_ENDED) {
+    if (help) {
         fputs(usage_text, stdout);
         return 0;
     }
-    if (outcome != PROGRAM_READ || optind < argc || request->nodes == NULL) {
+    if (err != Q_OK || optind < argc || request->nodes == NULL) {
         fputs(usage_text, stderr);
         return 1;
     }

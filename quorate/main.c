@@ -6,8 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/control/tool_options.h"
-#include "common/program_options.h"
+#include "common/options.h"
 #include "common/text.h"
 #include "quorate/gather.h"
 #include "quorate/json.h"
@@ -48,26 +47,9 @@ static const char help[] =
     "Exit status: 0 all is well, 1 warnings, 2 trouble, 3 wrong usage or internal error.\n";
 
 struct call {
-    uint64_t patience_ms;
+    uint32_t patience_ms;
     bool json;
     struct serve_options serve;
-};
-
-enum { OPTION_LISTEN = TOOL_OPERATION_END, OPTION_PUBLIC, OPTION_USER };
-
-static const struct option_def format = {
-    .kind = OPTION_EITHER, .offset = offsetof(struct call, json), .choices = tool_formats};
-static const struct option_def timeout =
-    OPTION_DEF(OPTION_PERMILLE, NULL, struct call, patience_ms, 100, 86400000);
-
-static const struct program_option options[] = {
-    {TOOL_FORMAT, "format", .has_argument = true, .value = &format, .expected = TOOL_FORMAT_EXPECTED},
-    {TOOL_TIMEOUT, "timeout", .has_argument = true, .value = &timeout,
-     .expected = "is not a number of seconds (0.1 to 86400)"},
-    {OPTION_LISTEN, "listen", .has_argument = true, .text = offsetof(struct call, serve.listen)},
-    {OPTION_PUBLIC, "public", .flag = offsetof(struct call, serve.is_public)},
-    {OPTION_USER, "user", .has_argument = true, .text = offsetof(struct call, serve.user)},
-    {'h', "help", .ends = true},
 };
 
 /* ---- commands ---- */
@@ -167,27 +149,16 @@ static int run(const struct command *command, const struct call *call)
 
 int main(int argc, char **argv)
 {
-    const struct program_options line = {
-        .own = options, .own_count = sizeof(options) / sizeof(options[0]), .name = PROGRAM};
+    static const struct option_program program = {PROGRAM, help, .usage_status = EXIT_NOT_DONE};
     const struct command *command;
-    struct program_result result;
     struct call call = {.patience_ms = PATIENCE_MS, .serve = {.listen = SERVE_LISTEN, .user = SERVE_USER}};
+    const struct option_row rows[] = {
+        {0, "format", .json = &call.json},         {0, "timeout", OPTION_SECONDS(&call.patience_ms)},
+        {0, "listen", .text = &call.serve.listen}, {0, "public", .flag = &call.serve.is_public},
+        {0, "user", .text = &call.serve.user},     {0},
+    };
 
-    switch (program_options_read(&line, &call, argc, argv, EXIT_NOT_DONE, &result)) {
-    case PROGRAM_READ:
-        break;
-    case PROGRAM_ENDED:
-        fputs(help, stdout);
-        return 0;
-    case PROGRAM_VERSION:
-        return 0;
-    case PROGRAM_INVALID:
-        fprintf(stderr, PROGRAM ": %s\n", result.why.text);
-        return EXIT_NOT_DONE;
-    case PROGRAM_UNKNOWN:
-    case PROGRAM_REFUSED:
-        return EXIT_NOT_DONE;
-    }
+    options_read(&program, rows, argc, argv);
     command = find_command(argc, argv);
     if (command == NULL)
         return EXIT_NOT_DONE;

@@ -20,7 +20,7 @@
 #include "certs/enrol/serve.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "common/program_options.h"
+#include "common/options.h"
 
 #define PROGRAM "corosync-qnetd-enrol"
 #define CHANNEL 3
@@ -46,15 +46,6 @@ struct place {
 struct enrol_options {
     struct log_config log;
     const char *database, *files;
-};
-
-#define AT(member) offsetof(struct enrol_options, member)
-
-static const struct program_option options[] = {
-    {'f', .flag = AT(log.foreground)},
-    {'d', .count = AT(log.debug_count)},
-    {'n', .has_argument = true, .text = AT(database)},
-    {'p', .has_argument = true, .text = AT(files)},
 };
 
 static bool is_socket(int fd)
@@ -160,12 +151,18 @@ static void run(struct serve_setting *setting)
 
 int main(int argc, char **argv)
 {
-    const struct program_options line = {.own = options, .own_count = sizeof(options) / sizeof(options[0])};
     struct enrol_options call = {.log = {.ident = PROGRAM}};
-    struct program_result result;
+    const struct option_row rows[] = {
+        {'f', .flag = &call.log.foreground},
+        {'d', .count = &call.log.debug_count},
+        {'n', .text = &call.database},
+        {'p', .text = &call.files},
+        {0},
+    };
+    struct q_failure why;
     struct serve_setting setting = {.invitations = INVITATIONS_DIR};
 
-    if (program_options_read(&line, &call, argc, argv, 0, &result) != PROGRAM_READ || optind != argc ||
+    if (options_parse(rows, argc, argv, &why) != Q_OK || optind != argc ||
         (call.database == NULL) == (call.files == NULL) || !is_socket(CHANNEL)) {
         fprintf(stderr, PROGRAM " is started by corosync-qnetd when a node enrols. See corosync-qnetd(8).\n");
         return EXIT_FAILURE;

@@ -13,7 +13,7 @@
 #include "certs/logic/conf_value.h"
 #include "certs/store/node_store.h"
 #include "certs/tools/probe.h"
-#include "common/options.h"
+#include "common/text.h"
 #include "common/tls/expiry.h"
 
 #define PORT_DEFAULT 5403
@@ -34,7 +34,7 @@ static void find_port(struct check *check, const char *text, size_t size, struct
 
     if (!conf_value(text, size, "quorum.device.net.port", value))
         return;
-    if (option_parse_number(value, 1, 65535, &port))
+    if (text_parse_number(value, 1, 65535, &port))
         target->port = (uint16_t)port;
     else
         check_find(check, CHECK_PROBLEM, "configuration",

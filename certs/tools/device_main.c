@@ -9,7 +9,6 @@
 
 #include "certs/x509/chain.h"
 #include "certs/tools/check.h"
-#include "certs/tools/common_options.h"
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/enrol/join.h"
@@ -25,13 +24,13 @@
 #define REQUEST_FILE "qdevice-net-node.crq"
 #define PKCS12_FILE "qdevice-net-node.p12"
 
-enum { OPTION_JOIN = COMMON_END, OPTION_RENEW, OPTION_HOST, OPTION_NODE, OPTION_REPLACE };
+enum { OPTION_JOIN = COMMON_END, OPTION_RENEW };
 
 /* certs/tools/quick-start.sh */
 extern const char quick_start_script[];
 
 struct node_certutil {
-    struct common_options common;
+    struct certutil_options common;
     struct certs_place place; /* of the present certificates */
     const char *file;
     const char *name;
@@ -353,33 +352,28 @@ static int quick_start(const struct node_certutil *call, int argc, char **argv)
 
 /* --- Command line ---------------------------------------------------------------------------------- */
 
-#define AT(member) offsetof(struct node_certutil, member)
-
-static const struct program_option options[] = {
-    {'i', .is_operation = true},
-    {'m', .is_operation = true},
-    {'M', .is_operation = true},
-    {'r', .is_operation = true},
-    {'Q', .is_operation = true},
-    {'c', .has_argument = true, .text = AT(file)},
-    {'n', .has_argument = true, .text = AT(name)},
-    {'S', .has_argument = true, .text = AT(ssh)},
-    {'C', .has_argument = true, .text = AT(scp)},
-    {OPTION_JOIN, "join", .has_argument = true, .is_operation = true, .text = AT(code)},
-    {OPTION_RENEW, "renew", .is_operation = true},
-    {OPTION_HOST, "host", .has_argument = true, .text = AT(host)},
-    {OPTION_NODE, "node", .has_argument = true, .text = AT(node)},
-    {OPTION_REPLACE, "replace", .flag = AT(replace)},
-};
-
 int main(int argc, char **argv)
 {
     struct node_certutil call = {.ssh = "ssh", .scp = "scp"};
-    int status;
+    const struct option_row rows[] = {
+        {'i', .select = &call.common.operation},
+        {'m', .select = &call.common.operation},
+        {'M', .select = &call.common.operation},
+        {'r', .select = &call.common.operation},
+        {'Q', .select = &call.common.operation},
+        {'c', .text = &call.file},
+        {'n', .text = &call.name},
+        {'S', .text = &call.ssh},
+        {'C', .text = &call.scp},
+        {OPTION_JOIN, "join", .select = &call.common.operation, .text = &call.code},
+        {OPTION_RENEW, "renew", .select = &call.common.operation},
+        {0, "host", .text = &call.host},
+        {0, "node", .text = &call.node},
+        {0, "replace", .flag = &call.replace},
+        {0},
+    };
 
-    tool_init();
-    if (!tool_options_parse(&call.common, options, sizeof(options) / sizeof(options[0]), argc, argv, &status))
-        return status;
+    tool_init(&call.common, rows, argc, argv);
     certs_place_choose(call.common.pem, CERTS_NODE_NSS, CERTS_NODE_PEM, &call.place);
     switch (call.common.operation) {
     case 'i':

@@ -7,8 +7,6 @@ certs_tool = \
 	certs/tools/check.h \
 	certs/tools/check_host.h \
 	certs/tools/check_unit.c \
-	certs/tools/common_options.c \
-	certs/tools/common_options.h \
 	certs/tools/listing.c \
 	certs/tools/listing.h \
 	certs/tools/tool.c \

@@ -11,7 +11,6 @@
 
 #include "certs/store/authority.h"
 #include "certs/tools/check.h"
-#include "certs/tools/common_options.h"
 #include "certs/x509/decode.h"
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/invite.h"
@@ -24,27 +23,16 @@
 #include "certs/tools/roll_tool.h"
 #include "certs/tools/tool.h"
 #include "certs/tools/transfer.h"
+#include "common/text.h"
 
 #define PORT_DEFAULT 5403
 #define SERVER_NAMES_MAX 16
 #define SERVER_NAME_SIZE 300
 
-enum {
-    OPTION_DAYS = COMMON_END,
-    OPTION_SERVER_NAME,
-    OPTION_INVITE,
-    OPTION_NODE,
-    OPTION_EXPIRES,
-    OPTION_IDENTITY,
-    OPTION_ANOTHER,
-    OPTION_REVOKE,
-    OPTION_RENEW,
-    OPTION_ROLL_OVER,
-    OPTION_FORCE
-};
+enum { OPTION_INVITE = COMMON_END, OPTION_REVOKE, OPTION_RENEW, OPTION_ROLL_OVER };
 
 struct qnetd_certutil {
-    struct common_options common;
+    struct certutil_options common;
     struct certs_place place; /* of the present certificates */
     const char *file;
     const char *name;
@@ -430,93 +418,78 @@ static int run_checks(const struct qnetd_certutil *call)
 
 /* --- Command line ---------------------------------------------------------------------------------- */
 
-static bool take_days(void *call, const char *argument, int *status)
+static void take_days(void *call, const char *argument)
 {
     uint64_t days;
 
-    if (!option_parse_number(argument, 1, CERTS_LIFETIME_MAX_S / 86400, &days)) {
-        *status = tool_fail_text(TOOL_FAILED, "\"%s\" is not a number of days from 1 to %lld", argument,
-                                 (long long)(CERTS_LIFETIME_MAX_S / 86400));
-        return false;
-    }
+    if (!text_parse_number(argument, 1, CERTS_LIFETIME_MAX_S / 86400, &days))
+        exit(tool_fail_text(TOOL_FAILED, "\"%s\" is not a number of days from 1 to %lld", argument,
+                            (long long)(CERTS_LIFETIME_MAX_S / 86400)));
     ((struct qnetd_certutil *)call)->lifetime_s = (int64_t)days * 86400;
-    return true;
 }
 
-static bool take_server_name(void *call, const char *argument, int *status)
+static void take_server_name(void *call, const char *argument)
 {
-    if (add_server_name(call, argument))
-        return true;
-    *status =
-        tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a host name or address, or one too many", argument);
-    return false;
+    if (!add_server_name(call, argument))
+        exit(
+            tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a host name or address, or one too many", argument));
 }
 
-static bool take_node(void *context, const char *argument, int *status)
+static void take_node(void *context, const char *argument)
 {
     const char *fault = certs_node_name_fault(argument);
     struct qnetd_certutil *call = context;
 
-    *status = TOOL_ARGUMENT;
     if (fault != NULL)
-        return tool_fail_text(0, "The node name %s.", fault) != 0;
+        exit(tool_fail_text(TOOL_ARGUMENT, "The node name %s.", fault));
     if (call->node_count == INVITE_NODES_MAX)
-        return tool_fail_text(0, "No more than %d nodes can be invited at once.", INVITE_NODES_MAX) != 0;
+        exit(
+            tool_fail_text(TOOL_ARGUMENT, "No more than %d nodes can be invited at once.", INVITE_NODES_MAX));
     call->nodes[call->node_count++] = argument;
-    return true;
 }
 
-static bool take_expiry(void *call, const char *argument, int *status)
+static void take_expiry(void *call, const char *argument)
 {
-    if (invite_parse_time(argument, &((struct qnetd_certutil *)call)->valid_s) == Q_OK)
-        return true;
-    *status = tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a time from 1s to 30d (say 90s, 30m, 2h or 7d)",
-                             argument);
-    return false;
+    if (invite_parse_time(argument, &((struct qnetd_certutil *)call)->valid_s) != Q_OK)
+        exit(tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a time from 1s to 30d (say 90s, 30m, 2h or 7d)",
+                            argument));
 }
 
-/* As --list shows it, or how it begins; --revoke also takes "none" and "all". */
-static bool take_identity(void *call, const char *argument, int *status)
+/* As --list shows it, or its first digits; --revoke also takes "none" and "all". */
+static void take_identity(void *call, const char *argument)
 {
-    (void)call;
-    if (strcmp(argument, IDENTITY_NONE) == 0 || strcmp(argument, IDENTITY_ALL) == 0 ||
-        (strlen(argument) >= 4 && strspn(argument, "0123456789abcdef-") == strlen(argument)))
-        return true;
-    *status = tool_fail_text(
-        TOOL_ARGUMENT, "\"%s\" is not an identity: give at least four of its digits, as --list shows them.",
-        argument);
-    return false;
+    if (strcmp(argument, IDENTITY_NONE) != 0 && strcmp(argument, IDENTITY_ALL) != 0 &&
+        (strlen(argument) < 4 || strspn(argument, "0123456789abcdef-") != strlen(argument)))
+        exit(tool_fail_text(
+            TOOL_ARGUMENT,
+            "\"%s\" is not an identity: give at least four of its digits, as --list shows them.", argument));
+    ((struct qnetd_certutil *)call)->identity = argument;
 }
-
-#define AT(member) offsetof(struct qnetd_certutil, member)
-
-static const struct program_option options[] = {
-    {'i', .is_operation = true},
-    {'s', .is_operation = true},
-    {'G', .name = NULL}, /* nothing is ever group writable */
-    {'c', .has_argument = true, .text = AT(file)},
-    {'n', .has_argument = true, .text = AT(name)},
-    {OPTION_DAYS, "days", .has_argument = true, .take = take_days},
-    {OPTION_SERVER_NAME, "server-name", .has_argument = true, .take = take_server_name},
-    {OPTION_INVITE, "invite", .has_argument = true, .is_operation = true, .text = AT(name)},
-    {OPTION_REVOKE, "revoke", .has_argument = true, .is_operation = true, .text = AT(name)},
-    {OPTION_NODE, "node", .has_argument = true, .take = take_node},
-    {OPTION_EXPIRES, "expires", .has_argument = true, .take = take_expiry},
-    {OPTION_IDENTITY, "identity", .has_argument = true, .text = AT(identity), .take = take_identity},
-    {OPTION_ANOTHER, "another", .flag = AT(another)},
-    {OPTION_RENEW, "renew", .is_operation = true},
-    {OPTION_ROLL_OVER, "roll-over", .has_argument = true, .is_operation = true, .text = AT(step)},
-    {OPTION_FORCE, "force", .flag = AT(force)},
-};
 
 int main(int argc, char **argv)
 {
     static struct qnetd_certutil call = {.common = {.port = PORT_DEFAULT}};
-    int status;
+    const struct option_row rows[] = {
+        {'i', .select = &call.common.operation},
+        {'s', .select = &call.common.operation},
+        {'G', .name = NULL}, /* nothing is ever group writable */
+        {'c', .text = &call.file},
+        {'n', .text = &call.name},
+        {0, "days", .take = take_days, .context = &call},
+        {0, "server-name", .take = take_server_name, .context = &call},
+        {OPTION_INVITE, "invite", .select = &call.common.operation, .text = &call.name},
+        {OPTION_REVOKE, "revoke", .select = &call.common.operation, .text = &call.name},
+        {0, "node", .take = take_node, .context = &call},
+        {0, "expires", .take = take_expiry, .context = &call},
+        {0, "identity", .take = take_identity, .context = &call},
+        {0, "another", .flag = &call.another},
+        {OPTION_RENEW, "renew", .select = &call.common.operation},
+        {OPTION_ROLL_OVER, "roll-over", .select = &call.common.operation, .text = &call.step},
+        {0, "force", .flag = &call.force},
+        {0},
+    };
 
-    tool_init();
-    if (!tool_options_parse(&call.common, options, sizeof(options) / sizeof(options[0]), argc, argv, &status))
-        return status;
+    tool_init(&call.common, rows, argc, argv);
     certs_place_choose(call.common.pem, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &call.place);
     switch (call.common.operation) {
     case 'i':

@@ -1,19 +1,48 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "certs/tools/tool.h"
 
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "certs/store/folder.h"
 #include "certs/logic/name.h"
+#include "common/text.h"
 
-void tool_init(void)
+static void take_port(void *port, const char *argument)
 {
+    if (!text_parse_number(argument, 1, 65535, port))
+        exit(tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a port (1 to 65535)", argument));
+}
+
+void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv)
+{
+    const struct option_program program = {program_invocation_short_name, .usage_status = TOOL_FAILED,
+                                           .like_script = true};
+    const struct option_row rows[] = {
+        {'h', "help", .select = &call->operation},
+        {0, "pem", .flag = &call->pem},
+        {COMMON_LIST, "list", .select = &call->operation},
+        {COMMON_CHECK, "check", .select = &call->operation},
+        {COMMON_IMPORT, "import", .select = &call->operation},
+        {COMMON_CONVERT, "convert", .select = &call->operation, .text = &call->form},
+        {0, "format", .json = &call->json},
+        {0, "port", .take = take_port, .context = &call->port},
+        {0, "cert", .text = &call->files.cert},
+        {0, "key", .text = &call->files.key},
+        {0, "ca", .text = &call->files.ca},
+        {.more = own},
+    };
+
     umask(S_IRWXG | S_IRWXO);
     setvbuf(stdout, NULL, _IOLBF, 0);
+    options_read(&program, rows, argc, argv);
+    if (call->operation != 'Q' && optind < argc)
+        exit(tool_fail_text(TOOL_FAILED, "Unexpected argument: %s", argv[optind]));
 }
 
 int tool_fail(const struct q_failure *why, int status)

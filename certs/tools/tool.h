@@ -12,6 +12,7 @@
 
 #include "certs/failure.h"
 #include "certs/x509/decode.h"
+#include "common/options.h"
 
 /* Exit statuses. The first three are the packaged scripts'; so are the last two, which come from the tools
  * they run. */
@@ -22,8 +23,30 @@
 #define TOOL_NOT_PKCS12 18
 #define TOOL_NOT_AUTHORITY 255
 
-/* Once at the start of main: nothing is ever created for others to see; output appears line by line. */
-void tool_init(void);
+/* Options --cert, --key, --ca. */
+struct transfer_files {
+    const char *cert; /* own certificate first, then intermediates */
+    const char *key;
+    const char *ca;
+};
+
+/* Operations of both tools that have no letter. Each tool's own begin at COMMON_END. */
+enum { COMMON_LIST = OPTION_LONG, COMMON_CHECK, COMMON_IMPORT, COMMON_CONVERT, COMMON_END };
+
+struct certutil_options {
+    int operation; /* key of the option that selects it; 0: none */
+    bool pem;
+    bool json;
+    uint64_t port;    /* 0: not given */
+    const char *form; /* to convert to */
+    struct transfer_files files;
+};
+
+/*
+ * Once at the start of main: makes new files private and output line-buffered, and reads the shared options
+ * and the tool's own; may exit, like options_read. Only -Q takes further words.
+ */
+void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv);
 
 /* Says what failed; returns `status`, so that "return tool_fail(...)" reads well. */
 int tool_fail(const struct q_failure *why, int status);

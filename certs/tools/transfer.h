@@ -6,15 +6,9 @@
 #ifndef QUORATE_CERTS_TRANSFER_H
 #define QUORATE_CERTS_TRANSFER_H
 
+#include "certs/tools/tool.h"
 #include "certs/x509/identity.h"
 #include "certs/store/place.h"
-
-/* Options --cert, --key, --ca. */
-struct transfer_files {
-    const char *cert; /* own certificate first, then intermediates */
-    const char *key;
-    const char *ca;
-};
 
 /* The identity of these files, free it; returns TOOL_OK, or the exit status after having said why. */
 int transfer_read(const struct transfer_files *files, struct certs_identity *out);

@@ -16,7 +16,7 @@
 
 #include "common/buf.h"
 #include "common/control/request.h"
-#include "common/daemon_options.h"
+#include "common/daemon.h"
 #include "common/err.h"
 
 /* A command's reply. Either the body, or an error text. */

@@ -59,14 +59,11 @@ static uint64_t written_ns(void)
 
 int main(int argc, char **argv)
 {
-    static const struct core_tool tool = {PROGRAM, help, NULL, 0};
-    struct core_tool_options options = {.operation = 0};
+    static const struct option_program program = {PROGRAM, help, .usage_status = CORE_TOOL_FAILED};
     uint64_t before, after;
     cs_error_t error;
-    int status;
 
-    if (!core_tool_read(&tool, &options, argc, argv, &status))
-        return status;
+    options_read(&program, NULL, argc, argv);
     before = written_ns();
     error = request_dump();
     after = written_ns();

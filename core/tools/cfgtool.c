@@ -49,11 +49,12 @@ enum {
     REOPEN = 'L',
     KILL = 'k',
     SHUTDOWN = 'H',
-    FORCE = CORE_TOOL_OWN_KEYS
+    FORCE = OPTION_LONG
 };
 
 struct cfgtool_options {
-    struct core_tool_options common;
+    int operation; /* key of the last option that selects one */
+    bool json;
     bool brief;
     bool force;
     const char *interface; /* NULL: all */
@@ -272,10 +273,10 @@ static int show(struct cfgtool *connection, const struct cfgtool_options *option
         connection->transport = strdup("knet");
     if (connection->transport == NULL || !read_nodes(connection, &nodes))
         return CORE_TOOL_FAILED;
-    if (options->common.json)
+    if (options->json)
         return print_json(connection, &nodes);
     printf("Local node ID " CS_PRI_NODE_ID ", transport %s\n", connection->own_id, connection->transport);
-    return (options->common.operation == STATUS ? show_links : show_nodes)(connection, options, &nodes);
+    return (options->operation == STATUS ? show_links : show_nodes)(connection, options, &nodes);
 }
 
 static int show_addresses(struct cfgtool *connection, const struct cfgtool_options *options)
@@ -286,7 +287,7 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
 
     if (error != CS_OK)
         return core_tool_fail(error, "Could not get node address for nodeid %" PRIu64, options->node_id);
-    if (!options->common.json) {
+    if (!options->json) {
         for (size_t i = 0; i < addresses.count; i++)
             printf("%s%s", i == 0 ? "" : " ", addresses.text[i]);
         printf("\n");
@@ -343,7 +344,7 @@ static int run(struct cfgtool *connection, const struct cfgtool_options *options
 {
     cs_error_t error;
 
-    switch (options->common.operation) {
+    switch (options->operation) {
     case ADDRESSES:
         return show_addresses(connection, options);
     case RELOAD:
@@ -365,45 +366,37 @@ static int run(struct cfgtool *connection, const struct cfgtool_options *options
     }
 }
 
-#define AT(field) offsetof(struct cfgtool_options, field)
-
-static const struct option_def node_id =
-    OPTION_DEF(OPTION_NUMBER, NULL, struct cfgtool_options, node_id, 1, UINT32_MAX);
-
-static const struct program_option own[] = {
-    {STATUS, "status", .is_operation = true},
-    {NODES, "nodes", .is_operation = true},
-    {ADDRESSES, "addresses", .has_argument = true, .is_operation = true, .value = &node_id,
-     .expected = "is not a node id"},
-    {RELOAD, "reload", .is_operation = true},
-    {REOPEN, "reopen-logs", .is_operation = true},
-    {KILL, "kill", .has_argument = true, .is_operation = true, .value = &node_id,
-     .expected = "is not a node id"},
-    {SHUTDOWN, "shutdown", .is_operation = true},
-    {FORCE, "force", .flag = AT(force)},
-    {'b', "brief", .flag = AT(brief)},
-    {'i', "interface", .has_argument = true, .text = AT(interface)},
-    {CORE_TOOL_FORMAT, "format", .has_argument = true, .value = &core_tool_format,
-     .expected = TOOL_FORMAT_EXPECTED},
-};
-
 int main(int argc, char **argv)
 {
-    static const struct core_tool tool = {PROGRAM, help, own, sizeof(own) / sizeof(own[0])};
-    struct cfgtool_options options = {.common.operation = 0};
+    static const struct option_program program = {PROGRAM, help, .usage_status = CORE_TOOL_FAILED};
+    struct cfgtool_options options = {.operation = 0};
     static struct cfgtool connection;
     cs_error_t error;
-    int status;
+    const struct option_row rows[] = {
+        {STATUS, "status", .select = &options.operation},
+        {NODES, "nodes", .select = &options.operation},
+        {ADDRESSES, "addresses", .select = &options.operation, .number = &options.node_id, .min = 1,
+         .expected = "is not a node id"},
+        {RELOAD, "reload", .select = &options.operation},
+        {REOPEN, "reopen-logs", .select = &options.operation},
+        {KILL, "kill", .select = &options.operation, .number = &options.node_id, .min = 1,
+         .expected = "is not a node id"},
+        {SHUTDOWN, "shutdown", .select = &options.operation},
+        {FORCE, "force", .flag = &options.force},
+        {'b', "brief", .flag = &options.brief},
+        {'i', "interface", .text = &options.interface},
+        {0, "format", .json = &options.json},
+        {0},
+    };
 
-    if (!core_tool_read(&tool, &options.common, argc, argv, &status))
-        return status;
-    if (options.common.operation == 0) {
+    options_read(&program, rows, argc, argv);
+    if (options.operation == 0) {
         fputs(help, stdout);
         return CORE_TOOL_OK;
     }
-    if (options.common.operation == RELOAD)
+    if (options.operation == RELOAD)
         printf("Reloading corosync.conf...\n");
-    if (options.common.operation == KILL)
+    if (options.operation == KILL)
         printf("Killing node %" PRIu64 "\n", options.node_id);
     error = core_tool_reach("cfg");
     if (error == CS_OK)

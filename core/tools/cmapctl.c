@@ -67,7 +67,8 @@ enum {
 static const char *const kinds[] = {"knet", "totem", "ipc", "schedmiss", "all", NULL};
 
 struct cmapctl_options {
-    struct core_tool_options common;
+    int operation; /* key of the last option that selects one */
+    bool json;
     const char *file;
     int kind; /* index into kinds */
     bool binary;
@@ -188,7 +189,7 @@ static cs_error_t read_value(cmap_handle_t map, const char *key, struct cmap_not
 static void show(const struct cmapctl_options *options, const char *key,
                  const struct cmap_notify_value *value)
 {
-    if (options->common.json)
+    if (options->json)
         json_array_append_new(options->keys, key_json(key, value));
     else
         print_key(options, key, value);
@@ -220,7 +221,7 @@ static int finish_list(const struct cmapctl_options *options, int status)
     char now[CLOCK_TEXT_SIZE];
     int printed;
 
-    if (!options->common.json)
+    if (!options->json)
         return status;
     clock_text(clock_wall_ms(), now);
     printed = core_tool_print_json(
@@ -270,7 +271,7 @@ static void on_change(cmap_handle_t map, cmap_track_handle_t tracker, int32_t ev
 
     (void)map;
     (void)tracker;
-    if (options->common.json) {
+    if (options->json) {
         object = key_json(key, value);
         json_object_set_new(object, "event", json_string(word));
         core_tool_print_json(object, JSON_COMPACT);
@@ -305,14 +306,14 @@ static int track(cmap_handle_t map, struct cmapctl_options *options, char **name
     cmap_track_handle_t tracker;
     cs_error_t error;
 
-    if (options->common.operation == TRACK_PREFIX)
+    if (options->operation == TRACK_PREFIX)
         events |= CMAP_TRACK_PREFIX;
     for (; *names != NULL; names++) {
         error = cmap_track_add(map, *names, events, on_change, options, &tracker);
         if (error != CS_OK)
             return core_tool_fail(error, "Failed to add tracking function. Error %s", cs_strerror(error));
     }
-    if (!options->common.json)
+    if (!options->json)
         printf("Type \"q\" to finish\n");
     fflush(stdout);
     error = follow(map);
@@ -517,7 +518,7 @@ static int run(cmap_handle_t map, struct cmapctl_options *options, char **words)
 {
     int status = CORE_TOOL_OK;
 
-    switch (options->common.operation) {
+    switch (options->operation) {
     case GET:
         return get(map, options, words);
     case TRACK:
@@ -532,53 +533,44 @@ static int run(cmap_handle_t map, struct cmapctl_options *options, char **words)
     case DELETE:
     case DELETE_PREFIX:
         for (; *words != NULL && status == CORE_TOOL_OK; words++)
-            status = (options->common.operation == DELETE ? delete_key : delete_prefix)(map, *words);
+            status = (options->operation == DELETE ? delete_key : delete_prefix)(map, *words);
         return status;
     default:
         return list(map, options, words);
     }
 }
 
-#define AT(field) offsetof(struct cmapctl_options, field)
-
-static const char *const maps[] = {"icmap", "stats", "default", NULL};
-
-static const struct option_def map_name = {.kind = OPTION_CHOICE, .offset = AT(map), .choices = maps};
-static const struct option_def kind_name = {.kind = OPTION_CHOICE, .offset = AT(kind), .choices = kinds};
-
-static const struct program_option own[] = {
-    {GET, "get", .is_operation = true},
-    {TRACK, "track", .is_operation = true},
-    {TRACK_PREFIX, "track-prefix", .is_operation = true},
-    {SET, "set", .is_operation = true},
-    {DELETE, "delete", .is_operation = true},
-    {DELETE_PREFIX, "delete-prefix", .is_operation = true},
-    {LOAD, "load", .has_argument = true, .is_operation = true, .text = AT(file)},
-    {CLEAR, "clear", .has_argument = true, .is_operation = true, .value = &kind_name,
-     .expected = "is not knet, totem, ipc, schedmiss or all"},
-    {'m', "map", .has_argument = true, .value = &map_name, .expected = "is not a map: icmap or stats"},
-    {'b', "binary", .flag = AT(binary)},
-    {'q', "quiet", .flag = AT(quiet)},
-    {CORE_TOOL_FORMAT, "format", .has_argument = true, .value = &core_tool_format,
-     .expected = TOOL_FORMAT_EXPECTED},
-};
-
 int main(int argc, char **argv)
 {
-    static const struct core_tool tool = {PROGRAM, help, own, sizeof(own) / sizeof(own[0])};
+    static const char *const maps[] = {"icmap", "stats", "default", NULL};
+    static const struct option_program program = {PROGRAM, help, .usage_status = CORE_TOOL_FAILED};
     static struct cmapctl_options options;
     cmap_handle_t map;
     cs_error_t error;
-    int status;
+    const struct option_row rows[] = {
+        {GET, "get", .select = &options.operation},
+        {TRACK, "track", .select = &options.operation},
+        {TRACK_PREFIX, "track-prefix", .select = &options.operation},
+        {SET, "set", .select = &options.operation},
+        {DELETE, "delete", .select = &options.operation},
+        {DELETE_PREFIX, "delete-prefix", .select = &options.operation},
+        {LOAD, "load", .select = &options.operation, .text = &options.file},
+        {CLEAR, "clear", .select = &options.operation, .choice = &options.kind, .choices = kinds,
+         .expected = "is not knet, totem, ipc, schedmiss or all"},
+        {'m', "map", .choice = &options.map, .choices = maps, .expected = "is not a map: icmap or stats"},
+        {'b', "binary", .flag = &options.binary},
+        {'q', "quiet", .flag = &options.quiet},
+        {0, "format", .json = &options.json},
+        {0},
+    };
 
-    if (!core_tool_read(&tool, &options.common, argc, argv, &status))
-        return status;
-    if (!has_words(options.common.operation, argv + optind))
+    options_read(&program, rows, argc, argv);
+    if (!has_words(options.operation, argv + optind))
         return CORE_TOOL_FAILED;
     options.keys = json_array();
     error = core_tool_reach("cmap");
     if (error == CS_OK)
-        error = cmap_initialize_map(&map, options.map == CMAP_MAP_STATS || options.common.operation == CLEAR
+        error = cmap_initialize_map(&map, options.map == CMAP_MAP_STATS || options.operation == CLEAR
                                               ? CMAP_MAP_STATS
                                               : CMAP_MAP_ICMAP);
     if (error != CS_OK)

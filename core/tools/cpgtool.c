@@ -29,7 +29,7 @@ static const char help[] =
     "Exit status: 0 done, 1 failed.\n";
 
 struct cpgtool_options {
-    struct core_tool_options common;
+    bool json;
     bool names_only;
     bool raw;
     const char *delimiter; /* NULL: a table */
@@ -97,7 +97,7 @@ static cs_error_t show_members(const struct cpgtool *connection, const struct cp
             member.group.length != last.length || memcmp(member.group.value, last.value, last.length) != 0;
 
         last = member.group;
-        if (options->common.json) {
+        if (options->json) {
             add_json(connection->groups, &member, new_group);
             continue;
         }
@@ -108,7 +108,7 @@ static cs_error_t show_members(const struct cpgtool *connection, const struct cp
         if (!options->names_only)
             print_member(connection, options, &member);
     }
-    if (options->names_only && options->delimiter != NULL && !options->common.json)
+    if (options->names_only && options->delimiter != NULL && !options->json)
         printf("\n");
     return error == CS_ERR_NO_SECTIONS ? CS_OK : error;
 }
@@ -116,14 +116,14 @@ static cs_error_t show_members(const struct cpgtool *connection, const struct cp
 static int show(const struct cpgtool *connection, const struct cpgtool_options *options)
 {
     cpg_iteration_type_t what =
-        options->names_only && !options->common.json ? CPG_ITERATION_NAME_ONLY : CPG_ITERATION_ALL;
+        options->names_only && !options->json ? CPG_ITERATION_NAME_ONLY : CPG_ITERATION_ALL;
     cpg_iteration_handle_t iterator;
     char now[CLOCK_TEXT_SIZE];
     cs_error_t error = cpg_iteration_initialize(connection->cpg, what, NULL, &iterator);
 
     if (error != CS_OK)
         return core_tool_fail(error, "Cannot initialize cpg iterator error %s", cs_strerror(error));
-    if (!options->common.json && !options->names_only) {
+    if (!options->json && !options->names_only) {
         const char *d = options->delimiter;
 
         if (d != NULL)
@@ -135,33 +135,28 @@ static int show(const struct cpgtool *connection, const struct cpgtool_options *
     cpg_iteration_finalize(iterator);
     if (error != CS_OK)
         return core_tool_fail(error, "Cannot read the groups. Error %s", cs_strerror(error));
-    if (!options->common.json)
+    if (!options->json)
         return CORE_TOOL_OK;
     clock_text(clock_wall_ms(), now);
     return core_tool_print_json(
         json_pack("{s:i, s:s, s:o}", "schema", 1, "time", now, "groups", connection->groups), JSON_INDENT(2));
 }
 
-#define AT(field) offsetof(struct cpgtool_options, field)
-
-static const struct program_option own[] = {
-    {'n', "names", .flag = AT(names_only)},
-    {'d', "delimiter", .has_argument = true, .text = AT(delimiter)},
-    {'e', "raw", .flag = AT(raw)},
-    {CORE_TOOL_FORMAT, "format", .has_argument = true, .value = &core_tool_format,
-     .expected = TOOL_FORMAT_EXPECTED},
-};
-
 int main(int argc, char **argv)
 {
-    static const struct core_tool tool = {PROGRAM, help, own, sizeof(own) / sizeof(own[0])};
+    static const struct option_program program = {PROGRAM, help, .usage_status = CORE_TOOL_FAILED};
     struct cpgtool_options options = {.delimiter = NULL};
     static struct cpgtool connection;
     cs_error_t error;
-    int status;
+    const struct option_row rows[] = {
+        {'n', "names", .flag = &options.names_only},
+        {'d', "delimiter", .text = &options.delimiter},
+        {'e', "raw", .flag = &options.raw},
+        {0, "format", .json = &options.json},
+        {0},
+    };
 
-    if (!core_tool_read(&tool, &options.common, argc, argv, &status))
-        return status;
+    options_read(&program, rows, argc, argv);
     if ((error = core_tool_reach("cpg")) != CS_OK || (error = cpg_initialize(&connection.cpg, NULL)) != CS_OK)
         return core_tool_fail(error, "Could not initialize corosync cpg API error %s", cs_strerror(error));
     if ((error = corosync_cfg_initialize(&connection.cfg, NULL)) != CS_OK)

@@ -32,7 +32,6 @@ static const char help[] =
     "Exit status: 0 done, 1 wrong usage or no random bytes, 2 the file cannot be written.\n";
 
 struct keygen_options {
-    struct core_tool_options common;
     const char *key_file;
     const char *random_file;
     uint64_t size;
@@ -66,28 +65,22 @@ static bool write_key(const char *path, const uint8_t *key, size_t size)
     return written;
 }
 
-#define AT(field) offsetof(struct keygen_options, field)
-
-static const struct option_def key_size =
-    OPTION_DEF(OPTION_NUMBER, NULL, struct keygen_options, size, SIZE_MIN, SIZE_MAX_);
-
-static const struct program_option own[] = {
-    {'k', "key-file", .has_argument = true, .text = AT(key_file)},
-    {'s', "size", .has_argument = true, .value = &key_size, .expected = "is not a number from 128 to 4096"},
-    {'r', "random-file", .has_argument = true, .text = AT(random_file)},
-    {'l', "less-secure", .flag = AT(less_secure)},
-};
-
 int main(int argc, char **argv)
 {
-    static const struct core_tool tool = {PROGRAM, help, own, sizeof(own) / sizeof(own[0])};
+    static const struct option_program program = {PROGRAM, help, .usage_status = CORE_TOOL_FAILED};
     struct keygen_options options = {
         .key_file = Q_CONFDIR "/authkey", .random_file = "/dev/urandom", .size = 256};
     uint8_t key[SIZE_MAX_];
-    int status;
+    const struct option_row rows[] = {
+        {'k', "key-file", .text = &options.key_file},
+        {'s', "size", .number = &options.size, .min = SIZE_MIN, .max = SIZE_MAX_,
+         .expected = "is not a number from 128 to 4096"},
+        {'r', "random-file", .text = &options.random_file},
+        {'l', "less-secure", .flag = &options.less_secure},
+        {0},
+    };
 
-    if (!core_tool_read(&tool, &options.common, argc, argv, &status))
-        return status;
+    options_read(&program, rows, argc, argv);
     printf("Corosync Cluster Engine Authentication key generator.\n");
     printf("Gathering %" PRIu64 " bits for key from %s.\n", 8 * options.size, options.random_file);
     fflush(stdout);

@@ -49,57 +49,28 @@ enum {
 };
 
 struct quorumtool_options {
-    struct core_tool_options common;
+    int operation; /* key of the last option that selects one */
+    bool json;
     struct quorum_view view;
     uint64_t expected;
     uint64_t votes;
     uint64_t node_id; /* 0: this node */
 };
 
-#define AT(field) offsetof(struct quorumtool_options, field)
-#define NUMBER(field, minimum)                                                                               \
-    OPTION_DEF(OPTION_NUMBER, NULL, struct quorumtool_options, field, minimum, INT32_MAX)
-
-static const struct option_def expected = NUMBER(expected, 1), votes = NUMBER(votes, 0),
-                               node_id = NUMBER(node_id, 1);
-
-static const char *const orders[] = {"a", "n", "i", NULL}; /* as in enum quorum_order */
-static const struct option_def order = {.kind = OPTION_CHOICE, .offset = AT(view.order), .choices = orders};
-
-static const struct program_option own[] = {
-    {STATUS, "status", .is_operation = true},
-    {LIST, "list", .is_operation = true},
-    {MONITOR, "monitor", .is_operation = true},
-    {EXPECTED, "expected", .has_argument = true, .is_operation = true, .value = &expected,
-     .expected = "is not a number of votes, 1 or more"},
-    {VOTES, "votes", .has_argument = true, .is_operation = true, .value = &votes,
-     .expected = "is not a number of votes"},
-    {UNREGISTER, "unregister", .is_operation = true},
-    {'n', "node", .has_argument = true, .value = &node_id, .expected = "is not a node id"},
-    {'o', "order", .has_argument = true, .value = &order, .expected = "is not an order: a, n or i"},
-    {'i', "addresses", .flag = AT(view.numeric)},
-    {'a', "all", .flag = AT(view.all_links)},
-    {'H', "hexadecimal", .flag = AT(view.hexadecimal)},
-    {'p', "parsable", .flag = AT(view.device)},
-    {VERSION, .is_operation = true},
-    {CORE_TOOL_FORMAT, "format", .has_argument = true, .value = &core_tool_format,
-     .expected = TOOL_FORMAT_EXPECTED},
-};
-
 static int show(struct quorum_connection *connection, const struct quorumtool_options *options,
                 struct quorum_status *status)
 {
-    int operation = options->common.operation;
+    int operation = options->operation;
 
     if (!quorum_status_read(connection, &options->view, status))
         return CORE_TOOL_FAILED;
-    if (options->common.json &&
+    if (options->json &&
         core_tool_print_json(quorum_status_json(connection, status),
                              operation == MONITOR ? JSON_COMPACT : JSON_INDENT(2)) != CORE_TOOL_OK)
         return CORE_TOOL_FAILED;
-    if (!options->common.json && operation == LIST)
+    if (!options->json && operation == LIST)
         quorum_members_print(connection, &options->view, status);
-    else if (!options->common.json)
+    else if (!options->json)
         quorum_status_print(connection, &options->view, status);
     return operation == LIST || status->quorate ? CORE_TOOL_OK : EXIT_NOT_QUORATE;
 }
@@ -108,7 +79,7 @@ static int monitor(struct quorum_connection *connection, const struct quorumtool
                    struct quorum_status *status)
 {
     while (show(connection, options, status) != CORE_TOOL_FAILED) {
-        if (!options->common.json)
+        if (!options->json)
             printf("\n");
         if (fflush(stdout) != 0)
             break;
@@ -122,7 +93,7 @@ static int run(struct quorum_connection *connection, const struct quorumtool_opt
     unsigned node = options->node_id != 0 ? (unsigned)options->node_id : connection->own_id;
     cs_error_t error;
 
-    switch (options->common.operation) {
+    switch (options->operation) {
     case EXPECTED:
         error = votequorum_setexpected(connection->votes, (unsigned)options->expected);
         return error == CS_OK ? CORE_TOOL_OK
@@ -140,25 +111,44 @@ static int run(struct quorum_connection *connection, const struct quorumtool_opt
                    ? CORE_TOOL_OK
                    : core_tool_fail(error, "Unable to unregister quorum device: %s", cs_strerror(error));
     default:
-        error = quorum_trackstart(connection->quorum, options->common.operation == MONITOR
+        error = quorum_trackstart(connection->quorum, options->operation == MONITOR
                                                           ? CS_TRACK_CURRENT | CS_TRACK_CHANGES
                                                           : CS_TRACK_CURRENT);
         if (error != CS_OK)
             return core_tool_fail(error, "Unable to start quorum status tracking: %s", cs_strerror(error));
-        return (options->common.operation == MONITOR ? monitor : show)(connection, options, &status);
+        return (options->operation == MONITOR ? monitor : show)(connection, options, &status);
     }
 }
 
 int main(int argc, char **argv)
 {
-    static const struct core_tool tool = {PROGRAM, help, own, sizeof(own) / sizeof(own[0])};
-    struct quorumtool_options options = {.common.operation = STATUS};
+    static const char *const orders[] = {"a", "n", "i", NULL}; /* as in enum quorum_order */
+    static const struct option_program program = {PROGRAM, help, .usage_status = CORE_TOOL_FAILED};
+    struct quorumtool_options options = {.operation = STATUS};
     static struct quorum_connection connection;
-    int status;
+    const struct option_row rows[] = {
+        {STATUS, "status", .select = &options.operation},
+        {LIST, "list", .select = &options.operation},
+        {MONITOR, "monitor", .select = &options.operation},
+        {EXPECTED, "expected", .select = &options.operation, .number = &options.expected, .min = 1,
+         .max = INT32_MAX, .expected = "is not a number of votes, 1 or more"},
+        {VOTES, "votes", .select = &options.operation, .number = &options.votes, .max = INT32_MAX,
+         .expected = "is not a number of votes"},
+        {UNREGISTER, "unregister", .select = &options.operation},
+        {'n', "node", .number = &options.node_id, .min = 1, .max = INT32_MAX, .expected = "is not a node id"},
+        {'o', "order", .choice = &options.view.order, .choices = orders,
+         .expected = "is not an order: a, n or i"},
+        {'i', "addresses", .flag = &options.view.numeric},
+        {'a', "all", .flag = &options.view.all_links},
+        {'H', "hexadecimal", .flag = &options.view.hexadecimal},
+        {'p', "parsable", .flag = &options.view.device},
+        {VERSION, .select = &options.operation},
+        {0, "format", .json = &options.json},
+        {0},
+    };
 
-    if (!core_tool_read(&tool, &options.common, argc, argv, &status))
-        return status;
-    if (options.common.operation == VERSION) {
+    options_read(&program, rows, argc, argv);
+    if (options.operation == VERSION) {
         printf(PROGRAM " version: " COROSYNC_VERSION "\n");
         return CORE_TOOL_OK;
     }

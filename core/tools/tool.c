@@ -6,34 +6,6 @@
 
 #include "common/qb_listener.h"
 
-const struct option_def core_tool_format = {
-    .kind = OPTION_EITHER, .offset = offsetof(struct core_tool_options, json), .choices = tool_formats};
-
-static const struct program_option common[] = {
-    {'h', "help", .ends = true},
-};
-
-bool core_tool_read(const struct core_tool *tool, struct core_tool_options *options, int argc, char **argv,
-                    int *status)
-{
-    const struct program_options line = {.own = tool->own,
-                                         .own_count = tool->own_count,
-                                         .common = common,
-                                         .common_count = sizeof(common) / sizeof(common[0]),
-                                         .operation = offsetof(struct core_tool_options, operation),
-                                         .name = tool->name};
-    struct program_result result;
-    enum program_outcome outcome =
-        program_options_read(&line, options, argc, argv, CORE_TOOL_FAILED, &result);
-
-    *status = outcome == PROGRAM_ENDED || outcome == PROGRAM_VERSION ? CORE_TOOL_OK : CORE_TOOL_FAILED;
-    if (outcome == PROGRAM_ENDED)
-        fputs(tool->help, stdout);
-    else if (outcome == PROGRAM_INVALID)
-        fprintf(stderr, "%s: %s\n", tool->name, result.why.text);
-    return outcome == PROGRAM_READ;
-}
-
 cs_error_t core_tool_reach(const char *service)
 {
     struct q_failure why;

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the core's tools (corosync-quorumtool and the others) have in common: --help, --version, --format,
- * and what an error of the client libraries means. Each tool's own structure of options begins with struct
- * core_tool_options. They run one command and exit with CORE_TOOL_OK or CORE_TOOL_FAILED, unless their manual
- * page says otherwise.
+ * What the core's tools (corosync-quorumtool and the others) have in common: reaching corosync, and what an
+ * error of the client libraries means. They run one command and exit with CORE_TOOL_OK or CORE_TOOL_FAILED,
+ * unless their manual page says otherwise.
  */
 #ifndef QUORATE_CORE_TOOLS_TOOL_H
 #define QUORATE_CORE_TOOLS_TOOL_H
@@ -14,36 +13,9 @@
 #include <corosync/corotypes.h>
 #include <jansson.h>
 
-#include "common/control/tool_options.h"
-#include "common/program_options.h"
+#include "common/options.h"
 
 enum { CORE_TOOL_OK = 0, CORE_TOOL_FAILED = 1 };
-
-/* Keys of options without a letter; a tool's own begin at CORE_TOOL_OWN_KEYS. */
-enum { CORE_TOOL_FORMAT = PROGRAM_OPTION_LONG, CORE_TOOL_OWN_KEYS };
-
-struct core_tool_options {
-    int operation; /* key of the last option that selects one */
-    bool json;
-};
-
-/* The value of --format, for the tables of those that have it. */
-extern const struct option_def core_tool_format;
-
-struct core_tool {
-    const char *name;
-    const char *help;
-    const struct program_option *own;
-    size_t own_count;
-};
-
-/*
- * Reads the command line into `options`; the words after the options begin at optind. False: the program must
- * exit with
- * *status, and all has been said.
- */
-bool core_tool_read(const struct core_tool *tool, struct core_tool_options *options, int argc, char **argv,
-                    int *status);
 
 /*
  * To be called before a client library connects to this service (common/qb_listener.h says why). CS_OK: root

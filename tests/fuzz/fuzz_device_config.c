@@ -133,7 +133,6 @@ static bool add_settings(struct input *input, char *list)
     struct q_failure why;
     enum q_err err;
 
-    qdevice_settings_fini(&input->settings);
     if (strcasestr(list, "gid") != NULL) /* would ask the system for the group */
         *list = '\0';
     err = qdevice_settings_parse(&input->settings, 3, arguments, &why);
@@ -360,7 +359,7 @@ static void check(const struct keys *keys, const struct qdevice_settings *settin
     struct device_limits limits;
     enum q_err err;
 
-    qdevice_settings_for_config(settings, &limits);
+    limits = settings->limits;
     memset(why.text, 0xff, sizeof(why.text));
     err = device_config_parse(keys, &limits, &config, &why);
     assert(is_plain_text(why.text, sizeof(why.text)));
@@ -390,7 +389,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (read_input(&input, text))
         check(&input.keys, &input.settings);
     keys_fini(&input.keys);
-    qdevice_settings_fini(&input.settings);
     free(text);
     return 0;
 }

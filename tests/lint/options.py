@@ -8,10 +8,10 @@ import subprocess
 
 import tree
 
-CERTS = ("certs/tools/common_options.c", "common/program_options.c")
-DAEMON = ("common/daemon_options.c", "common/daemon_options.h")
-TOOL = ("common/control/tool_options.c", "common/control/tool_options.h", "common/program_options.c")
-CORE_TOOL = ("core/tools/tool.c", "common/program_options.c")
+CERTS = ("certs/tools/tool.c", "common/options.c")
+DAEMON = ("common/daemon.c", "common/daemon.h")
+TOOL = ("common/control/tool.c", "common/control/tool.h", "common/options.c")
+CORE_TOOL = ("common/options.c",)
 # program: (where its tables are, the words that make it show all options)
 PROGRAMS = {
     "corosync-qnetd": (("qnetd/settings.c",) + DAEMON, ["-h"]),
@@ -27,7 +27,7 @@ PROGRAMS = {
     "corosync-quorumtool": (("core/tools/quorumtool.c",) + CORE_TOOL, ["--help"]),
     "corosync-qnetd-certutil": (("certs/tools/qnetd_main.c",) + CERTS, ["--help"]),
     "corosync-qdevice-net-certutil": (("certs/tools/device_main.c",) + CERTS, ["--help"]),
-    "quorate": (("quorate/main.c", "common/program_options.c"), ["--help"]),
+    "quorate": (("quorate/main.c", "common/options.c"), ["--help"]),
 }
 
 
@@ -36,11 +36,11 @@ def spelled(word):
 
 
 def in_tables(text):
-    """Options of all tables of struct program_option."""
+    """Options of all tables of struct option_row."""
     letters = dict(re.findall(r"\b([A-Z_]+) = '(.)'", text))
     found = set()
-    for table in re.findall(r"struct program_option \w+\[\] = \{(.*?)\n *\};", text, re.DOTALL):
-        for key, name in re.findall(r"^ +\{('.'|\w[^,]*),(?: \"([\w-]+)\")?", table, re.MULTILINE):
+    for table in re.findall(r"struct option_row (?!advanced)\w+\[\] = \{(.*?)\n *\};", text, re.DOTALL):
+        for key, name in re.findall(r" \{('.'|\w[^,}]*),(?: \"([\w-]+)\")?", table):
             letter = key[1] if key.startswith("'") else letters.get(key)
             found |= {spelled(word) for word in (letter, name) if word}
     return found
@@ -71,7 +71,8 @@ def in_help(text, others=()):
 
 def settings(text):
     """Names of -S."""
-    return set(re.findall(r"SETTING\(OPTION_\w+, \"(\w+)\"|DEF\(OPTION_\w+, (\w+), |\.name = \"(\w+)\"", text))
+    tables = re.findall(r"struct option_row advanced\[\] = \{(.*?)\n *\};", text, re.DOTALL)
+    return set(re.findall(r"\{0, \"(\w+)\"", "".join(tables)))
 
 
 def compare(program, taken, page, shown):
@@ -112,15 +113,15 @@ def main():
                                         for call in calls), [other for other in PROGRAMS if other != program])
             tree.tell(tap, "%s: options, manual page%s agree" % (program, "" if shown is None else " and --help"),
                       compare(program, in_tables(source), in_page(page), shown))
-            names = {name for names in settings(source) for name in names if name}
-            if "daemon_options.c" in " ".join(sources):
+            names = settings(source)
+            if "common/daemon.c" in " ".join(sources):
                 tree.tell(tap, "%s: each setting of -S is in the manual page" % program,
-                          sorted(name for name in names if not re.search(r"\b%s\b" % name, page)))
+                          sorted(name for name in names if not re.search(r"\b%s\b" % name, page)) if names else ["no settings found"])
         taken = {program: in_tables("\n".join(tree.read(path) for path in sources)) for program, (sources, *_) in PROGRAMS.items()}
         for path in tree.files(".md"):
             tree.tell(tap, "%s: its options of our programs exist" % path, check_document(path, tree.read(path), taken))
         tree.tell_sample(tap, "a command with an unknown option", check_document("x", "`corosync-qnetd-tool --nonsense`", taken))
-        sample = "struct program_option own[] = {\n    {'x', \"extra\", .flag = 1},\n    {KEY, \"more\"},\n};\n"
+        sample = "struct option_row own[] = {\n    {'x', \"extra\", .flag = 1},\n    {KEY, \"more\"},\n};\n"
         tree.tell_sample(tap, "an option that the page lacks", compare("p", in_tables(sample), in_page(".It Fl x , -more\n"), None))
         tree.tell_sample(tap, "an option that help lacks", compare("p", {"-x", "--more"}, {"-x", "--more"}, in_help("[-x]")))
         tree.tell_sample(tap, "an unknown option", compare("p", {"-x"}, in_page(".Op Fl x\n.Op Fl y Ar file\n"), {"-x"}))

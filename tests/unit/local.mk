@@ -143,7 +143,6 @@ UNIT_TESTS += \
 	tests/unit/test_control_request \
 	tests/unit/test_options \
 	tests/unit/test_printable \
-	tests/unit/test_program_options \
 	tests/unit/test_settings \
 	tests/unit/test_state_dir \
 	tests/unit/test_state_marker \
@@ -162,8 +161,6 @@ tests_unit_test_options_SOURCES = tests/unit/test_options.c
 tests_unit_test_options_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_printable_SOURCES = tests/unit/test_printable.c
 tests_unit_test_printable_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
-tests_unit_test_program_options_SOURCES = tests/unit/test_program_options.c
-tests_unit_test_program_options_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_settings_SOURCES = tests/unit/test_settings.c
 tests_unit_test_settings_LDADD = libqnetd.a libqnetd_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_state_dir_SOURCES = tests/unit/test_state_dir.c

@@ -23,21 +23,12 @@ static enum q_err parse(const char *line)
     int argc = 1;
     char *rest = copy, *word;
 
-    core_settings_fini(&settings);
     snprintf(copy, sizeof(copy), "%s", line);
     while ((word = strsep(&rest, " ")) != NULL) {
         if (*word != '\0')
             argv[argc++] = word;
     }
     return core_settings_parse(&settings, argc, argv);
-}
-
-static int clear(void **state)
-{
-    (void)state;
-    core_settings_fini(&settings);
-    settings = (struct core_settings){0};
-    return 0;
 }
 
 static void defaults(void **state)
@@ -105,11 +96,11 @@ static void paths_become_absolute(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(defaults, clear),
-        cmocka_unit_test_teardown(packaged_options_and_their_long_names, clear),
-        cmocka_unit_test_teardown(words_behind_options_are_ignored, clear),
-        cmocka_unit_test_teardown(what_the_packaged_daemon_refuses_is_refused, clear),
-        cmocka_unit_test_teardown(paths_become_absolute, clear),
+        cmocka_unit_test(defaults),
+        cmocka_unit_test(packaged_options_and_their_long_names),
+        cmocka_unit_test(words_behind_options_are_ignored),
+        cmocka_unit_test(what_the_packaged_daemon_refuses_is_refused),
+        cmocka_unit_test(paths_become_absolute),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -16,7 +16,7 @@
 #include "qnetd/enrolment.h"
 
 static char dir[] = "/tmp/test_enrolment.XXXXXX", program[sizeof(dir) + 16], word[] = "none";
-static struct settings settings = {.enrol_program = program, .nss_db_dir = word, .cert_nickname = word};
+static struct settings settings = {.enrol_program = program, .nss.dir = word, .nss.nickname = word};
 static struct enrolment enrolment;
 
 static int set_up(void **state)

@@ -4,15 +4,20 @@
 #include <stdint.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/options.h"
+#include "common/text.h"
 
 struct sample {
     bool flag;
     uint64_t number;
-    uint64_t fraction;
-    char *text;
+    uint32_t fraction;
+    const char *text;
+    int operation, debug_count;
+    bool json;
     int choice;
     int64_t mask;
     int64_t group;
@@ -20,38 +25,67 @@ struct sample {
 
 static const char *const choices[] = {"red", "green", NULL};
 
-static const struct option_def defs[] = {
-    {.name = "flag", .kind = OPTION_BOOL, .offset = offsetof(struct sample, flag)},
-    {.name = "number",
-     .kind = OPTION_NUMBER,
-     .offset = offsetof(struct sample, number),
-     .minimum = 2,
-     .maximum = 99},
-    {.name = "fraction",
-     .kind = OPTION_PERMILLE,
-     .offset = offsetof(struct sample, fraction),
-     .minimum = 1000,
-     .maximum = 1000000},
-    {.name = "text", .kind = OPTION_TEXT, .offset = offsetof(struct sample, text)},
-    {.name = "choice", .kind = OPTION_CHOICE, .offset = offsetof(struct sample, choice), .choices = choices},
-    {.name = "mask", .kind = OPTION_UMASK, .offset = offsetof(struct sample, mask)},
-    {.name = "group", .kind = OPTION_GROUP, .offset = offsetof(struct sample, group)},
-    {.name = "old", .kind = OPTION_OBSOLETE},
-};
-
-static const struct option_set set = {defs, sizeof(defs) / sizeof(defs[0]), NULL};
 static struct sample sample;
 static struct q_failure why;
 
+static void take(void *context, const char *argument)
+{
+    *(const char **)context = argument + 1;
+}
+
+static const struct option_row advanced[] = {
+    {0, "flag", .on_off = &sample.flag},
+    {0, "number", .number = &sample.number, .min = 2, .max = 99},
+    {0, "small", .number32 = &sample.fraction},
+    {0, "fraction", .permille = &sample.fraction, .min = 1000, .max = 1000000},
+    {0, "any", .permille = &sample.fraction},
+    {0, "text", .text = &sample.text},
+    {0, "choice", .choice = &sample.choice, .choices = choices},
+    {0, "mask", .umask = &sample.mask},
+    {0, "group", .group = &sample.group},
+    {0, "old", .is_obsolete = true},
+    {0},
+};
+static const struct option_row shared[] = {
+    {'v', "verbose", .flag = &sample.flag},
+    {'h', "help", .select = &sample.operation, .ends = true},
+    {0},
+};
+static const struct option_row rows[] = {
+    {'t', "text", .text = &sample.text},
+    {'d', .count = &sample.debug_count},
+    {'k', .take = take, .context = &sample.text},
+    {'e', .number = &sample.number, .min = 1, .max = 60, .expected = "is not a time"},
+    {0, "format", .json = &sample.json},
+    {OPTION_LONG, "every", .select = &sample.operation, .is_optional = true,
+     OPTION_SECONDS(&sample.fraction)},
+    {'S', .settings = advanced},
+    {.more = shared},
+};
+
+/* The list is a constant, so this also shows that argv, which ps displays, is not written to. */
 static enum q_err apply(const char *list)
 {
-    return options_apply(&set, &sample, list, &why);
+    return options_parse(rows, 3, (char *[]){(char *)"program", (char *)"-S", (char *)list, NULL}, &why);
+}
+
+/* Words separated by blanks. */
+static enum q_err parse(const char *words)
+{
+    static char copy[256];
+    char *argv[16] = {(char *)"program"}, *rest = copy;
+    int argc = 1;
+
+    memset(&sample, 0, sizeof(sample));
+    snprintf(copy, sizeof(copy), "%s", words);
+    while (rest != NULL)
+        argv[argc++] = strsep(&rest, " ");
+    return options_parse(rows, argc, argv, &why);
 }
 
 static int clear(void **state)
 {
     (void)state;
-    options_free(&set, &sample);
     memset(&sample, 0, sizeof(sample));
     return 0;
 }
@@ -86,9 +120,9 @@ static void unknown_names_and_bad_values_are_told(void **state)
 {
     (void)state;
     assert_int_equal(apply("nonsense=1"), Q_ERR_INVALID);
-    assert_string_equal(why.text, "Unknown option 'nonsense'");
+    assert_string_equal(why.text, "Option -S: Unknown option 'nonsense'");
     assert_int_equal(apply("number=1"), Q_ERR_INVALID);
-    assert_string_equal(why.text, "Invalid value '1' for option 'number'");
+    assert_string_equal(why.text, "Option -S: Invalid value '1' for option 'number'");
     assert_int_equal(apply("number"), Q_ERR_INVALID);
     assert_int_equal(apply("number=100"), Q_ERR_INVALID);
     assert_int_equal(apply("number=+5"), Q_ERR_INVALID);
@@ -109,65 +143,106 @@ static void numbers_do_not_overflow(void **state)
     uint64_t value = 0;
 
     (void)state;
-    assert_true(option_parse_number("18446744073709551615", 0, UINT64_MAX, &value));
+    assert_true(text_parse_number("18446744073709551615", 0, UINT64_MAX, &value));
     assert_true(value == UINT64_MAX);
-    assert_false(option_parse_number("18446744073709551616", 0, UINT64_MAX, &value));
-    assert_false(option_parse_number("", 0, UINT64_MAX, &value));
-    assert_false(option_parse_number("-1", 0, UINT64_MAX, &value));
+    assert_int_equal(apply("small=4294967295"), Q_OK);
+    assert_int_equal(apply("small=4294967296"), Q_ERR_INVALID);
+    assert_false(text_parse_number("18446744073709551616", 0, UINT64_MAX, &value));
+    assert_false(text_parse_number("", 0, UINT64_MAX, &value));
+    assert_false(text_parse_number("-1", 0, UINT64_MAX, &value));
 }
 
 static void fractions_have_three_digits(void **state)
 {
-    uint64_t value = 0;
-
     (void)state;
-    assert_true(option_parse_permille("1.5", 1000, 1000000, &value));
-    assert_int_equal(value, 1500);
-    assert_true(option_parse_permille("1.2599", 1000, 1000000, &value));
-    assert_int_equal(value, 1259);
-    assert_true(option_parse_permille("1000", 1000, 1000000, &value));
-    assert_int_equal(value, 1000000);
-    assert_false(option_parse_permille("1000.001", 1000, 1000000, &value));
-    assert_false(option_parse_permille("0.999", 1000, 1000000, &value));
-    assert_false(option_parse_permille("nan", 1000, 1000000, &value));
-    assert_false(option_parse_permille("1.", 1000, 1000000, &value));
-    assert_false(option_parse_permille(".5", 0, 1000000, &value));
-    assert_false(option_parse_permille("1e3", 0, 1000000, &value));
-    assert_false(option_parse_permille("99999999999999999999", 0, UINT64_MAX, &value));
+    assert_int_equal(apply("fraction=1.5"), Q_OK);
+    assert_int_equal(sample.fraction, 1500);
+    assert_int_equal(apply("fraction=1.2599"), Q_OK);
+    assert_int_equal(sample.fraction, 1259);
+    assert_int_equal(apply("fraction=1000"), Q_OK);
+    assert_int_equal(sample.fraction, 1000000);
+    assert_int_equal(apply("fraction=1000.001"), Q_ERR_INVALID);
+    assert_int_equal(apply("fraction=0.999"), Q_ERR_INVALID);
+    assert_int_equal(apply("fraction=nan"), Q_ERR_INVALID);
+    assert_int_equal(apply("fraction=1."), Q_ERR_INVALID);
+    assert_int_equal(apply("any=.5"), Q_ERR_INVALID);
+    assert_int_equal(apply("any=1e3"), Q_ERR_INVALID);
+    assert_int_equal(apply("any=99999999999999999999"), Q_ERR_INVALID);
 }
 
 static void masks_are_octal(void **state)
 {
-    int64_t mask = 5;
-
     (void)state;
-    assert_true(option_parse_umask("", &mask));
-    assert_int_equal(mask, -1);
-    assert_true(option_parse_umask("007", &mask));
-    assert_int_equal(mask, 7);
-    assert_true(option_parse_umask("777", &mask));
-    assert_int_equal(mask, 0777);
-    assert_false(option_parse_umask("8", &mask));
-    assert_false(option_parse_umask("1000", &mask));
-    assert_false(option_parse_umask("-1", &mask));
-    assert_false(option_parse_umask("007x", &mask));
+    assert_int_equal(apply("mask="), Q_OK);
+    assert_int_equal(sample.mask, -1);
+    assert_int_equal(apply("mask=007"), Q_OK);
+    assert_int_equal(sample.mask, 7);
+    assert_int_equal(apply("mask=777"), Q_OK);
+    assert_int_equal(sample.mask, 0777);
+    assert_int_equal(apply("mask=8"), Q_ERR_INVALID);
+    assert_int_equal(apply("mask=1000"), Q_ERR_INVALID);
+    assert_int_equal(apply("mask=-1"), Q_ERR_INVALID);
+    assert_int_equal(apply("mask=007x"), Q_ERR_INVALID);
 }
 
 static void groups_are_names_or_numbers(void **state)
 {
-    int64_t group = 5;
-
     (void)state;
-    assert_true(option_parse_group("", &group));
-    assert_int_equal(group, -1);
-    assert_true(option_parse_group("-1", &group));
-    assert_int_equal(group, -1);
-    assert_true(option_parse_group("4294967295", &group));
-    assert_true(group == INT64_C(4294967295));
-    assert_true(option_parse_group("root", &group));
-    assert_int_equal(group, 0);
-    assert_false(option_parse_group("4294967296", &group));
-    assert_false(option_parse_group("no such group", &group));
+    assert_int_equal(apply("group="), Q_OK);
+    assert_int_equal(sample.group, -1);
+    assert_int_equal(apply("group=-1"), Q_OK);
+    assert_int_equal(sample.group, -1);
+    assert_int_equal(apply("group=4294967295"), Q_OK);
+    assert_true(sample.group == INT64_C(4294967295));
+    assert_int_equal(apply("group=root"), Q_OK);
+    assert_int_equal(sample.group, 0);
+    assert_int_equal(apply("group=4294967296"), Q_ERR_INVALID);
+    assert_int_equal(apply("group=no such group"), Q_ERR_INVALID);
+}
+
+static void a_row_says_what_its_option_sets(void **state)
+{
+    (void)state;
+    assert_int_equal(parse("word -ddv --te=here --format JSON -e 60"), Q_OK);
+    assert_int_equal(sample.debug_count, 2);
+    assert_true(sample.flag && sample.json);
+    assert_string_equal(sample.text, "here");
+    assert_int_equal(sample.number, 60);
+    assert_int_equal(optind, 7);
+    assert_int_equal(parse("-k there -- -d"), Q_OK);
+    assert_string_equal(sample.text, "here");
+    assert_int_equal(sample.debug_count, 0);
+}
+
+static void an_optional_argument_may_be_missing(void **state)
+{
+    (void)state;
+    assert_int_equal(parse("--every"), Q_OK);
+    assert_int_equal(sample.operation, OPTION_LONG);
+    assert_int_equal(sample.fraction, 0);
+    assert_int_equal(parse("--every=9"), Q_OK);
+    assert_int_equal(sample.fraction, 9000);
+}
+
+static void an_error_names_its_option(void **state)
+{
+    (void)state;
+    assert_int_equal(parse("-e 0"), Q_ERR_INVALID);
+    assert_string_equal(why.text, "Option -e: '0' is not a time");
+    assert_int_equal(parse("--format xml"), Q_ERR_INVALID);
+    assert_string_equal(why.text, "--format: 'xml' must be text or json");
+    assert_int_equal(parse("--format"), Q_ERR_INVALID);
+    assert_int_equal(parse("-S old=1 -x"), Q_ERR_INVALID);
+    assert_string_equal(why.text, ""); /* getopt has reported it */
+}
+
+static void help_comes_before_what_follows(void **state)
+{
+    (void)state;
+    assert_int_equal(parse("-hd --nonsense"), Q_OK);
+    assert_int_equal(sample.operation, 'h');
+    assert_int_equal(parse("-d"), Q_OK); /* and nothing is left of it */
+    assert_int_equal(sample.debug_count, 1);
 }
 
 int main(void)
@@ -182,6 +257,10 @@ int main(void)
         cmocka_unit_test(fractions_have_three_digits),
         cmocka_unit_test(masks_are_octal),
         cmocka_unit_test(groups_are_names_or_numbers),
+        cmocka_unit_test(a_row_says_what_its_option_sets),
+        cmocka_unit_test(an_optional_argument_may_be_missing),
+        cmocka_unit_test(an_error_names_its_option),
+        cmocka_unit_test(help_comes_before_what_follows),
     };
 
     return cmocka_run_group_tests_name("options", tests, NULL, NULL);

@@ -32,8 +32,8 @@ static int set_up(void **state)
     assert_non_null(mkdtemp(dir));
     snprintf(cert_file, sizeof(cert_file), "%s/server.pem", dir);
     snprintf(list_file, sizeof(list_file), "%s/revoked", dir);
-    settings.nss_db_dir = dir;
-    settings.tls_cert_file = cert_file;
+    settings.nss.dir = dir;
+    settings.pem.cert_file = cert_file;
     loop = qb_loop_create();
     peer = calloc(1, sizeof(*peer) + sizeof(char *));
     assert_non_null(peer);

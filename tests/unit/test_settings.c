@@ -22,20 +22,12 @@ static enum q_err parse(const char *line)
     int argc = 1;
     char *rest = copy, *word;
 
-    settings_fini(&settings);
     snprintf(copy, sizeof(copy), "%s", line);
     while ((word = strsep(&rest, " ")) != NULL) {
         if (*word != '\0')
             argv[argc++] = word;
     }
     return settings_parse(&settings, argc, argv, &why);
-}
-
-static int clear(void **state)
-{
-    (void)state;
-    settings_fini(&settings);
-    return 0;
 }
 
 static void defaults_are_the_packaged_ones_but_strict(void **state)
@@ -45,19 +37,19 @@ static void defaults_are_the_packaged_ones_but_strict(void **state)
     (void)state;
     assert_int_equal(parse(""), Q_OK);
     assert_int_equal(settings.listen_port, 5403);
-    assert_int_equal(settings.tls, WIRE_TLS_REQUIRED);
-    assert_true(settings.client_cert_required);
+    assert_int_equal(settings.logic.tls, WIRE_TLS_REQUIRED);
+    assert_true(settings.logic.client_cert_required);
     assert_int_equal(settings.max_client_send_buffers, 32);
-    assert_int_equal(settings.max_client_send_size, 32768);
+    assert_int_equal(settings.logic.maximum_reply_size, 32768);
     assert_int_equal(settings.daemon.ipc_max_clients, 10);
     assert_int_equal(settings.daemon.ipc_max_receive_size, 4096);
     assert_int_equal(settings.daemon.ipc_max_send_size, 10485760);
     assert_int_equal(settings.listen_backlog, 4096);
-    assert_string_equal(settings.nss_db_dir, Q_CONFDIR "/qnetd/nssdb");
-    assert_string_equal(settings.cert_nickname, "QNetd Cert");
+    assert_string_equal(settings.nss.dir, Q_CONFDIR "/qnetd/nssdb");
+    assert_string_equal(settings.nss.nickname, "QNetd Cert");
     assert_string_equal(settings.daemon.lock_file, Q_RUNDIR "/corosync-qnetd/corosync-qnetd.pid");
     assert_string_equal(settings.state_dir, Q_RUNDIR "/corosync-qnetd/state");
-    settings_for_arbiter(&settings, &logic);
+    logic = settings.logic;
     assert_true(logic.strict);
     assert_int_equal(logic.heartbeat_ms_min, 1000);
     assert_int_equal(logic.heartbeat_ms_max, 120000);
@@ -69,13 +61,13 @@ static void both_spellings_of_required_are_taken(void **state)
 {
     (void)state;
     assert_int_equal(parse("-s req"), Q_OK);
-    assert_int_equal(settings.tls, WIRE_TLS_REQUIRED);
+    assert_int_equal(settings.logic.tls, WIRE_TLS_REQUIRED);
     assert_int_equal(parse("-s Required"), Q_OK);
-    assert_int_equal(settings.tls, WIRE_TLS_REQUIRED);
+    assert_int_equal(settings.logic.tls, WIRE_TLS_REQUIRED);
     assert_int_equal(parse("-s ON"), Q_OK);
-    assert_int_equal(settings.tls, WIRE_TLS_SUPPORTED);
+    assert_int_equal(settings.logic.tls, WIRE_TLS_SUPPORTED);
     assert_int_equal(parse("-s off"), Q_OK);
-    assert_int_equal(settings.tls, WIRE_TLS_UNSUPPORTED);
+    assert_int_equal(settings.logic.tls, WIRE_TLS_UNSUPPORTED);
     assert_int_equal(parse("-s maybe"), Q_ERR_INVALID);
 }
 
@@ -88,7 +80,7 @@ static void simple_options(void **state)
     assert_true(settings.daemon.foreground);
     assert_string_equal(settings.listen_address, "10.0.0.1");
     assert_int_equal(settings.listen_port, 6000);
-    assert_false(settings.client_cert_required);
+    assert_false(settings.logic.client_cert_required);
     assert_int_equal(settings.clients_max, 12);
     assert_int_equal(parse("-m 9223372036854775807"), Q_OK);
     assert_int_equal(parse("-m 9223372036854775808"), Q_ERR_INVALID);
@@ -182,7 +174,7 @@ static void an_obsolete_setting_leaves_a_warning(void **state)
     (void)state;
     assert_int_equal(parse("-S dpd_interval=1,dpd_enabled=off"), Q_OK);
     assert_string_not_equal(why.text, "");
-    assert_false(settings.dpd_enabled);
+    assert_false(settings.logic.dpd_enabled);
 }
 
 static void the_state_lies_beside_the_lock_file(void **state)
@@ -224,14 +216,14 @@ static void etcd_needs_urls_and_strict_settings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(defaults_are_the_packaged_ones_but_strict, clear),
-        cmocka_unit_test_teardown(both_spellings_of_required_are_taken, clear),
-        cmocka_unit_test_teardown(simple_options, clear),
-        cmocka_unit_test_teardown(help_and_version_come_before_what_follows, clear),
-        cmocka_unit_test_teardown(advanced_settings_have_the_packaged_ranges, clear),
-        cmocka_unit_test_teardown(an_obsolete_setting_leaves_a_warning, clear),
-        cmocka_unit_test_teardown(the_state_lies_beside_the_lock_file, clear),
-        cmocka_unit_test_teardown(etcd_needs_urls_and_strict_settings, clear),
+        cmocka_unit_test(defaults_are_the_packaged_ones_but_strict),
+        cmocka_unit_test(both_spellings_of_required_are_taken),
+        cmocka_unit_test(simple_options),
+        cmocka_unit_test(help_and_version_come_before_what_follows),
+        cmocka_unit_test(advanced_settings_have_the_packaged_ranges),
+        cmocka_unit_test(an_obsolete_setting_leaves_a_warning),
+        cmocka_unit_test(the_state_lies_beside_the_lock_file),
+        cmocka_unit_test(etcd_needs_urls_and_strict_settings),
     };
 
     return cmocka_run_group_tests_name("settings", tests, NULL, NULL);

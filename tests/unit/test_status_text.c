@@ -40,7 +40,6 @@ static int tear_down(void **state)
 {
     (void)state;
     decisions_fini(&decisions);
-    settings_fini(&settings);
     driver_fini(&driver);
     return 0;
 }
@@ -102,8 +101,8 @@ static void status_counts_and_names_its_address(void **state)
     driver_connect(&driver, 3);
     settings.listen_address = strdup("fd77::4");
     settings.listen_port = 6000;
-    settings.tls = WIRE_TLS_SUPPORTED;
-    settings.client_cert_required = false;
+    settings.logic.tls = WIRE_TLS_SUPPORTED;
+    settings.logic.client_cert_required = false;
     assert_string_equal(status(false), "QNetd address:\t\t\tfd77::4:6000\n"
                                        "TLS:\t\t\t\tSupported\n"
                                        "Connected clients:\t\t3\n"
@@ -121,7 +120,7 @@ static void verbose_status_begins_like_the_packaged_one(void **state)
 
     (void)state;
     settings.clients_max = 5;
-    settings.tls = WIRE_TLS_UNSUPPORTED;
+    settings.logic.tls = WIRE_TLS_UNSUPPORTED;
     assert_memory_equal(status(true), expected, strlen(expected));
     assert_non_null(strstr(shown, "Warning:\t\t\tTLS is off: clients are not authenticated\n"));
 }

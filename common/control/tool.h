@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What corosync-qnetd-tool and corosync-qdevice-tool have in common: options, requests, error messages and
+ * exit statuses (docs/spec/tools.md section 2.1; front ends match these texts).
+ */
+#ifndef QUORATE_COMMON_CONTROL_TOOL_H
+#define QUORATE_COMMON_CONTROL_TOOL_H
+
+#include "common/control/client.h"
+#include "common/options.h"
+
+enum tool_exit {
+    TOOL_EXIT_OK = 0,
+    TOOL_EXIT_USAGE = 1,
+    TOOL_EXIT_INTERNAL = 2,
+    TOOL_EXIT_UNREACHABLE = 3, /* cannot connect, no answer in time, or not an answer */
+    TOOL_EXIT_REFUSED = 4
+};
+
+/* Operations of both tools. Each tool's own are letters, or begin at TOOL_OPERATION_END. */
+enum { TOOL_STATUS = 's', TOOL_SHUTDOWN = 'H', TOOL_WATCH = OPTION_LONG, TOOL_OPERATION_END };
+
+struct control_tool {
+    /* Preset by the tool. */
+    struct option_program program;
+    const char *cannot_connect; /* "Can't connect to qnetd socket (is QNetd running?)" */
+    const char *socket_path;
+
+    int operation; /* key of the option that selects it */
+    bool verbose;
+    bool json;
+    const char *cluster; /* NULL: all */
+    uint32_t timeout_ms;
+    uint32_t watch_interval_ms;
+};
+
+/* Reads the shared options and the tool's own (may be NULL); may exit, like options_read. */
+void control_tool_init(struct control_tool *tool, const struct option_row *own, int argc, char **argv);
+
+/* control_ask for these words, "verbose" if wanted, and the cluster if there is one. */
+void control_tool_ask(const struct control_tool *tool, const char *words, bool verbose,
+                      struct control_answer *answer);
+
+/* Explains on stderr an answer other than CONTROL_OK; returns the exit status for it. */
+enum tool_exit control_tool_explain(const struct control_tool *tool, const struct control_answer *answer);
+
+#endif
