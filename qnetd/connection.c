@@ -5,16 +5,32 @@
 #include <stdlib.h>
 #include <sys/epoll.h>
 
+#include "common/array.h"
 #include "common/clock.h"
 
-struct connection *connection_new(uint64_t id, int fd, const struct listener_peer *peer,
+struct connection *connection_table_get(const struct connection_table *table, uint64_t id)
+{
+    struct connection *connection = (uint32_t)id < table->size ? table->by_fd[(uint32_t)id] : NULL;
+
+    return connection != NULL && connection->id == id ? connection : NULL;
+}
+
+struct connection *connection_new(struct connection_table *table, int fd, const struct listener_peer *peer,
                                   const struct message_stream_limits *limits)
 {
-    struct connection *connection = calloc(1, sizeof(*connection));
+    struct connection *connection;
 
+    while (table->size <= (size_t)fd) {
+        if (!ARRAY_HAS_ROOM(table->by_fd, table->size, table->capacity))
+            return NULL;
+        table->by_fd[table->size++] = NULL;
+    }
+    connection = table->by_fd[fd] = calloc(1, sizeof(*connection));
     if (connection == NULL)
         return NULL;
-    connection->id = id;
+    table->count++;
+    table->serial = table->serial % UINT32_MAX + 1;
+    connection->id = (uint64_t)table->serial << 32 | (uint32_t)fd;
     connection->epoll_fd = -1;
     connection->since_ms = clock_monotonic_ms();
     message_stream_init(&connection->stream, fd, limits);
@@ -23,8 +39,10 @@ struct connection *connection_new(uint64_t id, int fd, const struct listener_pee
     return connection;
 }
 
-void connection_close(struct connection *connection)
+void connection_close(struct connection_table *table, struct connection *connection)
 {
+    table->by_fd[connection->stream.fd] = NULL;
+    table->count--;
     if (connection->held_count > 0)
         LIST_REMOVE(connection, holding);
     connection->held_count = 0;

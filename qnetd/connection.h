@@ -22,19 +22,19 @@ enum connection_phase {
 };
 
 struct connection {
-    uint64_t id; /* slot and generation, see connection_table.h */
+    uint64_t id; /* see connection_table */
     struct message_stream stream;
     uint32_t epoll_events; /* registered now */
     int epoll_fd;          /* where */
 
     enum connection_phase phase;
-    bool has_input;                     /* some is buffered that epoll does not know of */
-    bool member;                        /* INIT has been accepted */
-    bool begun;                         /* its first byte has been looked at */
-    bool passed_on;                     /* its socket was handed to another process */
-    uint64_t since_ms;                  /* accepted, or in the handshake */
-    struct connection *closed_next;     /* the server's list of those to be freed */
-    struct connection *older, *younger; /* the server's list of those in the handshake */
+    bool has_input;                      /* some is buffered that epoll does not know of */
+    bool member;                         /* INIT has been accepted */
+    bool begun;                          /* its first byte has been looked at */
+    bool passed_on;                      /* its socket was handed to another process */
+    uint64_t since_ms;                   /* accepted, or in the handshake */
+    struct connection *closed_next;      /* the server's list of those to be freed */
+    TAILQ_ENTRY(connection) handshaking; /* the server's list of those in the handshake */
     char peer[LISTENER_PEER_SIZE];
     uint32_t origin; /* see listener_peer */
 
@@ -45,12 +45,26 @@ struct connection {
     LIST_ENTRY(connection) holding; /* the group's list of those with held_count > 0 */
 };
 
+/*
+ * All open connections; initially zero. An id is the descriptor in the low 32 bits, which the kernel keeps
+ * small, and a serial number above, so that an id kept by the arbiter never means a later connection.
+ */
+struct connection_table {
+    struct connection **by_fd; /* NULL: not a connection; the owner frees the array */
+    size_t size, capacity;
+    uint32_t count;  /* open connections */
+    uint32_t serial; /* of the newest; skips 0 */
+};
+
+/* NULL: no open connection has that id. */
+struct connection *connection_table_get(const struct connection_table *table, uint64_t id);
+
 /* Takes ownership of the descriptor. NULL without memory (the caller then still owns it). */
-struct connection *connection_new(uint64_t id, int fd, const struct listener_peer *peer,
+struct connection *connection_new(struct connection_table *table, int fd, const struct listener_peer *peer,
                                   const struct message_stream_limits *limits);
 
 /* Sends what the socket takes right now, says goodbye under TLS, closes the descriptor. */
-void connection_close(struct connection *connection);
+void connection_close(struct connection_table *table, struct connection *connection);
 
 /* After connection_close. */
 void connection_free(struct connection *connection);

@@ -4,16 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-void decisions_init(struct decisions *decisions)
-{
-    memset(decisions, 0, sizeof(*decisions));
-}
-
 void decisions_fini(struct decisions *decisions)
 {
     for (size_t i = 0; i < DECISIONS_KEPT; i++)
         free(decisions->entries[i]);
-    decisions_init(decisions);
+    memset(decisions, 0, sizeof(*decisions));
 }
 
 void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, struct wire_bytes cluster_name,

@@ -25,12 +25,12 @@ struct decision {
     const char *text; /* behind the name, in the same allocation */
 };
 
+/* Initially zero. */
 struct decisions {
     struct decision *entries[DECISIONS_KEPT]; /* entry of seq n at n % DECISIONS_KEPT */
     uint64_t newest_seq;                      /* 0: none yet */
 };
 
-void decisions_init(struct decisions *decisions);
 void decisions_fini(struct decisions *decisions);
 
 /* Without memory the entry is left out and its number is not used. */

@@ -117,21 +117,12 @@ enum q_err listener_open(const struct settings *settings, int *fd, struct q_fail
 
 static void write_peer(const struct sockaddr_storage *address, char peer[LISTENER_PEER_SIZE])
 {
-    char host[INET6_ADDRSTRLEN] = "?";
-    unsigned port = 0;
+    char host[NI_MAXHOST] = "?", port[8] = "0";
 
-    if (address->ss_family == AF_INET6) {
-        const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)address;
-
-        inet_ntop(AF_INET6, &in6->sin6_addr, host, sizeof(host));
-        port = ntohs(in6->sin6_port);
-    } else if (address->ss_family == AF_INET) {
-        const struct sockaddr_in *in = (const struct sockaddr_in *)address;
-
-        inet_ntop(AF_INET, &in->sin_addr, host, sizeof(host));
-        port = ntohs(in->sin_port);
-    }
-    snprintf(peer, LISTENER_PEER_SIZE, "%s:%u", host, port);
+    (void)getnameinfo((const struct sockaddr *)address, sizeof(*address), host, sizeof(host), port,
+                      sizeof(port), NI_NUMERICHOST | NI_NUMERICSERV);
+    host[strcspn(host, "%")] = '\0'; /* without the scope of a link-local address */
+    snprintf(peer, LISTENER_PEER_SIZE, "%.46s:%s", host, port);
 }
 
 /* FNV-1a. */

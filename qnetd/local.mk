@@ -39,8 +39,6 @@ noinst_LIBRARIES += libqnetd.a
 libqnetd_a_SOURCES = \
 	qnetd/connection.c \
 	qnetd/connection.h \
-	qnetd/connection_table.c \
-	qnetd/connection_table.h \
 	qnetd/control.c \
 	qnetd/control.h \
 	qnetd/decisions.c \

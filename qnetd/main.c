@@ -12,7 +12,6 @@
 #include "common/notify.h"
 #include "common/wire/protocol_text.h"
 #include "qnetd/control.h"
-#include "qnetd/listener.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/server.h"
 
@@ -26,10 +25,7 @@ struct daemon {
     struct enrolment enrolment;
     struct revocation_watch revoked;
     struct state_dir state;
-    struct decisions decisions;
-    struct arbiter *arbiter;
     struct server server;
-    bool server_started;
     struct control_server *control;
     struct status_source status; /* for the control socket */
     uint64_t seconds;            /* ticks since the start */
@@ -99,27 +95,16 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
     /* The caution lasts from the moment since which every vote is known. */
     uint64_t start_ms =
         daemon->state.unknown_since_ms != 0 ? daemon->state.unknown_since_ms : clock_monotonic_ms();
-    struct server_parts parts = {
-        .loop = daemon->loop,
-        .settings = daemon->settings,
-        .identity = &daemon->identity,
-        .enrolment = &daemon->enrolment,
-        .revoked = &daemon->revoked,
-        .state = &daemon->state,
-        .decisions = &daemon->decisions,
-    };
-    enum q_err err;
+    struct server *server = &daemon->server;
 
-    daemon->arbiter = arbiter_new(&daemon->settings->logic, start_ms);
-    if (daemon->arbiter == NULL)
-        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
-    parts.arbiter = daemon->arbiter;
-    daemon->status.arbiter = daemon->arbiter;
-    err = listener_open(daemon->settings, &parts.listener_fd, why);
-    if (err != Q_OK)
-        return err;
-    daemon->server_started = true;
-    return server_init(&daemon->server, &parts, why);
+    server->loop = daemon->loop;
+    server->settings = daemon->settings;
+    server->identity = &daemon->identity;
+    server->enrolment = &daemon->enrolment;
+    server->revoked = &daemon->revoked;
+    server->state = &daemon->state;
+    daemon->status.arbiter = server->arbiter = arbiter_new(&daemon->settings->logic, start_ms);
+    return server->arbiter != NULL ? server_init(server, why) : q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
 }
 
 /*
@@ -169,11 +154,10 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
     daemon->status = (struct status_source){.settings = settings,
                                             .identity = &daemon->identity,
                                             .state = &daemon->state,
-                                            .decisions = &daemon->decisions,
+                                            .decisions = &daemon->server.decisions,
                                             .refusals = &daemon->server.refusals,
                                             .history = &daemon->server.history,
                                             .started_wall_ms = clock_wall_ms()};
-    decisions_init(&daemon->decisions);
 
     daemon->loop =
         daemon_loop_new((struct daemon_handlers){.reload = reload, .tick = on_tick, .context = daemon});
@@ -211,11 +195,10 @@ static void stop(struct daemon *daemon)
     control_server_free(daemon->control);
     enrolment_end(&daemon->enrolment);
     revocation_close(&daemon->revoked);
-    if (daemon->server_started)
+    if (daemon->server.arbiter != NULL)
         server_fini(&daemon->server);
-    arbiter_free(daemon->arbiter);
+    arbiter_free(daemon->server.arbiter);
     identity_close(&daemon->identity);
-    decisions_fini(&daemon->decisions);
     pid_lock_remove(&daemon->lock, &lock_directory);
     state_dir_close(&daemon->state, &lock_directory);
     pid_lock_release(&daemon->lock);

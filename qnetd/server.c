@@ -10,7 +10,6 @@
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
-#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -32,29 +31,13 @@
 /* Descriptors that are not connections: logs, control socket and its clients, state files, credentials. */
 #define DESCRIPTORS_RESERVED 64
 
-static void on_input(struct server *server, struct connection *connection);
-
 /* ---- steps and the timer ------------------------------------------------------------------------------- */
-
-static void set_timer(struct server *server, uint64_t at_ms, uint64_t delay_ms)
-{
-    struct itimerspec when = {0};
-
-    when.it_value.tv_sec = (time_t)(delay_ms / 1000);
-    when.it_value.tv_nsec = (long)(delay_ms % 1000) * 1000000;
-    server->timer_at_ms = at_ms;
-    if (timerfd_settime(server->timer_fd, 0, &when, NULL) != 0) {
-        log_line(LOG_CRIT, "Cannot set a timer: %s", strerror(errno));
-        abort();
-    }
-}
 
 /*
  * Only ever moved to an earlier time: a timer that fires too early finds nothing to do and is set again.
- * Deadlines of thousands of clients are met in steps, and by a descriptor: a timer of libqb's loop spins for
- * the last millisecond.
+ * Deadlines of thousands of clients are met in steps.
  */
-static void arm_timer(struct server *server, uint64_t now_ms)
+static void arm_timer(struct server *server)
 {
     uint64_t deadline_ms = arbiter_deadline_ms(server->arbiter);
     uint64_t at_ms;
@@ -62,13 +45,17 @@ static void arm_timer(struct server *server, uint64_t now_ms)
     if (deadline_ms == ARBITER_NEVER)
         return;
     at_ms = (deadline_ms / TIMER_STEP_MS + 1) * TIMER_STEP_MS;
-    if (at_ms < server->timer_at_ms)
-        set_timer(server, at_ms, at_ms > now_ms ? at_ms - now_ms : 1);
+    if (at_ms < server->timer_at_ms) {
+        server->timer_at_ms = at_ms;
+        loop_timer_set(&server->timer, at_ms);
+    }
 }
 
 /* Stamps the event with the current time: events must not go back in time, whenever they were created. */
 static void one_step(struct server *server, struct arbiter_event *event)
 {
+    assert(!server->stepping);
+    server->stepping = true;
     event->now_ms = clock_monotonic_ms();
     history_before_step(&server->history, server->arbiter, event);
     /*
@@ -82,67 +69,44 @@ static void one_step(struct server *server, struct arbiter_event *event)
     }
     history_after_step(&server->history, server->arbiter, event, &server->actions);
     server_carry_out(server);
-}
-
-/* Handles the events that carrying out actions has caused, and those that follow from them. */
-static void drain_follow_ups(struct server *server)
-{
-    for (size_t i = 0; i < server->follow_up_count; i++) {
-        const struct server_follow_up next = server->follow_ups[i];
-        struct arbiter_event event = {.type = next.type, .conn = next.conn};
-
-        if (next.type == ARBITER_EV_PERSISTED) {
-            event.u.persisted.cluster_id = next.cluster_id;
-            event.u.persisted.generation = next.generation;
-            event.u.persisted.result = next.result;
-        } else {
-            event.u.disconnected.how = ARBITER_GONE_SEND_FAILED;
-        }
-        one_step(server, &event);
-    }
-    server->follow_up_count = 0;
+    server->stepping = false;
 }
 
 void server_step(struct server *server, struct arbiter_event *event)
 {
-    assert(!server->stepping);
-    server->stepping = true;
     one_step(server, event);
-    drain_follow_ups(server);
-    server->stepping = false;
-    arm_timer(server, event->now_ms);
+    server_follow_up(server);
 }
 
 void server_follow_up(struct server *server)
 {
-    assert(!server->stepping);
-    drain_follow_ups(server);
-    arm_timer(server, clock_monotonic_ms());
+    for (size_t i = 0; i < server->follow_up_count; i++) {
+        struct arbiter_event event = server->follow_ups[i]; /* a copy: the step may queue more */
+
+        one_step(server, &event);
+    }
+    server->follow_up_count = 0;
+    arm_timer(server);
 }
 
-static int32_t on_timer(int32_t fd, int32_t revents, void *data)
+static void on_timer(void *data)
 {
     struct server *server = data;
     struct arbiter_event event = {.type = ARBITER_EV_TIME};
     uint64_t now_ms = clock_monotonic_ms();
-    uint64_t expirations;
 
-    (void)revents;
-    if (read(fd, &expirations, sizeof(expirations)) != (ssize_t)sizeof(expirations))
-        return 0; /* moved since */
     /*
      * Being this late means that this process was stopped: the messages of clients that seem silent are
      * waiting in their sockets.
      */
     server->timer_postponed = now_ms >= server->timer_at_ms + TIMER_LATE_MS && !server->timer_postponed;
     if (server->timer_postponed) {
-        set_timer(server, server->timer_at_ms, TIMER_LATE_MS);
-        return 0;
+        loop_timer_set(&server->timer, now_ms + TIMER_LATE_MS);
+        return;
     }
     server->timer_at_ms = ARBITER_NEVER;
     server_step(server, &event);
     server_free_closed(server);
-    return 0;
 }
 
 /* ---- what connections do ------------------------------------------------------------------------------- */
@@ -160,8 +124,8 @@ static bool is_drained(const struct connection *connection)
     return ioctl(connection->stream.fd, FIONREAD, &size) == 0 && size == 0;
 }
 
-/* The peer disconnected or violated the protocol. */
-static void on_gone(struct server *server, struct connection *connection)
+/* Closes the connection and tells the arbiter: the peer disconnected, broke a rule, or must make room. */
+static void disconnect(struct server *server, struct connection *connection)
 {
     struct arbiter_event event = {.type = ARBITER_EV_DISCONNECTED, .conn = connection->id};
     bool secure = tls_channel_state(&connection->stream.channel) != TLS_CHANNEL_PLAIN &&
@@ -218,7 +182,7 @@ static void pass_on(struct server *server, struct connection *connection)
                         err == Q_ERR_AGAIN ? "too many nodes are enrolling at once"
                                            : "the program that enrols nodes cannot be started",
                         clock_monotonic_ms());
-    on_gone(server, connection);
+    disconnect(server, connection);
 }
 
 /* At the first input of a connection: whether it was handed over. */
@@ -245,30 +209,16 @@ static void on_input(struct server *server, struct connection *connection)
                              ? Q_ERR_AGAIN /* read again when it has taken what it was sent */
                              : message_stream_receive(&connection->stream, &turn, &frame, &message);
 
-        switch (err) {
-        case Q_OK:
-            on_frame(server, connection, frame, &message);
-            if (clock_monotonic_ms() >= server->turn_until_ms)
-                turn.steps_left = 0;
-            continue;
-        case Q_ERR_BUSY:
-        case Q_ERR_AGAIN:
+        if (err != Q_OK) {
             connection->has_input = err == Q_ERR_BUSY || connection_is_behind(connection);
-            if (connection_watch(connection, server->talk_fd) != Q_OK)
-                on_gone(server, connection);
-            break;
-        case Q_ERR_NO_MEMORY:
-        case Q_ERR_INVALID:
-        case Q_ERR_LIMIT:
-        case Q_ERR_IO:
-        case Q_ERR_NOT_FOUND:
-        case Q_ERR_ACCESS:
-        case Q_ERR_CLOSED:
-        case Q_ERR_EXPIRED:
-            on_gone(server, connection);
-            break;
+            if ((err != Q_ERR_BUSY && err != Q_ERR_AGAIN) ||
+                connection_watch(connection, server->talk_epoll) != Q_OK)
+                disconnect(server, connection);
+            return;
         }
-        return;
+        on_frame(server, connection, frame, &message);
+        if (clock_monotonic_ms() >= server->turn_until_ms)
+            turn.steps_left = 0;
     }
 }
 
@@ -281,15 +231,15 @@ static bool turn_away(struct server *server, struct connection *connection)
         return false;
     note_log_closed(&server->note_log, connection->peer, reason, clock_monotonic_ms());
     refusals_add(&server->refusals, connection->peer, reason, clock_monotonic_ms());
-    on_gone(server, connection);
+    disconnect(server, connection);
     return true;
 }
 
 void server_drop_revoked(struct server *server)
 {
-    for (uint32_t i = 0; i < server->connections.slot_count; i++) {
-        if (server->connections.slots[i].connection != NULL)
-            (void)turn_away(server, server->connections.slots[i].connection);
+    for (size_t i = 0; i < server->connections.size; i++) {
+        if (server->connections.by_fd[i] != NULL)
+            (void)turn_away(server, server->connections.by_fd[i]);
     }
     server_free_closed(server);
 }
@@ -301,9 +251,9 @@ static void on_secured(struct server *server, struct connection *connection)
 
     if (turn_away(server, connection))
         return;
-    server_handshake_ends(server, connection);
-    if (connection_watch(connection, server->talk_fd) != Q_OK) {
-        on_gone(server, connection);
+    server_set_phase(server, connection, CONNECTION_TALKING);
+    if (connection_watch(connection, server->talk_epoll) != Q_OK) {
+        disconnect(server, connection);
         return;
     }
     event.u.tls.names = peer == NULL ? NULL : (const char *const *)peer->names;
@@ -327,8 +277,8 @@ static void on_handshake(struct server *server, struct connection *connection)
 
     if (err == Q_OK)
         on_secured(server, connection);
-    else if (err != Q_ERR_AGAIN || connection_watch(connection, server->handshake_fd) != Q_OK)
-        on_gone(server, connection);
+    else if (err != Q_ERR_AGAIN || connection_watch(connection, server->handshake_epoll) != Q_OK)
+        disconnect(server, connection);
 }
 
 /*
@@ -339,16 +289,16 @@ static void begin_handshake(struct server *server, struct connection *connection
 {
     bool full = server->handshake_count >= server->settings->max_handshakes;
 
-    if (full && connection->epoll_fd != server->line_fd) {
-        if (connection_watch(connection, server->line_fd) != Q_OK)
-            on_gone(server, connection);
+    if (full && connection->epoll_fd != server->line_epoll) {
+        if (connection_watch(connection, server->line_epoll) != Q_OK)
+            disconnect(server, connection);
         return;
     }
     if (tls_channel_start(&connection->stream.channel, server->identity->credentials) != Q_OK) {
-        on_gone(server, connection);
+        disconnect(server, connection);
         return;
     }
-    server_handshake_begins(server, connection);
+    server_set_phase(server, connection, CONNECTION_HANDSHAKING);
     on_handshake(server, connection);
 }
 
@@ -360,26 +310,26 @@ static void on_readiness(struct server *server, struct connection *connection)
         on_handshake(server, connection);
     else if (connection->phase == CONNECTION_HUNG_UP ||
              (had_output && message_stream_flush(&connection->stream) != Q_OK))
-        on_gone(server, connection);
+        disconnect(server, connection);
     else if (connection->phase == CONNECTION_TALKING)
         on_input(server, connection);
     else if (!had_output)
         begin_handshake(server, connection);
     else if (connection_watch(connection, connection->epoll_fd) != Q_OK)
-        on_gone(server, connection);
+        disconnect(server, connection);
 }
 
 /* ---- newcomers ----------------------------------------------------------------------------------------- */
 
 /* Makes room: closes the connection that has gone without INIT for longest. False: there is none. */
-static bool sacrifice_one(struct server *server)
+static bool evict_newcomer(struct server *server)
 {
     struct connection *victim =
         connection_table_get(&server->connections, arbiter_oldest_uninitialised(server->arbiter));
 
     if (victim == NULL)
         return false;
-    on_gone(server, victim);
+    disconnect(server, victim);
     return true;
 }
 
@@ -389,11 +339,11 @@ static bool sacrifice_one(struct server *server)
  */
 static bool end_stalled_handshake(struct server *server)
 {
-    struct connection *oldest = server->oldest_handshake;
+    struct connection *oldest = TAILQ_FIRST(&server->handshakes);
 
     if (oldest == NULL || clock_monotonic_ms() - oldest->since_ms < STALLED_MS || !is_drained(oldest))
         return false;
-    on_gone(server, oldest);
+    disconnect(server, oldest);
     return true;
 }
 
@@ -410,8 +360,8 @@ static void on_pause_over(void *data)
 {
     struct server *server = data;
 
-    watch_newcomers(server->talk_fd, server->listener_fd, true);
-    watch_newcomers(server->handshake_fd, server->line_fd, true);
+    watch_newcomers(server->talk_epoll, server->listener_fd, true);
+    watch_newcomers(server->handshake_epoll, server->line_epoll, true);
 }
 
 /* There is no room. Looks again in a moment: epoll would report the same newcomers over and over. */
@@ -435,11 +385,11 @@ static void on_line(struct server *server)
     int count;
 
     if (server->handshake_count > server->settings->max_handshakes / 2 && !end_stalled_handshake(server)) {
-        pause_newcomers(server, server->handshake_fd, server->line_fd);
+        pause_newcomers(server, server->handshake_epoll, server->line_epoll);
         return;
     }
     /* epoll moves those that it reports to the end of its queue: soon it has reported all. */
-    count = epoll_wait(server->line_fd, ready, LINE_LOOK_MAX, 0);
+    count = epoll_wait(server->line_epoll, ready, LINE_LOOK_MAX, 0);
     for (int i = 0; i < count; i++) {
         struct connection *one = connection_table_get(&server->connections, ready[i].data.u64);
 
@@ -460,23 +410,18 @@ static void refuse(struct server *server, const char *reason)
 static void on_accepted(struct server *server, int fd, const struct listener_peer *peer)
 {
     struct arbiter_event event = {.type = ARBITER_EV_CONNECTED};
-    struct connection *connection = NULL;
-    uint64_t id;
+    struct connection *connection;
 
     if (server->group != NULL && group_is_cut_off(server->group)) {
         close(fd);
         return;
     }
-    if (server->connections.count >= server->connections_max && !sacrifice_one(server)) {
+    if (server->connections.count >= server->connections_max && !evict_newcomer(server)) {
         refuse(server, "no free file descriptor");
         close(fd);
         return;
     }
-    if (connection_table_reserve(&server->connections, &id) == Q_OK) {
-        connection = connection_new(id, fd, peer, &server->limits);
-        if (connection == NULL)
-            connection_table_remove(&server->connections, id);
-    }
+    connection = connection_new(&server->connections, fd, peer, &server->limits);
     if (connection == NULL) {
         refuse(server, "out of memory");
         close(fd);
@@ -485,13 +430,12 @@ static void on_accepted(struct server *server, int fd, const struct listener_pee
     server->accept_refused = false;
     if (server->settings->logic.maximum_request_size > STRANGER_MESSAGE_SIZE)
         wire_framer_set_size_max(&connection->stream.framer, STRANGER_MESSAGE_SIZE);
-    connection_table_put(&server->connections, id, connection);
     ++*server_newcomers(server, connection);
-    if (connection_watch(connection, server->talk_fd) != Q_OK) {
+    if (connection_watch(connection, server->talk_epoll) != Q_OK) {
         server_drop(server, connection);
         return;
     }
-    event.conn = id;
+    event.conn = connection->id;
     event.u.connected.peer = connection->peer;
     event.u.connected.origin = connection->origin;
     server_step(server, &event);
@@ -505,7 +449,7 @@ static void on_listener(struct server *server)
         enum q_err err;
 
         if (server->connections.count >= server->connections_max && server->hangup_count > 0) {
-            pause_newcomers(server, server->talk_fd, server->listener_fd); /* there will soon be room */
+            pause_newcomers(server, server->talk_epoll, server->listener_fd); /* there will soon be room */
             return;
         }
         err = listener_accept(server->listener_fd, &fd, &peer);
@@ -513,9 +457,9 @@ static void on_listener(struct server *server)
             return;
         if (err == Q_OK) {
             on_accepted(server, fd, &peer);
-        } else if (err == Q_ERR_LIMIT && !sacrifice_one(server)) {
+        } else if (err == Q_ERR_LIMIT && !evict_newcomer(server)) {
             refuse(server, strerror(errno));
-            pause_newcomers(server, server->talk_fd, server->listener_fd);
+            pause_newcomers(server, server->talk_epoll, server->listener_fd);
             return;
         }
     }
@@ -533,9 +477,8 @@ static bool postpone_hangup(struct server *server, struct connection *connection
     if ((events & EPOLLRDHUP) == 0 || !server->is_behind || connection->phase != CONNECTION_TALKING ||
         !is_drained(connection))
         return false;
-    connection->phase = CONNECTION_HUNG_UP;
-    server->hangup_count++;
-    return connection_watch(connection, server->handshake_fd) == Q_OK;
+    server_set_phase(server, connection, CONNECTION_HUNG_UP);
+    return connection_watch(connection, server->handshake_epoll) == Q_OK;
 }
 
 /*
@@ -596,22 +539,12 @@ static uint32_t raise_descriptor_limit(void)
                                                      : DESCRIPTORS_RESERVED;
 }
 
-enum q_err server_init(struct server *server, const struct server_parts *parts, struct q_failure *why)
+enum q_err server_init(struct server *server, struct q_failure *why)
 {
-    const struct settings *settings = parts->settings;
+    const struct settings *settings = server->settings;
     struct epoll_event event = {.events = EPOLLIN, .data.u64 = NEWCOMERS_ID};
 
-    memset(server, 0, sizeof(*server));
-    server->loop = parts->loop;
-    server->settings = settings;
-    server->arbiter = parts->arbiter;
-    server->identity = parts->identity;
-    server->enrolment = parts->enrolment;
-    server->revoked = parts->revoked;
-    server->state = parts->state;
-    server->decisions = parts->decisions;
-    server->listener_fd = parts->listener_fd;
-    server->talk_fd = server->handshake_fd = server->line_fd = server->timer_fd = -1;
+    server->talk_epoll = server->handshake_epoll = server->line_epoll = server->timer.fd = -1;
     server->timer_at_ms = ARBITER_NEVER;
     server->connections_max = raise_descriptor_limit();
     server->limits = (struct message_stream_limits){
@@ -619,22 +552,23 @@ enum q_err server_init(struct server *server, const struct server_parts *parts, 
         .queued_messages = (uint32_t)settings->max_client_send_buffers,
         .queued_bytes = settings->max_client_send_buffers * settings->logic.maximum_reply_size,
     };
-    connection_table_init(&server->connections);
+    TAILQ_INIT(&server->handshakes);
     actions_init(&server->actions, sizeof(struct arbiter_action));
     note_log_init(&server->note_log);
 
-    server->talk_fd = epoll_create1(EPOLL_CLOEXEC);
-    server->handshake_fd = epoll_create1(EPOLL_CLOEXEC);
-    server->line_fd = epoll_create1(EPOLL_CLOEXEC);
-    server->timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-    if (server->talk_fd < 0 || server->handshake_fd < 0 || server->line_fd < 0 || server->timer_fd < 0 ||
-        epoll_ctl(server->talk_fd, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
-        epoll_ctl(server->handshake_fd, EPOLL_CTL_ADD, server->line_fd, &event) != 0)
+    if (listener_open(settings, &server->listener_fd, why) != Q_OK)
+        return Q_ERR_IO;
+    server->talk_epoll = epoll_create1(EPOLL_CLOEXEC);
+    server->handshake_epoll = epoll_create1(EPOLL_CLOEXEC);
+    server->line_epoll = epoll_create1(EPOLL_CLOEXEC);
+    if (server->talk_epoll < 0 || server->handshake_epoll < 0 || server->line_epoll < 0 ||
+        loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK ||
+        epoll_ctl(server->talk_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
+        epoll_ctl(server->handshake_epoll, EPOLL_CTL_ADD, server->line_epoll, &event) != 0)
         return q_fail(why, Q_ERR_IO, "Can't create epoll instances and a timer: %s", strerror(errno));
-    if (qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->timer_fd, EPOLLIN, server, on_timer) != 0 ||
-        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->talk_fd, EPOLLIN, server, on_talk) != 0 ||
-        qb_loop_poll_add(server->loop, QB_LOOP_LOW, server->handshake_fd, EPOLLIN, server, on_handshakes) !=
-            0)
+    if (qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->talk_epoll, EPOLLIN, server, on_talk) != 0 ||
+        qb_loop_poll_add(server->loop, QB_LOOP_LOW, server->handshake_epoll, EPOLLIN, server,
+                         on_handshakes) != 0)
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't register with the event loop");
     return settings->etcd != NULL ? group_open(server, why) : Q_OK;
 }
@@ -654,13 +588,13 @@ void server_tidy(struct server *server)
 
 void server_fini(struct server *server)
 {
-    const int fds[] = {server->timer_fd, server->talk_fd, server->handshake_fd, server->line_fd,
-                       server->listener_fd};
+    const int fds[] = {server->talk_epoll, server->handshake_epoll, server->line_epoll, server->listener_fd};
 
     server_drop_all(server);
     group_close(server->group);
     server_free_closed(server);
-    connection_table_fini(&server->connections);
+    free(server->connections.by_fd);
+    loop_timer_close(&server->timer);
     for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++) {
         if (fds[i] < 0)
             continue;
@@ -669,5 +603,6 @@ void server_fini(struct server *server)
     }
     free(server->follow_ups);
     actions_fini(&server->actions);
+    decisions_fini(&server->decisions);
     history_fini(&server->history);
 }

@@ -20,8 +20,8 @@
 
 #include <qb/qbloop.h>
 
+#include "common/loop_timer.h"
 #include "qnetd/connection.h"
-#include "qnetd/connection_table.h"
 #include "qnetd/decisions.h"
 #include "qnetd/enrolment.h"
 #include "qnetd/group_view.h"
@@ -34,18 +34,10 @@
 #include "qnetd/settings.h"
 #include "qnetd/state_dir.h"
 
-/* An event caused by carrying out an action: it waits until all actions of the step are done. */
-struct server_follow_up {
-    enum arbiter_event_type type; /* DISCONNECTED or PERSISTED */
-    uint64_t conn;
-    uint64_t cluster_id;
-    uint64_t generation;
-    enum arbiter_persist_result result;
-};
-
 #define SERVER_ADDRESS_BUCKETS 1024
 
 struct server {
+    /* Set by the owner before server_init; the rest must be zero. */
     qb_loop_t *loop;
     const struct settings *settings;
     struct arbiter *arbiter;
@@ -53,16 +45,16 @@ struct server {
     struct enrolment *enrolment;
     const struct revocation_watch *revoked;
     struct state_dir *state;
-    struct decisions *decisions;
+
     struct server_group *group; /* owned; NULL: a single arbiter, whose records go to `state` */
 
     int listener_fd;
-    int talk_fd;      /* epoll: listener and connections */
-    int handshake_fd; /* epoll: connections in the TLS handshake, postponed hang-ups, and line_fd */
-    int line_fd;      /* epoll: connections that may not begin it yet */
+    int talk_epoll;      /* listener and connections */
+    int handshake_epoll; /* connections in the TLS handshake, postponed hang-ups, and line_epoll */
+    int line_epoll;      /* connections that may not begin it yet */
     uint64_t handshake_count;
-    uint32_t hangup_count;                                    /* connections in CONNECTION_HUNG_UP */
-    struct connection *oldest_handshake, *youngest_handshake; /* by when they began */
+    uint32_t hangup_count;                      /* connections in CONNECTION_HUNG_UP */
+    TAILQ_HEAD(, connection) handshakes;        /* oldest first */
     uint32_t newcomers[SERVER_ADDRESS_BUCKETS]; /* connections without INIT, by hash of the address */
     qb_loop_timer_handle pause_timer;           /* there was no room for newcomers: when to look again */
     struct connection_table connections;
@@ -70,42 +62,31 @@ struct server {
     struct message_stream_limits limits;
 
     uint64_t turn_until_ms;    /* when other connections come first again */
-    bool is_behind;            /* the last turn of talk_fd used all its time */
+    bool is_behind;            /* the last turn of talk_epoll used all its time */
     struct connection *closed; /* to be freed when no caller uses them any more */
     uint32_t closed_count;     /* since memory was last given back */
     uint32_t closed_before;    /* closed_count at the last server_tidy */
     bool accept_refused;       /* the error has been logged; logged again only after accepting has worked */
 
     struct actions actions;
-    struct server_follow_up *follow_ups; /* a queue, emptied after every step */
+    struct arbiter_event
+        *follow_ups; /* caused by actions; they wait until all actions of the step are done */
     size_t follow_up_count;
     size_t follow_up_capacity;
     bool stepping;
 
-    int timer_fd;
+    struct loop_timer timer;
     uint64_t timer_at_ms; /* UINT64_MAX: not armed */
     bool timer_postponed; /* until everything that arrived while this process was stopped has been read */
     struct note_log note_log;
+    struct decisions decisions;
     struct history history;
     struct refusals refusals;
     struct wire_message message; /* decoded here; large */
 };
 
-/* What the server works with; all borrowed. */
-struct server_parts {
-    qb_loop_t *loop;
-    const struct settings *settings;
-    struct arbiter *arbiter;
-    struct identity *identity;
-    struct enrolment *enrolment;
-    const struct revocation_watch *revoked;
-    struct state_dir *state;
-    struct decisions *decisions;
-    int listener_fd; /* taken over */
-};
-
-/* Q_ERR_IO, Q_ERR_NO_MEMORY: why says what failed. server_fini is needed in any case. */
-enum q_err server_init(struct server *server, const struct server_parts *parts, struct q_failure *why);
+/* Begins to listen. Q_ERR_IO, Q_ERR_NO_MEMORY: why says what failed. server_fini is needed in any case. */
+enum q_err server_init(struct server *server, struct q_failure *why);
 
 /* Closes all connections without a word: clients keep their state. */
 void server_fini(struct server *server);

@@ -24,53 +24,37 @@ void server_note_member(struct server *server, struct connection *connection)
     wire_framer_set_size_max(&connection->stream.framer, server->settings->logic.maximum_request_size);
 }
 
-void server_handshake_begins(struct server *server, struct connection *connection)
+void server_set_phase(struct server *server, struct connection *connection, enum connection_phase phase)
 {
-    connection->phase = CONNECTION_HANDSHAKING;
-    connection->since_ms = clock_monotonic_ms();
-    connection->older = server->youngest_handshake;
-    if (connection->older != NULL)
-        connection->older->younger = connection;
-    else
-        server->oldest_handshake = connection;
-    server->youngest_handshake = connection;
-    server->handshake_count++;
-}
-
-void server_handshake_ends(struct server *server, struct connection *connection)
-{
-    connection->phase = CONNECTION_TALKING;
-    if (connection->older != NULL)
-        connection->older->younger = connection->younger;
-    else
-        server->oldest_handshake = connection->younger;
-    if (connection->younger != NULL)
-        connection->younger->older = connection->older;
-    else
-        server->youngest_handshake = connection->older;
-    connection->older = connection->younger = NULL;
-    server->handshake_count--;
+    if (connection->phase == CONNECTION_HANDSHAKING) {
+        TAILQ_REMOVE(&server->handshakes, connection, handshaking);
+        server->handshake_count--;
+    }
+    server->hangup_count -= connection->phase == CONNECTION_HUNG_UP;
+    connection->phase = phase;
+    server->hangup_count += phase == CONNECTION_HUNG_UP;
+    if (phase == CONNECTION_HANDSHAKING) {
+        TAILQ_INSERT_TAIL(&server->handshakes, connection, handshaking);
+        server->handshake_count++;
+        connection->since_ms = clock_monotonic_ms();
+    }
 }
 
 void server_drop(struct server *server, struct connection *connection)
 {
-    connection_table_remove(&server->connections, connection->id);
     if (!connection->member)
         --*server_newcomers(server, connection);
-    connection_close(connection);
-    if (connection->phase == CONNECTION_HANDSHAKING)
-        server_handshake_ends(server, connection);
-    if (connection->phase == CONNECTION_HUNG_UP)
-        server->hangup_count--;
+    connection_close(&server->connections, connection);
+    server_set_phase(server, connection, CONNECTION_TALKING); /* no longer counted */
     connection->closed_next = server->closed;
     server->closed = connection;
 }
 
 void server_drop_all(struct server *server)
 {
-    for (uint32_t i = 0; i < server->connections.slot_count; i++) {
-        if (server->connections.slots[i].connection != NULL)
-            server_drop(server, server->connections.slots[i].connection);
+    for (size_t i = 0; i < server->connections.size; i++) {
+        if (server->connections.by_fd[i] != NULL)
+            server_drop(server, server->connections.by_fd[i]);
     }
 }
 
@@ -85,7 +69,7 @@ void server_free_closed(struct server *server)
     }
 }
 
-static void follow_up(struct server *server, const struct server_follow_up *event)
+static void follow_up(struct server *server, const struct arbiter_event *event)
 {
     /* Losing one would break the contract with the arbiter: a vote could be given twice. */
     if (!ARRAY_HAS_ROOM(server->follow_ups, server->follow_up_count, server->follow_up_capacity)) {
@@ -98,7 +82,9 @@ static void follow_up(struct server *server, const struct server_follow_up *even
 /* A connection that fails while actions are carried out is closed at once and reported afterwards. */
 static void lose(struct server *server, struct connection *connection)
 {
-    struct server_follow_up event = {.type = ARBITER_EV_DISCONNECTED, .conn = connection->id};
+    struct arbiter_event event = {.type = ARBITER_EV_DISCONNECTED,
+                                  .conn = connection->id,
+                                  .u.disconnected.how = ARBITER_GONE_SEND_FAILED};
 
     server_drop(server, connection);
     follow_up(server, &event);
@@ -160,10 +146,10 @@ static void carry_out_start_tls(struct server *server, uint64_t conn)
         lose(server, connection);
         return;
     }
-    connection->phase = CONNECTION_GREETING;
+    server_set_phase(server, connection, CONNECTION_GREETING);
     if (connection_watch(connection, *server_newcomers(server, connection) > ADDRESS_NEWCOMERS_MAX
-                                         ? server->line_fd
-                                         : server->handshake_fd) != Q_OK)
+                                         ? server->line_epoll
+                                         : server->handshake_epoll) != Q_OK)
         lose(server, connection);
 }
 
@@ -181,10 +167,11 @@ static void carry_out_persist(struct server *server, const struct arbiter_action
 {
     const struct actions *actions = &server->actions;
     struct wire_bytes name = {actions_bytes(actions, action->name), action->name.size};
-    struct server_follow_up event = {
-        .type = ARBITER_EV_PERSISTED, .cluster_id = action->cluster_id, .generation = action->generation};
+    struct arbiter_event event = {
+        .type = ARBITER_EV_PERSISTED,
+        .u.persisted = {.cluster_id = action->cluster_id, .generation = action->generation}};
 
-    event.result =
+    event.u.persisted.result =
         state_dir_persist(server->state, name, actions_bytes(actions, action->data), action->data.size);
     follow_up(server, &event);
 }
@@ -199,7 +186,7 @@ static void carry_out_note(struct server *server, const struct arbiter_action *a
     if (note_log_write(&server->note_log, server->arbiter, actions, action,
                        connection == NULL ? NULL : connection->peer, clock_monotonic_ms()) &&
         action->kind == ARBITER_NOTE_DECISION)
-        decisions_add(server->decisions, clock_wall_ms(), action->priority, name, action->node_id,
+        decisions_add(&server->decisions, clock_wall_ms(), action->priority, name, action->node_id,
                       actions_text(actions, action->data));
 }
 

@@ -12,9 +12,8 @@
 /* The number of connections without INIT from this connection's address. */
 uint32_t *server_newcomers(struct server *server, const struct connection *connection);
 
-/* Its handshake begins, and is under way until it ends, or the connection is dropped. */
-void server_handshake_begins(struct server *server, struct connection *connection);
-void server_handshake_ends(struct server *server, struct connection *connection);
+/* Every change of phase goes through here, which keeps track of handshakes and postponed hang-ups. */
+void server_set_phase(struct server *server, struct connection *connection, enum connection_phase phase);
 
 /* Closes the connection; the arbiter is not told. */
 void server_drop(struct server *server, struct connection *connection);

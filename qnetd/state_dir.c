@@ -69,7 +69,7 @@ static bool read_record(const struct state_dir *state, const char *file_name, st
            grant_record_decode(record, q_buf_bytes(bytes), bytes->size) == Q_OK;
 }
 
-/* A walk over all record files; `record` is NULL if the file is damaged. */
+/* Called for each record file; `record` is NULL if the file is damaged. */
 typedef void (*visit_fn)(struct state_dir *state, const char *file_name, const struct grant_record *record,
                          void *context);
 
@@ -99,31 +99,32 @@ static bool visit_records(struct state_dir *state, visit_fn visit, void *context
     return stream != NULL;
 }
 
-struct survey {
+struct record_summary {
     uint64_t longest_lease_ms;
     unsigned damaged_count;
 };
 
-static void survey_record(struct state_dir *state, const char *file_name, const struct grant_record *record,
-                          void *context)
+static void summarise_record(struct state_dir *state, const char *file_name,
+                             const struct grant_record *record, void *context)
 {
-    struct survey *survey = context;
+    struct record_summary *summary = context;
 
     if (record == NULL) {
         log_line(LOG_WARNING, "State file %s/%s is damaged", state->path, file_name);
-        survey->damaged_count++;
+        summary->damaged_count++;
         return;
     }
     for (uint32_t i = 0; i < record->holder_count; i++) {
-        if (record->holders[i].lease_ms > survey->longest_lease_ms)
-            survey->longest_lease_ms = record->holders[i].lease_ms;
+        if (record->holders[i].lease_ms > summary->longest_lease_ms)
+            summary->longest_lease_ms = record->holders[i].lease_ms;
     }
 }
 
 /* Why the records are incomplete; NULL: they are all that the previous arbiter knew. */
-static const char *judge(struct state_dir *state, const struct pid_lock *lock, struct state_marker *marker)
+static const char *why_incomplete(struct state_dir *state, const struct pid_lock *lock,
+                                  struct state_marker *marker)
 {
-    struct survey survey = {0};
+    struct record_summary summary = {0};
     struct q_buf text;
     bool known;
 
@@ -136,11 +137,11 @@ static const char *judge(struct state_dir *state, const struct pid_lock *lock, s
     if (!known)
         return "this arbiter has not run here since the machine booted";
     state->known_marker = strcmp(marker->boot_id, state->boot_id) == 0;
-    if (!visit_records(state, survey_record, &survey))
+    if (!visit_records(state, summarise_record, &summary))
         return "the state directory cannot be read";
-    if (survey.damaged_count > 0 && state->known_marker)
+    if (summary.damaged_count > 0 && state->known_marker)
         return "a state file was damaged";
-    return state_marker_doubt(marker, state->boot_id, clock_boot_ms(), survey.longest_lease_ms, lock);
+    return state_marker_doubt(marker, state->boot_id, clock_boot_ms(), summary.longest_lease_ms, lock);
 }
 
 static bool knows_everything(const struct state_dir *state)
@@ -168,7 +169,7 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
                  "writable, or "
                  "set state_dir",
                  path, errno == EBUSY ? "another instance uses it" : strerror(errno));
-    state->start_reason = judge(state, lock, &marker);
+    state->start_reason = why_incomplete(state, lock, &marker);
     if (state->start_reason != NULL) {
         state->unknown_since_ms = clock_monotonic_ms();
         return;
@@ -303,7 +304,7 @@ enum state_dir_status state_dir_status(const struct state_dir *state)
 }
 
 /* Whether a later start will know from the records whatever we have granted. */
-static bool is_whole_truth(const struct state_dir *state)
+static bool records_are_complete(const struct state_dir *state)
 {
     return state->records_grants && state_dir_status(state) == STATE_DIR_WORKING;
 }
@@ -355,13 +356,13 @@ void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name)
 void state_dir_touch(struct state_dir *state)
 {
     if (state->marker_fd >= 0)
-        (void)write_marker(state, is_whole_truth(state), NULL);
+        (void)write_marker(state, records_are_complete(state), NULL);
 }
 
 void state_dir_close(struct state_dir *state, const struct pid_lock_trace *lock_directory)
 {
     if (state->marker_fd >= 0) {
-        (void)write_marker(state, is_whole_truth(state), lock_directory);
+        (void)write_marker(state, records_are_complete(state), lock_directory);
         close(state->marker_fd);
     }
     if (state->fd >= 0)

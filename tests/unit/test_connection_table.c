@@ -4,63 +4,62 @@
 #include <stdint.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <sys/socket.h>
 
-#include "qnetd/connection_table.h"
+#include "qnetd/connection.h"
 
-/* The table only keeps the pointer. */
-static struct connection *fake(uintptr_t number)
+/* Shared by the tests, which leave it empty. */
+static struct connection_table table;
+
+static uint64_t add(void)
 {
-    return (struct connection *)number;
+    struct connection *connection = connection_new(&table, socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0),
+                                                   &(struct listener_peer){.text = "peer"},
+                                                   &(struct message_stream_limits){.receive_size = 4096});
+
+    assert_ptr_equal(connection_table_get(&table, connection->id), connection);
+    return connection->id;
+}
+
+static void drop(uint64_t id)
+{
+    struct connection *connection = connection_table_get(&table, id);
+
+    assert_true(connection->id == id);
+    connection_close(&table, connection);
+    connection_free(connection);
+    assert_null(connection_table_get(&table, id));
 }
 
 static void an_id_finds_its_connection_only(void **state)
 {
-    struct connection_table table;
-    uint64_t first, second, again;
+    uint64_t first = add(), again;
 
     (void)state;
-    connection_table_init(&table);
-    assert_int_equal(connection_table_reserve(&table, &first), Q_OK);
-    connection_table_put(&table, first, fake(1));
-    assert_int_equal(connection_table_reserve(&table, &second), Q_OK);
-    connection_table_put(&table, second, fake(2));
-    assert_ptr_equal(connection_table_get(&table, first), fake(1));
-    assert_ptr_equal(connection_table_get(&table, second), fake(2));
     assert_null(connection_table_get(&table, 0));
     assert_null(connection_table_get(&table, UINT64_MAX));
-
-    connection_table_remove(&table, first);
-    assert_null(connection_table_get(&table, first));
-    assert_int_equal(connection_table_reserve(&table, &again), Q_OK);
-    connection_table_put(&table, again, fake(3));
-    assert_true((uint32_t)again == (uint32_t)first); /* the slot is used again, */
-    assert_true(again != first);                     /* the id is not */
-    assert_null(connection_table_get(&table, first));
-    assert_ptr_equal(connection_table_get(&table, again), fake(3));
-    connection_table_remove(&table, again);
-    connection_table_remove(&table, second);
-    connection_table_fini(&table);
+    drop(first);
+    again = add();
+    assert_true((uint32_t)again == (uint32_t)first);  /* the slot is used again, */
+    assert_null(connection_table_get(&table, first)); /* the id is not */
+    drop(again);
 }
 
 static void it_grows_and_keeps_slots_small(void **state)
 {
-    enum { COUNT = 1000 };
-    static uint64_t ids[COUNT];
-    struct connection_table table;
+    enum { COUNT = 500 };
+    uint64_t ids[COUNT];
 
     (void)state;
-    connection_table_init(&table);
-    for (uintptr_t i = 0; i < COUNT; i++) {
-        assert_int_equal(connection_table_reserve(&table, &ids[i]), Q_OK);
-        assert_true((uint32_t)ids[i] == i);
-        connection_table_put(&table, ids[i], fake(i + 1));
+    table.serial = UINT32_MAX - 5;
+    for (size_t i = 0; i < COUNT; i++) {
+        ids[i] = add();
+        assert_true((uint32_t)ids[i] < 2 * COUNT && ids[i] >> 32 != 0);
     }
     assert_int_equal(table.count, COUNT);
-    for (uintptr_t i = 0; i < COUNT; i++) {
-        assert_ptr_equal(connection_table_get(&table, ids[i]), fake(i + 1));
-        connection_table_remove(&table, ids[i]);
-    }
-    connection_table_fini(&table);
+    for (size_t i = 0; i < COUNT; i++)
+        drop(ids[i]);
+    assert_int_equal(table.count, 0);
 }
 
 int main(void)

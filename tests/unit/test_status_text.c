@@ -29,7 +29,6 @@ static int set_up(void **state)
 
     (void)state;
     driver_init(&driver);
-    decisions_init(&decisions);
     assert_int_equal(settings_parse(&settings, 1, argv, &why), Q_OK);
     source =
         (struct status_source){.arbiter = driver.arbiter, .settings = &settings, .decisions = &decisions};
