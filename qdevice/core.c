@@ -1,17 +1,483 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qdevice/core.h"
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <corosync/cmap.h>
+#include <corosync/votequorum.h>
 
 #include "common/log.h"
 #include "common/qb_listener.h"
-#include "qdevice/core_internal.h"
 
 #define RETRY_NS UINT64_C(1000000000)
 
+struct core {
+    struct core_params config;
+    bool attached;
+    qb_loop_timer_handle retry_timer;
+    struct q_failure refusal;  /* why the core does not accept a device, as last reported; or "" */
+    struct q_failure impostor; /* the process in the core's place, as last logged */
+
+    bool has_votequorum;
+    votequorum_handle_t votequorum;
+    int votequorum_fd; /* registered in the loop; -1 */
+    int process_fd;    /* pidfd of the process that serves votequorum; -1: not known */
+    uint32_t expected_votes;
+
+    bool has_cmap;
+    cmap_handle_t cmap;
+    int cmap_fd; /* registered in the loop; -1 */
+    /*
+     * Between a nodelist and the next quorum notification the core serves no cmap request: asking would block
+     * until votequorum has its vote, for which the agent is needed. So what has changed is read afterwards.
+     */
+    bool in_sync;
+    bool reload_under_way;
+    bool keys_changed;
+    qb_loop_timer_handle reread_timer;
+};
+
+static bool core_cmap_deliver(struct core *core);
+static void core_lose(struct core *core, const char *why);
 static void try_to_attach(void *data);
+
+/* Writes which call of a client library has failed with `result`, and returns Q_ERR_IO. */
+static enum q_err core_fail(struct q_failure *why, const char *call, cs_error_t result)
+{
+    return q_fail(why, Q_ERR_IO, "%s: %s", call, cs_strerror(result));
+}
+
+/* ---- cmap: read as a whole at the start and after changes, once per reload ---- */
+
+#define RELOAD_KEY "config.totemconfig_reload_in_progress"
+
+static const char *const prefixes_read[] = {
+    "quorum.",   "totem.cluster_name", "totem.config_version",           "totem.clear_node_high_bit",
+    "nodelist.", "logging.",           "runtime.votequorum.this_node_id"};
+static const char *const prefixes_tracked[] = {"quorum.", "totem.config_version", "nodelist.", "logging."};
+
+#define REREAD_MS 200
+#define NS_PER_MS UINT64_C(1000000)
+#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+/*
+ * The first active setting that keeps votequorum from accepting a device: "two_node", ...; NULL: there is
+ * none. Works without being attached.
+ */
+static const char *core_cmap_conflict(void)
+{
+    static const char *const names[] = {"two_node", "last_man_standing", "auto_tie_breaker",
+                                        "allow_downscale"};
+    const char *found = NULL;
+    cmap_handle_t cmap;
+
+    if (cmap_initialize(&cmap) != CS_OK)
+        return NULL;
+    for (size_t i = 0; i < COUNT(names) && found == NULL; i++) {
+        char key[CMAP_KEYNAME_MAXLEN + 1];
+        uint8_t value = 0;
+
+        snprintf(key, sizeof(key), "quorum.%s", names[i]);
+        if (cmap_get_uint8(cmap, key, &value) == CS_OK && value != 0)
+            found = names[i];
+    }
+    cmap_finalize(cmap);
+    return found;
+}
+
+/*
+ * Q_OK: it was deleted meanwhile, and the notification is under way. An existing key must not be mistaken for
+ * a deleted one.
+ */
+static enum q_err not_read(cs_error_t result)
+{
+    return result == CS_ERR_NOT_EXIST ? Q_OK : Q_ERR_AGAIN;
+}
+
+static enum q_err add_text(struct core *core, const char *name, struct keys *keys)
+{
+    enum q_err err;
+    char *text;
+    cs_error_t result = cmap_get_string(core->cmap, name, &text);
+
+    if (result != CS_OK)
+        return not_read(result);
+    err = keys_add_text(keys, name, text, strlen(text));
+    free(text);
+    return err;
+}
+
+static enum q_err add_number(struct core *core, const char *name, enum key_type type, struct keys *keys)
+{
+    union {
+        uint8_t u8;
+        uint16_t u16;
+        uint32_t u32;
+        uint64_t u64;
+    } value;
+    size_t size = sizeof(value);
+    uint64_t number;
+    cs_error_t result = cmap_get(core->cmap, name, &value, &size, NULL);
+
+    if (result != CS_OK)
+        return not_read(result);
+    if (type == KEY_U8)
+        number = value.u8;
+    else if (type == KEY_U16)
+        number = value.u16;
+    else if (type == KEY_U32)
+        number = value.u32;
+    else
+        number = value.u64;
+    return keys_add_number(keys, name, type, number);
+}
+
+static enum q_err add_key(struct core *core, const char *name, cmap_value_types_t type, struct keys *keys)
+{
+    switch (type) {
+    case CMAP_VALUETYPE_STRING:
+        return add_text(core, name, keys);
+    case CMAP_VALUETYPE_UINT8:
+        return add_number(core, name, KEY_U8, keys);
+    case CMAP_VALUETYPE_UINT16:
+        return add_number(core, name, KEY_U16, keys);
+    case CMAP_VALUETYPE_UINT32:
+        return add_number(core, name, KEY_U32, keys);
+    case CMAP_VALUETYPE_UINT64:
+        return add_number(core, name, KEY_U64, keys);
+    case CMAP_VALUETYPE_INT8:
+    case CMAP_VALUETYPE_INT16:
+    case CMAP_VALUETYPE_INT32:
+    case CMAP_VALUETYPE_INT64:
+    case CMAP_VALUETYPE_FLOAT:
+    case CMAP_VALUETYPE_DOUBLE:
+    case CMAP_VALUETYPE_BINARY:
+        break;
+    }
+    return keys_add_number(keys, name, KEY_OTHER, 0);
+}
+
+static bool read_prefix(struct core *core, const char *prefix, struct keys *keys)
+{
+    char name[CMAP_KEYNAME_MAXLEN + 1];
+    cmap_iter_handle_t iteration;
+    cmap_value_types_t type;
+    enum q_err err = Q_OK;
+    cs_error_t result = cmap_iter_init(core->cmap, prefix, &iteration);
+
+    if (result != CS_OK)
+        return false;
+    do {
+        result = cmap_iter_next(core->cmap, iteration, name, NULL, &type);
+        if (result == CS_OK)
+            err = add_key(core, name, type, keys);
+    } while (result == CS_OK && err == Q_OK);
+    cmap_iter_finalize(core->cmap, iteration);
+    return err == Q_OK && result == CS_ERR_NO_SECTIONS;
+}
+
+static void on_reread(void *data)
+{
+    (void)core_cmap_deliver(data);
+}
+
+/* An incomplete configuration is useless: a missing key would silently become its default. */
+static void read_again_later(struct core *core)
+{
+    log_line(LOG_WARNING, "The configuration cannot be read from cmap now: trying again");
+    if (!qb_loop_timer_is_running(core->config.loop, core->reread_timer))
+        qb_loop_timer_add(core->config.loop, QB_LOOP_LOW, REREAD_MS * NS_PER_MS, core, on_reread,
+                          &core->reread_timer);
+}
+
+/*
+ * Reads the keys and passes them on, if they have changed and may be read now. False: they cannot be read;
+ * tried again.
+ */
+static bool core_cmap_deliver(struct core *core)
+{
+    struct keys keys;
+    bool ok = true;
+
+    if (!core->keys_changed || core->in_sync || core->reload_under_way || !core->has_cmap)
+        return true;
+    keys_init(&keys);
+    for (size_t i = 0; i < COUNT(prefixes_read) && ok; i++)
+        ok = read_prefix(core, prefixes_read[i], &keys);
+    core->keys_changed = !ok;
+    if (ok)
+        core->config.on_keys(core->config.context, &keys);
+    else
+        read_again_later(core);
+    keys_fini(&keys);
+    return ok;
+}
+
+static void on_change(cmap_handle_t handle, cmap_track_handle_t track, int32_t event, const char *name,
+                      struct cmap_notify_value new_value, struct cmap_notify_value old_value, void *data)
+{
+    struct core *core = data;
+
+    (void)handle;
+    (void)track;
+    (void)event;
+    (void)old_value;
+    if (strcmp(name, RELOAD_KEY) == 0)
+        core->reload_under_way = new_value.type == CMAP_VALUETYPE_UINT8 && new_value.len == 1 &&
+                                 *(const uint8_t *)new_value.data == 1;
+    core->keys_changed = true;
+}
+
+static int32_t on_cmap_readable(int32_t fd, int32_t revents, void *data)
+{
+    struct core *core = data;
+    cs_error_t result = cmap_dispatch(core->cmap, CS_DISPATCH_ALL);
+
+    (void)fd;
+    if ((result != CS_OK && result != CS_ERR_TRY_AGAIN) || (revents & (POLLHUP | POLLNVAL)) != 0) {
+        core->cmap_fd = -1;
+        core_lose(core, "cmap closed the connection");
+        return -1;
+    }
+    (void)core_cmap_deliver(core);
+    return 0;
+}
+
+static enum q_err track(struct core *core, struct q_failure *why)
+{
+    cmap_track_handle_t handle;
+    cs_error_t result =
+        cmap_track_add(core->cmap, RELOAD_KEY, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY, on_change, core, &handle);
+
+    for (size_t i = 0; i < COUNT(prefixes_tracked) && result == CS_OK; i++)
+        result = cmap_track_add(core->cmap, prefixes_tracked[i],
+                                CMAP_TRACK_ADD | CMAP_TRACK_MODIFY | CMAP_TRACK_DELETE | CMAP_TRACK_PREFIX,
+                                on_change, core, &handle);
+    return result == CS_OK ? Q_OK : core_fail(why, "cmap_track_add", result);
+}
+
+static enum q_err core_cmap_attach(struct core *core, struct q_failure *why)
+{
+    cs_error_t result = cmap_initialize(&core->cmap);
+    enum q_err err;
+
+    if (result != CS_OK)
+        return core_fail(why, "cmap_initialize", result);
+    core->has_cmap = true;
+    core->reload_under_way = false;
+    err = qb_connections_check("cmap", NULL, why);
+    if (err == Q_OK)
+        err = track(core, why);
+    if (err != Q_OK)
+        return err;
+    result = cmap_fd_get(core->cmap, &core->cmap_fd);
+    if (result != CS_OK)
+        return core_fail(why, "cmap_fd_get", result);
+    if (qb_loop_poll_add(core->config.loop, QB_LOOP_LOW, core->cmap_fd, POLLIN, core, on_cmap_readable) !=
+        0) {
+        core->cmap_fd = -1;
+        return core_fail(why, "qb_loop_poll_add", CS_ERR_LIBRARY);
+    }
+    return Q_OK;
+}
+
+static void core_cmap_detach(struct core *core)
+{
+    qb_loop_timer_del(core->config.loop, core->reread_timer);
+    if (core->cmap_fd >= 0)
+        qb_loop_poll_del(core->config.loop, core->cmap_fd);
+    core->cmap_fd = -1;
+    if (core->has_cmap)
+        cmap_finalize(core->cmap);
+    core->has_cmap = false;
+}
+
+/* ---- votequorum: registration and notifications ---- */
+
+/* A process closes its sockets a moment before it has ended. */
+#define PROCESS_END_MS 100
+
+static struct core *core_of(votequorum_handle_t handle)
+{
+    void *context = NULL;
+
+    return votequorum_context_get(handle, &context) == CS_OK ? context : NULL;
+}
+
+static void on_nodelist(votequorum_handle_t handle, uint64_t context, votequorum_ring_id_t ring_id,
+                        uint32_t count, uint32_t nodes[])
+{
+    struct agent_event event = {.type = AGENT_EV_CORE_NODELIST,
+                                .u.nodelist = {{ring_id.nodeid, ring_id.seq}, nodes, count}};
+    struct core *core = core_of(handle);
+
+    (void)context;
+    if (core == NULL)
+        return;
+    core->in_sync = true;
+    core->config.on_event(core->config.context, &event);
+}
+
+static void on_quorum(votequorum_handle_t handle, uint64_t context, uint32_t quorate, uint32_t count,
+                      votequorum_node_t nodes[])
+{
+    static struct wire_node_info list[WIRE_NODES_MAX];
+    struct core *core = core_of(handle);
+    uint32_t kept = 0;
+
+    (void)context;
+    if (core == NULL)
+        return;
+    for (uint32_t i = 0; i < count && kept < WIRE_NODES_MAX; i++)
+        if (nodes[i].nodeid != 0) /* 0 is the device itself */
+            list[kept++] = (struct wire_node_info){.node_id = nodes[i].nodeid,
+                                                   .state = nodes[i].state <= WIRE_NODE_STATE_LEAVING
+                                                                ? (enum wire_node_state)nodes[i].state
+                                                                : WIRE_NODE_STATE_NOT_SET};
+    core->in_sync = false;
+    core->config.on_event(
+        core->config.context,
+        &(struct agent_event){.type = AGENT_EV_CORE_QUORUM, .u.quorum = {quorate != 0, list, kept}});
+    core_cmap_deliver(core);
+}
+
+static void on_expected_votes(votequorum_handle_t handle, uint64_t context, uint32_t expected_votes)
+{
+    struct core *core = core_of(handle);
+
+    (void)context;
+    if (core == NULL)
+        return;
+    core->expected_votes = expected_votes;
+    log_line(LOG_DEBUG, "Expected votes: %u", expected_votes);
+}
+
+static int32_t on_votequorum_readable(int32_t fd, int32_t revents, void *data)
+{
+    struct core *core = data;
+    cs_error_t result = votequorum_dispatch(core->votequorum, CS_DISPATCH_ALL);
+
+    (void)fd;
+    if ((result != CS_OK && result != CS_ERR_TRY_AGAIN) || (revents & (POLLHUP | POLLNVAL)) != 0) {
+        core->votequorum_fd = -1; /* a negative answer takes it out of the loop */
+        core_lose(core, "votequorum closed the connection");
+        return -1;
+    }
+    return 0;
+}
+
+/*
+ * Names the cause: corosync itself only logs that it does not accept a device, and only when it reads the
+ * file.
+ */
+static enum q_err explain_refusal(struct q_failure *why)
+{
+    const char *conflict = core_cmap_conflict();
+
+    if (conflict != NULL)
+        return q_fail(why, Q_ERR_ACCESS,
+                      "corosync does not accept a quorum device while quorum.%s is set. Remove %s from "
+                      "corosync.conf on all nodes, run corosync-cfgtool -R, and start corosync-qdevice again",
+                      conflict, conflict);
+    return q_fail(why, Q_ERR_ACCESS,
+                  "corosync does not accept a quorum device with its present configuration. Set "
+                  "quorum.device.votes in corosync.conf on all nodes (1 for the "
+                  "algorithm ffsplit), run corosync-cfgtool -R, and start corosync-qdevice again");
+}
+
+static enum q_err register_device(struct core *core, struct q_failure *why)
+{
+    const char *name = core->config.device_name;
+    cs_error_t result = votequorum_qdevice_register(core->votequorum, name);
+
+    if (result == CS_ERR_ACCESS)
+        return explain_refusal(why);
+    if (result == CS_ERR_EXIST)
+        return q_fail(
+            why, Q_ERR_ACCESS,
+            "a quorum device with a name other than \"%s\" is already registered with corosync: stop "
+            "that one first",
+            name);
+    if (result != CS_OK)
+        return core_fail(why, "votequorum_qdevice_register", result);
+    result = votequorum_qdevice_master_wins(core->votequorum, name, (unsigned)core->config.master_wins);
+    return result == CS_OK ? Q_OK : core_fail(why, "votequorum_qdevice_master_wins", result);
+}
+
+/*
+ * Votequorum has closed the connection: whether that is because its process, and the vote it counted, has
+ * ended. False if that cannot be told, as where the core runs in another PID namespace.
+ */
+static bool core_votequorum_has_ended(const struct core *core)
+{
+    struct pollfd process = {.fd = core->process_fd, .events = POLLIN};
+
+    return core->process_fd >= 0 && poll(&process, 1, PROCESS_END_MS) == 1;
+}
+
+/* Q_ERR_ACCESS: the core is there, but refuses a device; `why` tells an administrator what to change.
+ * Q_ERR_IO: not there yet. */
+static enum q_err core_votequorum_attach(struct core *core, struct q_failure *why)
+{
+    static votequorum_callbacks_t callbacks = {.votequorum_quorum_notify_fn = on_quorum,
+                                               .votequorum_expectedvotes_notify_fn = on_expected_votes,
+                                               .votequorum_nodelist_notify_fn = on_nodelist};
+    struct votequorum_info info;
+    cs_error_t result = votequorum_initialize(&core->votequorum, &callbacks);
+    enum q_err err;
+    pid_t pid;
+
+    if (result != CS_OK)
+        return core_fail(why, "votequorum_initialize", result);
+    core->has_votequorum = true;
+    err = qb_connections_check("votequorum", &pid, why);
+    if (err != Q_OK)
+        return err;
+    /* In both cores the listening process is the one that serves; it has just answered, so its pid cannot
+     * have been reused. */
+    core->process_fd = (int)syscall(SYS_pidfd_open, pid, 0);
+    votequorum_context_set(core->votequorum, core);
+    err = register_device(core, why);
+    if (err != Q_OK)
+        return err;
+    if (votequorum_getinfo(core->votequorum, 0, &info) == CS_OK)
+        core->expected_votes = info.node_expected_votes;
+    result = votequorum_fd_get(core->votequorum, &core->votequorum_fd);
+    if (result != CS_OK)
+        return core_fail(why, "votequorum_fd_get", result);
+    if (qb_loop_poll_add(core->config.loop, QB_LOOP_HIGH, core->votequorum_fd, POLLIN, core,
+                         on_votequorum_readable) != 0) {
+        core->votequorum_fd = -1;
+        return core_fail(why, "qb_loop_poll_add", CS_ERR_LIBRARY);
+    }
+    result = votequorum_trackstart(core->votequorum, 0, CS_TRACK_CHANGES);
+    return result == CS_OK ? Q_OK : core_fail(why, "votequorum_trackstart", result);
+}
+
+static void core_votequorum_detach(struct core *core, bool unregister)
+{
+    if (core->votequorum_fd >= 0)
+        qb_loop_poll_del(core->config.loop, core->votequorum_fd);
+    core->votequorum_fd = -1;
+    if (core->process_fd >= 0)
+        close(core->process_fd);
+    core->process_fd = -1;
+    if (!core->has_votequorum)
+        return;
+    if (unregister) {
+        votequorum_trackstop(core->votequorum);
+        votequorum_qdevice_unregister(core->votequorum, core->config.device_name);
+    }
+    votequorum_finalize(core->votequorum);
+    core->has_votequorum = false;
+}
+
+/* ---- attaching and detaching ---- */
 
 static void try_again_later(struct core *core)
 {
@@ -28,11 +494,6 @@ static void detach(struct core *core, bool unregister)
     core_votequorum_detach(core, unregister);
     core->attached = false;
     core->in_sync = false;
-}
-
-enum q_err core_fail(struct q_failure *why, const char *call, cs_error_t result)
-{
-    return q_fail(why, Q_ERR_IO, "%s: %s", call, cs_strerror(result));
 }
 
 static enum q_err attach(struct core *core, struct q_failure *why)
@@ -61,7 +522,7 @@ static void on_not_attached(struct core *core, enum q_err err, const struct q_fa
         log_line(LOG_DEBUG, "Cannot connect to the core yet: %s", why->text);
     } else if (strcmp(core->refusal.text, why->text) != 0) {
         core->refusal = *why;
-        core->config.handlers->on_refused(core->config.context, why->text);
+        core->config.on_refused(core->config.context, why->text);
     }
 }
 
@@ -78,7 +539,7 @@ static void try_to_attach(void *data)
     }
     core->attached = true;
     core->refusal.text[0] = '\0';
-    core->config.handlers->on_attached(core->config.context);
+    log_line(LOG_NOTICE, "Connected to the core");
     core->keys_changed = true;
     /*
      * No one could use the ring that votequorum is about to report; it reports it again after the next
@@ -88,15 +549,17 @@ static void try_to_attach(void *data)
         core_lose(core, "cmap cannot be read");
 }
 
-void core_lose(struct core *core, const char *why)
+/* The connection to the core is lost: detaches, tells the handler, starts retrying. */
+static void core_lose(struct core *core, const char *why)
 {
-    bool ended;
+    struct agent_event event = {.type = AGENT_EV_CORE_LOST};
 
     if (!core->attached)
         return;
-    ended = core_votequorum_has_ended(core);
+    event.u.core_lost.ended = core_votequorum_has_ended(core);
     detach(core, false);
-    core->config.handlers->on_lost(core->config.context, why, ended);
+    log_line(LOG_WARNING, "Lost the connection to the core: %s", why);
+    core->config.on_event(core->config.context, &event);
     try_again_later(core);
 }
 
@@ -129,4 +592,9 @@ void core_free(struct core *core, bool unregister)
 uint32_t core_expected_votes(const struct core *core)
 {
     return core->expected_votes;
+}
+
+bool core_is_attached(const struct core *core)
+{
+    return core->attached;
 }

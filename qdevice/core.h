@@ -17,33 +17,24 @@
 #include <qb/qbloop.h>
 
 #include "common/err.h"
-#include "common/wire/wire.h"
+#include "qdevice/logic/agent.h"
 #include "qdevice/logic/keys.h"
 
 struct core;
 
-struct core_handlers {
-    void (*on_attached)(void *context);
+struct core_params {
+    qb_loop_t *loop;
+    const char *device_name; /* setting votequorum_device_name */
+    bool master_wins;
     /*
      * The core is running, but its configuration does not allow a device: `why` says what to change. Called
      * once per reason; tried again.
      */
     void (*on_refused)(void *context, const char *why);
-    /* `ended`: its process is known to have ended. */
-    void (*on_lost)(void *context, const char *why, bool ended);
     /* All keys of the prefixes that concern the device, whenever one of them has changed, once per reload. */
     void (*on_keys)(void *context, const struct keys *keys);
-    void (*on_nodelist)(void *context, struct wire_ring_id ring_id, const uint32_t *members, uint32_t count);
-    /* Without the pseudo node 0. */
-    void (*on_quorum)(void *context, bool quorate, const struct wire_node_info *nodes, uint32_t count);
-    void (*on_expected_votes)(void *context, uint32_t expected_votes);
-};
-
-struct core_params {
-    qb_loop_t *loop;
-    const char *device_name; /* setting votequorum_device_name */
-    int master_wins;         /* -1: do not allow (the packaged default), 0 or 1 */
-    const struct core_handlers *handlers;
+    /* AGENT_EV_CORE_NODELIST, _QUORUM (without the pseudo node 0) or _LOST. */
+    void (*on_event)(void *context, struct agent_event *event);
     void *context;
 };
 
@@ -54,5 +45,6 @@ enum q_err core_new(const struct core_params *config, struct core **out);
 void core_free(struct core *core, bool unregister);
 
 uint32_t core_expected_votes(const struct core *core); /* 0: not known */
+bool core_is_attached(const struct core *core);
 
 #endif

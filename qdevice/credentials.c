@@ -8,28 +8,10 @@
 
 static void find_source(const struct qdevice_settings *settings, struct tls_credentials_source *source)
 {
-    struct certs_place place;
-
     *source = (struct tls_credentials_source){.allow_expired = false,
                                               .peer_name = settings->net_nss_qnetd_cn,
                                               .accept_expired_peer = settings->net_accept_expired_cert};
-    certs_place_choose(false, settings->nss.dir, CERTS_NODE_PEM, &place);
-    if (settings->pem.cert_file != NULL) {
-        source->kind = TLS_SOURCE_PEM;
-        source->pem = (struct tls_source_pem){.cert_file = settings->pem.cert_file,
-                                              .key_file = settings->pem.key_file,
-                                              .ca_file = settings->pem.ca_file};
-    } else if (place.form == CERTS_PEM && strcmp(settings->nss.dir, CERTS_NODE_NSS) == 0) {
-        source->kind = TLS_SOURCE_PEM;
-        source->pem = (struct tls_source_pem){.cert_file = CERTS_NODE_PEM "/" CERTS_PEM_NODE,
-                                              .key_file = CERTS_NODE_PEM "/" CERTS_PEM_NODE,
-                                              .ca_file = CERTS_NODE_PEM "/" CERTS_PEM_AUTHORITY};
-    } else {
-        source->kind = TLS_SOURCE_NSS;
-        source->nss = (struct tls_source_nss){.dir = settings->nss.dir,
-                                              .nickname = settings->nss.nickname,
-                                              .password_file = settings->nss.password_file};
-    }
+    certs_place_source(TLS_ROLE_CLIENT, &settings->nss, &settings->pem, source);
 }
 
 bool credentials_exist(const struct qdevice_settings *settings)

@@ -17,32 +17,27 @@
 #include "qdevice/credentials.h"
 #include "qdevice/status.h"
 
-#define NS_PER_MS UINT64_C(1000000)
 #define VOTER_END_MS 1000
 
-static void step(struct device *device, struct agent_event *event);
+static void step(void *context, struct agent_event *event);
 
 /* ---- the voter ---- */
 
 static void on_carried_out(void *context, uint64_t sequence)
 {
-    struct device *device = context;
     struct agent_event event = {.type = AGENT_EV_CAST_DONE, .u.cast_done.sequence = sequence};
 
-    if (device->configured)
-        step(device, &event);
+    step(context, &event);
 }
 
 static void on_core_hung(void *context, bool hung)
 {
-    struct device *device = context;
     struct agent_event event = {.type = AGENT_EV_CORE_HUNG, .u.core_hung.hung = hung};
 
-    if (device->configured)
-        step(device, &event);
+    step(context, &event);
 }
 
-static void on_voter_failed(void *context)
+static void give_up(void *context)
 {
     struct device *device = context;
 
@@ -147,32 +142,7 @@ static void one_step(struct device *device, struct agent_event *event)
 
 static void on_timer(void *data)
 {
-    struct device *device = data;
-    struct agent_event event = {.type = AGENT_EV_TIME};
-
-    device->timer_at_ms = AGENT_NEVER;
-    step(device, &event);
-}
-
-static void arm_timer(struct device *device)
-{
-    uint64_t at_ms = agent_deadline_ms(device->agent);
-    uint64_t now_ms = clock_monotonic_ms();
-    uint64_t delay_ms;
-
-    if (at_ms == device->timer_at_ms)
-        return;
-    if (device->timer_at_ms != AGENT_NEVER)
-        qb_loop_timer_del(device->loop, device->timer);
-    device->timer_at_ms = at_ms;
-    if (at_ms == AGENT_NEVER)
-        return;
-    delay_ms = (at_ms > now_ms ? at_ms - now_ms : 0) + 1; /* libqb rounds down, and would fire too early */
-    if (qb_loop_timer_add(device->loop, QB_LOOP_HIGH, delay_ms * NS_PER_MS, device, on_timer,
-                          &device->timer) != 0) {
-        log_line(LOG_CRIT, "Cannot set a timer: out of memory");
-        abort();
-    }
+    step(data, &(struct agent_event){.type = AGENT_EV_TIME});
 }
 
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status)
@@ -185,8 +155,12 @@ enum agent_cast device_carried_out(const struct device *device, const struct age
 }
 
 /* Hands the agent one event and carries out what follows. Must not be called from within a step. */
-static void step(struct device *device, struct agent_event *event)
+static void step(void *context, struct agent_event *event)
 {
+    struct device *device = context;
+
+    if (!device->configured) /* the agent begins with AGENT_EV_CONFIG */
+        return;
     assert(!device->stepping);
     device->stepping = true;
     one_step(device, event);
@@ -203,7 +177,7 @@ static void step(struct device *device, struct agent_event *event)
         one_step(device, &late);
     }
     device->stepping = false;
-    arm_timer(device);
+    loop_timer_set(&device->timer, agent_deadline_ms(device->agent));
 }
 
 /* ---- what is reported ---- */
@@ -231,22 +205,6 @@ static bool is_other_child(void *context, pid_t pid)
     return voter_watch_is_voter(&device->voter, pid) || pid == device->link.resolver.pid;
 }
 
-static void become_ready(struct device *device)
-{
-    if (device->ready)
-        return;
-    device->ready = true;
-    notify_ready();
-}
-
-static void on_attached(void *context)
-{
-    struct device *device = context;
-
-    device->attached = true;
-    log_line(LOG_NOTICE, "Connected to the core");
-}
-
 /*
  * At start, the caller is told at once; a device that has been working stays, and takes part again when the
  * core allows it.
@@ -256,21 +214,8 @@ static void on_refused(void *context, const char *why)
     struct device *device = context;
 
     log_line(LOG_CRIT, "%s", why);
-    if (device->ready)
-        return;
-    device->failed = true;
-    qb_loop_stop(device->loop);
-}
-
-static void on_lost(void *context, const char *why, bool ended)
-{
-    struct device *device = context;
-    struct agent_event event = {.type = AGENT_EV_CORE_LOST, .u.core_lost.ended = ended};
-
-    device->attached = false;
-    log_line(LOG_WARNING, "Lost the connection to the core: %s", why);
-    if (device->configured)
-        step(device, &event);
+    if (!device->configured)
+        give_up(device);
 }
 
 static void refuse_config(struct device *device, const char *why)
@@ -280,14 +225,14 @@ static void refuse_config(struct device *device, const char *why)
         return;
     }
     log_line(LOG_CRIT, "The configuration is not valid: %s", why);
-    device->failed = true;
-    qb_loop_stop(device->loop);
+    give_up(device);
 }
 
 static void take_config(struct device *device, struct device_config *config)
 {
     struct agent_event event = {.type = AGENT_EV_CONFIG};
     struct device_config former = device->config;
+    bool is_first = !device->configured;
 
     config->agent.instance = device->instance;
     device->config = *config;
@@ -300,7 +245,8 @@ static void take_config(struct device *device, struct device_config *config)
     device->configured = true;
     step(device, &event);
     device_config_fini(&former);
-    become_ready(device);
+    if (is_first)
+        notify_ready();
 }
 
 static void on_keys(void *context, const struct keys *keys)
@@ -313,30 +259,6 @@ static void on_keys(void *context, const struct keys *keys)
         refuse_config(device, why.text[0] != '\0' ? why.text : "out of memory");
     else
         take_config(device, &config);
-}
-
-static void on_nodelist(void *context, struct wire_ring_id ring_id, const uint32_t *members, uint32_t count)
-{
-    struct device *device = context;
-    struct agent_event event = {.type = AGENT_EV_CORE_NODELIST, .u.nodelist = {ring_id, members, count}};
-
-    if (device->configured)
-        step(device, &event);
-}
-
-static void on_quorum(void *context, bool quorate, const struct wire_node_info *nodes, uint32_t count)
-{
-    struct device *device = context;
-    struct agent_event event = {.type = AGENT_EV_CORE_QUORUM, .u.quorum = {quorate, nodes, count}};
-
-    if (device->configured)
-        step(device, &event);
-}
-
-static void on_expected_votes(void *context, uint32_t expected_votes)
-{
-    (void)context;
-    log_line(LOG_DEBUG, "Expected votes: %u", expected_votes);
 }
 
 /* ---- the control socket (docs/spec/tools.md sections 3 and 4) ---- */
@@ -359,7 +281,7 @@ static void shut_down(void *context)
     struct device *device = context;
     struct agent_event event = {.type = AGENT_EV_SHUTDOWN};
 
-    if (device->configured && device->attached)
+    if (device->configured && core_is_attached(device->core))
         step(device, &event);
     else
         qb_loop_stop(device->loop);
@@ -440,17 +362,12 @@ static enum q_err start_helpers(struct device *device, struct q_failure *why)
 
 static enum q_err start_core(struct device *device, struct q_failure *why)
 {
-    static const struct core_handlers handlers = {.on_attached = on_attached,
-                                                  .on_refused = on_refused,
-                                                  .on_lost = on_lost,
-                                                  .on_keys = on_keys,
-                                                  .on_nodelist = on_nodelist,
-                                                  .on_quorum = on_quorum,
-                                                  .on_expected_votes = on_expected_votes};
     struct core_params config = {.loop = device->loop,
                                  .device_name = device->settings->votequorum_device_name,
                                  .master_wins = device->settings->master_wins,
-                                 .handlers = &handlers,
+                                 .on_refused = on_refused,
+                                 .on_keys = on_keys,
+                                 .on_event = step,
                                  .context = device};
 
     return core_new(&config, &device->core) == Q_OK ? Q_OK : q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
@@ -460,7 +377,7 @@ static enum q_err start_core(struct device *device, struct q_failure *why)
 static enum q_err start(struct device *device, const struct qdevice_settings *settings, struct q_failure *why)
 {
     static const struct voter_watch_handlers voter_handlers = {
-        .on_carried_out = on_carried_out, .on_core_hung = on_core_hung, .on_failed = on_voter_failed};
+        .on_carried_out = on_carried_out, .on_core_hung = on_core_hung, .on_failed = give_up};
     static const struct heuristics_handlers heuristics_handlers = {.on_result = on_heuristics,
                                                                    .is_other_child = is_other_child};
     struct message_stream_limits limits = {.receive_size = settings->net_max_msg_receive_size,
@@ -472,7 +389,7 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
     device->settings = settings;
     device->lock.fd = -1;
     device->voter.voter = (struct voter){-1, -1};
-    device->timer_at_ms = AGENT_NEVER;
+    device->timer.fd = -1;
     actions_init(&device->actions, sizeof(struct agent_action));
     be_prompt(); /* first: if this changes the control group, the voter needs the same one */
     err = start_helpers(device, why);
@@ -481,6 +398,7 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
     device->loop = daemon_loop_new((struct daemon_handlers){shut_down, reload, on_tick, device});
     device->agent = agent_new();
     if (device->loop == NULL || device->agent == NULL ||
+        loop_timer_open(&device->timer, device->loop, QB_LOOP_HIGH, on_timer, device) != Q_OK ||
         getrandom(&device->instance, sizeof(device->instance), 0) != (ssize_t)sizeof(device->instance))
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't create the event loop");
     err = pid_lock_take(&device->lock, settings->daemon.lock_file, why);
@@ -509,10 +427,9 @@ static void stop(struct device *device)
     actions_fini(&device->actions);
     device_config_fini(&device->config);
     tls_credentials_unref(device->credentials);
-    if (device->lock.fd >= 0) {
-        pid_lock_remove(&device->lock, &directory);
-        pid_lock_release(&device->lock);
-    }
+    loop_timer_close(&device->timer);
+    pid_lock_remove(&device->lock, &directory);
+    pid_lock_release(&device->lock);
     if (device->loop != NULL)
         qb_loop_destroy(device->loop);
 }

@@ -13,6 +13,7 @@
 #include <qb/qbloop.h>
 
 #include "common/control/server.h"
+#include "common/loop_timer.h"
 #include "common/pid_lock.h"
 #include "common/tls/credentials.h"
 #include "common/tls/file_watch.h"
@@ -46,21 +47,18 @@ struct device {
     struct voter_watch voter;
     struct heuristics *heuristics;
     struct tls_credentials *credentials;
-    struct tls_file_watch files; /* of their files */
+    struct tls_file_watch files; /* of the credentials */
 
     struct agent *agent;
     struct actions actions;
     bool stepping;
     struct device_follow_up follow_ups[DEVICE_FOLLOW_UPS_MAX];
     size_t follow_up_count;
-    qb_loop_timer_handle timer;
-    uint64_t timer_at_ms; /* AGENT_NEVER: none */
+    struct loop_timer timer;
 
     struct device_config config; /* in force */
     bool configured;
     uint64_t instance;
-    bool attached;
-    bool ready;  /* told to the service manager */
     bool failed; /* end with status 1 */
 };
 

@@ -2,6 +2,8 @@
 /*
  * The daemon's side of heuristics: keeps the worker running and up to date, and schedules the regular runs.
  */
+#include "common/buf.h"
+#include "qdevice/helper.h"
 #include "qdevice/heuristics.h"
 
 #include <errno.h>
@@ -36,11 +38,11 @@ struct heuristics {
     uint32_t timeout_ms;
     uint32_t sync_timeout_ms;
     uint32_t interval_ms;
-    struct heuristics_exec *execs;
-    uint32_t exec_count;
+    struct q_buf commands; /* for each its name and its command line, both terminated */
 
     /* What the worker has yet to be told; its socket accepts only so much at a time. */
-    uint32_t told; /* 0: nothing yet, not even HEURISTICS_CLEAR; n + 1: n commands */
+    bool clear_untold;
+    size_t told; /* bytes of `commands` that it has */
     bool run_untold;
 
     bool pending; /* a run is under way */
@@ -61,42 +63,24 @@ static void attach_worker(struct heuristics *h);
 
 static enum q_err start_worker(struct heuristics *h)
 {
-    int ends[2];
-
-    h->fd = -1;
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
-        return Q_ERR_IO;
-    h->pid = fork();
-    if (h->pid < 0) {
-        close(ends[0]);
-        close(ends[1]);
-        return Q_ERR_IO;
-    }
+    h->pid = helper_fork("qdevice-heur", 0, &h->fd);
     if (h->pid == 0)
-        heuristics_worker_run(ends[1], h->use_path, h->processes_max);
-    close(ends[1]);
-    h->fd = ends[0];
+        heuristics_worker_run(h->fd, h->use_path, h->processes_max);
     h->started_ms = clock_monotonic_ms();
-    return Q_OK;
+    return h->pid > 0 ? Q_OK : Q_ERR_IO;
 }
 
 /* When its socket closes, the worker kills running commands and ends. */
 static void let_worker_go(struct heuristics *h)
 {
-    struct pollfd nothing = {.fd = -1};
-
     if (h->fd < 0)
         return;
     if (h->loop != NULL)
         qb_loop_poll_del(h->loop, h->fd);
     close(h->fd);
     h->fd = -1;
-    for (int i = 0; i < 100; i++) {
-        if (waitpid(h->pid, NULL, WNOHANG) != 0)
-            return;
-        poll(&nothing, 1, 10);
-    }
-    kill(h->pid, SIGKILL);
+    if (!helper_reap(h->pid, 1000))
+        kill(h->pid, SIGKILL);
 }
 
 static int32_t on_ready(int32_t fd, int32_t revents, void *data);
@@ -117,60 +101,39 @@ static bool send_message(struct heuristics *h, const struct heuristics_message *
     return false;
 }
 
-static bool send_command(struct heuristics *h, const struct heuristics_exec *exec)
+/* False: the socket did not accept everything. */
+static bool send_untold(struct heuristics *h)
 {
-    struct heuristics_message message = {.kind = HEURISTICS_ADD};
-    size_t name_size = strlen(exec->name) + 1;
-    size_t size = name_size + strlen(exec->command);
-    char *text = malloc(size);
-    bool sent;
-
-    if (text == NULL) {
-        log_line(LOG_ERR, "Out of memory: exec_%s is not run", exec->name);
-        return true;
-    }
-    memcpy(text, exec->name, name_size);
-    memcpy(text + name_size, exec->command, size - name_size);
-    sent = send_message(h, &message, text, size);
-    free(text);
-    return sent;
-}
-
-/* Sends the next part. *more: whether there is more to send. Returns whether the part was accepted. */
-static bool tell_next(struct heuristics *h, bool *more)
-{
-    struct heuristics_message clear = {.kind = HEURISTICS_CLEAR};
+    struct heuristics_message clear = {.kind = HEURISTICS_CLEAR}, add = {.kind = HEURISTICS_ADD};
     struct heuristics_message run = {
         .kind = HEURISTICS_RUN, .timeout_ms = h->run_timeout_ms, .number = h->number};
-    bool sent;
 
-    *more = h->told <= h->exec_count || h->run_untold;
-    if (!*more)
+    if (h->clear_untold && !send_message(h, &clear, NULL, 0))
         return false;
-    if (h->told <= h->exec_count) {
-        sent = h->told == 0 ? send_message(h, &clear, NULL, 0) : send_command(h, &h->execs[h->told - 1]);
-        h->told += sent;
-        return sent;
+    h->clear_untold = false;
+    while (h->told < h->commands.size) {
+        const char *name = (const char *)q_buf_bytes(&h->commands) + h->told;
+        size_t name_size = strlen(name) + 1, size = name_size + strlen(name + name_size);
+
+        if (!send_message(h, &add, name, size))
+            return false;
+        h->told += size + 1;
     }
-    sent = send_message(h, &run, NULL, 0);
-    h->run_untold = !sent;
-    return sent;
+    h->run_untold = h->run_untold && !send_message(h, &run, NULL, 0);
+    return !h->run_untold;
 }
 
 /* Sends as much as the socket accepts; the rest follows when the worker has read that. */
 static void tell_worker(struct heuristics *h)
 {
-    bool more;
-
-    if (h->fd < 0)
-        return;
-    while (tell_next(h, &more))
-        continue;
-    qb_loop_poll_mod(h->loop, QB_LOOP_MED, h->fd, more ? POLLIN | POLLOUT : POLLIN, h, on_ready);
+    if (h->fd >= 0)
+        qb_loop_poll_mod(h->loop, QB_LOOP_MED, h->fd, send_untold(h) ? POLLIN : POLLIN | POLLOUT, h,
+                         on_ready);
 }
 
 static void send_commands(struct heuristics *h)
 {
+    h->clear_untold = true;
     h->told = 0;
     tell_worker(h);
 }
@@ -189,15 +152,10 @@ static void on_regular_timer(void *data);
 
 static void arm_regular(struct heuristics *h)
 {
-    if (h->mode == HEURISTICS_ON && h->exec_count > 0)
+    if (h->mode == HEURISTICS_ON && h->commands.size > 0)
         start_timer(h, QB_LOOP_LOW, h->interval_ms, on_regular_timer, &h->regular_timer);
     else
         qb_loop_timer_del(h->loop, h->regular_timer);
-}
-
-static uint32_t timeout_of(const struct heuristics *h, enum agent_run run)
-{
-    return run == AGENT_RUN_MEMBERSHIP ? h->sync_timeout_ms : h->timeout_ms;
 }
 
 static void on_no_answer(void *data);
@@ -210,21 +168,12 @@ static void send_run(struct heuristics *h)
     start_timer(h, QB_LOOP_MED, (uint64_t)h->run_timeout_ms + ANSWER_MS, on_no_answer, &h->answer_timer);
 }
 
-static void begin(struct heuristics *h, enum agent_run run, uint64_t sequence, uint32_t timeout_ms)
-{
-    h->pending = true;
-    h->run = run;
-    h->sequence = sequence;
-    h->run_timeout_ms = timeout_ms != 0 ? timeout_ms : timeout_of(h, run);
-    send_run(h);
-}
-
 static void on_regular_timer(void *data)
 {
     struct heuristics *h = data;
 
     if (!h->pending) /* whose result restarts the timer */
-        begin(h, AGENT_RUN_REGULAR, 0, 0);
+        heuristics_run(h, AGENT_RUN_REGULAR, 0, 0);
 }
 
 static void finish(struct heuristics *h, enum wire_heuristics result)
@@ -251,15 +200,14 @@ static void restart_worker(void *data)
     send_commands(h);
 }
 
-static void on_orphan_timer(void *data);
-
 /*
  * The daemon inherits what a worker leaves behind, kills it, and reaps it when it has ended. Then it inherits
  * the children of what it has killed, so it looks again until there is nothing. A command that waits for a
  * dead disk may never end, so nothing waits for it.
  */
-static void kill_orphans(struct heuristics *h)
+static void kill_orphans(void *data)
 {
+    struct heuristics *h = data;
     FILE *children = fopen("/proc/thread-self/children", "re");
     bool found = false;
     int pid;
@@ -275,12 +223,7 @@ static void kill_orphans(struct heuristics *h)
     if (children != NULL)
         fclose(children);
     if (found)
-        start_timer(h, QB_LOOP_LOW, ORPHANS_MS, on_orphan_timer, &h->orphan_timer);
-}
-
-static void on_orphan_timer(void *data)
-{
-    kill_orphans(data);
+        start_timer(h, QB_LOOP_LOW, ORPHANS_MS, kill_orphans, &h->orphan_timer);
 }
 
 /* The worker has died or no longer works. One that dies at once is not restarted at once. */
@@ -378,71 +321,46 @@ void heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
     attach_worker(heuristics);
 }
 
-static void free_execs(struct heuristics *h)
-{
-    for (uint32_t i = 0; i < h->exec_count; i++) {
-        free(h->execs[i].name);
-        free(h->execs[i].command);
-    }
-    free(h->execs);
-    h->execs = NULL;
-    h->exec_count = 0;
-}
-
-static bool same_commands(const struct heuristics *h, const struct heuristics_config *config)
-{
-    if (h->exec_count != config->exec_count)
-        return false;
-    for (uint32_t i = 0; i < h->exec_count; i++)
-        if (strcmp(h->execs[i].name, config->execs[i].name) != 0 ||
-            strcmp(h->execs[i].command, config->execs[i].command) != 0)
-            return false;
-    return true;
-}
-
-static enum q_err copy_commands(struct heuristics *h, const struct heuristics_config *config)
-{
-    free_execs(h);
-    h->execs = calloc(config->exec_count > 0 ? config->exec_count : 1, sizeof(*h->execs));
-    if (h->execs == NULL)
-        return Q_ERR_NO_MEMORY;
-    for (uint32_t i = 0; i < config->exec_count; i++) {
-        h->execs[i].name = strdup(config->execs[i].name);
-        h->execs[i].command = strdup(config->execs[i].command);
-        h->exec_count++;
-        if (h->execs[i].name == NULL || h->execs[i].command == NULL)
-            return Q_ERR_NO_MEMORY;
-    }
-    return Q_OK;
-}
-
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config)
 {
     struct heuristics *h = heuristics;
     bool same_timing = h->mode == config->mode && h->interval_ms == config->interval_ms;
-    bool same = same_commands(h, config);
+    struct q_buf commands = {0};
+    bool same;
 
+    for (uint32_t i = 0; i < config->exec_count; i++) {
+        q_buf_append(&commands, config->execs[i].name, strlen(config->execs[i].name) + 1);
+        q_buf_append(&commands, config->execs[i].command, strlen(config->execs[i].command) + 1);
+    }
+    if (commands.failed)
+        q_buf_consume(&commands, commands.size); /* without commands every run fails */
+    same = commands.size == h->commands.size &&
+           memcmp(q_buf_bytes(&commands), q_buf_bytes(&h->commands), commands.size) == 0;
+    q_buf_fini(&h->commands);
+    h->commands = commands;
     h->mode = config->mode;
     h->timeout_ms = config->timeout_ms;
     h->sync_timeout_ms = config->sync_timeout_ms;
     h->interval_ms = config->interval_ms;
     if (!same) {
-        if (copy_commands(h, config) != Q_OK)
-            return Q_ERR_NO_MEMORY;
         send_commands(h);
         if (h->pending)
             send_run(h);
     }
     if (!h->pending && (!same || !same_timing))
         arm_regular(h);
-    return Q_OK;
+    return commands.failed ? Q_ERR_NO_MEMORY : Q_OK;
 }
 
-enum q_err heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence,
-                          uint32_t timeout_ms)
+void heuristics_run(struct heuristics *h, enum agent_run run, uint64_t sequence, uint32_t timeout_ms)
 {
-    begin(heuristics, run, sequence, timeout_ms);
-    return Q_OK;
+    uint32_t configured_ms = run == AGENT_RUN_MEMBERSHIP ? h->sync_timeout_ms : h->timeout_ms;
+
+    h->pending = true;
+    h->run = run;
+    h->sequence = sequence;
+    h->run_timeout_ms = timeout_ms != 0 ? timeout_ms : configured_ms;
+    send_run(h);
 }
 
 void heuristics_free(struct heuristics *heuristics)
@@ -458,6 +376,6 @@ void heuristics_free(struct heuristics *heuristics)
         qb_loop_timer_del(h->loop, h->orphan_timer);
     }
     let_worker_go(h);
-    free_execs(h);
+    q_buf_fini(&h->commands);
     free(h);
 }

@@ -41,8 +41,8 @@ void heuristics_attach(struct heuristics *heuristics, qb_loop_t *loop,
 /* New commands, mode, times; takes effect at once: a run under way starts again with the new list. Copies. */
 enum q_err heuristics_configure(struct heuristics *heuristics, const struct heuristics_config *config);
 /* Starts a run; an earlier one becomes void. timeout_ms 0: the configured one for that run. */
-enum q_err heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence,
-                          uint32_t timeout_ms);
+void heuristics_run(struct heuristics *heuristics, enum agent_run run, uint64_t sequence,
+                    uint32_t timeout_ms);
 /* Kills what runs, reaps the worker. */
 void heuristics_free(struct heuristics *heuristics);
 

@@ -24,13 +24,12 @@
 #include "qdevice/heuristics_protocol.h"
 #include "qdevice/logic/command_line.h"
 
-#define PROCESS_NAME "qdevice-heur"
 #define COMMANDS_MAX 256
 #define OUTPUT_SIZE 512    /* how much of the end of a command's output is kept */
 #define KILL_AFTER_MS 1000 /* between SIGTERM and SIGKILL */
 #define SWEEP_MS 100       /* between two checks of what outlived its run */
-#define READS_MAX                                                                                            \
-    16 /* of one command's output at a time: one that prints without end must not hold up the others */
+/* Reads of one command's output at a time: endless output must not hold up the other commands. */
+#define READS_MAX 16
 #define END_SWEEPS_MAX 50
 #define END_SWEEP_MS 10
 
@@ -471,8 +470,6 @@ static bool serve(struct worker *worker)
 /* The daemon has ended: nothing that it started may stay. */
 static void kill_all(struct worker *worker)
 {
-    struct pollfd nothing = {.fd = -1};
-
     for (size_t i = 0; i < worker->leftover_count; i++)
         kill(-worker->leftovers[i].group, SIGKILL);
     worker->leftover_count = 0;
@@ -488,24 +485,8 @@ static void kill_all(struct worker *worker)
             ;
         if (!worker->sweep_due)
             return;
-        poll(&nothing, 1, END_SWEEP_MS);
+        poll(NULL, 0, END_SWEEP_MS);
     }
-}
-
-/*
- * It is forked while the daemon still has the terminal or pipe of its caller, who may wait until that is
- * closed.
- */
-static void keep_only(int fd)
-{
-    int null_fd = open("/dev/null", O_RDWR);
-
-    for (int i = 0; i <= STDERR_FILENO; i++)
-        if (i != fd)
-            dup2(null_fd, i);
-    if (fd > STDERR_FILENO + 1)
-        close_range(STDERR_FILENO + 1, (unsigned)fd - 1, 0);
-    close_range((unsigned)(fd > STDERR_FILENO ? fd : STDERR_FILENO) + 1, ~0u, 0);
 }
 
 _Noreturn void heuristics_worker_run(int fd, bool use_path, uint32_t processes_max)
@@ -516,17 +497,10 @@ _Noreturn void heuristics_worker_run(int fd, bool use_path, uint32_t processes_m
     worker.fd = fd;
     worker.use_path = use_path;
     worker.processes_max = processes_max;
-    setsid();
-    prctl(PR_SET_NAME, PROCESS_NAME);
     prctl(PR_SET_CHILD_SUBREAPER, 1); /* orphans of commands come here to be reaped */
-    signal(SIGINT, SIG_IGN);
-    signal(SIGTERM, SIG_IGN);
-    signal(SIGHUP, SIG_IGN);
-    signal(SIGPIPE, SIG_IGN);
     sigemptyset(&child);
     sigaddset(&child, SIGCHLD);
     sigprocmask(SIG_BLOCK, &child, NULL);
-    keep_only(fd);
     worker.signal_fd = signalfd(-1, &child, SFD_NONBLOCK | SFD_CLOEXEC);
     while (worker.signal_fd >= 0 && serve(&worker))
         ;

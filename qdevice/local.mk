@@ -31,13 +31,12 @@ libqdevice_a_SOURCES = \
 	qdevice/arbiter_link.h \
 	qdevice/core.c \
 	qdevice/core.h \
-	qdevice/core_cmap.c \
-	qdevice/core_internal.h \
-	qdevice/core_votequorum.c \
 	qdevice/credentials.c \
 	qdevice/credentials.h \
 	qdevice/device.c \
 	qdevice/device.h \
+	qdevice/helper.c \
+	qdevice/helper.h \
 	qdevice/heuristics.c \
 	qdevice/heuristics.h \
 	qdevice/heuristics_protocol.h \

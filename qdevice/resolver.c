@@ -2,7 +2,6 @@
 #include "qdevice/resolver.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <netdb.h>
 #include <poll.h>
 #include <signal.h>
@@ -10,6 +9,8 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "qdevice/helper.h"
 
 void resolver_init(struct resolver *resolver, qb_loop_t *loop,
                    void (*on_answer)(void *context, const struct resolver_answer *answer), void *context)
@@ -45,20 +46,6 @@ static void look_up(const char *host, uint16_t port, int ip_version, int flags,
         freeaddrinfo(list);
 }
 
-_Noreturn static void answer_and_exit(int fd, const char *host, uint16_t port, int ip_version)
-{
-    static struct resolver_answer answer;
-
-    signal(SIGTERM, SIG_DFL);
-    signal(SIGINT, SIG_DFL);
-    if (fd > 3)
-        close_range(3, (unsigned)fd - 1, 0);
-    close_range((unsigned)fd + 1, ~0u, 0);
-    look_up(host, port, ip_version, AI_ADDRCONFIG, &answer);
-    (void)!write(fd, &answer, sizeof(answer)); /* fits into a pipe */
-    _exit(0);
-}
-
 static void on_address(void *data)
 {
     struct resolver *resolver = data;
@@ -72,7 +59,7 @@ void resolver_cancel(struct resolver *resolver)
     if (resolver->address_due)
         qb_loop_job_del(resolver->loop, QB_LOOP_HIGH, resolver, on_address);
     resolver->address_due = false;
-    if (resolver->pid == 0)
+    if (resolver->pid <= 0)
         return;
     qb_loop_poll_del(resolver->loop, resolver->fd);
     close(resolver->fd);
@@ -102,8 +89,6 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *data)
 
 enum q_err resolver_ask(struct resolver *resolver, const char *host, uint16_t port, int ip_version)
 {
-    int ends[2];
-
     resolver_cancel(resolver);
     resolver->address.count = 0;
     look_up(host, port, ip_version, AI_NUMERICHOST, &resolver->address);
@@ -111,23 +96,17 @@ enum q_err resolver_ask(struct resolver *resolver, const char *host, uint16_t po
         resolver->address_due = qb_loop_job_add(resolver->loop, QB_LOOP_HIGH, resolver, on_address) == 0;
         return resolver->address_due ? Q_OK : Q_ERR_IO;
     }
-    if (pipe2(ends, O_CLOEXEC) != 0)
-        return Q_ERR_IO;
-    fcntl(ends[0], F_SETFL, O_NONBLOCK);
-    resolver->pid = fork();
-    if (resolver->pid == 0)
-        answer_and_exit(ends[1], host, port, ip_version);
-    close(ends[1]);
-    if (resolver->pid < 0 ||
-        qb_loop_poll_add(resolver->loop, QB_LOOP_MED, ends[0], POLLIN, resolver, on_readable) != 0) {
-        close(ends[0]);
-        if (resolver->pid > 0) {
-            kill(resolver->pid, SIGKILL);
-            waitpid(resolver->pid, NULL, 0);
-        }
-        resolver->pid = 0;
-        return Q_ERR_IO;
+    resolver->pid = helper_fork(NULL, SOCK_NONBLOCK, &resolver->fd);
+    if (resolver->pid == 0) {
+        struct resolver_answer answer = {0};
+
+        look_up(host, port, ip_version, AI_ADDRCONFIG, &answer);
+        (void)!write(resolver->fd, &answer, sizeof(answer));
+        _exit(0);
     }
-    resolver->fd = ends[0];
-    return Q_OK;
+    if (resolver->pid > 0 &&
+        qb_loop_poll_add(resolver->loop, QB_LOOP_MED, resolver->fd, POLLIN, resolver, on_readable) == 0)
+        return Q_OK;
+    resolver_cancel(resolver);
+    return Q_ERR_IO;
 }

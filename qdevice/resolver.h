@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Name lookup that never blocks the daemon: a child process asks the resolver and sends the addresses back
- * through a pipe. An IP address needs no lookup and no process. One lookup at a time; a new one, or
- * resolver_cancel, ends the former. (docs/defects.md, device 9.)
+ * through a socket. An IP address needs no lookup and no process. One lookup at a time; a new one, or
+ * resolver_cancel, ends the previous one. (docs/defects.md, device 9.)
  */
 #ifndef QUORATE_QDEVICE_RESOLVER_H
 #define QUORATE_QDEVICE_RESOLVER_H
@@ -27,7 +27,7 @@ struct resolver_answer {
 
 struct resolver {
     qb_loop_t *loop;
-    pid_t pid; /* 0: none under way */
+    pid_t pid; /* 0 or -1: none under way */
     int fd;
     struct resolver_answer address; /* if the host is one: delivered from the loop while `address_due` */
     bool address_due;

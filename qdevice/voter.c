@@ -3,14 +3,13 @@
  * The daemon's side of the voter: starts it, sends commands, receives reports. The process itself is
  * voter_process.c.
  */
+#include "qdevice/helper.h"
 #include "qdevice/voter.h"
 
 #include <errno.h>
-#include <poll.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "qdevice/voter_process.h"
@@ -19,23 +18,10 @@
 
 enum q_err voter_start(struct voter *voter, const char *device_name, const char *lock_file)
 {
-    int ends[2];
-
-    voter->pid = -1;
-    voter->fd = -1;
-    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, ends) != 0)
-        return Q_ERR_IO;
-    voter->pid = fork();
-    if (voter->pid < 0) {
-        close(ends[0]);
-        close(ends[1]);
-        return Q_ERR_IO;
-    }
+    voter->pid = helper_fork("qdevice-voter", SOCK_NONBLOCK, &voter->fd);
     if (voter->pid == 0)
-        voter_process_run(ends[1], device_name, lock_file);
-    close(ends[1]);
-    voter->fd = ends[0];
-    return Q_OK;
+        voter_process_run(voter->fd, device_name, lock_file);
+    return voter->pid > 0 ? Q_OK : Q_ERR_IO;
 }
 
 enum q_err voter_tell(struct voter *voter, const struct voting_command *command)
@@ -52,25 +38,6 @@ enum q_err voter_hear(struct voter *voter, struct voting_report *report)
     if (size == (ssize_t)sizeof(*report))
         return Q_OK;
     return size < 0 && (errno == EAGAIN || errno == EINTR) ? Q_ERR_AGAIN : Q_ERR_CLOSED;
-}
-
-bool voter_reap(pid_t pid)
-{
-    return waitpid(pid, NULL, WNOHANG) != 0;
-}
-
-/* True if it has ended within that time. */
-static bool reap_within(pid_t pid, uint32_t timeout_ms)
-{
-    struct pollfd nothing = {.fd = -1};
-
-    for (uint32_t waited_ms = 0;; waited_ms++) {
-        if (voter_reap(pid))
-            return true;
-        if (waited_ms >= timeout_ms)
-            return false;
-        poll(&nothing, 1, 1);
-    }
 }
 
 static void close_socket(struct voter *voter)
@@ -97,9 +64,9 @@ void voter_stop(struct voter *voter, uint32_t timeout_ms)
         return;
     (void)voter_tell(voter, &end);
     close_socket(voter);
-    if (!reap_within(pid, timeout_ms)) {
+    if (!helper_reap(pid, timeout_ms)) {
         voter_kill(voter);
-        (void)reap_within(pid, REAP_MS);
+        (void)helper_reap(pid, REAP_MS);
     }
     voter->pid = -1;
 }

@@ -43,7 +43,5 @@ void voter_stop(struct voter *voter, uint32_t timeout_ms);
 
 /* The voter has died or does not answer: kills it, even if it is stopped. The caller has to reap it. */
 void voter_kill(struct voter *voter);
-/* True if the process has ended. Does not wait for it. */
-bool voter_reap(pid_t pid);
 
 #endif

@@ -6,12 +6,10 @@
 #include <limits.h>
 #include <poll.h>
 #include <sched.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,7 +21,6 @@
 #include "common/real_time.h"
 #include "qdevice/logic/voting.h"
 
-#define PROCESS_NAME "qdevice-voter"
 #define ORPHAN_LOOK_MS 200 /* for another daemon */
 
 struct process {
@@ -259,17 +256,6 @@ static void outlive_agent(struct process *process)
 
 /* ---- the process ---- */
 
-static void keep_only(int fd)
-{
-    if (fd > 0)
-        close_range(0, (unsigned)fd - 1, 0);
-    close_range((unsigned)fd + 1, ~0u, 0);
-    /* Libraries expect the first three to be open. */
-    for (int i = 0; i < 3; i++)
-        if (i != fd)
-            (void)!open("/dev/null", O_RDWR);
-}
-
 /* So that neither memory pressure nor load delays a NO. Without permission the voter works all the same. */
 static void be_prompt(void)
 {
@@ -285,13 +271,6 @@ _Noreturn void voter_process_run(int fd, const char *device_name, const char *lo
     process.fd = fd;
     snprintf(process.device_name, sizeof(process.device_name), "%s", device_name);
     snprintf(process.lock_file, sizeof(process.lock_file), "%s", lock_file);
-    setsid();
-    prctl(PR_SET_NAME, PROCESS_NAME);
-    signal(SIGINT, SIG_IGN);
-    signal(SIGTERM, SIG_IGN);
-    signal(SIGHUP, SIG_IGN);
-    signal(SIGPIPE, SIG_IGN);
-    keep_only(fd);
     be_prompt();
     serve(&process);
     outlive_agent(&process);

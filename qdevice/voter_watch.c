@@ -7,6 +7,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "qdevice/helper.h"
 #include "qdevice/logic/timing.h"
 
 #define NS_PER_MS UINT64_C(1000000)
@@ -51,7 +52,7 @@ void voter_watch_tell(struct voter_watch *watch, const struct voting_command *co
 /* On a busy machine a killed process can take a while to end. */
 static void reap_former(struct voter_watch *watch)
 {
-    if (watch->former != 0 && voter_reap(watch->former))
+    if (watch->former != 0 && helper_reap(watch->former, 0))
         watch->former = 0;
 }
 

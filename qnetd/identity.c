@@ -10,28 +10,10 @@
 #include "common/log.h"
 #include "common/tls/expiry.h"
 
-void identity_source(const struct settings *settings, struct tls_credentials_source *source)
+static void identity_source(const struct settings *settings, struct tls_credentials_source *source)
 {
-    struct certs_place place;
-
     *source = (struct tls_credentials_source){.client_cert_required = settings->logic.client_cert_required};
-    certs_place_choose(false, settings->nss.dir, CERTS_ARBITER_PEM, &place);
-    if (settings->pem.cert_file != NULL) {
-        source->kind = TLS_SOURCE_PEM;
-        source->pem = (struct tls_source_pem){.cert_file = settings->pem.cert_file,
-                                              .key_file = settings->pem.key_file,
-                                              .ca_file = settings->pem.ca_file};
-    } else if (place.form == CERTS_PEM && strcmp(settings->nss.dir, CERTS_ARBITER_NSS) == 0) {
-        source->kind = TLS_SOURCE_PEM;
-        source->pem = (struct tls_source_pem){.cert_file = CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER,
-                                              .key_file = CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER,
-                                              .ca_file = CERTS_ARBITER_PEM "/" CERTS_PEM_AUTHORITY};
-    } else {
-        source->kind = TLS_SOURCE_NSS;
-        source->nss = (struct tls_source_nss){.dir = settings->nss.dir,
-                                              .nickname = settings->nss.nickname,
-                                              .password_file = settings->nss.password_file};
-    }
+    certs_place_source(TLS_ROLE_SERVER, &settings->nss, &settings->pem, source);
 }
 
 struct certs_place identity_place(const struct settings *settings, char buffer[CERTS_PATH_SIZE])

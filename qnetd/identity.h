@@ -22,10 +22,7 @@ struct identity {
     char *reload_error;                  /* why the newest reload failed; NULL if it did not */
 };
 
-/* Where the certificates are now; borrows from settings. */
-void identity_source(const struct settings *settings, struct tls_credentials_source *source);
-
-/* The directory and form of those certificates; borrows from settings or from `buffer`. */
+/* The directory and form of the certificates; borrows from settings or from `buffer`. */
 struct certs_place identity_place(const struct settings *settings, char buffer[CERTS_PATH_SIZE]);
 
 /*

@@ -128,23 +128,13 @@ static void gather_node_certificate(struct facts *facts)
 
 static void gather_arbiter_certificate(struct facts *facts)
 {
-    static const struct tls_credentials_source database = {
-        .kind = TLS_SOURCE_NSS,
-        .nss = {.dir = CERTS_ARBITER_NSS, .nickname = CERTS_NICK_SERVER},
-        .allow_expired = true};
-    static const struct tls_credentials_source files = {
-        .kind = TLS_SOURCE_PEM,
-        .pem = {.cert_file = CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER,
-                .key_file = CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER,
-                .ca_file = CERTS_ARBITER_PEM "/" CERTS_PEM_AUTHORITY},
-        .allow_expired = true};
+    static const struct tls_source_nss database = {.dir = CERTS_ARBITER_NSS, .nickname = CERTS_NICK_SERVER};
+    struct tls_credentials_source source = {.allow_expired = true};
     struct tls_credentials *credentials = NULL;
     struct q_failure why;
-    struct certs_place place;
 
-    certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &place);
-    (void)tls_credentials_load(place.form == CERTS_NSS ? &database : &files, TLS_ROLE_SERVER, &credentials,
-                               &why);
+    certs_place_source(TLS_ROLE_SERVER, &database, &(struct tls_source_pem){0}, &source);
+    (void)tls_credentials_load(&source, TLS_ROLE_SERVER, &credentials, &why);
     if (credentials != NULL)
         take_certificate(credentials, &facts->arbiter_certificate);
 }

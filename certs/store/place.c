@@ -2,6 +2,7 @@
 #include "certs/store/place.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 const char *certs_path(const char *dir, const char *name, char path[CERTS_PATH_SIZE])
@@ -33,4 +34,26 @@ void certs_place_choose(bool pem, const char *nss_dir, const char *pem_dir, stru
     if (!pem && !certs_place_exists(&nss_place))
         pem = certs_place_exists(&pem_place);
     *place = pem ? pem_place : nss_place;
+}
+
+void certs_place_source(enum tls_role role, const struct tls_source_nss *nss,
+                        const struct tls_source_pem *pem, struct tls_credentials_source *source)
+{
+    bool is_node = role == TLS_ROLE_CLIENT;
+    const char *own = is_node ? CERTS_NODE_PEM "/" CERTS_PEM_NODE : CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER;
+    const char *ca =
+        is_node ? CERTS_NODE_PEM "/" CERTS_PEM_AUTHORITY : CERTS_ARBITER_PEM "/" CERTS_PEM_AUTHORITY;
+    struct certs_place place;
+
+    certs_place_choose(false, nss->dir, is_node ? CERTS_NODE_PEM : CERTS_ARBITER_PEM, &place);
+    source->kind = TLS_SOURCE_PEM;
+    if (pem->cert_file != NULL) {
+        source->pem = *pem;
+    } else if (place.form == CERTS_PEM &&
+               strcmp(nss->dir, is_node ? CERTS_NODE_NSS : CERTS_ARBITER_NSS) == 0) {
+        source->pem = (struct tls_source_pem){.cert_file = own, .key_file = own, .ca_file = ca};
+    } else {
+        source->kind = TLS_SOURCE_NSS;
+        source->nss = *nss;
+    }
 }

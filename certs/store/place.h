@@ -10,6 +10,8 @@
 #include <limits.h>
 #include <stdbool.h>
 
+#include "common/tls/credentials.h"
+
 enum certs_form {
     CERTS_NSS, /* cert9.db and key4.db, nicknames as in certificates.md 2 */
     CERTS_PEM  /* files, see docs/certificates.md */
@@ -58,5 +60,12 @@ bool certs_place_exists(const struct certs_place *place);
  * PEM files and no database.
  */
 void certs_place_choose(bool pem, const char *nss_dir, const char *pem_dir, struct certs_place *place);
+
+/*
+ * Fills in where a daemon's credentials are now: in `pem` if that names files; else in the database `nss`,
+ * unless that is the default one and there are only PEM files beside it. Borrows the paths.
+ */
+void certs_place_source(enum tls_role role, const struct tls_source_nss *nss,
+                        const struct tls_source_pem *pem, struct tls_credentials_source *source);
 
 #endif

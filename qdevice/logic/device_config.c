@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "common/printable.h"
+#include "common/text.h"
 #include "qdevice/logic/command_line.h"
 #include "qdevice/logic/node_keys.h"
 
@@ -100,47 +101,17 @@ static char *copy(struct device_reading *r, const char *text)
 
 /* ---- single values ---- */
 
-static bool parse_bool(const char *text, bool *value)
-{
-    static const char *const words[] = {"yes", "on", "1", "no", "off", "0"};
-
-    for (int i = 0; i < 6; i++)
-        if (strcasecmp(text, words[i]) == 0) {
-            *value = i < 3;
-            return true;
-        }
-    return false;
-}
-
-/* Decimal, the whole text, without sign. */
-static bool parse_u32(const char *text, uint32_t *value)
-{
-    uint64_t number = 0;
-
-    if (*text == '\0')
-        return false;
-    for (; *text != '\0'; text++) {
-        if (*text < '0' || *text > '9')
-            return false;
-        number = number * 10 + (uint64_t)(*text - '0');
-        if (number > UINT32_MAX)
-            return false;
-    }
-    *value = (uint32_t)number;
-    return true;
-}
-
 /* An optional text key with a number in a range; `value` stays as it is without one. */
 static void read_ranged(struct device_reading *r, const char *key, uint32_t minimum, uint32_t maximum,
                         uint32_t *value)
 {
     const char *text = keys_text(r->keys, key);
-    uint32_t number;
+    uint64_t number;
 
     if (text == NULL)
         return;
-    if (parse_u32(text, &number) && number >= minimum && number <= maximum)
-        *value = number;
+    if (text_parse_number(text, minimum, maximum, &number))
+        *value = (uint32_t)number;
     else
         refuse(r, "%s is \"%.64s\": it must be %u to %u", key, text, minimum, maximum);
 }
@@ -170,6 +141,7 @@ static void read_tie_breaker(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "tie_breaker");
     struct wire_tie_breaker *tie_breaker = &r->config->agent.tie_breaker;
+    uint64_t node_id = 0;
 
     *tie_breaker = (struct wire_tie_breaker){WIRE_TIE_BREAKER_LOWEST, 0};
     if (text == NULL || strcmp(text, "lowest") == 0)
@@ -178,8 +150,9 @@ static void read_tie_breaker(struct device_reading *r)
     if (strcmp(text, "highest") == 0)
         return;
     tie_breaker->mode = WIRE_TIE_BREAKER_NODE_ID;
-    if (!parse_u32(text, &tie_breaker->node_id) || tie_breaker->node_id == 0)
+    if (!text_parse_number(text, 1, UINT32_MAX, &node_id))
         refuse_value(r, NET "tie_breaker", text, "lowest, highest or a node id");
+    tie_breaker->node_id = (uint32_t)node_id;
 }
 
 static void read_tls(struct device_reading *r)
@@ -191,7 +164,7 @@ static void read_tls(struct device_reading *r)
         r->config->agent.tls = AGENT_TLS_REQUIRED;
         return;
     }
-    if (text != NULL && !parse_bool(text, &on))
+    if (text != NULL && !text_parse_bool(text, &on))
         refuse_value(r, NET "tls", text, "on, off or required");
     r->config->agent.tls = on ? AGENT_TLS_ON : AGENT_TLS_OFF;
 }
@@ -201,7 +174,7 @@ static void read_keep_active(struct device_reading *r)
     const char *text = keys_text(r->keys, NET "keep_active_partition_tie_breaker");
     bool on = true;
 
-    if (text != NULL && !parse_bool(text, &on))
+    if (text != NULL && !text_parse_bool(text, &on))
         refuse_value(r, NET "keep_active_partition_tie_breaker", text, "on or off");
     r->config->agent.keep_active_partition = on;
 }
@@ -340,7 +313,7 @@ static void read_debug(struct device_reading *r)
         return;
     if (strcasecmp(text, "trace") == 0)
         r->config->debug = DEVICE_DEBUG_TRACE;
-    else if (parse_bool(text, &on))
+    else if (text_parse_bool(text, &on))
         r->config->debug = on ? DEVICE_DEBUG_ON : DEVICE_DEBUG_OFF;
     else
         warn(r, "logging debug is \"%.64s\", which is not on, off or trace: treated as off", text);
@@ -362,7 +335,7 @@ static void read_mode(struct device_reading *r)
         r->config->heuristics.mode = HEURISTICS_SYNC;
         return;
     }
-    if (text != NULL && !parse_bool(text, &on))
+    if (text != NULL && !text_parse_bool(text, &on))
         refuse_value(r, HEURISTICS "mode", text, "on, off or sync");
     r->config->heuristics.mode = on ? HEURISTICS_ON : HEURISTICS_OFF;
 }

@@ -127,7 +127,7 @@ static void configure(struct fixture *f)
 static enum wire_heuristics run(struct fixture *f, uint32_t timeout_ms)
 {
     f->results = 0;
-    assert_int_equal(heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 7, timeout_ms), Q_OK);
+    heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 7, timeout_ms);
     assert_true(wait_for(f, one_result, DEADLINE_MS));
     assert_int_equal(f->run, AGENT_RUN_CONNECT);
     assert_int_equal(f->sequence, 7);
@@ -387,7 +387,7 @@ static void newer_run_voids_the_former(void **state)
 
     marked_command(f, "/bin/sleep #");
     configure(f);
-    assert_int_equal(heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 6, 20000), Q_OK);
+    heuristics_run(f->heuristics, AGENT_RUN_CONNECT, 6, 20000);
     f->config.exec_count = 0;
     command(f, "/bin/true");
     configure(f);
@@ -417,7 +417,7 @@ static void killed_worker_is_replaced(void **state)
 
     marked_command(f, "/bin/sh -c \"setsid /bin/sleep # & /bin/sleep #\"");
     configure(f);
-    assert_int_equal(heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8, 20000), Q_OK);
+    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8, 20000);
     assert_true(wait_for(f, some_left, DEADLINE_MS));
     former = worker(f);
     kill(former, SIGKILL);
@@ -467,7 +467,7 @@ static void all_end_with_the_daemon(void **state)
 
     marked_command(f, "/bin/sh -c \"setsid /bin/sleep # & /bin/sleep # & /bin/sleep #\"");
     configure(f);
-    assert_int_equal(heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8, 20000), Q_OK);
+    heuristics_run(f->heuristics, AGENT_RUN_MEMBERSHIP, 8, 20000);
     assert_true(wait_for(f, some_left, DEADLINE_MS));
     heuristics_free(f->heuristics);
     f->heuristics = NULL;

@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "qdevice/helper.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+static void keep_only(int fd)
+{
+    if (fd > 0)
+        close_range(0, (unsigned)fd - 1, 0);
+    close_range((unsigned)fd + 1, ~0u, 0);
+    /* Libraries expect the first three to be open. */
+    for (int i = 0; i < 3; i++)
+        if (i != fd)
+            (void)!open("/dev/null", O_RDWR);
+}
+
+pid_t helper_fork(const char *name, int socket_flags, int *fd)
+{
+    int ends[2];
+    pid_t pid;
+
+    *fd = -1;
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | socket_flags, 0, ends) != 0)
+        return -1;
+    pid = fork();
+    if (pid != 0) {
+        close(ends[1]);
+        if (pid > 0)
+            *fd = ends[0];
+        else
+            close(ends[0]);
+        return pid;
+    }
+    if (name != NULL) {
+        setsid();
+        prctl(PR_SET_NAME, name);
+    }
+    signal(SIGINT, name != NULL ? SIG_IGN : SIG_DFL);
+    signal(SIGTERM, name != NULL ? SIG_IGN : SIG_DFL);
+    signal(SIGHUP, SIG_IGN);
+    signal(SIGPIPE, SIG_IGN);
+    *fd = ends[1];
+    keep_only(*fd);
+    return 0;
+}
+
+bool helper_reap(pid_t pid, uint32_t timeout_ms)
+{
+    for (uint32_t waited_ms = 0; waitpid(pid, NULL, WNOHANG) == 0; waited_ms++) {
+        if (waited_ms >= timeout_ms)
+            return false;
+        poll(NULL, 0, 1);
+    }
+    return true;
+}
