@@ -1,22 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include <jansson.h>
 
 #include "common/clock.h"
+#include "common/control/json.h"
 #include "qdevice/device.h"
 #include "qdevice/status.h"
 
 static json_t *wall_time(uint64_t at_ms)
 {
-    char text[CLOCK_TEXT_SIZE];
-
-    if (at_ms == 0)
-        return json_null();
-    clock_text(clock_wall_ms() - (int64_t)(clock_monotonic_ms() - at_ms), text);
-    return json_string(text);
+    return at_ms == 0 ? json_null() : q_json_time(clock_wall_ms() - (int64_t)(clock_monotonic_ms() - at_ms));
 }
 
 /* Names come from the configuration and may be any bytes; JSON takes only UTF-8. */
@@ -27,15 +21,6 @@ static json_t *text(const char *bytes)
     return value != NULL ? value : json_string("(not UTF-8)");
 }
 
-static json_t *ring(struct wire_ring_id ring_id)
-{
-    char packaged[40];
-
-    snprintf(packaged, sizeof(packaged), "%x.%llx", ring_id.node_id, (unsigned long long)ring_id.seq);
-    return json_pack("{s:I, s:I, s:s}", "node_id", (json_int_t)ring_id.node_id, "seq",
-                     (json_int_t)ring_id.seq, "text", packaged);
-}
-
 static json_t *configured_nodes(const struct agent_config *config)
 {
     json_t *array = json_array();
@@ -44,15 +29,6 @@ static json_t *configured_nodes(const struct agent_config *config)
         json_array_append_new(array,
                               json_pack("{s:I, s:I}", "node_id", (json_int_t)config->nodes[i].node_id,
                                         "data_center_id", (json_int_t)config->nodes[i].data_center_id));
-    return array;
-}
-
-static json_t *members(const struct agent_status *status)
-{
-    json_t *array = json_array();
-
-    for (uint32_t i = 0; i < status->members->count; i++)
-        json_array_append_new(array, json_integer(status->members->ids[i]));
     return array;
 }
 
@@ -105,24 +81,15 @@ void status_json(const struct device *device, struct q_buf *out)
     const struct agent_config *config = &device->config.agent;
     struct agent_status status;
     json_t *root;
-    char *dump;
 
     agent_get_status(device->agent, &status);
     root = json_pack("{s:s, s:I, s:o, s:s, s:o, s:o, s:o, s:b, s:b, s:I, s:o, s:o, s:o, s:o}", "version",
                      PACKAGE_VERSION, "node_id", (json_int_t)config->node_id, "cluster",
                      text(config->cluster_name), "algorithm", wire_algorithm_name(config->algorithm),
-                     "configured_nodes", configured_nodes(config), "ring", ring(status.ring_id), "members",
-                     members(&status), "quorate", status.quorate, "synchronising", status.in_sync,
-                     "expected_votes", (json_int_t)core_expected_votes(device->core), "timing",
-                     timing(&config->timing), "vote", vote(device, &status), "arbiter",
+                     "configured_nodes", configured_nodes(config), "ring", q_json_ring(status.ring_id),
+                     "members", q_json_nodes(status.members), "quorate", status.quorate, "synchronising",
+                     status.in_sync, "expected_votes", (json_int_t)core_expected_votes(device->core),
+                     "timing", timing(&config->timing), "vote", vote(device, &status), "arbiter",
                      arbiter(device, &status), "heuristics", heuristics(device, &status));
-    dump = root != NULL ? json_dumps(root, JSON_INDENT(2)) : NULL;
-    json_decref(root);
-    if (dump == NULL) {
-        out->failed = true;
-        return;
-    }
-    q_buf_append(out, dump, strlen(dump));
-    q_buf_append(out, "\n", 1);
-    free(dump);
+    q_json_write(root, JSON_INDENT(2), out);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qnetd/status.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -44,68 +45,6 @@ const char *status_phase_text(int phase)
     return "unknown";
 }
 
-/* One certificate that deserves a warning; false if it does not. */
-static bool expiry_warning(const char *what, const struct tls_cert_facts *facts,
-                           char text[STATUS_WARNING_SIZE])
-{
-    char expiry[EXPIRY_TEXT_SIZE];
-    time_t now = time(NULL);
-
-    if (expiry_check(facts->not_before, facts->not_after, now) == EXPIRY_VALID)
-        return false;
-    expiry_text(facts->not_before, facts->not_after, now, expiry, sizeof(expiry));
-    snprintf(text, STATUS_WARNING_SIZE, "%s %s %s", what, facts->subject, expiry);
-    return true;
-}
-
-/* The condition number `number`: its text in `text`, false if it does not hold. */
-static bool looseness_warning(const struct settings *settings, unsigned number,
-                              char text[STATUS_WARNING_SIZE])
-{
-    const char *warning = NULL;
-
-    if (number == 0 && settings->logic.tls == WIRE_TLS_UNSUPPORTED)
-        warning = "TLS is off: clients are not authenticated";
-    if (number == 0 && settings->logic.tls == WIRE_TLS_SUPPORTED)
-        warning = "TLS is not required: plain-text clients are not authenticated";
-    if (number == 1 && settings->logic.tls != WIRE_TLS_UNSUPPORTED && !settings->logic.client_cert_required)
-        warning = "Client certificates are not required: clients are not authenticated";
-    if (number == 2 && !settings->logic.strict)
-        warning = "vote_lease=packaged: two halves can both be quorate for seconds";
-    if (warning == NULL)
-        return false;
-    snprintf(text, STATUS_WARNING_SIZE, "%s", warning);
-    return true;
-}
-
-static bool state_warning(const struct state_dir *state, char text[STATUS_WARNING_SIZE])
-{
-    if (state == NULL || state_dir_status(state) == STATE_DIR_WORKING)
-        return false;
-    snprintf(text, STATUS_WARNING_SIZE, "State directory %s %s: a restart will make clusters wait",
-             state->path == NULL ? "" : state->path,
-             state_dir_status(state) == STATE_DIR_OFF ? "cannot be used" : "cannot be written");
-    return true;
-}
-
-static bool identity_warning(const struct identity *identity, unsigned number, char text[STATUS_WARNING_SIZE])
-{
-    const struct tls_facts *facts;
-
-    if (identity == NULL || identity->credentials == NULL)
-        return false;
-    facts = tls_credentials_facts(identity->credentials);
-    if (number == 0 && identity->reload_error != NULL) {
-        snprintf(text, STATUS_WARNING_SIZE, "Reload failed: %s", identity->reload_error);
-        return true;
-    }
-    if (number == 1)
-        return expiry_warning("Certificate", &facts->own, text);
-    if (number >= 2 && number - 2 < facts->ca_count)
-        return expiry_warning("Certificate authority", &facts->ca[number - 2], text);
-    return false;
-}
-
 const char *status_refusals(const struct status_source *source, char text[STATUS_WARNING_SIZE])
 {
     const struct refusal *newest;
@@ -124,35 +63,66 @@ const char *status_refusals(const struct status_source *source, char text[STATUS
     return text;
 }
 
-const char *status_warning(const struct status_source *source, unsigned index, char text[STATUS_WARNING_SIZE])
+__attribute__((format(printf, 2, 3))) static void warn(struct status_warnings *warnings, const char *format,
+                                                       ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    if (warnings->count < STATUS_WARNINGS_MAX)
+        vsnprintf(warnings->texts[warnings->count++], STATUS_WARNING_SIZE, format, arguments);
+    va_end(arguments);
+}
+
+static void warn_of_expiry(struct status_warnings *warnings, const char *what,
+                           const struct tls_cert_facts *facts)
+{
+    char expiry[EXPIRY_TEXT_SIZE];
+    time_t now = time(NULL);
+
+    expiry_text(facts->not_before, facts->not_after, now, expiry, sizeof(expiry));
+    if (expiry_check(facts->not_before, facts->not_after, now) != EXPIRY_VALID)
+        warn(warnings, "%s %s %s", what, facts->subject, expiry);
+}
+
+void status_warnings(const struct status_source *source, struct status_warnings *warnings)
 {
     uint64_t quarantine_end_ms = arbiter_quarantine_end_ms(source->arbiter);
-    unsigned found = 0;
+    const struct arbiter_settings *logic = &source->settings->logic;
+    const struct state_dir *state = source->state;
+    const struct tls_facts *facts;
+    char text[STATUS_WARNING_SIZE];
 
-    for (unsigned number = 0; number < 3; number++) {
-        if (looseness_warning(source->settings, number, text) && found++ == index)
-            return text;
-    }
-    if (source->group != NULL && strstr(source->settings->etcd, "http://") != NULL && found++ == index)
-        return "etcd is used without TLS: anybody who can reach it can change the records of votes";
-    if (source->group == NULL && state_warning(source->state, text) && found++ == index)
-        return text;
-    if (status_refusals(source, text) != NULL && found++ == index)
-        return text;
+    warnings->count = 0;
+    if (logic->tls == WIRE_TLS_UNSUPPORTED)
+        warn(warnings, "TLS is off: clients are not authenticated");
+    if (logic->tls == WIRE_TLS_SUPPORTED)
+        warn(warnings, "TLS is not required: plain-text clients are not authenticated");
+    if (logic->tls != WIRE_TLS_UNSUPPORTED && !logic->client_cert_required)
+        warn(warnings, "Client certificates are not required: clients are not authenticated");
+    if (!logic->strict)
+        warn(warnings, "vote_lease=packaged: two halves can both be quorate for seconds");
+    if (source->group != NULL && strstr(source->settings->etcd, "http://") != NULL)
+        warn(warnings, "etcd is used without TLS: anybody who can reach it can change the records of votes");
+    if (source->group == NULL && state != NULL && state_dir_status(state) != STATE_DIR_WORKING)
+        warn(warnings, "State directory %s %s: a restart will make clusters wait",
+             state->path == NULL ? "" : state->path,
+             state_dir_status(state) == STATE_DIR_OFF ? "cannot be used" : "cannot be written");
+    if (status_refusals(source, text) != NULL)
+        warn(warnings, "%s", text);
     if (quarantine_end_ms > source->now_ms) {
-        char until[CLOCK_TEXT_SIZE];
-
-        clock_text(status_wall_ms(source, quarantine_end_ms), until);
-        snprintf(text, STATUS_WARNING_SIZE,
-                 "Votes granted by an earlier arbiter are not known: no exclusive votes are granted until %s "
-                 "at the latest",
-                 until);
-        if (found++ == index)
-            return text;
+        clock_text(status_wall_ms(source, quarantine_end_ms), text);
+        warn(warnings,
+             "Votes granted by an earlier arbiter are not known: no exclusive votes are granted until %s at "
+             "the latest",
+             text);
     }
-    for (unsigned number = 0; number < 16; number++) {
-        if (identity_warning(source->identity, number, text) && found++ == index)
-            return text;
-    }
-    return NULL;
+    if (source->identity == NULL || source->identity->credentials == NULL)
+        return;
+    if (source->identity->reload_error != NULL)
+        warn(warnings, "Reload failed: %s", source->identity->reload_error);
+    facts = tls_credentials_facts(source->identity->credentials);
+    warn_of_expiry(warnings, "Certificate", &facts->own);
+    for (size_t i = 0; i < facts->ca_count; i++)
+        warn_of_expiry(warnings, "Certificate authority", &facts->ca[i]);
 }

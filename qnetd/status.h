@@ -52,13 +52,14 @@ void status_overview_json(const struct status_source *source, uint64_t offset, u
 void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,
                            struct q_buf *out);
 
-/*
- * Warnings that apply now, one at a time by index, NULL after the last; `text` is room to build it in. Shown
- * in verbose status and in JSON.
- */
+/* The warnings that apply now, for verbose status and JSON. Any beyond STATUS_WARNINGS_MAX are left out. */
 #define STATUS_WARNING_SIZE 512
-const char *status_warning(const struct status_source *source, unsigned index,
-                           char text[STATUS_WARNING_SIZE]);
+#define STATUS_WARNINGS_MAX 24
+struct status_warnings {
+    unsigned count;
+    char texts[STATUS_WARNINGS_MAX][STATUS_WARNING_SIZE];
+};
+void status_warnings(const struct status_source *source, struct status_warnings *warnings);
 
 /*
  * The clients that were refused recently, in a sentence that says what to do; NULL: none. Also shown in the

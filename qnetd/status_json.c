@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "common/clock.h"
+#include "common/control/json.h"
 #include "common/printable.h"
 #include "common/tls/expiry.h"
 #include "common/wire/protocol_text.h"
@@ -18,18 +19,7 @@
 
 #define SCHEMA_VERSION 1
 
-/*
- * Without memory for a value, everything that should contain it becomes NULL, up to the root: json_pack does
- * so, and these two.
- */
-static void append(json_t **array, json_t *value)
-{
-    if (json_array_append_new(*array, value) != 0) {
-        json_decref(*array);
-        *array = NULL;
-    }
-}
-
+/* Adds the members. Without memory the object becomes NULL, as with json_pack. */
 static json_t *with(json_t *object, json_t *members)
 {
     if (json_object_update_new(object, members) == 0)
@@ -56,46 +46,16 @@ static json_t *text_or_null(const char *text)
     return text == NULL || text[0] == '\0' ? json_null() : text_value(text);
 }
 
-static json_t *time_value(int64_t wall_ms)
-{
-    char text[CLOCK_TEXT_SIZE];
-
-    clock_text(wall_ms, text);
-    return json_string(text);
-}
-
-static json_t *time_s_value(time_t wall_s)
-{
-    char text[CLOCK_TEXT_SIZE];
-
-    clock_text_s(wall_s, text);
-    return json_string(text);
-}
-
 /* A moment of the arbiter's clock; 0 and "never" become null. */
 static json_t *moment_value(const struct status_source *source, uint64_t at_ms)
 {
-    return at_ms == 0 || at_ms == ARBITER_NEVER ? json_null() : time_value(status_wall_ms(source, at_ms));
+    return at_ms == 0 || at_ms == ARBITER_NEVER ? json_null() : q_json_time(status_wall_ms(source, at_ms));
 }
 
 static json_t *new_root(const struct status_source *source)
 {
     return json_pack("{s:o, s:o, s:o}", "schema", number(SCHEMA_VERSION), "time",
-                     time_value(source->now_wall_ms), "started", time_value(source->started_wall_ms));
-}
-
-static void write_out(json_t *root, struct q_buf *out)
-{
-    char *text = root != NULL ? json_dumps(root, JSON_COMPACT | JSON_PRESERVE_ORDER) : NULL;
-
-    if (text != NULL) {
-        q_buf_append(out, text, strlen(text));
-        q_buf_append(out, "\n", 1);
-    } else {
-        out->failed = true;
-    }
-    free(text);
-    json_decref(root);
+                     q_json_time(source->now_wall_ms), "started", q_json_time(source->started_wall_ms));
 }
 
 /* ---- status -------------------------------------------------------------------------------------------- */
@@ -103,8 +63,8 @@ static void write_out(json_t *root, struct q_buf *out)
 static json_t *certificate_value(const struct tls_cert_facts *facts)
 {
     return json_pack("{s:o, s:o, s:o, s:o, s:o}", "subject", text_value(facts->subject), "issuer",
-                     text_value(facts->issuer), "not_before", time_s_value(facts->not_before), "not_after",
-                     time_s_value(facts->not_after), "days_left",
+                     text_value(facts->issuer), "not_before", q_json_time_s(facts->not_before), "not_after",
+                     q_json_time_s(facts->not_after), "days_left",
                      json_integer(expiry_days_left(facts->not_after, time(NULL))));
 }
 
@@ -123,7 +83,7 @@ static json_t *tls_value(const struct status_source *source)
         return with(object, json_pack("{s:o, s:o}", "certificate", json_null(), "authorities", authorities));
     facts = tls_credentials_facts(identity->credentials);
     for (size_t i = 0; i < facts->ca_count; i++)
-        append(&authorities, certificate_value(&facts->ca[i]));
+        q_json_append(&authorities, certificate_value(&facts->ca[i]));
     return with(object, json_pack("{s:o, s:o, s:o}", "source", text_value(facts->source), "certificate",
                                   certificate_value(&facts->own), "authorities", authorities));
 }
@@ -159,9 +119,10 @@ static json_t *group_value(const struct group_view *group)
     for (size_t i = 0; i < group->arbiter_count; i++) {
         const struct group_arbiter *one = &group->arbiters[i];
 
-        append(&arbiters, json_pack("{s:o, s:s, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, one->id),
-                                    "host", one->host, "clusters", number(one->clusters), "clients",
-                                    number(one->clients), "differs", text_or_null(one->differs)));
+        q_json_append(&arbiters,
+                      json_pack("{s:o, s:s, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, one->id),
+                                "host", one->host, "clusters", number(one->clusters), "clients",
+                                number(one->clients), "differs", text_or_null(one->differs)));
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, group->id),
                      "etcd_member", text_value(group->member), "pulse_ms", number(group->pulse_ms),
@@ -174,10 +135,11 @@ void status_json(const struct status_source *source, struct q_buf *out)
     const struct settings *settings = source->settings;
     json_t *root, *warnings = json_array();
     char text[STATUS_WARNING_SIZE];
-    const char *warning;
+    struct status_warnings found;
 
-    for (unsigned i = 0; (warning = status_warning(source, i, text)) != NULL; i++)
-        append(&warnings, text_value(warning));
+    status_warnings(source, &found);
+    for (unsigned i = 0; i < found.count; i++)
+        q_json_append(&warnings, text_value(found.texts[i]));
     root =
         with(new_root(source),
              json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "version", PACKAGE_VERSION, "address",
@@ -195,28 +157,10 @@ void status_json(const struct status_source *source, struct q_buf *out)
                              "newest_decision",
                              number(source->decisions == NULL ? 0 : source->decisions->newest_seq), "refused",
                              text_or_null(status_refusals(source, text)), "warnings", warnings));
-    write_out(root, out);
+    q_json_write(root, JSON_COMPACT, out);
 }
 
 /* ---- list ---------------------------------------------------------------------------------------------- */
-
-static json_t *nodes_value(const struct node_set *nodes)
-{
-    json_t *array = json_array();
-
-    for (uint32_t i = 0; i < nodes->count; i++)
-        append(&array, number(nodes->ids[i]));
-    return array;
-}
-
-static json_t *ring_value(struct wire_ring_id ring)
-{
-    char text[40];
-
-    snprintf(text, sizeof(text), "%" PRIx32 ".%" PRIx64, ring.node_id, ring.seq);
-    return json_pack("{s:o, s:o, s:s}", "node_id", number(ring.node_id), "seq", number(ring.seq), "text",
-                     text);
-}
 
 /* Names as in the log: "ACK", "pass"; nothing yet is null. */
 static json_t *vote_value(enum wire_vote vote)
@@ -231,8 +175,9 @@ static json_t *config_value(const struct member *member)
     for (uint32_t i = 0; i < member->reported.config_node_count; i++) {
         const struct wire_node_info *info = &member->reported.config_nodes[i];
 
-        append(&nodes, json_pack("{s:o, s:o}", "node_id", number(info->node_id), "data_center_id",
-                                 info->data_center_id == 0 ? json_null() : number(info->data_center_id)));
+        q_json_append(&nodes,
+                      json_pack("{s:o, s:o}", "node_id", number(info->node_id), "data_center_id",
+                                info->data_center_id == 0 ? json_null() : number(info->data_center_id)));
     }
     return json_pack("{s:o, s:o}", "version",
                      member->reported.has_config_version ? number(member->reported.config_version)
@@ -269,8 +214,8 @@ static json_t *with_connection(json_t *object, const struct status_source *sourc
         object,
         json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "configuration",
                   member->reported.has_config ? config_value(member) : json_null(), "membership",
-                  member->reported.has_membership ? nodes_value(&member->reported.membership) : json_null(),
-                  "ring", ring_value(member->reported.ring), "heuristics", heuristics_value(member),
+                  member->reported.has_membership ? q_json_nodes(&member->reported.membership) : json_null(),
+                  "ring", q_json_ring(member->reported.ring), "heuristics", heuristics_value(member),
                   "quorate",
                   member->reported.has_quorum ? json_boolean(member->reported.quorate) : json_null(),
                   "last_message_vote", vote_value(member->vote.latest), "last_verdict",
@@ -319,12 +264,13 @@ static json_t *partitions_value(const struct cluster *cluster)
         reporting = json_array();
         for (const struct member *later = member; later != NULL; later = later->next) {
             if (is_in_partition_of(cluster, member, later))
-                append(&reporting, number(later->node_id));
+                q_json_append(&reporting, number(later->node_id));
         }
         wins = cluster->winner.count > 0 && node_set_equal(&cluster->winner, &member->reported.membership);
-        append(&array,
-               json_pack("{s:o, s:o, s:o, s:b}", "nodes", nodes_value(&member->reported.membership), "ring",
-                         ring_value(member->reported.ring), "reporting", reporting, "winner", wins));
+        q_json_append(&array,
+                      json_pack("{s:o, s:o, s:o, s:b}", "nodes", q_json_nodes(&member->reported.membership),
+                                "ring", q_json_ring(member->reported.ring), "reporting", reporting, "winner",
+                                wins));
     }
     return array;
 }
@@ -369,7 +315,7 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
 
     cluster_identity_text(&cluster->identity, identity);
     for (const struct member *member = cluster->members; member != NULL; member = member->next)
-        append(&nodes, member_value(source, cluster, member));
+        q_json_append(&nodes, member_value(source, cluster, member));
     object = json_pack("{s:o, s:o, s:s, s:o, s:o}", "name", name_value(cluster->name), "identity",
                        text_or_null(identity), "algorithm", wire_algorithm_name(cluster->algorithm),
                        "tie_breaker", tie_breaker_value(cluster->tie_breaker), "connected_nodes",
@@ -383,8 +329,8 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
                        quarantine_value(source, arbiter_cautious_until_ms(source->arbiter, cluster)),
                        "reason", text_or_null(cluster->verdict.reason), "decided",
                        moment_value(source, cluster->decided_ms)));
-    return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", nodes_value(&cluster->winner),
-                                  "last_granted", nodes_value(&cluster->granted.nodes), "partitions",
+    return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", q_json_nodes(&cluster->winner),
+                                  "last_granted", q_json_nodes(&cluster->granted.nodes), "partitions",
                                   partitions_value(cluster), "nodes", nodes));
 }
 
@@ -400,12 +346,12 @@ static void write_page(const struct status_source *source, uint64_t offset, uint
     for (; cluster != NULL && index < offset; index++)
         cluster = arbiter_next_cluster(cluster);
     for (; cluster != NULL && index - offset < limit; index++) {
-        append(&clusters, value(source, cluster));
+        q_json_append(&clusters, value(source, cluster));
         cluster = arbiter_next_cluster(cluster);
     }
-    write_out(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next",
-                                               cluster == NULL ? json_null() : number(index))),
-              out);
+    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next",
+                                                  cluster == NULL ? json_null() : number(index))),
+                 JSON_COMPACT, out);
 }
 
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
@@ -421,9 +367,9 @@ void status_list_json(const struct status_source *source, struct wire_bytes clus
     clusters = json_array();
     cluster = arbiter_find_cluster(source->arbiter, cluster_name);
     if (cluster != NULL)
-        append(&clusters, cluster_value(source, cluster));
-    write_out(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next", json_null())),
-              out);
+        q_json_append(&clusters, cluster_value(source, cluster));
+    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next", json_null())),
+                 JSON_COMPACT, out);
 }
 
 static json_t *overview_value(const struct status_source *source, const struct cluster *cluster)
@@ -466,13 +412,13 @@ void status_decisions_json(const struct status_source *source, uint64_t since, s
 
     for (; decision != NULL; decision = decisions_after(source->decisions, decision->seq)) {
         if (is_wanted(decision, cluster_name))
-            append(&array,
-                   json_pack("{s:o, s:o, s:o, s:o, s:o}", "seq", number(decision->seq), "time",
-                             time_value(decision->wall_ms), "cluster", name_value(decision->cluster_name),
-                             "node_id", decision->node_id == 0 ? json_null() : number(decision->node_id),
-                             "text", text_value(decision->text)));
+            q_json_append(&array, json_pack("{s:o, s:o, s:o, s:o, s:o}", "seq", number(decision->seq), "time",
+                                            q_json_time(decision->wall_ms), "cluster",
+                                            name_value(decision->cluster_name), "node_id",
+                                            decision->node_id == 0 ? json_null() : number(decision->node_id),
+                                            "text", text_value(decision->text)));
     }
-    write_out(with(new_root(source), json_pack("{s:o, s:o}", "newest", number(source->decisions->newest_seq),
-                                               "decisions", array)),
-              out);
+    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "newest",
+                                                  number(source->decisions->newest_seq), "decisions", array)),
+                 JSON_COMPACT, out);
 }

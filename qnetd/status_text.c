@@ -52,8 +52,8 @@ static void put_group(const struct group_view *group, struct q_buf *out)
 
 static void put_own_lines(const struct status_source *source, struct q_buf *out)
 {
-    char text[STATUS_WARNING_SIZE], time_text[CLOCK_TEXT_SIZE];
-    const char *warning;
+    char time_text[CLOCK_TEXT_SIZE];
+    struct status_warnings found;
 
     clock_text(source->started_wall_ms, time_text);
     text_append(out, "Running since:\t\t\t%s\n", time_text);
@@ -65,8 +65,9 @@ static void put_own_lines(const struct status_source *source, struct q_buf *out)
             put_certificate(out, "Certificate authority:\t", &facts->ca[i]);
     }
     put_group(source->group, out);
-    for (unsigned i = 0; (warning = status_warning(source, i, text)) != NULL; i++)
-        text_append(out, "Warning:\t\t\t%s\n", warning);
+    status_warnings(source, &found);
+    for (unsigned i = 0; i < found.count; i++)
+        text_append(out, "Warning:\t\t\t%s\n", found.texts[i]);
 }
 
 void status_text(const struct status_source *source, bool verbose, struct q_buf *out)

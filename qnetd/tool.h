@@ -12,6 +12,7 @@
 #include <jansson.h>
 
 #include "common/buf.h"
+#include "common/control/json.h"
 #include "common/control/tool.h"
 
 #define TOOL_PROGRAM "corosync-qnetd-tool"
@@ -37,8 +38,5 @@ enum tool_exit tool_run_watch(const struct control_tool *options);
 
 /* One line per decision above *since to stdout (JSON lines if asked for); moves *since on. */
 void tool_print_decisions(const struct control_tool *options, json_t *answer, json_int_t *since);
-
-/* String member of an object, "" if there is none. */
-const char *tool_string(const json_t *object, const char *key);
 
 #endif

@@ -10,13 +10,6 @@
 
 #define PAGE_SIZE 200 /* clusters per answer */
 
-const char *tool_string(const json_t *object, const char *key)
-{
-    const char *text = json_string_value(json_object_get(object, key));
-
-    return text == NULL ? "" : text;
-}
-
 static json_t *parse(const struct control_answer *answer, size_t *budget, bool quiet, enum tool_exit *status)
 {
     json_t *value = control_json(answer, budget);
@@ -101,11 +94,7 @@ json_t *tool_ask_list(const struct control_tool *options, bool quiet, enum tool_
 
 static enum tool_exit print_value(json_t *value, enum tool_exit status)
 {
-    if (value == NULL)
-        return status;
-    json_dumpf(value, stdout, JSON_INDENT(2) | JSON_PRESERVE_ORDER);
-    putchar('\n');
-    json_decref(value);
+    (void)q_json_print(value, JSON_INDENT(2));
     return status;
 }
 
@@ -128,14 +117,13 @@ void tool_print_decisions(const struct control_tool *options, json_t *answer, js
         json_t *node = json_object_get(decision, "node_id");
 
         if (options->json) {
-            json_dumpf(decision, stdout, JSON_COMPACT | JSON_PRESERVE_ORDER);
-            putchar('\n');
+            (void)q_json_print(json_incref(decision), JSON_COMPACT);
             continue;
         }
-        printf("%s cluster \"%s\"", tool_string(decision, "time"), tool_string(decision, "cluster"));
+        printf("%s cluster \"%s\"", q_json_string(decision, "time"), q_json_string(decision, "cluster"));
         if (json_is_integer(node))
             printf(" node %" JSON_INTEGER_FORMAT, json_integer_value(node));
-        printf(": %s\n", tool_string(decision, "text"));
+        printf(": %s\n", q_json_string(decision, "text"));
     }
     *since = json_integer_value(json_object_get(answer, "newest"));
     fflush(stdout);

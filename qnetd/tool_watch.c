@@ -26,9 +26,9 @@ static void put_node(struct q_buf *out, json_t *node)
     size_t index;
 
     text_append(out, "    node %" JSON_INTEGER_FORMAT, json_integer_value(json_object_get(node, "node_id")));
-    text_append(out, "  %-4s", tool_string(node, "effective_vote"));
+    text_append(out, "  %-4s", q_json_string(node, "effective_vote"));
     if (!json_is_true(json_object_get(node, "connected"))) {
-        text_append(out, "  gone, its vote may last until %s\n", tool_string(node, "ghost_until"));
+        text_append(out, "  gone, its vote may last until %s\n", q_json_string(node, "ghost_until"));
         return;
     }
     text_append(out, "  sees ");
@@ -38,10 +38,10 @@ static void put_node(struct q_buf *out, json_t *node)
     {
         text_append(out, "%s%" JSON_INTEGER_FORMAT, index == 0 ? "" : ",", json_integer_value(id));
     }
-    text_append(out, "  ring %s", tool_string(json_object_get(node, "ring"), "text"));
-    if (strcmp(tool_string(json_object_get(node, "heuristics"), "latest"), "undefined") != 0)
-        text_append(out, "  heuristics %s", tool_string(json_object_get(node, "heuristics"), "latest"));
-    text_append(out, "  %s%s\n", tool_string(node, "address"),
+    text_append(out, "  ring %s", q_json_string(json_object_get(node, "ring"), "text"));
+    if (strcmp(q_json_string(json_object_get(node, "heuristics"), "latest"), "undefined") != 0)
+        text_append(out, "  heuristics %s", q_json_string(json_object_get(node, "heuristics"), "latest"));
+    text_append(out, "  %s%s\n", q_json_string(node, "address"),
                 json_is_true(json_object_get(node, "tls")) ? "" : " (plain text)");
 }
 
@@ -50,12 +50,12 @@ static void put_cluster(struct q_buf *out, json_t *cluster)
     json_t *node;
     size_t index;
 
-    text_append(out, "Cluster \"%s\" (%s, %s)", tool_string(cluster, "name"),
-                tool_string(cluster, "algorithm"), tool_string(cluster, "phase"));
-    if (tool_string(cluster, "waiting_for")[0] != '\0')
-        text_append(out, " waiting: %s", tool_string(cluster, "waiting_for"));
-    else if (tool_string(cluster, "reason")[0] != '\0')
-        text_append(out, " %s", tool_string(cluster, "reason"));
+    text_append(out, "Cluster \"%s\" (%s, %s)", q_json_string(cluster, "name"),
+                q_json_string(cluster, "algorithm"), q_json_string(cluster, "phase"));
+    if (q_json_string(cluster, "waiting_for")[0] != '\0')
+        text_append(out, " waiting: %s", q_json_string(cluster, "waiting_for"));
+    else if (q_json_string(cluster, "reason")[0] != '\0')
+        text_append(out, " %s", q_json_string(cluster, "reason"));
     text_append(out, "\n");
     json_array_foreach(json_object_get(cluster, "nodes"), index, node)
     {
@@ -69,9 +69,9 @@ static void put_status(struct q_buf *out, json_t *status)
     size_t index;
 
     text_append(out, "--- %s  clients %" JSON_INTEGER_FORMAT "  clusters %" JSON_INTEGER_FORMAT "  TLS %s\n",
-                tool_string(status, "time"), json_integer_value(json_object_get(status, "clients")),
+                q_json_string(status, "time"), json_integer_value(json_object_get(status, "clients")),
                 json_integer_value(json_object_get(status, "clusters")),
-                tool_string(json_object_get(status, "tls"), "mode"));
+                q_json_string(json_object_get(status, "tls"), "mode"));
     json_array_foreach(json_object_get(status, "warnings"), index, warning)
     {
         text_append(out, "Warning: %s\n", json_string_value(warning));
@@ -122,10 +122,10 @@ static void refresh(const struct control_tool *options, struct status_watch *wat
     struct q_buf block;
 
     /* After a restart the numbers start again. */
-    if (strcmp(watch->started, tool_string(status, "started")) != 0) {
+    if (strcmp(watch->started, q_json_string(status, "started")) != 0) {
         if (watch->started[0] != '\0')
             watch->since = 0;
-        snprintf(watch->started, sizeof(watch->started), "%s", tool_string(status, "started"));
+        snprintf(watch->started, sizeof(watch->started), "%s", q_json_string(status, "started"));
     }
     snprintf(words, sizeof(words), "decisions since %" JSON_INTEGER_FORMAT " json", watch->since);
     decisions = tool_ask_json(options, words, true, &ignored);

@@ -10,6 +10,7 @@
 
 #include <jansson.h>
 
+#include "common/control/json.h"
 #include "common/options.h"
 #include "common/text.h"
 #include "qnetd/what_if.h"
@@ -384,7 +385,6 @@ static int print_json(const struct what_if_cluster *cluster, const struct what_i
 {
     json_t *cases = json_array();
     json_t *root;
-    int status;
 
     for (uint32_t i = 0; i < table->count; i++)
         json_array_append_new(cases, json_case(cluster, &table->cases[i]));
@@ -392,10 +392,7 @@ static int print_json(const struct what_if_cluster *cluster, const struct what_i
         json_pack("{s:s, s:o, s:i, s:i, s:i, s:o}", "algorithm", wire_algorithm_name(cluster->algorithm),
                   "nodes", json_nodes(cluster, UINT32_MAX), "device_votes", (int)cluster->device_votes,
                   "expected_votes", (int)table->expected_votes, "quorum", (int)table->quorum, "cases", cases);
-    status = json_dumpf(root, stdout, JSON_INDENT(2));
-    json_decref(root);
-    putchar('\n');
-    return status == 0 ? 0 : 2;
+    return q_json_print(root, JSON_INDENT(2)) ? 0 : 2;
 }
 
 int what_if_main(int argc, char **argv)

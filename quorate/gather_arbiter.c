@@ -45,16 +45,9 @@ static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
 
 /* ---- ours ---- */
 
-static const char *text(const json_t *object, const char *key)
-{
-    const char *value = json_string_value(json_object_get(object, key));
-
-    return value == NULL ? "" : value;
-}
-
 static void take_text(const json_t *object, const char *key, char *shown, size_t size)
 {
-    snprintf(shown, size, "%s", text(object, key));
+    snprintf(shown, size, "%s", q_json_string(object, key));
     printable_disarm(shown, strlen(shown), false); /* it may end within a character */
 }
 
@@ -127,9 +120,10 @@ static json_t *event_of(const json_t *decision)
 
     if (json_is_integer(node))
         snprintf(who, sizeof(who), ", node %" JSON_INTEGER_FORMAT, json_integer_value(node));
-    return json_pack("{s:s, s:s, s:s, s:o}", "time", text(decision, "time"), "name", "decision", "node",
-                     text(decision, "cluster"), "text",
-                     json_sprintf("%s%s: %s", text(decision, "cluster"), who, text(decision, "text")));
+    return json_pack(
+        "{s:s, s:s, s:s, s:o}", "time", q_json_string(decision, "time"), "name", "decision", "node",
+        q_json_string(decision, "cluster"), "text",
+        json_sprintf("%s%s: %s", q_json_string(decision, "cluster"), who, q_json_string(decision, "text")));
 }
 
 json_t *gather_decisions(const struct facts *facts)

@@ -6,7 +6,6 @@
 
 #include <jansson.h>
 
-#include "common/clock.h"
 #include "common/printable.h"
 #include "quorate/logic/screen.h"
 
@@ -110,42 +109,24 @@ static json_t *all_findings(const struct findings *findings)
 
 json_t *json_from_event(const struct event *event, int64_t time_s)
 {
-    char time[CLOCK_TEXT_SIZE];
-
-    clock_text_s((time_t)time_s, time);
-    return json_pack("{s:s, s:s, s:o, s:o}", "time", time, "name", event->name, "node", text(event->node),
-                     "text", text(event->text));
+    return json_pack("{s:o, s:s, s:o, s:o}", "time", q_json_time_s((time_t)time_s), "name", event->name,
+                     "node", text(event->node), "text", text(event->text));
 }
 
 json_t *json_from(const struct facts *facts, const struct findings *findings)
 {
-    char now[CLOCK_TEXT_SIZE], summary[1024], outlook[1024];
+    char summary[1024], outlook[1024];
 
-    clock_text_s((time_t)facts->now, now);
     screen_summary(facts, summary, sizeof(summary));
     screen_outlook(facts, outlook, sizeof(outlook));
-    return json_pack("{s:i, s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1, "time", now, "summary",
-                     text(summary), "cluster", cluster(&facts->core), "arbiter", arbiter(&facts->device),
-                     "outlook", text(outlook), "served_clusters", served_clusters(&facts->arbiter),
-                     "findings", all_findings(findings));
-}
-
-void json_append(json_t *json, size_t flags, struct q_buf *out)
-{
-    char *dump = json != NULL ? json_dumps(json, flags) : NULL;
-
-    json_decref(json);
-    if (dump == NULL) {
-        out->failed = true;
-        return;
-    }
-    q_buf_append(out, dump, strlen(dump));
-    q_buf_append(out, "\n", 1);
-    free(dump);
+    return json_pack("{s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1, "time",
+                     q_json_time_s((time_t)facts->now), "summary", text(summary), "cluster",
+                     cluster(&facts->core), "arbiter", arbiter(&facts->device), "outlook", text(outlook),
+                     "served_clusters", served_clusters(&facts->arbiter), "findings", all_findings(findings));
 }
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)
 {
     (void)colour;
-    json_append(json_from(facts, findings), JSON_INDENT(2), out);
+    q_json_write(json_from(facts, findings), JSON_INDENT(2), out);
 }

@@ -8,18 +8,13 @@
 #include <jansson.h>
 
 #include "common/buf.h"
+#include "common/control/json.h"
 #include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"
 
 /* The object itself; the caller owns it. NULL: no memory. */
 json_t *json_from(const struct facts *facts, const struct findings *findings);
 json_t *json_from_event(const struct event *event, int64_t time_s);
-
-/*
- * Appends it as text, with a line end; takes the reference. NULL, or no memory: the buffer is marked as
- * failed.
- */
-void json_append(json_t *json, size_t flags, struct q_buf *out);
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
 

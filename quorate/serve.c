@@ -68,7 +68,7 @@ static void put_json(struct collector *collector, const struct findings *finding
     json_t *json = json_from(collector->facts, findings);
 
     json_object_set_new(json, "events", json_copy(collector->history));
-    json_append(json_incref(json), JSON_COMPACT, out);
+    q_json_write(json_incref(json), JSON_COMPACT, out);
     json_object_del(json, "time");
     if (!json_equal(json, collector->json))
         collector->version = (uint64_t)clock_wall_ms();

@@ -30,7 +30,7 @@ static void put(struct watch *watch, json_t *event)
     char clock[16];
 
     if (watch->json) {
-        json_append(event, JSON_COMPACT, &watch->out);
+        q_json_write(event, JSON_COMPACT, &watch->out);
         return;
     }
     if (time != NULL && text != NULL) {

@@ -11,6 +11,7 @@
 
 #include "certs/tools/tool.h"
 #include "certs/x509/identity.h"
+#include "common/control/json.h"
 #include "common/printable.h"
 #include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
@@ -48,13 +49,10 @@ void check_find(struct check *check, enum check_level level, const char *what, c
 
 int check_end(struct check *check)
 {
-    if (check->array != NULL) {
-        json_dumpf(check->array, stdout, JSON_INDENT(2));
-        putchar('\n');
-        json_decref(check->array);
-        check->array = NULL;
-    }
-    return check->problems == 0 && fflush(stdout) == 0 ? TOOL_OK : TOOL_FAILED;
+    if (check->array != NULL)
+        (void)q_json_print(check->array, JSON_INDENT(2));
+    check->array = NULL;
+    return check->problems == 0 && fflush(stdout) == 0 && !ferror(stdout) ? TOOL_OK : TOOL_FAILED;
 }
 
 void check_missing(struct check *check, const char *reason, const struct check_other *other)

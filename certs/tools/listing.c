@@ -13,6 +13,7 @@
 
 #include "certs/store/revoked.h"
 #include "certs/x509/identity.h"
+#include "common/control/json.h"
 #include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 
@@ -199,11 +200,8 @@ void listing_add_invitation(struct listing *listing, const struct invitation *in
 
 bool listing_end(struct listing *listing)
 {
-    if (listing->array != NULL) {
-        json_dumpf(listing->array, stdout, JSON_INDENT(2));
-        putchar('\n');
-        json_decref(listing->array);
-        listing->array = NULL;
-    }
+    if (listing->array != NULL)
+        (void)q_json_print(listing->array, JSON_INDENT(2));
+    listing->array = NULL;
     return fflush(stdout) == 0 && !ferror(stdout);
 }

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/control/json.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/clock.h"
 #include "common/printable.h"
 
 #define ANSWER_COST 262144 /* so that empty pages come to an end too */
@@ -79,4 +82,77 @@ json_t *control_json(const struct control_answer *answer, size_t *budget)
         return value;
     json_decref(value);
     return NULL;
+}
+
+const char *q_json_string(const json_t *object, const char *key)
+{
+    const char *text = json_string_value(json_object_get(object, key));
+
+    return text == NULL ? "" : text;
+}
+
+/* ---- writing ---- */
+
+void q_json_append(json_t **array, json_t *value)
+{
+    if (json_array_append_new(*array, value) != 0) {
+        json_decref(*array);
+        *array = NULL;
+    }
+}
+
+json_t *q_json_time(int64_t wall_ms)
+{
+    char text[CLOCK_TEXT_SIZE];
+
+    clock_text(wall_ms, text);
+    return json_string(text);
+}
+
+json_t *q_json_time_s(time_t wall_s)
+{
+    char text[CLOCK_TEXT_SIZE];
+
+    clock_text_s(wall_s, text);
+    return json_string(text);
+}
+
+json_t *q_json_nodes(const struct node_set *nodes)
+{
+    json_t *array = json_array();
+
+    for (uint32_t i = 0; i < nodes->count; i++)
+        q_json_append(&array, json_integer(nodes->ids[i]));
+    return array;
+}
+
+json_t *q_json_ring(struct wire_ring_id ring)
+{
+    char text[40];
+
+    snprintf(text, sizeof(text), "%" PRIx32 ".%" PRIx64, ring.node_id, ring.seq);
+    return json_pack("{s:o, s:o, s:s}", "node_id", json_integer(ring.node_id), "seq",
+                     json_integer((json_int_t)ring.seq), "text", text);
+}
+
+void q_json_write(json_t *json, size_t flags, struct q_buf *out)
+{
+    char *dump = json != NULL ? json_dumps(json, flags) : NULL;
+
+    json_decref(json);
+    if (dump == NULL) {
+        out->failed = true;
+        return;
+    }
+    q_buf_append(out, dump, strlen(dump));
+    q_buf_append(out, "\n", 1);
+    free(dump);
+}
+
+bool q_json_print(json_t *json, size_t flags)
+{
+    bool written = json != NULL && json_dumpf(json, stdout, flags) == 0 && putchar('\n') != EOF;
+
+    json_decref(json);
+    return fflush(stdout) == 0 && written;
 }

@@ -1,19 +1,37 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Decodes an answer in JSON for a tool, which may run as root and does not trust the daemon. */
+/* JSON between daemons, tools and scripts (docs/json.md). Objects are built with Jansson's json_pack. */
 #ifndef QUORATE_COMMON_CONTROL_JSON_H
 #define QUORATE_COMMON_CONTROL_JSON_H
 
 #include <jansson.h>
+#include <time.h>
 
 #include "common/control/client.h"
+#include "common/node_set.h"
+#include "common/wire/wire.h"
 
 /* Bytes of memory for all pages of one list, by a generous estimate: enough for some 50,000 nodes. */
 #define CONTROL_JSON_BUDGET ((size_t)512 << 20)
 
 /*
+ * Decodes an answer for a tool, which may run as root and does not trust the daemon.
  * The body's object or array, with '?' in place of control characters; NULL: it is not JSON, or too large.
  * Its estimated size in memory is taken from *budget, which is 0 afterwards if it did not suffice.
  */
 json_t *control_json(const struct control_answer *answer, size_t *budget);
+
+/* A string member of an object; "" if there is none. */
+const char *q_json_string(const json_t *object, const char *key);
+
+/* Without memory a value is NULL. As with json_pack, so is then everything that should contain it. */
+void q_json_append(json_t **array, json_t *value);
+json_t *q_json_time(int64_t wall_ms);
+json_t *q_json_time_s(time_t wall_s);
+json_t *q_json_nodes(const struct node_set *nodes);
+json_t *q_json_ring(struct wire_ring_id ring);
+
+/* Both write the value and a newline, and release it. NULL counts as a failure: out->failed, or false. */
+void q_json_write(json_t *json, size_t flags, struct q_buf *out);
+bool q_json_print(json_t *json, size_t flags); /* to stdout, flushed */
 
 #endif

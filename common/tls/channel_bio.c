@@ -66,7 +66,7 @@ static int on_read(BIO *bio, char *buf, size_t size, size_t *count)
  */
 static bool only_stops_writing(const struct tls_channel *ch, int reason)
 {
-    return tls_channel_state(ch) == TLS_CHANNEL_SECURE && (reason == EPIPE || reason == ECONNRESET);
+    return ch->state == TLS_CHANNEL_SECURE && (reason == EPIPE || reason == ECONNRESET);
 }
 
 static int on_write(BIO *bio, const char *buf, size_t size, size_t *count)

@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "common/control/json.h"
 #include "common/qb_listener.h"
 
 cs_error_t core_tool_reach(const char *service)
@@ -58,13 +59,10 @@ int core_tool_fail(cs_error_t error, const char *format_, ...)
 
 int core_tool_print_json(json_t *root, size_t flags)
 {
-    bool printed =
-        root != NULL && json_dumpf(root, stdout, flags | JSON_PRESERVE_ORDER) == 0 && putchar('\n') != EOF;
-
-    json_decref(root);
-    if (!printed)
-        fprintf(stderr, "Cannot print the answer\n");
-    return printed ? CORE_TOOL_OK : CORE_TOOL_FAILED;
+    if (q_json_print(root, flags))
+        return CORE_TOOL_OK;
+    fprintf(stderr, "Cannot print the answer\n");
+    return CORE_TOOL_FAILED;
 }
 
 void core_tool_print_bytes(const void *bytes, size_t size)
