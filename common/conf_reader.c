@@ -11,7 +11,7 @@ void conf_reader_init(struct conf_reader *reader, const void *text, size_t size)
     *reader = (struct conf_reader){.next = text, .end = (const char *)text + size, .pending = NOTHING};
 }
 
-/* An error, and what is taken to stand there. */
+/* An error, and what the line is assumed to mean. */
 static enum conf_event fail(struct conf_reader *reader, enum conf_event pending, const char *error,
                             const char *advice)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Going into the background honestly: the process that was started returns only when its child has started up
+ * Going into the background: the process that was started returns only when its child has started up
  * completely, or, if that fails, with the child's exit status. Called by main, once.
  */
 #ifndef QUORATE_COMMON_DAEMONIZE_H

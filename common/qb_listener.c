@@ -65,7 +65,7 @@ static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_f
             (long)peer.pid, service);
     return q_fail(
         why, Q_ERR_BUSY,
-        "process %ld of uid %ld, which is not root's, has taken corosync's place (socket @%s): end it",
+        "process %ld of uid %ld, which is not root, has taken corosync's place (socket @%s): end it",
         (long)peer.pid, (long)peer.uid, service);
 }
 

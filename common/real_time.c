@@ -26,7 +26,7 @@ static int move_to_root_group(void)
     for (size_t i = 0; i < sizeof(root_groups) / sizeof(root_groups[0]); i++) {
         int fd = open(root_groups[i], O_WRONLY | O_CLOEXEC);
 
-        error = fd >= 0 && write(fd, "0", 1) == 1 ? 0 : errno; /* 0: who writes */
+        error = fd >= 0 && write(fd, "0", 1) == 1 ? 0 : errno; /* 0: this process */
         if (fd >= 0)
             close(fd);
         if (error == 0) {

@@ -13,7 +13,7 @@
 
 #define DECISIONS_KEPT 1024
 
-/* Of a longer cluster name, which no certificate can carry, only the beginning is kept. */
+/* Longer cluster names, which no certificate can carry, are truncated. */
 #define DECISION_NAME_MAX 256
 
 struct decision {

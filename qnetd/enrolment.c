@@ -58,7 +58,7 @@ static int spawn(const struct settings *settings, int channel)
 {
     char buffer[CERTS_PATH_SIZE];
     const struct certs_place place = identity_place(settings, buffer);
-    /* that standard error leads to the journal: else each line would be there twice */
+    /* tells it that stderr is the journal; otherwise each line would appear twice */
     char journal[64];
     const char *stream = getenv("JOURNAL_STREAM"), *argv[8];
     char *const environment[] = {stream == NULL ? NULL : journal, NULL};

@@ -88,7 +88,7 @@ struct server {
 /* Begins to listen. Q_ERR_IO, Q_ERR_NO_MEMORY: why says what failed. server_fini is needed in any case. */
 enum q_err server_init(struct server *server, struct q_failure *why);
 
-/* Closes all connections without a word: clients keep their state. */
+/* Closes all connections without sending anything: clients keep their state. */
 void server_fini(struct server *server);
 
 /* Hands one event (from outside: RESTORE, RESTORED) to the arbiter, at the present time, and acts on what

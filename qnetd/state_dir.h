@@ -43,10 +43,11 @@ struct state_dir {
     int marker_fd; /* -1: no marker, so no later start will trust the records */
     char boot_id[40];
     struct pid_lock_trace lock;
-    bool records_grants;       /* every ACK has been recorded before it leaves */
-    bool known_marker;         /* at the start: readable and of this boot */
-    uint64_t unknown_since_ms; /* CLOCK_MONOTONIC: earlier grants of before may not be known; 0: all are */
-    uint64_t unknown_ms_max;   /* after this long they have all ended */
+    bool records_grants; /* every ACK has been recorded before it leaves */
+    bool known_marker;   /* at the start: readable and of this boot */
+    uint64_t
+        unknown_since_ms;    /* CLOCK_MONOTONIC: grants from before this time may not be known; 0: all are */
+    uint64_t unknown_ms_max; /* after this long they have all ended */
     char (*failed_names)[STATE_DIR_NAME_SIZE]; /* records that could not be written */
     size_t failed_count;
     bool failed_list_lost;    /* no memory for the list */
@@ -56,7 +57,7 @@ struct state_dir {
 typedef void (*state_dir_record_fn)(void *context, const struct grant_record *record);
 
 /*
- * Takes over the directory (created 0700 if missing), logs what keeps it from being used, and judges its
+ * Takes over the directory (created 0700 if missing), logs what keeps it from being used, and checks its
  * contents: unknown_since_ms and start_reason. `unknown_ms_max`: the longest that any vote can last.
  * `records_grants`: the arbiter will ask for a record before each grant; if not (vote_lease=packaged), the
  * records go out of date and no later start may trust them.

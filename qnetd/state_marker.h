@@ -31,7 +31,7 @@ size_t state_marker_encode(const struct state_marker *marker, char text[STATE_MA
 bool state_marker_decode(const char *text, size_t size, struct state_marker *marker);
 
 /*
- * Why records beside this marker are not the whole truth, in words for the log; NULL: they are.
+ * Why records beside this marker are incomplete, for the log; NULL: they are complete.
  * `longest_lease_ms` is the longest that a record names.
  */
 const char *state_marker_doubt(const struct state_marker *marker, const char *boot_id, uint64_t now_boot_ms,

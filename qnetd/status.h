@@ -46,7 +46,7 @@ void status_json(const struct status_source *source, struct q_buf *out);
  * begins. */
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
                       uint64_t limit, struct q_buf *out);
-/* The same with little about each cluster: for those who look at thousands of them. */
+/* The same with only a summary of each cluster, for arbiters that serve thousands. */
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out);
 void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,

@@ -24,7 +24,7 @@ static const char help[] = USAGE
     "  -l, --list              clusters and their nodes\n"
     "  -H, --shutdown          shut the arbiter down\n"
     "      --decisions         recent decisions, and why\n"
-    "      --history           what the nodes reported lately, as a trace for whoever looks for a fault\n"
+    "      --history           what the nodes reported recently, as a trace for debugging\n"
     "      --watch[=SECONDS]   refresh the screen and print decisions as they are made (default: 1)\n"
     "      --what-if           which half survives: prints a table for a change request\n"
     "\n"

@@ -17,7 +17,7 @@
 
 #define TOOL_PROGRAM "corosync-qnetd-tool"
 
-/* Beside those that the device's tool has, too. */
+/* In addition to the operations shared with the device's tool. */
 enum { TOOL_LIST = 'l', TOOL_DECISIONS = TOOL_OPERATION_END, TOOL_HISTORY, TOOL_WHAT_IF };
 
 /*

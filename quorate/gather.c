@@ -90,7 +90,7 @@ static bool is_worth_a_probe(const struct facts *facts)
 
 #define GATHERERS_MAX 3
 
-/* Processes at work; each keeps the other end of the pipe open until it ends. */
+/* Running processes; each keeps the other end of the pipe open until it ends. */
 struct crew {
     pid_t children[GATHERERS_MAX];
     size_t count;
@@ -118,7 +118,7 @@ static bool start(struct crew *crew, gatherer *const gatherers[], size_t count, 
     return crew->count == count;
 }
 
-/* Who has not ended by then is killed, and what it had to tell is not known. */
+/* Kills the processes that have not finished by then; their facts stay unknown. */
 static void finish(struct crew *crew, uint64_t end_ms)
 {
     (void)certs_wait(crew->all_ended, POLLIN, end_ms);
@@ -227,7 +227,7 @@ static void listen_again(struct facts *facts)
 const struct facts *gather(uint64_t patience_ms, enum gather_depth depth)
 {
     static gatherer *const gatherers[] = {gather_device, gather_files, gather_certificate};
-    /* Reading it takes longer than all else. */
+    /* Reading it takes longer than everything else. */
     static struct certificate_facts certificate, arbiter_certificate;
     static int64_t certificate_read;
 

@@ -12,18 +12,18 @@
 
 enum gather_depth {
     GATHER_NODE,    /* not the clusters of the arbiter on this host */
-    GATHER_HOST,    /* all that daemons and files tell */
+    GATHER_HOST,    /* everything from daemons and files */
     GATHER_THOROUGH /* also try to reach the arbiter if the device does not: up to PROBE_MS more */
 };
 
 /*
- * NULL, with errno: no memory, or no processes. Give it back with gather_free. May be called again and
- * again: what is expensive is then asked once a minute.
+ * NULL, with errno: no memory, or no processes. Free it with gather_free. On repeated calls, expensive
+ * sources are read only once a minute.
  */
 const struct facts *gather(uint64_t patience_ms, enum gather_depth depth);
 void gather_free(const struct facts *facts); /* NULL is allowed */
 
-/* One source each; they fill in what is theirs, and the state last. */
+/* One source each; they fill in their own facts, the state last. */
 void gather_core(struct facts *facts);
 void gather_files(struct facts *facts);
 void gather_certificate(struct facts *facts);

@@ -13,11 +13,11 @@
 #include "common/qb_listener.h"
 #include "quorate/gather.h"
 
-#define CMAP_TEXT_SIZE 4096 /* longer values are not ours to show */
+#define CMAP_TEXT_SIZE 4096 /* longer values are not shown */
 
 /* ---- values of cmap ---- */
 
-/* One question for each, since a busy machine takes its time for every answer. */
+/* One request per value, because requests are slow on a busy machine. */
 union value {
     uint8_t u8;
     uint16_t u16;
@@ -139,7 +139,7 @@ static void read_nodes(cmap_handle_t cmap, struct core_facts *core)
     }
 }
 
-/* What this node takes for its own address. */
+/* The address that this node uses as its own. */
 static void read_own_address(cmap_handle_t cmap, struct core_facts *core)
 {
     char key[CMAP_KEYNAME_MAXLEN + 1], addresses[FACTS_TEXT_SIZE], *at;

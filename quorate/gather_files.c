@@ -35,7 +35,9 @@ static void gather_configuration(struct config_file_facts *file)
     file->known = true;
 }
 
-/* The first line that contains these words and is no comment, from behind them on; false: there is none. */
+/*
+ * The first line that contains these words and is not a comment, starting after them; false: there is none.
+ */
 static bool find_line(const char *path, const char *words, char rest[LINE_SIZE])
 {
     FILE *file = fopen(path, "re");

@@ -62,7 +62,7 @@ void gather_interfaces(const char *addresses, struct core_facts *core)
     }
 }
 
-/* The own address for datagrams to that one; nothing is sent. */
+/* The local address for datagrams to that destination; nothing is sent. */
 static bool own_address_towards(const struct addrinfo *to, char address[NI_MAXHOST])
 {
     int fd = socket(to->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);

@@ -37,7 +37,7 @@ static int run_once(const char *path, const struct event *event)
     return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : 127;
 }
 
-/* Until whoever reports events has ended, and everything in the queue is done. */
+/* Runs until the collector has exited and the queue is empty. */
 _Noreturn static void work(const char *name)
 {
     char path[PATH_MAX];
@@ -57,7 +57,7 @@ _Noreturn static void work(const char *name)
     _exit(0);
 }
 
-/* ---- whoever reports events ---- */
+/* ---- the collector ---- */
 
 static struct hook *start(struct hooks *hooks, const char *name)
 {
@@ -104,7 +104,7 @@ static void hand_over(struct hooks *hooks, const char *name, const struct event 
     }
 }
 
-/* As for run-parts(8), what an editor or a package manager leaves behind is no hook. */
+/* As for run-parts(8), what an editor or a package manager leaves behind is not a hook. */
 static int is_hook(const struct dirent *entry)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-";

@@ -3,7 +3,7 @@
  * The administrator's hooks: programs in HOOKS_FOLDER, each of which is run once for every event, in the
  * events' order, with the event's name, the node's name and a sentence as arguments. Each has a process
  * of its own that runs it, with a time limit, so a hook that hangs holds up neither the others nor
- * whoever reports events. Nothing blocks.
+ * the collector. Nothing blocks.
  */
 #ifndef QUORATE_QUORATE_HOOKS_H
 #define QUORATE_QUORATE_HOOKS_H
@@ -21,7 +21,7 @@ struct hooks {
     unsigned count;
 };
 
-/* Hooks are found anew each time. Messages go to standard error. SIGPIPE must be ignored. */
+/* Scans the folder on every call. Messages go to standard error. SIGPIPE must be ignored. */
 void hooks_run(struct hooks *hooks, const struct event *event);
 
 #endif

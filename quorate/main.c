@@ -18,7 +18,7 @@
 #include "quorate/watch.h"
 
 #define PROGRAM "quorate"
-#define PATIENCE_MS 2000 /* before somebody is told, or woken up, that a daemon hangs */
+#define PATIENCE_MS 2000 /* until a daemon is reported as hung */
 #define EXIT_NOT_DONE 3  /* 0 to 2 are enum severity */
 
 static const char help[] =
@@ -29,18 +29,18 @@ static const char help[] =
     "Shows whether this node's cluster is quorate, and why, and what happens if one part fails. It "
     "changes nothing.\n"
     "\n"
-    "  doctor                  everything that is wrong, the worst first, and what to do\n"
+    "  doctor                  all problems, worst first, and what to do\n"
     "  metrics                 the same for Prometheus\n"
-    "  watch                   the first screen, kept current, and each change; Ctrl-C ends it\n"
+    "  watch                   live status and events, until Ctrl-C\n"
     "  serve                   the same as a live page, metrics and JSON over HTTP\n"
-    "  report                  write an archive for whoever helps you, without keys and passwords\n"
+    "  report                  write a support archive, without keys or passwords\n"
     "\n"
     "      --format=text|json  json: for programs, see quorate(8)\n"
     "      --timeout=SECONDS   how long to wait for a daemon's answer (default: 2)\n"
     "      --listen=ADDRESS:PORT\n"
     "                          where serve listens (default: " SERVE_LISTEN ")\n"
-    "      --public            serve: others than this host may read it, too\n"
-    "      --user=NAME         serve: as whom its HTTP process runs (default: " SERVE_USER ")\n"
+    "      --public            serve: allow access from other hosts\n"
+    "      --user=NAME         serve: the user of its HTTP process (default: " SERVE_USER ")\n"
     "  -h, --help              this text\n"
     "      --version           the version\n"
     "\n"

@@ -29,7 +29,7 @@
 #define HTTP_PROGRAM Q_LIBEXECDIR "/quorate-http"
 #define INTERVAL_MS 500
 #define CLUSTERS_PER_MS 5     /* so that thousands of them do not keep an arbiter busy */
-#define PIPE_PATIENCE_MS 5000 /* who reads nothing for so long hangs */
+#define PIPE_PATIENCE_MS 5000 /* an HTTP process that reads nothing for this long is hung */
 #define HISTORY_MAX 200       /* events */
 
 struct collector {
@@ -158,7 +158,7 @@ static int start_http(const struct serve_options *options, pid_t *http)
     return errno != 0 || fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
 }
 
-/* What became of it; it has said itself why it did not start. */
+/* Reports a crash or hang; the process prints its own start-up errors. */
 static int end_http(pid_t http)
 {
     int status;

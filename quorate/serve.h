@@ -14,8 +14,8 @@
 
 struct serve_options {
     const char *listen; /* ADDRESS:PORT, an IPv6 address in brackets */
-    const char *user;   /* as whom the HTTP process runs */
-    bool is_public;     /* others than this host may read, too */
+    const char *user;   /* the user of the HTTP process */
+    bool is_public;     /* other hosts may connect */
 };
 
 /* Until the HTTP process ends; returns the exit status. `patience_ms`: how long a daemon has to answer. */

@@ -43,37 +43,36 @@ struct node_certutil {
 
 static void usage(const char *program)
 {
-    printf(
-        "Usage: %s [-i|-m|-M|-r|-Q] [-c certificate] [-n cluster_name] [-S ssh] [-C scp] [--pem]\n"
-        "\n"
-        "  -i -c FILE          begin: trust the arbiter whose qnetd-cacert.crt is in FILE\n"
-        "  -r -n NAME          make a key, and a request for a certificate of the cluster NAME\n"
-        "  -M -c FILE          take the certificate in FILE, signed by the arbiter, and pack it for the "
-        "other nodes\n"
-        "  -m -c FILE          take what another node has packed with -M\n"
-        "  -Q -n NAME QNETD NODE...  all of that on all hosts, as root by ssh and scp\n"
-        "     -S COMMAND, -C COMMAND  instead of ssh and scp, options included\n"
-        "  --join CODE --host ARBITER  get all that from the arbiter, with a code that "
-        "corosync-qnetd-certutil --invite made there\n"
-        "     --port PORT         default 5403\n"
-        "     -n NAME             the cluster; default: of corosync.conf, or as the code says\n"
-        "     --node NAME         what the node calls itself; default: its host name\n"
-        "     --replace           also if the node has another arbiter's or cluster's certificates\n"
-        "     (a CODE of - is read from standard input)\n"
-        "  --renew --host ARBITER  get a new certificate and key in place of the present ones\n"
-        "  --check             look for what is wrong, on the whole way to the arbiter, and say what to do\n"
-        "     --host ARBITER, --port PORT, -n NAME  default: of corosync.conf\n"
-        "  --list              the certificates there are, and until when they are valid\n"
-        "     --format=json       for programs\n"
-        "  --import -n NAME --cert FILE --key FILE --ca FILE  use a certificate from someone else's "
-        "authority\n"
-        "  --convert pem|nss   have the certificates in the other form too\n"
-        "  --pem               with PEM files in " CERTS_NODE_PEM " instead of the database\n"
-        "  -h, --help          this text\n"
-        "      --version       the version\n"
-        "\n"
-        "The database is " CERTS_NODE_NSS ". See corosync-qdevice-net-certutil(8).\n",
-        program);
+    printf("Usage: %s [-i|-m|-M|-r|-Q] [-c certificate] [-n cluster_name] [-S ssh] [-C scp] [--pem]\n"
+           "\n"
+           "  -i -c FILE          begin: trust the arbiter whose qnetd-cacert.crt is in FILE\n"
+           "  -r -n NAME          make a key, and a request for a certificate of the cluster NAME\n"
+           "  -M -c FILE          take the certificate in FILE, signed by the arbiter, and pack it for the "
+           "other nodes\n"
+           "  -m -c FILE          take what another node has packed with -M\n"
+           "  -Q -n NAME QNETD NODE...  all of that on all hosts, as root by ssh and scp\n"
+           "     -S COMMAND, -C COMMAND  instead of ssh and scp, options included\n"
+           "  --join CODE --host ARBITER  get all that from the arbiter, with a code that "
+           "corosync-qnetd-certutil --invite made there\n"
+           "     --port PORT         default 5403\n"
+           "     -n NAME             the cluster; default: from corosync.conf, or as the code says\n"
+           "     --node NAME         the node's name; default: its host name\n"
+           "     --replace           even if the node has another arbiter's or cluster's certificates\n"
+           "     (a CODE of - is read from standard input)\n"
+           "  --renew --host ARBITER  get a new certificate and key in place of the present ones\n"
+           "  --check             diagnose problems, including the connection to the arbiter\n"
+           "     --host ARBITER, --port PORT, -n NAME  default: from corosync.conf\n"
+           "  --list              list the certificates and their expiry dates\n"
+           "     --format=json       for programs\n"
+           "  --import -n NAME --cert FILE --key FILE --ca FILE  use a certificate from someone else's "
+           "authority\n"
+           "  --convert pem|nss   copy the certificates to the other format\n"
+           "  --pem               with PEM files in " CERTS_NODE_PEM " instead of the database\n"
+           "  -h, --help          this text\n"
+           "      --version       the version\n"
+           "\n"
+           "The database is " CERTS_NODE_NSS ". See corosync-qdevice-net-certutil(8).\n",
+           program);
 }
 
 /* --- -i -------------------------------------------------------------------------------------------- */
@@ -333,7 +332,7 @@ static int run_checks(const struct node_certutil *call)
     return check_end(&check);
 }
 
-/* Behind the options the hosts, the arbiter first. */
+/* The hosts follow the options, the arbiter first. */
 static int quick_start(const struct node_certutil *call, int argc, char **argv)
 {
     const char *const first[] = {

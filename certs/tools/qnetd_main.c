@@ -57,28 +57,28 @@ static void usage(const char *program)
            "     --server-name NAME  a host name or address of the arbiter, for other TLS clients; may be "
            "repeated\n"
            "  -s -c FILE -n NAME  sign the request in FILE for the cluster NAME\n"
-           "     --days N            valid for so many days (with -i too)\n"
+           "     --days N            valid for N days (with -i too)\n"
            "  --invite CLUSTER    make a code with which a node joins the cluster, see "
            "corosync-qdevice-net-certutil --join\n"
            "     --node NAME         for this node; may be repeated, each gets a code of its own\n"
            "     --expires TIME      90s, 30m, 2h, 7d; default 1h\n"
-           "     --another           another cluster of a name that there is already\n"
-           "     --identity ID       of several of that name this one (see --list); the first digits are "
-           "enough, but for one that this arbiter has lost\n"
+           "     --another           a new cluster whose name is already in use\n"
+           "     --identity ID       which cluster of that name (see --list); the first digits are enough "
+           "unless this arbiter has lost it\n"
            "  --revoke CLUSTER    no longer accept the cluster's certificates, and withdraw its codes\n"
            "     --node NAME         only those of this node\n"
-           "     --identity ID       of several clusters of that name this one; or none, or all\n"
-           "  --renew             a new certificate and key of the arbiter itself\n"
+           "     --identity ID       which cluster of that name; or none, or all\n"
+           "  --renew             replace the arbiter's own certificate and key\n"
            "     --server-name NAME, --days N  as with -i; default: the names that it has\n"
-           "  --roll-over begin   another authority beside the present one; then have each node --renew\n"
-           "  --roll-over finish  the former one is no longer accepted\n"
+           "  --roll-over begin   add a new authority beside the current one; then have each node --renew\n"
+           "  --roll-over finish  stop accepting the old authority\n"
            "     --force             even if that locks nodes out\n"
-           "  --check             look for what is wrong, and say what to do\n"
+           "  --check             diagnose problems and suggest fixes\n"
            "     --port PORT         of the daemon; default 5403\n"
-           "  --list              the certificates there are, and until when they are valid\n"
+           "  --list              list the certificates and their expiry dates\n"
            "     --format=json       for programs\n"
            "  --import --cert FILE --key FILE --ca FILE  use a certificate from someone else's authority\n"
-           "  --convert pem|nss   have the certificates in the other form too\n"
+           "  --convert pem|nss   copy the certificates to the other format\n"
            "  --pem               with PEM files in " CERTS_ARBITER_PEM " instead of the database\n"
            "  -G                  accepted for compatibility: nothing is ever group writable\n"
            "  -h, --help          this text\n"
@@ -270,7 +270,8 @@ static int invite(const struct qnetd_certutil *call)
         return TOOL_ARGUMENT;
     if (call->another && call->identity != NULL)
         return tool_fail_text(
-            TOOL_ARGUMENT, "--another makes a cluster, --identity names one that there is: say one of them.");
+            TOOL_ARGUMENT,
+            "--another creates a cluster and --identity selects an existing one: use only one of them.");
     return invite_nodes(&params, &why) == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }
 
@@ -380,7 +381,7 @@ static int revoke_all(const struct qnetd_certutil *call)
     if (!tool_check_name(call->name))
         return TOOL_ARGUMENT;
     if (call->node_count > 1)
-        return tool_fail_text(TOOL_ARGUMENT, "One node at a time can be revoked.");
+        return tool_fail_text(TOOL_ARGUMENT, "Only one node can be revoked at a time.");
     if (revoke_certificates(&params, &count, &why) != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
     if (params.node != NULL)

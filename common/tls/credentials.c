@@ -118,7 +118,7 @@ static enum q_err check_validity(const struct tls_facts *facts, time_t now, stru
 
     if (state == EXPIRY_EXPIRED || state == EXPIRY_NOT_YET_VALID) {
         expiry_text(own->not_before, own->not_after, now, when, sizeof(when));
-        return q_fail(why, Q_ERR_EXPIRED, "The own certificate %s (%s) %s. Peers refuse it: %s.",
+        return q_fail(why, Q_ERR_EXPIRED, "This host's certificate %s (%s) %s. Peers refuse it: %s.",
                       own->subject, facts->source, when,
                       state == EXPIRY_EXPIRED ? "renew the certificate and reload"
                                               : "check the clock of this machine, or wait");

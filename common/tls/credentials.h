@@ -24,7 +24,7 @@ enum tls_source_kind { TLS_SOURCE_NSS, TLS_SOURCE_PEM };
 
 struct tls_source_nss {
     const char *dir;           /* database directory, cert9.db/key4.db or the older cert8.db/key3.db */
-    const char *nickname;      /* of the own certificate, for instance "QNetd Cert" */
+    const char *nickname;      /* of the local certificate, for instance "QNetd Cert" */
     const char *password_file; /* NULL: the database has an empty password */
 };
 
@@ -41,7 +41,7 @@ struct tls_credentials_source {
         struct tls_source_nss nss;
         struct tls_source_pem pem;
     };
-    /* Take an own certificate that is expired or not yet valid (start of a daemon; not for a reload). */
+    /* Accept a local certificate that is expired or not yet valid (start of a daemon; not for a reload). */
     bool allow_expired;
     /* Server: ask for a client certificate and refuse clients that have none or an untrusted one. */
     bool client_cert_required;
@@ -75,7 +75,7 @@ struct tls_credentials;
  * tls_credentials_unref). On failure *out is NULL and why holds one or more full
  * sentences: what is wrong (file, nickname, reason) and what to do.
  *
- * Q_ERR_EXPIRED: the own certificate is outside its validity period; *out is set nevertheless if
+ * Q_ERR_EXPIRED: the local certificate is outside its validity period; *out is set nevertheless if
  * src->allow_expired, and why then is the warning to log.
  * Q_ERR_NOT_FOUND: file, database, nickname or key is missing. Q_ERR_ACCESS: not permitted to read, or
  * wrong password. Q_ERR_INVALID: content unusable (key does not match, not PEM, no trusted authority).

@@ -25,7 +25,7 @@ struct tls_material {
     X509 *cert;
     EVP_PKEY *key;
     STACK_OF(X509) * chain;   /* intermediate authorities to send along, own issuer first */
-    STACK_OF(X509) * trusted; /* authorities to believe */
+    STACK_OF(X509) * trusted; /* trusted authorities */
     char *source;             /* see struct tls_facts */
     char *warning;            /* or NULL */
 };
@@ -39,7 +39,7 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
 /* Put into m->chain the issuers of m->cert found among candidates, up to and without the root. */
 enum q_err tls_material_chain_from(struct tls_material *m, const STACK_OF(X509) * candidates);
 
-/* Warn if others than owner and group may read or write the file, called kind in the text. Appends to
+/* Warn if anyone but owner and group may read or write the file, called kind in the text. Appends to
  * m->warning; without memory the warning is dropped. */
 void tls_material_warn_if_exposed(struct tls_material *m, const char *kind, const char *path);
 

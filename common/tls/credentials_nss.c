@@ -61,7 +61,7 @@ static enum q_err check_files(struct nss_load *l, const char **prefix)
             if (access(path, R_OK) != 0)
                 return q_fail(l->why, errno == EACCES ? Q_ERR_ACCESS : Q_ERR_NOT_FOUND,
                               "The certificate database file %s cannot be read: %s. Give the user or its "
-                              "group read permission, or make the database anew.",
+                              "group read permission, or recreate the database.",
                               path, strerror(errno));
         }
         *prefix = prefixes[kind];
@@ -106,8 +106,8 @@ static enum q_err find_own(struct nss_load *l)
                       "together with its key (PKCS #12).",
                       l->src->nickname, l->src->dir);
     return q_fail(l->why, Q_ERR_NOT_FOUND,
-                  "There is no certificate \"%s\" in the database %s: list what there is with \"certutil "
-                  "-L -d %s\", then correct the setting or import the certificate.",
+                  "There is no certificate \"%s\" in the database %s: list its contents with \"certutil -L "
+                  "-d %s\", then correct the setting or import the certificate.",
                   l->src->nickname, l->src->dir, l->src->dir);
 }
 
@@ -174,7 +174,7 @@ static enum q_err copy_key(struct nss_load *l, EVP_PKEY **key)
 
     if (err == Q_ERR_ACCESS)
         return q_fail(l->why, err,
-                      "The private key of \"%s\" cannot be taken out of the database %s: %s. Use PEM files.",
+                      "The private key of \"%s\" cannot be exported from the database %s: %s. Use PEM files.",
                       l->src->nickname, l->src->dir, nss_reason());
     if (err != Q_OK)
         return q_fail(l->why, err, "The private key of \"%s\" in the database %s cannot be used: %s.",
@@ -262,7 +262,7 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
     err = copy_out(&l, role, m);
     let_go(&l);
     if (NSS_ShutdownContext(nss) != SECSuccess && err == Q_OK)
-        err = q_fail(why, Q_ERR_IO, "NSS did not let go of the certificate database %s: %s.", src->dir,
+        err = q_fail(why, Q_ERR_IO, "NSS did not close the certificate database %s: %s.", src->dir,
                      nss_reason());
     if (err == Q_OK)
         warn_about_files(&l, m);

@@ -76,8 +76,8 @@ static enum q_err read_certificates(const char *path, const char *kind, STACK_OF
     BIO_free(bio);
     if (!no_more_blocks())
         return q_fail(why, Q_ERR_INVALID,
-                      "The %s file %s is damaged (certificate %d: %s): put a good copy there.", kind, path,
-                      sk_X509_num(list) + 1, tls_openssl_reason());
+                      "The %s file %s is damaged (certificate %d: %s): replace it with a valid copy.", kind,
+                      path, sk_X509_num(list) + 1, tls_openssl_reason());
     if (sk_X509_num(list) == 0)
         return q_fail(why, Q_ERR_INVALID,
                       "The %s file %s holds no certificate in PEM form. If it is in DER form, convert it "
@@ -115,8 +115,8 @@ static enum q_err read_key(const char *path, EVP_PKEY **key, struct q_failure *w
                       path);
     return q_fail(
         why, Q_ERR_INVALID,
-        "The private key file %s holds no usable private key in PEM form (%s): put a good copy there.", path,
-        tls_openssl_reason());
+        "The private key file %s holds no usable private key in PEM form (%s): replace it with a valid copy.",
+        path, tls_openssl_reason());
 }
 
 enum q_err tls_material_from_pem(const struct tls_source_pem *src, struct tls_material *m,
@@ -140,7 +140,7 @@ enum q_err tls_material_from_pem(const struct tls_source_pem *src, struct tls_ma
         return err;
     if (X509_check_private_key(m->cert, m->key) != 1)
         return q_fail(why, Q_ERR_INVALID,
-                      "The private key file %s does not belong to the first certificate of %s: the own "
+                      "The private key file %s does not belong to the first certificate of %s: this host's "
                       "certificate must come first, and both must be from the same request.",
                       src->key_file, src->cert_file);
     tls_material_warn_if_exposed(m, "private key file", src->key_file);

@@ -102,7 +102,7 @@ static void random_password(unsigned char *text, size_t random_size)
     unsigned char random[TRANSPORT_PASSWORD_RANDOM_SIZE];
 
     if (PK11_GenerateRandom(random, (int)random_size) != SECSuccess)
-        abort(); /* a generator of randomness that fails leaves nothing to go on with */
+        abort(); /* there is no way to continue without random numbers */
     for (size_t i = 0; i < random_size; i++)
         snprintf((char *)text + 2 * i, 3, "%02x", random[i]);
     OPENSSL_cleanse(random, sizeof(random));

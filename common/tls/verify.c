@@ -32,8 +32,10 @@ static void explain(X509_STORE_CTX *store_ctx, X509 *cert, const char *reason)
                 reason);
 }
 
-/* OpenSSL's words, behind plainer ones where it has several for the same: certificates were made anew, or
- * their authority dropped. */
+/*
+ * OpenSSL's text, after a plainer one for the errors that mean that certificates were recreated or their
+ * authority was dropped.
+ */
 static const char *reason_of(int code)
 {
     switch (code) {
@@ -42,7 +44,7 @@ static const char *reason_of(int code)
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-        return "it is not of an authority that is trusted here: ";
+        return "it was not issued by a trusted authority: ";
     default:
         return "";
     }

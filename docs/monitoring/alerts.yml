@@ -15,7 +15,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "corosync does not run on {{ $labels.instance }}, or does not answer"
+          summary: "corosync is not running on {{ $labels.instance }}, or does not answer"
       # Of a node that has left, all links are down: that is another matter.
       - alert: ClusterLinkDown
         expr: quorate_link_up == 0 and on (job, instance, node_id) ha_cluster_corosync_member_votes
@@ -27,7 +27,7 @@ groups:
         expr: increase(quorate_link_down_total[1h]) > 3
         labels: {severity: warning}
         annotations:
-          summary: "Link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.node }} goes down again and again"
+          summary: "Link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.node }} keeps going down"
       - alert: ArbiterNotReached
         expr: quorate_device_connected == 0 or quorate_device_up == 0
         for: 2m
@@ -44,7 +44,7 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "corosync-qnetd does not run on {{ $labels.instance }}, or does not answer: its clusters have no third vote"
+          summary: "corosync-qnetd is not running on {{ $labels.instance }}, or does not answer: its clusters have no third vote"
       - alert: ClustersWithoutArbitersVote
         expr: quorate_arbiter_clusters{state="without_vote"} > 0
         for: 2m

@@ -265,7 +265,7 @@ static void read_identity(struct device_reading *r)
                   "corosync-cfgtool -R and start corosync-qdevice again; if the cluster is not to have a "
                   "device, stop corosync-qdevice");
     else if (strcmp(model, "net") != 0)
-        refuse(r, "quorum.device.model is \"%.64s\": allowed is net", model);
+        refuse(r, "quorum.device.model is \"%.64s\": it must be net", model);
     if (!keys_number(r->keys, "runtime.votequorum.this_node_id", KEY_U32, &number) || number == 0)
         refuse(r, "runtime.votequorum.this_node_id is not set: is quorum.provider corosync_votequorum?");
     r->config->agent.node_id = (uint32_t)number;

@@ -221,7 +221,7 @@ const struct cluster *arbiter_next_cluster(const struct cluster *cluster);
 const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct wire_bytes name);
 
 /*
- * Who speaks on this connection, and *cluster, unless that is NULL; NULL: INIT has not been accepted on
+ * The member on this connection, and *cluster, unless that is NULL; NULL: INIT has not been accepted on
  * it.
  */
 const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn,

@@ -110,9 +110,9 @@ static void fill_member(struct arbiter *a, struct session *session, struct membe
 
 /*
  * Two clusters of one name, told apart by the identities in their certificates, are not served at the same
- * time: a name is bound to the first identity that joins, for as long as anybody of it is connected or may
+ * time: a name is bound to the first identity that joins, for as long as any of its nodes is connected or may
  * hold a vote. Their nodes are never counted together, and no verdict of one is made from reports of the
- * other. Who has no identity takes part in either, as ever.
+ * other. A client without an identity can join either.
  */
 static bool is_taken(const struct session *session, const struct cluster *cluster)
 {
@@ -199,9 +199,9 @@ static struct session *find_guest(const struct arbiter *a, const struct cluster 
 }
 
 /*
- * Those who came before anybody was at home, and may be another cluster, have to go. What they were granted
- * is waited for as after any departure: they may as well be nodes of this one, whose certificates were made
- * with a slip of the pen.
+ * Disconnects the clients that joined before the name had an owner: they may be another cluster. Their grants
+ * are waited for as after any departure, since they may also be nodes of this cluster with a typo in their
+ * certificates.
  */
 static void displace_guests(struct arbiter *a, const struct session *session)
 {
@@ -255,7 +255,7 @@ static struct session **held_bucket(struct arbiter *a, const uint8_t *name, size
     return &a->held_sessions[hash % HELD_BUCKETS];
 }
 
-/* Whose is the cluster? Its first node waits for the answer. */
+/* Which arbiter serves the cluster? Its first node waits for the answer. */
 static enum wire_error hold(struct arbiter *a, struct session *session, const struct wire_message *message)
 {
     struct session **place = held_bucket(a, session->name, session->name_size);

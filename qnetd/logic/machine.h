@@ -44,7 +44,7 @@ struct session {
     uint64_t connected_ms;
     struct cluster *cluster; /* READY */
     struct member *member;
-    struct held_init *held; /* its INIT, until it is known whose the cluster is; owned */
+    struct held_init *held; /* its INIT, until it is known which arbiter serves it; owned */
     struct session *next_held;
     struct deadline deadline;
     struct session *older; /* uninitialised sessions in order of arrival */
@@ -127,7 +127,10 @@ void session_end(struct arbiter *a, struct session *session, enum arbiter_discon
 /* ---- init.c: the INIT message ---- */
 
 void init_on_message(struct arbiter *a, struct session *session, const struct wire_message *message);
-/* It is known now whose this cluster is: the nodes that have waited for that join it, or are sent away. */
+/*
+ * It is now known which arbiter serves this cluster: the nodes that have waited for that join it, or are sent
+ * away.
+ */
 void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours);
 /* The session ends: its INIT, if one is held, is discarded. */
 void init_discard_held(struct arbiter *a, struct session *session);
@@ -211,7 +214,7 @@ uint64_t delivery_confirmation_deadline_ms(const struct member *member);
 bool delivery_is_winner(const struct cluster *cluster, const struct member *member);
 /* Whether this member is among the winners and has not been told ACK yet. */
 bool delivery_is_due(const struct cluster *cluster, const struct member *member);
-/* The time has not passed yet in which there may be unknown grants from before the start. */
+/* Unknown grants from before the start may not have expired yet. */
 bool delivery_is_early(const struct arbiter *a, const struct cluster *cluster);
 /* Whether there may be unknown grants from before the start: in this cluster, or held by this member. */
 bool delivery_is_cautious(const struct arbiter *a, const struct cluster *cluster);

@@ -26,8 +26,8 @@
 
 struct options {
     const char *listen; /* ADDRESS:PORT, an IPv6 address in brackets */
-    const char *user;   /* as whom it runs */
-    bool is_public;     /* others than this host may read, too */
+    const char *user;   /* the user to run as */
+    bool is_public;     /* other hosts may connect */
 };
 
 /* ---- start ---- */
@@ -47,7 +47,7 @@ static bool is_loopback(const struct sockaddr *address)
                                           : ntohl(four->sin_addr.s_addr) >> 24 == 127;
 }
 
-/* A listening socket; -1: it has said why there is none. */
+/* A listening socket; -1: the error has been printed. */
 static int open_listener(const struct options *options)
 {
     static const struct addrinfo numeric = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_PASSIVE,
@@ -67,8 +67,8 @@ static int open_listener(const struct options *options)
         return fail(what, "this is not an IP address and a port, such as 127.0.0.1:5480 or [::1]:5480");
     if (!options->is_public && !is_loopback(found->ai_addr)) {
         freeaddrinfo(found);
-        return fail(what, "everybody who reaches this address could read the state of the cluster; if they "
-                          "may, add --public");
+        return fail(what, "anyone who can reach this address could read the state of the cluster; to allow "
+                          "that, add --public");
     }
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
@@ -152,7 +152,7 @@ int main(int argc, char **argv)
         struct pollfd wait[] = {{.fd = STDIN_FILENO, .events = POLLIN},
                                 {.fd = http_server_fd(server), .events = POLLIN}};
 
-        /* Who connects before there is an answer waits. */
+        /* Clients wait until the first snapshot arrives. */
         while (has_news && wait[0].revents == 0)
             (void)poll(wait, 2, http_server_turn(server));
     }

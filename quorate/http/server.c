@@ -15,7 +15,7 @@
 #include "quorate/logic/site.h"
 #include "quorate/http/page.h"
 
-#define CLIENTS_MAX 400      /* one more, and who has been idle for longest must go */
+#define CLIENTS_MAX 400      /* beyond this, the longest idle client is dropped */
 #define CLIENT_LIFE_MS 20000 /* after its latest request; also the time to read the answer */
 #define CLIENT_MEMORY 8192   /* bytes; a longer request is refused */
 #define NEWS_LIFE_MS 30000

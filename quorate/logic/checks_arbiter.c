@@ -17,16 +17,16 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
         SAY(f->what, "Only root may ask the arbiter, so nothing is known about its clusters.");
         SAY(f->remedy, "Run this command with sudo.");
     } else if (arbiter->state == SOURCE_SILENT) {
-        SAY(f->what, "The arbiter on this host, corosync-qnetd, does not answer: it hangs, or this machine "
+        SAY(f->what, "The arbiter on this host, corosync-qnetd, does not answer: it is hung, or this machine "
                      "is overloaded.");
         SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->patience_ms);
         SAY(f->remedy,
             "Look at the load of this machine with top. If it is low, run systemctl restart corosync-qnetd.");
     } else {
-        SAY(f->what, "This host has an arbiter's certificates, but corosync-qnetd does not run: its clusters "
-                     "have no third vote.");
+        SAY(f->what, "This host has an arbiter's certificates, but corosync-qnetd is not running: its "
+                     "clusters have no third vote.");
         SAY(f->remedy, "Run systemctl enable --now corosync-qnetd. If it does not stay up, journalctl -u "
-                       "corosync-qnetd -n 30 tells why.");
+                       "corosync-qnetd -n 30 shows why.");
     }
     return true;
 }
@@ -55,8 +55,8 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
 {
     if (!name_clusters(&facts->arbiter, CLUSTER_WITHOUT_VOTE, f))
         return false;
-    SAY(f->what, "There are clusters of which no node has this arbiter's vote.");
-    SAY(f->remedy, "corosync-qnetd-tool --decisions tells why. Then run quorate doctor on a node of each.");
+    SAY(f->what, "In some clusters, no node has this arbiter's vote.");
+    SAY(f->remedy, "corosync-qnetd-tool --decisions shows why. Then run quorate doctor on a node of each.");
     return true;
 }
 
@@ -64,11 +64,9 @@ bool check_clusters_partly(const struct facts *facts, struct finding *f)
 {
     if (!name_clusters(&facts->arbiter, CLUSTER_PARTLY, f))
         return false;
-    SAY(f->what,
-        "There are clusters of which some nodes are not connected to this arbiter, or do not have its vote.");
-    SAY(f->remedy,
-        "corosync-qnetd-tool -l shows which nodes are connected, -s whom the arbiter refuses, and why. Run "
-        "quorate doctor on those that are missing.");
+    SAY(f->what, "Some clusters have nodes that are not connected to this arbiter, or do not have its vote.");
+    SAY(f->remedy, "corosync-qnetd-tool -l shows which nodes are connected, and -s which ones the arbiter "
+                   "refuses and why. Run quorate doctor on those that are missing.");
     return true;
 }
 
@@ -98,9 +96,9 @@ bool check_arbiter_warnings(const struct facts *facts, struct finding *f)
 {
     if (facts->arbiter.warnings[0] == '\0')
         return false;
-    SAY(f->what, "The arbiter on this host has something to say.");
+    SAY(f->what, "The arbiter on this host reports warnings.");
     SAY(f->evidence, "%s", facts->arbiter.warnings);
-    SAY(f->remedy, "corosync-qnetd-certutil --check tells what to do about certificates, corosync-qnetd(8) "
+    SAY(f->remedy, "corosync-qnetd-certutil --check shows what to do about certificates, corosync-qnetd(8) "
                    "about settings.");
     return true;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The quorum device of this node and its way to the arbiter. Nothing is found where corosync.conf has no
- * device. */
+/*
+ * The quorum device of this node and its connection to the arbiter. Nothing is found where corosync.conf has
+ * no device.
+ */
 #include <string.h>
 
 #include "quorate/logic/checks.h"
@@ -56,9 +58,8 @@ bool check_device(const struct facts *facts, struct finding *f)
     if (facts->device.state == SOURCE_SILENT && own != NULL && own->has_device_vote) {
         SAY(f->what,
             "corosync-qdevice does not answer, but corosync still counts the arbiter's vote on this node.");
-        SAY(f->remedy,
-            "If this stays so, run systemctl restart corosync-qdevice while all nodes are online: it "
-            "takes the vote away for a moment.");
+        SAY(f->remedy, "If this persists, run systemctl restart corosync-qdevice while all nodes are online: "
+                       "it takes the vote away for a moment.");
         return true;
     }
     if (facts->device.state == SOURCE_SILENT) {
@@ -67,10 +68,10 @@ bool check_device(const struct facts *facts, struct finding *f)
         SAY(f->remedy, "Run systemctl restart corosync-qdevice.");
         return true;
     }
-    SAY(f->what, "corosync-qdevice does not run on this node, so the node lacks the arbiter's vote%s.",
+    SAY(f->what, "corosync-qdevice is not running on this node, so the node lacks the arbiter's vote%s.",
         facts->device_unit.known && !facts->device_unit.starts_at_boot ? ". Nor is it started at boot" : "");
     SAY(f->remedy, "Run systemctl enable --now corosync-qdevice. If it does not stay up, journalctl -u "
-                   "corosync-qdevice -n 30 tells why.");
+                   "corosync-qdevice -n 30 shows why.");
     return true;
 }
 
@@ -92,7 +93,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (facts->device.state != SOURCE_ANSWERS || facts->device.connected)
         return false;
     SAY(f->what, "This node %s its arbiter, %s, and %s its vote.",
-        facts_is_refused(facts) ? "gets no access to" : "does not reach", facts->device.arbiter,
+        facts_is_refused(facts) ? "is denied access to" : "cannot reach", facts->device.arbiter,
         facts->device.votes_yes ? "is about to lose" : "has lost");
     if (facts->probe.why[0] != '\0')
         SAY(f->evidence, "%s", facts->probe.why);
@@ -101,13 +102,12 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (facts_is_refused(facts))
         SAY(f->remedy,
             "Give this node a new certificate: run corosync-qnetd-certutil --invite %s on the arbiter's "
-            "host, and here the command that it prints. With the packaged programs: "
+            "host, then run the command that it prints on this node. With the packaged programs: "
             "corosync-qdevice-net-certutil(8).",
             facts->core.running.value[CONF_CLUSTER_NAME]);
     else
-        SAY(f->remedy,
-            "See that the arbiter's host is up, that corosync-qnetd runs there, and that its port is open to "
-            "this node.");
+        SAY(f->remedy, "Make sure that the arbiter's host is up, that corosync-qnetd runs there, and that "
+                       "its port is open to this node.");
     return true;
 }
 
@@ -126,9 +126,10 @@ bool check_neighbours(const struct facts *facts, struct finding *f)
         words_nodes(&facts->core, lacks_device, names, sizeof(names)) == 0)
         return false;
     SAY(f->what,
-        "corosync-qdevice does not run on %s: when the other nodes fail, no arbiter's vote keeps it quorate.",
+        "corosync-qdevice is not running on %s: when the other nodes fail, the arbiter cannot keep it "
+        "quorate.",
         names);
-    SAY(f->remedy, "Run there: systemctl enable --now corosync-qdevice. See that corosync.conf is the same "
-                   "there as here, above all without two_node.");
+    SAY(f->remedy, "Run there: systemctl enable --now corosync-qdevice. Make sure that its corosync.conf "
+                   "matches this node's and does not set two_node.");
     return true;
 }

@@ -11,9 +11,8 @@ bool check_fencing(const struct facts *facts, struct finding *f)
 {
     if (!facts->without_fencing)
         return false;
-    SAY(f->what,
-        "Pacemaker does without fencing: a node that hangs may still use shared data when its services have "
-        "been started elsewhere.");
+    SAY(f->what, "Fencing is disabled in Pacemaker: a node that hangs may still use shared data when its "
+                 "services have been started elsewhere.");
     SAY(f->remedy, "Set up a fence device (pcs stonith create, crm configure primitive), then the property "
                    "stonith-enabled=true.");
     return true;
@@ -48,12 +47,12 @@ bool check_pauses(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what,
         "corosync did not get to run for %" PRIu32 " ms, and after %" PRIu32
-        " ms the other nodes take this one for dead.",
+        " ms the other nodes declare this one dead.",
         ring->pause_ms, ring->token_ms);
     SAY(f->remedy,
-        "Find out what stops this machine: snapshots and migration of a virtual machine, or overload. If it "
-        "cannot be "
-        "helped, set token: %" PRIu32 " in the section totem on all nodes, and run corosync-cfgtool -R.",
+        "Find out what pauses this machine: snapshots and migration of a virtual machine, or overload. If it "
+        "cannot be helped, set token: %" PRIu32
+        " in the totem section on all nodes, and run corosync-cfgtool -R.",
         (2 * ring->pause_ms / 1000 + 1) * 1000);
     return true;
 }
@@ -62,9 +61,8 @@ bool check_clock(const struct facts *facts, struct finding *f)
 {
     if (!facts->clock_is_free)
         return false;
-    SAY(f->what,
-        "Nothing keeps this machine's clock right: logs of different machines cannot be compared, and "
-        "certificates may seem to have expired.");
+    SAY(f->what, "This machine's clock is not synchronised: logs of different machines cannot be compared, "
+                 "and certificates may seem to have expired.");
     SAY(f->remedy, "Run a time service: apt-get install chrony.");
     return true;
 }

@@ -46,10 +46,9 @@ bool check_link_unstable(const struct facts *facts, struct finding *f)
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "A network between the nodes goes down again and again.");
-    SAY(f->remedy,
-        "Look at cable, switch and interface of that network; ip -s link counts errors. Restart corosync to "
-        "count anew.");
+    SAY(f->what, "A network between the nodes keeps going down.");
+    SAY(f->remedy, "Check the cable, switch and interface of that network; ip -s link counts errors. Restart "
+                   "corosync to reset the count.");
     return true;
 }
 
@@ -60,10 +59,10 @@ bool check_loss(const struct facts *facts, struct finding *f)
     if (ring->sent_again < SENT_AGAIN_MIN || ring->sent_again * 100 < ring->messages)
         return false;
     SAY(f->what, "The network between the nodes loses packets.");
-    SAY(f->evidence, "corosync sent %" PRIu64 " messages, and %" PRIu64 " times one of them again.",
-        ring->messages, ring->sent_again);
+    SAY(f->evidence, "corosync sent %" PRIu64 " messages and %" PRIu64 " retransmissions.", ring->messages,
+        ring->sent_again);
     SAY(f->remedy, "Run ping -f -c 1000 to the other nodes, and look at what ip -s link counts as dropped. "
-                   "corosync-cmapctl -C totem counts anew.");
+                   "corosync-cmapctl -C totem resets the counts.");
     return true;
 }
 
@@ -91,13 +90,13 @@ bool check_latency(const struct facts *facts, struct finding *f)
     round_ms = slowest_us * members / 2000;
     if (facts->core.ring.token_ms == 0 || round_ms * 5 < facts->core.ring.token_ms)
         return false;
-    SAY(f->what, "The network between the nodes is slow for the token timeout: a few lost packets, and a "
-                 "node is taken for dead.");
+    SAY(f->what, "The network between the nodes is too slow for the token timeout: a few lost packets, and a "
+                 "node is declared dead.");
     SAY(f->evidence, "The token takes about %" PRIu64 " ms to pass all nodes, and has %" PRIu32 " ms.",
         round_ms, facts->core.ring.token_ms);
     SAY(f->remedy,
         "Set token: %" PRIu64
-        " in the section totem of corosync.conf on all nodes, and run corosync-cfgtool -R.",
+        " in the totem section of corosync.conf on all nodes, and run corosync-cfgtool -R.",
         (round_ms / 100 + 1) * 1000);
     return true;
 }

@@ -14,7 +14,8 @@ bool check_loopback(const struct facts *facts, struct finding *f)
     if (core->loopback_address[0] == '\0')
         return false;
     SAY(f->what,
-        "This node's own name, %s, means %s here: corosync talks to itself, and no other node hears it.",
+        "This node's own name, %s, resolves to %s here: corosync talks to itself, and no other node hears "
+        "it.",
         core->loopback_name, core->loopback_address);
     SAY(f->remedy,
         "In /etc/hosts, give %s the address that the other nodes reach it by, in place of %s. Then run "
@@ -39,7 +40,7 @@ bool check_link_down(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what,
         "A network between the nodes is down. Another one still works; if that fails too, nodes are lost.");
-    SAY(f->remedy, "Look at cable, switch and interface of that network: ping the address above. corosync "
+    SAY(f->remedy, "Check the cable, switch and interface of that network: ping the address above. corosync "
                    "uses the link again by itself.");
     return true;
 }
@@ -59,7 +60,7 @@ bool check_one_link(const struct facts *facts, struct finding *f)
     }
     if (others == 0)
         return false;
-    SAY(f->what, "The nodes have only one network between them: when it fails, the cluster is cut apart.");
+    SAY(f->what, "The nodes have only one network between them: when it fails, the cluster splits.");
     SAY(f->remedy, "Give each node a second address, ring1_addr, on another network: corosync.conf(5).");
     return true;
 }
@@ -77,10 +78,11 @@ bool check_file(const struct facts *facts, struct finding *f)
 
         if (strcmp(written, used) == 0)
             continue;
-        SAY(f->what, "The running corosync has not read the present corosync.conf of this node.");
+        SAY(f->what, "The running corosync has not read the current corosync.conf of this node.");
         SAY(f->evidence, "%s is %s in the file, and %s in corosync.", conf_key_names[key],
             written[0] != '\0' ? written : "not set", used[0] != '\0' ? used : "not set");
-        SAY(f->remedy, "See that all nodes have the same file, then run corosync-cfgtool -R on one of them.");
+        SAY(f->remedy,
+            "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of them.");
         return true;
     }
     return false;
@@ -101,8 +103,7 @@ bool check_versions(const struct facts *facts, struct finding *f)
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what,
-        "The nodes have different files corosync.conf; that of this node has config_version %" PRIu64 ".",
+    SAY(f->what, "The nodes have different corosync.conf files; this node's has config_version %" PRIu64 ".",
         own->config_version);
     SAY(f->remedy, "Copy the newest file to all nodes, then run corosync-cfgtool -R on one of them.");
     return true;
@@ -120,11 +121,11 @@ bool check_encryption(const struct facts *facts, struct finding *f)
     if (!conf->known || is_set(conf, CONF_CIPHER) || is_set(conf, CONF_HASH) ||
         strcmp(conf->value[CONF_SECAUTH], "on") == 0)
         return false;
-    SAY(f->what, "The nodes talk to each other in plain text: whoever is on their network can read it, and "
-                 "pose as a node.");
-    SAY(f->remedy, "Make a key with corosync-keygen, copy /etc/corosync/authkey to all nodes, set "
-                   "crypto_cipher: aes256 and crypto_hash: sha256 in "
-                   "the section totem, and restart the cluster.");
+    SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
+                 "and pose as a node.");
+    SAY(f->remedy,
+        "Make a key with corosync-keygen, copy /etc/corosync/authkey to all nodes, set crypto_cipher: aes256 "
+        "and crypto_hash: sha256 in the totem section, and restart the cluster.");
     return true;
 }
 
@@ -147,7 +148,7 @@ bool check_priority(const struct facts *facts, struct finding *f)
     if (!facts->without_real_time)
         return false;
     SAY(f->what, "corosync runs without real-time priority: on a busy machine it answers late, and the other "
-                 "nodes take this one for dead.");
+                 "nodes declare this one dead.");
     SAY(f->remedy, "Remove sched_rr: no from corosync.conf. In a container, allow it real-time priority "
                    "(CAP_SYS_NICE).");
     return true;
@@ -158,7 +159,7 @@ bool check_memory(const struct facts *facts, struct finding *f)
     if (!facts->without_locked_memory)
         return false;
     SAY(f->what, "corosync's memory is not locked: when this machine swaps, corosync answers late, and the "
-                 "other nodes take this one for dead.");
+                 "other nodes declare this one dead.");
     SAY(f->remedy, "Let it lock memory: LimitMEMLOCK=infinity in its systemd unit; in a container, "
                    "CAP_IPC_LOCK and CAP_SYS_RESOURCE, too. Then restart corosync.");
     return true;

@@ -35,9 +35,8 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 
     if (facts->core.two_node && words_nodes(&facts->core, has_device, names, sizeof(names)) > 0) {
         SAY(f->what,
-            "This node runs with two_node, and %s with a quorum device: after a cut, both halves of the "
-            "cluster "
-            "can go on.",
+            "This node runs with two_node, and %s with a quorum device: after a network split, both halves "
+            "of the cluster can keep running.",
             names);
         SAY(f->remedy,
             "Copy corosync.conf from %s, without two_node, then run corosync-cfgtool -R and "
@@ -48,9 +47,9 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
     if (file->value[CONF_TWO_NODE][0] == '\0' || strcmp(file->value[CONF_TWO_NODE], "0") == 0 ||
         file->value[CONF_DEVICE_MODEL][0] == '\0')
         return false;
-    SAY(f->what,
-        "corosync.conf on this node has two_node beside a quorum device: corosync does not start with both.");
-    SAY(f->remedy, "Remove the line two_node from the section quorum, on every node. Then run %s.",
+    SAY(f->what, "corosync.conf on this node has both two_node and a quorum device: corosync does not start "
+                 "with both.");
+    SAY(f->remedy, "Remove the two_node line from the quorum section on every node. Then run %s.",
         facts->core.state == SOURCE_ANSWERS ? "corosync-cfgtool -R" : "systemctl restart corosync");
     return true;
 }
@@ -65,9 +64,9 @@ bool check_core(const struct facts *facts, struct finding *f)
     case SOURCE_ANSWERS:
         return false;
     case SOURCE_ABSENT:
-        SAY(f->what, "corosync does not run on this node, so the node is not part of its cluster.");
+        SAY(f->what, "corosync is not running on this node, so the node is not part of its cluster.");
         SAY(f->remedy,
-            "Run systemctl start corosync. If it does not stay up, journalctl -u corosync -n 30 tells why.");
+            "Run systemctl start corosync. If it does not stay up, journalctl -u corosync -n 30 shows why.");
         return true;
     case SOURCE_DENIED:
         SAY(f->what, "Only root may ask corosync, so nothing is known about the cluster.");
@@ -76,7 +75,8 @@ bool check_core(const struct facts *facts, struct finding *f)
     case SOURCE_SILENT:
         break;
     }
-    SAY(f->what, "corosync runs on this node but does not answer: it hangs, or this machine is overloaded.");
+    SAY(f->what,
+        "corosync runs on this node but does not answer: it is hung, or this machine is overloaded.");
     SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->patience_ms);
     SAY(f->remedy, "Look at the load of this machine with top. If it is low, run systemctl restart corosync; "
                    "the services of this node move away "
@@ -110,7 +110,7 @@ static bool reaches_nobody(const struct facts *facts)
         if (facts->core.nodes[i].is_member && facts->core.nodes[i].id != facts->core.own_id)
             return false;
     }
-    /* Who refuses a connection has been reached. */
+    /* A host that refuses a connection is reachable. */
     return facts->device.state == SOURCE_ANSWERS && !facts->device.connected && !facts_is_refused(facts) &&
            why[0] != '\0' && strstr(why, "refused") == NULL;
 }
@@ -127,7 +127,8 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
             words_add(names, sizeof(names), "%s%s", helpful == 1 ? "" : " or ", core->nodes[i].name);
     }
     if (reaches_nobody(facts))
-        SAY(f->remedy, "This node reaches nobody, not even the arbiter: check its own network first. ");
+        SAY(f->remedy,
+            "This node cannot reach any other host, not even the arbiter: check its own network first. ");
     SAY(f->remedy,
         "Run quorate on the missing nodes. If they have quorum, the services run there, and only the "
         "network to this node needs repair. If they are off, switch ");
@@ -153,7 +154,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
             " After a start with wait_for_all, corosync waits until it has seen all nodes at once.");
         SAY(f->remedy, "Switch the missing nodes on, or fix the network to them. Only if you have seen for "
                        "yourself that they are switched off, run corosync-cmapctl -s "
-                       "quorum.cancel_wait_for_all u8 1: if they run, so do the services, twice.");
+                       "quorum.cancel_wait_for_all u8 1: if they are running, the services will run twice.");
     } else if (removed > 0 && !arbiter_refuses(facts) &&
                core->total_votes > (core->expected_votes - removed) / 2) {
         SAY(f->evidence,
@@ -216,13 +217,12 @@ bool check_even(const struct facts *facts, struct finding *f)
         count % 2 != 0)
         return false;
     if (facts->core.two_node)
-        SAY(f->what, "There are two nodes and no arbiter: when they lose sight of each other, both go on, "
-                     "and only fencing prevents that both run "
-                     "the services.");
+        SAY(f->what, "There are two nodes and no arbiter: when they lose sight of each other, both keep "
+                     "running, and only fencing prevents both from running the services.");
     else
         SAY(f->what,
-            "There are %" PRIu32
-            " nodes and no arbiter: after a cut into two halves, neither has quorum, and all services stop.",
+            "There are %" PRIu32 " nodes and no arbiter: after a split into two halves, neither has quorum, "
+                                 "and all services stop.",
             count);
     SAY(f->remedy, "Add an arbiter on another machine: corosync-qdevice(8) says how.");
     return true;
@@ -236,8 +236,8 @@ bool check_odd(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what,
         "The arbiter's algorithm ffsplit is for an even number of nodes, and there are %" PRIu32
-        ": the cluster survives no more failures "
-        "than without arbiter, and fewer when the arbiter is away.",
+        ": the cluster survives no more failures than without an arbiter, and fewer when the arbiter is "
+        "down.",
         count);
     SAY(f->remedy,
         "While all nodes are online, set algorithm: lms in quorum.device.net and remove votes from "

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What has happened between two looks at a host, for hooks and for people who watch. Pure. Only what was
- * known at both looks is compared: while a daemon does not answer there are no events about it, and when it
- * answers again, what has changed meanwhile is told.
+ * Changes between two samples of a host, for hooks and quorate watch. Pure. Only what was
+ * known in both samples is compared: while a daemon does not answer there are no events about it, and when it
+ * answers again, any changes are reported.
  */
 #ifndef QUORATE_QUORATE_EVENTS_H
 #define QUORATE_QUORATE_EVENTS_H
@@ -11,14 +11,14 @@
 
 struct event {
     char name[32];              /* "quorum_lost": for programs, never changed; quorate(8) lists them */
-    char node[FACTS_TEXT_SIZE]; /* whom it is about: this node or another */
+    char node[FACTS_TEXT_SIZE]; /* the subject: this node or another */
     char text[512];             /* a sentence */
 };
 
 /* The latest that was known. Large; all 0 before the first look. */
 struct events_memory {
     struct core_facts core;
-    int64_t certificate_told; /* when the certificate ends about which there was an event */
+    int64_t certificate_told; /* expiry of the certificate that was last reported */
 };
 
 typedef void events_taker(void *context, const struct event *event);

@@ -55,7 +55,7 @@ struct config_file_facts {
     char value[CONF_KEY_COUNT][FACTS_TEXT_SIZE]; /* "": not set */
 };
 
-/* The way from this node to another over one network. */
+/* The path from this node to another over one network. */
 struct link_facts {
     bool known;
     bool up;
@@ -112,7 +112,7 @@ struct core_facts {
     uint32_t quorum;         /* how many of them are needed */
     uint32_t device_votes;   /* what the device's yes counts; 0: corosync expects no device */
     char loopback_name
-        [FACTS_TEXT_SIZE]; /* this node's address in the node list, if it is a name that means 127.x.y.z */
+        [FACTS_TEXT_SIZE]; /* this node's address in the node list, if it is a name for 127.x.y.z */
     char loopback_address[FACTS_TEXT_SIZE];
     struct config_file_facts running;
     struct ring_facts ring;
@@ -189,9 +189,9 @@ struct facts {
     int64_t corosync_started;      /* seconds since 1970; 0: not known */
     bool without_real_time;        /* corosync runs, at an ordinary priority */
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
-    bool without_fencing;          /* Pacemaker is told to do without */
+    bool without_fencing;          /* it is disabled in Pacemaker */
     uint32_t sbd_watchdog_s;       /* 0: SBD does not run */
-    bool clock_is_free;            /* nothing keeps this machine's clock right; known under systemd only */
+    bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
     char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
 };
 

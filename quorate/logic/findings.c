@@ -5,7 +5,7 @@
 
 const char *const severity_names[] = {"good", "warning", "trouble"};
 
-/* Causes stand before their effects. */
+/* Causes come before their effects. */
 static const struct {
     const char *name;
     enum severity severity;

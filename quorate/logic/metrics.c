@@ -163,7 +163,7 @@ static void put_certificates(const struct facts *facts, struct q_buf *out)
 
     if (!node && !facts->arbiter_certificate.known)
         return;
-    head(out, name, "gauge", "When the certificate expires that this host uses as a node, or as an arbiter");
+    head(out, name, "gauge", "Expiry time of this host's node or arbiter certificate");
     if (node)
         text_append(out, "%s{of=\"node\"} %" PRId64 "\n", name, facts->certificate.not_after);
     if (facts->arbiter_certificate.known)

@@ -5,13 +5,15 @@
 #include <stdio.h>
 #include <string.h>
 
-/* Whether these members, of whom `lost` is no more, would hold the votes of the arbiter. */
+/* Whether the remaining members would get the arbiter's votes. */
 static bool arbiter_agrees(const struct facts *facts, uint32_t members, uint32_t configured)
 {
     if (!facts->device.connected)
         return false;
-    /* With last man standing any group gets the vote that has no rival; with ffsplit it must be at least a
-     * half. */
+    /*
+     * With last man standing any group without a rival gets the vote; ffsplit needs at least half of the
+     * nodes.
+     */
     return strstr(facts->device.algorithm, "LMS") != NULL || members * 2 >= configured;
 }
 
@@ -64,7 +66,7 @@ bool outlook_without_arbiter(const struct facts *facts)
     return core->total_votes - (facts->device.votes_yes ? core->device_votes : 0) >= core->quorum;
 }
 
-/* Whom the arbiter prefers, by the words of the device (docs/spec/tools.md section 4). */
+/* The node that the arbiter prefers, according to the device's status (docs/spec/tools.md section 4). */
 static const struct node_facts *preferred(const struct facts *facts)
 {
     const char *words = facts->device.tie_breaker;

@@ -15,8 +15,10 @@ bool outlook_without_node(const struct facts *facts, uint32_t id);
 /* Whether this node stays quorate when it loses the arbiter's vote. */
 bool outlook_without_arbiter(const struct facts *facts);
 
-/* Who goes on when the only two members no longer reach each other, though both reach the arbiter, if there
- * is one. */
+/*
+ * Which node stays quorate when the only two members no longer reach each other, though both reach the
+ * arbiter, if there is one.
+ */
 enum split_outcome { SPLIT_NOBODY, SPLIT_ONE, SPLIT_BOTH };
 /* With SPLIT_ONE *winner is that node, or NULL if it is not known. */
 enum split_outcome outlook_split(const struct facts *facts, const struct node_facts **winner);

@@ -33,7 +33,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
         return;
     }
     if (core->state != SOURCE_ANSWERS) {
-        words_add(text, size, "Whether the cluster is quorate is not known here: corosync %s.",
+        words_add(text, size, "This node cannot tell whether the cluster is quorate: corosync %s.",
                   core->state == SOURCE_ABSENT   ? "does not run"
                   : core->state == SOURCE_DENIED ? "answers root only"
                                                  : "does not answer");

@@ -179,7 +179,7 @@ static enum outcome meet(const struct world *w, int number)
 
         outcome = here ? NODE_REFUSES : ARBITER_REFUSES;
         assert_non_null(strstr(tls_channel_error(here ? &pair.client : &pair.server),
-                               "not of an authority that is trusted here"));
+                               "not issued by a trusted authority"));
     }
     tls_pair_fini(&pair);
     tls_credentials_unref(arbiter);

@@ -94,8 +94,7 @@ static void root_is_trusted(void **state)
 static void another_user_is_not(void **state)
 {
     (void)state;
-    check(getuid() == 0 ? NOBODY : getuid(), 0, Q_ERR_BUSY,
-          "which is not root's, has taken corosync's place");
+    check(getuid() == 0 ? NOBODY : getuid(), 0, Q_ERR_BUSY, "which is not root, has taken corosync's place");
 }
 
 static void root_of_a_container_is_not(void **state)

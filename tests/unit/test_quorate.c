@@ -409,7 +409,7 @@ static const struct trouble {
     {device_says_refused, "arbiter", SEVERITY_TROUBLE, "corosync-qnetd-certutil --invite alpha"},
     {certificate_ended, "certificate_ended", SEVERITY_TROUBLE, "3 days ago"},
     {certificate_ends, "certificate_ends", SEVERITY_WARNING, "in 9 days"},
-    {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "does not run on n2"},
+    {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "is not running on n2"},
     {link_down, "link_down", SEVERITY_WARNING, "Link 1 to n2 (10.0.0.9) is down"},
     {one_link, "one_link", SEVERITY_WARNING, "ring1_addr"},
     {two_without_device, "even_without_device", SEVERITY_WARNING, "neither has quorum"},
@@ -423,7 +423,7 @@ static const struct trouble {
     {ordinary_priority, "priority", SEVERITY_WARNING, "sched_rr"},
     {half_deaf, "half_deaf", SEVERITY_WARNING, "(10.0.0.9) n2 is heard here, but does not hear this node"},
     {link_unstable, "link_unstable", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) went down 4 times."},
-    {packets_lost, "packets_lost", SEVERITY_WARNING, "100 times one of them again"},
+    {packets_lost, "packets_lost", SEVERITY_WARNING, "100 retransmissions"},
     {slow_network, "latency", SEVERITY_WARNING, "Set token: 3000"},
     {large_packets_lost, "packet_size", SEVERITY_WARNING,
      "eth1 takes packets of 9000 bytes; those with more than 1397 bytes of data do not reach n2"},
@@ -631,7 +631,7 @@ static void who_reaches_nobody(void **state)
         alone();
         snprintf(facts.device.why, FACTS_WHY_SIZE, "%s", samples[i].why);
         findings_find(&facts, &findings);
-        assert_int_equal(strstr(findings.list[0].remedy, "reaches nobody") != NULL,
+        assert_int_equal(strstr(findings.list[0].remedy, "cannot reach any other host") != NULL,
                          samples[i].reaches_nobody);
     }
 }

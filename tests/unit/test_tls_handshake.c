@@ -252,7 +252,7 @@ static void an_unknown_issuer_is_named(void **state)
     (void)state;
     bare_init(&b, server_creds, &foreign, TLS1_3_VERSION);
     expect_refusal(
-        &b, "CN=alpha (issued by CN=Other CA): it is not of an authority that is trusted here: unable to get "
+        &b, "CN=alpha (issued by CN=Other CA): it was not issued by a trusted authority: unable to get "
             "local issuer certificate");
     assert_int_equal(alert_seen(&b), SSL_AD_UNKNOWN_CA);
     bare_fini(&b);

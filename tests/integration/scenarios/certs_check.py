@@ -93,7 +93,7 @@ def certs_check(lab):
     check("new authority" in node_check()["TLS"], "another authority at the arbiter")
     wait_for("the plain status of the arbiter to mention its nodes", lambda: "refused in the last" in hands.arbiter.tool("-s").out, 30)
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
-    check("corosync-qdevice-net-certutil --check tells what to do" in found["clients"], f"nodes that the arbiter turns away: {found}")
+    check("corosync-qdevice-net-certutil --check shows what to do" in found["clients"], f"nodes that the arbiter turns away: {found}")
     seen_from_outside(arbiter, f"{ARBITER_DB}/key4.db").chmod(0o600)
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
     check("chgrp" in found["daemon"], f"what the daemon cannot read: {found}")

@@ -86,7 +86,7 @@ def certs_roll_over(lab):
 
     refused = door.hands.device(guest, "ours", "--check", "--host", door.arbiter.address, "-n", "guests", status=1)
     check("problem" in refused.out, str(refused))
-    wait_for("the reason in the arbiter's log", lambda: "not of an authority that is trusted here" in door.arbiter.log, 20)
+    wait_for("the reason in the arbiter's log", lambda: "not issued by a trusted authority" in door.arbiter.log, 20)
     door.arbiter.stop()
     door.arbiter.start()
     wait_for("both nodes to be back", lambda: door.arbiter.nodes_connected(door.name) == [1, 2], 40)

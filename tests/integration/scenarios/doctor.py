@@ -38,7 +38,7 @@ def doctor_two_nodes(lab):
 
     two.kill_device()
     wait_first(two, "device", "systemctl enable --now corosync-qdevice")
-    wait_first(one, "neighbour_device", "does not run on n2")
+    wait_first(one, "neighbour_device", "is not running on n2")
     two.start_device_alone()
     wait_names(one, [])
 
@@ -47,7 +47,7 @@ def doctor_two_nodes(lab):
     cluster.cut_arbiter(1)
     wait_first(one, "arbiter", "does not answer")
     lab.wires.unplug("lan", "n2")
-    wait_first(one, "no_quorum", "reaches nobody")
+    wait_first(one, "no_quorum", "cannot reach any other host")
     check("NOT QUORATE" in quorate(one).out, "the first screen without quorum")
 
     one.hang_corosync()
@@ -75,7 +75,7 @@ def _files(lab, node):
     conf.write_text(text.replace("version: 2", "version: 2\n    config_version: 7"), encoding="ascii")
     wait_first(node, "file_not_read", "totem.config_version is 7 in the file")
     conf.write_text(text.replace("quorum {", "quorum {\n    two_node: 1"), encoding="ascii")
-    wait_first(node, "two_node_with_device", "Remove the line two_node")
+    wait_first(node, "two_node_with_device", "Remove the two_node line")
     conf.write_text(text, encoding="ascii")
     key.chmod(0o444)
     wait_first(node, "key_file", "chmod 400 /etc/corosync/authkey")
@@ -141,7 +141,7 @@ def doctor_two_node_left(lab):
     two.start_corosync()
     cluster.wait_quorate([1, 2])
     wait_first(two, "two_node_with_device", "Copy corosync.conf from n1")
-    wait_first(one, "neighbour_device", "above all without two_node")
+    wait_first(one, "neighbour_device", "does not set two_node")
     wait_first(lab.the_arbiter, "clusters_partly", "alpha (1 of 2 nodes connected)")
     lab.the_arbiter.stop()
     wait_first(lab.the_arbiter, "arbiter_daemon", "systemctl enable --now corosync-qnetd")

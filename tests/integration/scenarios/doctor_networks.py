@@ -49,12 +49,12 @@ def doctor_lossy_network(lab):
     groups.add(1, "talk", 500, 1000)
     groups.add(2, "talk", 500, 1000)
     groups.talk(1500)
-    wait_first(cluster.nodes[1], "packets_lost", "one of them again")
+    wait_first(cluster.nodes[1], "packets_lost", "retransmissions")
 
 
 @scenario()
 def doctor_unstable_link(lab):
-    """A link that goes down again and again, then works in one direction only."""
+    """A link that keeps going down, then works in one direction only."""
     lab.arbiter(lab.flavour)
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
