@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,13 +37,27 @@ static unsigned namespace_depth(const char *process)
     return depth;
 }
 
+/* If so, /proc may have described another process that was given the same pid. */
+static bool has_peer_ended(int fd)
+{
+    struct pollfd process = {.events = POLLIN};
+    socklen_t size = sizeof(process.fd);
+    int ready;
+
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERPIDFD, &process.fd, &size) != 0)
+        return errno != ENOPROTOOPT;
+    ready = (int)TEMP_FAILURE_RETRY(poll(&process, 1, 0));
+    close(process.fd);
+    return ready != 0;
+}
+
 /* A process that cannot be seen from here has the pid 0. */
-bool qb_peer_is_elsewhere(const struct ucred *peer)
+bool qb_peer_is_elsewhere(int fd, const struct ucred *peer)
 {
     char process[16];
 
     snprintf(process, sizeof(process), "%ld", (long)peer->pid);
-    return peer->pid <= 0 || namespace_depth(process) != namespace_depth("self");
+    return peer->pid <= 0 || namespace_depth(process) != namespace_depth("self") || has_peer_ended(fd);
 }
 
 /* `fd` is connected to the service. */
@@ -55,7 +70,7 @@ static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_f
         return q_fail(why, Q_ERR_IO, "Cannot tell who owns the socket @%s: %s", service, strerror(errno));
     if (pid != NULL)
         *pid = peer.pid;
-    if (peer.uid == 0 && !qb_peer_is_elsewhere(&peer))
+    if (peer.uid == 0 && !qb_peer_is_elsewhere(fd, &peer))
         return Q_OK;
     if (peer.uid == 0)
         return q_fail(

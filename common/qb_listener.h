@@ -14,11 +14,16 @@
 
 #include "common/err.h"
 
+#ifndef SO_PEERPIDFD
+#define SO_PEERPIDFD 77 /* since Linux 6.5, which is newer than the headers of Debian 12 */
+#endif
+
 /*
  * Whether a process at the other end of a socket is in another PID namespace, as in a container, where user
- * ids mean other users, or has ended.
+ * ids mean other users, or has ended. `peer` holds the credentials of the socket `fd`. Before Linux 6.5, a
+ * process that has ended is mistaken for the one that has its pid now.
  */
-bool qb_peer_is_elsewhere(const struct ucred *peer);
+bool qb_peer_is_elsewhere(int fd, const struct ucred *peer);
 
 /*
  * Whether root serves the service. To be called before libqb's client connects, each time. Q_ERR_BUSY:

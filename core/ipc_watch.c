@@ -152,7 +152,7 @@ static bool has_descriptors(int fd, uid_t uid)
 
 static bool may_stay(int fd, const struct ucred *peer)
 {
-    if (state.admits(peer->uid, peer->gid) && qb_peer_is_elsewhere(peer)) {
+    if (state.admits(peer->uid, peer->gid) && qb_peer_is_elsewhere(fd, peer)) {
         logging_refusal("A client of uid %ld was refused: it is in another PID namespace, as in a container, "
                         "or has ended",
                         (long)peer->uid);
