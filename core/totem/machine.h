@@ -229,7 +229,7 @@ void survey_on_stall(struct totem *m);
 /* A JOIN, or a datagram of another ring. */
 void survey_on_activity(struct totem *m, uint32_t node_id, bool is_join);
 /* It has at least one row. */
-void survey_on_report(struct totem *m, const struct totem_report *report);
+void survey_on_report(struct totem *m, const struct totem_report *report, uint64_t ring_seq);
 void survey_on_timer(struct totem *m);
 /* Empty if the node is unknown. */
 survey_set survey_find(const struct survey *s, uint32_t node_id);

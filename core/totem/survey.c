@@ -119,13 +119,17 @@ static void take_row(struct totem *m, const struct totem_report_row *row, const 
     node->row_until_ms = until_ms;
 }
 
-void survey_on_report(struct totem *m, const struct totem_report *report)
+void survey_on_report(struct totem *m, const struct totem_report *report, uint64_t ring_seq)
 {
     struct survey *s = &m->survey;
     uint32_t bits[TOTEM_REPORT_ROWS_MAX] = {0};
     struct survey_node *sender;
     uint8_t flags = 0;
 
+    /* A member cannot be in an older ring: this report was delayed, or somebody is replaying it. */
+    if (m->state == TOTEM_OPERATIONAL && ring_seq < m->ring.seq &&
+        totem_nodes_has(&m->members, report->rows[0].node_id))
+        return;
     for (uint32_t i = 0; i < report->row_count; i++) {
         if (report->rows[i].node_id != m->me)
             flags |= report->rows[i].flags;
@@ -226,7 +230,7 @@ static void send_report(struct totem *m)
     uint32_t bits[TOTEM_REPORT_ROWS_MAX] = {0};
 
     m->sending.header.type = TOTEM_HOLD_CANCEL;
-    m->sending.u.hold_cancel = (struct totem_hold_cancel){0};
+    m->sending.u.hold_cancel = (struct totem_hold_cancel){.ring = {0, m->ring.seq}};
     /* Members without a valid row get an empty one, so that `members` can name them. */
     for (survey_set rest = s->live | s->nodes[0].members; rest != 0; rest &= rest - 1)
         bits[__builtin_ctz(rest)] = SURVEY_BIT(report->row_count++);

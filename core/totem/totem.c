@@ -181,7 +181,7 @@ static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, cons
         break;
     case TOTEM_HOLD_CANCEL:
         if (message->u.hold_cancel.report.row_count > 0)
-            survey_on_report(m, &message->u.hold_cancel.report);
+            survey_on_report(m, &message->u.hold_cancel.report, message->u.hold_cancel.ring.seq);
         else if (totem_ring_equal(&message->u.hold_cancel.ring, &m->ring))
             token_on_hold_cancel(m);
         else if (message->u.hold_cancel.ring.rep == 0 && message->u.hold_cancel.ring.seq == m->ring.seq)

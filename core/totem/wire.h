@@ -181,7 +181,7 @@ struct totem_report_row {
     uint8_t life; /* what is left of the row's lifetime, in 255ths */
 };
 
-/* Our addition (survey.c). It follows a HOLD cancel for ring 0.0, which the packaged daemon ignores. */
+/* Our addition (survey.c). It follows a HOLD cancel with rep 0, which the packaged daemon ignores. */
 struct totem_report {
     uint32_t row_count;                                  /* 0: there is no report */
     uint32_t padding;                                    /* bytes after the rows */

@@ -204,7 +204,7 @@ static enum totem_wire_error decode_hold_cancel(struct totem_reader reader, size
         return TOTEM_WIRE_SHORT;
     cancel->ring = read_ring(&reader);
     cancel->report.row_count = 0;
-    if (cancel->ring.rep == 0 && cancel->ring.seq == 0 && size >= TOTEM_REPORT_SIZE)
+    if (cancel->ring.rep == 0 && size >= TOTEM_REPORT_SIZE)
         return decode_report(reader, size, &cancel->report);
     return TOTEM_WIRE_OK;
 }

@@ -145,6 +145,33 @@ static void receive_join(uint32_t from, uint64_t ring_seq, bool without_3)
     receive_bytes(bytes, totem_encoded_size(&message));
 }
 
+/* Node 2 reports that it hears only itself. Returns whether this node joins the survey. */
+static bool heeds_report(uint64_t ring_seq)
+{
+    uint8_t bytes[512];
+
+    message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_HOLD_CANCEL, TOTEM_NOT_MCAST, 2, 0};
+    message.u.hold_cancel = (struct totem_hold_cancel){
+        .ring = {0, ring_seq}, .report = {.row_count = 1, .rows = {{2, 1, 1, TOTEM_ROW_TROUBLED, 255}}}};
+    totem_encode(bytes, &message);
+    receive_bytes(bytes, totem_encoded_size(&message));
+    step((struct totem_event){.type = TOTEM_EV_TIME});
+    return sent_count > 0;
+}
+
+static void replayed_reports_are_ignored(void **state)
+{
+    (void)state;
+    be_the_captured_node();
+    join_node_2();
+    assert_false(heeds_report(0));
+    assert_false(heeds_report(5));
+    assert_true(heeds_report(9));
+    decode_sent(0, TOTEM_HOLD_CANCEL);
+    assert_int_equal(message.u.hold_cancel.ring.seq, 9);
+    assert_int_equal(message.u.hold_cancel.report.row_count, 2);
+}
+
 /* Node 3 does not answer, and node 2 does not agree in time: I am alone, and have given up both. */
 static void give_up_2_and_3(void)
 {
@@ -706,6 +733,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_lone_node_is_a_ring_at_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(replayed_reports_are_ignored, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_packaged_node_gets_what_a_packaged_node_would_send, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(messages_are_delivered_in_order_and_missing_ones_asked_for, set_up,

@@ -209,7 +209,7 @@ static void forge(struct ring_world *world, uint32_t to)
     message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_MERGE, TOTEM_NOT_MCAST, from, to};
     if (prng_chance(&world->prng, 200)) {
         message.header.type = TOTEM_HOLD_CANCEL;
-        message.u.hold_cancel = (struct totem_hold_cancel){0};
+        message.u.hold_cancel = (struct totem_hold_cancel){.ring = {0, ring_seq}};
         forge_report(world, &message.u.hold_cancel.report);
     } else if (prng_chance(&world->prng, 500)) {
         message.u.merge = (struct totem_merge){from, {from, ring_seq}};
