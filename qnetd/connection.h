@@ -39,7 +39,7 @@ struct connection {
     uint32_t origin; /* see listener_peer */
 
     /* With several arbiters (server_group.c). */
-    bool needs_proof;    /* it has sent INIT: from then on, answers wait for a pulse */
+    bool needs_proof;    /* from INIT_REPLY on, answers wait for a pulse */
     uint32_t held_count; /* messages that wait; they are discarded if the connection closes */
     struct q_buf held;
     LIST_ENTRY(connection) holding; /* the group's list of those with held_count > 0 */

@@ -158,8 +158,6 @@ static void on_frame(struct server *server, struct connection *connection, enum 
                                                                               : ARBITER_EV_UNDECODABLE;
         event.u.message.message = &server->message;
         event.u.message.raw = (struct wire_bytes){bytes->bytes, bytes->size};
-        if (server->group != NULL && server->message.type == WIRE_INIT)
-            connection->needs_proof = true;
     }
     server_step(server, &event);
     server_note_member(server, connection);

@@ -121,6 +121,9 @@ static void carry_out_send(struct server *server, size_t index)
 
     if (connection == NULL) /* it has just failed, and the arbiter will be told */
         return;
+    /* INIT_REPLY is the first message that depends on the cluster. A stranger never gets one. */
+    if (server->group != NULL && (bytes[0] << 8 | bytes[1]) == WIRE_INIT_REPLY)
+        connection->needs_proof = true;
     if (!connection->needs_proof) {
         (void)server_send(server, connection, bytes, action->data.size, more);
         return;

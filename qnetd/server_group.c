@@ -73,7 +73,8 @@ bool group_hold(struct server_group *group, struct connection *connection, const
     struct held_header header = {owner_next_pulse(group->owner), size};
     bool is_echo = (bytes[0] << 8 | bytes[1]) == WIRE_ECHO_REPLY;
 
-    if (connection->held_count >= group->server->limits.queued_messages)
+    /* A pulse releases all answers at once, and only the number of members is limited. */
+    if (connection->held_count >= (connection->member ? group->server->limits.queued_messages : 1))
         return false;
     q_buf_append(&connection->held, &header, sizeof(header));
     q_buf_append(&connection->held, bytes, size);

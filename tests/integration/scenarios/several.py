@@ -165,6 +165,22 @@ def several_secured(lab):
     _probe(lab, good).join("alpha", 1).echo()
 
 
+@scenario(ours_only=True)
+def several_strangers(lab):
+    """Clients outside any cluster cannot pile up answers that wait for a pulse: sending them all at once would hold up every vote."""
+    group = Group(lab, arbiters=1, members=1).start()
+    lab.wires.attach("arb", 200)
+    stranger, refused = (_probe(lab, group.arbiters[0]) for _ in range(2))
+    stranger.introduce("alpha")
+    refused.secure("alpha")
+    group.members[0].process.signal(signal.SIGSTOP)
+    stranger.send(qnet.init(1), qnet.message(99))
+    stranger.expect_error(qnet.Error.TLS_REQUIRED)
+    stranger.expect_error(qnet.Error.UNSUPPORTED_MESSAGE)
+    refused.send(qnet.init(1, heartbeat_ms=1), qnet.message(99))
+    refused.expect_closed("a request before the refusal of INIT was sent")
+
+
 class _Chaos:
     """Faults that overlap. Each is a context manager, whose end repairs it."""
 
