@@ -327,6 +327,13 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     enum wire_error error;
     struct member *member;
 
+    /* Each spelling would stay in etcd for ever, and nobody can displace a guest of another arbiter. */
+    if (a->settings.shared && session->cert_verified && !session->cert_exact) {
+        emit_close(a, session,
+                   "the client's certificate has the cluster's name in another case, which several arbiters "
+                   "do not accept: make a certificate for totem.cluster_name exactly as it is spelled");
+        return WIRE_ERROR_INTERNAL;
+    }
     displace_guests(a, session);
     cluster = clusters_find(a, name);
     if (is_elsewhere_at_home(a, session, cluster)) {

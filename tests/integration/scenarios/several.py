@@ -181,6 +181,22 @@ def several_strangers(lab):
     refused.expect_closed("a request before the refusal of INIT was sent")
 
 
+@scenario(ours_only=True)
+def several_spellings(lab):
+    """A certificate is good only for its own spelling of the name. Another spelling would leave a key in etcd for ever, and could be
+    the name of a cluster whose nodes are connected to another arbiter."""
+    group = Group(lab, arbiters=1, members=1).start()
+    lab.wires.attach("arb", 200)
+    for name in ("Alpha", "ALPHA"):
+        with _probe(lab, group.arbiters[0]) as probe:
+            probe.secure(name)
+            probe.send(qnet.init(1))
+            probe.expect_closed(f"INIT for {name} with alpha's certificate")
+    with _probe(lab, group.arbiters[0]).join("alpha", 1):
+        keys = group.members[0].ctl("get", "--prefix", "--keys-only", "/quorate/clusters/").out.split()
+    check_equal(keys, ["/quorate/clusters/alpha"], "the clusters in etcd")
+
+
 class _Chaos:
     """Faults that overlap. Each is a context manager, whose end repairs it."""
 
