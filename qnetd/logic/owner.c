@@ -5,12 +5,23 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "common/buf.h"
 #include "common/mutation.h"
 
-/* So many regular pulses of this arbiter are taken in the silence of another one before it counts as dead. */
+/* Another arbiter counts as dead when it has been silent for this many regular pulses of ours. */
 #define SILENT_PULSES 6
+
+/*
+ * etcd keeps old versions for minutes and stops when it is full, so each cluster may write only 50 KB a
+ * second, after a burst of ten seconds' worth (the generic cell rate algorithm). A cluster is given back only
+ * when it owes next to nothing: otherwise it could shed its debt by reconnecting.
+ */
+#define WRITE_BYTES_PER_MS 50
+#define WRITE_OVERHEAD_BYTES 200
+#define DEBT_MS_MAX 10000
+#define RELEASE_DEBT_MS_MAX 50
 
 struct peer {
     uint64_t id;
@@ -21,29 +32,31 @@ struct peer {
 enum holding_state {
     CLAIMED,  /* a node of the cluster waits; whose is it? */
     OWNED,    /* the arbiter serves it */
-    RELEASED, /* the arbiter has forgotten it, its record is yet to say so */
+    RELEASED, /* the arbiter has forgotten it, but its record does not say so yet */
 };
 
 /* A cluster that this arbiter serves, or would, or did until now. */
 struct holding {
     struct wire_bytes name;
     enum holding_state state;
-    struct holding *next_claim;
-    struct holding **claim_place; /* the pointer to this one in the list of claims */
+    LIST_ENTRY(holding) claim;
 
     /* The record in the store, as far as is known. */
     uint64_t revision;
     uint64_t owner;
 
-    /* What it is to be, and the write that is under way. */
+    /* The record to write, and the write that is under way. */
     struct q_buf record;
     uint64_t cluster_id;
     uint64_t generation;
     bool is_due; /* it has changed since that write left */
     bool in_flight;
     enum holding_state written; /* in which state that write left */
+    uint64_t paid_ms;           /* when its writes so far will have been paid for */
+    bool is_postponed;
+    LIST_ENTRY(holding) postponed;
 
-    /* CLAIMED: does the arbiter live that the record names? */
+    /* CLAIMED: is the arbiter that the record names alive? */
     uint64_t asked;       /* our newest pulse when the record was read: only later ones tell */
     uint64_t owner_pulse; /* the revision of its key in the first of those; 0: none yet */
 };
@@ -55,12 +68,12 @@ struct owner {
     uint64_t pulse;    /* number of the newest that has left */
     bool pulsing;      /* which has not been answered */
     bool is_regular;   /* and left because it was time */
-    bool is_urgent;    /* the next is not to wait */
+    bool is_urgent;    /* the next one must not wait */
     uint64_t next_ms;  /* of the regular ones */
     struct peer *peers;
     size_t peer_count;
-    void *holdings; /* by name, a tsearch tree */
-    struct holding *claims;
+    void *holdings;                         /* by name, a tsearch tree */
+    LIST_HEAD(, holding) claims, postponed; /* each pulse gives them another try */
     bool has_ended;
     uint64_t now_ms;
     struct actions *out;
@@ -168,10 +181,30 @@ static bool is_free(const struct owner *o, const struct holding *h)
     return h->owner == 0 || h->owner == o->id;
 }
 
+/* False: the cluster has written too much lately, and a later pulse will try again. */
+static bool pay_for_write(struct owner *o, struct holding *h)
+{
+    uint64_t debt_ms = h->paid_ms > o->now_ms ? h->paid_ms - o->now_ms : 0;
+    size_t size = h->name.size + h->record.size + WRITE_OVERHEAD_BYTES;
+    bool may_write = debt_ms <= (h->state == RELEASED ? RELEASE_DEBT_MS_MAX : DEBT_MS_MAX);
+
+    if (h->is_postponed)
+        LIST_REMOVE(h, postponed);
+    h->is_postponed = !may_write && h->state != CLAIMED;
+    if (h->is_postponed)
+        LIST_INSERT_HEAD(&o->postponed, h, postponed);
+    if (may_write)
+        h->paid_ms = o->now_ms + debt_ms + size / WRITE_BYTES_PER_MS;
+    return may_write;
+}
+
 static void write_record(struct owner *o, struct holding *h)
 {
-    struct owner_action *action = act(o, OWNER_ACT_WRITE);
+    struct owner_action *action;
 
+    if (!pay_for_write(o, h))
+        return;
+    action = act(o, OWNER_ACT_WRITE);
     action->name = actions_put(o->out, h->name.data, h->name.size);
     action->record = actions_put(o->out, q_buf_bytes(&h->record), h->record.size);
     action->made = o->made;
@@ -182,6 +215,16 @@ static void write_record(struct owner *o, struct holding *h)
     h->written = h->state;
     h->is_due = false;
     h->in_flight = true;
+}
+
+static void write_postponed(struct owner *o)
+{
+    struct holding *next;
+
+    for (struct holding *h = LIST_FIRST(&o->postponed); h != NULL; h = next) {
+        next = LIST_NEXT(h, postponed);
+        write_record(o, h);
+    }
 }
 
 /* ---- claims ---- */
@@ -203,11 +246,7 @@ static void claim(struct owner *o, struct holding *h)
 static void begin_claim(struct owner *o, struct holding *h)
 {
     h->state = CLAIMED;
-    h->next_claim = o->claims;
-    h->claim_place = &o->claims;
-    if (h->next_claim != NULL)
-        h->next_claim->claim_place = &h->next_claim;
-    o->claims = h;
+    LIST_INSERT_HEAD(&o->claims, h, claim);
     if (!h->in_flight)
         claim(o, h);
 }
@@ -219,9 +258,7 @@ static void end_claim(struct owner *o, struct holding *h, bool ours)
     action->name = actions_put(o->out, h->name.data, h->name.size);
     action->record = actions_put(o->out, q_buf_bytes(&h->record), h->record.size);
     action->owner = ours ? o->id : 0;
-    *h->claim_place = h->next_claim;
-    if (h->next_claim != NULL)
-        h->next_claim->claim_place = h->claim_place;
+    LIST_REMOVE(h, claim);
     if (ours)
         h->state = OWNED;
     else
@@ -253,8 +290,8 @@ static void pursue_claims(struct owner *o)
 {
     struct holding *next;
 
-    for (struct holding *h = o->claims; h != NULL; h = next) {
-        next = h->next_claim;
+    for (struct holding *h = LIST_FIRST(&o->claims); h != NULL; h = next) {
+        next = LIST_NEXT(h, claim);
         if (MUTATION(given_back) && h->in_flight && h->written == RELEASED)
             end_claim(o, h, true);
         else if (!h->in_flight && h->asked < o->pulse)
@@ -358,7 +395,7 @@ static void on_written(struct owner *o, const struct owner_event *event)
     }
 }
 
-/* Who is there, and who has been silent for too long. */
+/* Updates the list of arbiters, and buries those that have been silent for too long. */
 static void see_peers(struct owner *o, const struct owner_event *event)
 {
     struct peer *peers = calloc(event->peer_count + 1, sizeof(*peers));
@@ -402,6 +439,7 @@ static void on_pulsed(struct owner *o, const struct owner_event *event)
     act(o, OWNER_ACT_PROVEN)->pulse = o->pulse;
     see_peers(o, event);
     pursue_claims(o);
+    write_postponed(o);
 }
 
 /* ---- the step ---- */

@@ -159,6 +159,45 @@ static void test_record(void **state)
     assert_string_equal(written(OWNER_DONE, 14, 0, ""), "persisted 2");
 }
 
+/* Writes records that cost 1 KB each until one has to wait; returns how many went through. */
+static unsigned flood(uint64_t *revision)
+{
+    char record[800] = "";
+    unsigned count = 0;
+
+    memset(record, 'x', sizeof(record) - 1);
+    for (; count < 10000 && strstr(persist(record, count), "write") != NULL; count++)
+        written(OWNER_DONE, ++*revision, 0, "");
+    return count;
+}
+
+static void test_cluster_cannot_fill_the_store(void **state)
+{
+    uint64_t revision = 12;
+    uint64_t forgotten_ms;
+
+    (void)state;
+    own();
+    assert_int_equal(flood(&revision), 500);
+    assert_string_equal(persist("newest", 1000), "");
+    assert_non_null(strstr(next_pulse(++revision, 0), "owner 1 [newest]"));
+    assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "persisted 1000");
+    assert_in_range(flood(&revision), 4, 5);
+
+    /* Its nodes leave and return: the debt stays. */
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "");
+    assert_non_null(strstr(next_pulse(++revision, 0), "owner 1 []"));
+    assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "ours []");
+    assert_in_range(flood(&revision), 4, 5);
+
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
+    forgotten_ms = now_ms;
+    while (strstr(next_pulse(++revision, 0), "owner 0") == NULL)
+        assert_true(now_ms - forgotten_ms < 10100);
+    assert_true(now_ms - forgotten_ms >= 9900);
+}
+
 /* What was not answered, or refused, says nothing about what is in force. */
 static void test_uncertain_record(void **state)
 {
@@ -432,6 +471,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_burial, begin, finish),
         cmocka_unit_test_setup_teardown(test_old_store, begin, finish),
         cmocka_unit_test_setup_teardown(test_taken_away, begin, finish),
+        cmocka_unit_test_setup_teardown(test_cluster_cannot_fill_the_store, begin, finish),
         cmocka_unit_test_setup_teardown(test_buried_writer, begin, finish),
         cmocka_unit_test_setup_teardown(test_anothers_cluster, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_take_over, begin_arbiter, finish_arbiter),
