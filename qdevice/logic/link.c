@@ -249,7 +249,7 @@ void link_restart(struct agent *a, const char *why)
 {
     if (!a->has_ring || a->shutting_down)
         return;
-    agent_act_note(a, LOG_NOTICE, "%s: connecting anew", why);
+    agent_act_note(a, LOG_NOTICE, "%s: reconnecting", why);
     if (a->link != AGENT_IDLE && a->link != AGENT_RESOLVING)
         agent_act_close(a, false);
     end_session(a);

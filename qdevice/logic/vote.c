@@ -26,7 +26,7 @@ static bool verdict_is_current(const struct agent *a)
 /*
  * Until when what the arbiter granted last is honoured by it. In the session that brought the verdict, every
  * answer extends it. A later session's answers do not: the arbiter may have counted the old lease down and
- * granted anew. But a later session's silence ends it: the arbiter now goes by the lease that was stated
+ * granted again. But a later session's silence ends it: the arbiter now goes by the lease that was stated
  * there, which may be a shorter one.
  */
 uint64_t vote_lease_until_ms(const struct agent *a)

@@ -140,7 +140,7 @@ static void note_taken(struct arbiter *a, struct session *session, const struct 
         a, LOG_WARNING, session,
         "cluster \"%s\" is being served with the identity %.8s, the client's certificate has %.8s: these are "
         "two "
-        "clusters of one name. Rename one (totem.cluster_name) and let its nodes join anew. If they are one "
+        "clusters of one name. Rename one (totem.cluster_name) and let its nodes join again. If they are one "
         "cluster: "
         "corosync-qnetd-certutil --invite NAME --identity %.8s here, --join --replace on that node",
         cluster->label, served, shown, served);

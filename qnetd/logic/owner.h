@@ -15,7 +15,7 @@
  *    has sent INIT, in order, until a pulse that left later has been taken: owner_next_pulse() when it is
  *    queued, OWNER_ACT_PROVEN when it may leave.
  *  - Who has had six pulses of its own taken since the last one of another arbiter deletes that one's key. An
- *    arbiter whose key is gone learns it from its next pulse, ends, and starts anew under another ID.
+ *    arbiter whose key is gone learns it from its next pulse, ends, and starts over under another ID.
  *  - A cluster is taken only if its record names nobody, this arbiter, or one whose key is gone. Then follows
  *    what follows a restart: all holders on record may hold a vote until their leases have passed.
  *  - A record is written only over the one that is known, one write at a time, and by nobody whose key is
@@ -88,7 +88,7 @@ enum owner_action_type {
     OWNER_ACT_PROVEN,    /* what was kept back for this `pulse`, or an earlier one, may leave */
     OWNER_ACT_CLAIMED,   /* ARBITER_EV_CLAIMED: `owner` is 0 if another arbiter serves the cluster */
     OWNER_ACT_PERSISTED, /* ARBITER_EV_PERSISTED, done */
-    OWNER_ACT_END        /* others may serve the clusters: close all connections, start anew */
+    OWNER_ACT_END        /* others may serve the clusters: close all connections, start over */
 };
 
 struct owner_action {

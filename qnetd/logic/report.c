@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What a READY client tells and asks: node lists, heuristics, votes, options. Each report is checked,
- * committed, and only then is the cluster decided anew, so that no decision mixes old and new data (defects
+ * committed, and only then is the cluster decided again, so that no decision mixes old and new data (defects
  * U2, U11). The vote in a reply never says more than has been decided: changes travel as VOTE_INFO.
  * (docs/spec/qnet-protocol.md section 8, arbitration.md sections 3 to 6.)
  */
