@@ -40,7 +40,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm soak-sim soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
+.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
     asan format clean distclean FORCE
 
 all: build/Makefile
@@ -176,8 +176,9 @@ check-packages: image
 check-image: image
 	@tests/packages/run.sh image
 
-check-arm: packages-cross
-	@tests/packages/run.sh arm
+check-arm64: packages-cross
+check-arm64 check-armhf:
+	@Q_ARCH=$(@:check-%=%) tests/packages/run.sh arm
 
 # For another release, the packages are built from HEAD in a fresh tree of that release.
 soak-packages: $(if $(Q_RELEASE),,packages)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# `make packages-cross` has made packages and image for arm64: the image's arbiter runs under emulation, and so do the unit tests, for armhf
-# too. Needs an emulator without libraries, as Debian 13 has it.
+# The unit tests for Q_ARCH, arm64 or armhf, under emulation; for arm64 also the arbiter of the image that `make packages-cross` has made.
+# Each needs a tree of its own, because Debian cannot install the libraries of both. Needs the statically linked emulator of Debian 13.
 
 emulated() { chroot --userspec=5403:5403 /image /qemu-aarch64 "/usr/bin/$@"; }
 arbiter_runs() {
@@ -20,10 +20,12 @@ compiles() (
         make -j"$(nproc)" all $(awk '$1 == "unit" { print $2 }' tests.list)
 )
 
-ok "the image for arm64 has an arbiter that runs" arbiter_runs
-for machine in "arm64 aarch64-linux-gnu qemu-aarch64" "armhf arm-linux-gnueabihf qemu-arm"; do
-    read -r architecture compiler emulator <<<"$machine"
-    ok "compiler and libraries for $architecture" .ci/packages "$architecture"
-    ok "the programs compile for $architecture" compiles "$architecture" "$compiler"
-    ok "the unit tests pass on $architecture" env Q_EMULATOR="$emulator" tests/run.py --suites unit "build-$architecture"
-done
+if [[ $Q_ARCH == arm64 ]]; then
+    compiler=aarch64-linux-gnu emulator=qemu-aarch64
+    ok "the image for arm64 has an arbiter that runs" arbiter_runs
+else
+    compiler=arm-linux-gnueabihf emulator=qemu-arm
+fi
+ok "compiler and libraries for $Q_ARCH" .ci/packages "$Q_ARCH"
+ok "the programs compile for $Q_ARCH" compiles "$Q_ARCH" "$compiler"
+ok "the unit tests pass on $Q_ARCH" env Q_EMULATOR="$emulator" tests/run.py --suites unit "build-$Q_ARCH"

@@ -17,7 +17,7 @@ def follow(machine, step):
     commands = blocks("docs/several-arbiters.md")["sh", step].replace("ME=10.0.0.1", f"ME={HOSTS[machine.name]}")
     for number, address in enumerate(HOSTS.values(), 1):
         commands = commands.replace(f"10.0.0.{number}", address)
-    machine.play(commands.replace("apt install", "apt install -y"))
+    machine.play(commands.replace("apt install", "apt install -y --no-install-recommends"))  # there is no network
 
 
 def wait_group(hosts):
