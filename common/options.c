@@ -85,6 +85,7 @@ static bool store(const struct option_row *row, const char *argument)
 
     if (row->text != NULL) {
         *row->text = argument;
+        valid = strlen(argument) >= row->min && strlen(argument) <= max;
     } else if (row->number != NULL) {
         valid = text_parse_number(argument, row->min, max, row->number);
     } else if (row->number32 != NULL) {

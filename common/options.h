@@ -29,7 +29,7 @@ struct option_row {
     bool ends;   /* like --help: the rest of the line is ignored */
 
     /* An option with any of these takes an argument. */
-    const char **text;                 /* lives as long as argv and options_keep's texts */
+    const char **text;                 /* min..max bytes; lives as long as argv and options_keep's texts */
     uint64_t *number;                  /* decimal, min..max */
     uint32_t *number32;                /* the same */
     uint32_t *permille;                /* a decimal fraction times 1000; min..max applies to the result */

@@ -40,6 +40,7 @@ static const struct option_row advanced[] = {
     {0, "fraction", .permille = &sample.fraction, .min = 1000, .max = 1000000},
     {0, "any", .permille = &sample.fraction},
     {0, "text", .text = &sample.text},
+    {0, "label", .text = &sample.text, .min = 2, .max = 3},
     {0, "choice", .choice = &sample.choice, .choices = choices},
     {0, "mask", .umask = &sample.mask},
     {0, "group", .group = &sample.group},
@@ -99,6 +100,14 @@ static void a_list_sets_several(void **state)
     assert_string_equal(sample.text, "a b");
     assert_int_equal(sample.choice, 1);
     assert_string_equal(why.text, "");
+}
+
+static void a_text_may_have_limits(void **state)
+{
+    (void)state;
+    assert_int_equal(apply("label=a"), Q_ERR_INVALID);
+    assert_int_equal(apply("label=ab,label=abc"), Q_OK);
+    assert_int_equal(apply("label=abcd"), Q_ERR_INVALID);
 }
 
 static void names_and_words_are_read_in_any_case(void **state)
@@ -249,6 +258,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_list_sets_several, clear),
+        cmocka_unit_test_teardown(a_text_may_have_limits, clear),
         cmocka_unit_test_teardown(names_and_words_are_read_in_any_case, clear),
         cmocka_unit_test_teardown(the_last_of_a_name_wins_and_an_empty_item_ends_the_list, clear),
         cmocka_unit_test_teardown(unknown_names_and_bad_values_are_told, clear),
