@@ -36,14 +36,14 @@
 #define SKEW_US_MAX 600000
 #define JITTER_US_MAX 3000
 
-/* A millisecond, in which all may send. */
-static void pass(struct ring_world *world, bool busy)
+/* Whole milliseconds. In a busy ring, all nodes send first if it is time to. */
+static void pass(struct ring_world *world, bool busy, uint64_t for_us)
 {
     struct ring_occurrence what;
 
     for (uint32_t id = 1; busy && world->now_us % SEND_US < MS_US && id <= world->node_count; id++)
         ring_world_send(world, id, 100);
-    ring_world_run(world, world->now_us + MS_US, &what);
+    ring_world_run(world, world->now_us + for_us, &what);
 }
 
 static void tell(const struct ring_world *world, const char *what)
@@ -67,8 +67,12 @@ static void pass_for(struct ring_world *world, bool busy, uint64_t for_us)
 {
     const uint64_t end_us = world->now_us + for_us;
 
-    while (world->now_us < end_us && world->check.failure[0] == '\0')
-        pass(world, busy);
+    while (world->now_us < end_us && world->check.failure[0] == '\0') {
+        const uint64_t left_us = (end_us - world->now_us + MS_US - 1) / MS_US * MS_US;
+        const uint64_t to_send_us = SEND_US - world->now_us % SEND_US;
+
+        pass(world, busy, left_us < to_send_us ? left_us : to_send_us);
+    }
 }
 
 /* Returns how long it took. */
@@ -81,7 +85,7 @@ static uint64_t wait_until_whole(struct ring_world *world, bool busy, uint64_t b
         if (world->now_us > start_us + bound_us)
             check_fail(&world->check, "LIVENESS: not one ring %llu ms after the repair",
                        (unsigned long long)(bound_us / MS_US));
-        pass(world, busy);
+        pass(world, busy, MS_US);
     }
     return world->now_us - start_us;
 }

@@ -10,14 +10,6 @@
 #include "tests/unit/ring_settings.h"
 
 #define ANSWERS_PERMILLE 800 /* clients that answer their own messages at once */
-#define OCCURRENCE_NOTHING (-1)
-
-struct ring_datagram {
-    struct ring_datagram *next;
-    uint32_t to;
-    size_t size;
-    uint8_t bytes[];
-};
 
 enum message_stream { MESSAGE_OF_SYNC, MESSAGE_OF_APPLICATION };
 
@@ -46,7 +38,7 @@ static bool earlier(const struct ring_occurrence *a, const struct ring_occurrenc
     return a->at_us != b->at_us ? a->at_us < b->at_us : a->order < b->order;
 }
 
-static void plan(struct ring_world *world, struct ring_occurrence added)
+static inline void plan(struct ring_world *world, struct ring_occurrence added)
 {
     size_t i = world->heap_count++;
 
@@ -87,56 +79,95 @@ void ring_world_plan(struct ring_world *world, uint64_t at_us, int kind, uint32_
 
 /* ---- the network --------------------------------------------------------------------------------------- */
 
-static void put_on_wire(struct ring_world *world, uint32_t to, const uint8_t *bytes, size_t size)
+static struct datagram *new_datagram(size_t size)
 {
-    uint64_t delay_us = prng_between(&world->prng, 40, 160 + world->jitter_us);
-    struct ring_datagram *datagram = malloc(sizeof(*datagram) + size);
+    struct datagram *datagram = datagram_new(size);
 
     assert(datagram != NULL);
-    if (prng_chance(&world->prng, world->late_permille))
-        delay_us += prng_below(&world->prng, prng_chance(&world->prng, 100) ? 400000 : 4000);
-    *datagram = (struct ring_datagram){.to = to, .size = size};
-    memcpy(datagram->bytes, bytes, size);
-    plan(world, (struct ring_occurrence){
-                    .at_us = world->now_us + delay_us, .datagram = datagram, .kind = OCCURRENCE_NOTHING});
+    return datagram;
 }
 
-static void send_to(struct ring_world *world, uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+static void put_on_wire(struct ring_world *world, uint32_t to, struct datagram *datagram)
 {
-    if (world->narrow[from][to] && size > RING_NARROW_SIZE)
+    uint64_t delay_us = prng_between(&world->prng, 40, 160 + world->jitter_us);
+
+    if (prng_chance(&world->prng, world->late_permille))
+        delay_us += prng_below(&world->prng, prng_chance(&world->prng, 100) ? 400000 : 4000);
+    plan(world, (struct ring_occurrence){
+                    .at_us = world->now_us + delay_us, .datagram = datagram_ref(datagram), .node = to});
+}
+
+static void send_to(struct ring_world *world, uint32_t from, uint32_t to, struct datagram *datagram)
+{
+    if (world->narrow[from][to] && datagram->size > RING_NARROW_SIZE)
         return;
     if (world->cut[from][to] || world->now_us < world->up_at_us[from][to] ||
         prng_chance(&world->prng, world->loss_permille))
         return;
-    put_on_wire(world, to, bytes, size);
+    put_on_wire(world, to, datagram);
     if (prng_chance(&world->prng, world->duplicate_permille))
-        put_on_wire(world, to, bytes, size);
+        put_on_wire(world, to, datagram);
 }
 
 void ring_world_forge(struct ring_world *world, uint32_t to, const struct totem_message *message)
 {
-    static uint8_t bytes[TOTEM_DATAGRAM_MAX];
+    struct datagram *datagram = new_datagram(totem_encoded_size(message));
 
-    totem_encode(bytes, message);
-    put_on_wire(world, to, bytes, totem_encoded_size(message));
+    totem_encode(datagram->bytes, message);
+    put_on_wire(world, to, datagram);
+    datagram_unref(datagram);
 }
 
+/* Shows a JOIN in the timeline unless it repeats the node's previous one. Failed nodes are in brackets. */
+static void tell_join(const struct ring_world *world, struct ring_node *node, const struct datagram *datagram)
+{
+    static struct totem_message message;
+    const struct totem_join *join = &message.u.join;
+    struct totem_nodes failed;
+    char text[sizeof(node->last_join)];
+    int used;
+
+    if (totem_decode(datagram->bytes, datagram->size, &message) != TOTEM_WIRE_OK ||
+        message.header.type != TOTEM_JOIN)
+        return;
+    totem_nodes_assign(&failed, join->failed, join->failed_count);
+    used = snprintf(text, sizeof(text), "JOIN after %llu:", (unsigned long long)join->ring_seq);
+    for (uint32_t i = 0; i < join->proc_count; i++)
+        used += snprintf(text + used, sizeof(text) - (size_t)used,
+                         totem_nodes_has(&failed, join->proc[i]) ? " [%u]" : " %u", join->proc[i]);
+    if (strcmp(text, node->last_join) != 0)
+        tell(world, node, "->", text);
+    memcpy(node->last_join, text, sizeof(text));
+}
+
+/* All receivers share one copy. */
 static void send_datagram(struct ring_world *world, uint32_t from, const struct totem_action *action)
 {
+    struct datagram *datagram = new_datagram(action->size);
+
     assert(action->size <= world->settings.netmtu && action->node_id != from);
+    memcpy(datagram->bytes, action->bytes, action->size);
+    if (world->verbose)
+        tell_join(world, &world->nodes[from], datagram);
     for (uint32_t to = 1; to <= world->node_count; to++) {
         if (to != from && (action->node_id == 0 || action->node_id == to))
-            send_to(world, from, to, action->bytes, action->size);
+            send_to(world, from, to, datagram);
     }
+    datagram_unref(datagram);
 }
 
 /* ---- one node ------------------------------------------------------------------------------------------ */
 
-static void fill(uint8_t *bytes, const struct content *content)
+/* The bytes that follow `content` in its message. */
+static const uint8_t *filling_of(const struct content *content)
 {
-    memcpy(bytes, content, sizeof(*content));
-    for (size_t i = sizeof(*content); i < content->message.size; i++)
-        bytes[i] = (uint8_t)(content->message.number * 31 + content->message.sender * 7 + i);
+    static uint8_t counting[TOTEM_MESSAGE_MAX + UINT8_MAX];
+
+    if (counting[1] == 0) {
+        for (size_t i = 0; i < sizeof(counting); i++)
+            counting[i] = (uint8_t)i;
+    }
+    return &counting[(uint8_t)(content->message.number * 31 + content->message.sender * 7)];
 }
 
 static void on_deliver(struct ring_world *world, struct ring_node *node, const struct totem_action *action)
@@ -152,11 +183,9 @@ static void on_deliver(struct ring_world *world, struct ring_node *node, const s
         check_fail(&world->check, "node %u delivers a damaged message", node->id);
         return;
     }
-    for (size_t i = sizeof(content); i < action->size; i++) {
-        if (action->bytes[i] != (uint8_t)(content.message.number * 31 + content.message.sender * 7 + i)) {
-            check_fail(&world->check, "node %u delivers a message with other bytes than were sent", node->id);
-            return;
-        }
+    if (memcmp(action->bytes + sizeof(content), filling_of(&content), action->size - sizeof(content)) != 0) {
+        check_fail(&world->check, "node %u delivers a message with other bytes than were sent", node->id);
+        return;
     }
     if (world->verbose)
         printf("%12.3f  %u  <- %u:%u of %zu bytes\n", (double)world->now_us / 1000, node->id,
@@ -199,15 +228,26 @@ static void on_change(struct ring_world *world, struct ring_node *node, const st
                    change->member_count, world->node_count);
 }
 
-static void drop_inbox(struct ring_node *node)
+/* When a node wants to act on its own: its timer, or what has arrived while it was paused. */
+static uint64_t node_due_us(const struct ring_world *world, const struct ring_node *node)
 {
-    while (node->inbox != NULL) {
-        struct ring_datagram *datagram = node->inbox;
+    uint64_t due_us = node->delay_end_us < node->timer_us ? node->delay_end_us : node->timer_us;
 
-        node->inbox = datagram->next;
-        free(datagram);
-    }
-    node->inbox_last = NULL;
+    if (node->totem == NULL)
+        return UINT64_MAX;
+    if (node->inbox.count > 0 || due_us < node->stopped_until_us)
+        due_us = node->stopped_until_us;
+    return due_us < world->now_us ? world->now_us : due_us;
+}
+
+/* The node may be due earlier than before. */
+static void reschedule(struct ring_world *world, struct ring_node *node)
+{
+    const uint64_t deadline_ms = totem_deadline_ms(node->totem);
+
+    node->timer_us = deadline_ms == TOTEM_NEVER ? UINT64_MAX : deadline_ms * 1000;
+    if (node_due_us(world, node) < world->quiet_until_us)
+        world->quiet_until_us = node_due_us(world, node);
 }
 
 static enum q_err step(struct ring_world *world, struct ring_node *node, struct totem_event *event)
@@ -252,28 +292,28 @@ static enum q_err step(struct ring_world *world, struct ring_node *node, struct 
                     prng_below(&world->prng, prng_chance(&world->prng, 100) ? 400000 : 3000);
             break;
         case TOTEM_ACT_DRAIN:
-            drop_inbox(node);
+            datagram_queue_clear(&node->inbox);
             break;
         case TOTEM_ACT_NOTE:
             tell(world, node, "--", actions_text(&world->actions.list, action->text));
             break;
         }
     }
+    reschedule(world, node);
     return result;
 }
 
 static bool send_message(struct ring_world *world, struct ring_node *node, enum message_stream stream,
                          size_t size)
 {
-    static uint8_t bytes[TOTEM_MESSAGE_MAX];
     struct content content = {.message = {node->id, node->incarnation, stream, node->number, (uint32_t)size}};
-    struct totem_event event = {.type = TOTEM_EV_MESSAGE,
-                                .u.message = {&(struct totem_part){bytes, size}, 1}};
+    const struct totem_part parts[] = {{(const uint8_t *)&content, sizeof(content)},
+                                       {filling_of(&content), size - sizeof(content)}};
+    struct totem_event event = {.type = TOTEM_EV_MESSAGE, .u.message = {parts, 2}};
 
-    assert(size >= sizeof(content) && size <= sizeof(bytes));
+    assert(size >= sizeof(content) && size <= TOTEM_MESSAGE_MAX);
     if (stream == MESSAGE_OF_SYNC)
         content.ring = node->sync_ring;
-    fill(bytes, &content);
     if (!totem_has_room(node->totem, size))
         return false;
     node->number++;
@@ -342,7 +382,7 @@ void ring_world_crash(struct ring_world *world, uint32_t id)
     node->totem = NULL;
     node->log->died = true;
     node->synchronised = false;
-    drop_inbox(node);
+    datagram_queue_clear(&node->inbox);
 }
 
 void ring_world_leave(struct ring_world *world, uint32_t id)
@@ -400,63 +440,41 @@ bool ring_world_whole(const struct ring_world *world)
 
 /* ---- time ---------------------------------------------------------------------------------------------- */
 
-static void arrive(struct ring_world *world, struct ring_datagram *datagram)
+static void receive(struct ring_world *world, struct ring_node *node, struct datagram *datagram)
 {
-    struct ring_node *node = &world->nodes[datagram->to];
     struct totem_event event = {.type = TOTEM_EV_DATAGRAM, .u.datagram = {datagram->bytes, datagram->size}};
 
-    if (node->totem == NULL) {
-        free(datagram);
-    } else if (node->stopped_until_us > world->now_us || node->inbox != NULL) {
-        if (node->inbox == NULL)
-            node->inbox = datagram;
-        else
-            node->inbox_last->next = datagram;
-        node->inbox_last = datagram;
-    } else {
-        act(world, node, &event);
-        free(datagram);
-    }
+    act(world, node, &event);
+    datagram_unref(datagram);
 }
 
-/* When a node wants to act on its own: its timer, or what has arrived while it was paused. */
-static uint64_t node_due_us(const struct ring_world *world, const struct ring_node *node)
+static void arrive(struct ring_world *world, struct ring_node *node, struct datagram *datagram)
 {
-    uint64_t due_us;
-    uint64_t deadline_ms;
-
-    if (node->totem == NULL)
-        return UINT64_MAX;
-    deadline_ms = totem_deadline_ms(node->totem);
-    due_us = deadline_ms == TOTEM_NEVER ? UINT64_MAX : deadline_ms * 1000;
-    if (node->delay_end_us < due_us)
-        due_us = node->delay_end_us;
-    if (node->inbox != NULL)
-        due_us = 0;
-    if (due_us < node->stopped_until_us)
-        due_us = node->stopped_until_us;
-    return due_us < world->now_us ? world->now_us : due_us;
+    if (node->totem == NULL) {
+        datagram_unref(datagram);
+    } else if (node->stopped_until_us > world->now_us || node->inbox.count > 0) {
+        if (!datagram_queue_push(&node->inbox, datagram))
+            abort();
+        reschedule(world, node);
+    } else {
+        receive(world, node, datagram);
+    }
 }
 
 /* After a pause, either one of the timers or the sockets come first. */
 static void run_node(struct ring_world *world, struct ring_node *node)
 {
-    struct ring_datagram *datagram = node->inbox;
-    bool timer_due = totem_deadline_ms(node->totem) <= world->now_us / 1000;
+    bool has_datagram = node->inbox.count > 0;
+    bool timer_due = node->timer_us <= world->now_us;
     bool delay_due = node->delay_end_us <= world->now_us;
 
-    if (delay_due && !((timer_due || datagram != NULL) && prng_chance(&world->prng, 500))) {
+    if (delay_due && !((timer_due || has_datagram) && prng_chance(&world->prng, 500))) {
         struct totem_event event = {.type = TOTEM_EV_DELAY_ENDED};
 
         node->delay_end_us = UINT64_MAX;
         act(world, node, &event);
-    } else if (datagram != NULL && !(timer_due && prng_chance(&world->prng, 500))) {
-        struct totem_event event = {.type = TOTEM_EV_DATAGRAM,
-                                    .u.datagram = {datagram->bytes, datagram->size}};
-
-        node->inbox = datagram->next;
-        act(world, node, &event);
-        free(datagram);
+    } else if (has_datagram && !(timer_due && prng_chance(&world->prng, 500))) {
+        receive(world, node, datagram_queue_pop(&node->inbox));
     } else {
         struct totem_event event = {.type = TOTEM_EV_TIME};
 
@@ -464,20 +482,34 @@ static void run_node(struct ring_world *world, struct ring_node *node)
     }
 }
 
+/* The node that is due first, at world->quiet_until_us; NULL if it is not due before `before_us`. */
+static struct ring_node *first_due(struct ring_world *world, uint64_t before_us)
+{
+    struct ring_node *first = NULL;
+
+    if (before_us <= world->quiet_until_us)
+        return NULL;
+    world->quiet_until_us = UINT64_MAX;
+    for (uint32_t id = 1; id <= world->node_count; id++) {
+        uint64_t due_us = node_due_us(world, &world->nodes[id]);
+
+        if (due_us < world->quiet_until_us) {
+            world->quiet_until_us = due_us;
+            first = &world->nodes[id];
+        }
+    }
+    return world->quiet_until_us < before_us ? first : NULL;
+}
+
 bool ring_world_run(struct ring_world *world, uint64_t until_us, struct ring_occurrence *out)
 {
+    world->quiet_until_us = 0; /* the caller may have ended a pause */
     while (world->check.failure[0] == '\0') {
         uint64_t next_us = world->heap_count > 0 ? world->heap[0].at_us : UINT64_MAX;
-        struct ring_node *first = NULL;
+        struct ring_node *first = first_due(world, next_us);
 
-        for (uint32_t id = 1; id <= world->node_count; id++) {
-            uint64_t due_us = node_due_us(world, &world->nodes[id]);
-
-            if (due_us < next_us) {
-                next_us = due_us;
-                first = &world->nodes[id];
-            }
-        }
+        if (first != NULL)
+            next_us = world->quiet_until_us;
         if (next_us > until_us)
             break;
         world->now_us = next_us > world->now_us ? next_us : world->now_us;
@@ -488,7 +520,7 @@ bool ring_world_run(struct ring_world *world, uint64_t until_us, struct ring_occ
         *out = take(world);
         if (out->datagram == NULL)
             return true;
-        arrive(world, out->datagram);
+        arrive(world, &world->nodes[out->node], out->datagram);
     }
     world->now_us = until_us > world->now_us ? until_us : world->now_us;
     return false;
@@ -514,10 +546,10 @@ void ring_world_fini(struct ring_world *world)
     for (uint32_t id = 1; id <= world->node_count; id++) {
         if (world->nodes[id].totem != NULL)
             totem_free(world->nodes[id].totem);
-        drop_inbox(&world->nodes[id]);
+        datagram_queue_fini(&world->nodes[id].inbox);
     }
     for (size_t i = 0; i < world->heap_count; i++)
-        free(world->heap[i].datagram);
+        datagram_unref(world->heap[i].datagram);
     free(world->heap);
     totem_actions_fini(&world->actions);
     check_fini(&world->check);

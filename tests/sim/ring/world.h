@@ -19,13 +19,11 @@
 #define RING_MESSAGE_MIN 48
 #define RING_NARROW_SIZE 1000
 
-struct ring_datagram;
-
 /* What will happen: a datagram arrives, or something of the scenario. */
 struct ring_occurrence {
     uint64_t at_us;
     uint64_t order;
-    struct ring_datagram *datagram; /* NULL: kind and node say what */
+    struct datagram *datagram; /* for `node`; NULL: `kind` says what happens */
     int kind;
     uint32_t node;
 };
@@ -38,21 +36,23 @@ struct ring_node {
     uint64_t damaged_seq;        /* what its file holds at the first start; 0: there is none */
     uint64_t stopped_until_us;   /* the process stands still */
     uint64_t delay_end_us;       /* UINT64_MAX: the token is not kept */
-    struct ring_datagram *inbox; /* what arrives meanwhile, newest last */
-    struct ring_datagram *inbox_last;
+    uint64_t timer_us;           /* the deadline of `totem` after its last step */
+    struct datagram_queue inbox; /* what arrives while the process stands still */
     struct check_log *log;
     bool synchronised;
     struct totem_ring_id sync_ring;
     uint32_t sync_missing; /* members whose message has not come, as bits of their ids */
     bool sync_message_due;
     bool synced_due;
-    bool answer_due; /* to an own message that has just come back */
-    uint32_t number; /* of the next message */
+    bool answer_due;     /* to an own message that has just come back */
+    uint32_t number;     /* of the next message */
+    char last_join[128]; /* as the timeline showed it */
 };
 
 struct ring_world {
     struct prng prng;
     uint64_t now_us;
+    uint64_t quiet_until_us; /* no node acts on its own before this time */
     uint64_t next_order;
     struct ring_occurrence *heap;
     size_t heap_count;
