@@ -35,6 +35,7 @@
 #define RACE_UNTIL_US 2400000
 #define SKEW_US_MAX 600000
 #define JITTER_US_MAX 3000
+#define FAST_PERMILLE 50
 
 /* Whole milliseconds. In a busy ring, all nodes send first if it is time to. */
 static void pass(struct ring_world *world, bool busy, uint64_t for_us)
@@ -239,6 +240,9 @@ static uint32_t narrow(struct ring_world *world)
         world->narrow[id][other] = (ways & 1) != 0;
         world->narrow[other][id] = (ways & 2) != 0;
     }
+    /* A token that is never held spins as fast as the network allows, so a fast network is expensive. */
+    if (world->settings.cancel_token_hold_on_retransmit && !prng_chance(&world->prng, FAST_PERMILLE))
+        world->jitter_us = prng_between(&world->prng, JITTER_US_MAX / 10, JITTER_US_MAX);
     tell(world, "large datagrams are lost");
     for (uint32_t other = 1; other <= world->node_count; other++)
         ring_world_send(world, other, RING_NARROW_SIZE + 300);
