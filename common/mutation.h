@@ -54,6 +54,7 @@ enum mutation {
     MUTATION_begin_again,    /* nodes that join get only the rest of a message that is under way */
     MUTATION_receive_time,   /* a count of token visits alone decides that a node fails to receive */
     MUTATION_other_repeats,  /* only the first node that has a missing message sends it again */
+    MUTATION_parting,        /* no node is ignored, whatever the survey shows */
     MUTATION_part_in_time,   /* nodes give each other up before the survey has its say */
     MUTATION_patience,       /* nodes part as soon as the network looks half deaf */
     MUTATION_cohesion,       /* a node that returns may displace a member that it does not hear */
@@ -63,6 +64,15 @@ enum mutation {
     MUTATION_unreported,     /* a survey counts although some nodes do not report */
     MUTATION_withdrawal,     /* a node that packaged nodes keep leaving out keeps calling them */
     MUTATION_backoff,        /* futile attempts to merge are repeated at once */
+    MUTATION_late_accuser,   /* a latecomer is believed when it gives up nodes that were there in time */
+    MUTATION_late_wait,      /* a latecomer does not wait for the rest of its links */
+    MUTATION_retreat,        /* a node that is given up turns the others against its accuser */
+    MUTATION_late_survey,    /* a survey counts although a node has only just appeared in it */
+    MUTATION_hurry_members,  /* an attempt is cut short although members have yet to agree */
+    MUTATION_doomed_commit,  /* a commit token that a node will drop is waited for */
+    MUTATION_take_turns,     /* both ends of a broken path give each other up at the same moment */
+    MUTATION_doubt,          /* a packaged node is believed before the accused can speak */
+    MUTATION_make_way,       /* a node expels a packaged one that other packaged ones keep inviting */
     MUTATION_sync_barrier,   /* a service counts as synchronised as soon as one node says so */
     MUTATION_shrink_wait,    /* expected votes fall though nodes taken out of the list may still be quorate */
     MUTATION_newcomers,      /* a node that was not expected takes the place of one that is cut off */

@@ -118,6 +118,7 @@ libcore_logic_a_SOURCES += \
 	core/totem/assembly.c \
 	core/totem/assembly.h \
 	core/totem/backoff.c \
+	core/totem/blame.c \
 	core/totem/commit.c \
 	core/totem/datagram.c \
 	core/totem/datagram.h \

@@ -19,7 +19,7 @@ static void save_old_ring(struct totem *m)
     m->saved = true;
 }
 
-/* Members of my old ring that have less than another member did not receive everything. */
+/* Members of this node's old ring that have less than another member did not receive everything. */
 static void mark_who_is_behind(const struct totem *m, struct totem_commit *commit, uint32_t count)
 {
     uint32_t highest = m->old_aru;
@@ -69,6 +69,7 @@ static void enter(struct totem *m, struct totem_commit *commit)
     timer_stop(m, TIMER_JOIN);
     timer_stop(m, TIMER_SEND_JOIN);
     timer_stop(m, TIMER_CONSENSUS);
+    timer_stop(m, TIMER_RETREAT);
     m->sending.header.type = TOTEM_COMMIT;
     m->sending.u.commit = *commit;
     datagram = act_encode(m, m->me, m->target);
@@ -90,13 +91,13 @@ void commit_create(struct totem *m)
     assert(members.count > 0 && members.ids[0] == m->me);
     memset(commit, 0, sizeof(*commit));
     commit->ring.rep = m->me;
-    commit->ring.seq = m->ring_seq_max + 4;
+    commit->ring.seq = m->ring_seq_max + RING_SEQ_INCREMENT;
     commit->member_count = members.count;
     memcpy(commit->members, members.ids, members.count * sizeof(members.ids[0]));
     enter(m, commit);
 }
 
-/* On its first pass: is it for exactly the ring I agreed to, newer than mine, and is it my turn? */
+/* On its first pass: is it for exactly the agreed ring, is that newer, and is it this node's turn? */
 static bool is_for_me(const struct totem *m, const struct totem_commit *commit)
 {
     struct totem_nodes members;
@@ -124,7 +125,7 @@ void commit_on_token(struct totem *m, struct totem_commit *commit)
     case TOTEM_RECOVERY:
         /*
          * Whether it is back from its second pass, and not a late copy from the first, which is older than
-         * what I have sent since.
+         * what this node has sent since.
          */
         if (is_mine && i_am_representative(m) && !m->first_token_sent &&
             totem_seq_not_after(m->commit_token_seq, commit->token_seq))

@@ -15,6 +15,8 @@
 #include "core/totem/totem.h"
 
 #define PAST_RINGS 16
+/* The number of a new ring is this much above the highest one that its representative has heard of. */
+#define RING_SEQ_INCREMENT 4
 
 /*
  * Every ring has a higher number than those before it, so a forged or damaged number must leave room above
@@ -40,6 +42,7 @@ enum timer {
     TIMER_JOIN,
     TIMER_SEND_JOIN,
     TIMER_CONSENSUS,
+    TIMER_RETREAT,
     TIMER_SURVEY,
     TIMER_WATCHDOG,
     TIMER_COUNT
@@ -68,6 +71,18 @@ struct backoff {
     uint64_t excluded_ms;
 };
 
+/* What TIMER_CONSENSUS is running for. */
+enum blame_wait { WAIT_CONSENSUS, WAIT_TURN, WAIT_WITNESS };
+
+/* Which node goes if members accuse each other (blame.c). */
+struct blame {
+    uint64_t since_ms;           /* when this node last stopped passing the token of a ring */
+    struct totem_nodes answered; /* members whose JOIN has arrived since, and this node */
+    struct totem_nodes punctual; /* those of them that answered at once */
+    uint64_t doubted_ms;         /* the first accusation that was not believed at once; or TOTEM_NEVER */
+    enum blame_wait wait;
+};
+
 enum token_delay_kind { DELAY_NONE, DELAY_COLLECT, DELAY_ANSWER };
 
 /* The token stays (token_delay.c). */
@@ -84,7 +99,7 @@ struct totem {
     enum totem_state state;
     bool started;
 
-    /* The step that is going on. */
+    /* The current step. */
     uint64_t now_ms;
     uint32_t random;
     struct totem_actions *out;
@@ -110,7 +125,7 @@ struct totem {
     struct totem_nodes new_members;
     struct totem_nodes trans_members; /* also members of the last ring */
     struct totem_commit commit;       /* the commit token as it was complete */
-    uint32_t target;                  /* who gets the token after me */
+    uint32_t target;                  /* the next node on the token's path */
     uint32_t commit_token_seq;        /* of the last commit token sent */
     bool first_token_sent;
     bool failed_to_receive; /* this node has put itself into `failed` */
@@ -119,11 +134,12 @@ struct totem {
     uint64_t gather_ms; /* when this node last stopped being OPERATIONAL */
     struct survey survey;
     struct backoff backoff;
+    struct blame blame;
 
     /* Messages. */
     struct store *regular;  /* of old_ring; while OPERATIONAL of `ring`, which is the same then */
     struct store *recovery; /* of the ring that is being formed */
-    uint32_t aru;           /* numbers of the ring that is going on: of `recovery` in RECOVERY */
+    uint32_t aru;           /* numbers of the current ring: of `recovery` in RECOVERY */
     uint32_t high_seq;
     uint32_t high_delivered;
     bool saved; /* aru and high_seq of old_ring are kept below, as they were when it ended */
@@ -136,7 +152,7 @@ struct totem {
     uint32_t my_token_seq;
     uint32_t last_seq;
     uint32_t last_aru;
-    uint32_t seq_passed; /* as I passed the token on */
+    uint32_t seq_passed; /* when this node passed the token on */
     struct token_delay delay;
     uint32_t seq_unchanged;    /* visits in a row without a new message */
     bool token_held;           /* the ring is idle: the representative holds the token */
@@ -213,12 +229,30 @@ void membership_on_foreign(struct totem *m, uint32_t node_id, const struct totem
                            const char *why);
 void membership_on_token_lost(struct totem *m, const char *how);
 void membership_on_consensus_timer(struct totem *m);
+void membership_on_retreat_timer(struct totem *m);
 void membership_on_join_timer(struct totem *m);
 void membership_send_join(struct totem *m);
 void membership_fail_to_receive(struct totem *m);
 void membership_leave(struct totem *m);
 /* A ring of m->members is complete. */
 void membership_on_ring(struct totem *m);
+
+/* ---- blame.c: which node goes if members accuse each other ---- */
+
+enum blamed { BLAME_NOBODY, BLAME_ACCUSED, BLAME_SENDER, BLAME_ME };
+
+/* Before this node enters GATHER, from any state. */
+void blame_on_gather(struct totem *m);
+/* A JOIN has arrived that is not out of date. */
+void blame_on_answer(struct totem *m, uint32_t sender);
+/* True: treat this JOIN as lost. Its sender repeats it. */
+bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *failed);
+/* Who goes because of this JOIN? Never BLAME_NOBODY. */
+enum blamed blame_judge(const struct totem *m, uint32_t sender, const struct totem_nodes *failed);
+/* There is no consensus in time. BLAME_ACCUSED: the silent nodes go. BLAME_NOBODY: the timer runs again. */
+enum blamed blame_on_timeout(struct totem *m);
+/* Is this node waiting for the first JOIN of a member? */
+bool blame_misses_member(const struct totem *m);
 
 /* ---- survey.c: who hears whom ---- */
 

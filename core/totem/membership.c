@@ -6,18 +6,23 @@
 
 #define HURRY_JOINS 2 /* in JOIN intervals: a node that is about to agree does so within this time */
 
-void membership_send_join(struct totem *m)
+static void send_join(struct totem *m, uint64_t ring_seq)
 {
     struct totem_join *join = &m->sending.u.join;
 
     m->sending.header.type = TOTEM_JOIN;
     join->system_from = m->me;
-    join->ring_seq = m->ring.seq;
+    join->ring_seq = ring_seq;
     join->proc_count = m->proc.count;
     join->failed_count = m->failed.count;
     memcpy(join->proc, m->proc.ids, m->proc.count * sizeof(join->proc[0]));
     memcpy(join->failed, m->failed.ids, m->failed.count * sizeof(join->failed[0]));
     act_multicast(m, m->me, true);
+}
+
+void membership_send_join(struct totem *m)
+{
+    send_join(m, m->ring.seq);
 }
 
 /* The present ring ends: its members have all been in it until now. */
@@ -38,6 +43,7 @@ void membership_gather(struct totem *m, const char *why)
         timer_stop(m, stopped[i]);
     if (m->state != TOTEM_GATHER)
         act_note(m, LOG_NOTICE, "gathering the members of a new ring: %s", why);
+    blame_on_gather(m);
     if (m->state == TOTEM_RECOVERY)
         recovery_abandon(m);
     if (m->state == TOTEM_OPERATIONAL) {
@@ -125,8 +131,8 @@ static struct heard *heard_of(struct totem *m, uint32_t node_id)
     return heard;
 }
 
-/* One forged JOIN may fill the list with names that nobody bears. Only candidates count in it, and all of
- * them have room. */
+/* One forged JOIN may fill the list with ids of nodes that do not exist. Only candidates count in it, and all
+ * of them have room. */
 static void add_failed(struct totem *m, uint32_t node_id)
 {
     struct totem_nodes others;
@@ -164,9 +170,35 @@ static void give_up_silent(struct totem *m)
     }
 }
 
+/* This node will go on alone, as soon as no other node can still be serving a ring with it. */
+static void retreat(struct totem *m)
+{
+    m->deadlines_ms[TIMER_RETREAT] = m->blame.since_ms + m->settings.consensus_ms;
+    if (m->deadlines_ms[TIMER_RETREAT] < m->now_ms)
+        timer_arm(m, TIMER_RETREAT, 0);
+}
+
+/* A node that finds itself on the list of failed nodes gives up the sender and believes nothing else. */
+void membership_on_retreat_timer(struct totem *m)
+{
+    for (uint32_t i = 0; i < m->proc.count; i++) {
+        if (m->proc.ids[i] != m->me)
+            give_up(m, m->proc.ids[i]);
+    }
+    /* With the number of the next ring, it also reaches nodes that are waiting for its commit token. */
+    if (m->blame.wait == WAIT_WITNESS)
+        send_join(m, m->ring_seq_max + RING_SEQ_INCREMENT);
+    membership_gather(m, "the others continue without this node");
+}
+
 void membership_on_consensus_timer(struct totem *m)
 {
+    enum blamed blamed;
+
     if (m->state != TOTEM_GATHER)
+        return;
+    blamed = have_consensus(m) ? BLAME_ACCUSED : blame_on_timeout(m);
+    if (blamed == BLAME_NOBODY)
         return;
     m->counters.consensus_timeouts++;
     parting_on_giving_up(m);
@@ -174,6 +206,14 @@ void membership_on_consensus_timer(struct totem *m)
         /* All agree, but the lowest node does not act. */
         totem_nodes_set_one(&m->consensus, m->me);
         timer_arm(m, TIMER_TOKEN_LOSS, m->settings.token_ms);
+        return;
+    }
+    if (blamed == BLAME_ME) {
+        act_note(
+            m, LOG_WARNING,
+            "only this node does not hear one of the members: continuing alone, so that the others can stay "
+            "together. Check that all nodes reach this one");
+        membership_on_retreat_timer(m);
         return;
     }
     give_up_silent(m);
@@ -271,9 +311,12 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
 {
     uint32_t candidates = m->proc.count;
     uint32_t given_up = m->failed.count;
+    const enum blamed blamed = blame_judge(m, sender, failed);
 
     totem_nodes_unite(&m->proc, proc);
-    if (totem_nodes_has(failed, m->me))
+    if (blamed == BLAME_ME)
+        retreat(m);
+    else if (blamed == BLAME_SENDER)
         give_up(m, sender);
     else if (totem_nodes_has(&m->members, sender))
         give_up_all(m, failed);
@@ -309,6 +352,15 @@ static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
     return false;
 }
 
+/* Has a member yet to agree? It may be healthy, and waiting for a commit token that was dropped. */
+static bool awaits_member(const struct totem *m)
+{
+    struct totem_nodes awaited;
+
+    totem_nodes_subtract(&awaited, &m->members, &m->failed);
+    return !totem_nodes_is_subset(&awaited, &m->consensus) && !MUTATION(hurry_members);
+}
+
 /*
  * Beyond docs/spec/totem-protocol.md section 7.3: a node that this one has given up has been in a ring since,
  * is gathering again and would accept this node. The present attempt, which excludes it, is pointless: it is
@@ -324,20 +376,52 @@ static void hurry_if_useless(struct totem *m, const struct totem_join *join, con
 
     if (m->state != TOTEM_GATHER || heard == NULL || join->ring_seq <= heard->given_up_seq ||
         !totem_nodes_has(&m->failed, join->system_from) || !totem_nodes_has(proc, m->me) ||
-        totem_nodes_has(failed, m->me) || have_consensus(m))
+        totem_nodes_has(failed, m->me) || have_consensus(m) || awaits_member(m))
         return;
     if (timer_armed(m, TIMER_CONSENSUS) && m->deadlines_ms[TIMER_CONSENSUS] > at_ms)
         m->deadlines_ms[TIMER_CONSENSUS] = at_ms;
 }
 
 /*
- * Is this JOIN relevant in the present state? (docs/spec/totem-protocol.md section 7.1)
- *
- * Beyond that section: strangers that have given up this node are about to form a ring without it, and will
+ * Beyond docs/spec/totem-protocol.md section 7.1: has a node that the commit token has yet to pass changed
+ * its mind? Its lists only grow, so it will drop that token, and waiting for the token timeout is pointless.
+ */
+static bool dooms_commit(const struct totem *m, uint32_t sender, const struct totem_nodes *proc,
+                         const struct totem_nodes *failed)
+{
+    struct totem_nodes wanted;
+
+    totem_nodes_subtract(&wanted, proc, failed);
+    return m->state == TOTEM_COMMITTING && sender > m->me && totem_nodes_is_subset(&m->proc, proc) &&
+           totem_nodes_is_subset(&m->failed, failed) && !totem_nodes_equal(&wanted, &m->new_members) &&
+           !MUTATION(packaged) && !MUTATION(doomed_commit);
+}
+
+/*
+ * Also beyond it: strangers that have given up this node are about to form a ring without it, and will
  * hear it from there. Giving them up in return, as the packaged daemon does, would delay that until the next
  * timeout, and nodes whose timers run in step would separate and merge over and over.
  */
-static bool concerns_me(const struct totem *m, const struct totem_join *join,
+static bool is_hostile_stranger(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+{
+    return totem_nodes_has(failed, m->me) && !totem_nodes_has(&m->members, sender) && !MUTATION(packaged);
+}
+
+/*
+ * A stranger that gives up a node that agrees here no longer agrees itself. If it still counted, this node
+ * would wait for a commit token for as long as packaged strangers quarrel.
+ */
+static void revoke_agreement(struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+{
+    struct totem_nodes rest;
+
+    totem_nodes_subtract(&rest, &m->consensus, failed);
+    if (rest.count < m->consensus.count && !totem_nodes_has(&m->members, sender) && !MUTATION(packaged))
+        totem_nodes_remove(&m->consensus, sender);
+}
+
+/* Is this JOIN relevant in the present state? (docs/spec/totem-protocol.md section 7.1) */
+static bool concerns_me(const struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
                         const struct totem_nodes *failed)
 {
     bool is_old = join->ring_seq < m->ring.seq;
@@ -347,11 +431,11 @@ static bool concerns_me(const struct totem *m, const struct totem_join *join,
         return !totem_nodes_has(failed, m->me) &&
                !(totem_nodes_has(&m->members, join->system_from) && is_old);
     case TOTEM_GATHER:
-        return !totem_nodes_has(failed, m->me) || totem_nodes_has(&m->members, join->system_from) ||
-               MUTATION(packaged);
+        return !is_hostile_stranger(m, join->system_from, failed);
     case TOTEM_COMMITTING:
     case TOTEM_RECOVERY:
-        return totem_nodes_has(&m->new_members, join->system_from) && !is_old;
+        return totem_nodes_has(&m->new_members, join->system_from) &&
+               (!is_old || dooms_commit(m, join->system_from, proc, failed));
     case TOTEM_LEFT:
         return false;
     }
@@ -390,21 +474,30 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
     totem_nodes_assign(&failed, join->failed, join->failed_count);
     parting_on_join(m, join);
     backoff_on_join(m, join, &proc, &failed);
-    if (is_ignored(m, join->system_from, true))
+    if (is_ignored(m, join->system_from, true) || timer_armed(m, TIMER_RETREAT) ||
+        blame_doubts(m, join->system_from, &failed))
         return;
-    if (!hear_ring_seq(m, join->ring_seq) || was_overtaken(m, join->system_from, join->ring_seq) ||
-        !concerns_me(m, join, &failed))
+    if (!hear_ring_seq(m, join->ring_seq) || was_overtaken(m, join->system_from, join->ring_seq))
         return;
+    revoke_agreement(m, join->system_from, &failed);
+    if (!concerns_me(m, join, &proc, &failed)) {
+        /* The commit token can be faster than a member's first JOIN. */
+        if (m->state == TOTEM_COMMITTING)
+            blame_on_answer(m, join->system_from);
+        return;
+    }
     if (is_leave)
         act_note(m, LOG_NOTICE, "node %u leaves", join->system_from);
     else if (!MUTATION(packaged))
         hurry_if_useless(m, join, &proc, &failed);
-    if (!(totem_nodes_is_subset(&proc, &m->proc) && totem_nodes_is_subset(&failed, &m->failed)) &&
+    if (!is_hostile_stranger(m, join->system_from, &failed) &&
+        !(totem_nodes_is_subset(&proc, &m->proc) && totem_nodes_is_subset(&failed, &m->failed)) &&
         !totem_nodes_has(&m->failed, join->system_from))
         learn(m, join->system_from, &proc, &failed);
     if (m->state != TOTEM_GATHER)
         membership_gather(m, before == TOTEM_OPERATIONAL ? "a node gathers"
                                                          : "a member of the new ring is gathering again");
+    blame_on_answer(m, join->system_from);
     if (MUTATION(packaged) && gathers != m->counters.entered[TOTEM_GATHER])
         return;
     if (totem_nodes_equal(&proc, &m->proc) && totem_nodes_equal(&failed, &m->failed))

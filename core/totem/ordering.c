@@ -42,7 +42,7 @@ static void note_seq(struct totem *m, uint32_t seq)
 }
 
 /*
- * Where a message of the ring that is going on belongs; NULL: nowhere. In RECOVERY a faster member may
+ * Where a message of the current ring belongs; NULL: nowhere. In RECOVERY a faster member may
  * already send new messages, which are kept alongside the resent ones. After a ring that was never completed,
  * `regular` still holds the messages of the previous ring, and nothing may be added to it.
  */

@@ -214,8 +214,14 @@ void parting_on_giving_up(struct totem *m)
     /* A node that leaves is given up at once, perhaps while the survey still shows an earlier fault. */
     const bool has_waited =
         m->state != TOTEM_OPERATIONAL && m->now_ms - m->gather_ms >= m->settings.consensus_ms / 2;
+    /* The links of a latecomer are still coming up (blame.c). */
+    const bool has_latecomer =
+        m->now_ms - s->grown_ms <= m->settings.consensus_ms / 2 && !MUTATION(late_survey);
+    /* Packaged members that wait for a commit token send too few JOINs for the survey to recognise them. */
+    const bool has_packaged = (s->others & ~s->live & s->nodes[0].members) != 0;
 
-    if (has_waited && s->stable_ticks >= STABLE_TICKS && is_a_ring_broken(s) && !MUTATION(part_in_time))
+    if (has_waited && !has_packaged && !has_latecomer && s->stable_ticks >= STABLE_TICKS &&
+        is_a_ring_broken(s) && !MUTATION(part_in_time))
         part(m);
 }
 
@@ -234,5 +240,6 @@ void parting_on_join(struct totem *m, const struct totem_join *join)
 
 bool parting_ignores(const struct totem *m, uint32_t node_id)
 {
-    return m->survey.ignored != 0 && (m->survey.ignored & survey_find(&m->survey, node_id)) != 0;
+    return m->survey.ignored != 0 && (m->survey.ignored & survey_find(&m->survey, node_id)) != 0 &&
+           !MUTATION(parting);
 }

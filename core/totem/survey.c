@@ -191,6 +191,8 @@ static void update_own_row(struct totem *m)
         own->flags |= TOTEM_ROW_TROUBLED | TOTEM_ROW_STALLED;
     if (find_unreported(m) || s->overflowed)
         own->flags |= TOTEM_ROW_INCOMPLETE;
+    if (blame_misses_member(m))
+        own->flags |= TOTEM_ROW_MISSING;
     own->row_until_ms = m->now_ms + ticks_ms(m, ROW_TICKS);
 }
 
@@ -198,6 +200,7 @@ static void sum_up(struct totem *m)
 {
     struct survey *s = &m->survey;
     const uint32_t paths_before = s->paths;
+    const survey_set live_before = s->live;
 
     s->live = s->paths = s->flags = 0;
     for (uint32_t i = 0; i < s->count; i++) {
@@ -207,6 +210,8 @@ static void sum_up(struct totem *m)
         s->flags |= s->nodes[i].flags;
         s->paths += (uint32_t)__builtin_popcount(s->nodes[i].hears);
     }
+    if (s->live & ~live_before)
+        s->grown_ms = m->now_ms;
     if (s->paths > paths_before)
         backoff_end(m);
 }

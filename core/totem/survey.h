@@ -39,9 +39,10 @@ struct survey {
     survey_set joining; /* sent a JOIN since the last tick */
 
     /* As of the last tick. */
-    survey_set live; /* have a row that is still valid */
-    uint8_t flags;   /* of all these rows together */
-    uint32_t paths;  /* directions that work between them */
+    survey_set live;   /* have a row that is still valid */
+    uint64_t grown_ms; /* when a node last became live */
+    uint8_t flags;     /* of all these rows together */
+    uint32_t paths;    /* directions that work between them */
 
     /* parting.c */
     survey_set others;     /* nodes that do not belong in this node's group */

@@ -67,6 +67,9 @@ static void on_timer(struct totem *m, enum timer timer)
     case TIMER_CONSENSUS:
         membership_on_consensus_timer(m);
         break;
+    case TIMER_RETREAT:
+        membership_on_retreat_timer(m);
+        break;
     case TIMER_SURVEY:
         survey_on_timer(m);
         break;

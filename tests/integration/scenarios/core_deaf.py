@@ -88,6 +88,7 @@ for _letters, _transport, _pairs, _stay in (
         ("oop", "knet", _PAIR, [3]),
         ("poo", "udpu", ((2, 3), (3, 2)), [1]),
         ("ppo", "knet", _PAIR, [3]),
+        ("ppo", "udpu", ((3, 2),), [1, 2]),      # ours makes way
         ("opo", "udpu", _PAIR, [3])):
     register(f"core_half_deaf_{_letters}_{_transport}",
              f"Cores {_letters} (o is ours, p packaged) over {_transport}: {', '.join(f'{a} does not hear {b}' for a, b in _pairs)}. "

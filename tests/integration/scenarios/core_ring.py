@@ -231,14 +231,7 @@ register("core_damaged_state", "A node with a damaged ringid file says so, repla
 def _paused_long_token(lab):
     """The token is repeated only every 71 s here, which is longer than `settle` waits."""
     pings = {"linknumber": 0, "knet_ping_interval": 200, "knet_ping_timeout": 1000}
-    cluster = lab.cluster(nodes=3, device=False, cores=_cores("ooo"), token_ms=300000, totem={"hold": 180, "interface": pings},
-                          start=False)
-    # One by one: when three rings meet at once, Totem can drop a commit token, and then waits for the token timeout.
-    for node_id in (1, 2):
-        cluster.nodes[node_id].start_corosync()
-    cluster.wait_quorate([1, 2])
-    cluster.nodes[3].start_corosync()
-    cluster.wait_all()
+    cluster = lab.cluster(nodes=3, device=False, cores=_cores("ooo"), token_ms=300000, totem={"hold": 180, "interface": pings})
     groups = Groups(cluster)
     groups.add(1, "paused", 100, 20000)
     for paused, witness in ((cluster.nodes[2], cluster.nodes[3]), (cluster.nodes[3], cluster.nodes[1])):

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Two members have not heard each other by the consensus timeout, and no survey settles it: one of them is
+ * just returning, or some nodes are packaged. Each accuses the other: it names it as failed in its JOIN. In
+ * plain Totem the rest believes both, and the accused accuse the believers, so healthy nodes are expelled.
+ * These rules make a single node go instead (docs/ring.md).
+ *
+ * Safety: a node is given up only after a whole consensus timeout, or because of its own JOIN, which shows
+ * that it no longer serves the old ring.
+ */
+#include "core/totem/machine.h"
+
+/* A turn must be longer than a datagram takes. */
+#define TURNS_PER_TIMEOUT 64
+
+/* ---- latecomers: healthy members answer as soon as the ring breaks ---- */
+
+static bool is_late_by_now(const struct totem *m)
+{
+    return m->state != TOTEM_OPERATIONAL && m->now_ms - m->blame.since_ms > m->settings.consensus_ms / 3 &&
+           !MUTATION(packaged);
+}
+
+static bool was_isolated(const struct totem *m)
+{
+    return is_late_by_now(m) && m->blame.punctual.count == 1 && m->members.count > 2;
+}
+
+void blame_on_gather(struct totem *m)
+{
+    struct blame *b = &m->blame;
+
+    b->wait = WAIT_CONSENSUS;
+    if (m->state != TOTEM_OPERATIONAL && m->state != TOTEM_RECOVERY)
+        return;
+    b->since_ms = m->now_ms;
+    b->doubted_ms = TOTEM_NEVER;
+    totem_nodes_set_one(&b->punctual, m->me);
+    totem_nodes_set_one(&b->answered, m->me);
+}
+
+void blame_on_answer(struct totem *m, uint32_t sender)
+{
+    struct blame *b = &m->blame;
+
+    if (!totem_nodes_has(&m->members, sender) || totem_nodes_has(&b->answered, sender))
+        return;
+    /* The first link is back: the others get a whole timeout to follow. */
+    if (was_isolated(m) && b->answered.count == 1 && timer_armed(m, TIMER_CONSENSUS) && !MUTATION(late_wait))
+        timer_arm(m, TIMER_CONSENSUS, m->settings.consensus_ms);
+    totem_nodes_add(&b->answered, sender);
+    if (!is_late_by_now(m))
+        totem_nodes_add(&b->punctual, sender);
+}
+
+static bool accuses_punctual(const struct totem *m, const struct totem_nodes *failed)
+{
+    for (uint32_t i = 0; i < failed->count; i++) {
+        if (totem_nodes_has(&m->blame.punctual, failed->ids[i]) &&
+            !totem_nodes_has(&m->failed, failed->ids[i]))
+            return true;
+    }
+    return false;
+}
+
+enum blamed blame_judge(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+{
+    const bool accuses_me = totem_nodes_has(failed, m->me);
+    struct totem_nodes believers;
+
+    if (!is_late_by_now(m) || !totem_nodes_has(&m->members, sender))
+        return accuses_me ? BLAME_SENDER : BLAME_ACCUSED;
+    if (!totem_nodes_has(&m->blame.punctual, sender) && !was_isolated(m) && accuses_punctual(m, failed) &&
+        !MUTATION(late_accuser))
+        return BLAME_SENDER;
+    if (!accuses_me)
+        return BLAME_ACCUSED;
+    /* If most members follow the sender, an accusation in return could only split them. */
+    totem_nodes_subtract(&believers, &m->members, failed);
+    totem_nodes_subtract(&believers, &believers, &m->failed);
+    return 2 * believers.count > m->members.count && !MUTATION(retreat) ? BLAME_ME : BLAME_SENDER;
+}
+
+/* ---- beside packaged nodes ---- */
+
+static bool reports(const struct totem *m, uint32_t node_id)
+{
+    return (survey_find(&m->survey, node_id) & m->survey.live) != 0;
+}
+
+/* Does a member that sends no reports agree with this node, and was it heard lately? */
+static bool has_packaged_witness(const struct totem *m)
+{
+    for (uint32_t i = 0; i < m->heard_count; i++) {
+        const struct heard *heard = &m->heard[i];
+
+        if (totem_nodes_has(&m->blame.punctual, heard->node_id) &&
+            totem_nodes_has(&m->consensus, heard->node_id) && !reports(m, heard->node_id) &&
+            m->now_ms - heard->at_ms < m->settings.token_ms)
+            return true;
+    }
+    return false;
+}
+
+static bool is_mixed(const struct totem *m)
+{
+    return m->survey.live != 0 && !m->survey.overflowed &&
+           ((m->survey.flags & TOTEM_ROW_INCOMPLETE) || has_packaged_witness(m));
+}
+
+bool blame_misses_member(const struct totem *m)
+{
+    struct totem_nodes awaited;
+
+    totem_nodes_subtract(&awaited, &m->members, &m->failed);
+    return m->state != TOTEM_OPERATIONAL && !totem_nodes_is_subset(&awaited, &m->blame.answered);
+}
+
+/*
+ * Is this the only node that misses a packaged member, which another packaged one hears? That one would
+ * invite it for ever, so the ring can settle only without this node.
+ */
+static bool is_in_the_way(const struct totem *m)
+{
+    const struct survey *s = &m->survey;
+    struct totem_nodes missing;
+
+    for (uint32_t i = 1; i < s->count; i++) {
+        if ((s->live & SURVEY_BIT(i)) && (s->nodes[i].flags & TOTEM_ROW_MISSING))
+            return false;
+    }
+    totem_nodes_subtract(&missing, &m->proc, &m->failed);
+    totem_nodes_subtract(&missing, &missing, &m->consensus);
+    return missing.count == 1 && blame_misses_member(m) && !reports(m, missing.ids[0]) &&
+           has_packaged_witness(m) && !MUTATION(make_way);
+}
+
+/* Packaged nodes speak first, with time for one repetition. Ours follow, from the highest id down. */
+static uint32_t turn_ms(const struct totem *m)
+{
+    uint32_t turn = 0;
+
+    for (uint32_t i = 0; i < m->members.count; i++)
+        turn += m->members.ids[i] > m->me;
+    return MUTATION(take_turns)
+               ? 0
+               : 2 * m->settings.join_ms + turn * (m->settings.consensus_ms / TURNS_PER_TIMEOUT);
+}
+
+/* A dead node is given up as early as ever, because a packaged member does not wait. */
+enum blamed blame_on_timeout(struct totem *m)
+{
+    struct blame *b = &m->blame;
+
+    if (!is_mixed(m) || !blame_misses_member(m) || 2 * m->consensus.count <= m->members.count)
+        return BLAME_ACCUSED;
+    if (b->wait == WAIT_CONSENSUS) {
+        b->wait = WAIT_TURN;
+        timer_arm(m, TIMER_CONSENSUS, turn_ms(m));
+        return BLAME_NOBODY;
+    }
+    if (!is_in_the_way(m))
+        return BLAME_ACCUSED;
+    if (b->wait == WAIT_WITNESS)
+        return BLAME_ME;
+    /* If the member has died since the witness heard it, the witness says so within this time. */
+    b->wait = WAIT_WITNESS;
+    timer_arm(m, TIMER_CONSENSUS, m->settings.token_ms + m->settings.consensus_ms / 4);
+    return BLAME_NOBODY;
+}
+
+/*
+ * Packaged nodes neither take turns nor retreat. So if one accuses a member that has answered here, that
+ * member gets a moment to speak first, provided that it is ours or has the lower id.
+ */
+bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+{
+    struct blame *b = &m->blame;
+
+    if (!is_late_by_now(m) || !is_mixed(m) || reports(m, sender) || !totem_nodes_has(&b->punctual, sender) ||
+        totem_nodes_has(failed, sender) || totem_nodes_has(failed, m->me) || MUTATION(doubt))
+        return false;
+    for (uint32_t i = 0; i < failed->count; i++) {
+        const uint32_t accused = failed->ids[i];
+
+        if (totem_nodes_has(&b->punctual, accused) && !totem_nodes_has(&m->failed, accused) &&
+            (reports(m, accused) || accused < sender)) {
+            if (b->doubted_ms == TOTEM_NEVER)
+                b->doubted_ms = m->now_ms;
+            return m->now_ms - b->doubted_ms < m->settings.join_ms / 2;
+        }
+    }
+    return false;
+}
