@@ -141,7 +141,7 @@ check-all: packages-test-all
 soak-sim: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim tests/sim/ringsim
 	@build/tests/sim/qsim --seeds $(SEEDS) --jobs $(JOBS)
-	@for plot in life cut link restart hiccup narrow deaf mixed; do build/tests/sim/ringsim --plot $$plot --seeds $(SEEDS) || exit 1; done
+	@for plot in life cut link start restart race hiccup narrow deaf mixed mixed-any; do build/tests/sim/ringsim --plot $$plot --seeds $(SEEDS) || exit 1; done
 
 soak-several: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim

@@ -137,6 +137,31 @@ void repair_link(struct ring_world *world, uint64_t *whole_us)
 
 /* ---- everyday faults ---- */
 
+/*
+ * Is one of the troubled nodes packaged, and one of the others too? Then the second believes whatever the
+ * first says about healthy nodes, and no JOIN can take that back (docs/ring.md).
+ */
+static bool has_packaged_believer(const struct ring_world *world, uint32_t troubled)
+{
+    const uint32_t packaged = world->packaged & ((UINT32_C(2) << world->node_count) - 2);
+
+    return (packaged & troubled) != 0 && (packaged & ~troubled) != 0;
+}
+
+void repair_start(struct ring_world *world, uint64_t *whole_us)
+{
+    for (uint32_t id = 1; id <= world->node_count; id++)
+        ring_world_crash(world, id);
+    pass_for(world, false, SECOND_US);
+    world->jitter_us = prng_below(&world->prng, JITTER_US_MAX);
+    for (uint32_t id = 1; id <= world->node_count; id++) {
+        ring_world_boot(world, id);
+        pass_for(world, false, prng_below(&world->prng, 3) * MS_US);
+    }
+    *whole_us = wait_until_whole(world, false, world->settings.token_ms * MS_US * 9 / 10);
+    pass_for(world, false, AFTER_US);
+}
+
 /* As with knet, each end of each link decides by itself when the link is up. */
 static void bring_links_up(struct ring_world *world, uint32_t id, uint32_t skew_us)
 {
@@ -145,6 +170,20 @@ static void bring_links_up(struct ring_world *world, uint32_t id, uint32_t skew_
         world->up_at_us[id][other] = world->now_us + prng_below(&world->prng, skew_us);
         world->up_at_us[other][id] = world->now_us + prng_below(&world->prng, skew_us);
     }
+}
+
+static uint32_t any_other(struct ring_world *world, uint32_t id)
+{
+    return (id + prng_below(&world->prng, world->node_count - 1)) % world->node_count + 1;
+}
+
+/* All links but one are up at once. Until that one follows, the network looks half deaf. */
+static void leave_one_link_slow(struct ring_world *world, uint32_t id, uint32_t skew_us)
+{
+    const uint32_t other = any_other(world, id);
+
+    memset(world->up_at_us, 0, sizeof(world->up_at_us));
+    world->up_at_us[id][other] = world->up_at_us[other][id] = world->now_us + skew_us;
 }
 
 static uint64_t any_absence_us(struct ring_world *world, bool races)
@@ -180,6 +219,8 @@ static void take_away(struct ring_world *world, uint32_t id, bool busy, uint32_t
     }
     pass_for(world, busy, away_us);
     bring_links_up(world, id, skew_us);
+    if (races && prng_chance(&world->prng, 300))
+        leave_one_link_slow(world, id, skew_us);
     ring_world_boot(world, id);
     pass_for(world, busy, skew_us);
 }
@@ -206,12 +247,16 @@ static void restart(struct ring_world *world, bool races, uint64_t *whole_us)
         printf("# packaged nodes, as bits: %#x\n", world->packaged & ((2u << world->node_count) - 2));
     for (int i = 0; i < RESTARTS && world->check.failure[0] == '\0'; i++) {
         const uint32_t id = prng_between(&world->prng, 1, world->node_count);
+        const bool may_quarrel = races && has_packaged_believer(world, UINT32_C(1) << id);
+        const uint64_t bound_us = may_quarrel ? BACKOFF_US : WHOLE_US; /* a quarrel can make ours back off */
 
-        world->healthy = ~(UINT32_C(1) << id);
+        world->healthy = may_quarrel ? 0 : ~(UINT32_C(1) << id);
+        if (world->verbose)
+            printf("# node %u goes away\n", id);
         take_away(world, id, busy, skew_us, races);
-        *whole_us = wait_until_whole(world, busy, WHOLE_US);
+        *whole_us = wait_until_whole(world, busy, bound_us);
         pass_for(world, busy, prng_below(&world->prng, SECOND_US / 2));
-        (void)wait_until_whole(world, busy, WHOLE_US);
+        (void)wait_until_whole(world, busy, bound_us);
         if (!races)
             check_inert(world);
     }
@@ -272,11 +317,6 @@ static void deafen(struct ring_world *world, uint32_t a, uint32_t b, uint32_t wa
     if (world->verbose)
         printf("%12.3f     ** %u %s-x-%s %u\n", (double)world->now_us / 1000, a, ways & 2 ? "<" : "",
                ways & 1 ? ">" : "", b);
-}
-
-static uint32_t any_other(struct ring_world *world, uint32_t id)
-{
-    return (id + prng_below(&world->prng, world->node_count - 1)) % world->node_count + 1;
 }
 
 /* By trying all groups, independently of core/totem/parting.c. */
@@ -358,17 +398,24 @@ static void check_settled(struct ring_world *world, bool busy, bool keeps_majori
         check_fail(&world->check, "SETTLE: %d nodes hear each other, but no such ring delivers", wanted);
 }
 
-static uint64_t settle_and_repair(struct ring_world *world, uint64_t bound_us, bool keeps_majority)
+/* Returns how long the rings took to merge. */
+static uint64_t repair(struct ring_world *world, bool busy, uint64_t bound_us)
 {
-    const bool busy = prng_chance(&world->prng, 100);
     uint64_t whole_us;
 
-    check_settled(world, busy, keeps_majority);
     memset(world->cut, 0, sizeof(world->cut));
     memset(world->narrow, 0, sizeof(world->narrow));
     whole_us = wait_until_whole(world, busy, bound_us);
     pass_for(world, false, AFTER_US);
     return whole_us;
+}
+
+static uint64_t settle_and_repair(struct ring_world *world, uint64_t bound_us, bool keeps_majority)
+{
+    const bool busy = prng_chance(&world->prng, 100);
+
+    check_settled(world, busy, keeps_majority);
+    return repair(world, busy, bound_us);
 }
 
 void repair_narrow(struct ring_world *world, uint64_t *whole_us)
@@ -444,10 +491,19 @@ void repair_mixed_any(struct ring_world *world, uint64_t *whole_us)
 {
     const uint32_t a = prng_between(&world->prng, 1, world->node_count);
     const uint32_t b = any_other(world, a);
+    const uint32_t ends = UINT32_C(1) << a | UINT32_C(1) << b;
 
     world->packaged = prng_between(&world->prng, 1, (UINT32_C(1) << world->node_count) - 2) << 1;
     if (world->verbose)
         printf("# packaged nodes, as bits: %#x\n", world->packaged);
     deafen(world, a, b, prng_between(&world->prng, 1, 3));
+    if ((world->packaged & ends) == ends && world->packaged != ends) {
+        /* Both ends and a node between them are packaged: they never stop fighting (docs/ring.md). */
+        talk_for(world, false, SETTLE_US);
+        *whole_us = repair(world, false, BACKOFF_US);
+        return;
+    }
+    if (!has_packaged_believer(world, ends))
+        world->healthy = ~ends;
     *whole_us = settle_and_repair(world, BACKOFF_US, false);
 }

@@ -30,5 +30,7 @@ void repair_deaf(struct ring_world *world, uint64_t *whole_us);
 void repair_mixed(struct ring_world *world, uint64_t *whole_us);
 /* One pair, and packaged nodes anywhere. Some seeds do not settle (../README.md). */
 void repair_mixed_any(struct ring_world *world, uint64_t *whole_us);
+/* All nodes start at once. They must be one ring before any token timeout expires. */
+void repair_start(struct ring_world *world, uint64_t *whole_us);
 
 #endif

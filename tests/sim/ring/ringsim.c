@@ -22,10 +22,11 @@
 #else
 #define TAP_SEEDS 300
 #endif
-#define MUTATION_SEEDS 300 /* the search ends at the first seed that fails */
+#define MUTATION_SEEDS 10000 /* the search ends at the first seed that fails */
 /* How long a run may take after the last fault, beyond token and consensus timeout: for rings begun while
  * late datagrams from the time of the faults still arrive, and for a merge. */
 #define EXTRA_US (6 * SECOND_US)
+#define IDLE_VISITS 8
 #define QUIET_US (2 * SECOND_US)
 /* A forger that wants to keep a node out speaks this often, in parts of the token timeout. */
 #define FORGERY_PERCENT 90
@@ -48,6 +49,7 @@ enum plot {
     PLOT_LIFE,
     PLOT_CUT,
     PLOT_LINK,
+    PLOT_START,
     PLOT_RESTART,
     PLOT_RACE,
     PLOT_HICCUP,
@@ -60,18 +62,19 @@ enum plot {
 static const struct {
     const char *name;
     void (*play)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
-    uint64_t tap_seeds; /* 0: some seeds are known to fail; their number is compared by hand */
+    uint64_t tap_seeds;
 } plots[PLOT_COUNT] = {
     {"life", NULL, TAP_SEEDS},
     {"cut", repair_cut, TAP_SEEDS},
     {"link", repair_link, TAP_SEEDS / 10},
+    {"start", repair_start, TAP_SEEDS / 3},
     {"restart", repair_restarts, TAP_SEEDS / 2},
-    {"race", repair_races, 0},
+    {"race", repair_races, TAP_SEEDS / 2},
     {"hiccup", repair_hiccup, TAP_SEEDS / 50},
     {"narrow", repair_narrow, TAP_SEEDS / 50},
     {"deaf", repair_deaf, TAP_SEEDS / 10},
     {"mixed", repair_mixed, TAP_SEEDS / 10},
-    {"mixed-any", repair_mixed_any, 0},
+    {"mixed-any", repair_mixed_any, TAP_SEEDS / 5},
 };
 
 enum mutation mutation_active = MUTATION_none;
@@ -79,24 +82,34 @@ enum mutation mutation_active = MUTATION_none;
 static const struct {
     const char *name;
     enum mutation mutation;
-    enum plot plot; /* where it shows */
+    enum plot plot;      /* where it shows */
+    uint64_t first_seed; /* of the search: the last one known to show it, if few do */
 } mutations[] = {
-    {"ring_room", MUTATION_ring_room, PLOT_LIFE},
-    {"ring_claims", MUTATION_ring_claims, PLOT_LIFE},
-    {"begin_again", MUTATION_begin_again, PLOT_LIFE},
-    {"reminder", MUTATION_reminder, PLOT_LINK},
-    {"consensus_wait", MUTATION_consensus_wait, PLOT_CUT},
-    {"receive_time", MUTATION_receive_time, PLOT_HICCUP},
-    {"other_repeats", MUTATION_other_repeats, PLOT_DEAF},
-    {"part_in_time", MUTATION_part_in_time, PLOT_DEAF},
-    {"patience", MUTATION_patience, PLOT_RESTART},
-    {"cohesion", MUTATION_cohesion, PLOT_DEAF},
-    {"unreachable", MUTATION_unreachable, PLOT_DEAF},
-    {"reunion", MUTATION_reunion, PLOT_DEAF},
-    {"padded_reports", MUTATION_padded_reports, PLOT_NARROW},
-    {"unreported", MUTATION_unreported, PLOT_MIXED},
-    {"withdrawal", MUTATION_withdrawal, PLOT_MIXED},
-    {"backoff", MUTATION_backoff, PLOT_MIXED},
+    {"ring_room", MUTATION_ring_room, PLOT_LIFE, 1},
+    {"ring_claims", MUTATION_ring_claims, PLOT_LIFE, 12},
+    {"begin_again", MUTATION_begin_again, PLOT_LIFE, 1},
+    {"reminder", MUTATION_reminder, PLOT_LINK, 1},
+    {"consensus_wait", MUTATION_consensus_wait, PLOT_CUT, 1},
+    {"receive_time", MUTATION_receive_time, PLOT_HICCUP, 10},
+    {"other_repeats", MUTATION_other_repeats, PLOT_DEAF, 1},
+    {"part_in_time", MUTATION_part_in_time, PLOT_DEAF, 1},
+    {"patience", MUTATION_patience, PLOT_RESTART, 1},
+    {"cohesion", MUTATION_cohesion, PLOT_DEAF, 66},
+    {"unreachable", MUTATION_unreachable, PLOT_DEAF, 1},
+    {"reunion", MUTATION_reunion, PLOT_DEAF, 1},
+    {"padded_reports", MUTATION_padded_reports, PLOT_NARROW, 1},
+    {"unreported", MUTATION_unreported, PLOT_MIXED, 1},
+    {"withdrawal", MUTATION_withdrawal, PLOT_MIXED, 1},
+    {"backoff", MUTATION_backoff, PLOT_MIXED, 1},
+    {"take_turns", MUTATION_take_turns, PLOT_MIXED_ANY, 21},
+    {"doubt", MUTATION_doubt, PLOT_MIXED_ANY, 379},
+    {"make_way", MUTATION_make_way, PLOT_MIXED_ANY, 14},
+    {"late_accuser", MUTATION_late_accuser, PLOT_RACE, 736},
+    {"late_wait", MUTATION_late_wait, PLOT_RACE, 463},
+    {"retreat", MUTATION_retreat, PLOT_MIXED_ANY, 1},
+    {"late_survey", MUTATION_late_survey, PLOT_RACE, 58},
+    {"hurry_members", MUTATION_hurry_members, PLOT_RACE, 2880},
+    {"doomed_commit", MUTATION_doomed_commit, PLOT_START, 1},
 };
 
 struct result {
@@ -405,6 +418,9 @@ static void run(enum plot plot, uint64_t seed, bool verbose, struct result *resu
         if (prng_chance(&prng, 50))
             world.nodes[id].damaged_seq = any_ring_seq(&world);
     }
+    /* Most steps would be idle visits of the token, so most seeds hold it sooner than by default. */
+    if (seed % 4 != 0)
+        world.settings.seqno_unchanged_const = IDLE_VISITS;
     if (plot == PLOT_LIFE) {
         live(&world, (uint64_t)prng_between(&prng, 1, 30) * SECOND_US, result);
     } else {
@@ -457,7 +473,7 @@ static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose
 static bool finds_mutation(size_t index)
 {
     struct result result = {0};
-    uint64_t seed = 0;
+    uint64_t seed = mutations[index].first_seed - 1;
 
     mutation_active = mutations[index].mutation;
     while (result.failure[0] == '\0' && seed < MUTATION_SEEDS)
@@ -478,13 +494,8 @@ static int run_tap(void)
 
     printf("1..%zu\n", PLOT_COUNT + 1 + sizeof(mutations) / sizeof(mutations[0]));
     for (int plot = 0; plot < PLOT_COUNT; plot++) {
-        int failed;
+        int failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds / divisor, false);
 
-        if (plots[plot].tap_seeds == 0) {
-            printf("ok %d - %s # SKIP known to fail: see tests/sim/README.md\n", plot + 1, plots[plot].name);
-            continue;
-        }
-        failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds / divisor, false);
         printf("%s %d - %s: rings keep their promises\n", failed == 0 ? "ok" : "not ok", plot + 1,
                plots[plot].name);
         status |= failed;
