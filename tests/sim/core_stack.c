@@ -517,18 +517,25 @@ static bool is_in_ring_of(const struct node *node, node_mask members)
            stack_host_mask(node->cluster, status.members->ids, status.members->count) == members;
 }
 
+node_mask core_stack_neighbours(const struct node *node)
+{
+    node_mask reached = 0;
+
+    for (unsigned i = 0; i < node->cluster->node_count; i++) {
+        const struct node *other = &node->cluster->nodes[i];
+
+        reached |= stack_host_runs(other) && other->color == node->color ? node_bit(other) : 0;
+    }
+    return reached;
+}
+
 bool core_stack_is_reformed(const struct sim_cluster *cluster, char *why, size_t size)
 {
     for (unsigned i = 0; i < cluster->node_count; i++) {
         const struct node *node = &cluster->nodes[i];
-        node_mask reached = 0;
+        node_mask reached = core_stack_neighbours(node);
         char text[64];
 
-        for (unsigned j = 0; j < cluster->node_count; j++) {
-            const struct node *other = &cluster->nodes[j];
-
-            reached |= stack_host_runs(other) && other->color == node->color ? node_bit(other) : 0;
-        }
         if (stack_host_runs(node) && !is_in_ring_of(node, reached)) {
             (void)snprintf(why, size, "%s: node %u is not in a ring of {%s}", cluster->name, node->id,
                            mask_text(cluster, reached, text));

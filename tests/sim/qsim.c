@@ -32,7 +32,7 @@ static void usage(FILE *out)
         "  --mutate   break a rule first: losers_first, lease_wait, stable_view, quarantine,\n"
         "             persist_first, echo_pacing, lease_start, lease_end, stale_ring, told_ring, hung_core, "
         "hung_vote,\n"
-        "             consensus_wait, order_gap, recovered, sync_barrier, stale_poll, device_gone;\n"
+        "             consensus_wait, order_gap, recovered, sync_barrier, stale_poll, device_gone, parting;\n"
         "             with --several proof, overtaking, compare, unanswered, bare_forget, living_owner, "
         "ghosts,\n"
         "             given_back, former_stream\n"

@@ -707,7 +707,7 @@ void scenario_run(struct world *world, uint64_t seed, bool tracing)
         schedule_add(&world->schedule, at_ms, on_fault, world, 0, 0, 0);
         at_ms += pause_between_faults(world);
     }
-    schedule_add(&world->schedule, at_ms, on_heal, world, 0, 0, 0);
+    schedule_add(&world->schedule, scenario_real_stay_deaf(world, at_ms), on_heal, world, 0, 0, 0);
     while (world_step(world)) {
     }
     if (!world->failed && !world->done) {

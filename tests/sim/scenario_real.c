@@ -3,11 +3,15 @@
 
 #include <string.h>
 
+#include "common/mutation.h"
 #include "tests/sim/core_stack.h"
 #include "tests/sim/node.h"
 #include "tests/sim/scenario.h"
+#include "tests/sim/stack_host.h"
 
 #define RING_LOOK_MS 50
+#define STAY_DEAF_SEEDS 8 /* one in so many */
+#define WATCH_TIMEOUTS 4  /* a ring that does not settle changes within so many consensus timeouts */
 
 static struct prng *dice(struct world *world)
 {
@@ -115,6 +119,75 @@ static void fault_deaf(struct sim_cluster *cluster, struct node *node)
         schedule_add(&world->schedule, world->now_ms + scenario_some_time(world, cluster), on_heard_again,
                      cluster, node->index, deaf, 0);
     }
+}
+
+static uint64_t settle_bound_ms(const struct sim_cluster *cluster)
+{
+    return 2 * core_stack_reform_bound_ms(cluster);
+}
+
+/* Every ring is operational. Nodes between the ends of the broken path lack at most one end. a: ends */
+static void on_settle_look(const struct occurrence *occurrence)
+{
+    struct sim_cluster *cluster = occurrence->who;
+    struct world *world = cluster->world;
+    const node_mask ends = (node_mask)occurrence->a;
+
+    if (world->now_ms < cluster->topology_ms + settle_bound_ms(cluster)) {
+        return; /* a machine has returned from an earlier fault */
+    }
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct node *node = &cluster->nodes[i];
+        struct totem_status status;
+        node_mask lacking;
+
+        if (!stack_host_runs(node)) {
+            continue;
+        }
+        stack_get_ring(node->host->stack, &status);
+        lacking = core_stack_neighbours(node) &
+                  ~stack_host_mask(cluster, status.members->ids, status.members->count);
+        if (status.state != TOTEM_OPERATIONAL ||
+            (!(ends & node_bit(node)) && (lacking == ends || (lacking & ~ends)))) {
+            world_fail(world, "SETTLE", "%s: node %u has no lasting ring with the nodes that hear each other",
+                       cluster->name, node->id);
+            return;
+        }
+    }
+}
+
+/* The only fault of the LAN is now on the token's path, in one direction or both. */
+static void on_stay_deaf(const struct occurrence *occurrence)
+{
+    struct sim_cluster *cluster = occurrence->who;
+    struct world *world = cluster->world;
+    struct node *from = &cluster->nodes[prng_below(dice(world), cluster->node_count)];
+    struct node *to = &cluster->nodes[(from->index + 1) % cluster->node_count];
+
+    NOTE(world, from, "is not heard by node %u until the faults end", to->id);
+    scenario_real_calm(cluster);
+    cluster->lan.cut[from->index] = node_bit(to);
+    cluster->lan.cut[to->index] = prng_chance(dice(world), 500) ? node_bit(from) : 0;
+    cluster->core->topology_changed(cluster);
+    for (uint64_t ms = 0; ms < WATCH_TIMEOUTS * (uint64_t)cluster->settings.consensus_ms;
+         ms += RING_LOOK_MS) {
+        schedule_add(&world->schedule, world->now_ms + settle_bound_ms(cluster) + ms, on_settle_look, cluster,
+                     node_bit(from) | node_bit(to), 0, 0);
+    }
+}
+
+uint64_t scenario_real_stay_deaf(struct world *world, uint64_t at_ms)
+{
+    struct sim_cluster *cluster = &world->clusters[0];
+
+    if (cluster->core != &core_stack || cluster->node_count < 3 || world->seed / 2 % STAY_DEAF_SEEDS != 0) {
+        return at_ms;
+    }
+    if (!MUTATION(none) && !MUTATION(parting)) {
+        return at_ms; /* other mutations must break the rule that they are meant for */
+    }
+    schedule_add(&world->schedule, at_ms, on_stay_deaf, cluster, 0, 0, 0);
+    return at_ms + settle_bound_ms(cluster) + WATCH_TIMEOUTS * (uint64_t)cluster->settings.consensus_ms;
 }
 
 static void on_client_back(const struct occurrence *occurrence)

@@ -12,6 +12,8 @@
 /* The cluster is new. */
 void scenario_real_prepare(struct sim_cluster *cluster);
 void scenario_real_fault(struct sim_cluster *cluster, struct node *node);
+/* The faults end at `at_ms`. In some seeds a half-deaf network follows (SETTLE); returns when that ends. */
+uint64_t scenario_real_stay_deaf(struct world *world, uint64_t at_ms);
 /* No more losses, and every node is heard. */
 void scenario_real_calm(struct sim_cluster *cluster);
 /* From now on: LIVENESS of rings (README.md). */

@@ -165,6 +165,7 @@ static void test_mutations(bool is_short)
         test_several_mutation("overtaking", 1000);
         test_several_mutation("unanswered", 1000);
         test_several_mutation("former_stream", 1000);
+        test_core_mutation("parting", 400);
         test_core_mutation("recovered", 400);
         test_core_mutation("device_gone", 1000);
         test_core_mutation("consensus_wait", 2000);
