@@ -63,7 +63,7 @@ static bool accuses_punctual(const struct totem *m, const struct totem_nodes *fa
     return false;
 }
 
-enum blamed blame_judge(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
     const bool accuses_me = totem_nodes_has(failed, m->me);
     struct totem_nodes believers;

@@ -175,8 +175,9 @@ struct totem {
     uint32_t messages_since_visit;    /* from the services; not sent with the token yet */
     uint32_t messages_last_visit;     /* queued between the last two visits */
     struct datagram_queue queue;      /* while not waiting */
-    struct datagram_queue sent;       /* from there, of a message whose end is still there */
+    struct datagram_queue sent;       /* the beginning of a message whose end is still in `queue` */
     struct datagram_queue sync_queue; /* while waiting */
+    struct datagram_queue sync_sent;  /* like `sent`, for sync_queue */
     struct assembly_table assemblies;
     struct assembly_table sync_assemblies;
     bool sync_delivery;          /* frames belong to sync_assemblies */
@@ -248,7 +249,7 @@ void blame_on_answer(struct totem *m, uint32_t sender);
 /* True: treat this JOIN as lost. Its sender repeats it. */
 bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *failed);
 /* Who goes because of this JOIN? Never BLAME_NOBODY. */
-enum blamed blame_judge(const struct totem *m, uint32_t sender, const struct totem_nodes *failed);
+enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct totem_nodes *failed);
 /* There is no consensus in time. BLAME_ACCUSED: the silent nodes go. BLAME_NOBODY: the timer runs again. */
 enum blamed blame_on_timeout(struct totem *m);
 /* Is this node waiting for the first JOIN of a member? */

@@ -311,7 +311,7 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
 {
     uint32_t candidates = m->proc.count;
     uint32_t given_up = m->failed.count;
-    const enum blamed blamed = blame_judge(m, sender, failed);
+    const enum blamed blamed = blame_on_join(m, sender, failed);
 
     totem_nodes_unite(&m->proc, proc);
     if (blamed == BLAME_ME)

@@ -181,7 +181,9 @@ static void change_configuration(struct totem *m)
     totem_nodes_copy(&m->members, &m->new_members);
     delivery_change(m, TOTEM_TRANSITIONAL, &m->trans_members, &left);
     begin_waiting(m);
-    if (joined.count > 0 && !MUTATION(begin_again) && !packing_begin_again(&m->packing, &m->queue, &m->sent))
+    if (joined.count > 0 && !MUTATION(begin_again) &&
+        !(packing_begin_again(&m->packing, &m->queue, &m->sent) &&
+          packing_begin_again(&m->packing, &m->sync_queue, &m->sync_sent)))
         m->out->list.failed = true;
     deliver_rest(m);
     delivery_change(m, TOTEM_REGULAR, &m->members, &joined);

@@ -126,7 +126,7 @@ static uint32_t send_messages(struct totem *m, struct totem_token *token, uint32
 
     while (sent < allowed && queue->count > 0 && store_in_window(store, token->seq + 1) &&
            store_get(store, token->seq + 1) == NULL) {
-        if (queue == &m->queue && !packing_keep(&m->sent, datagram_queue_at(queue, 0)))
+        if (!recovering && !packing_keep(m->waiting ? &m->sync_sent : &m->sent, datagram_queue_at(queue, 0)))
             m->out->list.failed = true;
         token->seq++;
         ordering_send(m, datagram_queue_pop(queue), recovering ? TOTEM_OLD_RING : TOTEM_PLAIN, token->seq);

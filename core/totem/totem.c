@@ -283,6 +283,7 @@ static void on_synced(struct totem *m)
     if (!packing_flush(&m->packing, &m->sync_queue))
         m->out->list.failed = true;
     m->waiting = false;
+    datagram_queue_clear(&m->sync_sent);
     while ((datagram = datagram_queue_pop(&m->sync_queue)) != NULL) {
         if (!datagram_queue_push(&m->queue, datagram))
             m->out->list.failed = true;
@@ -390,7 +391,8 @@ struct totem *totem_new(const struct totem_settings *settings, uint32_t node_id)
 
 void totem_free(struct totem *m)
 {
-    struct datagram_queue *queues[] = {&m->loopback, &m->recovery_queue, &m->queue, &m->sent, &m->sync_queue};
+    struct datagram_queue *queues[] = {&m->loopback, &m->recovery_queue, &m->queue,
+                                       &m->sent,     &m->sync_queue,     &m->sync_sent};
 
     for (size_t i = 0; i < sizeof(queues) / sizeof(queues[0]); i++)
         datagram_queue_fini(queues[i]);

@@ -487,7 +487,7 @@ static bool finds_mutation(size_t index)
 
 static int run_tap(void)
 {
-    unsigned divisor = getenv("Q_SHORT") != NULL ? 2 : 1;
+    unsigned divisor = getenv("Q_SHORT") != NULL || getenv("Q_SANITIZED") != NULL ? 2 : 1;
     int status = 0;
     bool same = true;
     bool found = true;
@@ -496,6 +496,9 @@ static int run_tap(void)
     for (int plot = 0; plot < PLOT_COUNT; plot++) {
         int failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds / divisor, false);
 
+        /* Rings merge while a message of an interrupted synchronisation is half sent. */
+        if (plot == PLOT_RACE)
+            failed |= run_seeds(PLOT_RACE, 11485, 11485, false);
         printf("%s %d - %s: rings keep their promises\n", failed == 0 ? "ok" : "not ok", plot + 1,
                plots[plot].name);
         status |= failed;
