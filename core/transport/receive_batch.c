@@ -69,8 +69,12 @@ void receive_batch_serve(struct receive_batch *batch, int fd, receive_fn *receiv
 
 void receive_batch_drain(struct receive_batch *batch, int fd)
 {
-    struct mmsghdr messages[RECEIVE_BATCH_MAX] = {0}; /* without buffers: the kernel discards the bytes */
+    uint8_t byte; /* the kernel discards the rest; qemu-user does not read at all without a buffer */
+    struct iovec piece = {&byte, 1};
+    struct mmsghdr messages[RECEIVE_BATCH_MAX];
 
+    for (size_t i = 0; i < RECEIVE_BATCH_MAX; i++)
+        messages[i] = (struct mmsghdr){.msg_hdr = {.msg_iov = &piece, .msg_iovlen = 1}};
     batch->next = batch->count;
     for (int i = 0; i < DRAIN_BATCHES_MAX && fd >= 0; i++)
         if (recvmmsg(fd, messages, RECEIVE_BATCH_MAX, MSG_DONTWAIT, NULL) <= 0)
