@@ -150,14 +150,21 @@ static bool has_descriptors(int fd, uid_t uid)
            (rlim_t)fd + (uid == 0 ? DAEMON_RESERVE : DAEMON_RESERVE + ROOT_RESERVE) < limit.rlim_cur;
 }
 
+/* Only users who would otherwise be admitted are examined. */
+static bool is_from_container(int fd, const struct ucred *peer)
+{
+    if (!state.admits(peer->uid, peer->gid) || !qb_peer_is_elsewhere(fd, peer))
+        return false;
+    logging_refusal("A client of uid %ld was refused: it is in another PID namespace, as in a container, "
+                    "or has ended",
+                    (long)peer->uid);
+    return true;
+}
+
 static bool may_stay(int fd, const struct ucred *peer)
 {
-    if (state.admits(peer->uid, peer->gid) && qb_peer_is_elsewhere(fd, peer)) {
-        logging_refusal("A client of uid %ld was refused: it is in another PID namespace, as in a container, "
-                        "or has ended",
-                        (long)peer->uid);
+    if (is_from_container(fd, peer))
         return false;
-    }
     if (!has_descriptors(fd, peer->uid)) {
         logging_refusal("A client of uid %ld was refused: the last descriptors are for %s", (long)peer->uid,
                         peer->uid == 0 ? "the daemon itself" : "root");
@@ -172,6 +179,26 @@ static bool may_stay(int fd, const struct ucred *peer)
 }
 
 /*
+ * libqb admits a client by the credentials of its first message. They need not be those of the connection,
+ * which may_stay() has checked, and the user may have been admitted only since then.
+ */
+static bool is_disguised(int fd, const struct msghdr *message)
+{
+    const struct cmsghdr *header = CMSG_FIRSTHDR(message);
+    struct ucred peer = peer_of(fd), sender;
+
+    if (header == NULL || header->cmsg_type != SCM_CREDENTIALS)
+        return true;
+    memcpy(&sender, CMSG_DATA(header), sizeof(sender));
+    if (sender.uid == peer.uid && sender.gid == peer.gid)
+        return is_from_container(fd, &peer);
+    logging_refusal("A client of uid %ld, gid %ld was refused: it sent its request as uid %ld, gid %ld. Its "
+                    "real and effective ids must be the same",
+                    (long)peer.uid, (long)peer.gid, (long)sender.uid, (long)sender.gid);
+    return true;
+}
+
+/*
  * A client's first message says how large its buffers should be, and libqb allocates them before it
  * asks whether the client may connect at all: 24 bytes, with the size at 16. libqb's clients send it in one
  * piece, and without descriptors, which libqb would close by reading it.
@@ -179,7 +206,7 @@ static bool may_stay(int fd, const struct ucred *peer)
 static bool is_bad_request(int fd, uid_t uid)
 {
     uint32_t request[6];
-    char control[CMSG_SPACE(sizeof(struct ucred))]; /* the credentials leave no room for descriptors */
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct ucred))]; /* no room for descriptors */
     struct iovec part = {request, sizeof(request)};
     struct msghdr message = {
         .msg_iov = &part, .msg_iovlen = 1, .msg_control = control, .msg_controllen = sizeof(control)};
@@ -192,7 +219,7 @@ static bool is_bad_request(int fd, uid_t uid)
     (void)setsockopt(fd, SOL_SOCKET, SO_OOBINLINE, &on, sizeof(on)); /* or urgent data would be skipped */
     size = recvmsg(fd, &message, MSG_PEEK | MSG_DONTWAIT);
     if (size == (ssize_t)sizeof(request) && request[4] <= BUFFER_MAX && (message.msg_flags & MSG_CTRUNC) == 0)
-        return false;
+        return is_disguised(fd, &message);
     if (size > 0)
         logging_refusal("A client of uid %ld was refused: its request is not one of libqb's, or asks for "
                         "more than %u bytes",

@@ -152,6 +152,17 @@ register("core_crowd_of_an_admitted_user", "A user with access connects 1,100 ti
          _crowd(1100, admitted=True))
 
 
+_DISGUISED_CLIENT = f"""import ctypes, os
+cmap, handle = ctypes.CDLL("libcmap.so.4"), ctypes.c_uint64()
+os.setegid({_NOBODY_ID})
+os.seteuid({_NOBODY_ID})
+ctypes.CDLL(None).setfsuid(0)
+cmap.cmap_initialize(ctypes.byref(handle))
+for key, value in ((b"logfile", b"/etc/corosync/written-by-root"), (b"to_logfile", b"yes"), (b"debug", b"on")):
+    cmap.cmap_set_string(handle, b"logging." + key, value)"""
+"""Connects as a stranger and asks as root: a connection has the effective ids, and a message has the real ones."""
+
+
 def _container(lab):
     """A scenario: see its registration."""
     node = lab.cluster(nodes=1, start=False, wait=False, device=False, cores={1: "ours"}).nodes[1]
@@ -163,6 +174,9 @@ def _container(lab):
     check(_served(node), "root is not served")
     check(not target.exists(), "the core writes where root of a container wants it")
     check("PID namespace" in node.corosync.text(), "the log does not say why")
+    node.host.run([*_CONTAINER, "/usr/bin/python3", "-c", _DISGUISED_CLIENT], ok=True)
+    check(_served(node), "root is not served")
+    check(not target.exists(), "the core obeys root of a container that connects as another user")
     node.stop_corosync()
 
 
