@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -179,6 +180,32 @@ static bool may_stay(int fd, const struct ucred *peer)
 }
 
 /*
+ * Answers as libqb would. libqb itself would first make a directory in /dev/shm, and the stranger can keep
+ * that locked for as long as it likes, by listing it into memory that is slow to page in.
+ */
+static bool refuse_stranger(int fd)
+{
+    struct {
+        struct qb_ipc_response_header header;
+        uint8_t buffers[16 + 3 * PATH_MAX]; /* their type, size and names */
+    } answer;
+    struct ucred peer = peer_of(fd);
+    uint32_t request[6];
+
+    if (state.admits(peer.uid, peer.gid))
+        return false;
+    logging_refusal("Denied connection of uid %ld, gid %ld: it is not allowed by uidgid", (long)peer.uid,
+                    (long)peer.gid);
+    memset(&answer, 0, sizeof(answer)); /* the padding too */
+    answer.header.id = QB_IPC_MSG_AUTHENTICATE;
+    answer.header.size = sizeof(answer);
+    answer.header.error = -EACCES;
+    (void)recv(fd, request, sizeof(request), MSG_DONTWAIT); /* or the client would see a reset */
+    (void)send(fd, &answer, sizeof(answer), MSG_DONTWAIT | MSG_NOSIGNAL);
+    return true;
+}
+
+/*
  * libqb admits a client by the credentials of its first message. They need not be those of the connection,
  * which may_stay() has checked, and the user may have been admitted only since then.
  */
@@ -219,7 +246,7 @@ static bool is_bad_request(int fd, uid_t uid)
     (void)setsockopt(fd, SOL_SOCKET, SO_OOBINLINE, &on, sizeof(on)); /* or urgent data would be skipped */
     size = recvmsg(fd, &message, MSG_PEEK | MSG_DONTWAIT);
     if (size == (ssize_t)sizeof(request) && request[4] <= BUFFER_MAX && (message.msg_flags & MSG_CTRUNC) == 0)
-        return is_disguised(fd, &message);
+        return refuse_stranger(fd) || is_disguised(fd, &message);
     if (size > 0)
         logging_refusal("A client of uid %ld was refused: its request is not one of libqb's, or asks for "
                         "more than %u bytes",

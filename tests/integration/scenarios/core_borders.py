@@ -82,6 +82,21 @@ def _greedy(lab):
 register("core_greedy_stranger", "A user who may not connect asks for buffers of 30 MiB: the core allocates none.", _greedy)
 
 
+def _refused(lab):
+    """A scenario: see its registration."""
+    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
+    shared = f"/proc/{node.corosync.pid}/root/dev/shm"
+    os.utime(shared, (0, 0))
+    refused = node.host.run([*_NOBODY, "/usr/sbin/corosync-cmapctl"])
+    check("CS_ERR_ACCESS" in refused.err, f"the stranger is not told why: {refused}")
+    check(os.stat(shared).st_mtime == 0, "the core has written to /dev/shm for a stranger")
+    wait_for("the log to say why", lambda: "not allowed by uidgid" in node.corosync.text(), 10)
+    node.stop_corosync()
+
+
+register("core_refused_stranger", "The core refuses a user without access and does not touch /dev/shm, which that user can keep locked.", _refused)
+
+
 def _guest(lab):
     """A scenario: see its registration."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"})
