@@ -98,7 +98,7 @@ static void status_counts_and_names_its_address(void **state)
     (void)state;
     two_nodes_with_votes();
     driver_connect(&driver, 3);
-    settings.listen_address = strdup("fd77::4");
+    settings.listen_address = "fd77::4";
     settings.listen_port = 6000;
     settings.logic.tls = WIRE_TLS_SUPPORTED;
     settings.logic.client_cert_required = false;
