@@ -311,7 +311,8 @@ static enum source connect_all(void)
             return geteuid() == 0 ? SOURCE_ABSENT : SOURCE_DENIED;
     }
     if (!corosync.has_statistics)
-        corosync.has_statistics = cmap_initialize_map(&corosync.statistics, CMAP_MAP_STATS) == CS_OK;
+        corosync.has_statistics = qb_listener_check("cmap", NULL) == Q_OK &&
+                                  cmap_initialize_map(&corosync.statistics, CMAP_MAP_STATS) == CS_OK;
     if (!corosync.has_votequorum)
         corosync.has_votequorum = qb_listener_check("votequorum", NULL) == Q_OK &&
                                   votequorum_initialize(&corosync.votequorum, &callbacks) == CS_OK;

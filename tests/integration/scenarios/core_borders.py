@@ -3,6 +3,7 @@
 
 import os
 import pathlib
+import re
 import shutil
 import signal
 
@@ -233,6 +234,37 @@ def _false_server(lab):
 
 register("core_false_server", "A user takes the names of the core's sockets after its death, and answers as libqb would: no program of ours writes "
          "to the files that he names.", _false_server)
+
+
+def _false_successor(lab):
+    """A scenario: see its registration."""
+    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, transport="udpu", token_ms=30000)
+    node = cluster.nodes[1]
+    victim = node.host.path("etc", "of-root")
+    victim.write_text("of root\n", encoding="ascii")
+    node.host.path("etc", "x-header").symlink_to("/etc/corosync/of-root")
+    cluster.nodes[2].kill_corosync()
+    # The token is lost, at the latest after this first reload, so the second one waits.
+    for number in (1, 2):
+        tool = node.host.start([program("corosync-cfgtool", "ours"), "-R"], log=f"reload-{number}")
+        asked = re.compile(rf"service1\.{tool.pid}\.\w+\.requests \(u64\) = 1")
+        wait_for("the request", lambda tool=tool, asked=asked: not tool.running
+                 or asked.search(node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats"]).out), 20)
+    check(tool.running, f"the reload does not wait: {tool.text()}")
+    tool.signal(signal.SIGSTOP)  # so that the impostor is always faster
+    for process in node.host.processes:
+        if process is not tool:
+            process.kill()
+    false = node.host.start([*_NOBODY, "/usr/bin/python3", _IMPOSTOR, "/etc/corosync/x"], log="false-server")
+    wait_for("the names", lambda: "listening" in false.text(), 10)
+    tool.signal(signal.SIGCONT)
+    tool.wait(20)
+    _untouched(victim, "corosync-cfgtool")
+    false.kill()
+
+
+register("core_false_successor", "The core dies during a reload, and a user takes the names of its sockets: corosync-cfgtool does not ask that user "
+         "for the reason.", _false_successor)
 
 
 _IDLE_CLIENT = """import ctypes, signal
