@@ -105,8 +105,8 @@ uint64_t votequorum_deadline_ms(const struct votequorum *vq);
 void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out);
 /*
  * The process has not run since `since_ms`. If that is the device's timeout or longer, a poll may have waited
- * all that time, and a rival may hold the vote by now: for a second, polls for the present ring count as NO.
- * Returns whether the pause was that long.
+ * all that time, and a rival may hold the vote by now. So polls for the present ring count as NO until the
+ * device itself says NO, or for two timeouts. Returns whether the pause was that long.
  */
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms);
 /* A member has announced a clean stop. */

@@ -55,14 +55,14 @@ static uint32_t device_flags(const struct votequorum *vq)
     return votequorum_own(vq)->flags & VOTEQUORUM_DEVICE_FLAGS;
 }
 
-/* Long enough for a device that waited for the core to find out that its arbiter has dropped it. */
-#define STALE_POLLS_MS 1000
+/* A packaged device notices a silent arbiter within two heartbeats, each 0.8 of its timeout. */
+#define STALE_POLLS_TIMEOUTS 2
 
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms)
 {
     if (now_ms - since_ms < vq->settings.device_timeout_ms)
         return false;
-    vq->polls_stale_until_ms = now_ms + STALE_POLLS_MS;
+    vq->polls_stale_until_ms = now_ms + STALE_POLLS_TIMEOUTS * (uint64_t)vq->settings.device_timeout_ms;
     return true;
 }
 
@@ -173,6 +173,8 @@ enum cs_error votequorum_poll(struct votequorum *vq, const char *name, struct to
     if (error != CS_ERROR_OK)
         return error;
     flags = device_flags(vq) | VOTEQUORUM_FLAG_DEVICE_ALIVE | VOTEQUORUM_FLAG_DEVICE_CAST_VOTE;
+    if (!vote)
+        vq->polls_stale_until_ms = 0; /* the device has given up the old vote */
     if (!vote || vq->now_ms < vq->polls_stale_until_ms)
         flags &= ~(uint32_t)VOTEQUORUM_FLAG_DEVICE_CAST_VOTE;
     vq->device_deadline_ms = vq->now_ms + vq->settings.device_timeout_ms;

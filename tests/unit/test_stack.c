@@ -322,12 +322,12 @@ static void a_vote_that_waited_beyond_its_timeout_does_not_count(void **state)
 
     (void)state;
     cluster.now_us += 10000 * 1000;
-    assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
-    assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK); /* the device's timer is overdue, too */
-    for (int i = 0; i < 1000; i++) {
+    for (int i = 0; i < 160; i++) { /* two heartbeats, until the device notices that its arbiter is silent */
+        assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
         assert_false(quorate(1));
-        stack_cluster_run_ms(&cluster, 1);
+        stack_cluster_run_ms(&cluster, 100);
     }
+    assert_int_equal(poll_device(1, conn, false), CS_ERROR_OK);
     assert_int_equal(poll_device(1, conn, true), CS_ERROR_OK);
     stack_cluster_run_ms(&cluster, 50);
     assert_true(quorate(1));
