@@ -11,6 +11,7 @@
 #include <corosync/cmap.h>
 #include <corosync/votequorum.h>
 
+#include "common/array.h"
 #include "common/log.h"
 #include "common/qb_listener.h"
 
@@ -63,7 +64,6 @@ static const char *const prefixes_tracked[] = {"quorum.", "totem.config_version"
 
 #define REREAD_MS 200
 #define NS_PER_MS UINT64_C(1000000)
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 /*
  * The first active setting that keeps votequorum from accepting a device: "two_node", ...; NULL: there is
@@ -78,7 +78,7 @@ static const char *core_cmap_conflict(void)
 
     if (qb_listener_check("cmap", NULL) != Q_OK || cmap_initialize(&cmap) != CS_OK)
         return NULL;
-    for (size_t i = 0; i < COUNT(names) && found == NULL; i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(names) && found == NULL; i++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
         uint8_t value = 0;
 
@@ -207,7 +207,7 @@ static bool core_cmap_deliver(struct core *core)
     if (!core->keys_changed || core->in_sync || core->reload_under_way || !core->has_cmap)
         return true;
     keys_init(&keys);
-    for (size_t i = 0; i < COUNT(prefixes_read) && ok; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes_read) && ok; i++)
         ok = read_prefix(core, prefixes_read[i], &keys);
     core->keys_changed = !ok;
     if (ok)
@@ -254,7 +254,7 @@ static enum q_err track(struct core *core, struct q_failure *why)
     cs_error_t result =
         cmap_track_add(core->cmap, RELOAD_KEY, CMAP_TRACK_ADD | CMAP_TRACK_MODIFY, on_change, core, &handle);
 
-    for (size_t i = 0; i < COUNT(prefixes_tracked) && result == CS_OK; i++)
+    for (size_t i = 0; i < ARRAY_COUNT(prefixes_tracked) && result == CS_OK; i++)
         result = cmap_track_add(core->cmap, prefixes_tracked[i],
                                 CMAP_TRACK_ADD | CMAP_TRACK_MODIFY | CMAP_TRACK_DELETE | CMAP_TRACK_PREFIX,
                                 on_change, core, &handle);

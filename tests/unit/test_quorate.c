@@ -11,13 +11,13 @@
 #include <string.h>
 
 #include "qnetd/what_if.h"
+#include "common/array.h"
 #include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/words.h"
 
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 #define NOW 1800000000
 #define DAY_S 86400
 
@@ -100,7 +100,7 @@ static void a_healthy_cluster_has_none(void **state)
     struct findings findings;
 
     (void)state;
-    for (size_t i = 0; i < COUNT(clusters); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(clusters); i++) {
         healthy(clusters[i].nodes, clusters[i].algorithm);
         set(CONF_TWO_NODE, "0");
         findings_find(&facts, &findings);
@@ -442,7 +442,7 @@ static void each_trouble_is_named_first(void **state)
     struct findings findings;
 
     (void)state;
-    for (size_t i = 0; i < COUNT(troubles); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(troubles); i++) {
         const struct trouble *trouble = &troubles[i];
         const struct finding *first = &findings.list[0];
 
@@ -574,7 +574,7 @@ static void the_winner_is_the_one_the_arbiter_prefers(void **state)
                    {{.mode = WIRE_TIE_BREAKER_NODE_ID, .node_id = 2}, "Node with node ID 2"}};
 
     (void)state;
-    for (size_t i = 0; i < COUNT(samples); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
         struct what_if_cluster cluster = {.algorithm = WIRE_ALGORITHM_FFSPLIT,
                                           .tie_breaker = samples[i].tie_breaker,
                                           .node_count = 2,
@@ -626,7 +626,7 @@ static void who_reaches_nobody(void **state)
     struct findings findings;
 
     (void)state;
-    for (size_t i = 0; i < COUNT(samples); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
         healthy(2, "ffsplit");
         alone();
         snprintf(facts.device.why, FACTS_WHY_SIZE, "%s", samples[i].why);
@@ -654,7 +654,7 @@ static void all_is_within_80_columns(void **state)
     struct findings findings;
 
     (void)state;
-    for (size_t i = 0; i < COUNT(troubles); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(troubles); i++) {
         struct q_buf out;
 
         q_buf_init(&out);

@@ -9,12 +9,11 @@
 
 #include <cmocka.h>
 
+#include "common/array.h"
 #include "common/text.h"
 #include "quorate/logic/openmetrics.h"
 #include "quorate/logic/site.h"
 #include "quorate/logic/snapshot.h"
-
-#define COUNT(array) (sizeof(array) / sizeof((array)[0]))
 
 /* ---- snapshots ---- */
 
@@ -101,7 +100,7 @@ static void requests_and_their_answers(void **state)
     struct site_state site = {.has_news = true, .etag = "\"7\""};
 
     (void)state;
-    for (size_t i = 0; i < COUNT(requests); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         if (site_choose(&requests[i].request, &site) != requests[i].content)
             fail_msg("%s %s (request %zu)", requests[i].request.method, requests[i].request.path, i);
     }
@@ -112,7 +111,7 @@ static void nothing_stale_is_served(void **state)
     struct site_state site = {.etag = "\"7\""};
 
     (void)state;
-    for (size_t i = 0; i < COUNT(requests); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         enum site_content content = site_choose(&requests[i].request, &site);
 
         assert_true(content == SITE_NO_NEWS || (content == requests[i].content &&
