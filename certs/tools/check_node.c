@@ -21,7 +21,8 @@
 /* From the configuration or the command line. */
 struct target {
     char cluster_name[CONF_VALUE_SIZE]; /* "": not known */
-    char host[CONF_VALUE_SIZE];
+    char hosts[CONF_VALUE_SIZE];        /* separated by commas */
+    const char *host;                   /* the one that is being checked */
     uint16_t port;
 };
 
@@ -56,7 +57,7 @@ static void read_configuration(struct check *check, const struct check_node_para
         return;
     }
     (void)conf_value(text, size, "totem.cluster_name", target->cluster_name);
-    if (conf_value(text, size, "quorum.device.net.host", target->host)) {
+    if (conf_value(text, size, "quorum.device.net.host", target->hosts)) {
         find_port(check, text, size, target);
         check_device_section(check, params->conf_path, text, size);
         check_unit(check, "corosync-qdevice");
@@ -81,7 +82,7 @@ static void find_target(struct check *check, const struct check_node_params *par
     if (params->cluster_name != NULL)
         snprintf(target->cluster_name, sizeof(target->cluster_name), "%s", params->cluster_name);
     if (params->host != NULL)
-        snprintf(target->host, sizeof(target->host), "%s", params->host);
+        snprintf(target->hosts, sizeof(target->hosts), "%s", params->host);
     if (params->port != 0)
         target->port = params->port;
 }
@@ -195,16 +196,21 @@ static void ask_whether_accepted(struct check *check, const struct certs_identit
     ask_answer_fini(&answer);
 }
 
-static void check_the_arbiter(struct check *check, const struct certs_place *place,
-                              const struct certs_identity *identity, const struct target *target)
+static void check_arbiters(struct check *check, const struct certs_place *place,
+                           const struct certs_identity *identity, struct target *target)
 {
     bool accepted;
+    char *rest;
 
-    if (target->host[0] == '\0' || target->cluster_name[0] == '\0')
+    target->host = strtok_r(target->hosts, ", \t", &rest);
+    if (target->host == NULL || target->cluster_name[0] == '\0') {
         check_find(check, CHECK_WARNING, "arbiter",
                    "was not asked: name it with --host, and the cluster with -n.");
-    else if (probe_as_device(check, place, target, &accepted))
-        ask_whether_accepted(check, identity, target, accepted);
+        return;
+    }
+    for (; target->host != NULL; target->host = strtok_r(NULL, ", \t", &rest))
+        if (probe_as_device(check, place, target, &accepted))
+            ask_whether_accepted(check, identity, target, accepted);
 }
 
 /* --- All --------------------------------------------------------------------------------------------- */
@@ -231,6 +237,6 @@ void check_node(struct check *check, const struct certs_place *place, const stru
     check_find(check, CHECK_GOOD, "files", "certificates in %s can be read.", place->dir);
     check_permissions(check, place->dir, secrets);
     if (check_identity(check, &identity, &target))
-        check_the_arbiter(check, place, &identity, &target);
+        check_arbiters(check, place, &identity, &target);
     certs_identity_fini(&identity);
 }

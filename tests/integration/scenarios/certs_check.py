@@ -36,6 +36,8 @@ def certs_check(lab):
     check_equal(node_check(status=0), {}, "problems of a healthy node")
     check_equal(_problems(hands.qnetd("ours", "--check", "--format=json")), {}, "problems of a healthy arbiter")
     check("shows the certificate above" in hands.qnetd("ours", "--check").out, "the daemon's certificate")
+    text = hands.device(node, "ours", "--check", "--host", f"{lab.the_arbiter.address}, 127.0.0.1", status=1).out
+    check("shows a certificate that this node trusts" in text and "127.0.0.1" in text, f"each host of a list is checked: {text}")
     text = hands.device(node, "ours", "--check").out
     check("speaks TLSv1.3" in text and "says that it accepts" in text and "differs from the arbiter's by" in text, text)
 
