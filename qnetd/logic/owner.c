@@ -278,12 +278,14 @@ static void pursue_claim(struct owner *o, struct holding *h)
 {
     const struct peer *peer = is_free(o, h) ? NULL : find_peer(o, h->owner);
 
-    if (peer == NULL || MUTATION(living_owner))
+    if (peer == NULL || MUTATION(living_owner)) {
         write_record(o, h);
-    else if (h->owner_pulse == 0)
-        h->owner_pulse = peer->revision;
-    else if (h->owner_pulse != peer->revision)
+    } else if (h->owner_pulse != 0 && h->owner_pulse != peer->revision) {
         end_claim(o, h, false);
+    } else {
+        h->owner_pulse = peer->revision;
+        o->is_urgent = true; /* the node needs the rest of its lease to go back */
+    }
 }
 
 static void pursue_claims(struct owner *o)

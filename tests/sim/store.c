@@ -222,7 +222,7 @@ void store_submit(struct arbiter_host *host, const struct owner_action *action, 
     struct store *store = &world->store;
     struct store_request *request = calloc(1, sizeof *request);
     uint64_t commit_ms = world->now_ms + travel_ms(world);
-    uint64_t answer_ms = commit_ms + travel_ms(world);
+    uint64_t answer_ms = commit_ms + 1 + travel_ms(world); /* time passes between two pulses */
     bool late = prng_chance(&world->prng, store->late_permille);
     bool down = commit_ms < store->down_until_ms;
 

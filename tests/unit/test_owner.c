@@ -215,9 +215,9 @@ static void test_living_owner(void **state)
     (void)state;
     step((struct owner_event){.type = OWNER_EV_CLAIM});
     assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "pulse@10");
-    assert_string_equal(pulsed(12, 9), ""); /* it was there, but is it still? */
-    assert_string_equal(next_pulse(13, 9), "");
-    assert_string_equal(next_pulse(15, 14), "another's");
+    assert_string_equal(pulsed(12, 9), "pulse@10"); /* it was there, but is it still? */
+    assert_string_equal(pulsed(13, 9), "pulse@10");
+    assert_string_equal(pulsed(15, 14), "another's");
 }
 
 static void test_dead_owner(void **state)
@@ -225,12 +225,12 @@ static void test_dead_owner(void **state)
     (void)state;
     step((struct owner_event){.type = OWNER_EV_CLAIM});
     written(OWNER_REFUSED, 5, OTHER, "x");
-    pulsed(12, 9); /* called for: it does not count */
-    for (uint64_t i = 1; i <= 5; i++)
-        assert_string_equal(next_pulse(12 + i, 9), "");
-    assert_string_equal(next_pulse(18, 9), "bury 2@9");
-    assert_string_equal(next_pulse(20, 0), "write@5 owner 1 [x]; if 2 is gone");
-    assert_string_equal(written(OWNER_DONE, 21, 0, ""), "ours [x]");
+    /* Pulses follow each other without a pause, but only one in 100 ms counts. */
+    for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_PULSE_MS; now_ms += 10)
+        assert_string_equal(pulsed(revision++, 9), "pulse@10");
+    assert_string_equal(pulsed(98, 9), "bury 2@9; pulse@10");
+    assert_string_equal(pulsed(100, 0), "write@5 owner 1 [x]; if 2 is gone");
+    assert_string_equal(written(OWNER_DONE, 101, 0, ""), "ours [x]");
 }
 
 /* The former record may still be on its way when the next node comes. */
