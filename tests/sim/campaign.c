@@ -187,7 +187,7 @@ static void add_up(struct campaign *sum, const struct world *world)
     sum->events += world->events;
     sum->votes += world->votes;
     sum->excused += world->excused > 0;
-    sum->relapses += world->relapses > 0;
+    sum->core_defects += world->core_defects > 0;
     sum->faults += world->faults;
     sum->virtual_ms += world->now_ms - START_MS;
     sum->real_runs += world->rings > 0;
@@ -256,7 +256,7 @@ static void merge(struct campaign *sum, const struct campaign *part)
     sum->events += part->events;
     sum->votes += part->votes;
     sum->excused += part->excused;
-    sum->relapses += part->relapses;
+    sum->core_defects += part->core_defects;
     sum->faults += part->faults;
     sum->virtual_ms += part->virtual_ms;
     sum->real_runs += part->real_runs;
@@ -326,13 +326,13 @@ bool campaign_run(struct campaign *campaign)
         (void)printf(
             "%llu runs, %llu events, %llu faults, %llu hours of virtual time, %llu ACKs; slowest recovery "
             "%llu %% of its bound; runs with two quorate halves by a packaged device beyond its bounds: "
-            "%llu, by a relapse of votequorum: %llu; with real cores %llu runs, %llu rings, %llu messages "
+            "%llu, by a packaged core: %llu; with real cores %llu runs, %llu rings, %llu messages "
             "told, slowest re-formation %llu %% of its bound; %llu failures\n",
             (unsigned long long)campaign->runs, (unsigned long long)campaign->events,
             (unsigned long long)campaign->faults, (unsigned long long)(campaign->virtual_ms / 3600000),
             (unsigned long long)campaign->votes,
             (unsigned long long)(campaign->slowest_recovery_permille / 10),
-            (unsigned long long)campaign->excused, (unsigned long long)campaign->relapses,
+            (unsigned long long)campaign->excused, (unsigned long long)campaign->core_defects,
             (unsigned long long)campaign->real_runs, (unsigned long long)campaign->rings,
             (unsigned long long)campaign->deliveries,
             (unsigned long long)(campaign->slowest_reform_permille / 10),

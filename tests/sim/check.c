@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "qnetd/logic/grant_record.h"
+#include "tests/sim/core.h"
 #include "tests/sim/device.h"
 #include "tests/sim/store.h"
 
@@ -427,12 +428,22 @@ static bool has_relapsed(const struct node *node)
 }
 
 /*
- * The other exception: this node is quorate only by the vote of a packaged device that was killed or paused,
+ * This node is quorate only by the vote of a packaged device that was killed or paused,
  * or (2nodelms) has no connection, and all documented bounds for such a vote have passed.
  */
 static bool is_excused(const struct node *node)
 {
     return node->tainted && !node->ops->ours && node_needs_device(node) && !ledger_in_force(node);
+}
+
+/*
+ * Packaged cores let a new node stand in for one that has not yet read of it. That side is then quorate
+ * without the arbiter (docs/safety.md, "Nodes that are added during a cut").
+ */
+static bool has_stand_in(const struct node *node, const struct node *rival)
+{
+    return node->cluster->core == &core_model && (node->members & ~rival->config) != 0 &&
+           !node_needs_device(node);
 }
 
 static void check_pair(struct sim_cluster *cluster, const struct node *one, const struct node *other)
@@ -444,8 +455,8 @@ static void check_pair(struct sim_cluster *cluster, const struct node *one, cons
     if (!dropped || !node_serves(other)) {
         return;
     }
-    if (has_relapsed(one) || has_relapsed(other)) {
-        cluster->world->relapses++;
+    if (has_relapsed(one) || has_relapsed(other) || has_stand_in(one, other) || has_stand_in(other, one)) {
+        cluster->world->core_defects++;
         return;
     }
     if (is_excused(one) || is_excused(other)) {

@@ -96,7 +96,7 @@ void world_reset(struct world *world, uint64_t seed, bool tracing)
     world->first_ack_life = 0;
     world->first_ack = world->last_ack = NULL;
     world->excused = 0;
-    world->relapses = 0;
+    world->core_defects = 0;
     world->deliveries = world->rings = world->reform_permille = 0;
     world->faults = 0;
     for (unsigned i = 0; i < SIM_ARBITERS_MAX; i++) {

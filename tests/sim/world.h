@@ -299,6 +299,7 @@ struct arbiter_host {
     struct owner *owner;
     struct timer owner_timer;
     uint64_t id;
+    uint64_t group; /* ID of the store at its first pulse */
     bool has_key;   /* it has heard so, */
     bool is_buried; /* and the key is gone, whether it knows or not */
     bool store_cut; /* it does not reach the store */
@@ -348,6 +349,7 @@ struct world {
     struct sim_cluster clusters[SIM_CLUSTERS_MAX];
     unsigned cluster_count;
     struct arbiter_host hosts[SIM_ARBITERS_MAX]; /* the arbiter, or several */
+    bool host_list; /* several: our agents know each arbiter by its own name, not all by one */
     unsigned host_count;
     unsigned address; /* of several: which has the address that packaged devices know */
     struct store store;
@@ -379,7 +381,7 @@ struct world {
     uint64_t deliveries; /* messages that clients of real cores were told */
     uint64_t rings;      /* that real cores formed, counted at each member */
     uint64_t reform_permille; /* the slowest ring after the last fault, of its bound */
-    uint64_t relapses;        /* the same, but votequorum itself is to blame */
+    uint64_t core_defects;    /* the same, but votequorum itself is to blame */
     uint64_t faults;
     void *scenario; /* of canon.c */
 };
