@@ -31,6 +31,7 @@ struct connection {
     bool has_input;                      /* some is buffered that epoll does not know of */
     bool member;                         /* INIT has been accepted */
     bool begun;                          /* its first byte has been looked at */
+    bool can_wait;                       /* its PREINIT lets other handshakes go first */
     bool passed_on;                      /* its socket was handed to another process */
     uint64_t since_ms;                   /* accepted, or in the handshake */
     struct connection *closed_next;      /* the server's list of those to be freed */

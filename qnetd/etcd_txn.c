@@ -70,15 +70,31 @@ static json_t *appended(json_t *array, json_t *item)
     return NULL;
 }
 
+/* Reads the group's ID. If there is none yet, the group takes that of this arbiter. */
+static json_t *join_group(const char *prefix, uint64_t id)
+{
+    json_t *key = encode(prefix, "/group", "", 0);
+    char digits[ID_DIGITS + 1];
+
+    snprintf(digits, sizeof(digits), "%016" PRIx64, id);
+    return json_pack(
+        "{s:{s:[o], s:[o], s:[{s:{s:o}}]}}", "request_txn", "compare", created_at(json_incref(key), 0),
+        "success", put(json_incref(key), encode(digits, "", "", 0)), "failure", "request_range", "key", key);
+}
+
 json_t *etcd_txn_pulse(const char *prefix, uint64_t id, uint64_t made, const char *value)
 {
     /* '0' is the character after '/'. */
     json_t *read_all =
         json_pack("{s:{s:o, s:o}}", "request_range", "key", encode(prefix, "/arbiters/", "", 0), "range_end",
                   encode(prefix, "/arbiters0", "", 0));
+    json_t *operations =
+        json_pack("[o, o]", put(arbiter_key(prefix, id), encode(value, "", "", 0)), read_all);
 
-    return json_pack("{s:[o], s:[o, o]}", "compare", created_at(arbiter_key(prefix, id), made), "success",
-                     put(arbiter_key(prefix, id), encode(value, "", "", 0)), read_all);
+    if (made == 0)
+        operations = appended(operations, join_group(prefix, id));
+    return json_pack("{s:[o], s:o}", "compare", created_at(arbiter_key(prefix, id), made), "success",
+                     operations);
 }
 
 json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_action *action,
@@ -191,6 +207,20 @@ struct owner_event etcd_txn_pulsed(const json_t *answer, struct owner_peer peers
 bool etcd_txn_peer_value(const json_t *answer, size_t index, struct q_buf *value)
 {
     return decode(json_array_get(arbiters_of(answer), index), "value", value);
+}
+
+uint64_t etcd_txn_group(const json_t *answer, uint64_t id)
+{
+    const json_t *txn = response(answer, 2, "response_txn");
+    const json_t *pair = json_array_get(json_object_get(response(txn, 0, "response_range"), "kvs"), 0);
+    struct q_buf value = {0};
+
+    if (json_is_true(json_object_get(txn, "succeeded")))
+        return id;
+    if (!decode(pair, "value", &value) || value.size != ID_DIGITS || !read_id(q_buf_bytes(&value), &id))
+        id = 0;
+    q_buf_fini(&value);
+    return id;
 }
 
 static bool read_cluster(const json_t *pair, struct q_buf *value, struct owner_event *event)

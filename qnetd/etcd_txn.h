@@ -4,6 +4,7 @@
  *
  *   PREFIX/arbiters/ID     what the arbiter says about itself (group_view.h); ID is 16 hexadecimal digits
  *   PREFIX/clusters/NAME   a line "owner ID", then the grant record
+ *   PREFIX/group           the ID of the first arbiter ever, by which devices recognise the group
  *
  * Functions that return JSON return NULL without memory. An answer that is NULL, or not understood in every
  * part that matters, is OWNER_UNANSWERED, which is always safe.
@@ -33,6 +34,8 @@ json_t *etcd_txn_batch(json_t *const *txns, size_t count);
 struct owner_event etcd_txn_pulsed(const json_t *answer, struct owner_peer peers[ETCD_TXN_ARBITERS_MAX]);
 /* Replaces `value` by the value of peers[index] in that answer. False: it cannot be read. */
 bool etcd_txn_peer_value(const json_t *answer, size_t index, struct q_buf *value);
+/* The group's ID, from the answer to the first pulse of the arbiter `id`. 0: the answer has none. */
+uint64_t etcd_txn_group(const json_t *answer, uint64_t id);
 /* OWNER_EV_WRITTEN for one write of a batch, without time and name. The event points into `value`. */
 struct owner_event etcd_txn_written(const json_t *answer, size_t index, struct q_buf *value);
 

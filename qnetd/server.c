@@ -158,6 +158,7 @@ static void on_frame(struct server *server, struct connection *connection, enum 
                                                                               : ARBITER_EV_UNDECODABLE;
         event.u.message.message = &server->message;
         event.u.message.raw = (struct wire_bytes){bytes->bytes, bytes->size};
+        connection->can_wait |= (server->message.present & WIRE_HAS_CAN_WAIT) != 0;
     }
     server_step(server, &event);
     server_note_member(server, connection);
@@ -280,6 +281,18 @@ static void on_handshake(struct server *server, struct connection *connection)
 }
 
 /*
+ * Lets the oldest handshake go on out of turn. Otherwise, when many nodes arrive at once, none would finish
+ * before all had begun, and all would be late.
+ */
+static void advance_oldest_handshake(struct server *server)
+{
+    struct connection *oldest = TAILQ_FIRST(&server->handshakes);
+
+    if (oldest != NULL && !is_drained(oldest))
+        on_handshake(server, oldest);
+}
+
+/*
  * The client has begun to send its part of the handshake; only now does the handshake take memory. A client
  * that is not in line goes first, but joins the line if too many handshakes are under way.
  */
@@ -298,6 +311,7 @@ static void begin_handshake(struct server *server, struct connection *connection
     }
     server_set_phase(server, connection, CONNECTION_HANDSHAKING);
     on_handshake(server, connection);
+    advance_oldest_handshake(server);
 }
 
 static void on_readiness(struct server *server, struct connection *connection)

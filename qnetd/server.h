@@ -8,7 +8,8 @@
  * one with those in the TLS handshake, which costs fifty times a vote. The work per event is constant.
  *
  * So that a flood of handshakes delays only its sender, clients from an address with many newcomers wait in
- * line: in a third epoll instance, which takes turns with the handshakes as if it were one of them.
+ * line: in a third epoll instance, which takes turns with the handshakes as if it were one of them. So do
+ * nodes that say they can wait: when an arbiter of a group dies, those that depend on the vote come first.
  *
  * Embedded in main's daemon. The arbiter, settings, identity and state directory are borrowed.
  */

@@ -139,6 +139,7 @@ static void carry_out_send(struct server *server, size_t index)
 static void carry_out_start_tls(struct server *server, uint64_t conn)
 {
     struct connection *connection = connection_table_get(&server->connections, conn);
+    bool in_line;
 
     if (connection == NULL)
         return;
@@ -150,9 +151,8 @@ static void carry_out_start_tls(struct server *server, uint64_t conn)
         return;
     }
     server_set_phase(server, connection, CONNECTION_GREETING);
-    if (connection_watch(connection, *server_newcomers(server, connection) > ADDRESS_NEWCOMERS_MAX
-                                         ? server->line_epoll
-                                         : server->handshake_epoll) != Q_OK)
+    in_line = connection->can_wait || *server_newcomers(server, connection) > ADDRESS_NEWCOMERS_MAX;
+    if (connection_watch(connection, in_line ? server->line_epoll : server->handshake_epoll) != Q_OK)
         lose(server, connection);
 }
 

@@ -43,6 +43,7 @@ struct server_group {
     struct server *server;
     struct etcd_client *etcd;
     struct owner *owner;
+    uint64_t group_id; /* 0: not known in this life */
     struct loop_timer timer;
     LIST_HEAD(, connection) holding; /* connections with messages that wait for a pulse */
     STAILQ_HEAD(, write) writes;     /* oldest first */
@@ -183,6 +184,8 @@ static void on_pulsed(void *data, const json_t *answer, const char *error)
         note_success(group, ETCD_LANE_PULSE);
         group->writes_paused = false;
         group->view.pulse_ms = now_ms - group->pulse_sent_ms;
+        if (group->group_id == 0)
+            group->group_id = etcd_txn_group(answer, group->view.id);
     }
     if (event.answer == OWNER_DONE && now_ms >= group->next_view_ms) {
         group->next_view_ms = now_ms + VIEW_INTERVAL_MS;
@@ -277,6 +280,7 @@ static void begin_life(struct server_group *group, uint64_t first_pulse_ms)
     while (group->view.id == 0);
     group->owner = owner_new(group->view.id, first_pulse_ms);
     require(group->owner != NULL);
+    group->group_id = 0;
     group->next_view_ms = 0;
     describe(group);
     loop_timer_set(&group->timer, first_pulse_ms);
@@ -325,6 +329,7 @@ static void report_claimed(struct server_group *group, const struct owner_action
     require(err != Q_ERR_NO_MEMORY);
     event.u.claimed.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
     event.u.claimed.ours = action->owner != 0;
+    event.u.claimed.group = group->group_id;
     event.u.claimed.record = err == Q_OK ? &record : NULL;
     server_step(group->server, &event);
     grant_record_fini(&record);

@@ -215,6 +215,7 @@ static void fill_init_reply(struct wire_init_reply *out, const struct values *va
     out->maximum_request_size = number32(values, WIRE_TLV_SERVER_MAXIMUM_REQUEST_SIZE);
     out->maximum_reply_size = number32(values, WIRE_TLV_SERVER_MAXIMUM_REPLY_SIZE);
     out->lease = lease(values);
+    out->group = number(values, WIRE_SLOT_GROUP);
     out->supported_messages = view(values, WIRE_TLV_SUPPORTED_MESSAGES);
     out->supported_options = view(values, WIRE_TLV_SUPPORTED_OPTIONS);
     out->supported_algorithms = view(values, WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS);

@@ -134,6 +134,9 @@ static void append_init_reply(struct q_buf *buf, const struct wire_init_reply *r
     case WIRE_SLOT_LEASE:
         append_lease(buf, reply->lease);
         break;
+    case WIRE_SLOT_GROUP:
+        q_buf_append_u64(buf, reply->group);
+        break;
     }
 }
 
@@ -188,7 +191,9 @@ static void append_value(struct q_buf *buf, const struct wire_message *message, 
     }
     switch (message->type) {
     case WIRE_PREINIT:
-        q_buf_append(buf, message->u.preinit.cluster_name.data, message->u.preinit.cluster_name.size);
+        if (slot == WIRE_TLV_CLUSTER_NAME) {
+            q_buf_append(buf, message->u.preinit.cluster_name.data, message->u.preinit.cluster_name.size);
+        }
         break;
     case WIRE_PREINIT_REPLY:
         q_buf_append_u8(buf, slot == WIRE_TLV_TLS_SUPPORTED

@@ -46,13 +46,17 @@ const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT] = {
     [WIRE_SLOT_LEASE] = EXACT(8),
     [WIRE_SLOT_REASON] = {.length = WIRE_LENGTH_UP_TO, .size = WIRE_REASON_SIZE_MAX},
     [WIRE_SLOT_INSTANCE] = EXACT(8),
+    [WIRE_SLOT_GROUP] = EXACT(8),
+    [WIRE_SLOT_CAN_WAIT] = EXACT(0),
 };
 
 uint16_t wire_slot_tlv(uint32_t slot)
 {
     static const uint16_t extensions[WIRE_SLOT_COUNT] = {[WIRE_SLOT_LEASE] = WIRE_TLV_LEASE,
                                                          [WIRE_SLOT_REASON] = WIRE_TLV_REASON,
-                                                         [WIRE_SLOT_INSTANCE] = WIRE_TLV_INSTANCE};
+                                                         [WIRE_SLOT_INSTANCE] = WIRE_TLV_INSTANCE,
+                                                         [WIRE_SLOT_GROUP] = WIRE_TLV_GROUP,
+                                                         [WIRE_SLOT_CAN_WAIT] = WIRE_TLV_CAN_WAIT};
 
     return slot < WIRE_TLV_COUNT ? (uint16_t)slot : extensions[slot];
 }
@@ -61,7 +65,7 @@ uint16_t wire_slot_tlv(uint32_t slot)
 #define SEQ WIRE_TLV_MSG_SEQ_NUMBER
 
 const uint8_t wire_tlv_order[WIRE_TYPE_COUNT][WIRE_ORDER_MAX] = {
-    [WIRE_PREINIT] = {SEQ, WIRE_TLV_CLUSTER_NAME, END},
+    [WIRE_PREINIT] = {SEQ, WIRE_TLV_CLUSTER_NAME, WIRE_SLOT_CAN_WAIT, END},
     [WIRE_PREINIT_REPLY] = {SEQ, WIRE_TLV_TLS_SUPPORTED, WIRE_TLV_TLS_CLIENT_CERT_REQUIRED, END},
     [WIRE_STARTTLS] = {SEQ, END},
     [WIRE_INIT] = {SEQ, WIRE_TLV_SUPPORTED_MESSAGES, WIRE_TLV_SUPPORTED_OPTIONS, WIRE_TLV_NODE_ID,
@@ -69,7 +73,7 @@ const uint8_t wire_tlv_order[WIRE_TYPE_COUNT][WIRE_ORDER_MAX] = {
                    WIRE_TLV_RING_ID, WIRE_SLOT_LEASE, WIRE_SLOT_INSTANCE, END},
     [WIRE_INIT_REPLY] = {WIRE_TLV_REPLY_ERROR_CODE, WIRE_TLV_SUPPORTED_MESSAGES, WIRE_TLV_SUPPORTED_OPTIONS,
                          SEQ, WIRE_TLV_SERVER_MAXIMUM_REQUEST_SIZE, WIRE_TLV_SERVER_MAXIMUM_REPLY_SIZE,
-                         WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS, WIRE_SLOT_LEASE, END},
+                         WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS, WIRE_SLOT_LEASE, WIRE_SLOT_GROUP, END},
     [WIRE_SERVER_ERROR] = {SEQ, WIRE_TLV_REPLY_ERROR_CODE, END},
     [WIRE_SET_OPTION] = {SEQ, WIRE_TLV_HEARTBEAT_INTERVAL, WIRE_TLV_KEEP_ACTIVE_PARTITION, END},
     [WIRE_SET_OPTION_REPLY] = {SEQ, WIRE_TLV_HEARTBEAT_INTERVAL, WIRE_TLV_KEEP_ACTIVE_PARTITION, END},

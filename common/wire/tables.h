@@ -17,7 +17,9 @@
 #define WIRE_SLOT_LEASE 24
 #define WIRE_SLOT_REASON 25
 #define WIRE_SLOT_INSTANCE 26
-#define WIRE_SLOT_COUNT 27
+#define WIRE_SLOT_GROUP 27
+#define WIRE_SLOT_CAN_WAIT 28
+#define WIRE_SLOT_COUNT 29
 #define WIRE_SLOT_NONE UINT32_MAX
 
 /* Which lengths a value may have. */

@@ -76,12 +76,17 @@ enum wire_tlv {
      * REASON UTF-8 text, at most WIRE_REASON_SIZE_MAX bytes, in any message with a vote; only sent to a
      *        device that sent LEASE.
      * INSTANCE u64, in INIT: random, for the life of the device's process. A connection of the same node and
-     * the same
-     *        instance takes the place of an older one instead of being refused as a duplicate.
+     *        the same instance takes the place of an older one instead of being refused as a duplicate.
+     * GROUP  u64, not 0, in INIT_REPLY to a device that sent LEASE: arbiters that send the same number share
+     *        their records, and each honours the grants of the others.
+     * CAN_WAIT empty, in PREINIT: this node's quorum does not depend on the vote now, so the arbiter may
+     *        serve the TLS handshakes of others first.
      */
     WIRE_TLV_LEASE = 0x5101,
     WIRE_TLV_REASON = 0x5102,
-    WIRE_TLV_INSTANCE = 0x5103
+    WIRE_TLV_INSTANCE = 0x5103,
+    WIRE_TLV_GROUP = 0x5104,
+    WIRE_TLV_CAN_WAIT = 0x5105
 };
 #define WIRE_TLV_COUNT 24 /* standard TLV types 0..23 */
 
@@ -90,6 +95,8 @@ enum wire_tlv {
 #define WIRE_HAS_LEASE (UINT32_C(1) << 24)
 #define WIRE_HAS_REASON (UINT32_C(1) << 25)
 #define WIRE_HAS_INSTANCE (UINT32_C(1) << 26)
+#define WIRE_HAS_GROUP (UINT32_C(1) << 27)
+#define WIRE_HAS_CAN_WAIT (UINT32_C(1) << 28)
 
 enum wire_tls_supported { WIRE_TLS_UNSUPPORTED = 0, WIRE_TLS_SUPPORTED = 1, WIRE_TLS_REQUIRED = 2 };
 enum wire_algorithm {
@@ -205,6 +212,7 @@ struct wire_init_reply {
     uint32_t maximum_request_size; /* bytes, header included */
     uint32_t maximum_reply_size;
     struct wire_lease lease; /* WIRE_HAS_LEASE */
+    uint64_t group;          /* WIRE_HAS_GROUP */
     struct wire_bytes supported_messages;
     struct wire_bytes supported_options;
     struct wire_bytes supported_algorithms;

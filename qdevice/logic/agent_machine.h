@@ -73,6 +73,7 @@ struct agent {
     bool has_certificate;
     bool secured;
     bool ours;
+    uint64_t group; /* of the arbiter of the present or newest session; 0: it is a single one */
     bool knows_kap;
     bool lists_sent;
     uint64_t connected_ms;
@@ -95,6 +96,7 @@ struct agent {
     enum wire_vote verdict; /* ACK, NACK or undefined */
     struct wire_ring_id verdict_ring;
     uint64_t verdict_session;
+    uint64_t verdict_group;
     uint64_t ride_until_ms; /* end of the lease of a verdict of an earlier session */
     /* the arbiter has since announced a new decision: the lease is not extended; AGENT_NEVER */
     uint64_t undecided_until_ms;
@@ -155,9 +157,9 @@ void link_on_time(struct agent *a);
 uint64_t link_deadline_ms(const struct agent *a);
 /* Closes the present connection, or gives up the attempt; the next attempt follows. */
 void link_drop(struct agent *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Whether the host of this session has another address, by which its arbiter may be reached. */
+/* Whether there is another address for the arbiter of this session, or for its group. */
 bool link_has_detour(const struct agent *a);
-/* Ends the session, which may continue at the host's next address, without a lookup or a pause. */
+/* Ends the session and tries that address, without a pause. */
 void link_take_detour(struct agent *a);
 /* Ends the present connection, or attempt; no other follows before link_begin or link_return. */
 void link_leave(struct agent *a, bool goodbye);
@@ -206,8 +208,14 @@ void vote_on_time(struct agent *a);
 /* The session is over: what it granted lives on as far as the lease reaches, or ends. */
 void vote_on_session_end(struct agent *a);
 /* Called before INIT is sent to a host: a vote granted by another arbiter must not be used at the same time.
- * Sets init_pending if that vote has yet to be withdrawn. */
+ * Sets init_pending if that vote has yet to be withdrawn. The vote of a group stays: see vote_is_foreign. */
 void vote_on_introduction(struct agent *a);
+/* Whether this node may still cast the vote of a group other than `group`, which INIT_REPLY names. */
+bool vote_is_foreign(const struct agent *a, uint64_t group);
+/* Whether the lease of the previous session still runs, for either verdict. */
+bool vote_resumes(const struct agent *a);
+/* Whether this node is moving within a group, and would lose no quorum if that took a few seconds. */
+bool vote_can_wait(const struct agent *a);
 uint64_t vote_lease_until_ms(const struct agent *a);
 /* Whether the present vote is an ACK that ends with the lease unless the arbiter is reached before then. */
 bool vote_rides(const struct agent *a);

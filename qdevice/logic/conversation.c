@@ -29,6 +29,8 @@ void conversation_preinit(struct agent *a)
 {
     struct wire_message *m = begin(a, WIRE_PREINIT, WIRE_HAS(WIRE_TLV_CLUSTER_NAME));
 
+    if (vote_can_wait(a))
+        m->present |= WIRE_HAS_CAN_WAIT;
     m->u.preinit.cluster_name =
         (struct wire_bytes){(const uint8_t *)a->cluster_name, strlen(a->cluster_name)};
     agent_act_send(a, m);
@@ -185,6 +187,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->connected_ms = a->now_ms;
     a->answered_ms = 0;
     a->ours = (message->present & WIRE_HAS_LEASE) != 0;
+    a->group = reply->group;
     a->knows_kap = lists_u16(reply->supported_options, WIRE_TLV_KEEP_ACTIVE_PARTITION);
     a->lists_sent = false;
     a->reason[0] = '\0';
@@ -222,6 +225,11 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
         link_drop(a, "it does not support heuristics: switch them off or use a newer arbiter");
         return;
     }
+    if (vote_is_foreign(a, reply->group)) {
+        link_drop(a, "it does not share its records with the arbiter that granted the vote: check that all "
+                     "arbiters use the same etcd cluster and etcd_prefix");
+        return;
+    }
     become_ready(a, message);
     if (!a->config.heuristics_active) {
         conversation_first_lists(a);
@@ -229,6 +237,11 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
     }
     if (a->run_pending) /* a membership run is under way: its result serves both */
         return;
+    /* A new run could outlast the lease, so the newest result goes along. */
+    if (vote_resumes(a) && a->heuristics != WIRE_HEURISTICS_UNDEFINED) {
+        conversation_first_lists(a);
+        return;
+    }
     a->run_pending = true;
     a->run = AGENT_RUN_CONNECT;
     a->run_sequence++;
@@ -432,9 +445,9 @@ void conversation_on_unreadable(struct agent *a)
 
 /*
  * When half of the lease has passed without an answer, the rest of it is for reaching the arbiter at another
- * address of its host. A device that was itself kept from running finds the answers in its socket only after
- * the timer has fired, so two requests must have gone unanswered. A packaged arbiter would refuse the new
- * connection until it has given up the old one.
+ * address, or another arbiter of its group. A device that was itself kept from running finds the answers in
+ * its socket only after the timer has fired, so two requests must have gone unanswered. A packaged arbiter
+ * would refuse the new connection until it has given up the old one.
  */
 static uint64_t detour_ms(const struct agent *a)
 {

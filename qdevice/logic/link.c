@@ -139,7 +139,19 @@ static void pause_link(struct agent *a)
         a->pause_ms * 2 < a->config.timing.pause_ms_max ? a->pause_ms * 2 : a->config.timing.pause_ms_max;
 }
 
-/* This attempt has failed: the next address of the host, or a pause and the next host. */
+/* If one of the hosts belongs to a group, the others are expected to. vote_is_foreign checks that. */
+static bool has_other_hosts_in_group(const struct agent *a)
+{
+    return a->group != 0 && a->config.host_count > 1;
+}
+
+static void resolve_next_host(struct agent *a)
+{
+    a->host = (a->host + 1) % a->config.host_count;
+    resolve(a);
+}
+
+/* This attempt has failed: the next address, or the next host. The first round of a group has no pauses. */
 static void fail(struct agent *a)
 {
     bool more = a->link != AGENT_RESOLVING && a->addresses_left > 1;
@@ -157,7 +169,10 @@ static void fail(struct agent *a)
         connect_next(a);
         return;
     }
-    pause_link(a);
+    if (has_other_hosts_in_group(a) && a->failures < a->config.host_count)
+        resolve_next_host(a);
+    else
+        pause_link(a);
 }
 
 static void end_session(struct agent *a)
@@ -232,17 +247,24 @@ void link_drop(struct agent *a, const char *format, ...)
 
 bool link_has_detour(const struct agent *a)
 {
-    return knows_addresses(a) && a->address_count > 1;
+    return has_other_hosts_in_group(a) || (knows_addresses(a) && a->address_count > 1);
 }
 
 void link_take_detour(struct agent *a)
 {
-    note_trouble(a, "no answer at address %u of %u; trying the next one", a->address + 1, a->address_count);
+    if (has_other_hosts_in_group(a))
+        note_trouble(a, "no answer; trying the next host");
+    else
+        note_trouble(a, "no answer at address %u of %u; trying the next one", a->address + 1,
+                     a->address_count);
     agent_act_close(a, false);
     end_session(a);
     a->failures = 0;
     a->pause_ms = a->config.timing.pause_ms_min;
-    connect_first(a, (a->address + 1) % a->address_count);
+    if (has_other_hosts_in_group(a))
+        resolve_next_host(a);
+    else
+        connect_first(a, (a->address + 1) % a->address_count);
 }
 
 void link_restart(struct agent *a, const char *why)
@@ -327,6 +349,9 @@ void link_on_disconnected(struct agent *a, const char *text)
                      "not accepted at address %u of %u (%s); another arbiter may serve this cluster: trying "
                      "the next one",
                      a->address + 1, a->address_count, text);
+    else if (a->link == AGENT_INIT && a->secured && a->failures + 1 < a->config.host_count)
+        note_trouble(a, "not accepted (%s); another arbiter may serve this cluster: trying the next host",
+                     text);
     else if (a->link == AGENT_INIT && a->secured)
         note_refusal(a, text);
     else if (a->link == AGENT_SECURING)

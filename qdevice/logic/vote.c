@@ -47,6 +47,19 @@ bool vote_rides(const struct agent *a)
     return a->link != AGENT_READY && a->verdict == WIRE_VOTE_ACK && lease_holds(a);
 }
 
+bool vote_resumes(const struct agent *a)
+{
+    return a->now_ms < a->ride_until_ms;
+}
+
+bool vote_can_wait(const struct agent *a)
+{
+    bool is_complete = a->config.node_count > 1 && a->members.count >= a->config.node_count;
+
+    return a->group != 0 && vote_resumes(a) && verdict_is_current(a) &&
+           (is_complete || a->verdict == WIRE_VOTE_NACK);
+}
+
 /*
  * Until when votequorum should wait for a verdict on this ring. Meanwhile it shows the answer for the
  * previous ring, so the wait must also end with the lease of the previous verdict.
@@ -187,6 +200,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
     a->verdict = vote;
     a->verdict_ring = ring;
     a->verdict_session = a->session;
+    a->verdict_group = a->group;
     a->granted_host = a->host;
 }
 
@@ -317,7 +331,7 @@ void vote_on_session_end(struct agent *a)
 
 void vote_on_introduction(struct agent *a)
 {
-    if (a->session == 0 || a->granted_host == a->host)
+    if (a->session == 0 || a->granted_host == a->host || a->verdict_group != 0)
         return;
     if (a->verdict == WIRE_VOTE_ACK) {
         a->verdict = WIRE_VOTE_UNDEFINED;
@@ -327,6 +341,12 @@ void vote_on_introduction(struct agent *a)
     }
     vote_update(a);
     a->init_pending = !vote_is_carried_out(a);
+}
+
+bool vote_is_foreign(const struct agent *a, uint64_t group)
+{
+    return a->verdict_group != 0 && a->verdict_group != group &&
+           (a->verdict == WIRE_VOTE_ACK || !vote_is_carried_out(a));
 }
 
 uint64_t vote_deadline_ms(const struct agent *a)

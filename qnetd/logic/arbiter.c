@@ -162,6 +162,7 @@ static void on_claimed(struct arbiter *a, const struct arbiter_event *event)
     struct wire_bytes name = event->u.claimed.name;
     struct cluster *cluster;
 
+    a->group = event->u.claimed.group;
     if (event->u.claimed.ours)
         take_over(a, name, event->u.claimed.record);
     init_on_claimed(a, name, event->u.claimed.ours);

@@ -144,6 +144,7 @@ struct arbiter_event {
             struct wire_bytes name;
             bool ours;                         /* false: another arbiter serves this cluster */
             const struct grant_record *record; /* of the cluster; NULL: there was none that can be read */
+            uint64_t group;                    /* the same for all arbiters of this store; 0: unknown */
         } claimed;
     } u;
 };

@@ -75,7 +75,10 @@ static void reply(struct arbiter *a, struct session *session, const struct wire_
 
     out->type = WIRE_INIT_REPLY;
     out->present = always | (request->present & if_asked);
+    if (a->group != 0 && (request->present & WIRE_HAS_LEASE) != 0)
+        out->present |= WIRE_HAS_GROUP;
     out->seq = request->seq;
+    out->u.init_reply.group = a->group;
     out->u.init_reply.error = error;
     out->u.init_reply.maximum_request_size = a->settings.maximum_request_size;
     out->u.init_reply.maximum_reply_size = a->settings.maximum_reply_size;

@@ -55,6 +55,7 @@ struct session {
 struct arbiter {
     struct arbiter_settings settings;
     uint64_t start_ms;
+    uint64_t group;                               /* as in the newest ARBITER_EV_CLAIMED */
     bool restored_complete;                       /* every grant of an earlier life is known: new clusters */
     bool restore_failed;                          /* there was no memory for one of them */
     uint32_t unverified_clusters[ORIGIN_BUCKETS]; /* opened without a certificate, by origin */

@@ -73,6 +73,12 @@ static void begin_session(struct agent_model *model, const struct wire_message *
     assert(heard->type == WIRE_INIT_REPLY && line->said == WIRE_INIT && heard->seq == line->seq);
     assert(heard->u.init_reply.error == WIRE_ERROR_NONE);
     line->ready = true;
+    line->group = heard->u.init_reply.group;
+    /* The vote of a group is never taken into a session outside that group. */
+    if (model->grant.ack && model->grant.group != 0 && model->grant.group != line->group) {
+        model->grant.ack = false;
+        assert(model->vote.cast != AGENT_CAST_YES && model->vote.done >= model->vote.polled);
+    }
     line->ours = (heard->present & WIRE_HAS_LEASE) != 0;
     line->lease_ms = model->config->timing.lease_ms;
     if (line->ours && heard->u.init_reply.lease.lease_ms < line->lease_ms)
@@ -109,6 +115,7 @@ static void note_message(struct agent_model *model, const struct wire_message *h
         model->grant = (struct agent_model_grant){.ack = true,
                                                   .ring = model->ring,
                                                   .host = line->host,
+                                                  .group = line->group,
                                                   .live = true,
                                                   .undecided_until_ms = AGENT_NEVER};
         model->hosts_changed = false;
@@ -135,7 +142,7 @@ static void check_init(struct agent_model *model)
     line->init_sent_ms = model->now_ms;
     /* Before the agent introduces itself to another arbiter, votequorum has stopped using what a former one
      * granted. */
-    if (model->grant.ack && strcmp(model->grant.host, line->host) != 0) {
+    if (model->grant.ack && model->grant.group == 0 && strcmp(model->grant.host, line->host) != 0) {
         model->grant.ack = false;
         assert(model->vote.done >= model->vote.polled);
     }
@@ -346,7 +353,8 @@ static void check_vote(struct agent_model *model)
 
     /* The agent is about to introduce itself to another arbiter. */
     if (vote->cast == AGENT_CAST_NO && agent_model_is_open(model) && !model->line.ready &&
-        model->line.said != WIRE_INIT && model->grant.ack && strcmp(model->grant.host, model->line.host) != 0)
+        model->line.said != WIRE_INIT && model->grant.ack && model->grant.group == 0 &&
+        strcmp(model->grant.host, model->line.host) != 0)
         model->grant.ack = false;
     assert(!yes || may_cast_yes(model));
     assert(!yes || (vote->until_ms > model->now_ms && vote->until_ms <= grant_until_ms(model)));

@@ -20,6 +20,7 @@ struct agent_model_line {
     enum agent_model_stage stage;
     uint64_t conn;
     const char *host;
+    uint64_t group;
     uint32_t address_count; /* of the newest lookup that brought any */
     const char *resolved;   /* whose; NULL: nobody's */
     bool seq_known;
@@ -41,6 +42,7 @@ struct agent_model_grant {
     bool ack;
     struct wire_ring_id ring;
     const char *host;
+    uint64_t group;
     bool live;                   /* by the session that goes on */
     uint64_t until_ms;           /* if not */
     uint64_t undecided_until_ms; /* the arbiter has asked to wait since: not prolonged any more */

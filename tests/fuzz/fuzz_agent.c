@@ -149,6 +149,7 @@ static void send_init_reply(struct agent_model *model, struct program *program)
     *reply = (struct wire_init_reply){.maximum_request_size = WIRE_SIZE_DEFAULT,
                                       .maximum_reply_size = WIRE_SIZE_DEFAULT,
                                       .lease = {lease == 255 ? UINT32_MAX : lease * 20u, 200},
+                                      .group = kind / 32 % 3,
                                       .supported_messages = all,
                                       .supported_options = all,
                                       .supported_algorithms = all};

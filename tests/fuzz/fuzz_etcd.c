@@ -20,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct q_buf value = {0};
 
     check(&event, data, size);
+    (void)etcd_txn_group(answer, 1);
     for (size_t i = 0; i < event.peer_count; i++) {
         assert(peers[i].revision > 0);
         assert(!etcd_txn_peer_value(answer, i, &value) || value.size < size);

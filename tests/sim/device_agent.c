@@ -41,6 +41,11 @@ static const struct cluster_settings *settings_of(const struct agent_device *dev
     return &device->node->cluster->settings;
 }
 
+static bool has_host_list(const struct agent_device *device)
+{
+    return device->node->world->several && device->node->world->host_list;
+}
+
 static struct timing timing_of(const struct cluster_settings *settings)
 {
     struct timing_input input = {.has_device_timeout = !settings->timeout_unset,
@@ -102,6 +107,8 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
     case AGENT_ACT_RESOLVE:
         device->conn = action->conn;
         device->resolve_due = true;
+        device->first_address =
+            has_host_list(device) ? (uint32_t)action->host + node->id : device_some_address(node);
         break;
     case AGENT_ACT_CONNECT:
         device->conn = action->conn;
@@ -150,10 +157,10 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
         struct agent_event resolved = {.type = AGENT_EV_RESOLVED, .conn = device->conn};
 
         device->resolve_due = false;
-        device->first_address = device_some_address(device->node);
         /* with two, it reconnects during the lease */
-        resolved.u.resolved.address_count =
-            device->node->world->several ? device->node->world->host_count : 1 + device->node->id % 2;
+        resolved.u.resolved.address_count = has_host_list(device)          ? 1
+                                            : device->node->world->several ? device->node->world->host_count
+                                                                           : 1 + device->node->id % 2;
         resolved.u.resolved.text = "";
         step(device, &resolved, now_ms);
     }
@@ -193,8 +200,8 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
         .tie_breaker = settings->tie_breaker,
         .keep_active_partition = (settings->keep_active & node_bit(device->node)) != 0,
         .tls = settings->tls ? AGENT_TLS_REQUIRED : AGENT_TLS_OFF,
-        .hosts = {"arbiter"},
-        .host_count = 1,
+        .hosts = {"arbiter", "second", "third"},
+        .host_count = has_host_list(device) ? device->node->world->host_count : 1,
         .nodes = nodes,
         .node_count = list_nodes(device->node, device->node->config, WIRE_NODE_STATE_NOT_SET, nodes),
         .heuristics_active = settings->heuristics_used,

@@ -92,6 +92,7 @@ static void claimed(struct arbiter_host *host, const struct owner_action *action
 
     event.u.claimed.name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
     event.u.claimed.ours = action->owner != 0;
+    event.u.claimed.group = host->group;
     event.u.claimed.record = readable ? &record : NULL;
     NOTE(host->world, NULL, "%s %s %.*s, %s", host->name,
          event.u.claimed.ours ? "takes" : "leaves another arbiter", (int)action->name.size,
@@ -240,6 +241,9 @@ void owner_host_on_answer(struct store_request *request)
     };
 
     if (pulse) {
+        if (!request->host->has_key) {
+            request->host->group = 1 + request->wipes;
+        }
         request->host->has_key = request->host->has_key || request->answer == OWNER_DONE;
         event.peers = request->read;
         event.peer_count = request->read_size / sizeof(struct owner_peer);

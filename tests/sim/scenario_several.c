@@ -15,6 +15,7 @@ void scenario_several_prepare(struct world *world)
     struct store *store = &world->store;
 
     world->host_count = prng_between(prng, 2, SIM_ARBITERS_MAX);
+    world->host_list = prng_chance(prng, 500);
     world->hosts[0].settings.strict = true;
     world->hosts[0].settings.shared = true;
     for (unsigned i = 0; i < world->host_count; i++) {

@@ -72,7 +72,8 @@ static void on_send(struct agent_driver *driver, const struct actions *actions,
     if (m->type == WIRE_NODE_LIST)
         print(driver, "SEND NODE_LIST %d", (int)m->u.node_list.list_type);
     else
-        print(driver, "SEND %s", wire_type_name(m->type));
+        print(driver, "SEND %s%s", wire_type_name(m->type),
+              (m->present & WIRE_HAS_CAN_WAIT) != 0 ? " (can wait)" : "");
     free(m);
 }
 
@@ -261,10 +262,11 @@ const char *agent_driver_init_reply(struct agent_driver *driver, enum wire_error
               WIRE_HAS(WIRE_TLV_REPLY_ERROR_CODE) | WIRE_HAS(WIRE_TLV_SERVER_MAXIMUM_REQUEST_SIZE) |
                   WIRE_HAS(WIRE_TLV_SERVER_MAXIMUM_REPLY_SIZE) | WIRE_HAS(WIRE_TLV_SUPPORTED_MESSAGES) |
                   WIRE_HAS(WIRE_TLV_SUPPORTED_OPTIONS) | WIRE_HAS(WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS) |
-                  (driver->ours ? WIRE_HAS_LEASE : 0));
+                  (driver->ours ? WIRE_HAS_LEASE : 0) | (driver->group != 0 ? WIRE_HAS_GROUP : 0));
 
     m->u.init_reply =
         (struct wire_init_reply){.error = error,
+                                 .group = driver->group,
                                  .lease = {driver->config.timing.lease_ms, driver->config.timing.hold_ms},
                                  .maximum_request_size = WIRE_SIZE_DEFAULT,
                                  .maximum_reply_size = WIRE_SIZE_DEFAULT,

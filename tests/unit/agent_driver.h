@@ -25,6 +25,7 @@ struct agent_driver {
     enum wire_heuristics list_heuristics; /* in the newest membership list */
     bool hold_casts;                      /* the voter does not answer */
     bool ours;                            /* the arbiter echoes LEASE */
+    uint64_t group;                       /* in INIT_REPLY */
     bool has_certificate;
     enum agent_cast cast;                  /* what the voter was told last */
     uint64_t until_ms;                     /* when that is void */

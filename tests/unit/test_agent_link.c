@@ -151,6 +151,107 @@ static void without_another_address_the_whole_lease_is_waited_for(void **state)
     agent_driver_fini(&d);
 }
 
+/* The hosts are a and b; a has given this verdict, and has just answered for the last time. */
+static void decided_by_group(uint64_t group, const char *members, enum wire_vote verdict)
+{
+    agent_driver_init(&d, OURS);
+    d.group = group;
+    d.config.hosts[d.config.host_count++] = "b";
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, members, 8);
+    agent_driver_resolved(&d, 1);
+    introduce();
+    agent_driver_vote(&d, verdict, 8);
+    agent_driver_pass_answered(&d, 1000);
+}
+
+static void the_vote_goes_along_to_another_host_of_the_group(void **state)
+{
+    (void)state;
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
+    assert_string_equal(agent_driver_pass(&d, 1), "CLOSE; RESOLVE b");
+    agent_driver_resolved(&d, 1);
+    introduce();
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+    assert_int_equal(d.until_ms - d.now_ms, 1250);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    assert_int_equal(d.until_ms - d.now_ms, 2500);
+    agent_driver_fini(&d);
+    decided_by_group(0, "1", WIRE_VOTE_ACK);
+    assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
+    agent_driver_fini(&d);
+}
+
+static const char *next_attempt(void)
+{
+    while (strstr(d.output, "RESOLVE") == NULL)
+        agent_driver_pass(&d, 1);
+    agent_driver_resolved(&d, 1);
+    return agent_driver_event(&d, AGENT_EV_CONNECTED);
+}
+
+static bool next_attempt_reports(void)
+{
+    next_attempt();
+    agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+    return strstr(agent_driver_init_reply(&d, WIRE_ERROR_NONE), "NODE_LIST") != NULL;
+}
+
+static void an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn(void **state)
+{
+    (void)state;
+    for (uint64_t other = 0; other <= 1; other++) {
+        decided_by_group(7, "1", WIRE_VOTE_ACK);
+        d.group = other;
+        d.hold_casts = true;
+        while (d.cast == AGENT_CAST_YES)
+            assert_false(next_attempt_reports());
+        assert_false(next_attempt_reports());
+        agent_driver_cast_done(&d);
+        assert_true(next_attempt_reports());
+        agent_driver_fini(&d);
+    }
+}
+
+static void only_a_node_that_does_not_depend_on_the_vote_can_wait(void **state)
+{
+    static const struct {
+        uint64_t group;
+        const char *members;
+        enum wire_vote verdict;
+        bool can_wait;
+    } cases[] = {
+        {7, "1,2", WIRE_VOTE_ACK, true},  {7, "1", WIRE_VOTE_NACK, true},
+        {7, "1", WIRE_VOTE_ACK, false},   {7, "1,2", WIRE_VOTE_ASK_LATER, false},
+        {0, "1,2", WIRE_VOTE_ACK, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        decided_by_group(cases[i].group, cases[i].members, cases[i].verdict);
+        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+        assert_int_equal(strstr(next_attempt(), "can wait") != NULL, cases[i].can_wait);
+        assert_string_equal(next_attempt(), "SEND PREINIT"); /* after a timeout it has waited enough */
+        agent_driver_fini(&d);
+    }
+}
+
+static void slow_heuristics_do_not_cost_the_vote_at_a_reconnect(void **state)
+{
+    (void)state;
+    granted_at(OURS, 1);
+    d.config.heuristics_active = true;
+    agent_driver_config(&d);
+    agent_driver_heuristics(&d, AGENT_RUN_REGULAR, WIRE_HEURISTICS_FAIL);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_true(next_attempt_reports());
+    assert_int_equal(d.list_heuristics, WIRE_HEURISTICS_FAIL);
+    assert_false(next_attempt_reports()); /* the lease has ended, so they run first */
+    assert_non_null(strstr(d.output, "HEURISTICS"));
+    agent_driver_fini(&d);
+}
+
 static void a_device_that_was_kept_from_running_reads_its_answers_first(void **state)
 {
     (void)state;
@@ -363,6 +464,10 @@ int main(void)
         cmocka_unit_test(what_ends_a_session_is_always_warned_of),
         cmocka_unit_test(half_of_the_lease_is_for_the_next_address),
         cmocka_unit_test(without_another_address_the_whole_lease_is_waited_for),
+        cmocka_unit_test(the_vote_goes_along_to_another_host_of_the_group),
+        cmocka_unit_test(an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn),
+        cmocka_unit_test(only_a_node_that_does_not_depend_on_the_vote_can_wait),
+        cmocka_unit_test(slow_heuristics_do_not_cost_the_vote_at_a_reconnect),
         cmocka_unit_test(a_device_that_was_kept_from_running_reads_its_answers_first),
         cmocka_unit_test(an_address_that_connects_and_fails_is_followed_by_the_next),
         cmocka_unit_test(a_node_with_a_certificate_takes_no_plain_text),

@@ -100,11 +100,29 @@ static void test_answers_to_writes(void **state)
     q_buf_fini(&value);
 }
 
+static void assert_group(const char *txn, uint64_t wanted)
+{
+    json_t *answer = json_pack("{s:[{}, {}, {s:o}]}", "responses", "response_txn", json(txn));
+
+    assert_int_equal(etcd_txn_group(answer, 5), wanted);
+    json_decref(answer);
+}
+
+static void test_group(void **state)
+{
+    (void)state;
+    assert_group("{'succeeded':true}", 5);
+    assert_group("{'responses':[{'response_range':{'kvs':[{'value':<00000000000000ff>}]}}]}", 255);
+    assert_group("{'responses':[{'response_range':{'kvs':[{'value':<ff>}]}}]}", 0);
+    assert_group("{}", 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_conditions),
         cmocka_unit_test(test_answers_to_writes),
+        cmocka_unit_test(test_group),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

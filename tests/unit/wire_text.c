@@ -176,6 +176,9 @@ static void add_init_reply_field(struct line *line, const struct wire_init_reply
     case WIRE_SLOT_LEASE:
         add_lease(line, reply->lease);
         break;
+    case WIRE_SLOT_GROUP:
+        line_add(line, " group=%016" PRIx64, reply->group);
+        break;
     }
 }
 
@@ -244,6 +247,10 @@ static void add_field(struct line *line, const struct wire_message *message, uin
     }
     switch (message->type) {
     case WIRE_PREINIT:
+        if (slot == WIRE_SLOT_CAN_WAIT) {
+            line_add(line, " can_wait");
+            break;
+        }
         line_add(line, " cluster=");
         line_add_bytes(line, message->u.preinit.cluster_name);
         break;

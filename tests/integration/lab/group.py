@@ -127,6 +127,11 @@ class Group:
         cluster.wait_all()
         return cluster
 
+    @property
+    def host_list(self):
+        """For `host=`, instead of the one name."""
+        return ",".join(one.address for one in self.arbiters)
+
     def move_address(self, arbiter):
         """Do what keepalived does with the address that packaged devices know."""
         address = Wires.address("arb", ARBITER_NUMBER)

@@ -117,8 +117,8 @@ def ring_id(node_id, number):
     return tlv(Option.RING_ID, struct.pack(">IQ", node_id, number))
 
 
-def preinit(cluster, seq=1):
-    return message(Type.PREINIT, u32(Option.SEQ, seq), tlv(Option.CLUSTER_NAME, cluster.encode()))
+def preinit(cluster, seq=1, can_wait=False):
+    return message(Type.PREINIT, u32(Option.SEQ, seq), tlv(Option.CLUSTER_NAME, cluster.encode()), tlv(0x5105, b"") if can_wait else b"")
 
 
 def starttls(seq=2):

@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import random
+import select
 import signal
 import ssl
 
@@ -38,7 +39,7 @@ def several_failover(lab):
     """One node lives on the vote. The arbiter in charge is stopped; the next one stands still; then a host dies, with etcd's
     leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never gets it."""
     group = Group(lab).start()
-    cluster = group.cluster(timeout_ms=8000)
+    cluster = group.cluster(timeout_ms=8000, host=group.host_list)
     start = split(cluster, 1, 2)
     lost = now_ns()
     votes = {1: "ACK", 2: "NACK"}
@@ -197,6 +198,28 @@ def several_spellings(lab):
     check_equal(keys, ["/quorate/clusters/alpha"], "the clusters in etcd")
 
 
+@scenario(ours_only=True)
+def several_priority(lab):
+    """A node that depends on the vote overtakes the handshakes of nodes that can wait."""
+    arbiter = Group(lab, arbiters=1, members=1).start().arbiters[0]
+    lab.wires.attach("arb", 200)
+    *_, urgent = probes = [_probe(lab, arbiter) for _ in range(14)]
+    for probe in probes:
+        probe.send(qnet.preinit("alpha", can_wait=probe is not urgent))
+        probe.expect(qnet.Type.PREINIT_REPLY)
+        probe.send(qnet.starttls())
+    _probe(lab, arbiter).introduce("alpha")  # so the arbiter has read all that
+    arbiter.freeze()
+    with select.epoll() as answers:  # reports sockets in the order in which they became readable
+        for probe in probes:
+            answers.register(probe.socket, select.EPOLLIN)
+            probe.send_raw(probe.client_hello())
+        arbiter.thaw()
+        wait_for("all to be answered", lambda: all(select.select([probe.socket], [], [], 0)[0] for probe in probes), 30)
+        place = [fd for fd, _ in answers.poll(0)].index(urgent.socket.fileno())
+    check(place < len(probes) // 2, f"{place} nodes were answered before the one that depends on the vote")
+
+
 class _Chaos:
     """Faults that overlap. Each is a context manager, whose end repairs it."""
 
@@ -282,7 +305,8 @@ def several_chaos(lab):
     reach different arbiters. One cluster has our devices, the other packaged ones and an address that moves. Two halves are never
     quorate, and after each round all recover. One short round; an hour of them in `make soak-etcd`."""
     group = Group(lab, arbiters=3).start()
-    ours, packaged = group.cluster(), group.cluster("packaged", name="beta", first_host=2, timeout_ms=2500)
+    ours = group.cluster(host=group.host_list)
+    packaged = group.cluster("packaged", name="beta", first_host=2, timeout_ms=2500)
     lab.frozen_allowed_ms = 60000  # packaged devices without an arbiter, as in chaos.py
     chaos = _Chaos(group, _CHAOS_SEED)
     lab.note(f"Q_CHAOS_SEED={_CHAOS_SEED}")
