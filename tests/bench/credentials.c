@@ -131,9 +131,8 @@ static void write_server(const char *dir, struct authority *ca)
     EVP_PKEY_free(key);
 }
 
-static void write_clusters(const char *dir, struct authority *ca, unsigned count)
+static void write_clusters(const char *dir, struct authority *ca, unsigned count, EVP_PKEY *key)
 {
-    EVP_PKEY *key = make_key();
     FILE *file = create(dir, "clusters.der");
     char name[BENCH_NAME_SIZE];
 
@@ -151,8 +150,8 @@ static void write_clusters(const char *dir, struct authority *ca, unsigned count
 
 int main(int argc, char **argv)
 {
-    if (argc != 3)
-        die("usage: bench-credentials DIRECTORY CLUSTER-COUNT");
+    if (argc != 3 && argc != 4)
+        die("usage: bench-credentials DIRECTORY CLUSTER-COUNT [CURVE-OF-THE-CLUSTERS]");
     unsigned long count = strtoul(argv[2], NULL, 10);
     if (count == 0 || count > BENCH_CLUSTERS_MAX)
         die("cluster count out of range");
@@ -161,7 +160,7 @@ int main(int argc, char **argv)
     ca.cert = issue(&ca, "QNet CA", ca.key);
     write_cert(argv[1], "ca.pem", ca.cert);
     write_server(argv[1], &ca);
-    write_clusters(argv[1], &ca, (unsigned)count);
+    write_clusters(argv[1], &ca, (unsigned)count, argc > 3 ? EVP_EC_gen(argv[3]) : make_key());
     X509_free(ca.cert);
     EVP_PKEY_free(ca.key);
     return 0;

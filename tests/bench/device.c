@@ -65,6 +65,7 @@ static void fail(struct fleet *fleet, struct device *device, const char *why)
 static void ready(struct fleet *fleet, struct device *device)
 {
     device->state = DEVICE_READY;
+    device->ready_ns = bench_now_ns();
     fleet->ready++;
 }
 
@@ -101,7 +102,7 @@ static void send_preinit(struct fleet *fleet, struct device *device)
     struct wire_message *message = new_message(fleet, WIRE_PREINIT, ++device->seq);
 
     bench_cluster_name(device->cluster->index, name);
-    message->present |= WIRE_HAS(WIRE_TLV_CLUSTER_NAME);
+    message->present |= WIRE_HAS(WIRE_TLV_CLUSTER_NAME) | (device->can_wait ? WIRE_HAS_CAN_WAIT : 0);
     message->u.preinit.cluster_name = (struct wire_bytes){(const uint8_t *)name, strlen(name)};
     wire_encode(&fleet->out, message);
     transmit(fleet, device);
@@ -123,7 +124,8 @@ static void send_init(struct fleet *fleet, struct device *device)
                         WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) |
                         WIRE_HAS(WIRE_TLV_RING_ID);
     memset(init, 0, sizeof(*init));
-    device->ring = (struct wire_ring_id){.node_id = 1, .seq = device->cluster->ring_seq};
+    device->ring =
+        (struct wire_ring_id){device->cluster->split ? device->node_id : 1, device->cluster->ring_seq};
     init->node_id = device->node_id;
     init->algorithm = WIRE_ALGORITHM_FFSPLIT;
     init->heartbeat_ms = fleet->options.heartbeat_ms;
@@ -196,8 +198,8 @@ static void send_lists(struct fleet *fleet, struct device *device)
 {
     append_set_option(fleet, device);
     append_config(fleet, device);
-    append_membership(fleet, device, false);
-    append_quorum(fleet, device, false, true);
+    append_membership(fleet, device, device->cluster->split);
+    append_quorum(fleet, device, device->cluster->split, !cluster_must_refuse(device));
     transmit(fleet, device);
 }
 
@@ -234,7 +236,8 @@ static void on_vote(struct fleet *fleet, struct device *device)
     if (device->state == DEVICE_FAILED || !changed)
         return;
     if (first) {
-        if (vote == WIRE_VOTE_ACK)
+        fleet->wrong_verdicts += vote == WIRE_VOTE_ACK && cluster_must_refuse(device);
+        if (vote == WIRE_VOTE_ACK || cluster_must_refuse(device))
             ready(fleet, device);
         return;
     }
@@ -255,8 +258,14 @@ static void on_init_reply(struct fleet *fleet, struct device *device)
 
 static void start_tls(struct fleet *fleet, struct device *device)
 {
+    struct epoll_event event = {.events = EPOLLIN, .data.ptr = device};
+
     device->ssl = tls_client_new(fleet, device->cluster->index, device->fd);
     device->state = DEVICE_HANDSHAKE;
+    /* Its ClientHello still leaves at once: the arbiter, not this program, must put the others first. */
+    if (device->can_wait && (epoll_ctl(fleet->epoll_fd, EPOLL_CTL_DEL, device->fd, NULL) != 0 ||
+                             epoll_ctl(fleet->patient_epoll_fd, EPOLL_CTL_ADD, device->fd, &event) != 0))
+        fail(fleet, device, strerror(errno));
 }
 
 static void on_preinit_reply(struct fleet *fleet, struct device *device)

@@ -41,8 +41,11 @@ void fleet_init(struct fleet *fleet, const struct fleet_options *options)
     fleet->options = *options;
     fleet->device_count = options->cluster_count * FLEET_NODES;
     fleet->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+    fleet->patient_epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     fleet->clusters = calloc(options->cluster_count, sizeof(*fleet->clusters));
-    if (fleet->epoll_fd < 0 || fleet->clusters == NULL) {
+    if (epoll_ctl(fleet->epoll_fd, EPOLL_CTL_ADD, fleet->patient_epoll_fd,
+                  &(struct epoll_event){.events = EPOLLIN}) != 0 ||
+        fleet->clusters == NULL) {
         perror("bench-load");
         exit(1);
     }
@@ -60,6 +63,7 @@ void fleet_fini(struct fleet *fleet)
     q_buf_fini(&fleet->out);
     free(fleet->clusters);
     close(fleet->epoll_fd);
+    close(fleet->patient_epoll_fd);
 }
 
 struct device *fleet_device(struct fleet *fleet, unsigned index)
@@ -101,7 +105,8 @@ void fleet_pump(struct fleet *fleet, int timeout_ms)
     int count = epoll_wait(fleet->epoll_fd, events, EVENTS_MAX, timeout_ms);
 
     for (int i = 0; i < count; i++)
-        device_on_event(fleet, events[i].data.ptr);
+        if (events[i].data.ptr != NULL || epoll_wait(fleet->patient_epoll_fd, &events[i], 1, 0) == 1)
+            device_on_event(fleet, events[i].data.ptr);
     if (fleet->on_echo == NULL)
         keep_alive(fleet);
 }

@@ -50,6 +50,8 @@ struct device {
     uint32_t seq;
     uint32_t echo_seq;
     bool echo_pending;
+    bool can_wait; /* says so in PREINIT */
+    uint64_t started_ns, ready_ns;
     uint64_t sent_ns;         /* when the last message was sent */
     struct wire_ring_id ring; /* of the last membership reported */
     enum wire_vote vote;      /* ACK or NACK for that ring; undefined until the verdict */
@@ -79,6 +81,7 @@ struct fleet_options {
 struct fleet {
     struct fleet_options options;
     int epoll_fd;
+    int patient_epoll_fd; /* devices that can wait: on hosts of their own they would not delay the others */
     SSL_CTX *tls;
     EVP_PKEY *cluster_key;
     X509 **cluster_certs; /* one per cluster */

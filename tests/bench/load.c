@@ -19,16 +19,16 @@
 
 static void usage(void)
 {
-    fputs(
-        "usage: bench-load -p PORT -s SERVER-PID -c CLUSTERS -d CREDENTIALS [options] PHASE...\n"
-        "phases: connect, echo=PER-SECOND, split=CLUSTERS (one at a time), storm, rush=VOTERS, siege=VOTERS\n"
-        "  -b       the server is bench-tls-reference\n"
-        "  -w N     devices connecting at a time (32)\n"
-        "  -H MS    heartbeat interval (120000)\n"
-        "  -T S     limit of the connect phase (120)\n"
-        "  -e S     length of an echo phase (10)\n"
-        "  -t S     limit of a split phase, and of a storm (60)\n",
-        stderr);
+    fputs("usage: bench-load -p PORT -s SERVER-PID -c CLUSTERS -d CREDENTIALS [options] PHASE...\n"
+          "phases: connect or takeover=SPLIT-CLUSTERS, echo=PER-SECOND, split=CLUSTERS (one at a time),\n"
+          "        storm, rush=VOTERS, siege=VOTERS\n"
+          "  -b       the server is bench-tls-reference\n"
+          "  -w N     devices connecting at a time (32)\n"
+          "  -H MS    heartbeat interval (120000)\n"
+          "  -T S     limit of the connect phase (120)\n"
+          "  -e S     length of an echo phase (10)\n"
+          "  -t S     limit of a split phase, and of a storm (60)\n",
+          stderr);
     exit(2);
 }
 

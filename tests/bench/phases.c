@@ -55,6 +55,47 @@ static void run_connect(struct fleet *fleet, const struct phase_limits *limits, 
            (unsigned long long)after.resident_bytes);
 }
 
+/* ---- takeover: the nodes of a dead arbiter arrive, as our devices do ---- */
+
+/* Devices turn when their last answered echo is half a lease old, and have the other half to get the vote. */
+#define ECHO_INTERVAL_NS (NS_PER_S / 2)
+#define HALF_LEASE_NS (NS_PER_S * 5 / 4)
+
+static void run_takeover(struct fleet *fleet, const struct phase_limits *limits, unsigned split_count)
+{
+    uint64_t start_ns = bench_now_ns(), end_ns = deadline(limits->connect_s);
+    uint64_t cpu_ns = fleet_server_usage(fleet).cpu_ns, slowest_ns = 0;
+    unsigned kept = 0;
+
+    while (fleet->ready + fleet->failed < fleet->device_count && bench_now_ns() < end_ns) {
+        uint64_t due_ns = start_ns + ECHO_INTERVAL_NS * fleet->started / fleet->device_count;
+        struct device *device = fleet_device(fleet, fleet->started * SHUFFLE_STEP % fleet->device_count);
+
+        if (fleet->started == fleet->device_count || bench_now_ns() < due_ns) {
+            fleet_pump(fleet, 1);
+            continue;
+        }
+        fleet->started++;
+        device->cluster->split = device->cluster->index < split_count;
+        device->can_wait = !device->cluster->split || cluster_must_refuse(device);
+        device->started_ns = due_ns;
+        device_start(fleet, device);
+    }
+    for (unsigned i = 0; i < fleet->device_count; i++) {
+        const struct device *device = fleet_device(fleet, i);
+        uint64_t took_ns = device->ready_ns - device->started_ns;
+
+        if (device->can_wait || device->state != DEVICE_READY)
+            continue;
+        kept += took_ns < HALF_LEASE_NS;
+        slowest_ns = took_ns > slowest_ns ? took_ns : slowest_ns;
+    }
+    printf("{\"phase\": \"takeover\", \"ready\": %u, \"kept\": %u, \"slowest_s\": %.3f, \"wrong\": %u, "
+           "\"wall_s\": %.3f, \"cpu_s\": %.6f}\n",
+           fleet->ready, kept, seconds(slowest_ns), fleet->wrong_verdicts, seconds(bench_now_ns() - start_ns),
+           seconds(fleet_server_usage(fleet).cpu_ns - cpu_ns));
+}
+
 /* ---- echo: a steady rate, evenly over all devices ---- */
 
 static struct samples echo_samples;
@@ -363,6 +404,7 @@ bool phase_run(struct fleet *fleet, const struct phase_limits *limits, const cha
         const char *name; /* with a '=' if a number must follow */
         void (*run)(struct fleet *fleet, const struct phase_limits *limits, unsigned argument);
     } phases[] = {{"connect", run_connect},
+                  {"takeover=", run_takeover},
                   {"echo=", run_echo},
                   {"split=", run_split},
                   {"storm", run_storm},

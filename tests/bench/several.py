@@ -78,15 +78,14 @@ CASES = {
     "etcd loses its leader": lambda group, _: group.power_off(group.leader()),
     "etcd loses its majority; counted from the restart of its members": loses_majority,
 }
-CROWD = ("served by the other arbiter, after the first was killed (s)", "that arbiter's CPU for it (s)", "etcd's CPU for it, all members (s)",
-         "one split decided, p50 (ms)", "one split decided, p99 (ms)", "all split at once, decided after (s)", "wrong or early votes",
-         "CPU of an idle arbiter (% of a core)", "CPU of etcd for two idle arbiters, all members (% of a core)",
-         "for comparison, served by a single arbiter without etcd (s)", "its CPU for it (s)")
+CROWD = ("nodes that live on the vote and keep it", "the slowest of those that live on it is served after (s)", "all are served after (s)",
+         "the arbiter's CPU for it (s)", "etcd's CPU for it, all members (s)", "wrong votes",
+         "CPU of an idle arbiter (% of a core)", "CPU of etcd for two idle arbiters, all members (% of a core)")
 
 
 def measure_fault(group, fault, flavour):
     """(time in which no node was quorate, time in which both were)"""
-    cluster = group.start().cluster(flavour)
+    cluster = group.start().cluster(flavour, **({"host": group.host_list} if flavour == "ours" else {}))
     cluster.cut([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     arbiter = group.serving()
@@ -101,12 +100,12 @@ def measure_fault(group, fault, flavour):
     return max(0, (end - start) / 1e6 - sum(quorate_ms(watch, start, end) for watch in cluster.watches())), group.lab.worst_ms()
 
 
-def measure_crowd(group, count):
-    """The figures of CROWD. One process plays all nodes."""
+def measure_crowd(group, count, split):
+    """The figures of CROWD. One process plays all nodes; with RSA keys it would be slower than the arbiter."""
     first, second = group.arbiters
     files = group.lab.scratch / "bench"
     files.mkdir()
-    first.host.run([program("tests/bench/bench-credentials", "ours"), files, count], timeout_s=RUN_TIMEOUT_S, ok=True)
+    first.host.run([program("tests/bench/bench-credentials", "ours"), files, count, "P-256"], timeout_s=RUN_TIMEOUT_S, ok=True)
     for arbiter in group.arbiters:
         arbiter.quiet = True
         arbiter.options += ["-S", f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"]
@@ -115,7 +114,7 @@ def measure_crowd(group, count):
 
     def play(arbiter, *phases):
         load = arbiter.host.start([*arbiter.wrapper, program("tests/bench/bench-load", "ours"), "-p", 5403, "-s", arbiter.process.pid,
-                                   "-c", count, "-d", files, "-H", 8000, "-w", 2 * count, "-e", 22, *phases], log="load")
+                                   "-c", count, "-d", files, "-H", 8000, "-e", 22, *phases], log="load")
         wait_for("the crowd", lambda: "\n" in load.text(), 120)
         return load
 
@@ -125,19 +124,16 @@ def measure_crowd(group, count):
     before = second.process.threads_in_user_s(), etcd_s()
     pause_ms(10000)
     idle = 10 * (second.process.threads_in_user_s() - before[0]), 10 * (etcd_s() - before[1])
-    play(first, "connect", "echo=100", "echo=100")
+    load = play(first, f"takeover={split}", "echo=100", "echo=100")
     pause_ms(22000)  # the caution for new clusters
     first.kill()
+    load.kill()
+    os.sched_setscheduler(second.process.pid, os.SCHED_RR, os.sched_param(1))  # as if it had a host of its own
+    pause_ms(750)  # the first devices turn
     before = etcd_s()
-    load = play(second, "connect", "echo=100", "split=200", "storm")
-    etcd_used = etcd_s() - before
-    load.wait(RUN_TIMEOUT_S)
-    print(load.text())
-    arrival, _, single, storm, *_ = phases = [json.loads(line) for line in load.text().splitlines()]
-    check(arrival["ready"] == 2 * count and storm["decided"] == count, "all are served")
-    alone = json.loads(play(first.start(options=first.options[2:]), "connect").text())
-    return (arrival["wall_s"], arrival["cpu_s"], etcd_used, single["p50_ms"], single["p99_ms"], storm["all_s"],
-            sum(phase.get("wrong", 0) + phase.get("early", 0) for phase in phases), *idle, alone["wall_s"], alone["cpu_s"])
+    arrival = json.loads(play(second, f"takeover={split}", "echo=1").text())
+    check(arrival["ready"] == 2 * count, "all are served")
+    return arrival["kept"], arrival["slowest_s"], arrival["wall_s"], arrival["cpu_s"], etcd_s() - before, arrival["wrong"], *idle
 
 
 def measure_inside(arguments):
@@ -145,8 +141,10 @@ def measure_inside(arguments):
     isolate.enter()
     with Lab(scratch / f"{os.getpid()}-{time.monotonic_ns()}", runner.certificates_path(scratch), watcher=runner.watcher_path(scratch)) as lab:
         group = Group(lab, data_dir="/var/lib/etcd" if arguments.disk else "/run/etcd")
-        numbers = measure_crowd(group, arguments.crowd) if arguments.crowd else measure_fault(group, list(CASES.values())[index], flavour)
-        print("measured", *numbers)
+        if arguments.crowd:
+            print("measured", *measure_crowd(group, arguments.crowd, arguments.split))
+        else:
+            print("measured", *measure_fault(group, list(CASES.values())[index], flavour))
     shutil.rmtree(lab.scratch, ignore_errors=True)
 
 
@@ -167,6 +165,7 @@ def main():
     parser.add_argument("--only", default="", help="only cases containing this text")
     parser.add_argument("--flavour", choices=side_by_side.FLAVOURS, help="only this device")
     parser.add_argument("--crowd", type=int, metavar="CLUSTERS", help="instead: so many clusters of a dead arbiter arrive at another")
+    parser.add_argument("--split", type=int, default=800, help="so many clusters of the crowd live on the vote (default %(default)s)")
     parser.add_argument("--disk", action="store_true", help="etcd's data is on disk, not in memory")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()

@@ -18,6 +18,11 @@ static uint32_t expected_winner(const struct cluster *cluster)
     return cluster->tie_breaker.node_id;
 }
 
+bool cluster_must_refuse(const struct device *device)
+{
+    return device->cluster->split && device->node_id != expected_winner(device->cluster);
+}
+
 void cluster_change(struct cluster *cluster, bool split)
 {
     cluster->split = split;

@@ -16,6 +16,9 @@ void cluster_change(struct cluster *cluster, bool split);
 /* One node reports the present membership; records the time, because the last one counts. */
 void cluster_report(struct fleet *fleet, struct cluster *cluster, unsigned node_index);
 
+/* The device is on the losing side of a split. */
+bool cluster_must_refuse(const struct device *device);
+
 /* A device has accepted an ACK or NACK for its present ring, and confirmed it if it had to. */
 void cluster_on_vote(struct fleet *fleet, struct cluster *cluster, struct device *device);
 
