@@ -235,10 +235,11 @@ void vote_on_ring(struct agent *a)
     a->patience_until_ms = a->now_ms + a->config.timing.patience_ms;
     a->reason[0] = '\0';
     /*
-     * What votequorum shows is older than the NO that was to end it, because another member had yet to
-     * answer.
+     * While votequorum waits, it shows its former answer. That may be "quorate" although this node has said
+     * NO: the former ring needed no vote, or never finished its own wait. The arbiter does not wait for such
+     * a node before it gives a rival the vote.
      */
-    if (a->in_sync && a->cast == AGENT_CAST_NO)
+    if ((a->in_sync || a->quorate) && a->cast == AGENT_CAST_NO)
         end_wait(a);
     if (!a->confirm_pending)
         return;

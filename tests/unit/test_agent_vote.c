@@ -423,6 +423,21 @@ static void another_arbiter_is_only_met_without_the_vote_of_the_first(void **sta
     agent_driver_fini(&d);
 }
 
+/* Its lease ended, so a rival may have the vote by now. */
+static void a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, OURS);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    agent_driver_pass(&d, 2700);
+    agent_driver_resolved(&d, 1);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+    agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+    assert_string_equal(agent_driver_nodelist(&d, "1", 12), "SEND NODE_LIST 2; NO");
+    agent_driver_fini(&d);
+}
+
 static void heuristics_come_before_the_list(void **state)
 {
     (void)state;
@@ -640,6 +655,7 @@ int main(void)
         cmocka_unit_test(a_new_ring_while_riding_is_answered_by_the_end_of_the_lease),
         cmocka_unit_test(nothing_of_an_ended_session_is_confirmed_in_the_next),
         cmocka_unit_test(another_arbiter_is_only_met_without_the_vote_of_the_first),
+        cmocka_unit_test(a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring),
         cmocka_unit_test(heuristics_come_before_the_list),
         cmocka_unit_test(sessions_that_end_at_once_are_failures),
         cmocka_unit_test(another_port_is_another_arbiter),
