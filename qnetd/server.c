@@ -10,16 +10,24 @@
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
 #include <sys/resource.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/tls/peer_names.h"
+#include "qnetd/logic/cluster.h"
 
 #define NEWCOMERS_ID 0 /* in an epoll instance, instead of a connection's, which is never 0 */
 #define STEPS_PER_TURN 64
-#define TALK_SHARE_MS 20     /* then handshakes have their share */
-#define HANDSHAKE_SHARE_MS 5 /* then votes come first again */
+#define TALK_SHARE_MS 20          /* then handshakes have their share */
+#define HANDSHAKE_SHARE_MS 5      /* then votes come first again */
+#define OTHERS_SHARE_MS 5         /* of newcomers, and of costly clusters */
+#define NEWCOMER_STEPS_PER_TURN 4 /* they have one short message to send at a time */
+/* A cluster is costly beyond a twentieth of a processor, after a burst of 25 ms. */
+#define COST_FACTOR 20
+#define DEBT_MS_ALLOWED 500
+#define DEBT_MS_MAX 5000
 #define STALLED_MS 700
 #define LINE_LOOK_MAX 256
 #define PAUSE_MS UINT64_C(250)
@@ -109,6 +117,59 @@ static void on_timer(void *data)
     server_free_closed(server);
 }
 
+/* ---- fairness between clusters ------------------------------------------------------------------------- */
+
+/* The id of the cluster that it has joined, or else that its certificate names; 0: none. */
+static uint64_t cluster_id_of(const struct server *server, const struct connection *connection)
+{
+    const struct tls_peer_names *peer = tls_channel_peer(&connection->stream.channel);
+    const struct cluster *cluster = NULL;
+
+    (void)arbiter_member(server->arbiter, connection->id, &cluster);
+    for (size_t i = 0; cluster == NULL && peer != NULL && i < peer->count; i++) {
+        struct wire_bytes name = {(const uint8_t *)peer->names[i], strlen(peer->names[i])};
+
+        cluster = arbiter_find_cluster(server->arbiter, name);
+    }
+    return cluster != NULL ? cluster->id : 0;
+}
+
+/* Processor time, so that no cluster is blamed for a busy machine. Rounding errors cancel out over time. */
+static uint64_t worked_ms(void)
+{
+    struct timespec worked = {0};
+
+    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &worked);
+    return (uint64_t)worked.tv_sec * 1000 + (uint64_t)worked.tv_nsec / 1000000;
+}
+
+static uint64_t debt_ms_of(const struct server *server, uint64_t cluster_id)
+{
+    const struct server_account *account = &server->accounts[cluster_id % SERVER_ACCOUNTS];
+    uint64_t now_ms = clock_monotonic_ms();
+
+    return account->cluster_id == cluster_id && account->paid_ms > now_ms ? account->paid_ms - now_ms : 0;
+}
+
+static void charge(struct server *server, uint64_t cluster_id, uint64_t cost_ms)
+{
+    uint64_t debt_ms;
+
+    if (cluster_id == 0 || cost_ms == 0)
+        return;
+    debt_ms = debt_ms_of(server, cluster_id) + COST_FACTOR * cost_ms;
+    server->accounts[cluster_id % SERVER_ACCOUNTS] = (struct server_account){
+        cluster_id, clock_monotonic_ms() + (debt_ms < DEBT_MS_MAX ? debt_ms : DEBT_MS_MAX)};
+}
+
+/* Where a connection that exchanges messages waits for its turn. */
+static int epoll_for(const struct server *server, const struct connection *connection)
+{
+    if (debt_ms_of(server, cluster_id_of(server, connection)) > DEBT_MS_ALLOWED)
+        return server->costly_epoll;
+    return connection->member ? server->talk_epoll : server->newcomer_epoll;
+}
+
 /* ---- what connections do ------------------------------------------------------------------------------- */
 
 static bool is_open(const struct connection *connection)
@@ -195,7 +256,8 @@ static bool begins_with_tls(struct server *server, struct connection *connection
 
 static void on_input(struct server *server, struct connection *connection)
 {
-    struct message_stream_turn turn = {.steps_left = STEPS_PER_TURN};
+    struct message_stream_turn turn = {.steps_left =
+                                           connection->member ? STEPS_PER_TURN : NEWCOMER_STEPS_PER_TURN};
 
     if (is_open(connection) && begins_with_tls(server, connection)) {
         pass_on(server, connection);
@@ -211,7 +273,7 @@ static void on_input(struct server *server, struct connection *connection)
         if (err != Q_OK) {
             connection->has_input = err == Q_ERR_BUSY || connection_is_behind(connection);
             if ((err != Q_ERR_BUSY && err != Q_ERR_AGAIN) ||
-                connection_watch(connection, server->talk_epoll) != Q_OK)
+                connection_watch(connection, epoll_for(server, connection)) != Q_OK)
                 disconnect(server, connection);
             return;
         }
@@ -251,7 +313,7 @@ static void on_secured(struct server *server, struct connection *connection)
     if (turn_away(server, connection))
         return;
     server_set_phase(server, connection, CONNECTION_TALKING);
-    if (connection_watch(connection, server->talk_epoll) != Q_OK) {
+    if (connection_watch(connection, epoll_for(server, connection)) != Q_OK) {
         disconnect(server, connection);
         return;
     }
@@ -443,7 +505,7 @@ static void on_accepted(struct server *server, int fd, const struct listener_pee
     if (server->settings->logic.maximum_request_size > STRANGER_MESSAGE_SIZE)
         wire_framer_set_size_max(&connection->stream.framer, STRANGER_MESSAGE_SIZE);
     ++*server_newcomers(server, connection);
-    if (connection_watch(connection, server->talk_epoll) != Q_OK) {
+    if (connection_watch(connection, epoll_for(server, connection)) != Q_OK) {
         server_drop(server, connection);
         return;
     }
@@ -493,6 +555,21 @@ static bool postpone_hangup(struct server *server, struct connection *connection
     return connection_watch(connection, server->handshake_epoll) == Q_OK;
 }
 
+/* If its cluster has become costly while the connection waited, it waits again, among the costly ones. */
+static void take_turn(struct server *server, struct connection *connection)
+{
+    uint64_t cluster_id = cluster_id_of(server, connection), before_ms;
+
+    if (debt_ms_of(server, cluster_id) > DEBT_MS_ALLOWED && connection->epoll_fd != server->costly_epoll) {
+        if (connection_watch(connection, server->costly_epoll) != Q_OK)
+            disconnect(server, connection);
+        return;
+    }
+    before_ms = worked_ms();
+    on_readiness(server, connection);
+    charge(server, cluster_id, worked_ms() - before_ms);
+}
+
 /*
  * Serves the ready connections of an epoll instance in turn until its share of the time is used up. They are
  * fetched one by one, because epoll moves whatever it reports to the end of its queue.
@@ -509,7 +586,7 @@ static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
         if (event.data.u64 == NEWCOMERS_ID)
             on_newcomers(server);
         else if (connection != NULL && !postpone_hangup(server, connection, event.events))
-            on_readiness(server, connection);
+            take_turn(server, connection);
     }
     server_free_closed(server);
 }
@@ -521,6 +598,13 @@ static int32_t on_talk(int32_t fd, int32_t revents, void *data)
     (void)revents;
     serve(server, fd, TALK_SHARE_MS, on_listener);
     server->is_behind = clock_monotonic_ms() >= server->turn_until_ms;
+    return 0;
+}
+
+static int32_t on_others(int32_t fd, int32_t revents, void *data)
+{
+    (void)revents;
+    serve(data, fd, OTHERS_SHARE_MS, on_listener);
     return 0;
 }
 
@@ -557,6 +641,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
     struct epoll_event event = {.events = EPOLLIN, .data.u64 = NEWCOMERS_ID};
 
     server->talk_epoll = server->handshake_epoll = server->line_epoll = server->timer.fd = -1;
+    server->newcomer_epoll = server->costly_epoll = -1;
     server->timer_at_ms = ARBITER_NEVER;
     server->connections_max = raise_descriptor_limit();
     server->limits = (struct message_stream_limits){
@@ -573,12 +658,18 @@ enum q_err server_init(struct server *server, struct q_failure *why)
     server->talk_epoll = epoll_create1(EPOLL_CLOEXEC);
     server->handshake_epoll = epoll_create1(EPOLL_CLOEXEC);
     server->line_epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (server->talk_epoll < 0 || server->handshake_epoll < 0 || server->line_epoll < 0 ||
+    server->newcomer_epoll = epoll_create1(EPOLL_CLOEXEC);
+    server->costly_epoll = epoll_create1(EPOLL_CLOEXEC);
+    if (server->talk_epoll < 0 || server->newcomer_epoll < 0 || server->costly_epoll < 0 ||
+        server->handshake_epoll < 0 || server->line_epoll < 0 ||
         loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK ||
         epoll_ctl(server->talk_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
         epoll_ctl(server->handshake_epoll, EPOLL_CTL_ADD, server->line_epoll, &event) != 0)
         return q_fail(why, Q_ERR_IO, "Can't create epoll instances and a timer: %s", strerror(errno));
     if (qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->talk_epoll, EPOLLIN, server, on_talk) != 0 ||
+        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->newcomer_epoll, EPOLLIN, server, on_others) !=
+            0 ||
+        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->costly_epoll, EPOLLIN, server, on_others) != 0 ||
         qb_loop_poll_add(server->loop, QB_LOOP_LOW, server->handshake_epoll, EPOLLIN, server,
                          on_handshakes) != 0)
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't register with the event loop");
@@ -600,7 +691,8 @@ void server_tidy(struct server *server)
 
 void server_fini(struct server *server)
 {
-    const int fds[] = {server->talk_epoll, server->handshake_epoll, server->line_epoll, server->listener_fd};
+    const int fds[] = {server->talk_epoll,      server->newcomer_epoll, server->costly_epoll,
+                       server->handshake_epoll, server->line_epoll,     server->listener_fd};
 
     server_drop_all(server);
     group_close(server->group);

@@ -3,12 +3,14 @@
  * The arbiter's event loop: listening socket, connections and the one timer around the pure arbiter. It turns
  * readiness into events, hands them to arbiter_step and carries out the actions in their order.
  *
- * libqb's loop looks for a descriptor in a list of all registered ones, so only two of ours are registered:
- * an epoll instance with the listener and all connections that exchange messages, and, with lower priority,
- * one with those in the TLS handshake, which costs fifty times a vote. The work per event is constant.
+ * libqb's loop looks for a descriptor in a list of all registered ones, so only a few epoll instances are
+ * registered, and each gets a share of the time. The work per event is constant. One has the listener and the
+ * members. Whoever could keep them waiting until their leases end has another: clients that have not joined a
+ * cluster yet; the clients of clusters that have used too much processor time lately; and, with lower
+ * priority, those in the TLS handshake, which costs fifty times a vote.
  *
  * So that a flood of handshakes delays only its sender, clients from an address with many newcomers wait in
- * line: in a third epoll instance, which takes turns with the handshakes as if it were one of them. So do
+ * line: in one more epoll instance, which takes turns with the handshakes as if it were one of them. So do
  * nodes that say they can wait: when an arbiter of a group dies, those that depend on the vote come first.
  *
  * Embedded in main's daemon. The arbiter, settings, identity and state directory are borrowed.
@@ -36,6 +38,13 @@
 #include "qnetd/state_dir.h"
 
 #define SERVER_ADDRESS_BUCKETS 1024
+#define SERVER_ACCOUNTS 1024
+
+/* The processor time that a cluster has used lately (the generic cell rate algorithm). */
+struct server_account {
+    uint64_t cluster_id;
+    uint64_t paid_ms; /* when it will have been paid for */
+};
 
 struct server {
     /* Set by the owner before server_init; the rest must be zero. */
@@ -50,7 +59,9 @@ struct server {
     struct server_group *group; /* owned; NULL: a single arbiter, whose records go to `state` */
 
     int listener_fd;
-    int talk_epoll;      /* listener and connections */
+    int talk_epoll;      /* listener and members */
+    int newcomer_epoll;  /* connections without INIT */
+    int costly_epoll;    /* connections of clusters whose account is overdrawn */
     int handshake_epoll; /* connections in the TLS handshake, postponed hang-ups, and line_epoll */
     int line_epoll;      /* connections that may not begin it yet */
     uint64_t handshake_count;
@@ -61,6 +72,7 @@ struct server {
     struct connection_table connections;
     uint32_t connections_max; /* by descriptors */
     struct message_stream_limits limits;
+    struct server_account accounts[SERVER_ACCOUNTS]; /* by cluster id; the last one charged has the place */
 
     uint64_t turn_until_ms;    /* when other connections come first again */
     bool is_behind;            /* the last turn of talk_epoll used all its time */
