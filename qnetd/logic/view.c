@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "qnetd/logic/machine.h"
+#include "common/array.h"
 #include "common/mutation.h"
 
 static struct view_partition *partition_of(struct view_storage *storage, const struct member *member)
@@ -112,45 +113,74 @@ static bool find_overlap(struct view_storage *storage)
 }
 
 /* A node is where it says it is; if it says nothing, in the newest ring that names it. */
-static bool has_moved_on(const struct cluster *cluster, const struct view_partition *partition,
-                         uint32_t node_id)
-{
-    const struct member *node = cluster_find_member(cluster, node_id);
+struct whereabouts {
+    const struct view_partition *reported; /* NULL: it says nothing */
+    uint64_t newest_seq;
+};
 
-    if (node != NULL && member_is_reporting(cluster, node))
-        return !wire_ring_id_equal(node->reported.ring, partition->ring) ||
-               !node_set_equal(&node->reported.membership, &partition->members);
-    for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_reporting(cluster, m) && m->reported.ring.seq > partition->ring.seq &&
-            node_set_has(&m->reported.membership, node_id))
-            return true;
-    return false;
+/* The node is in the set. */
+static size_t index_of(const struct node_set *set, uint32_t node_id)
+{
+    size_t index;
+
+    ARRAY_BISECT(index, set->count, set->ids[index] < node_id);
+    return index;
+}
+
+/* `places` has one entry for each node of `named`, which contains all reported memberships. */
+static void locate_nodes(struct view_storage *storage, const struct cluster *cluster,
+                         const struct node_set *named, struct whereabouts *places)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (!member_is_reporting(cluster, m))
+            continue;
+        places[index_of(named, m->node_id)].reported = partition_of(storage, m);
+        for (uint32_t i = 0; i < m->reported.membership.count; i++) {
+            struct whereabouts *place = &places[index_of(named, m->reported.membership.ids[i])];
+
+            if (place->newest_seq < m->reported.ring.seq)
+                place->newest_seq = m->reported.ring.seq;
+        }
+    }
 }
 
 /*
  * A core that hangs keeps reporting its old membership, which must not count nodes that have moved on without
  * it.
  */
-static enum q_err drop_moved_on(struct view_partition *partition, const struct cluster *cluster)
+static void drop_moved_on(struct view_partition *partition, const struct node_set *named,
+                          const struct whereabouts *places)
 {
-    struct node_set present = {NULL, 0};
-    enum q_err err = Q_OK;
+    struct node_set *members = &partition->members;
+    uint32_t kept = 0;
 
-    for (uint32_t i = 0; i < partition->members.count && err == Q_OK; i++)
-        if (!has_moved_on(cluster, partition, partition->members.ids[i]))
-            err = node_set_add(&present, partition->members.ids[i]);
-    if (err == Q_OK)
-        node_set_intersect(&partition->members, &present);
-    node_set_fini(&present);
-    return err;
+    for (uint32_t i = 0; i < members->count; i++) {
+        const struct whereabouts *place = &places[index_of(named, members->ids[i])];
+
+        if (place->reported != NULL ? place->reported == partition : place->newest_seq <= partition->ring.seq)
+            members->ids[kept++] = members->ids[i];
+    }
+    members->count = kept;
 }
 
 static enum q_err settle_overlap(struct view_storage *storage, const struct cluster *cluster)
 {
-    for (size_t i = 0; i < storage->view.partition_count; i++)
-        if (drop_moved_on(&storage->partitions[i], cluster) != Q_OK)
-            return Q_ERR_NO_MEMORY;
-    return Q_OK;
+    struct node_set named = {NULL, 0};
+    struct whereabouts *places = NULL;
+    enum q_err err = Q_OK;
+
+    for (size_t i = 0; i < storage->view.partition_count && err == Q_OK; i++)
+        err = node_set_unite(&named, &storage->partitions[i].members);
+    if (err == Q_OK && (places = calloc(named.count, sizeof(*places))) == NULL)
+        err = Q_ERR_NO_MEMORY;
+    if (err == Q_OK) {
+        locate_nodes(storage, cluster, &named, places);
+        for (size_t i = 0; i < storage->view.partition_count; i++)
+            drop_moved_on(&storage->partitions[i], &named, places);
+    }
+    free(places);
+    node_set_fini(&named);
+    return err;
 }
 
 /* Only configured nodes count under ffsplit (defect U14); done after grouping, which compares what was
