@@ -729,6 +729,18 @@ static void a_token_that_lay_in_the_socket_for_too_long_is_none(void **state)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
+static void frames_of_strangers_are_not_assembled(void **state)
+{
+    (void)state;
+    be_the_captured_node();
+    join_node_2();
+    synced();
+    receive_text_from(99, 1, "forged");
+    assert_string_equal(happened, "");
+    receive_text(2, "two");
+    assert_string_equal(happened, "2 says two; ");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -768,6 +780,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_join_after_a_pause_drains_what_arrived, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_token_that_lay_in_the_socket_for_too_long_is_none, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(frames_of_strangers_are_not_assembled, set_up, tear_down),
     };
 
     return cmocka_run_group_tests_name("totem_ring", tests, NULL, NULL);

@@ -246,6 +246,11 @@ void receive_token(uint32_t token_seq, uint32_t seq, uint32_t aru, uint32_t aru_
 
 void receive_text(uint32_t seq, const char *text)
 {
+    receive_text_from(2, seq, text);
+}
+
+void receive_text_from(uint32_t sender, uint32_t seq, const char *text)
+{
     uint8_t bytes[256];
     uint8_t frame[128];
     size_t size = strlen(text);
@@ -254,8 +259,8 @@ void receive_text(uint32_t seq, const char *text)
     totem_put_u16(frame + TOTEM_FRAME_SIZE, (uint16_t)size, TOTEM_ORDER_OURS);
     memcpy(frame + TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE, text, size);
     memset(&message, 0, sizeof(message));
-    message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_MCAST, TOTEM_PLAIN, 2, 0};
-    message.u.mcast = (struct totem_mcast){.system_from = 2,
+    message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_MCAST, TOTEM_PLAIN, sender, 0};
+    message.u.mcast = (struct totem_mcast){.system_from = sender,
                                            .seq = seq,
                                            .ring = {1, 9},
                                            .payload = frame,

@@ -49,6 +49,7 @@ void receive(const char *hex);
 void receive_token(uint32_t token_seq, uint32_t seq, uint32_t aru, uint32_t aru_node);
 /* A frame with one item in ring 1.9, from node 2. */
 void receive_text(uint32_t seq, const char *text);
+void receive_text_from(uint32_t sender, uint32_t seq, const char *text);
 
 /* Datagram number `index` of the last step; the target field is not looked at: on udpu it is rubbish in
  * captures. */
