@@ -22,6 +22,9 @@
 #define WRITE_OVERHEAD_BYTES 200
 #define DEBT_MS_MAX 10000
 #define RELEASE_DEBT_MS_MAX 50
+/* Pulses are writes too, and any member can make them urgent: 100 a second, after a burst of as many. */
+#define PULSE_COST_MS 10
+#define PULSE_DEBT_MS_MAX 1000
 
 struct peer {
     uint64_t id;
@@ -70,6 +73,7 @@ struct owner {
     bool is_regular;   /* and left because it was time */
     bool is_urgent;    /* the next one must not wait */
     uint64_t next_ms;  /* of the regular ones */
+    uint64_t paid_ms;  /* when the pulses so far will have been paid for */
     struct peer *peers;
     size_t peer_count;
     void *holdings;                         /* by name, a tsearch tree */
@@ -448,8 +452,9 @@ static void on_pulsed(struct owner *o, const struct owner_event *event)
 
 static void pulse(struct owner *o)
 {
-    if (o->pulsing || (!o->is_urgent && o->now_ms < o->next_ms))
+    if (o->now_ms < owner_deadline_ms(o))
         return;
+    o->paid_ms = (o->paid_ms > o->now_ms ? o->paid_ms : o->now_ms) + PULSE_COST_MS;
     o->is_regular = o->now_ms >= o->next_ms;
     if (o->is_regular)
         o->next_ms = o->now_ms + OWNER_PULSE_MS;
@@ -493,7 +498,11 @@ enum q_err owner_step(struct owner *owner, const struct owner_event *event, stru
 
 uint64_t owner_deadline_ms(const struct owner *owner)
 {
-    return owner->pulsing || owner->has_ended ? UINT64_MAX : owner->next_ms;
+    uint64_t urgent_ms = owner->paid_ms > PULSE_DEBT_MS_MAX ? owner->paid_ms - PULSE_DEBT_MS_MAX : 0;
+
+    if (owner->pulsing || owner->has_ended)
+        return UINT64_MAX;
+    return owner->is_urgent && urgent_ms < owner->next_ms ? urgent_ms : owner->next_ms;
 }
 
 uint64_t owner_next_pulse(const struct owner *owner)

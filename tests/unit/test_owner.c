@@ -459,6 +459,19 @@ static void test_crowd_of_claims(void **state)
     assert_in_range(for_all_claims(OWNER_EV_WRITTEN), 0, 20 * claimed);
 }
 
+/* Each pulse is a write, and any member can ask for one. */
+static void test_urgent_pulses_are_limited(void **state)
+{
+    unsigned count = 0;
+
+    (void)state;
+    for (int i = 0; i < 10000; i++, now_ms++)
+        if (strstr(step((struct owner_event){.type = OWNER_EV_URGENT}), "pulse") != NULL)
+            pulsed(11 + count++, 0);
+    assert_in_range(count, 1000, 1200);
+    assert_true(owner_deadline_ms(owner) <= now_ms + 20);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -480,6 +493,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_nobody_waits, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_crowd_of_nodes, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_crowd_of_claims, begin, finish),
+        cmocka_unit_test_setup_teardown(test_urgent_pulses_are_limited, begin, finish),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
