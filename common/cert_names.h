@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Whether a certificate belongs to a cluster, judging by its names (common/tls/peer_names.h): one rule for
- * the arbiter, which decides, and for the tools that predict its decision. Exact apart from ASCII case, as in
- * the packaged arbiter, and without wildcards. Pure.
+ * the arbiter, which decides, and for the tools that predict its decision. A cluster's name must match
+ * exactly, the arbiter's apart from ASCII case. There are no wildcards. Pure.
  */
 #ifndef QUORATE_COMMON_CERT_NAMES_H
 #define QUORATE_COMMON_CERT_NAMES_H

@@ -31,7 +31,7 @@
  */
 const char *certs_name_fault(const char *name);
 
-/* Whether the arbiter would take one name for the other: it ignores the case of ASCII letters. */
+/* Whether the packaged arbiter takes one name for the other: it ignores the case of ASCII letters. */
 bool certs_name_same(const char *a, const char *b);
 
 #define CERTS_NODE_NAME_LENGTH_MAX 64

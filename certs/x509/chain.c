@@ -125,9 +125,12 @@ static enum q_err verify(const struct certs_identity *identity, int purpose, str
     return Q_ERR_INVALID;
 }
 
+/* Devices ignore the case of the arbiter's name; the arbiter does not ignore that of a cluster's. */
 static bool goes_by(const struct tls_peer_names *names, const char *wanted)
 {
-    return cert_names_match(names->names, names->count, wanted, strlen(wanted)) != CERT_NAMES_OTHER;
+    enum cert_names_match match = cert_names_match(names->names, names->count, wanted, strlen(wanted));
+
+    return match == CERT_NAMES_EXACT || (match == CERT_NAMES_SAME && strcmp(wanted, CERTS_SERVER_NAME) == 0);
 }
 
 /* `wanted` NULL: any name that a cluster can have. */

@@ -125,8 +125,7 @@ struct cluster {
     struct cluster *previous;
     uint64_t id; /* never reused */
     struct wire_bytes name;
-    char label[96];  /* the name made printable, for logs */
-    bool cert_exact; /* a certificate that spells the name in this way has been seen */
+    char label[96]; /* the name made printable, for logs */
     /* the identity that owns the name as long as this cluster exists; none: nobody does yet */
     struct cluster_identity identity;
     /* of the clusters opened without a certificate from the same place; NULL: not so opened */

@@ -10,32 +10,14 @@
 
 #include "qnetd/logic/machine.h"
 
-static uint8_t fold(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? byte + ('a' - 'A') : byte;
-}
-
-static int compare_names_any_case(const void *a, const void *b)
+static int compare_names(const void *a, const void *b)
 {
     const struct wire_bytes *x = &((const struct cluster *)a)->name;
     const struct wire_bytes *y = &((const struct cluster *)b)->name;
 
     if (x->size != y->size)
         return x->size < y->size ? -1 : 1;
-    for (size_t i = 0; i < x->size; i++)
-        if (fold(x->data[i]) != fold(y->data[i]))
-            return fold(x->data[i]) < fold(y->data[i]) ? -1 : 1;
-    return 0;
-}
-
-/* Names that differ only in case are adjacent. */
-static int compare_names(const void *a, const void *b)
-{
-    const struct wire_bytes *x = &((const struct cluster *)a)->name;
-    const struct wire_bytes *y = &((const struct cluster *)b)->name;
-    int order = compare_names_any_case(a, b);
-
-    return order != 0 || x->size == 0 ? order : memcmp(x->data, y->data, x->size);
+    return x->size > 0 ? memcmp(x->data, y->data, x->size) : 0;
 }
 
 static int compare_identifiers(const void *a, const void *b)
@@ -50,14 +32,6 @@ struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name)
 {
     struct cluster key = {.name = name};
     struct cluster **found = tfind(&key, (void *const *)&a->clusters_by_name, compare_names);
-
-    return found != NULL ? *found : NULL;
-}
-
-struct cluster *clusters_find_any_case(const struct arbiter *a, struct wire_bytes name)
-{
-    struct cluster key = {.name = name};
-    struct cluster **found = tfind(&key, (void *const *)&a->clusters_by_name, compare_names_any_case);
 
     return found != NULL ? *found : NULL;
 }

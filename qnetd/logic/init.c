@@ -175,51 +175,6 @@ static bool is_full(const struct arbiter *a, struct cluster *cluster, uint32_t n
     return count >= a->settings.nodes_per_cluster_max && cluster_find_member(cluster, node_id) == NULL;
 }
 
-/*
- * A certificate names a cluster without regard to case. A client that spells the name as its certificate does
- * owns it. Others must not get into such a client's cluster, nor open a cluster for every way to spell their
- * name.
- */
-static bool is_elsewhere_at_home(const struct arbiter *a, const struct session *session,
-                                 const struct cluster *cluster)
-{
-    struct wire_bytes name = {session->name, session->name_size};
-
-    if (!session->cert_verified || session->cert_exact)
-        return false;
-    return cluster != NULL ? cluster->cert_exact : clusters_find_any_case(a, name) != NULL;
-}
-
-static struct session *find_guest(const struct arbiter *a, const struct cluster *cluster)
-{
-    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        struct session *session = m->conn != 0 ? session_find(a, m->conn) : NULL;
-
-        if (session != NULL && !session->doomed && session->cert_verified && !session->cert_exact)
-            return session;
-    }
-    return NULL;
-}
-
-/*
- * Disconnects the clients that joined before the name had an owner: they may be another cluster. Their grants
- * are waited for as after any departure, since they may also be nodes of this cluster with a typo in their
- * certificates.
- */
-static void displace_guests(struct arbiter *a, const struct session *session)
-{
-    struct wire_bytes name = {session->name, session->name_size};
-    struct cluster *cluster;
-    struct session *guest;
-
-    if (!session->cert_exact)
-        return;
-    while ((cluster = clusters_find(a, name)) != NULL && (guest = find_guest(a, cluster)) != NULL) {
-        cluster->identity = session->identity;
-        session_replace(a, guest, "gives way to one whose certificate spells the cluster's name exactly");
-    }
-}
-
 /* NULL without memory, or if there are too many already from there: then the session is to be closed. */
 static struct cluster *open_cluster(struct arbiter *a, struct session *session)
 {
@@ -330,21 +285,7 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     enum wire_error error;
     struct member *member;
 
-    /* Each spelling would stay in etcd for ever, and nobody can displace a guest of another arbiter. */
-    if (a->settings.shared && session->cert_verified && !session->cert_exact) {
-        emit_close(a, session,
-                   "the client's certificate has the cluster's name in another case, which several arbiters "
-                   "do not accept: make a certificate for totem.cluster_name exactly as it is spelled");
-        return WIRE_ERROR_INTERNAL;
-    }
-    displace_guests(a, session);
     cluster = clusters_find(a, name);
-    if (is_elsewhere_at_home(a, session, cluster)) {
-        emit_close(a, session,
-                   "the client's certificate spells the cluster's name differently, and a cluster with that "
-                   "spelling exists: use one spelling everywhere");
-        return WIRE_ERROR_INTERNAL;
-    }
     if (is_taken(session, cluster)) {
         note_taken(a, session, cluster);
         return WIRE_ERROR_NAME_TAKEN;
@@ -377,7 +318,6 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     cluster->connected_count++;
     if (!cluster_identity_is_set(&cluster->identity))
         cluster->identity = session->identity;
-    cluster->cert_exact = cluster->cert_exact || session->cert_exact;
     fill_member(a, session, member, message);
     session_leave_uninitialised(a, session);
     session->state = SESSION_READY;

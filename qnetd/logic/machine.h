@@ -34,7 +34,6 @@ struct session {
     enum session_state state;
     bool secured;                     /* TLS is up */
     bool cert_verified;               /* and the peer's certificate names this cluster, */
-    bool cert_exact;                  /* and spells it in the same way */
     struct cluster_identity identity; /* of the certificate that names it; may be none */
     bool doomed;                      /* to be closed at the end of the step */
     char peer[64];
@@ -146,8 +145,6 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
 /* ---- clusters.c: the registry ---- */
 
 struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
-/* Some cluster of that name, ASCII case apart. */
-struct cluster *clusters_find_any_case(const struct arbiter *a, struct wire_bytes name);
 struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
 /* NULL without memory. */
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);

@@ -251,18 +251,11 @@ static void on_starttls(struct arbiter *a, struct session *session, const struct
     emit_start_tls(a, session);
 }
 
-static void compare_certificate(struct session *session, const char *const *names, size_t count)
-{
-    enum cert_names_match match = cert_names_match(names, count, session->name, session->name_size);
-
-    session->cert_verified = match != CERT_NAMES_OTHER;
-    session->cert_exact = match == CERT_NAMES_EXACT;
-}
-
 void session_on_tls(struct arbiter *a, struct session *session, const struct arbiter_event *event)
 {
     const char *const *names = event->u.tls.names;
     size_t count = event->u.tls.name_count;
+    enum cert_names_match match;
 
     if (session->state != SESSION_SECURING)
         return;
@@ -270,14 +263,18 @@ void session_on_tls(struct arbiter *a, struct session *session, const struct arb
     session->secured = true;
     if (!a->settings.client_cert_required)
         return;
-    compare_certificate(session, names, count);
+    match = cert_names_match(names, count, session->name, session->name_size);
+    session->cert_verified = match == CERT_NAMES_EXACT;
     if (session->cert_verified) {
         session->identity = event->u.tls.cluster;
         return;
     }
     emit_close(a, session,
-               "the client's certificate is for \"%s\", but the client says it belongs to another cluster",
-               count > 0 ? names[0] : "nobody");
+               "the client's certificate is for \"%s\", but the client says it belongs to another cluster%s",
+               count > 0 ? names[0] : "nobody",
+               match == CERT_NAMES_SAME
+                   ? ": make a certificate for totem.cluster_name exactly as it is spelled"
+                   : "");
 }
 
 static void dispatch_ready(struct arbiter *a, struct session *session, const struct arbiter_event *event)

@@ -369,10 +369,10 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
         bool accepted;
     } cases[] = {
         {"Alpha", {"Alpha"}, true},
-        {"Alpha", {"alpha"}, true},
-        {"alpha", {"ALPHA"}, true},
+        {"Alpha", {"alpha"}, false},
+        {"alpha", {"ALPHA"}, false},
         {"my_cluster 1", {"my_cluster 1"}, true},
-        {"Alpha", {"other", "alpha"}, true}, /* any of the alternative names */
+        {"Alpha", {"alpha", "Alpha"}, true}, /* any of the alternative names */
         {"Alpha", {NULL}, false},
         {"Alpha", {"Alph"}, false},
         {"Alpha", {"Alphas"}, false},
@@ -403,32 +403,16 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
     }
 }
 
-/* A node of the cluster "C", or of one that its certificate spells differently. */
-static const char *join_with(int slot, uint32_t node_id, const char *in_certificate, unsigned identity)
-{
-    driver_connect(&d, slot);
-    driver_preinit(&d, slot, "C");
-    d.message =
-        (struct wire_message){.type = WIRE_STARTTLS, .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER), .seq = 2};
-    driver_message(&d, slot, &d.message);
-    driver_tls_identity(&d, slot, in_certificate, identity);
-    return driver_init_message(&d, slot, node_id, FF);
-}
-
+/* Otherwise it could report as node 1 and say goodbye, and node 2 would get the vote that node 1 holds. */
 static void who_spells_the_name_exactly_displaces_who_does_not(void **state)
 {
     (void)state;
-    for (unsigned identity = 0; identity < 3; identity++) {
-        start(WIRE_TLS_REQUIRED, true);
-        assert_string_equal(join_with(1, 1, "c", identity), "1<INIT_REPLY 0");
-        assert_string_equal(join_with(2, 2, "c", identity), "2<INIT_REPLY 0");
-        assert_string_equal(join_with(3, 1, "C", 1), "1<CLOSE; 2<CLOSE; 3<INIT_REPLY 0");
-        assert_non_null(strstr(d.notes, "gives way"));
-        assert_string_equal(join_with(4, 2, "C", 1), "4<INIT_REPLY 0");
-        assert_string_equal(join_with(1, 3, "c", identity), "1<CLOSE");
-        assert_int_equal(driver_cluster(&d)->connected_count, 2);
-        driver_fini(&d);
-    }
+    start(WIRE_TLS_REQUIRED, true);
+    driver_restore(&d, "1", 19000);
+    assert_string_equal(present("C", (const char *const[]){"c"}, 1), "1<CLOSE");
+    assert_non_null(strstr(d.notes, "exactly as it is spelled"));
+    assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+    driver_fini(&d);
 }
 
 /* A cluster's name may contain any byte; a C string that ends early must not be mistaken for it. */
