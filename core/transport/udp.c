@@ -28,6 +28,7 @@
 
 /* The part of netmtu that is reserved for headers (docs/spec/totem-wire.md section 6.2). */
 #define FRAME_HEADERS (2 * TOTEM_MCAST_SIZE)
+#define REOPEN_NS UINT64_C(1000000000)
 
 struct udp_peer {
     uint32_t node_id;
@@ -41,8 +42,10 @@ struct udp {
     bool has_group;         /* udp, not udpu */
     struct udp_place place; /* this node */
     struct interface_watch watch;
-    int fd;              /* bound to `place`; -1 while the interface is down */
-    uint32_t frame_size; /* size of the ring's frames, which is shown as the link's MTU */
+    qb_loop_timer_handle reopen_timer; /* another process may have taken the port for a while */
+    int reopen_error;                  /* of the last attempt */
+    int fd;                            /* bound to `place`; -1 while the interface is down */
+    uint32_t frame_size;               /* size of the ring's frames, which is shown as the link's MTU */
     size_t peer_count;
     struct udp_peer peers[CORE_NODES_MAX];      /* the other nodes, ascending by id */
     struct conf_address listed[CORE_NODES_MAX]; /* their addresses, ascending */
@@ -288,8 +291,13 @@ static void on_interface_change(void *context)
     if (u->fd >= 0 || !u->watch.is_up)
         return;
     error = open_sockets(u);
-    if (error != 0) {
+    if (error != 0 && error != u->reopen_error)
         log_state(u, LOG_ERR, "cannot be opened although its interface is up", strerror(error));
+    u->reopen_error = error;
+    if (error != 0) {
+        if (!qb_loop_timer_is_running(u->transport.loop, u->reopen_timer))
+            (void)qb_loop_timer_add(u->transport.loop, QB_LOOP_MED, REOPEN_NS, u, on_interface_change,
+                                    &u->reopen_timer);
         return;
     }
     log_state(u, LOG_NOTICE, "is available", "its interface is up");
@@ -337,6 +345,7 @@ static void udp_close(struct transport *transport)
                      "udpu: %llu datagrams came from addresses that are not in the node list",
                      (unsigned long long)u->unlisted_count);
     close_sockets(u);
+    (void)qb_loop_timer_del(transport->loop, u->reopen_timer);
     interface_watch_fini(&u->watch);
     receive_batch_fini(&u->tokens);
 }

@@ -83,6 +83,31 @@ def _greedy(lab):
 register("core_greedy_stranger", "A user who may not connect asks for buffers of 30 MiB: the core allocates none.", _greedy)
 
 
+_SQUATTER = """import signal, socket
+port = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+port.bind(("", 5405))
+print("bound", flush=True)
+signal.pause()"""
+
+
+def _port_taken(lab):
+    """A scenario: see its registration."""
+    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, transport="udpu")
+    node = cluster.nodes[1]
+    node.host.run(["/usr/sbin/ip", "link", "set", "lan", "down"], ok=True)
+    wait_for("the core to close its port", lambda: "its interface is down" in node.corosync.text(), 10)
+    squatter = node.host.start([*_NOBODY, "/usr/bin/python3", "-c", _SQUATTER], log="squatter")
+    wait_for("the user to take the port", lambda: "bound" in squatter.text(), 10)
+    node.host.run(["/usr/sbin/ip", "link", "set", "lan", "up"], ok=True)
+    wait_for("the core to complain", lambda: "cannot be opened" in node.corosync.text(), 10)
+    cluster.wait_quorate([], not_quorate=[1, 2])
+    squatter.kill()
+    cluster.wait_all()
+
+
+register("core_port_taken", "A user takes the ring's port while the interface is down: the node returns once that process has ended.", _port_taken)
+
+
 def _refused(lab):
     """A scenario: see its registration."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
