@@ -237,3 +237,17 @@ def certs_links(lab):
     attack("nssdb", folder=True)
     hands.qnetd("ours", "-i", status=None)
     check_victim("nssdb")
+
+
+@scenario(ours_only=True, no_device=True)
+def certs_journal_out_of_reach(lab):
+    """Root's tool opens no SQLite journal below a directory of the arbiter's user: a forged journal can delete any file."""
+    host = lab.arbiter(start=False).host
+    run(host, "/usr/bin/chown", "-R", "65534:65534", "/etc/corosync/qnetd")
+    calls = host.run(["/usr/bin/strace", "-e", "trace=openat", "-E", "ASAN_OPTIONS=detect_leaks=0",
+                      program("corosync-qnetd-certutil", "ours"), "--renew"], ok=True).err
+    folders = set(re.findall(r'"([^"]*)/\w+\.db-journal", O_RDWR', calls))
+    check(folders and not any(one.startswith("/etc/corosync/qnetd") for one in folders), f"journals were opened in {folders}")
+    for one in folders:
+        check(host.run(["/usr/bin/test", "-e", one]).status == 1, f"{one} was left behind")
+    lab.the_arbiter.start()
