@@ -83,6 +83,8 @@ libshell_a_SOURCES = \
 	common/syslog_socket.h \
 	common/qb_listener.c \
 	common/qb_listener.h \
+	common/thread.c \
+	common/thread.h \
 	common/tcp.c \
 	common/terminal.c \
 	common/terminal.h \

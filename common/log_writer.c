@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,8 +11,8 @@
 #include <unistd.h>
 
 #include "common/buf.h"
+#include "common/thread.h"
 
-#define STACK_SIZE (128u << 10)
 #define DRAIN_S 1
 
 struct log_entry {
@@ -123,21 +122,12 @@ static void init_mutex(void)
 
 void log_writer_start(void)
 {
-    sigset_t all, before;
-    pthread_attr_t attributes;
-
     q_buf_init(&state.waiting);
     state.stopping = state.busy = false;
     init_mutex();
     pthread_cond_init(&state.wanted, NULL);
     pthread_cond_init(&state.idle, NULL);
-    pthread_attr_init(&attributes);
-    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
-    sigfillset(&all); /* the main thread handles signals */
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    state.running = pthread_create(&state.thread, &attributes, run, NULL) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attributes);
+    state.running = thread_start(&state.thread, run);
 }
 
 /* Returns whether everything has been written. */

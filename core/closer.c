@@ -9,8 +9,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/thread.h"
+
 #define WAITING_MAX 32
-#define STACK_SIZE (128u << 10) /* it is locked in memory */
 
 static pthread_t thread;
 static int queue[2]; /* a pipe of descriptors' numbers */
@@ -22,8 +23,12 @@ static void on_signal(int number)
 
 static void *run(void *unused)
 {
+    sigset_t hurry;
     int fd;
 
+    sigemptyset(&hurry);
+    sigaddset(&hurry, SIGURG);
+    pthread_sigmask(SIG_UNBLOCK, &hurry, NULL);
     (void)pthread_setschedparam(pthread_self(), SCHED_OTHER, &(struct sched_param){0});
     while (read(queue[0], &fd, sizeof(fd)) == (ssize_t)sizeof(fd))
         close(fd);
@@ -33,21 +38,9 @@ static void *run(void *unused)
 bool closer_start(void)
 {
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
-    pthread_attr_t attributes;
-    sigset_t blocked, before;
-    bool started;
 
-    if (sigaction(SIGURG, &action, NULL) != 0 || pipe2(queue, O_CLOEXEC) != 0)
-        return false;
-    sigfillset(&blocked); /* the main thread handles the other signals */
-    sigdelset(&blocked, SIGURG);
-    pthread_attr_init(&attributes);
-    (void)pthread_attr_setstacksize(&attributes, STACK_SIZE);
-    pthread_sigmask(SIG_SETMASK, &blocked, &before);
-    started = pthread_create(&thread, &attributes, run, NULL) == 0;
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
-    pthread_attr_destroy(&attributes);
-    return started;
+    return sigaction(SIGURG, &action, NULL) == 0 && pipe2(queue, O_CLOEXEC) == 0 &&
+           thread_start(&thread, run);
 }
 
 /* -1: unknown, as for a listener. */

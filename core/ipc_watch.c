@@ -15,6 +15,7 @@
 
 #include "common/qb_listener.h"
 #include "core/closer.h"
+#include "core/shm_watchdog.h"
 #include "common/log.h"
 
 #define PRIORITY QB_LOOP_MED
@@ -277,6 +278,7 @@ static void wait_for_closer(int listener)
 static int32_t on_ready(int32_t fd, int32_t revents, void *data)
 {
     struct ipc_watch *watch = find(fd);
+    bool comes_or_goes;
     int32_t result;
 
     (void)data;
@@ -290,7 +292,12 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
         revents = POLLHUP; /* libqb treats it as disconnected */
     state.spent = 0;
     state.accepting = watch->is_listener;
+    comes_or_goes = watch->is_new || (revents & POLLHUP) != 0;
+    if (comes_or_goes)
+        shm_watchdog_arm();
     result = watch->dispatch(fd, revents, watch->data);
+    if (comes_or_goes)
+        shm_watchdog_disarm();
     state.accepting = false;
     release_kept();
     watch = find(fd); /* the table may have moved, and the watch may be gone */

@@ -184,6 +184,8 @@ libcore_a_SOURCES = \
 	core/node.h \
 	core/ring_store.c \
 	core/ring_store.h \
+	core/shm_watchdog.c \
+	core/shm_watchdog.h \
 	core/scheduling.c \
 	core/scheduling.h \
 	core/settings.c \

@@ -16,6 +16,7 @@
 #include "core/config/config_reload.h"
 #include "core/config/votequorum_config.h"
 #include "core/logging.h"
+#include "core/shm_watchdog.h"
 
 #define TIMER_REST_MS 20 /* the least interval between postponements of the timer */
 
@@ -250,11 +251,15 @@ static void clear_statistics(struct node *node, const char *what)
 
 static void unlink_file(struct node *node, uint64_t conn, const char *path)
 {
+    enum q_err err;
     uid_t owner;
 
     if (!ipc_server_peer(node->ipc, conn, &owner))
         return;
-    if (client_file_remove(path, owner) == Q_ERR_INVALID)
+    shm_watchdog_arm();
+    err = client_file_remove(path, owner);
+    shm_watchdog_disarm();
+    if (err == Q_ERR_INVALID)
         logging_line(
             LOGGING_CPG, LOG_WARNING,
             "A client of uid %ld asked to remove a file that is not its own zero-copy buffer: ignored",
@@ -491,6 +496,8 @@ static enum q_err start_stack(struct node *node, struct q_failure *why)
 static enum q_err start_clients(struct node *node, struct q_failure *why)
 {
     node->exit_status = NODE_EXIT_IPC;
+    if (!shm_watchdog_start(stack_ring_settings(node->stack), NODE_EXIT_FATAL))
+        return q_fail(why, Q_ERR_NO_MEMORY, "Cannot start a thread: out of memory or descriptors");
     node->ipc = ipc_server_new(node->loop, node->stack, on_client, node);
     if (node->ipc == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");

@@ -340,3 +340,35 @@ def _lingering(lab):
 
 register("core_lingering_descriptors", "A user without access, or a container, sends descriptors that take minutes to close: the core "
          "goes on serving, and stops when it is told to.", _lingering)
+
+
+def _locked_shm(client_leaves):
+    """A scenario function: see the registrations."""
+    def run(lab):
+        cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"})
+        node = cluster.nodes[1]
+        track = ["/usr/bin/stdbuf", "-oL", "/usr/sbin/corosync-quorumtool", "-m"]
+        client = node.host.start(track, log="client")
+        wait_for("the client to connect", lambda: "Quorate:" in client.text(), 10)
+        user = node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", "/dev/shm"], log="user")
+        try:
+            wait_for("the lock", lambda: "locked" in user.text() or not user.running, 10)
+            check(user.running, user.text())
+            if client_leaves:
+                client.kill()
+            else:
+                node.host.start(track, log="newcomer")
+            cluster.wait_quorate([2, 3], not_quorate=[1], deadline_s=15)
+            wait_for("the reason in the log", lambda: "/dev/shm has been blocked" in node.corosync.text(), 5)
+        finally:
+            user.kill()
+        check(node.corosync.wait(10) == 15, "the core should exit with status 15, after which systemd restarts it")
+        node.start_corosync()
+        cluster.wait_all()
+    return run
+
+
+_NO_FUSE = "" if os.path.exists("/dev/fuse") else "this machine has no /dev/fuse"
+register("core_locked_shm_connect", "A local user keeps /dev/shm locked, and a client connects: the core hangs, but its clients stop "
+         "believing that it is quorate before the others go on.", _locked_shm(False), unsettled=_NO_FUSE)
+register("core_locked_shm_disconnect", "The same when a client disconnects.", _locked_shm(True), unsettled=_NO_FUSE)

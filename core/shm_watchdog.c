@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "core/shm_watchdog.h"
+
+#include <dirent.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/log_writer.h"
+#include "common/thread.h"
+
+/* The thread counts its wake-ups, not the time, so a pause of the whole process counts only once. */
+#define TICKS_MAX 16
+
+static const struct totem_settings *timeouts;
+static int timer_fd, status;
+static atomic_uint ticks;
+
+/* Only clients and their listeners have stream sockets. */
+static void disconnect_clients(void)
+{
+    DIR *own = opendir("/proc/self/fd");
+    const struct dirent *entry;
+
+    while (own != NULL && (entry = readdir(own)) != NULL) {
+        int fd = atoi(entry->d_name), type;
+        socklen_t size = sizeof(type);
+
+        if (fd > STDERR_FILENO && getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &size) == 0 &&
+            type == SOCK_STREAM)
+            shutdown(fd, SHUT_RDWR);
+    }
+    if (own != NULL)
+        closedir(own);
+}
+
+static void *run(void *unused)
+{
+    uint64_t expirations;
+
+    (void)unused;
+    while (read(timer_fd, &expirations, sizeof(expirations)) < 0 || ++ticks < TICKS_MAX)
+        continue;
+    log_line(LOG_CRIT, "Exiting: /dev/shm has been blocked for so long that this node drops out of the ring. "
+                       "Look for a process that keeps it locked, for example by means of a FUSE mount");
+    disconnect_clients();
+    log_writer_drain();
+    _exit(status);
+}
+
+bool shm_watchdog_start(const struct totem_settings *settings, int exit_status)
+{
+    pthread_t thread;
+
+    timeouts = settings;
+    status = exit_status;
+    timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    return timer_fd >= 0 && thread_start(&thread, run);
+}
+
+void shm_watchdog_arm(void)
+{
+    uint64_t tick_ms = ((uint64_t)timeouts->consensus_ms + timeouts->token_ms / 2) / TICKS_MAX + 1;
+    struct timespec tick = {.tv_sec = (time_t)(tick_ms / 1000), .tv_nsec = (long)(tick_ms % 1000) * 1000000};
+
+    (void)timerfd_settime(timer_fd, 0, &(struct itimerspec){tick, tick}, NULL);
+}
+
+void shm_watchdog_disarm(void)
+{
+    (void)timerfd_settime(timer_fd, 0, &(struct itimerspec){0}, NULL);
+    if (atomic_exchange(&ticks, 0) >= TICKS_MAX)
+        _exit(status); /* too late: the clients believe that the core has ended */
+}

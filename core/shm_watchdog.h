@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Ends a core that is stuck in /dev/shm. libqb makes and removes a directory there for each client, and a
+ * local user can keep /dev/shm locked, for example by listing it into memory that is mapped from FUSE. The
+ * other nodes then go on without this one, so its clients must not keep their last answer. Killing the
+ * process is not enough: its sockets stay open while it waits in the kernel. So a thread shuts them down.
+ *
+ * Other waits are not watched: a slow disk or name server may hold up all nodes at once, and they recover.
+ * One per process, called from the loop.
+ */
+#ifndef QUORATE_CORE_SHM_WATCHDOG_H
+#define QUORATE_CORE_SHM_WATCHDOG_H
+
+#include <stdbool.h>
+
+#include "core/totem/settings.h"
+
+/*
+ * Starts the thread, which lives until the process ends. `settings` is borrowed, and read by each
+ * shm_watchdog_arm. False: no memory or descriptors.
+ */
+bool shm_watchdog_start(const struct totem_settings *settings, int exit_status);
+
+/*
+ * Call these around work in /dev/shm; they do not nest. The work may take the consensus timeout and half the
+ * token timeout: a little less than the other nodes need to form a ring without this one.
+ */
+void shm_watchdog_arm(void);
+void shm_watchdog_disarm(void);
+
+#endif
