@@ -110,9 +110,15 @@ static int32_t on_reachable(int32_t fd, int32_t events, void *data)
 static void on_datagram(void *context, const uint8_t *bytes, size_t size,
                         const struct sockaddr_storage *source)
 {
-    const struct transport_handlers *handlers = context;
+    struct knet *k = context;
+    const struct transport_handlers *handlers = &k->transport.handlers;
 
     (void)source;
+    if (size >= TOTEM_HEADER_SIZE) {
+        uint32_t sender = totem_node_of(bytes); /* of 16 bits, in the sender's byte order */
+
+        knet_rescue_heard(&k->rescue, sender <= UINT16_MAX ? sender : __builtin_bswap32(sender));
+    }
     handlers->on_datagram(handlers->context, bytes, size, NULL);
 }
 
@@ -121,7 +127,7 @@ static int32_t on_readable(int32_t fd, int32_t events, void *data)
     struct transport *transport = data;
 
     (void)events;
-    receive_batch_serve(&transport->received, fd, on_datagram, &transport->handlers);
+    receive_batch_serve(&transport->received, fd, on_datagram, transport);
     return 0;
 }
 
@@ -456,7 +462,8 @@ static enum q_err knet_open(struct transport *transport, const struct core_confi
         err = knet_links_extend(&k->links, config, why);
     if (err == Q_OK) {
         knet_links_settle(&k->links, true);
-        knet_rescue_start(&k->rescue, transport->loop, &k->links, config->totem.knet_mtu);
+        knet_rescue_start(&k->rescue, transport->loop, &k->links, &transport->handlers,
+                          config->totem.knet_mtu);
     }
     knet_log_drain(&k->log);
     return err;

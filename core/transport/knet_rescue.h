@@ -5,7 +5,14 @@
  * for a moment, libknet retries after knet_pmtud_interval, half a minute by default; meanwhile this node
  * cannot hear a node that may hear it, and breaks its ring again and again. So once a second this looks for
  * nodes that have a working link but are not reachable, and requests another measurement: soon, then less and
- * less often. Embedded in the transport.
+ * less often.
+ *
+ * libknet also drops a node's datagrams as duplicates after somebody has replayed those from before the
+ * node's restart, until the node has sent as many again (docs/observed.md). So if packets keep arriving from
+ * a node and none is delivered, its links are switched off for a second, which clears libknet's record.
+ * Links to members of the ring are never touched.
+ *
+ * Embedded in the transport.
  */
 #ifndef QUORATE_CORE_TRANSPORT_KNET_RESCUE_H
 #define QUORATE_CORE_TRANSPORT_KNET_RESCUE_H
@@ -17,9 +24,11 @@
 
 #include "common/loop_timer.h"
 #include "core/transport/knet_links.h"
+#include "core/transport/transport.h"
 
 struct knet_rescue {
-    const struct knet_links *links;
+    struct knet_links *links;
+    const struct transport_handlers *handlers;
     uint32_t mtu; /* totem.knet_mtu: asking for it again is what makes libknet measure */
     struct loop_timer timer;
     bool is_ticking;   /* the timer is open */
@@ -27,8 +36,11 @@ struct knet_rescue {
     uint32_t due_tick; /* when to ask next */
 };
 
-void knet_rescue_start(struct knet_rescue *rescue, qb_loop_t *loop, const struct knet_links *links,
-                       uint32_t mtu);
+void knet_rescue_start(struct knet_rescue *rescue, qb_loop_t *loop, struct knet_links *links,
+                       const struct transport_handlers *handlers, uint32_t mtu);
 void knet_rescue_stop(struct knet_rescue *rescue);
+
+/* libknet has delivered a datagram from this node, which need not exist. */
+void knet_rescue_heard(struct knet_rescue *rescue, uint32_t node_id);
 
 #endif

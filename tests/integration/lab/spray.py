@@ -4,9 +4,11 @@
 
 First it says "listening" and, until the file GO exists, records what this host sends to this port. Then it sends for that long, a few
 thousand each second, of these kinds: rubbish; headed, ring headers followed by rubbish; altered, truncated and altered copies of
-what it has recorded; replayed, unchanged copies in any order. Prints how many of each, as JSON.
+what it has recorded; replayed, unchanged copies in any order; repeated, all of them in their order.
+Prints how many of each, as JSON.
 """
 
+import itertools
 import json
 import os
 import random
@@ -18,6 +20,7 @@ import time
 _ETHERTYPE_IPV4 = 0x0800
 _ETHERTYPE_ALL = 3
 """Packet sockets of other types do not see outgoing frames."""
+_SO_RCVBUFFORCE = 33
 _UDP = 17
 _OUTGOING = 4
 _HEARD_MAX = 4000
@@ -40,6 +43,7 @@ def listen(interface, port, go):
     """Record what is sent to the port until the file exists."""
     heard = []
     with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(_ETHERTYPE_ALL)) as tap:
+        tap.setsockopt(socket.SOL_SOCKET, _SO_RCVBUFFORCE, 8 << 20)
         tap.bind((interface, _ETHERTYPE_ALL))
         print("listening", flush=True)
         while not os.path.exists(go):
@@ -57,6 +61,7 @@ class Spray:
 
     def __init__(self, heard, seed):
         self.heard = heard
+        self.in_order = itertools.cycle(heard)
         self.random = random.Random(seed)
 
     def rubbish(self):
@@ -76,6 +81,9 @@ class Spray:
     def replayed(self):
         return self.random.choice(self.heard)
 
+    def repeated(self):
+        return next(self.in_order)
+
 
 def main():
     interface, text, port, seconds, go, *kinds = sys.argv[1:]
@@ -86,7 +94,7 @@ def main():
     counts["heard"] = len(spray.heard)
     end = time.monotonic() + seconds
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as out:
-        while time.monotonic() < end:
+        while time.monotonic() < end or 0 < counts.get("repeated", 0) < len(spray.heard):
             for _ in range(_BATCH):
                 draw = spray.random.choice(draws)
                 try:

@@ -3,6 +3,7 @@
 
 import json
 import pathlib
+import signal
 import sys
 
 from lab.net import Wires
@@ -14,6 +15,8 @@ from . import register
 _LETTERS = {"o": "ours", "p": "packaged"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _SPRAY = pathlib.Path(__file__).resolve().parent.parent / "lab" / "spray.py"
+_FORGE_ICMP = _SPRAY.with_name("forge_icmp.py")
+_SECURITY = pathlib.Path(__file__).resolve().parents[3] / "docs" / "security.md"
 _KEYS = (b"a" * 256, b"b" * 300)
 _LINK_UP_S = 10
 _TRUSTED_S = 6
@@ -352,3 +355,35 @@ register("core_sprayed_udpu", "Our node is sprayed with garbage and replayed dat
 register("core_sprayed_udp", "The same over udp.", _sprayed("udp"))
 register("core_sprayed_knet", "The same over knet, unencrypted.", _sprayed("knet"))
 register("core_sprayed_crypto", "The same over knet, encrypted.", _sprayed("knet", **_CRYPTO, token=5000))
+
+
+# ---- what the key does not cover ----
+
+def _replayed_after_restart(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", totem={**_CRYPTO, "seqno_unchanged_const": 300})
+    one, two = cluster.nodes.values()
+    go = two.host.path("output", "go")
+    spray = two.host.start([sys.executable, _SPRAY, "lan", Wires.address("lan", 1), "5405", "1", go, "repeated"], log="spray")
+    wait_for("the spray to listen", lambda: "listening" in spray.text(), 10)
+
+    def has_sent_enough():
+        two.host.run(["/usr/sbin/corosync-quorumtool", "-v", "1"])
+        told = two.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.knet.node1.link0.tx_data_packets"], ok=True)
+        return int(told.out.split()[-1]) > 3000
+    wait_for("traffic to record", has_sent_enough, 30)
+    spray.signal(signal.SIGSTOP)
+    go.touch()
+    two.stop_corosync()
+    two.start_corosync()
+    cluster.wait_all()
+    spray.signal(signal.SIGCONT)
+    check(spray.wait(30) == 0, f"the spray failed: {spray.text()}")
+    two.host.run(["/usr/sbin/corosync-quorumtool", "-v", "1"])
+    wait_for("the replay to break the ring", lambda: not cluster.quorate(), 20)
+    cluster.wait_all(20)
+    check("resetting its links" in one.corosync.text(), "the log does not explain it")
+
+
+register("core_replayed_after_restart", "Encrypted datagrams from before a node's restart are replayed, so that libknet drops its new "
+         "ones: the ring is back within seconds.", _replayed_after_restart)
