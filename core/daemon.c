@@ -136,6 +136,11 @@ static int read_configuration(const struct core_settings *settings, struct confi
         return fail(EXIT_LOGGING, why.text);
     log_line(LOG_NOTICE, "Quorate membership core %s starting up", PACKAGE_VERSION);
     node_log_findings(&loaded->report); /* warnings */
+    if (strcmp(loaded->config.crypto_hash, "none") == 0)
+        log_line(LOG_WARNING,
+                 "The ring is not encrypted: anyone on its network, and any user of a node, can pose as a "
+                 "node and take over the cluster. Make a key with corosync-keygen, copy it to all nodes, and "
+                 "set transport: knet, crypto_cipher: aes256 and crypto_hash: sha256 in the totem section");
     if (chdir(loaded->config.system.state_dir) == 0)
         return 0;
     (void)q_fail(&why, Q_ERR_IO, "Cannot chdir to state directory %s. %s", loaded->config.system.state_dir,

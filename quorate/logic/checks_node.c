@@ -122,10 +122,10 @@ bool check_encryption(const struct facts *facts, struct finding *f)
         strcmp(conf->value[CONF_SECAUTH], "on") == 0)
         return false;
     SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
-                 "and pose as a node.");
+                 "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");
     SAY(f->remedy,
-        "Make a key with corosync-keygen, copy /etc/corosync/authkey to all nodes, set crypto_cipher: aes256 "
-        "and crypto_hash: sha256 in the totem section, and restart the cluster.");
+        "Make a key with corosync-keygen, copy /etc/corosync/authkey to all nodes, set transport: knet, "
+        "crypto_cipher: aes256 and crypto_hash: sha256 in the totem section, and restart the cluster.");
     return true;
 }
 

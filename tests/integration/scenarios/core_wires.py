@@ -387,3 +387,20 @@ def _replayed_after_restart(lab):
 
 register("core_replayed_after_restart", "Encrypted datagrams from before a node's restart are replayed, so that libknet drops its new "
          "ones: the ring is back within seconds.", _replayed_after_restart)
+
+
+def _not_encrypted(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "o", "knet")
+    node = cluster.nodes[1]
+    node.stop_corosync()
+    check("The ring is not encrypted" in node.corosync.text(), "the log has no warning")
+    cluster.config.totem.update(_CRYPTO)
+    cluster.write_config(node)
+    node.start_corosync()
+    cluster.wait_all()
+    node.stop_corosync()
+    check("not encrypted" not in node.corosync.text(), "the log warns although the ring is encrypted")
+
+
+register("core_not_encrypted", "The core warns at its start if the ring has no key, and only then.", _not_encrypted)
