@@ -389,6 +389,32 @@ register("core_replayed_after_restart", "Encrypted datagrams from before a node'
          "ones: the ring is back within seconds.", _replayed_after_restart)
 
 
+def _forged_icmp(family):
+    """A scenario function: see the registration."""
+    def run(lab):
+        cluster = _cluster(lab, "oo", "knet", family=family, token_ms=3000, totem=_CRYPTO)
+        node = cluster.nodes[1]
+        tool = "iptables" if family == 4 else "ip6tables"
+        for rule in map(str.split, _SECURITY.read_text(encoding="utf-8").splitlines()):
+            if rule[:1] == [tool]:
+                node.host.run([f"/usr/sbin/{tool}", *rule[1:]], ok=True)
+        forger = lab.host("n9", {"lan": 9}).start([sys.executable, _FORGE_ICMP, *(Wires.address("lan", i, family) for i in (1, 2))],
+                                                  log="forger")
+        wait_for("the forger to send", lambda: "sending" in forger.text(), 10)
+
+        def link_went_down():
+            return "link: 0 is down" in node.corosync.text()
+        watch_for("the link goes down in spite of the firewall", link_went_down, 3)
+        node.host.run([f"/usr/sbin/{tool}", "-F"], ok=True)
+        wait_for("the link to go down without the firewall", link_went_down, 10)
+    return run
+
+
+for _family in (4, 6):
+    register(f"core_forged_icmp{_family}", f"The firewall rules of docs/security.md keep forged ICMP errors from taking a link over "
+             f"IPv{_family} down.", _forged_icmp(_family))
+
+
 def _not_encrypted(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, "o", "knet")
