@@ -404,7 +404,7 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
 }
 
 /* Otherwise it could report as node 1 and say goodbye, and node 2 would get the vote that node 1 holds. */
-static void who_spells_the_name_exactly_displaces_who_does_not(void **state)
+static void a_certificate_must_spell_the_name_exactly(void **state)
 {
     (void)state;
     start(WIRE_TLS_REQUIRED, true);
@@ -669,7 +669,7 @@ int main(void)
         cmocka_unit_test(p03_p09_a_second_preinit_changes_nothing),
         cmocka_unit_test(p03_a_second_starttls_changes_nothing),
         cmocka_unit_test(p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not),
-        cmocka_unit_test(who_spells_the_name_exactly_displaces_who_does_not),
+        cmocka_unit_test(a_certificate_must_spell_the_name_exactly),
         cmocka_unit_test(a_name_with_a_nul_is_not_what_comes_before_it),
         cmocka_unit_test(without_the_policy_no_certificate_is_needed),
         cmocka_unit_test(p04_tls_is_required_unless_somebody_says_otherwise),
