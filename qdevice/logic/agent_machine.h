@@ -66,7 +66,7 @@ struct agent {
     /* AGENT_RESOLVING: when to give up, or to continue with the result of an earlier lookup */
     uint64_t lookup_until_ms;
     uint64_t attempt_until_ms; /* AGENT_CONNECTING: give this address up */
-    uint64_t connect_until_ms; /* give the whole attempt up */
+    uint64_t connect_until_ms; /* the same, until INIT_REPLY */
     uint32_t attempt_ms;       /* grows until an address has answered once */
     uint32_t pause_ms;         /* the next one */
     uint32_t failures;         /* in a row */

@@ -99,7 +99,6 @@ static void resolve(struct agent *a)
     a->remembering = false;
     a->conn++; /* so that an answer to an older lookup is recognised */
     a->lookup_until_ms = a->now_ms + patience_ms;
-    a->connect_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
     agent_act_resolve(a);
 }
 
@@ -109,6 +108,7 @@ static void connect_next(struct agent *a)
     a->conn++;
     a->secured = false;
     a->attempt_until_ms = a->now_ms + a->attempt_ms;
+    a->connect_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
     agent_act_connect(a);
 }
 
@@ -117,7 +117,6 @@ static void connect_first(struct agent *a, uint32_t address)
 {
     a->address = address;
     a->addresses_left = a->address_count;
-    a->connect_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
     connect_next(a);
 }
 
@@ -161,9 +160,6 @@ static void fail(struct agent *a)
         a->patient = !a->patient;
     a->failures++;
     if (more) {
-        /* an address that answered and then failed has not used up the time of the others */
-        if (a->link != AGENT_CONNECTING)
-            a->connect_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
         a->address = (a->address + 1) % a->address_count;
         a->addresses_left--;
         connect_next(a);
@@ -383,8 +379,6 @@ void link_on_time(struct agent *a)
             resolve(a);
         return;
     case AGENT_CONNECTING:
-        if (a->now_ms >= a->connect_until_ms)
-            a->addresses_left = 1; /* no time is left for the others */
         if (a->now_ms >= earliest(a->attempt_until_ms, a->connect_until_ms))
             give_address_up(a);
         return;

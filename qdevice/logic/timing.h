@@ -36,7 +36,7 @@ struct timing {
     uint32_t lease_ms;
     uint32_t hold_ms;            /* how long the vote can outlive the lease, or the agent */
     uint32_t poll_ms;            /* between two polls of votequorum */
-    uint32_t connect_timeout_ms; /* from the lookup to INIT_REPLY, for all addresses of a host together */
+    uint32_t connect_timeout_ms; /* for a lookup, and for each address from connecting to INIT_REPLY */
     uint32_t attempt_ms;         /* for one address to connect */
     /* first pause before the next attempt; doubles up to the maximum, plus jitter */
     uint32_t pause_ms_min;

@@ -52,6 +52,24 @@ static void silence_is_pause_enough(void **state)
     agent_driver_fini(&d);
 }
 
+/* After a power cut all arbiters are silent for minutes, and the first one may never return. */
+static void a_silent_address_never_uses_up_the_time_of_the_next(void **state)
+{
+    (void)state;
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    for (int round = 0; round < 10; round++) {
+        bool tried = false;
+
+        agent_driver_resolved(&d, 2);
+        while (strstr(agent_driver_pass(&d, 10), "RESOLVE") == NULL)
+            tried = tried || strstr(d.output, "CONNECT 1") != NULL;
+        assert_true(tried);
+    }
+    agent_driver_fini(&d);
+}
+
 /* Connection attempts after lookups, all of them in vain. */
 static void fail_for_ms(uint64_t ms)
 {
@@ -460,6 +478,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(pauses_grow_and_differ),
         cmocka_unit_test(silence_is_pause_enough),
+        cmocka_unit_test(a_silent_address_never_uses_up_the_time_of_the_next),
         cmocka_unit_test(the_same_trouble_is_warned_of_once),
         cmocka_unit_test(what_ends_a_session_is_always_warned_of),
         cmocka_unit_test(half_of_the_lease_is_for_the_next_address),
