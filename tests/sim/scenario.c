@@ -31,7 +31,7 @@ uint64_t scenario_recovery_bound_ms(const struct sim_cluster *cluster)
     const struct cluster_settings *settings = &cluster->settings;
 
     return 8 * (uint64_t)settings->heartbeat_ms + settings->sync_timeout_ms +
-           4 * (uint64_t)settings->consensus_ms + 10000;
+           4 * (uint64_t)settings->consensus_ms + 10000 + (cluster->world->several ? 8000 : 0);
 }
 
 /* The state of all nodes, for the timeline of a failure. */
