@@ -70,6 +70,11 @@ enum mutation {
     MUTATION_late_survey,    /* a survey counts although a node has only just appeared in it */
     MUTATION_hurry_members,  /* an attempt is cut short although members have yet to agree */
     MUTATION_doomed_commit,  /* a commit token that a node will drop is waited for */
+    MUTATION_gone_silent,    /* a node that has fallen silent counts as one that calls but does not answer */
+    MUTATION_quiet_packaged, /* a packaged member that sends few JOINs is taken for a deaf one of ours */
+    MUTATION_hostile_commit, /* a stranger that gives up this node during a commit is given up in return */
+    MUTATION_feud,           /* packaged strangers that accuse each other are both waited for */
+    MUTATION_same_attempt,   /* rings that follow each other at once count as several futile attempts */
     MUTATION_take_turns,     /* both ends of a broken path give each other up at the same moment */
     MUTATION_doubt,          /* a packaged node is believed before the accused can speak */
     MUTATION_make_way,       /* a node expels a packaged one that other packaged ones keep inviting */

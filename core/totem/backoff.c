@@ -29,6 +29,12 @@ static bool is_surveyed(const struct survey *s, uint32_t node_id)
     return !(s->flags & TOTEM_ROW_INCOMPLETE) && (survey_find(s, node_id) & (s->live | s->ignored)) != 0;
 }
 
+/* One attempt of a node can cause many JOINs and many short-lived rings. They count once. */
+static bool is_same_attempt(const struct totem *m, uint64_t counted_ms)
+{
+    return m->now_ms - counted_ms < m->settings.consensus_ms / 2 && !MUTATION(same_attempt);
+}
+
 /* An attempt has failed for the `count`th time. */
 static void put_off(struct totem *m, uint32_t count, bool withdraws)
 {
@@ -63,6 +69,11 @@ void backoff_on_ring(struct totem *m, bool is_same)
     }
     if (left_out == 0 || !is_majority(m, m->members.count))
         return;
+    if (b->futile_rings > 0 && is_same_attempt(m, b->futile_ms)) {
+        put_off(m, b->futile_rings, false);
+        return;
+    }
+    b->futile_ms = m->now_ms;
     put_off(m, ++b->futile_rings, false);
     if (b->futile_rings == FUTILE_MIN)
         act_note(m, LOG_WARNING,
@@ -71,12 +82,12 @@ void backoff_on_ring(struct totem *m, bool is_same)
                  left_out, left_out);
 }
 
-/* A majority is about to form a ring without this node. It says so in many JOINs, which count once. */
+/* A majority is about to form a ring without this node. */
 static void on_excluded(struct totem *m, uint64_t ring_seq)
 {
     struct backoff *b = &m->backoff;
 
-    if (ring_seq == b->excluded_seq || m->now_ms - b->excluded_ms < m->settings.consensus_ms / 2)
+    if (ring_seq == b->excluded_seq || is_same_attempt(m, b->excluded_ms))
         return;
     b->excluded_seq = ring_seq;
     b->excluded_ms = m->now_ms;

@@ -15,9 +15,14 @@
 
 /* ---- latecomers: healthy members answer as soon as the ring breaks ---- */
 
+uint32_t blame_punctual_ms(const struct totem *m)
+{
+    return m->settings.consensus_ms / 3;
+}
+
 static bool is_late_by_now(const struct totem *m)
 {
-    return m->state != TOTEM_OPERATIONAL && m->now_ms - m->blame.since_ms > m->settings.consensus_ms / 3 &&
+    return m->state != TOTEM_OPERATIONAL && m->now_ms - m->blame.since_ms > blame_punctual_ms(m) &&
            !MUTATION(packaged);
 }
 
@@ -61,24 +66,6 @@ static bool accuses_punctual(const struct totem *m, const struct totem_nodes *fa
             return true;
     }
     return false;
-}
-
-enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
-{
-    const bool accuses_me = totem_nodes_has(failed, m->me);
-    struct totem_nodes believers;
-
-    if (!is_late_by_now(m) || !totem_nodes_has(&m->members, sender))
-        return accuses_me ? BLAME_SENDER : BLAME_ACCUSED;
-    if (!totem_nodes_has(&m->blame.punctual, sender) && !was_isolated(m) && accuses_punctual(m, failed) &&
-        !MUTATION(late_accuser))
-        return BLAME_SENDER;
-    if (!accuses_me)
-        return BLAME_ACCUSED;
-    /* If most members follow the sender, an accusation in return could only split them. */
-    totem_nodes_subtract(&believers, &m->members, failed);
-    totem_nodes_subtract(&believers, &believers, &m->failed);
-    return 2 * believers.count > m->members.count && !MUTATION(retreat) ? BLAME_ME : BLAME_SENDER;
 }
 
 /* ---- beside packaged nodes ---- */
@@ -147,6 +134,61 @@ static uint32_t turn_ms(const struct totem *m)
                : 2 * m->settings.join_ms + turn * (m->settings.consensus_ms / TURNS_PER_TIMEOUT);
 }
 
+static bool is_packaged_stranger(const struct totem *m, uint32_t node_id)
+{
+    return !totem_nodes_has(&m->members, node_id) && !reports(m, node_id);
+}
+
+/*
+ * Two packaged strangers can accuse each other in return for ever, even on a healthy network, and neither
+ * agrees with this node meanwhile. If the higher id goes, the lower one joins the ring, which ends the feud.
+ */
+static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+{
+    if (!is_late_by_now(m) || !is_mixed(m) || !is_packaged_stranger(m, sender) || MUTATION(feud))
+        return false;
+    for (uint32_t i = 0; i < m->heard_count; i++) {
+        const uint32_t id = m->heard[i].node_id;
+
+        if (id < sender && totem_nodes_has(failed, id) && !totem_nodes_has(&m->failed, id) &&
+            is_packaged_stranger(m, id) && m->heard[i].at_ms >= m->blame.since_ms)
+            return true;
+    }
+    return false;
+}
+
+/* Besides an accuser and the accused. It believes whichever of them it hears first. */
+static bool has_third_packaged(const struct totem *m)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < m->blame.punctual.count; i++)
+        count += !reports(m, m->blame.punctual.ids[i]);
+    return count > 2;
+}
+
+/* ---- who goes ---- */
+
+enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+{
+    const bool accuses_me = totem_nodes_has(failed, m->me);
+    struct totem_nodes believers;
+
+    if (is_in_a_feud(m, sender, failed))
+        return BLAME_SENDER;
+    if (!is_late_by_now(m) || !totem_nodes_has(&m->members, sender))
+        return accuses_me ? BLAME_SENDER : BLAME_ACCUSED;
+    if (!totem_nodes_has(&m->blame.punctual, sender) && !was_isolated(m) && accuses_punctual(m, failed) &&
+        !MUTATION(late_accuser))
+        return BLAME_SENDER;
+    if (!accuses_me)
+        return BLAME_ACCUSED;
+    /* If most members follow the sender, an accusation in return could only split them. */
+    totem_nodes_subtract(&believers, &m->members, failed);
+    totem_nodes_subtract(&believers, &believers, &m->failed);
+    return 2 * believers.count > m->members.count && !MUTATION(retreat) ? BLAME_ME : BLAME_SENDER;
+}
+
 /* A dead node is given up as early as ever, because a packaged member does not wait. */
 enum blamed blame_on_timeout(struct totem *m)
 {
@@ -171,7 +213,8 @@ enum blamed blame_on_timeout(struct totem *m)
 
 /*
  * Packaged nodes neither take turns nor retreat. So if one accuses a member that has answered here, that
- * member gets a moment to speak first, provided that it is ours or has the lower id.
+ * member gets a moment to speak first, provided that it is ours or has the lower id. Ids do not count
+ * beside a third packaged node: taking another side than that one would split the rest.
  */
 bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
@@ -184,7 +227,7 @@ bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *fa
         const uint32_t accused = failed->ids[i];
 
         if (totem_nodes_has(&b->punctual, accused) && !totem_nodes_has(&m->failed, accused) &&
-            (reports(m, accused) || accused < sender)) {
+            (reports(m, accused) || (accused < sender && !has_third_packaged(m)))) {
             if (b->doubted_ms == TOTEM_NEVER)
                 b->doubted_ms = m->now_ms;
             return m->now_ms - b->doubted_ms < m->settings.join_ms / 2;

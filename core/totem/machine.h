@@ -66,6 +66,7 @@ struct backoff {
     uint64_t until_ms;
     bool withdraws;        /* until then this node is silent, too */
     uint32_t futile_rings; /* with the same members in a row, that left out an audible node */
+    uint64_t futile_ms;    /* when the last of them was counted */
     uint32_t exclusions;   /* of this node by a majority, since it was last in a ring with others */
     uint64_t excluded_seq; /* the ring number in the JOIN that announced the last one */
     uint64_t excluded_ms;
@@ -242,6 +243,8 @@ void membership_on_ring(struct totem *m);
 
 enum blamed { BLAME_NOBODY, BLAME_ACCUSED, BLAME_SENDER, BLAME_ME };
 
+/* A member that answers later than this after the ring broke is a latecomer. */
+uint32_t blame_punctual_ms(const struct totem *m);
 /* Before this node enters GATHER, from any state. */
 void blame_on_gather(struct totem *m);
 /* A JOIN has arrived that is not out of date. */

@@ -407,19 +407,6 @@ static bool is_hostile_stranger(const struct totem *m, uint32_t sender, const st
     return totem_nodes_has(failed, m->me) && !totem_nodes_has(&m->members, sender) && !MUTATION(packaged);
 }
 
-/*
- * A stranger that gives up a node that agrees here no longer agrees itself. If it still counted, this node
- * would wait for a commit token for as long as packaged strangers quarrel.
- */
-static void revoke_agreement(struct totem *m, uint32_t sender, const struct totem_nodes *failed)
-{
-    struct totem_nodes rest;
-
-    totem_nodes_subtract(&rest, &m->consensus, failed);
-    if (rest.count < m->consensus.count && !totem_nodes_has(&m->members, sender) && !MUTATION(packaged))
-        totem_nodes_remove(&m->consensus, sender);
-}
-
 /* Is this JOIN relevant in the present state? (docs/spec/totem-protocol.md section 7.1) */
 static bool concerns_me(const struct totem *m, const struct totem_join *join, const struct totem_nodes *proc,
                         const struct totem_nodes *failed)
@@ -479,7 +466,6 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
         return;
     if (!hear_ring_seq(m, join->ring_seq) || was_overtaken(m, join->system_from, join->ring_seq))
         return;
-    revoke_agreement(m, join->system_from, &failed);
     if (!concerns_me(m, join, &proc, &failed)) {
         /* The commit token can be faster than a member's first JOIN. */
         if (m->state == TOTEM_COMMITTING)
@@ -490,7 +476,7 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
         act_note(m, LOG_NOTICE, "node %u leaves", join->system_from);
     else if (!MUTATION(packaged))
         hurry_if_useless(m, join, &proc, &failed);
-    if (!is_hostile_stranger(m, join->system_from, &failed) &&
+    if ((!is_hostile_stranger(m, join->system_from, &failed) || MUTATION(hostile_commit)) &&
         !(totem_nodes_is_subset(&proc, &m->proc) && totem_nodes_is_subset(&failed, &m->failed)) &&
         !totem_nodes_has(&m->failed, join->system_from))
         learn(m, join->system_from, &proc, &failed);

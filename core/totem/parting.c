@@ -178,14 +178,18 @@ static void part(struct totem *m)
     s->ignored |= s->others;
 }
 
-/* Nodes that are audible but do not report: they hear none of those that ask for reports. */
+/*
+ * Nodes that are audible but do not report: they hear none of those that ask for reports. A node whose calls
+ * ended with its reports is simply gone; that is no reason to begin ignoring it.
+ */
 static survey_set unreachable(const struct totem *m)
 {
     const struct survey *s = &m->survey;
     survey_set calling = 0;
 
     for (uint32_t i = 0; i < s->count; i++) {
-        if (s->nodes[i].active_until_ms > m->now_ms)
+        if (s->nodes[i].active_until_ms > m->now_ms &&
+            (s->nodes[i].called_without_row || (s->ignored & SURVEY_BIT(i)) || MUTATION(gone_silent)))
             calling |= SURVEY_BIT(i);
     }
     return MUTATION(unreachable) ? 0 : calling & ~s->live;
@@ -214,11 +218,11 @@ void parting_on_giving_up(struct totem *m)
     /* A node that leaves is given up at once, perhaps while the survey still shows an earlier fault. */
     const bool has_waited =
         m->state != TOTEM_OPERATIONAL && m->now_ms - m->gather_ms >= m->settings.consensus_ms / 2;
-    /* The links of a latecomer are still coming up (blame.c). */
+    /* The links of a latecomer may still be coming up, so blame.c decides, not the survey. */
     const bool has_latecomer =
-        m->now_ms - s->grown_ms <= m->settings.consensus_ms / 2 && !MUTATION(late_survey);
+        m->now_ms - s->grown_ms < m->settings.consensus_ms - blame_punctual_ms(m) && !MUTATION(late_survey);
     /* Packaged members that wait for a commit token send too few JOINs for the survey to recognise them. */
-    const bool has_packaged = (s->others & ~s->live & s->nodes[0].members) != 0;
+    const bool has_packaged = (s->others & ~s->live & s->nodes[0].members) != 0 && !MUTATION(quiet_packaged);
 
     if (has_waited && !has_packaged && !has_latecomer && s->stable_ticks >= STABLE_TICKS &&
         is_a_ring_broken(s) && !MUTATION(part_in_time))

@@ -102,6 +102,7 @@ void survey_on_activity(struct totem *m, uint32_t node_id, bool is_join)
     if (node == NULL)
         return;
     node->active_until_ms = m->now_ms + 2 * (uint64_t)m->settings.consensus_ms + m->settings.merge_ms;
+    node->called_without_row = node->row_until_ms <= m->now_ms;
     if (is_join)
         s->joining |= bit_of(s, node_id);
 }

@@ -27,6 +27,7 @@ struct survey_node {
 
     uint64_t heard_until_ms;  /* its own reports arrive here */
     uint64_t active_until_ms; /* it has sent something else lately */
+    bool called_without_row;  /* and had no valid row at that time */
     uint32_t unreported;      /* ticks since its last row in which it took part in the protocol */
 };
 
