@@ -27,6 +27,7 @@ else
 
 JOBS ?= $(shell nproc)
 SEEDS ?= 100000
+RING_SEEDS ?= 10000
 MINUTES ?= 10
 DEVICE ?= ours
 ARBITER ?= ours
@@ -40,7 +41,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
+.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-ring soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
     asan format clean distclean FORCE
 
 all: build/Makefile
@@ -78,7 +79,8 @@ help:
 	@echo 'make quick                after an edit: lint, unit tests, traces, fuzz corpora'
 	@echo 'sudo make check           these, the simulator, and clusters of real daemons: a few minutes'
 	@echo 'sudo make check-all       every test, under sanitizers too (SUITES="unit sim" chooses)'
-	@echo 'make soak-sim             100,000 seeds of each simulator (SEEDS=...)'
+	@echo 'make soak-sim             100,000 seeds of the whole stack (SEEDS=...)'
+	@echo 'make soak-ring            10,000 seeds of each of the 11 plots of the ring alone (RING_SEEDS=...)'
 	@echo 'make soak-several         as many with several arbiters that share a store'
 	@echo 'make soak-fuzz            each fuzz target for ten minutes (MINUTES=...)'
 	@echo 'sudo make soak-mixes      every scenario with every mix of our programs and Debian'\''s'
@@ -139,9 +141,14 @@ check-all: packages-test-all
 	@$(RUN_TESTS) build build-asan
 
 soak-sim: build/Makefile
-	+@$(SUB) -C build tests/sim/qsim tests/sim/ringsim
+	+@$(SUB) -C build tests/sim/qsim
 	@build/tests/sim/qsim --seeds $(SEEDS) --jobs $(JOBS)
-	@for plot in life cut link start restart race hiccup narrow deaf mixed mixed-any; do build/tests/sim/ringsim --plot $$plot --seeds $(SEEDS) || exit 1; done
+
+soak-ring: build/Makefile
+	+@$(SUB) -C build tests/sim/ringsim
+	@echo narrow life deaf hiccup mixed-any race restart mixed start cut link | \
+	    xargs -n 1 -P $(JOBS) build/tests/sim/ringsim --seeds $(RING_SEEDS) --plot
+	@build/tests/sim/ringsim --compare --seeds 1000
 
 soak-several: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim

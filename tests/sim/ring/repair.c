@@ -22,6 +22,7 @@
 #define AFTER_US (2 * SECOND_US)
 #define WHOLE_US (10 * SECOND_US)
 #define SEND_US (100 * MS_US)
+#define SAMPLE_US (10 * MS_US)
 #define LOSS_PERMILLE_MAX 50
 #define HICCUP_US (5 * SECOND_US)
 #define SETTLE_US (15 * SECOND_US)
@@ -503,7 +504,63 @@ void repair_mixed_any(struct ring_world *world, uint64_t *whole_us)
         *whole_us = repair(world, false, BACKOFF_US);
         return;
     }
-    if (!has_packaged_believer(world, ends))
-        world->healthy = ~ends;
+    world->healthy = ~ends;
     *whole_us = settle_and_repair(world, BACKOFF_US, false);
+}
+
+/* ---- quarrels of packaged nodes ---- */
+
+static bool has_serving_majority(const struct ring_world *world)
+{
+    uint32_t serving = 0;
+
+    for (uint32_t id = 1; id <= world->node_count; id++) {
+        struct totem_status status;
+
+        totem_get_status(world->nodes[id].totem, &status);
+        serving += status.state == TOTEM_OPERATIONAL && world->nodes[id].synchronised &&
+                   2 * status.members->count > world->node_count;
+    }
+    return 2 * serving > world->node_count;
+}
+
+static void watch_quarrel(struct ring_world *world, uint32_t ends, struct quarrel_cost *cost)
+{
+    bool expelled = false;
+
+    for (uint64_t us = 0; us < SETTLE_US + WATCH_US; us += SAMPLE_US) {
+        pass_for(world, us % SECOND_US < SEND_US, SAMPLE_US);
+        cost->watched_ms += SAMPLE_US / MS_US;
+        cost->outage_ms += has_serving_majority(world) ? 0 : SAMPLE_US / MS_US;
+        for (uint32_t id = 1; id <= world->node_count; id++)
+            expelled = expelled || (!(ends >> id & 1) && !has_kept_majority(world, world->nodes[id].log));
+    }
+    cost->expulsions += expelled;
+}
+
+void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_packaged,
+                    struct quarrel_cost *cost)
+{
+    const uint32_t a = prng_between(&world->prng, 1, world->node_count);
+    const uint32_t b = any_other(world, a);
+    const uint32_t ways = prng_between(&world->prng, 1, 3);
+    const uint32_t ends = UINT32_C(1) << a | UINT32_C(1) << b;
+    const uint32_t all = (UINT32_C(2) << world->node_count) - 2;
+
+    do {
+        world->packaged = (uint32_t)prng_next(&world->prng) & all & ~ends;
+        world->packaged |= quarrel == QUARREL_BOTH_ENDS ? ends : UINT32_C(1) << a;
+    } while (world->packaged == all || !has_packaged_believer(world, ends));
+    if (all_packaged)
+        world->packaged = all;
+    if (world->verbose)
+        printf("# packaged nodes, as bits: %#x\n", world->packaged);
+    if (quarrel == QUARREL_BOOTING_END) {
+        ring_world_leave(world, a);
+        pass_for(world, false, SECOND_US);
+    }
+    deafen(world, a, b, ways);
+    ring_world_boot(world, a);
+    watch_quarrel(world, ends, cost);
+    (void)repair(world, false, BACKOFF_US);
 }

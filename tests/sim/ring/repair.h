@@ -16,7 +16,7 @@ void repair_link(struct ring_world *world, uint64_t *whole_us);
 
 /* One node after the other leaves, dies, pauses or is cut off, and returns. Some may be packaged nodes. */
 void repair_restarts(struct ring_world *world, uint64_t *whole_us);
-/* The same, but it returns just while the others give it up. Some seeds break QUORUM (../README.md). */
+/* The same, but it returns just while the others give it up. */
 void repair_races(struct ring_world *world, uint64_t *whole_us);
 
 /* Large datagrams to or from one node are lost for some seconds. */
@@ -28,9 +28,26 @@ void repair_narrow(struct ring_world *world, uint64_t *whole_us);
 void repair_deaf(struct ring_world *world, uint64_t *whole_us);
 /* Two of three nodes do not hear each other. They are packaged nodes, or the third one is. */
 void repair_mixed(struct ring_world *world, uint64_t *whole_us);
-/* One pair, and packaged nodes anywhere. Some seeds do not settle (../README.md). */
+/* One pair, and packaged nodes anywhere. It demands what the table in docs/ring.md promises. */
 void repair_mixed_any(struct ring_world *world, uint64_t *whole_us);
 /* All nodes start at once. They must be one ring before any token timeout expires. */
 void repair_start(struct ring_world *world, uint64_t *whole_us);
+
+/* One path is broken, and a bystander (a node that is not one of its ends) is packaged. So are: */
+enum quarrel { QUARREL_ONE_END, QUARREL_BOTH_ENDS, QUARREL_BOOTING_END, QUARREL_COUNT };
+
+/* Sums over runs. */
+struct quarrel_cost {
+    uint64_t watched_ms;
+    uint64_t outage_ms;  /* no majority was in an operational, synchronised ring */
+    uint64_t expulsions; /* runs in which a bystander was in a ring without a majority */
+};
+
+/*
+ * Adds to *cost what such a fault costs a cluster with at least one node of ours, or the same cluster with
+ * packaged nodes only. QUARREL_BOTH_ENDS needs four nodes or more.
+ */
+void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_packaged,
+                    struct quarrel_cost *cost);
 
 #endif

@@ -30,6 +30,9 @@
 #define QUIET_US (2 * SECOND_US)
 /* A forger that wants to keep a node out speaks this often, in parts of the token timeout. */
 #define FORGERY_PERCENT 90
+/* --compare: the cost for a mixed cluster, relative to that for packaged nodes only. */
+#define OUTAGE_PERCENT_MAX 115
+#define EXPULSIONS_PERCENT_MAX 150
 
 enum happening {
     HAPPENS_SEND,
@@ -108,8 +111,28 @@ static const struct {
     {"late_wait", MUTATION_late_wait, PLOT_RACE, 463},
     {"retreat", MUTATION_retreat, PLOT_MIXED_ANY, 1},
     {"late_survey", MUTATION_late_survey, PLOT_RACE, 58},
-    {"hurry_members", MUTATION_hurry_members, PLOT_RACE, 2880},
+    {"hurry_members", MUTATION_hurry_members, PLOT_RACE, 4587},
+    {"gone_silent", MUTATION_gone_silent, PLOT_RESTART, 20097},
+    {"quiet_packaged", MUTATION_quiet_packaged, PLOT_MIXED_ANY, 92},
+    {"hostile_commit", MUTATION_hostile_commit, PLOT_RACE, 579},
+    {"feud", MUTATION_feud, PLOT_RACE, 2396},
+    {"same_attempt", MUTATION_same_attempt, PLOT_RESTART, 706},
     {"doomed_commit", MUTATION_doomed_commit, PLOT_START, 1},
+};
+
+/* Seeds that once failed; make check runs them besides the first ones. */
+static const struct {
+    enum plot plot;
+    uint64_t seed;
+} regressions[] = {
+    {PLOT_RACE, 11485},    /* rings merge while a message of an interrupted synchronisation is half sent */
+    {PLOT_RACE, 20192},    /* the last link of a latecomer comes up just before the consensus timeout */
+    {PLOT_RACE, 21037},    /* the same */
+    {PLOT_RACE, 6787},     /* two packaged nodes keep accusing each other after the repair */
+    {PLOT_RACE, 2396},     /* the same */
+    {PLOT_RESTART, 20097}, /* one node after the other falls silent during a survey */
+    {PLOT_RESTART, 20892}, /* the same */
+    {PLOT_RESTART, 706},   /* a packaged node that returns causes three rings within 120 ms */
 };
 
 struct result {
@@ -469,6 +492,56 @@ static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose
     return failed == 0 ? 0 : 1;
 }
 
+static bool run_quarrel(enum quarrel quarrel, uint64_t seed, bool all_packaged, bool verbose,
+                        struct quarrel_cost *cost)
+{
+    static struct ring_world world;
+    const uint32_t fewest = quarrel == QUARREL_BOTH_ENDS ? 4 : 3;
+    bool passed;
+
+    ring_world_init(&world, seed, fewest + (uint32_t)(seed % (CHECK_NODES_MAX + 1 - fewest)), verbose);
+    world.settings.seqno_unchanged_const = IDLE_VISITS;
+    form(&world);
+    repair_quarrel(&world, quarrel, all_packaged, cost);
+    if (world.check.failure[0] == '\0')
+        check_finish(&world.check);
+    passed = world.check.failure[0] == '\0';
+    if (!passed)
+        printf("# %s\n# replay: ringsim --compare --seeds %llu..%llu --verbose\n", world.check.failure,
+               (unsigned long long)seed, (unsigned long long)seed);
+    ring_world_fini(&world);
+    return passed;
+}
+
+/*
+ * Our nodes cannot end a quarrel of packaged ones (docs/ring.md), but must not make it much worse. The order
+ * of datagrams decides each run, so the margins leave room for chance in 1,000 seeds.
+ */
+static bool compare(uint64_t first, uint64_t last, bool verbose)
+{
+    static const char *const names[QUARREL_COUNT] = {"one end", "both ends", "an end that boots"};
+    bool passed = true;
+
+    for (enum quarrel quarrel = 0; quarrel < QUARREL_COUNT; quarrel++) {
+        struct quarrel_cost mixed = {0};
+        struct quarrel_cost packaged = {0};
+
+        for (uint64_t seed = first; seed <= last; seed++) {
+            passed = run_quarrel(quarrel, seed, false, verbose, &mixed) && passed;
+            passed = run_quarrel(quarrel, seed, true, verbose, &packaged) && passed;
+        }
+        printf(
+            "# %s: no majority serves for %.1f%% of the time (all packaged: %.1f%%); a bystander loses its "
+            "majority in %llu seeds (%llu)\n",
+            names[quarrel], 100.0 * (double)mixed.outage_ms / (double)mixed.watched_ms,
+            100.0 * (double)packaged.outage_ms / (double)packaged.watched_ms,
+            (unsigned long long)mixed.expulsions, (unsigned long long)packaged.expulsions);
+        passed = passed && mixed.outage_ms <= packaged.outage_ms * OUTAGE_PERCENT_MAX / 100 &&
+                 mixed.expulsions <= packaged.expulsions * EXPULSIONS_PERCENT_MAX / 100;
+    }
+    return passed;
+}
+
 /* A rule is switched off: some seed must show it. */
 static bool finds_mutation(size_t index)
 {
@@ -476,7 +549,7 @@ static bool finds_mutation(size_t index)
     uint64_t seed = mutations[index].first_seed - 1;
 
     mutation_active = mutations[index].mutation;
-    while (result.failure[0] == '\0' && seed < MUTATION_SEEDS)
+    while (result.failure[0] == '\0' && seed < mutations[index].first_seed + MUTATION_SEEDS)
         run(mutations[index].plot, ++seed, false, &result);
     mutation_active = MUTATION_none;
     printf("%s %zu - without %s a rule is seen broken (seed %llu)\n# %s\n",
@@ -496,9 +569,10 @@ static int run_tap(void)
     for (int plot = 0; plot < PLOT_COUNT; plot++) {
         int failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds / divisor, false);
 
-        /* Rings merge while a message of an interrupted synchronisation is half sent. */
-        if (plot == PLOT_RACE)
-            failed |= run_seeds(PLOT_RACE, 11485, 11485, false);
+        for (size_t i = 0; i < sizeof(regressions) / sizeof(regressions[0]); i++) {
+            if (regressions[i].plot == (enum plot)plot)
+                failed |= run_seeds(regressions[i].plot, regressions[i].seed, regressions[i].seed, false);
+        }
         printf("%s %d - %s: rings keep their promises\n", failed == 0 ? "ok" : "not ok", plot + 1,
                plots[plot].name);
         status |= failed;
@@ -557,12 +631,15 @@ int main(int argc, char **argv)
     uint64_t first = 1;
     uint64_t last = TAP_SEEDS;
     bool verbose = false;
+    bool compares = false;
     enum plot plot = PLOT_LIFE;
 
     setvbuf(stdout, NULL, _IOLBF, 0);
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--tap") == 0) {
             return run_tap();
+        } else if (strcmp(argv[i], "--compare") == 0) {
+            compares = true;
         } else if (strcmp(argv[i], "--verbose") == 0) {
             verbose = true;
         } else if (strcmp(argv[i], "--mutate") == 0 && i + 1 < argc && mutate(argv[i + 1])) {
@@ -571,10 +648,12 @@ int main(int argc, char **argv)
             i++;
         } else if (strcmp(argv[i], "--seeds") != 0 || i + 1 == argc ||
                    !parse_seeds(argv[++i], &first, &last)) {
-            fprintf(stderr, "usage: ringsim [--tap] [--plot NAME] [--seeds N|FIRST..LAST] [--verbose] "
-                            "[--mutate RULE]\n");
+            fprintf(stderr, "usage: ringsim [--tap] [--plot NAME|--compare] [--seeds N|FIRST..LAST] "
+                            "[--verbose] [--mutate RULE]\n");
             return 2;
         }
     }
+    if (compares)
+        return compare(first, last, verbose) ? 0 : 1;
     return run_seeds(plot, first, last, verbose);
 }
