@@ -12,7 +12,7 @@ enum cert_names_match cert_names_match(const char *const *names, size_t count, c
     for (size_t i = 0; i < count && size > 0; i++) {
         if (strlen(names[i]) != size)
             continue;
-        if (memcmp(names[i], cluster, size) == 0)
+        if (i == 0 && memcmp(names[i], cluster, size) == 0)
             return CERT_NAMES_EXACT;
         if (strncasecmp(names[i], cluster, size) == 0)
             best = CERT_NAMES_SAME;

@@ -126,8 +126,8 @@ static uint64_t cluster_id_of(const struct server *server, const struct connecti
     const struct cluster *cluster = NULL;
 
     (void)arbiter_member(server->arbiter, connection->id, &cluster);
-    for (size_t i = 0; cluster == NULL && peer != NULL && i < peer->count; i++) {
-        struct wire_bytes name = {(const uint8_t *)peer->names[i], strlen(peer->names[i])};
+    if (cluster == NULL && peer != NULL && peer->count > 0) {
+        struct wire_bytes name = {(const uint8_t *)peer->names[0], strlen(peer->names[0])};
 
         cluster = arbiter_find_cluster(server->arbiter, name);
     }

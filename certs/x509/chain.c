@@ -151,8 +151,8 @@ static enum q_err check_name(X509 *cert, const char *wanted, const char *who, st
         err = q_fail(
             why, Q_ERR_INVALID,
             "The certificate is for \"%s\", but %s \"%s\": the CN in field subject must be that or, if "
-            "there is a field subjectAltName with dNSNames, one of those.",
-            names->names[0], who, wanted);
+            "there is a field subjectAltName with dNSNames, %s of those.",
+            names->names[0], who, wanted, strcmp(wanted, CERTS_SERVER_NAME) == 0 ? "one" : "the first");
     tls_peer_names_free(names);
     return err;
 }

@@ -269,12 +269,13 @@ void session_on_tls(struct arbiter *a, struct session *session, const struct arb
         session->identity = event->u.tls.cluster;
         return;
     }
-    emit_close(a, session,
-               "the client's certificate is for \"%s\", but the client says it belongs to another cluster%s",
-               count > 0 ? names[0] : "nobody",
-               match == CERT_NAMES_SAME
-                   ? ": make a certificate for totem.cluster_name exactly as it is spelled"
-                   : "");
+    emit_close(
+        a, session,
+        "the client's certificate is for \"%s\", but the client says it belongs to another cluster%s",
+        count > 0 ? names[0] : "nobody",
+        match == CERT_NAMES_SAME
+            ? ": make a certificate for totem.cluster_name exactly as it is spelled, with that name first"
+            : "");
 }
 
 static void dispatch_ready(struct arbiter *a, struct session *session, const struct arbiter_event *event)

@@ -21,9 +21,15 @@ static void the_best_match_counts(void **state)
 {
     (void)state;
     assert_int_equal(match("Alpha"), CERT_NAMES_EXACT);
-    assert_int_equal(match("ALPHA"), CERT_NAMES_EXACT);
     assert_int_equal(match("alpha"), CERT_NAMES_SAME);
     assert_int_equal(match("BETA.example"), CERT_NAMES_SAME);
+}
+
+static void only_the_first_name_is_a_clusters(void **state)
+{
+    (void)state;
+    assert_int_equal(match("ALPHA"), CERT_NAMES_SAME);
+    assert_int_equal(match("beta.example"), CERT_NAMES_SAME);
 }
 
 static void what_is_only_alike_is_another(void **state)
@@ -42,6 +48,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_best_match_counts),
+        cmocka_unit_test(only_the_first_name_is_a_clusters),
         cmocka_unit_test(what_is_only_alike_is_another),
     };
 

@@ -372,7 +372,8 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
         {"Alpha", {"alpha"}, false},
         {"alpha", {"ALPHA"}, false},
         {"my_cluster 1", {"my_cluster 1"}, true},
-        {"Alpha", {"alpha", "Alpha"}, true}, /* any of the alternative names */
+        {"Alpha", {"alpha", "Alpha"}, false}, /* only the first of the alternative names */
+        {"Alpha", {"Alpha", "Beta"}, true},
         {"Alpha", {NULL}, false},
         {"Alpha", {"Alph"}, false},
         {"Alpha", {"Alphas"}, false},
