@@ -288,13 +288,13 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
         wait_for_closer(fd);
         return 0;
     }
+    comes_or_goes = watch->is_listener || watch->is_new || (revents & POLLHUP) != 0;
+    if (comes_or_goes)
+        shm_watchdog_arm();
     if (watch->is_new && (revents & POLLIN) != 0 && is_bad_request(fd, watch->uid))
         revents = POLLHUP; /* libqb treats it as disconnected */
     state.spent = 0;
     state.accepting = watch->is_listener;
-    comes_or_goes = watch->is_new || (revents & POLLHUP) != 0;
-    if (comes_or_goes)
-        shm_watchdog_arm();
     result = watch->dispatch(fd, revents, watch->data);
     if (comes_or_goes)
         shm_watchdog_disarm();

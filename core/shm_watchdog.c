@@ -18,14 +18,14 @@
 static const struct totem_settings *timeouts;
 static int timer_fd, status;
 static atomic_uint ticks;
+static DIR *descriptors; /* opened in advance: a user can lock the directories above it */
 
 /* Only clients and their listeners have stream sockets. */
 static void disconnect_clients(void)
 {
-    DIR *own = opendir("/proc/self/fd");
     const struct dirent *entry;
 
-    while (own != NULL && (entry = readdir(own)) != NULL) {
+    while ((entry = readdir(descriptors)) != NULL) {
         int fd = atoi(entry->d_name), type;
         socklen_t size = sizeof(type);
 
@@ -33,8 +33,6 @@ static void disconnect_clients(void)
             type == SOCK_STREAM)
             shutdown(fd, SHUT_RDWR);
     }
-    if (own != NULL)
-        closedir(own);
 }
 
 static void *run(void *unused)
@@ -44,8 +42,9 @@ static void *run(void *unused)
     (void)unused;
     while (read(timer_fd, &expirations, sizeof(expirations)) < 0 || ++ticks < TICKS_MAX)
         continue;
-    log_line(LOG_CRIT, "Exiting: /dev/shm has been blocked for so long that this node drops out of the ring. "
-                       "Look for a process that keeps it locked, for example by means of a FUSE mount");
+    log_line(LOG_CRIT,
+             "Exiting: /proc or /dev/shm has been blocked for so long that this node drops out of the ring. "
+             "Look for a process that keeps it locked, for example by means of a FUSE mount");
     disconnect_clients();
     log_writer_drain();
     _exit(status);
@@ -58,7 +57,8 @@ bool shm_watchdog_start(const struct totem_settings *settings, int exit_status)
     timeouts = settings;
     status = exit_status;
     timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
-    return timer_fd >= 0 && thread_start(&thread, run);
+    descriptors = opendir("/proc/self/fd");
+    return timer_fd >= 0 && descriptors != NULL && thread_start(&thread, run);
 }
 
 void shm_watchdog_arm(void)

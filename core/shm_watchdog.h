@@ -5,6 +5,8 @@
  * other nodes then go on without this one, so its clients must not keep their last answer. Killing the
  * process is not enough: its sockets stay open while it waits in the kernel. So a thread shuts them down.
  *
+ * The same applies to /proc, where the core looks up each new client.
+ *
  * Other waits are not watched: a slow disk or name server may hold up all nodes at once, and they recover.
  * One per process, called from the loop.
  */
@@ -17,7 +19,7 @@
 
 /*
  * Starts the thread, which lives until the process ends. `settings` is borrowed, and read by each
- * shm_watchdog_arm. False: no memory or descriptors.
+ * shm_watchdog_arm. False: no memory, descriptors or /proc.
  */
 bool shm_watchdog_start(const struct totem_settings *settings, int exit_status);
 

@@ -12,7 +12,7 @@ import struct
 import sys
 
 _NOBODY = 65534
-_FILE = b"/run/slow"
+_FILE = b"/run/slow-%d" % os.getpid()
 _GETATTR, _OPEN, _READ, _INIT = 3, 14, 15, 26  # fuse(4)
 _ANSWERS = {_INIT: struct.pack("IIIIHHI", 7, 22, 0, 0, 0, 0, 4096),
             _GETATTR: struct.pack("QII6Q10I", 99, 0, 0, 1, 4096, 8, 0, 0, 0, 0, 0, 0, 0o100666, 1, _NOBODY, _NOBODY, 0, 0, 0),

@@ -372,3 +372,31 @@ _NO_FUSE = "" if os.path.exists("/dev/fuse") else "this machine has no /dev/fuse
 register("core_locked_shm_connect", "A local user keeps /dev/shm locked, and a client connects: the core hangs, but its clients stop "
          "believing that it is quorate before the others go on.", _locked_shm(False), unsettled=_NO_FUSE)
 register("core_locked_shm_disconnect", "The same when a client disconnects.", _locked_shm(True), unsettled=_NO_FUSE)
+
+
+def _locked_proc(lab):
+    """A scenario: see its registration."""
+    cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"})
+    node = cluster.nodes[1]
+    users = []
+
+    def wait_state(process, state):
+        stat = pathlib.Path(f"/proc/{process.pid}/stat")
+        wait_for(f"{process.name} in state {state}", lambda: state in stat.read_text(encoding="ascii"), 10)
+    client = node.host.start(["/bin/sh", "-c", "kill -STOP $$; exec /usr/sbin/corosync-cmapctl"], log="client")
+    wait_state(client, "(sh) T")
+    try:
+        for pid in (client.pid, node.corosync.pid):
+            users.append(node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", f"/proc/{pid}"], log="user"))
+            wait_for("the lock", lambda: "locked" in users[-1].text(), 10)
+            wait_state(node.host.start([*_NOBODY, "/usr/bin/mkdir", f"/proc/{pid}/x"]), "(mkdir) D")  # readers queue behind a writer
+        client.signal(signal.SIGCONT)
+        cluster.wait_quorate([2, 3], not_quorate=[1], deadline_s=15)
+    finally:
+        for user in users:
+            user.kill()
+    check(node.corosync.wait(10) == 15, "the core should exit with status 15, after which systemd restarts it")
+
+
+register("core_locked_proc", "A local user locks the directories of the core and of a new client in /proc: the core hangs, but its clients "
+         "stop believing that it is quorate.", _locked_proc, unsettled=_NO_FUSE)
