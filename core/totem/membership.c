@@ -330,7 +330,8 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
  * Did the node send this before the last ring that we recently formed together? Then it is out of date, above
  * all its list of failed nodes. Only a ring that was really formed counts, not what a datagram claims: with a
  * forged high number, the node's own JOINs would look old. A token timeout after both have left it, the ring
- * is forgotten, because a node may lose its count of rings.
+ * is forgotten, because a node may lose its count of rings. But not while the node counts as a member: its
+ * replayed JOINs would keep this node gathering, and quorate, after the others have gone on without it.
  */
 static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
 {
@@ -340,7 +341,8 @@ static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
         return false;
     heard->given_up = false;
     heard->at_ms = m->now_ms;
-    if (ring_seq < heard->shared_seq && m->now_ms - heard->shared_ms < m->settings.token_ms)
+    if (ring_seq < heard->shared_seq &&
+        (totem_nodes_has(&m->members, node_id) || m->now_ms - heard->shared_ms < m->settings.token_ms))
         return true;
     if (ring_seq >= heard->shared_seq)
         heard->shared_ms = m->now_ms;

@@ -544,6 +544,12 @@ static void an_old_join_sent_again_gives_nobody_up(void **state)
     decode_sent(0, TOTEM_JOIN);
     assert_int_equal(message.u.join.proc_count, 3);
     assert_int_equal(message.u.join.failed_count, 0);
+
+    /* Nor does it keep this node in a ring that the member has left. */
+    for (uint64_t until_ms = now_ms + 2500; state_of_ring() != TOTEM_OPERATIONAL; wait_for_deadline()) {
+        assert_true(now_ms < until_ms);
+        receive_lists(2, 5, &nodes, &third);
+    }
 }
 
 /* One datagram in the name of a member can fill a list: nodes that are silent after that must still be given

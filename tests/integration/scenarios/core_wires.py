@@ -8,6 +8,7 @@ import sys
 
 from lab.net import Wires
 from lab.our_device import watch_for
+from lab.replay import Replay
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from . import register
@@ -387,6 +388,23 @@ def _replayed_after_restart(lab):
 
 register("core_replayed_after_restart", "Encrypted datagrams from before a node's restart are replayed, so that libknet drops its new "
          "ones: the ring is back within seconds.", _replayed_after_restart)
+
+
+def _replayed_in_split(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "ooo", "knet", start=False, totem=_CRYPTO)
+    with Replay(lab, cluster.nodes[1]) as replay:
+        cluster.start()
+        cluster.wait_all()
+        cluster.hold("the ring is recorded", [1, 2, 3], 1)
+        cluster.cut([2, 3], [1])
+        replay.begin()
+        check(replay.frames, "nothing was recorded")
+        cluster.wait_quorate([2, 3], not_quorate=[1])
+
+
+register("core_replayed_in_split", "The encrypted datagrams of a cluster's start are replayed to a node that has been cut off: it loses "
+         "its quorum in time.", _replayed_in_split)
 
 
 def _forged_icmp(family):
