@@ -18,6 +18,7 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "common/file.h"
+#include "common/printable.h"
 
 #define PARENT_MODE 0755
 #define LOCK_FILE "lock"
@@ -129,6 +130,7 @@ static void find_holder(int fd, char text[HOLDER_SIZE])
         if (comm != NULL)
             fclose(comm);
         snprintf(text, HOLDER_SIZE, "%.*s (process %d)", (int)strcspn(name, "\n"), name, pid);
+        printable_disarm(text, strlen(text), false);
     }
     if (locks != NULL)
         fclose(locks);

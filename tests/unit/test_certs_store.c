@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -277,8 +278,9 @@ static void who_may_only_look_holds_nobody_up(void **state)
     fd = open(lock, O_RDWR | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_EX), 0);
     certs_folder_patience_ms = 100;
+    assert_int_equal(prctl(PR_SET_NAME, "a\033[m"), 0); /* the holder chooses its name */
     assert_int_equal(certs_authority_open(&w->arbiter, CERTS_CHANGE, &a, &why), Q_ERR_BUSY);
-    snprintf(holder, sizeof(holder), "(process %d) has been working on", getpid());
+    snprintf(holder, sizeof(holder), "a?[m (process %d) has been working on", getpid());
     if (strstr(why.text, holder) == NULL)
         fail_msg("%s in: %s", holder, why.text);
     close(fd);
