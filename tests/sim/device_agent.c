@@ -287,6 +287,9 @@ static void shut_down(struct agent_device *device, uint64_t now_ms)
             .now_ms = now_ms, .ring = device->node->ring, .members = device->node->members};
 
         on_nodelist(device, &ring);
+        if (!voter_has_done(device->node) && device->node->cluster->core == &core_model) {
+            voter_on_ring_now(device->node);
+        }
     }
     if (!device->stopped && voter_has_done(device->node)) {
         cast_done(device, UINT64_MAX, now_ms);

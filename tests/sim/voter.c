@@ -128,6 +128,12 @@ static void on_ring(const struct occurrence *occurrence)
     }
 }
 
+void voter_on_ring_now(struct node *node)
+{
+    voting_on_ring(&present(node)->voting, node->ring);
+    work(present(node));
+}
+
 void voter_on_ring(struct node *node)
 {
     for (unsigned i = 0; i < 2; i++) {

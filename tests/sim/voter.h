@@ -23,6 +23,8 @@ void voter_end(struct node *node);
 void voter_orphan(struct node *node);
 /* Votequorum reports a ring. */
 void voter_on_ring(struct node *node);
+/* The same without the usual delay, for a stop, which takes no virtual time. */
+void voter_on_ring_now(struct node *node);
 /* The machine resumes, or has lost power. */
 void voter_on_resume(struct node *node);
 /* The core is gone: an orphan ends with it. */
