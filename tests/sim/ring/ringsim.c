@@ -125,6 +125,7 @@ static const struct {
     enum plot plot;
     uint64_t seed;
 } regressions[] = {
+    {PLOT_LIFE, 7581},     /* a forged JOIN waits in the socket of a paused node when the faults end */
     {PLOT_RACE, 11485},    /* rings merge while a message of an interrupted synchronisation is half sent */
     {PLOT_RACE, 20192},    /* the last link of a latecomer comes up just before the consensus timeout */
     {PLOT_RACE, 21037},    /* the same */
@@ -393,6 +394,7 @@ static void live(struct ring_world *world, uint64_t life_us, struct result *resu
     if (world->check.failure[0] != '\0')
         return;
     end_of_faults(world);
+    ring_world_run(world, world->now_us + 1000, &what); /* nodes that were paused read their sockets */
     while (!ring_world_whole(world) && world->check.failure[0] == '\0') {
         if (world->now_us > end_us + bound_us) {
             check_fail(&world->check, "LIVENESS: not one ring %llu ms after the last fault",
