@@ -149,6 +149,8 @@ soak-ring: build/Makefile
 	@echo narrow life deaf hiccup mixed-any race restart mixed start cut link | \
 	    xargs -n 1 -P $(JOBS) build/tests/sim/ringsim --seeds $(RING_SEEDS) --plot
 	@build/tests/sim/ringsim --compare --seeds 1000
+	@echo "# with the mutation third_packaged, which must fail:"; \
+	    build/tests/sim/ringsim --compare --seeds 1000 --mutate third_packaged; test $$? = 1
 
 soak-several: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim

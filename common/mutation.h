@@ -73,6 +73,7 @@ enum mutation {
     MUTATION_gone_silent,    /* a node that has fallen silent counts as one that calls but does not answer */
     MUTATION_quiet_packaged, /* a packaged member that sends few JOINs is taken for a deaf one of ours */
     MUTATION_hostile_commit, /* a stranger that gives up this node during a commit is given up in return */
+    MUTATION_third_packaged, /* ours side with the lower id even beside a third packaged node */
     MUTATION_feud,           /* packaged strangers that accuse each other are both waited for */
     MUTATION_same_attempt,   /* rings that follow each other at once count as several futile attempts */
     MUTATION_take_turns,     /* both ends of a broken path give each other up at the same moment */

@@ -164,7 +164,7 @@ static bool has_third_packaged(const struct totem *m)
 
     for (uint32_t i = 0; i < m->blame.punctual.count; i++)
         count += !reports(m, m->blame.punctual.ids[i]);
-    return count > 2;
+    return count > 2 && !MUTATION(third_packaged);
 }
 
 /* ---- who goes ---- */

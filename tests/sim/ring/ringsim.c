@@ -599,6 +599,8 @@ static bool mutate(const char *name)
         if (strcmp(mutations[i].name, name) == 0)
             mutation_active = mutations[i].mutation;
     }
+    if (strcmp(name, "third_packaged") == 0) /* no single seed shows it, only --compare */
+        mutation_active = MUTATION_third_packaged;
     return mutation_active != MUTATION_none;
 }
 
