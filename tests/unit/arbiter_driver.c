@@ -469,7 +469,7 @@ void driver_restore(struct driver *driver, const char *nodes, uint32_t lease_ms)
 const char *driver_claimed(struct driver *driver, const char *nodes, uint32_t lease_ms)
 {
     struct grant_record record = {.name = {(const uint8_t *)"C", 1}};
-    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED, .u.claimed = {record.name, true, &record}};
+    struct arbiter_event event = {.type = ARBITER_EV_CLAIMED, .u.claimed = {record.name, true, &record, 0}};
 
     return give_record(driver, &event, &record, nodes, lease_ms);
 }
@@ -477,7 +477,7 @@ const char *driver_claimed(struct driver *driver, const char *nodes, uint32_t le
 const char *driver_claimed_without(struct driver *driver, bool ours)
 {
     struct arbiter_event event = {.type = ARBITER_EV_CLAIMED,
-                                  .u.claimed = {{(const uint8_t *)"C", 1}, ours, NULL}};
+                                  .u.claimed = {{(const uint8_t *)"C", 1}, ours, NULL, 0}};
 
     return run(driver, &event, 0);
 }
