@@ -7,6 +7,7 @@ import os
 import pathlib
 import random
 import re
+import signal
 import socket
 import statistics
 import threading
@@ -69,10 +70,11 @@ class Serve:
         """Its JSON."""
         return json.loads(self.ask("status.json")[2])
 
-    def http_pid(self):
-        """The process that reads from the network."""
-        children = pathlib.Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
-        return int(children.read_text(encoding="ascii").split()[0])
+
+def _http_pid(serve):
+    """The child of that `Process` that reads from the network."""
+    children = pathlib.Path(f"/proc/{serve.pid}/task/{serve.pid}/children")
+    return int(children.read_text(encoding="ascii").split()[0])
 
 
 def start(host, *options):
@@ -102,7 +104,7 @@ def serve_node(lab):
     cluster = lab.cluster()
     one, two = cluster.nodes.values()
     serve = Serve(lab, one.host, "lan", 1)
-    _isolated(serve.http_pid())
+    _isolated(_http_pid(serve.process))
 
     check_equal(serve.metrics()["ha_cluster_corosync_quorate"], "1", "quorate")
     status, headers, text = serve.ask("metrics", Accept="application/openmetrics-text;version=1.0.0")
@@ -127,7 +129,7 @@ def serve_node(lab):
     one.wake_corosync()
 
     _refused(one.host)
-    pid = serve.http_pid()
+    pid = _http_pid(serve.process)
     serve.process.kill()
     wait_gone(pid, _NOTICED_S)
 
@@ -148,7 +150,7 @@ def hostile_http(lab):
     nothing is left behind."""
     cluster = lab.cluster(nodes=2, device=False)
     serve = Serve(lab, cluster.nodes[1].host, "lan", 1)
-    http = pathlib.Path(f"/proc/{serve.http_pid()}")
+    http = pathlib.Path(f"/proc/{_http_pid(serve.process)}")
     files = len(os.listdir(http / "fd"))
     chance = random.Random(1)
 
@@ -229,15 +231,18 @@ def _keep_screenshot(browser, name):
 
 @scenario(ours_only=True)
 def page_node(lab):
-    """A node's page in Chromium: nothing from elsewhere, no errors, by keyboard, and a cut link within a second."""
+    """A node's page in Chromium: nothing from elsewhere, no errors, by keyboard, and a cut link within a second, even after a slow answer."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
-    start(one.host)
+    serve = start(one.host)
     wait_for("the port", lambda: one.host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
     with Browser(one.host, f"http://127.0.0.1:{_PORT}/") as browser:
         browser.wait_text("Cluster alpha is quorate: n1 and n2, with the arbiter, have 3 of 3 votes")
         browser.wait_text("link 0 up")
+        os.kill(_http_pid(serve), signal.SIGSTOP)
+        browser.wait_text("quorate serve does not answer")
+        os.kill(_http_pid(serve), signal.SIGCONT)
         lab.wires.unplug("lan", "n2")
         wait_for("corosync to notice", lambda: "link 0 DOWN" in browser.text() or _link_is_down(one), 20)
         start_ns = now_ns()
