@@ -41,7 +41,7 @@ static enum q_err prepare_key(struct joining *j)
     snprintf(j->pending, sizeof(j->pending), "enrol-%s.key", id);
     j->key_is_unseen = !certs_folder_has(&folder, j->pending);
     puts(j->key_is_unseen ? "Making a key" : "Going on with the key of an interrupted run");
-    err = j->key_is_unseen ? certs_key_new(&j->key, j->why)
+    err = j->key_is_unseen ? certs_key_new(CERTS_KIND_CLIENT, &j->key, j->why)
                            : certs_folder_read_pem(&folder, j->pending, NULL, &j->key, j->why);
     if (err == Q_OK && j->key_is_unseen)
         err = certs_folder_write_pem(&folder, j->pending, (struct certs_identity){.key = j->key},

@@ -8,7 +8,7 @@ const struct certs_extension *certs_extensions(enum certs_kind kind)
                                   {"keyUsage", "critical,keyCertSign,cRLSign"},
                                   {NULL, NULL}},
         [CERTS_KIND_SERVER] = {{"basicConstraints", "critical,CA:FALSE"},
-                               {"keyUsage", "critical,digitalSignature,keyEncipherment"},
+                               {"keyUsage", "critical,digitalSignature"},
                                {"extendedKeyUsage", "serverAuth"},
                                {NULL, NULL}},
         [CERTS_KIND_CLIENT] = {{"basicConstraints", "critical,CA:FALSE"},

@@ -48,7 +48,7 @@ static enum q_err draw_serial(int64_t made_ms, uint64_t *serial, struct q_failur
 static enum q_err new_certificate(struct certs_order *order, const struct certs_signer *signer,
                                   EVP_PKEY **key, X509 **cert, struct q_failure *why)
 {
-    enum q_err err = certs_key_new(key, why);
+    enum q_err err = certs_key_new(order->kind, key, why);
     const struct certs_signer self = {.cert = NULL, .key = *key};
 
     order->now = time(NULL);

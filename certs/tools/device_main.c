@@ -121,7 +121,7 @@ static int request(const struct node_certutil *call)
 
     if (!tool_check_name(call->name))
         return TOOL_ARGUMENT;
-    err = certs_key_new(&key, &why);
+    err = certs_key_new(CERTS_KIND_CLIENT, &key, &why);
     if (err == Q_OK)
         err = certs_node_add_key(&call->place, key, &why);
     if (err == Q_OK) {

@@ -22,9 +22,9 @@
 
 /* --- Keys ------------------------------------------------------------------------------------------ */
 
-enum q_err certs_key_new(EVP_PKEY **out, struct q_failure *why)
+enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure *why)
 {
-    *out = EVP_RSA_gen(KEY_BITS);
+    *out = kind == CERTS_KIND_SERVER ? EVP_EC_gen("P-256") : EVP_RSA_gen(KEY_BITS);
     return *out != NULL ? Q_OK : certs_fail_openssl(why, "A key cannot be made");
 }
 

@@ -42,9 +42,12 @@ struct certs_signer {
     EVP_PKEY *key;
 };
 
-/* A new private key (RSA, 2048 bits, e = 65537: what every program that reads the databases can use). Takes
- * 0.1 s. */
-enum q_err certs_key_new(EVP_PKEY **out, struct q_failure *why);
+/*
+ * A new private key. The arbiter signs in every handshake, so its key is on the curve P-256, which signs
+ * thirty times as fast as RSA. It only verifies what the others sign, and there RSA is faster: they get 2048
+ * bits, which takes 0.1 s.
+ */
+enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure *why);
 
 /* Q_ERR_INVALID: a public key too weak, or of a kind that NSS or TLS 1.2 cannot use. RSA of 2048 to 8192
  * bits, P-256/384/521. */

@@ -355,7 +355,7 @@ static void a_node_takes_the_answer_to_its_request_and_replaces_the_former(void 
 
     assert_int_equal(create(w), Q_OK);
     create_node(w);
-    assert_int_equal(certs_key_new(&keys[1], &why), Q_OK);
+    assert_int_equal(certs_key_new(CERTS_KIND_CLIENT, &keys[1], &why), Q_OK);
     for (int i = 0; i < 2; i++) {
         X509 *cert = certificate_for(w, "alpha", keys[i]);
 
