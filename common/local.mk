@@ -37,6 +37,7 @@ libcommon_a_SOURCES = \
 	common/cert_names.h \
 	common/log_budget.c \
 	common/log_budget.h \
+	common/rate_limit.h \
 	common/mutation.h \
 	common/node_set.c \
 	common/node_set.h \

@@ -4,15 +4,11 @@
 bool log_budget_take(struct log_budget *budget, uint32_t burst, uint32_t refill_ms, uint64_t now_ms,
                      uint64_t *left_out)
 {
-    uint64_t refill = (now_ms - budget->refilled_ms) / refill_ms;
-
-    budget->spent -= refill < budget->spent ? (uint32_t)refill : budget->spent;
-    budget->refilled_ms = budget->spent == 0 ? now_ms : budget->refilled_ms + refill * refill_ms;
-    if (budget->spent >= burst) {
+    if (now_ms < rate_limit_due_ms(&budget->limit, (uint64_t)(burst - 1) * refill_ms)) {
         budget->left_out++;
         return false;
     }
-    budget->spent++;
+    rate_limit_charge(&budget->limit, refill_ms, now_ms);
     *left_out = budget->left_out;
     budget->left_out = 0;
     return true;

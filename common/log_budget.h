@@ -9,10 +9,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/rate_limit.h"
+
 struct log_budget {
-    uint32_t spent;       /* used of the burst */
-    uint64_t refilled_ms; /* up to when time has been counted */
-    uint64_t left_out;    /* lines since the last one that was allowed */
+    struct rate_limit limit;
+    uint64_t left_out; /* lines since the last one that was allowed */
 };
 
 /*
