@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <openssl/rand.h>
 
@@ -16,6 +17,7 @@
 #include "common/log.h"
 #include "common/loop_timer.h"
 #include "common/printable.h"
+#include "common/rate_limit.h"
 #include "qnetd/etcd_client.h"
 #include "qnetd/server_internal.h"
 
@@ -49,6 +51,7 @@ struct server_group {
     STAILQ_HEAD(, write) writes;     /* oldest first */
     size_t writes_sent;              /* the first so many are the batch in flight */
     bool writes_paused;              /* one failed: they go on after the next successful pulse */
+    struct rate_limit batches;
 
     uint64_t failing_since_ms[ETCD_LANE_COUNT]; /* 0: the newest request of that lane was answered */
     uint64_t pulse_sent_ms;
@@ -253,20 +256,28 @@ static void on_written(void *data, const json_t *answer, const char *error)
     server_free_closed(group->server);
 }
 
-static void send_writes(struct server_group *group)
+/* When the next batch may leave; UINT64_MAX: there is none, or it waits for an answer. */
+static uint64_t batch_due_ms(const struct server_group *group)
+{
+    if (STAILQ_EMPTY(&group->writes) || group->writes_sent > 0 || group->writes_paused)
+        return UINT64_MAX;
+    return rate_limit_due_ms(&group->batches, OWNER_BURST_MS);
+}
+
+static void send_batch(struct server_group *group, uint64_t now_ms)
 {
     struct write *write = STAILQ_FIRST(&group->writes);
     json_t *txns[ETCD_TXN_BATCH_MAX];
     size_t bytes = 0;
 
-    if (write == NULL || group->writes_sent > 0 || group->writes_paused)
-        return;
     while (write != NULL && group->writes_sent < ETCD_TXN_BATCH_MAX && bytes < BATCH_BYTES) {
         txns[group->writes_sent++] = write->txn;
         write->txn = NULL;
         bytes += write->record_size;
         write = STAILQ_NEXT(write, link);
     }
+    if (write == NULL) /* after a full batch there is nothing to wait for */
+        rate_limit_charge(&group->batches, OWNER_PACE_MS, now_ms);
     require(etcd_client_send(group->etcd, ETCD_LANE_WRITE, etcd_txn_batch(txns, group->writes_sent),
                              on_written, group));
 }
@@ -388,8 +399,9 @@ static void step(struct server_group *group, struct owner_event *event)
     for (size_t i = 0; i < list.count; i++)
         carry_out(group, actions_at(&list, i), &list);
     actions_fini(&list);
-    send_writes(group);
-    loop_timer_set(&group->timer, owner_deadline_ms(group->owner));
+    if (event->now_ms >= batch_due_ms(group))
+        send_batch(group, event->now_ms);
+    loop_timer_set(&group->timer, MIN(owner_deadline_ms(group->owner), batch_due_ms(group)));
 }
 
 void group_carry_out(struct server_group *group, const struct arbiter_action *action,

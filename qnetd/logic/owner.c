@@ -9,22 +9,20 @@
 
 #include "common/buf.h"
 #include "common/mutation.h"
+#include "common/rate_limit.h"
 
 /* Another arbiter counts as dead when it has been silent for this many regular pulses of ours. */
 #define SILENT_PULSES 6
 
 /*
  * etcd keeps old versions for minutes and stops when it is full, so each cluster may write only 50 KB a
- * second, after a burst of ten seconds' worth (the generic cell rate algorithm). A cluster is given back only
- * when it owes next to nothing: otherwise it could shed its debt by reconnecting.
+ * second, after a burst of ten seconds' worth. A cluster is given back only when it owes next to nothing:
+ * otherwise it could shed its debt by reconnecting.
  */
 #define WRITE_BYTES_PER_MS 50
 #define WRITE_OVERHEAD_BYTES 200
 #define DEBT_MS_MAX 10000
 #define RELEASE_DEBT_MS_MAX 50
-/* Pulses are writes too, and any member can make them urgent: 100 a second, after a burst of as many. */
-#define PULSE_COST_MS 10
-#define PULSE_DEBT_MS_MAX 1000
 
 struct peer {
     uint64_t id;
@@ -55,7 +53,7 @@ struct holding {
     bool is_due; /* it has changed since that write left */
     bool in_flight;
     enum holding_state written; /* in which state that write left */
-    uint64_t paid_ms;           /* when its writes so far will have been paid for */
+    struct rate_limit writes;
     bool is_postponed;
     LIST_ENTRY(holding) postponed;
 
@@ -73,7 +71,7 @@ struct owner {
     bool is_regular;   /* and left because it was time */
     bool is_urgent;    /* the next one must not wait */
     uint64_t next_ms;  /* of the regular ones */
-    uint64_t paid_ms;  /* when the pulses so far will have been paid for */
+    struct rate_limit pulses;
     struct peer *peers;
     size_t peer_count;
     void *holdings;                         /* by name, a tsearch tree */
@@ -188,9 +186,9 @@ static bool is_free(const struct owner *o, const struct holding *h)
 /* False: the cluster has written too much lately, and a later pulse will try again. */
 static bool pay_for_write(struct owner *o, struct holding *h)
 {
-    uint64_t debt_ms = h->paid_ms > o->now_ms ? h->paid_ms - o->now_ms : 0;
+    uint64_t tolerated_ms = h->state == RELEASED ? RELEASE_DEBT_MS_MAX : DEBT_MS_MAX;
     size_t size = h->name.size + h->record.size + WRITE_OVERHEAD_BYTES;
-    bool may_write = debt_ms <= (h->state == RELEASED ? RELEASE_DEBT_MS_MAX : DEBT_MS_MAX);
+    bool may_write = o->now_ms >= rate_limit_due_ms(&h->writes, tolerated_ms);
 
     if (h->is_postponed)
         LIST_REMOVE(h, postponed);
@@ -198,7 +196,7 @@ static bool pay_for_write(struct owner *o, struct holding *h)
     if (h->is_postponed)
         LIST_INSERT_HEAD(&o->postponed, h, postponed);
     if (may_write)
-        h->paid_ms = o->now_ms + debt_ms + size / WRITE_BYTES_PER_MS;
+        rate_limit_charge(&h->writes, size / WRITE_BYTES_PER_MS, o->now_ms);
     return may_write;
 }
 
@@ -454,7 +452,7 @@ static void pulse(struct owner *o)
 {
     if (o->now_ms < owner_deadline_ms(o))
         return;
-    o->paid_ms = (o->paid_ms > o->now_ms ? o->paid_ms : o->now_ms) + PULSE_COST_MS;
+    rate_limit_charge(&o->pulses, OWNER_PACE_MS, o->now_ms);
     o->is_regular = o->now_ms >= o->next_ms;
     if (o->is_regular)
         o->next_ms = o->now_ms + OWNER_PULSE_MS;
@@ -498,7 +496,7 @@ enum q_err owner_step(struct owner *owner, const struct owner_event *event, stru
 
 uint64_t owner_deadline_ms(const struct owner *owner)
 {
-    uint64_t urgent_ms = owner->paid_ms > PULSE_DEBT_MS_MAX ? owner->paid_ms - PULSE_DEBT_MS_MAX : 0;
+    uint64_t urgent_ms = rate_limit_due_ms(&owner->pulses, OWNER_BURST_MS);
 
     if (owner->pulsing || owner->has_ended)
         return UINT64_MAX;

@@ -40,6 +40,12 @@ struct owner;
 
 #define OWNER_PULSE_MS 100
 #define OWNER_PATIENCE_MS 250
+/*
+ * A transaction costs the store far more than an operation in it. So a busy arbiter lets work gather: after a
+ * burst of ten, it sends 40 pulses a second, and its shell as many batches of writes (group commit).
+ */
+#define OWNER_PACE_MS 25
+#define OWNER_BURST_MS 225
 
 enum owner_event_type {
     OWNER_EV_CLAIM,   /* ARBITER_ACT_CLAIM */

@@ -225,8 +225,8 @@ static void test_dead_owner(void **state)
     (void)state;
     step((struct owner_event){.type = OWNER_EV_CLAIM});
     written(OWNER_REFUSED, 5, OTHER, "x");
-    /* Pulses follow each other without a pause, but only one in 100 ms counts. */
-    for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_PULSE_MS; now_ms += 10)
+    /* Pulses follow each other as fast as they may, but only one in 100 ms counts. */
+    for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_PULSE_MS; now_ms += OWNER_PACE_MS)
         assert_string_equal(pulsed(revision++, 9), "pulse@10");
     assert_string_equal(pulsed(98, 9), "bury 2@9; pulse@10");
     assert_string_equal(pulsed(100, 0), "write@5 owner 1 [x]; if 2 is gone");
@@ -468,8 +468,8 @@ static void test_urgent_pulses_are_limited(void **state)
     for (int i = 0; i < 10000; i++, now_ms++)
         if (strstr(step((struct owner_event){.type = OWNER_EV_URGENT}), "pulse") != NULL)
             pulsed(11 + count++, 0);
-    assert_in_range(count, 1000, 1200);
-    assert_true(owner_deadline_ms(owner) <= now_ms + 20);
+    assert_in_range(count, 400, 420);
+    assert_true(owner_deadline_ms(owner) <= now_ms + 2 * OWNER_PACE_MS);
 }
 
 int main(void)
