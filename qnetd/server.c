@@ -9,8 +9,8 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/resource.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -24,10 +24,6 @@
 #define HANDSHAKE_SHARE_MS 5      /* then votes come first again */
 #define OTHERS_SHARE_MS 5         /* of newcomers, and of costly clusters */
 #define NEWCOMER_STEPS_PER_TURN 4 /* they have one short message to send at a time */
-/* A cluster is costly beyond a twentieth of a processor, after a burst of 25 ms. */
-#define COST_FACTOR 20
-#define DEBT_MS_ALLOWED 500
-#define DEBT_MS_MAX 5000
 #define STALLED_MS 700
 #define LINE_LOOK_MAX 256
 #define PAUSE_MS UINT64_C(250)
@@ -134,38 +130,25 @@ static uint64_t cluster_id_of(const struct server *server, const struct connecti
     return cluster != NULL ? cluster->id : 0;
 }
 
-/* Processor time, so that no cluster is blamed for a busy machine. Rounding errors cancel out over time. */
-static uint64_t worked_ms(void)
+/*
+ * Charges a cluster for a turn. Most take microseconds, so those in which the clock ticks pay for all. The
+ * processor time, which is slow to read, caps the charge: no cluster is blamed for a busy machine.
+ */
+static void charge(struct server *server, uint64_t cluster_id, uint64_t start_ms, uint64_t end_ms)
 {
-    struct timespec worked = {0};
+    uint64_t before_ms = server->worked_ms;
 
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &worked);
-    return (uint64_t)worked.tv_sec * 1000 + (uint64_t)worked.tv_nsec / 1000000;
-}
-
-static uint64_t debt_ms_of(const struct server *server, uint64_t cluster_id)
-{
-    const struct server_account *account = &server->accounts[cluster_id % SERVER_ACCOUNTS];
-    uint64_t now_ms = clock_monotonic_ms();
-
-    return account->cluster_id == cluster_id && account->paid_ms > now_ms ? account->paid_ms - now_ms : 0;
-}
-
-static void charge(struct server *server, uint64_t cluster_id, uint64_t cost_ms)
-{
-    uint64_t debt_ms;
-
-    if (cluster_id == 0 || cost_ms == 0)
+    if (end_ms == start_ms)
         return;
-    debt_ms = debt_ms_of(server, cluster_id) + COST_FACTOR * cost_ms;
-    server->accounts[cluster_id % SERVER_ACCOUNTS] = (struct server_account){
-        cluster_id, clock_monotonic_ms() + (debt_ms < DEBT_MS_MAX ? debt_ms : DEBT_MS_MAX)};
+    server->worked_ms = clock_thread_cpu_ms();
+    accounts_charge(&server->accounts, cluster_id, MIN(end_ms - start_ms, server->worked_ms - before_ms),
+                    end_ms);
 }
 
 /* Where a connection that exchanges messages waits for its turn. */
 static int epoll_for(const struct server *server, const struct connection *connection)
 {
-    if (debt_ms_of(server, cluster_id_of(server, connection)) > DEBT_MS_ALLOWED)
+    if (connection->is_costly)
         return server->costly_epoll;
     return connection->member ? server->talk_epoll : server->newcomer_epoll;
 }
@@ -556,18 +539,16 @@ static bool postpone_hangup(struct server *server, struct connection *connection
 }
 
 /* If its cluster has become costly while the connection waited, it waits again, among the costly ones. */
-static void take_turn(struct server *server, struct connection *connection)
+static void take_turn(struct server *server, struct connection *connection, uint64_t now_ms)
 {
-    uint64_t cluster_id = cluster_id_of(server, connection), before_ms;
+    uint64_t cluster_id = cluster_id_of(server, connection);
 
-    if (debt_ms_of(server, cluster_id) > DEBT_MS_ALLOWED && connection->epoll_fd != server->costly_epoll) {
-        if (connection_watch(connection, server->costly_epoll) != Q_OK)
-            disconnect(server, connection);
-        return;
-    }
-    before_ms = worked_ms();
-    on_readiness(server, connection);
-    charge(server, cluster_id, worked_ms() - before_ms);
+    connection->is_costly = accounts_is_costly(&server->accounts, cluster_id, now_ms);
+    if (!connection->is_costly || connection->epoll_fd == server->costly_epoll)
+        on_readiness(server, connection);
+    else if (connection_watch(connection, server->costly_epoll) != Q_OK)
+        disconnect(server, connection);
+    charge(server, cluster_id, now_ms, clock_monotonic_ms());
 }
 
 /*
@@ -577,16 +558,18 @@ static void take_turn(struct server *server, struct connection *connection)
 static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
                   void (*on_newcomers)(struct server *server))
 {
+    uint64_t now_ms = clock_monotonic_ms();
     struct epoll_event event;
 
-    server->turn_until_ms = clock_monotonic_ms() + share_ms;
-    while (clock_monotonic_ms() < server->turn_until_ms && epoll_wait(epoll_fd, &event, 1, 0) == 1) {
+    server->turn_until_ms = now_ms + share_ms;
+    while (now_ms < server->turn_until_ms && epoll_wait(epoll_fd, &event, 1, 0) == 1) {
         struct connection *connection = connection_table_get(&server->connections, event.data.u64);
 
         if (event.data.u64 == NEWCOMERS_ID)
             on_newcomers(server);
         else if (connection != NULL && !postpone_hangup(server, connection, event.events))
-            take_turn(server, connection);
+            take_turn(server, connection, now_ms);
+        now_ms = clock_monotonic_ms();
     }
     server_free_closed(server);
 }

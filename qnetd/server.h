@@ -30,6 +30,7 @@
 #include "qnetd/group_view.h"
 #include "qnetd/history.h"
 #include "qnetd/identity.h"
+#include "qnetd/logic/accounts.h"
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/note_log.h"
 #include "qnetd/refusals.h"
@@ -38,13 +39,6 @@
 #include "qnetd/state_dir.h"
 
 #define SERVER_ADDRESS_BUCKETS 1024
-#define SERVER_ACCOUNTS 1024
-
-/* The processor time that a cluster has used lately (the generic cell rate algorithm). */
-struct server_account {
-    uint64_t cluster_id;
-    uint64_t paid_ms; /* when it will have been paid for */
-};
 
 struct server {
     /* Set by the owner before server_init; the rest must be zero. */
@@ -72,7 +66,8 @@ struct server {
     struct connection_table connections;
     uint32_t connections_max; /* by descriptors */
     struct message_stream_limits limits;
-    struct server_account accounts[SERVER_ACCOUNTS]; /* by cluster id; the last one charged has the place */
+    struct accounts accounts;
+    uint64_t worked_ms; /* the processor time of this thread when it was last read */
 
     uint64_t turn_until_ms;    /* when other connections come first again */
     bool is_behind;            /* the last turn of talk_epoll used all its time */
