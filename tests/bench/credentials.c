@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include <openssl/evp.h>
 #include <openssl/pem.h>
@@ -90,9 +91,10 @@ static X509 *issue(struct authority *ca, const char *common_name, EVP_PKEY *key)
     return cert;
 }
 
-static EVP_PKEY *make_key(void)
+/* kind: "RSA", or the name of a curve. */
+static EVP_PKEY *make_key(const char *kind)
 {
-    EVP_PKEY *key = EVP_RSA_gen(KEY_BITS);
+    EVP_PKEY *key = strcmp(kind, "RSA") == 0 ? EVP_RSA_gen(KEY_BITS) : EVP_EC_gen(kind);
     if (key == NULL)
         die("cannot make a key");
     return key;
@@ -114,9 +116,8 @@ static void write_key(const char *dir, const char *name, EVP_PKEY *key)
     close_written(file);
 }
 
-static void write_server(const char *dir, struct authority *ca)
+static void write_server(const char *dir, struct authority *ca, EVP_PKEY *key)
 {
-    EVP_PKEY *key = make_key();
     X509 *cert = issue(ca, "Qnetd Server", key);
     PKCS12 *p12 = PKCS12_create("", "QNetd Cert", key, cert, NULL, 0, 0, 0, 0, 0);
     FILE *file = create(dir, "server.p12");
@@ -150,17 +151,17 @@ static void write_clusters(const char *dir, struct authority *ca, unsigned count
 
 int main(int argc, char **argv)
 {
-    if (argc != 3 && argc != 4)
-        die("usage: bench-credentials DIRECTORY CLUSTER-COUNT [CURVE-OF-THE-CLUSTERS]");
+    if (argc != 3 && argc != 5)
+        die("usage: bench-credentials DIRECTORY CLUSTER-COUNT [ARBITER-KEY CLUSTER-KEY]; keys: RSA, P-256");
     unsigned long count = strtoul(argv[2], NULL, 10);
     if (count == 0 || count > BENCH_CLUSTERS_MAX)
         die("cluster count out of range");
 
-    struct authority ca = {.key = make_key(), .serial = FIRST_SERIAL};
+    struct authority ca = {.key = make_key("RSA"), .serial = FIRST_SERIAL};
     ca.cert = issue(&ca, "QNet CA", ca.key);
     write_cert(argv[1], "ca.pem", ca.cert);
-    write_server(argv[1], &ca);
-    write_clusters(argv[1], &ca, (unsigned)count, argc > 3 ? EVP_EC_gen(argv[3]) : make_key());
+    write_server(argv[1], &ca, make_key(argc > 3 ? argv[3] : "RSA"));
+    write_clusters(argv[1], &ca, (unsigned)count, make_key(argc > 3 ? argv[4] : "RSA"));
     X509_free(ca.cert);
     EVP_PKEY_free(ca.key);
     return 0;

@@ -39,6 +39,7 @@ static void disconnect(struct device *device)
 void device_fini(struct device *device)
 {
     disconnect(device);
+    SSL_free(device->prepared);
     wire_framer_fini(&device->framer);
 }
 
@@ -256,16 +257,43 @@ static void on_init_reply(struct fleet *fleet, struct device *device)
     send_lists(fleet, device);
 }
 
-static void start_tls(struct fleet *fleet, struct device *device)
+void device_prepare_hello(struct fleet *fleet, struct device *device)
+{
+    device->prepared = tls_client_new(fleet, device->cluster->index, -1);
+    SSL_set_bio(device->prepared, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    (void)SSL_do_handshake(device->prepared);
+}
+
+static bool send_prepared_hello(struct device *device)
+{
+    char *hello;
+    long size = BIO_get_mem_data(SSL_get_wbio(device->prepared), &hello);
+
+    device->ssl = device->prepared;
+    device->prepared = NULL;
+    return send(device->fd, hello, (size_t)size, MSG_NOSIGNAL) == size &&
+           SSL_set_fd(device->ssl, device->fd) == 1;
+}
+
+static void move(struct fleet *fleet, struct device *device, int from_epoll_fd, int to_epoll_fd)
 {
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = device};
 
-    device->ssl = tls_client_new(fleet, device->cluster->index, device->fd);
-    device->state = DEVICE_HANDSHAKE;
-    /* Its ClientHello still leaves at once: the arbiter, not this program, must put the others first. */
-    if (device->can_wait && (epoll_ctl(fleet->epoll_fd, EPOLL_CTL_DEL, device->fd, NULL) != 0 ||
-                             epoll_ctl(fleet->patient_epoll_fd, EPOLL_CTL_ADD, device->fd, &event) != 0))
+    if (epoll_ctl(from_epoll_fd, EPOLL_CTL_DEL, device->fd, NULL) != 0 ||
+        epoll_ctl(to_epoll_fd, EPOLL_CTL_ADD, device->fd, &event) != 0)
         fail(fleet, device, strerror(errno));
+}
+
+static void start_tls(struct fleet *fleet, struct device *device)
+{
+    device->state = DEVICE_HANDSHAKE;
+    if (device->prepared == NULL)
+        device->ssl = tls_client_new(fleet, device->cluster->index, device->fd);
+    else if (!send_prepared_hello(device))
+        fail(fleet, device, "the ClientHello could not be sent at once");
+    /* Its ClientHello still leaves at once: the arbiter, not this program, must put the others first. */
+    if (device->can_wait)
+        move(fleet, device, fleet->epoll_fd, fleet->patient_epoll_fd);
 }
 
 static void on_preinit_reply(struct fleet *fleet, struct device *device)
@@ -363,6 +391,8 @@ static void carry_on_handshake(struct fleet *fleet, struct device *device)
         device->state = DEVICE_INIT;
         send_init(fleet, device);
     }
+    if (device->can_wait) /* from now on, the other node's vote may depend on its answers */
+        move(fleet, device, fleet->patient_epoll_fd, fleet->epoll_fd);
     if (device->state != DEVICE_FAILED)
         read_tls(fleet, device);
 }

@@ -22,4 +22,7 @@ void device_send_echo(struct fleet *fleet, struct device *device);
 /* NODE_LIST of type membership for device->ring; `alone` or with the other node. */
 void device_send_membership(struct fleet *fleet, struct device *device, bool alone);
 
+/* Computes its next ClientHello in advance, so that this does not compete with the server for a processor. */
+void device_prepare_hello(struct fleet *fleet, struct device *device);
+
 #endif

@@ -105,7 +105,8 @@ void fleet_pump(struct fleet *fleet, int timeout_ms)
     int count = epoll_wait(fleet->epoll_fd, events, EVENTS_MAX, timeout_ms);
 
     for (int i = 0; i < count; i++)
-        if (events[i].data.ptr != NULL || epoll_wait(fleet->patient_epoll_fd, &events[i], 1, 0) == 1)
+        if (events[i].data.ptr != NULL ||
+            (count == 1 && epoll_wait(fleet->patient_epoll_fd, &events[i], 1, 0) == 1))
             device_on_event(fleet, events[i].data.ptr);
     if (fleet->on_echo == NULL)
         keep_alive(fleet);

@@ -42,7 +42,8 @@ struct cluster;
 
 struct device {
     struct cluster *cluster;
-    SSL *ssl; /* NULL before the handshake */
+    SSL *ssl;      /* NULL before the handshake */
+    SSL *prepared; /* see device_prepare_hello */
     int fd;
     enum device_state state;
     uint32_t node_id;

@@ -63,6 +63,9 @@ static void run_connect(struct fleet *fleet, const struct phase_limits *limits, 
 
 static void run_takeover(struct fleet *fleet, const struct phase_limits *limits, unsigned split_count)
 {
+    for (unsigned i = 0; i < fleet->device_count; i++)
+        device_prepare_hello(fleet, fleet_device(fleet, i));
+
     uint64_t start_ns = bench_now_ns(), end_ns = deadline(limits->connect_s);
     uint64_t cpu_ns = fleet_server_usage(fleet).cpu_ns, slowest_ns = 0;
     unsigned kept = 0;

@@ -100,12 +100,12 @@ def measure_fault(group, fault, flavour):
     return max(0, (end - start) / 1e6 - sum(quorate_ms(watch, start, end) for watch in cluster.watches())), group.lab.worst_ms()
 
 
-def measure_crowd(group, count, split):
+def measure_crowd(group, count, split, key):
     """The figures of CROWD. One process plays all nodes; with RSA keys it would be slower than the arbiter."""
     first, second = group.arbiters
     files = group.lab.scratch / "bench"
     files.mkdir()
-    first.host.run([program("tests/bench/bench-credentials", "ours"), files, count, "P-256"], timeout_s=RUN_TIMEOUT_S, ok=True)
+    first.host.run([program("tests/bench/bench-credentials", "ours"), files, count, key, "P-256"], timeout_s=RUN_TIMEOUT_S, ok=True)
     for arbiter in group.arbiters:
         arbiter.quiet = True
         arbiter.options += ["-S", f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"]
@@ -142,7 +142,7 @@ def measure_inside(arguments):
     with Lab(scratch / f"{os.getpid()}-{time.monotonic_ns()}", runner.certificates_path(scratch), watcher=runner.watcher_path(scratch)) as lab:
         group = Group(lab, data_dir="/var/lib/etcd" if arguments.disk else "/run/etcd")
         if arguments.crowd:
-            print("measured", *measure_crowd(group, arguments.crowd, arguments.split))
+            print("measured", *measure_crowd(group, arguments.crowd, arguments.split, arguments.key))
         else:
             print("measured", *measure_fault(group, list(CASES.values())[index], flavour))
     shutil.rmtree(lab.scratch, ignore_errors=True)
@@ -166,6 +166,8 @@ def main():
     parser.add_argument("--flavour", choices=side_by_side.FLAVOURS, help="only this device")
     parser.add_argument("--crowd", type=int, metavar="CLUSTERS", help="instead: so many clusters of a dead arbiter arrive at another")
     parser.add_argument("--split", type=int, default=800, help="so many clusters of the crowd live on the vote (default %(default)s)")
+    parser.add_argument("--key", choices=("P-256", "RSA"), default="P-256",
+                        help="the arbiter's key for the crowd: as our tool makes it (default), or as the packaged one does")
     parser.add_argument("--disk", action="store_true", help="etcd's data is on disk, not in memory")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
