@@ -152,6 +152,7 @@ libcore_logic_a_SOURCES += \
 # The whole node.
 libcore_logic_a_SOURCES += \
 	core/stack/keys.c \
+	core/stack/overdue.c \
 	core/stack/requests.c \
 	core/stack/ring.c \
 	core/stack/stack.c \

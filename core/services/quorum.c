@@ -179,6 +179,13 @@ static void on_sync_activate(struct quorum *quorum, struct outbox *out)
             tell_nodelist(quorum, &quorum->clients[i], &quorum->joined, &quorum->left, out);
 }
 
+static void tell_trackers(const struct quorum *quorum, struct outbox *out)
+{
+    for (size_t i = 0; i < quorum->client_count; i++)
+        if (quorum->clients[i].tracks)
+            tell_quorum(quorum, &quorum->clients[i], out);
+}
+
 void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id ring_id,
                    const struct node_set *members, struct outbox *out)
 {
@@ -186,9 +193,13 @@ void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id rin
     quorum->view_ring_id = ring_id;
     if (node_set_copy(&quorum->view, members) != Q_OK)
         out->list.failed = true;
-    for (size_t i = 0; i < quorum->client_count; i++)
-        if (quorum->clients[i].tracks)
-            tell_quorum(quorum, &quorum->clients[i], out);
+    tell_trackers(quorum, out);
+}
+
+void quorum_suspend(struct quorum *quorum, struct outbox *out)
+{
+    quorum->quorate = false;
+    tell_trackers(quorum, out);
 }
 
 /* ---- clients ------------------------------------------------------------------------------------------- */

@@ -47,6 +47,8 @@ enum q_err quorum_step(struct quorum *quorum, const struct service_event *event,
  * changes. */
 void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id ring_id,
                    const struct node_set *members, struct outbox *out);
+/* Repeats the last report as "not quorate". */
+void quorum_suspend(struct quorum *quorum, struct outbox *out);
 
 bool quorum_is_quorate(const struct quorum *quorum);
 

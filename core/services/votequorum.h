@@ -109,6 +109,13 @@ void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out);
  * device itself says NO, or for two timeouts. Returns whether the pause was that long.
  */
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms);
+/*
+ * Clients see "not quorate" until the next synchronisation ends. The count and the messages to other nodes
+ * do not change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
+ */
+bool votequorum_suspend(struct votequorum *vq, struct outbox *out);
+/* Whether the nodes that remain in the newest ring reach the quorum without the device. */
+bool votequorum_members_suffice(const struct votequorum *vq);
 /* A member has announced a clean stop. */
 void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id);
 /* This node is about to leave cleanly: flush what is sent. */

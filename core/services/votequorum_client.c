@@ -40,7 +40,7 @@ static uint32_t local_flags(const struct votequorum *vq)
     const struct votequorum_options *options = &vq->settings.options;
 
     return (options->two_node ? VOTEQUORUM_INFO_TWO_NODE : 0u) |
-           (votequorum_is_quorate(vq) ? VOTEQUORUM_INFO_IS_QUORATE : 0u) |
+           (votequorum_shows_quorate(vq) ? VOTEQUORUM_INFO_IS_QUORATE : 0u) |
            (options->wait_for_all ? VOTEQUORUM_INFO_WAITS_FOR_ALL : 0u) |
            (options->last_man_standing ? VOTEQUORUM_INFO_LMS : 0u) |
            (options->tie_breaker != VOTEQUORUM_TIE_BREAKER_NONE ? VOTEQUORUM_INFO_ATB : 0u) |

@@ -84,6 +84,16 @@ bool votequorum_is_quorate(const struct votequorum *vq)
     return (votequorum_own(vq)->flags & VOTEQUORUM_FLAG_QUORATE) != 0;
 }
 
+bool votequorum_members_suffice(const struct votequorum *vq)
+{
+    uint64_t votes = 0;
+
+    for (size_t i = 0; i < vq->node_count; i++)
+        if (vq->nodes[i].state == VOTEQUORUM_MEMBER)
+            votes += vq->nodes[i].votes;
+    return votes >= vq->quorum;
+}
+
 static void set_flag(uint32_t *flags, uint32_t flag, bool on)
 {
     *flags = on ? *flags | flag : *flags & ~flag;

@@ -73,6 +73,7 @@ struct votequorum {
     struct node_set previous; /* of the last ring whose synchronisation was completed */
     struct node_set settled;  /* of this one, once it is completed; else as previous */
     bool synchronising;
+    bool is_suspended;      /* votequorum_suspend() */
     bool pass_is_due;       /* PROCESS has not been answered yet */
     uint64_t window_end_ms; /* last_man_standing; NEVER: not running */
 
@@ -104,6 +105,8 @@ void votequorum_send_device_info(struct votequorum *vq);
 void votequorum_send_announcement(struct votequorum *vq, enum votequorum_announcement what, uint32_t node_id,
                                   uint32_t value);
 void votequorum_send_registration(struct votequorum *vq, bool registers, const char *name);
+/* The answer for clients. */
+bool votequorum_shows_quorate(const struct votequorum *vq);
 /* Whether the node is quorate: to the service quorum, then to all trackers. */
 void votequorum_report(struct votequorum *vq);
 void votequorum_tell_quorum(struct votequorum *vq, const struct votequorum_tracker *tracker);

@@ -72,6 +72,11 @@ void votequorum_send_registration(struct votequorum *vq, bool registers, const c
 #define NODELIST_COUNT 48
 #define NODELIST_NODES 56
 
+bool votequorum_shows_quorate(const struct votequorum *vq)
+{
+    return votequorum_is_quorate(vq) && !vq->is_suspended;
+}
+
 /* All nodes ever seen, and the device, as node 0 in state 0, if it is registered here. */
 void votequorum_tell_quorum(struct votequorum *vq, const struct votequorum_tracker *tracker)
 {
@@ -80,7 +85,7 @@ void votequorum_tell_quorum(struct votequorum *vq, const struct votequorum_track
     uint8_t *bytes = outbox_to_client(vq->out, OUTBOX_EVENT, tracker->conn, QUORUM_ID,
                                       QUORUM_NODES + 8 * count, CS_ERROR_OK);
 
-    ipc_put_u32(bytes, QUORUM_IS_QUORATE, votequorum_is_quorate(vq));
+    ipc_put_u32(bytes, QUORUM_IS_QUORATE, votequorum_shows_quorate(vq));
     ipc_put_u64(bytes, QUORUM_CONTEXT, tracker->context);
     ipc_put_u32(bytes, QUORUM_COUNT, (uint32_t)count);
     for (size_t i = 0; i < vq->node_count; i++) {
@@ -115,9 +120,24 @@ void votequorum_tell_expected(struct votequorum *vq)
 
 void votequorum_report(struct votequorum *vq)
 {
-    quorum_report(vq->surroundings.quorum, votequorum_is_quorate(vq), vq->ring_id, &vq->members, vq->out);
+    quorum_report(vq->surroundings.quorum, votequorum_shows_quorate(vq), vq->ring_id, &vq->members, vq->out);
     for (size_t i = 0; i < vq->tracker_count; i++)
         votequorum_tell_quorum(vq, &vq->trackers[i]);
+}
+
+bool votequorum_suspend(struct votequorum *vq, struct outbox *out)
+{
+    /* During a synchronisation, the count can differ from the last report. */
+    bool was_shown = votequorum_shows_quorate(vq) || quorum_is_quorate(vq->surroundings.quorum);
+
+    vq->out = out;
+    vq->is_suspended = true;
+    if (!was_shown)
+        return false;
+    quorum_suspend(vq->surroundings.quorum, out);
+    for (size_t i = 0; i < vq->tracker_count; i++)
+        votequorum_tell_quorum(vq, &vq->trackers[i]);
+    return true;
 }
 
 /* ---- keys ---------------------------------------------------------------------------------------------- */

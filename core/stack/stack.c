@@ -306,6 +306,7 @@ enum q_err stack_step(struct stack *stack, const struct stack_event *event, stru
     stack->ring_done = out->ring.list.count;
     stack->services_done = out->services.list.count;
     stall_notice(stack, event->now_ms, event->wall_ms);
+    overdue_check(stack, event->now_ms);
     advance_time(stack, event->now_ms);
     stack->random = event->random;
     handle(stack, event);
@@ -326,7 +327,7 @@ static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
 
 uint64_t stack_deadline_ms(const struct stack *stack)
 {
-    uint64_t deadline_ms = totem_deadline_ms(stack->totem);
+    uint64_t deadline_ms = earlier(totem_deadline_ms(stack->totem), overdue_deadline_ms(stack));
 
     if (stack->leaving == STACK_GONE)
         return STACK_NEVER;

@@ -59,6 +59,7 @@ struct stack {
     bool synchronising;           /* from a change to the end of the synchronisation */
     bool synced_is_due;           /* the ring is to be told so */
     bool was_ready;
+    uint64_t forming_ms; /* spent on new rings since a synchronisation last ended (overdue.c) */
 
     struct cmap_service *cmap;
     struct cfg *cfg;
@@ -126,6 +127,12 @@ void statistics_clear(struct stack *stack, const char *what);
 /* At the beginning of a step, before stack->now_ms is updated. */
 void stall_notice(struct stack *stack, uint64_t now_ms, uint64_t wall_ms);
 void stall_clear(struct stack *stack);
+
+/* ---- overdue.c: a new ring takes too long ---- */
+
+/* At the beginning of a step, before stack->now_ms is updated. */
+void overdue_check(struct stack *stack, uint64_t now_ms);
+uint64_t overdue_deadline_ms(const struct stack *stack);
 
 /* ---- requests.c: clients ---- */
 

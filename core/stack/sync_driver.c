@@ -24,6 +24,7 @@ static void on_complete(struct stack *stack)
 {
     stack->synchronising = false;
     stack->synced_is_due = true;
+    stack->forming_ms = 0;
     if (!stack->was_ready) {
         stack->was_ready = true;
         outbox_task(&stack->out->services, OUTBOX_READY, 0, NULL);

@@ -330,6 +330,9 @@ STACK_CLUSTER = tests/unit/client_id.h tests/unit/config_host.h tests/unit/stack
 UNIT_TESTS += tests/unit/test_stack
 tests_unit_test_stack_SOURCES = tests/unit/test_stack.c $(STACK_CLUSTER)
 tests_unit_test_stack_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+UNIT_TESTS += tests/unit/test_stack_overdue
+tests_unit_test_stack_overdue_SOURCES = tests/unit/test_stack_overdue.c $(STACK_CLUSTER)
+tests_unit_test_stack_overdue_LDADD = $(tests_unit_test_stack_LDADD)
 
 # Enrolment, and what the arbiter no longer accepts.
 UNIT_TESTS += tests/unit/test_enrol tests/unit/test_revocation_watch tests/unit/test_revocations tests/unit/test_tls_file_watch

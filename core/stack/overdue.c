@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * While a ring forms and synchronises, clients see the former ring's quorum. Replayed datagrams or flapping
+ * links can prolong that without end, while the other nodes go on. So the quorum is suspended when the new
+ * ring is overdue (docs/safety.md).
+ */
+#include <inttypes.h>
+
+#include "core/stack/stack_internal.h"
+
+/* The arbiter waits this long for a loser, and starts at least two heartbeats later. */
+#define LIMIT_MS_MIN 30000
+
+/* With a device, the limit must stay within the arbiter's wait for as many clusters as possible. */
+static uint64_t limit_ms(const struct stack *stack)
+{
+    uint64_t attempts = cmap_store_text(&stack->keys, "quorum.device.model") != NULL ? 2 : 4;
+    uint64_t ms = attempts * ((uint64_t)stack->settings.token_ms + stack->settings.consensus_ms);
+
+    return ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN;
+}
+
+/*
+ * A slow synchronisation does not count if the ring has enough votes anyway. Nor does the wait for a member's
+ * device: the arbiter hears of that ring, and sync_timeout applies.
+ */
+static bool is_forming(const struct stack *stack)
+{
+    struct totem_status status;
+
+    totem_get_status(stack->totem, &status);
+    if (status.state != TOTEM_OPERATIONAL)
+        return true;
+    return stack->synchronising && !votequorum_members_suffice(stack->votequorum) &&
+           (stack->sync.state == SYNC_BUILD || stack->sync.current < SERVICE_VOTEQUORUM);
+}
+
+uint64_t overdue_deadline_ms(const struct stack *stack)
+{
+    uint64_t limit;
+
+    if (stack->votequorum == NULL || !is_forming(stack) || !stack_is_quorate(stack))
+        return STACK_NEVER;
+    limit = limit_ms(stack);
+    return stack->now_ms + (limit > stack->forming_ms ? limit - stack->forming_ms : 0);
+}
+
+void overdue_check(struct stack *stack, uint64_t now_ms)
+{
+    if (stack->votequorum == NULL || !stack->was_ready || !is_forming(stack))
+        return;
+    stack->forming_ms += now_ms - stack->now_ms;
+    if (stack->forming_ms < limit_ms(stack) || !votequorum_suspend(stack->votequorum, &stack->out->services))
+        return;
+    outbox_note(&stack->out->services, SERVICE_VOTEQUORUM, LOG_WARNING,
+                "no ring was completed in %" PRIu64 " s: this node is not quorate until one is. "
+                "Check the network for flapping links or replayed traffic",
+                stack->forming_ms / 1000);
+}
