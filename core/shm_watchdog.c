@@ -2,8 +2,11 @@
 #include "core/shm_watchdog.h"
 
 #include <dirent.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -16,7 +19,7 @@
 #define TICKS_MAX 16
 
 static const struct totem_settings *timeouts;
-static int timer_fd, status;
+static int timer_fd, abort_fd, status;
 static atomic_uint ticks;
 static DIR *descriptors; /* opened in advance: a user can lock the directories above it */
 
@@ -35,12 +38,23 @@ static void disconnect_clients(void)
     }
 }
 
-static void *run(void *unused)
+/* False: the timer has not expired after all. */
+static bool await_tick(void)
 {
+    struct pollfd fds[] = {{.fd = abort_fd, .events = POLLIN}, {.fd = timer_fd, .events = POLLIN}};
     uint64_t expirations;
 
+    if (poll(fds, 2, -1) > 0 && fds[0].revents != 0) {
+        disconnect_clients();
+        abort();
+    }
+    return read(timer_fd, &expirations, sizeof(expirations)) > 0;
+}
+
+static void *run(void *unused)
+{
     (void)unused;
-    while (read(timer_fd, &expirations, sizeof(expirations)) < 0 || ++ticks < TICKS_MAX)
+    while (!await_tick() || ++ticks < TICKS_MAX)
         continue;
     log_line(LOG_CRIT,
              "Exiting: /proc or /dev/shm has been blocked for so long that this node drops out of the ring. "
@@ -53,12 +67,17 @@ static void *run(void *unused)
 bool shm_watchdog_start(const struct totem_settings *settings, int exit_status)
 {
     pthread_t thread;
+    sigset_t signals;
 
+    sigemptyset(&signals);
+    sigaddset(&signals, SIGABRT);
+    pthread_sigmask(SIG_BLOCK, &signals, NULL); /* abort() unblocks it */
+    abort_fd = signalfd(-1, &signals, SFD_CLOEXEC);
     timeouts = settings;
     status = exit_status;
-    timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     descriptors = opendir("/proc/self/fd");
-    return timer_fd >= 0 && descriptors != NULL && thread_start(&thread, run);
+    return abort_fd >= 0 && timer_fd >= 0 && descriptors != NULL && thread_start(&thread, run);
 }
 
 void shm_watchdog_arm(void)

@@ -7,7 +7,10 @@
  *
  * The same applies to /proc, where the core looks up each new client.
  *
- * Other waits are not watched: a slow disk or name server may hold up all nodes at once, and they recover.
+ * Other waits are not timed: a slow disk or name server may hold up all nodes at once, and they recover. But
+ * when systemd's watchdog gives up and sends SIGABRT, the thread disconnects the clients, wherever the core
+ * waits. All other threads must block that signal.
+ *
  * One per process, called from the loop.
  */
 #ifndef QUORATE_CORE_SHM_WATCHDOG_H
