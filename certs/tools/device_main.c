@@ -163,6 +163,32 @@ static int accept_certificate(const struct node_certutil *call)
     return store_file(&call->place, PKCS12_FILE, &packed, CERTS_MODE_SECRET, "Certificate", err, &why);
 }
 
+/* The cluster that corosync.conf names; "": none. */
+static void configured_name(char name[CONF_VALUE_SIZE])
+{
+    char *text;
+    size_t size;
+
+    name[0] = '\0';
+    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, NULL) == Q_OK)
+        (void)conf_value(text, size, "totem.cluster_name", name);
+    free(text);
+}
+
+/* Not an error: when a cluster is renamed, its certificate may change before corosync.conf does. */
+static void warn_of_other_cluster(X509 *cert)
+{
+    char name[CONF_VALUE_SIZE];
+    struct q_failure why;
+
+    configured_name(name);
+    if (name[0] != '\0' && chain_check_name(cert, name, &why) != Q_OK)
+        fprintf(stderr,
+                "Warning: this certificate is not for the cluster \"%s\" of corosync.conf, so the arbiter "
+                "will refuse this node. Unless you are renaming the cluster, import the right file.\n",
+                name);
+}
+
 static int import_packed(const struct node_certutil *call)
 {
     struct certs_identity identity;
@@ -183,6 +209,8 @@ static int import_packed(const struct node_certutil *call)
         puts("Importing cluster certificate and key");
         err = certs_node_install(&call->place, &identity, CERTS_KEEP_AUTHORITIES, &why);
     }
+    if (err == Q_OK)
+        warn_of_other_cluster(identity.cert);
     certs_identity_fini(&identity);
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }
@@ -204,18 +232,6 @@ static const char *own_name(const struct node_certutil *call, char name[256])
     if (gethostname(name, 255) != 0 || certs_node_name_fault(name) != NULL)
         return NULL;
     return name;
-}
-
-/* The cluster that corosync.conf names; "": none. */
-static void configured_name(char name[CONF_VALUE_SIZE])
-{
-    char *text;
-    size_t size;
-
-    name[0] = '\0';
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, NULL) == Q_OK)
-        (void)conf_value(text, size, "totem.cluster_name", name);
-    free(text);
 }
 
 static int enrol(const struct node_certutil *call)

@@ -132,11 +132,12 @@ def certs_names(lab):
     for node in hands.nodes:
         hands.carry(arbiter, f"{ARBITER_DB}/qnetd-cacert.crt", node, "/etc/corosync/ca")
         hands.device(node, "ours", "-i", "-c", "/etc/corosync/ca")
-    for name in ('a,b "c"+d=e', "Universität", "..", "-s"):
+    for name in ('a,b "c"+d=e', "Universität", "..", "-s", hands.name):
         hands.carry(first, stored(hands.device(first, "ours", "-r", "-n", name)), arbiter, "/etc/corosync/request")
         hands.carry(arbiter, stored(hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", name)), first, "/etc/corosync/signed")
         hands.carry(first, stored(hands.device(first, "ours", "-M", "-c", "/etc/corosync/signed")), second, "/etc/corosync/packed")
-        hands.device(second, "ours", "-m", "-c", "/etc/corosync/packed")
+        said = hands.device(second, "ours", "-m", "-c", "/etc/corosync/packed")
+        check_equal("is not for the cluster" in said.err, name != hands.name, f"whether -m warns about {name}")
         listed = json.loads(hands.device(second, "ours", "--list", "--format=json").out)
         check_equal([one["name"] for one in listed], ["QNet CA", name], "names on the other node")
 
