@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <grp.h>
 #include <netdb.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <pwd.h>
 #include <sched.h>
@@ -23,6 +24,7 @@
 
 #define FAILED 3 /* exit status */
 #define READ_SIZE 65536
+#define UNSENT_MAX 16384 /* bytes; above this, the kernel starts no new segment for a client */
 
 struct options {
     const char *listen; /* ADDRESS:PORT, an IPv6 address in brackets */
@@ -56,7 +58,7 @@ static int open_listener(const struct options *options)
     bool in_brackets = options->listen[0] == '[' && colon != NULL && colon[-1] == ']';
     struct addrinfo *found = NULL;
     char host[64], what[128];
-    int fd = -1, on = 1;
+    int fd = -1, on = 1, unsent = UNSENT_MAX;
 
     snprintf(what, sizeof(what), "Cannot listen on %s", options->listen);
     if (colon == NULL)
@@ -72,6 +74,7 @@ static int open_listener(const struct options *options)
     }
     fd = socket(found->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0 && (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) != 0 ||
+                    setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent)) != 0 ||
                     bind(fd, found->ai_addr, found->ai_addrlen) != 0 || listen(fd, SOMAXCONN) != 0)) {
         close(fd);
         fd = -1;

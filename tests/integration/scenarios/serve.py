@@ -159,6 +159,14 @@ def hostile_http(lab):
         check_equal(serve.ask("metrics")[0], 200, f"a good client {when}")
         lab.check_took(f"a good client {when}", (now_ns() - start_ns) / 1e6, 1000, start_ns)
 
+    with socket.create_connection(serve.address) as deaf:
+        deaf.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n" * 200)
+        for _ in range(200):  # the server serves its clients in turn
+            serve.ask("health")
+        sockets = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htni", f"sport = :{_PORT}"], ok=True).out
+        unsent = sum(int(size) for size in re.findall(r"notsent:(\d+)", sockets))
+        check(unsent < 100000, f"the kernel holds {unsent} bytes for a client that does not read")
+
     begins = (b"", b"G", b"GET / HTTP/1.1\r\nHost: x\r\nA: ", b"GET /status.json HTTP/1.1\r\nHost: x\r\n\r\n" * 50,
               b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\nx")
     crowd = []
