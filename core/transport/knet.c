@@ -117,7 +117,8 @@ static void on_datagram(void *context, const uint8_t *bytes, size_t size,
     if (size >= TOTEM_HEADER_SIZE) {
         uint32_t sender = totem_node_of(bytes); /* of 16 bits, in the sender's byte order */
 
-        knet_rescue_heard(&k->rescue, sender <= UINT16_MAX ? sender : __builtin_bswap32(sender));
+        knet_rescue_heard(&k->rescue,
+                          (knet_node_id_t)(sender <= UINT16_MAX ? sender : __builtin_bswap32(sender)));
     }
     handlers->on_datagram(handlers->context, bytes, size, NULL);
 }

@@ -75,6 +75,8 @@ static void check_delivery(const struct knet_rescue *rescue, struct knet_host *h
     struct knet_link_status status;
     uint64_t count = 0;
 
+    if ((rescue->heard[(knet_node_id_t)host->node_id / 32] >> host->node_id % 32 & 1) != 0)
+        host->deaf_ticks = 0;
     if (host->is_switched_off)
         switch_links(rescue->links->handle, host, true);
     if (handlers->is_member == NULL || handlers->is_member(handlers->context, host->node_id))
@@ -94,11 +96,9 @@ static void check_delivery(const struct knet_rescue *rescue, struct knet_host *h
     host->packet_count = count;
 }
 
-void knet_rescue_heard(struct knet_rescue *rescue, uint32_t node_id)
+void knet_rescue_heard(struct knet_rescue *rescue, knet_node_id_t node_id)
 {
-    for (size_t i = 0; i < rescue->links->host_count; i++)
-        if (rescue->links->hosts[i].node_id == node_id)
-            rescue->links->hosts[i].deaf_ticks = 0;
+    rescue->heard[node_id / 32] |= 1u << node_id % 32;
 }
 
 static void on_tick(void *data)
@@ -108,6 +108,7 @@ static void on_tick(void *data)
     check_hosts(rescue);
     for (size_t i = 0; i < rescue->links->host_count; i++)
         check_delivery(rescue, &rescue->links->hosts[i]);
+    memset(rescue->heard, 0, sizeof(rescue->heard));
     loop_timer_set(&rescue->timer, clock_monotonic_ms() + TICK_MS);
 }
 

@@ -34,6 +34,8 @@ struct knet_rescue {
     bool is_ticking;   /* the timer is open */
     uint32_t ticks;    /* for how many seconds a node has needed it, 0: none does */
     uint32_t due_tick; /* when to ask next */
+
+    uint32_t heard[KNET_MAX_HOST / 32]; /* since the last tick; a bit for each node id */
 };
 
 void knet_rescue_start(struct knet_rescue *rescue, qb_loop_t *loop, struct knet_links *links,
@@ -41,6 +43,6 @@ void knet_rescue_start(struct knet_rescue *rescue, qb_loop_t *loop, struct knet_
 void knet_rescue_stop(struct knet_rescue *rescue);
 
 /* libknet has delivered a datagram from this node, which need not exist. */
-void knet_rescue_heard(struct knet_rescue *rescue, uint32_t node_id);
+void knet_rescue_heard(struct knet_rescue *rescue, knet_node_id_t node_id);
 
 #endif
