@@ -188,7 +188,7 @@ enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, i
         SSL_set_connect_state(x->ssl);
     while ((result = tls_vetting_handshake(x->ssl, &refusal)) != 1) {
         if (refusal != NULL)
-            (void)q_fail(&x->why, Q_ERR_INVALID, "the peer's certificates are refused: %s", refusal);
+            (void)q_fail(&x->why, Q_ERR_INVALID, "the peer is refused: %s", refusal);
         if (!again(x, result))
             return explain(x, result);
     }

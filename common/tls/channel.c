@@ -240,7 +240,7 @@ enum q_err tls_channel_handshake(struct tls_channel *ch)
         begin_call(ch);
         result = tls_vetting_handshake(ch->ssl, &refusal);
         if (refusal != NULL)
-            tls_explain(&ch->error, "TLS handshake failed: the peer's certificates are refused: %s", refusal);
+            tls_explain(&ch->error, "TLS handshake failed: the peer is refused: %s", refusal);
         err = result == 1 ? Q_OK : sort_out(ch, result);
     } while (result != 1 && err == Q_OK);
     if (err == Q_ERR_AGAIN && ch->cut_short && ++ch->cut_count > HANDSHAKE_CUTS_MAX) {

@@ -13,13 +13,17 @@
 /* Bytes of certificates a peer may send; a leaf and two intermediates of 4096 bits take 5 KiB. */
 #define CERT_LIST_SIZE_MAX 32768
 
+/* Bytes of a ClientHello. Clients send up to 700, and up to 1,700 more for each post-quantum key share. */
+#define HELLO_SIZE_MAX 1536
+#define KEY_SHARES_SIZE_MAX 6144
+
 /* New in OpenSSL 3.2. A program that was built with an older one may run with it. */
 #ifndef SSL_OP_NO_RX_CERTIFICATE_COMPRESSION
 #define SSL_OP_NO_RX_CERTIFICATE_COMPRESSION SSL_OP_BIT(33)
 #endif
 
-/* The functions below return why the certificates are refused, or NULL. */
-static const char malformed[] = "they cannot be decoded";
+/* The functions below return why the peer is refused, or NULL. */
+static const char malformed[] = "its certificates cannot be decoded";
 
 /* ---- one certificate ---- */
 
@@ -72,9 +76,9 @@ static const char *vet_certificate(const uint8_t *bytes, size_t size)
     if (d2i_X509(&cert, &bytes, (long)size) == NULL)
         fault = malformed;
     else if (has_own_group(cert))
-        fault = "a key has explicit parameters; use RSA or a named curve";
+        fault = "a certificate's key has explicit parameters; use RSA or a named curve";
     else if (has_relative_distribution_point(cert))
-        fault = "a CRL distribution point has a relative name; use a full one";
+        fault = "a certificate's CRL distribution point has a relative name; use a full one";
     X509_free(cert);
     return fault;
 }
@@ -111,7 +115,7 @@ static const char *vet_message(struct tls_span body, bool is_tls13)
         return malformed;
     for (unsigned count = 0; list.size > 0 && fault == NULL; count++) {
         if (count == CERTS_MAX)
-            return "there are too many";
+            return "it sent too many certificates";
         if (!take_vector(&list, 3, &cert) || (is_tls13 && !take_vector(&list, 2, &ignored)))
             return malformed;
         fault = vet_certificate(cert.bytes, cert.size);
@@ -119,9 +123,30 @@ static const char *vet_message(struct tls_span body, bool is_tls13)
     return fault;
 }
 
+/* ---- the message ClientHello (RFC 8446 4.2.8) ---- */
+
+/* shares: its extension key_share. OpenSSL itself refuses a malformed one. */
+static const char *vet_hello(size_t size, struct tls_span shares)
+{
+    struct tls_span list, ignored;
+    bool has_more;
+
+    if (shares.size > KEY_SHARES_SIZE_MAX || size > HELLO_SIZE_MAX + shares.size)
+        return "its ClientHello is too long";
+    has_more = take_vector(&shares, 2, &list);
+    while (has_more && list.size >= 2) {
+        if (list.bytes[0] == 1) /* the groups 256 to 511 (RFC 7919) */
+            return "it offers a finite-field key exchange; use an elliptic curve";
+        list = (struct tls_span){list.bytes + 2, list.size - 2};
+        has_more = take_vector(&list, 2, &ignored);
+    }
+    return NULL;
+}
+
 /* ---- the handshake ---- */
 
-/* Both are set only within tls_vetting_handshake. */
+/* These are used only within tls_vetting_handshake. */
+static size_t message_size; /* of the newest one */
 static const char *refusal;
 static OSSL_LIB_CTX *usual_context;
 
@@ -136,6 +161,7 @@ static void on_message(int is_sent, int version, int type, const void *bytes, si
 
     (void)ssl;
     (void)unused;
+    message_size = size;
     if (is_sent || type != SSL3_RT_HANDSHAKE || size < SSL3_HM_HEADER_LENGTH ||
         message[0] != SSL3_MT_CERTIFICATE || refusal != NULL)
         return;
@@ -147,8 +173,23 @@ static void on_message(int is_sent, int version, int type, const void *bytes, si
         usual_context = OSSL_LIB_CTX_set0_default(without_algorithms());
 }
 
+/* Called right after on_message, and before OpenSSL parses the extensions. */
+static int on_client_hello(SSL *ssl, int *alert, void *unused)
+{
+    struct tls_span shares = {0};
+
+    (void)unused;
+    (void)SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_key_share, &shares.bytes, &shares.size);
+    refusal = vet_hello(message_size, shares);
+    if (refusal == NULL)
+        return SSL_CLIENT_HELLO_SUCCESS;
+    *alert = SSL_AD_HANDSHAKE_FAILURE;
+    return SSL_CLIENT_HELLO_ERROR;
+}
+
 void tls_vetting_install(SSL_CTX *ctx)
 {
+    SSL_CTX_set_client_hello_cb(ctx, on_client_hello, NULL);
     SSL_CTX_set_options(ctx, SSL_OP_NO_RX_CERTIFICATE_COMPRESSION);
     SSL_CTX_set_max_cert_list(ctx, CERT_LIST_SIZE_MAX);
 }
@@ -160,8 +201,9 @@ int tls_vetting_handshake(SSL *ssl, const char **why)
     SSL_set_msg_callback(ssl, on_message);
     result = SSL_do_handshake(ssl);
     SSL_set_msg_callback(ssl, NULL);
-    if (refusal != NULL)
+    if (usual_context != NULL)
         (void)OSSL_LIB_CTX_set0_default(usual_context);
+    usual_context = NULL;
     *why = refusal;
     refusal = NULL;
     return result;

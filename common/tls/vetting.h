@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Checks a peer's certificates before OpenSSL decodes them. OpenSSL decodes all keys and extensions before it
- * verifies any signature, so a stranger could choose ones that take a minute, or gigabytes. Refused are:
+ * Checks what a peer sends in the handshake before OpenSSL works on it. OpenSSL decodes all keys and
+ * extensions before it verifies any signature, so a stranger could choose ones that take a minute, or
+ * gigabytes. Refused are:
+ *  - a long ClientHello: the work grows with the square of its size, and decoded it can be 45 times as large;
+ *  - key shares of finite-field groups, which cost a hundred times as much as those of a curve;
  *  - keys that bring their own curve or group (RFC 5480 forbids such curves);
  *  - CRL distribution points that are relative to the issuer (RFC 5280 advises against them): each gets a
  *    copy of the issuer's name;
@@ -14,10 +17,10 @@
 
 #include <openssl/ssl.h>
 
-/* Limits the certificates that peers may send. ctx must use the default library context. */
+/* Limits what peers may send. ctx must use the default library context. */
 void tls_vetting_install(SSL_CTX *ctx);
 
-/* SSL_do_handshake, for one thread only. *why: a constant text if certificates were refused, else NULL. */
+/* SSL_do_handshake, for one thread only. *why: a constant text if the peer was refused, else NULL. */
 int tls_vetting_handshake(SSL *ssl, const char **why);
 
 /* The callback of SSL_CTX_set_cert_verify_callback must ask this first, and fail at once if it is true. */

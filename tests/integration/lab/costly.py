@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Certificates that take long to decode. Nobody has signed them."""
+"""Certificates and ClientHellos that keep OpenSSL busy. Nobody has signed them."""
 
 import struct
 
@@ -59,6 +59,21 @@ def _sized(data):
 
 def records(certificates):
     """The message Certificate of TLS 1.2, which is not encrypted."""
-    message = b"\x0b" + _sized(_sized(b"".join(_sized(one) for one in certificates)))
+    return _in_records(b"\x0b" + _sized(_sized(b"".join(_sized(one) for one in certificates))))
+
+
+def hello(groups, shares, authorities=1):
+    """A ClientHello of TLS 1.3 with these supported groups and (group, key share), which names so many authorities."""
+    def vector(data):
+        return struct.pack(">H", len(data)) + data
+
+    def tagged(pairs):
+        return vector(b"".join(struct.pack(">H", tag) + vector(data) for tag, data in pairs))
+    extensions = tagged([(10, vector(struct.pack(f">{len(groups)}H", *groups))), (13, vector(b"\4\3\x08\4")), (43, b"\2\3\4"),
+                         (47, vector(vector(_sequence()) * authorities)), (51, tagged(shares))])
+    return _in_records(b"\1" + _sized(b"\3\3" + bytes(33) + vector(b"\x13\1") + b"\1\0" + extensions))
+
+
+def _in_records(message):
     pieces = [message[at:at + 16000] for at in range(0, len(message), 16000)]
     return b"".join(struct.pack(">BHH", 22, 0x0303, len(piece)) + piece for piece in pieces)

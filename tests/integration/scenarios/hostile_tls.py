@@ -100,6 +100,23 @@ def hostile_costly_certificates(lab):
 
 
 @scenario(ours_only=True)
+def hostile_costly_hellos(lab):
+    """A ClientHello that would keep OpenSSL busy gets an alert; one of the size that post-quantum keys need gets an answer."""
+    siege = Siege(lab)
+    x25519, ffdhe8192, unknown = (29, b"\x09" + bytes(31)), (260, bytes(1023) + b"\4"), (0x7778, b"x")
+    for words, hello in (("", costly.hello([0x7778, 29], [(0x7778, bytes(4500)), x25519])),
+                         ("ClientHello is too long", costly.hello([0x7777] * 16000 + [0x7778, 29], [unknown] * 6400 + [x25519])),
+                         ("ClientHello is too long", costly.hello([29], [x25519], authorities=1000)),
+                         ("finite-field", costly.hello([0x7778, 260, 23], [unknown, ffdhe8192]))):
+        with siege.probe() as probe:
+            probe.introduce("alpha")
+            probe.send_raw(qnet.starttls() + hello)
+            check_equal(probe.socket.recv(1), b"\x15" if words else b"\x16", f"the type of the answer ({words or 'a good hello'})")
+        wait_for(f"the log to say: {words}", lambda words=words: words in siege.arbiter.log, 10)
+    siege.served("after costly hellos")
+
+
+@scenario(ours_only=True)
 def hostile_bytes_behind_starttls(lab):
     """Plain messages after STARTTLS, in the same segment or later, alone or around a ClientHello, end the connection
     unanswered; a ClientHello in the same segment works, and so does one that comes byte by byte."""
