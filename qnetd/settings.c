@@ -15,7 +15,7 @@ static void set_defaults(struct settings *settings)
         .listen_port = 5403,
         .listen_backlog = 4096, /* enough for a whole site that reconnects at once */
         .max_client_send_buffers = 32,
-        .max_handshakes = 5000,
+        .max_handshakes = 1000,
         .nss = {.dir = Q_CONFDIR "/qnetd/nssdb", .nickname = "QNetd Cert"},
         .enrolment = true,
         .enrol_program = Q_LIBEXECDIR "/corosync-qnetd-enrol",

@@ -11,7 +11,7 @@
 #define CERTS_MAX 10 /* the longest chain that verify.c accepts */
 
 /* Bytes of certificates a peer may send; a leaf and two intermediates of 4096 bits take 5 KiB. */
-#define CERT_LIST_SIZE_MAX 32768
+#define CERT_LIST_SIZE_MAX 16384
 
 /* Bytes of a ClientHello. Clients send up to 700, and up to 1,700 more for each post-quantum key share. */
 #define HELLO_SIZE_MAX 1536

@@ -8,7 +8,7 @@
  *  - keys that bring their own curve or group (RFC 5480 forbids such curves);
  *  - CRL distribution points that are relative to the issuer (RFC 5280 advises against them): each gets a
  *    copy of the issuer's name;
- *  - more than 10 certificates, and compressed ones.
+ *  - more than 10 certificates or 16 KiB of them, and compressed ones.
  */
 #ifndef QUORATE_COMMON_TLS_VETTING_H
 #define QUORATE_COMMON_TLS_VETTING_H

@@ -109,7 +109,7 @@ def measure_crowd(group, count, split, key):
     for arbiter in group.arbiters:
         arbiter.quiet = True
         arbiter.options += ["-S", f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"]
-        arbiter.options += ["-S", "dpd_enabled=off"]  # the load generator sends few echoes
+        arbiter.options += ["-S", f"dpd_enabled=off,max_handshakes={4 * count}"]  # the load generator sends few echoes, and answers late
     group.start()
 
     def play(arbiter, *phases):

@@ -48,8 +48,8 @@ def named_curve(**parts):
 
 def relative_points():
     """Each of many CRL distribution points gets a copy of the issuer's long name."""
-    issuer = _der(0x31, _sequence(_der(6, b"\x55\4\3"), _der(12, b"x"))) * 1200
-    points = _sequence(_sequence(_der(0xa0, _der(0xa1))) * 2400)
+    issuer = _der(0x31, _sequence(_der(6, b"\x55\4\3"), _der(12, b"x"))) * 600
+    points = _sequence(_sequence(_der(0xa0, _der(0xa1))) * 1200)
     return named_curve(issuer=issuer, extensions=_der(0xa3, _sequence(_sequence(_der(6, b"\x55\x1d\x1f"), _der(4, points)))))
 
 

@@ -19,6 +19,8 @@ from lab.wait import Failure, check, check_equal, wait_for
 from . import scenario
 
 _HANDSHAKES = 2000
+_HANDSHAKES_KEPT = 510
+"""About half of max_handshakes."""
 _KEY_UPDATES_AT_ONCE = 40000
 _KEY_UPDATES = 400000
 """Far more than fit into the buffers of two sockets: if all can be sent, the other side is reading them."""
@@ -78,7 +80,8 @@ def hostile_costly_certificates(lab):
     siege = Siege(lab)
     used_s = siege.arbiter.process.threads_in_user_s
     for words, certificates in (("explicit parameters", [costly.own_curve()] * 10), ("relative name", [costly.relative_points()]),
-                                ("too many", [costly.named_curve()] * 200), ("cannot be decoded", [b"x", costly.own_curve()])):
+                                ("too many", [costly.named_curve()] * 11), ("excessive message size", [bytes(16400)]),
+                                ("cannot be decoded", [b"x", costly.own_curve()])):
         before_s = used_s()
         with siege.probe("", ssl.TLSVersion.TLSv1_2) as probe:
             probe.introduce("alpha")
@@ -227,7 +230,7 @@ def hostile_damaged_records(lab):
 @scenario(ours_only=True)
 def hostile_handshake_flood(lab):
     """Thousands of ClientHellos, and then silence: a good client is served all the while, during the flood and
-    with all of those connections open."""
+    afterwards, and the arbiter keeps only some of the handshakes."""
     siege = Siege(lab)
     with siege.probe("alpha") as probe:
         begin = qnet.preinit("alpha") + qnet.starttls() + probe.client_hello()
@@ -245,6 +248,7 @@ def hostile_handshake_flood(lab):
             siege.served("with the whole flood waiting")
             siege.idle()
             siege.served("with all of them silent")
+            wait_for("stalled handshakes to make room", lambda: siege.open_files() - siege.files <= _HANDSHAKES_KEPT, 40)
     siege.rounds(attack, 2)
     siege.unharmed()
 
