@@ -65,6 +65,18 @@ uint8_t *cfg_multicast(struct outbox *out, enum cfg_message message, size_t size
     return bytes;
 }
 
+static void send_phase(struct outbox *out, enum cfg_crypto_phase phase)
+{
+    totem_put_u32(cfg_multicast(out, CFG_MESSAGE_CRYPTO, CRYPTO_SIZE) + CRYPTO_PHASE, phase,
+                  TOTEM_ORDER_OURS);
+}
+
+static void announce_loaded(struct cfg *cfg, struct outbox *out)
+{
+    cfg->crypto_first_count++;
+    send_phase(out, CFG_CRYPTO_USE);
+}
+
 /* ---- reload ---- */
 
 static enum q_err reloads_add(struct cfg_reloads *reloads, struct cfg_reload reload)
@@ -115,8 +127,11 @@ static enum q_err on_reload(struct cfg *cfg, const struct service_event *event, 
             }
         }
     }
-    if (!cfg->crypto_waits)
-        node_set_fini(&cfg->crypto_loaded); /* these announced an earlier key */
+    /* A member that loads a key only now forgets earlier announcements, so those that wait repeat theirs. */
+    if (cfg->crypto_waits)
+        announce_loaded(cfg, out);
+    else
+        node_set_fini(&cfg->crypto_loaded);
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Config reload requested by node %u",
                 event->u.delivered.sender);
     outbox_task(out, OUTBOX_RELOAD, reload.conn != 0, NULL);
@@ -134,18 +149,6 @@ void cfg_reloaded(struct cfg *cfg, enum cs_error result, struct outbox *out)
 }
 
 /* ---- a new key ---- */
-
-static void send_phase(struct outbox *out, enum cfg_crypto_phase phase)
-{
-    totem_put_u32(cfg_multicast(out, CFG_MESSAGE_CRYPTO, CRYPTO_SIZE) + CRYPTO_PHASE, phase,
-                  TOTEM_ORDER_OURS);
-}
-
-static void announce_loaded(struct cfg *cfg, struct outbox *out)
-{
-    cfg->crypto_first_count++;
-    send_phase(out, CFG_CRYPTO_USE);
-}
 
 void cfg_crypto_changed(struct cfg *cfg, struct outbox *out)
 {

@@ -124,6 +124,29 @@ static void a_new_key_waits_for_all_members(void **state)
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
 }
 
+/* The reload that brings the key to a late member also makes that member forget who has it. */
+static void a_waiting_node_announces_its_key_at_each_reload(void **state)
+{
+    uint8_t first[MESSAGE_SIZE], reload[MESSAGE_SIZE] = {0};
+
+    (void)state;
+    service_header_put(reload, service_message_id(SERVICE_CFG, CFG_MESSAGE_RELOAD), MESSAGE_SIZE,
+                       TOTEM_ORDER_OURS);
+    assert_int_equal(cmap_store_set_text(&keys, "runtime.members.1.status", "joined", NULL), CS_ERROR_OK);
+    deliver(1, reload);
+    assert_int_equal(out_count(&driver, OUTBOX_MULTICAST), 0);
+    cfg_crypto_changed(cfg, fresh());
+    memcpy(first, announcement(), MESSAGE_SIZE);
+    deliver(ME, first);
+
+    deliver(1, reload);
+    assert_memory_equal(announcement(), first, MESSAGE_SIZE);
+    deliver(1, first);
+    assert_int_equal(driver.out.list.count, 0);
+    deliver(ME, first);
+    (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
+}
+
 static void a_key_that_was_replaced_is_not_used(void **state)
 {
     uint8_t first[MESSAGE_SIZE], second[MESSAGE_SIZE];
@@ -151,6 +174,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_new_key_has_two_phases, setup, teardown),
         cmocka_unit_test_setup_teardown(a_new_key_waits_for_all_members, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_waiting_node_announces_its_key_at_each_reload, setup, teardown),
         cmocka_unit_test_setup_teardown(a_key_that_was_replaced_is_not_used, setup, teardown),
     };
 
