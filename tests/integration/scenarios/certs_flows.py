@@ -56,6 +56,21 @@ def certs_packaged_tool_on_arbiter(lab):
 
 
 @scenario(ours_only=True)
+def certs_renewal_replaces_rsa(lab):
+    """--renew replaces the packaged tool's RSA key with one on P-256, which the packaged device accepts."""
+    hands = Hands(lab, device="packaged")
+    hands.packaged_flow("packaged", "ours")
+
+    def certificate():
+        return run(hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNetd Cert").out
+    check("RSA Public Key" in certificate(), "the packaged tool should make an RSA key")
+    hands.qnetd("ours", "--renew")
+    renewed = certificate()
+    check("prime256v1" in renewed and "RSA Public Key" not in renewed, f"the renewed certificate: {renewed}")
+    hands.start()
+
+
+@scenario(ours_only=True)
 def certs_pcs_calls(lab):
     """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former cluster,
     request, signing, import on all nodes, a node that is added later, and the check of deployment tools."""

@@ -110,6 +110,7 @@ def hostile_costly_hellos(lab):
     for words, hello in (("", costly.hello([0x7778, 29], [(0x7778, bytes(4500)), x25519])),
                          ("ClientHello is too long", costly.hello([0x7777] * 16000 + [0x7778, 29], [unknown] * 6400 + [x25519])),
                          ("ClientHello is too long", costly.hello([29], [x25519], authorities=1000)),
+                         ("ClientHello is too long", costly.hello([0x7778, 29], [(0x7778, bytes(6200)), x25519])),
                          ("finite-field", costly.hello([0x7778, 260, 23], [unknown, ffdhe8192]))):
         with siege.probe() as probe:
             probe.introduce("alpha")
