@@ -127,7 +127,6 @@ format:
 asan: build-asan/Makefile
 	+@$(SUB) -C build-asan all
 
-# The packages of the tests come first, so that configure finds cmocka.
 RUN_TESTS = tests/run.py --jobs $(JOBS) $(if $(SUITES),--suites "$(SUITES)")
 quick check: packages-test
 	+@$(SUB) build/Makefile

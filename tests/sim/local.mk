@@ -93,8 +93,10 @@ tests_sim_ringsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_ringsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
 # Clusters that shrink or grow, cut at every step.
+if HAVE_CMOCKA
 SIM_BINARIES += tests/sim/shrinksim
 SIM_TESTS += tests/sim/shrink/check.sh
+endif
 tests_sim_shrinksim_SOURCES = \
 	tests/sim/shrink/shrinksim.c \
 	tests/unit/votequorum_cluster.c \
