@@ -253,13 +253,22 @@ uint32_t token_visit_on(struct totem *m, struct totem_token *token, uint32_t all
     return sent;
 }
 
+/*
+ * After 2^31 visits, which take a busy ring days, the number of a recorded token looks new again. Its count
+ * of messages still gives it away.
+ */
+static bool is_new(const struct totem *m, const struct totem_token *token)
+{
+    return totem_ring_equal(&token->ring, &m->ring) && totem_seq_before(m->my_token_seq, token->token_seq) &&
+           !totem_seq_before(token->seq, m->last_seq);
+}
+
 void token_on_receive(struct totem *m, struct totem_token *token)
 {
     /* A token that is being kept is dealt with first: that shows whether this one is a repetition. */
     if (m->delay.kind == DELAY_COLLECT)
         token_delay_on_end(m);
-    if ((m->state != TOTEM_OPERATIONAL && m->state != TOTEM_RECOVERY) ||
-        !totem_ring_equal(&token->ring, &m->ring) || !totem_seq_before(m->my_token_seq, token->token_seq))
+    if ((m->state != TOTEM_OPERATIONAL && m->state != TOTEM_RECOVERY) || !is_new(m, token))
         return;
     if (!token_delay_before_visit(m, token))
         token_take(m, token);

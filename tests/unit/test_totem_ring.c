@@ -735,6 +735,18 @@ static void a_token_that_lay_in_the_socket_for_too_long_is_none(void **state)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
+static void a_token_from_days_ago_is_ignored(void **state)
+{
+    (void)state;
+    be_the_captured_node();
+    join_node_2();
+    synced();
+    for (uint32_t quarter = 1; quarter <= 3; quarter++)
+        receive_token(quarter << 30, 1, 1, 0);
+    receive_token(9, 0, 0, 0); /* its number has come round again */
+    assert_int_equal(sent_count, 0);
+}
+
 static void frames_of_strangers_are_not_assembled(void **state)
 {
     (void)state;
@@ -747,46 +759,41 @@ static void frames_of_strangers_are_not_assembled(void **state)
     assert_string_equal(happened, "2 says two; ");
 }
 
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_lone_node_is_a_ring_at_once, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(replayed_reports_are_ignored, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_packaged_node_gets_what_a_packaged_node_would_send, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(messages_are_delivered_in_order_and_missing_ones_asked_for, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(own_messages_go_with_the_token_and_come_back_in_order, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(an_idle_ring_is_held_and_woken, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_forged_ring_number_leaves_room_for_the_next_ring, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_damaged_ring_number_is_reported_and_replaced, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_forged_merge_keeps_nobody_out, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_forged_join_keeps_nobody_out, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_old_join_sent_again_gives_nobody_up, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(forged_lists_leave_room_for_the_silent, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(who_was_given_up_already_is_not_waited_for_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_node_that_was_left_out_synchronises_before_it_answers, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(who_was_heard_since_is_waited_for, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_attempt_without_one_who_is_back_ends_soon, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(an_attempt_without_one_who_is_late_is_waited_for, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(names_that_nobody_bears_leave_room_for_others, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_member_of_the_ring_is_not_forgotten_for_strangers, set_up,
-                                        tear_down),
+        TEST(a_lone_node_is_a_ring_at_once),
+        TEST(replayed_reports_are_ignored),
+        TEST(a_packaged_node_gets_what_a_packaged_node_would_send),
+        TEST(messages_are_delivered_in_order_and_missing_ones_asked_for),
+        TEST(own_messages_go_with_the_token_and_come_back_in_order),
+        TEST(an_idle_ring_is_held_and_woken),
+        TEST(a_forged_ring_number_leaves_room_for_the_next_ring),
+        TEST(a_damaged_ring_number_is_reported_and_replaced),
+        TEST(a_forged_merge_keeps_nobody_out),
+        TEST(a_forged_join_keeps_nobody_out),
+        TEST(an_old_join_sent_again_gives_nobody_up),
+        TEST(forged_lists_leave_room_for_the_silent),
+        TEST(who_was_given_up_already_is_not_waited_for_again),
+        TEST(a_node_that_was_left_out_synchronises_before_it_answers),
+        TEST(who_was_heard_since_is_waited_for),
+        TEST(an_attempt_without_one_who_is_back_ends_soon),
+        TEST(an_attempt_without_one_who_is_late_is_waited_for),
+        TEST(names_that_nobody_bears_leave_room_for_others),
+        TEST(a_member_of_the_ring_is_not_forgotten_for_strangers),
         cmocka_unit_test_setup_teardown(who_is_in_the_ring_is_not_given_up_again, set_up_as_2, tear_down),
         cmocka_unit_test_setup_teardown(failure_to_receive_ends_a_recovery, set_up_as_2, tear_down),
-        cmocka_unit_test_setup_teardown(a_lost_token_costs_token_and_consensus_timeout, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_leave_costs_nothing, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(leaving_names_oneself_last_and_ends_everything, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(replayed_and_random_datagrams_do_not_disturb_a_ring, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_full_queue_and_impossible_messages_are_refused, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_join_after_a_pause_drains_what_arrived, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_token_that_lay_in_the_socket_for_too_long_is_none, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(frames_of_strangers_are_not_assembled, set_up, tear_down),
+        TEST(a_lost_token_costs_token_and_consensus_timeout),
+        TEST(a_leave_costs_nothing),
+        TEST(leaving_names_oneself_last_and_ends_everything),
+        TEST(replayed_and_random_datagrams_do_not_disturb_a_ring),
+        TEST(a_full_queue_and_impossible_messages_are_refused),
+        TEST(a_join_after_a_pause_drains_what_arrived),
+        TEST(a_token_that_lay_in_the_socket_for_too_long_is_none),
+        TEST(a_token_from_days_ago_is_ignored),
+        TEST(frames_of_strangers_are_not_assembled),
     };
 
     return cmocka_run_group_tests_name("totem_ring", tests, NULL, NULL);
