@@ -114,8 +114,13 @@ bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t no
  * do not change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
  */
 bool votequorum_suspend(struct votequorum *vq, struct outbox *out);
-/* Whether the nodes that remain in the newest ring reach the quorum without the device. */
-bool votequorum_members_suffice(const struct votequorum *vq);
+/*
+ * Whether the newest ring reaches the quorum without another message: with the nodes that remain in it, and
+ * the vote that this node's device has cast for it.
+ */
+bool votequorum_ring_has_votes(const struct votequorum *vq);
+/* quorum.device.sync_timeout while the device's last word is YES, for whichever ring; otherwise 0. */
+uint32_t votequorum_device_patience_ms(const struct votequorum *vq);
 /* A member has announced a clean stop. */
 void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id);
 /* This node is about to leave cleanly: flush what is sent. */

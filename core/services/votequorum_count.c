@@ -84,9 +84,10 @@ bool votequorum_is_quorate(const struct votequorum *vq)
     return (votequorum_own(vq)->flags & VOTEQUORUM_FLAG_QUORATE) != 0;
 }
 
-bool votequorum_members_suffice(const struct votequorum *vq)
+bool votequorum_ring_has_votes(const struct votequorum *vq)
 {
-    uint64_t votes = 0;
+    bool has_vote = votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_CAST_VOTE) && !vq->device_is_awaited;
+    uint64_t votes = has_vote ? vq->device_votes : 0;
 
     for (size_t i = 0; i < vq->node_count; i++)
         if (vq->nodes[i].state == VOTEQUORUM_MEMBER)

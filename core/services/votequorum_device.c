@@ -75,6 +75,12 @@ void votequorum_await_device(struct votequorum *vq)
         vq->device_deadline_ms = vq->now_ms + vq->settings.device_sync_timeout_ms;
 }
 
+uint32_t votequorum_device_patience_ms(const struct votequorum *vq)
+{
+    return votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_CAST_VOTE) ? vq->settings.device_sync_timeout_ms
+                                                                       : 0;
+}
+
 void votequorum_on_device_time(struct votequorum *vq)
 {
     char name[PRINTABLE_NAME_SIZE];

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * While a ring forms and synchronises, clients see the former ring's quorum. Replayed datagrams or flapping
- * links can prolong that without end, while the other nodes go on. So the quorum is suspended when the new
- * ring is overdue (docs/safety.md).
+ * While a ring forms and synchronises, clients see the former ring's quorum. Replayed or lost datagrams and
+ * flapping links can prolong that without end, while the other nodes go on. So the quorum is suspended when
+ * the new ring is overdue (docs/safety.md).
  */
 #include <inttypes.h>
 
@@ -11,28 +11,26 @@
 /* The arbiter waits this long for a loser, and starts at least two heartbeats later. */
 #define LIMIT_MS_MIN 30000
 
-/* With a device, the limit must stay within the arbiter's wait for as many clusters as possible. */
+/*
+ * With a device, the limit must stay within the arbiter's wait for as many clusters as possible. That wait
+ * begins when the device has withdrawn its vote; until then, a slow verdict must not cost the quorum.
+ */
 static uint64_t limit_ms(const struct stack *stack)
 {
     uint64_t attempts = cmap_store_text(&stack->keys, "quorum.device.model") != NULL ? 2 : 4;
     uint64_t ms = attempts * ((uint64_t)stack->settings.token_ms + stack->settings.consensus_ms);
 
-    return ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN;
+    return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_patience_ms(stack->votequorum);
 }
 
-/*
- * A slow synchronisation does not count if the ring has enough votes anyway. Nor does the wait for a member's
- * device: the arbiter hears of that ring, and sync_timeout applies.
- */
+/* A slow synchronisation does not count if the ring has enough votes anyway. */
 static bool is_forming(const struct stack *stack)
 {
     struct totem_status status;
 
     totem_get_status(stack->totem, &status);
-    if (status.state != TOTEM_OPERATIONAL)
-        return true;
-    return stack->synchronising && !votequorum_members_suffice(stack->votequorum) &&
-           (stack->sync.state == SYNC_BUILD || stack->sync.current < SERVICE_VOTEQUORUM);
+    return status.state != TOTEM_OPERATIONAL ||
+           (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
 }
 
 uint64_t overdue_deadline_ms(const struct stack *stack)
@@ -54,6 +52,6 @@ void overdue_check(struct stack *stack, uint64_t now_ms)
         return;
     outbox_note(&stack->out->services, SERVICE_VOTEQUORUM, LOG_WARNING,
                 "no ring was completed in %" PRIu64 " s: this node is not quorate until one is. "
-                "Check the network for flapping links or replayed traffic",
+                "Check the network for flapping links, lost datagrams or replayed traffic",
                 stack->forming_ms / 1000);
 }

@@ -18,6 +18,7 @@
 
 static struct stack_cluster cluster;
 static uint64_t quorum_conn, votequorum_conn; /* tracking clients of node 2 */
+static uint64_t device_conns[STACK_NODES_MAX + 1];
 
 static int tear_down(void **state)
 {
@@ -68,6 +69,8 @@ static void expect_quorate(bool expected)
     assert_int_equal(was_told_quorate(quorum_conn), expected);
     assert_int_equal(was_told_quorate(votequorum_conn), expected);
     info = stack_cluster_request(&cluster, 2, votequorum_conn, VOTEQUORUM_GET_INFO, own, sizeof(own));
+    if (expected && ring_of(2).synchronising) /* this answer follows the count, and may be "no" earlier */
+        return;
     assert_int_equal((stack_message_u32(info, 52) & VOTEQUORUM_INFO_IS_QUORATE) != 0, expected);
 }
 
@@ -138,41 +141,130 @@ static void a_suspension_does_not_restart_wait_for_all(void **state)
     expect_quorate(true);
 }
 
-/* Registers a device that votes once and then falls silent. */
-static void vote_once(uint32_t id)
+/* The node's device votes for the present ring. */
+static void vote(uint32_t id, bool yes)
 {
-    uint64_t conn = stack_cluster_connect(&cluster, id, SERVICE_VOTEQUORUM);
     uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
 
-    (void)stack_cluster_ask(&cluster, id, conn, VOTEQUORUM_REGISTER, body, 272 - IPC_REQUEST_SIZE);
-    stack_cluster_run_ms(&cluster, 500);
-    ipc_put_u32(body, 272 - IPC_REQUEST_SIZE, true);
+    ipc_put_u32(body, 272 - IPC_REQUEST_SIZE, yes);
     ipc_put_ring_id(body, 280 - IPC_REQUEST_SIZE, ring_of(id).ring);
-    ask(id, conn, VOTEQUORUM_POLL, body, sizeof(body));
+    ask(id, device_conns[id], VOTEQUORUM_POLL, body, sizeof(body));
 }
 
-static void the_wait_for_any_members_device_does_not_count(void **state)
+static void add_device(uint32_t id, bool yes)
+{
+    uint8_t name[272 - IPC_REQUEST_SIZE] = "Qdevice";
+
+    device_conns[id] = stack_cluster_connect(&cluster, id, SERVICE_VOTEQUORUM);
+    (void)stack_cluster_ask(&cluster, id, device_conns[id], VOTEQUORUM_REGISTER, name, sizeof(name));
+    stack_cluster_run_ms(&cluster, 500);
+    vote(id, yes);
+}
+
+/* Four nodes whose devices say yes split in the middle. Returns when node 2 has the new ring. */
+static void split_in_halves(void)
+{
+    start(4, "token: 1000\ntoken_coefficient: 0\n", DEVICE);
+    add_device(1, true);
+    add_device(2, true);
+    stack_cluster_cut(&cluster, 3);
+    while (ring_of(2).members->count != 2) {
+        cluster.now_us += 50;
+        stack_cluster_run_ms(&cluster, 0);
+    }
+}
+
+static void keep_voting(uint32_t id, bool yes, uint32_t seconds)
+{
+    for (uint32_t i = 0; i < seconds; i++) {
+        vote(id, yes);
+        stack_cluster_run_ms(&cluster, 1000);
+    }
+}
+
+static void a_node_may_wait_for_its_own_device(void **state)
 {
     (void)state;
-    start(4, "token: 1000\ntoken_coefficient: 0\n", DEVICE);
-    vote_once(1);
-    stack_cluster_cut(&cluster, 3);
-    stack_cluster_run_ms(&cluster, 50000);
+    split_in_halves();
+    stack_cluster_run_ms(&cluster, 55000);
     assert_true(ring_of(2).synchronising);
-    assert_true(stack_is_quorate(cluster.hosts[1].stack));
-    assert_true(stack_is_quorate(cluster.hosts[2].stack));
+    expect_quorate(true);
+    vote(1, true);
+    keep_voting(2, true, 1);
+    assert_false(ring_of(2).synchronising);
+    expect_quorate(true);
+    assert_null(strstr(cluster.hosts[2].notes, WARNING));
+}
+
+static void only_a_node_with_the_vote_may_wait_for_another_device(void **state)
+{
+    (void)state;
+    for (int yes = 0; yes < 2; yes++) {
+        split_in_halves();
+        keep_voting(2, yes, 50);
+        assert_true(ring_of(2).synchronising);
+        expect_quorate(yes);
+        stack_cluster_fini(&cluster);
+    }
+}
+
+static uint32_t messages_to_pass;
+
+static bool loses_later_messages(uint32_t from, const uint8_t *bytes, size_t size)
+{
+    static struct totem_message message;
+
+    assert_int_equal(totem_decode(bytes, size, &message), TOTEM_WIRE_OK);
+    return from <= 2 && message.header.type == TOTEM_MCAST && message.u.mcast.seq > messages_to_pass;
+}
+
+/* Someone on the path lets the token pass, but stops the synchronisation at each of its messages in turn. */
+static void lost_messages_keep_only_the_winner_quorate(void **state)
+{
+    bool is_stuck = true;
+
+    (void)state;
+    for (messages_to_pass = 0; is_stuck; messages_to_pass++) {
+        for (int yes = 0; yes < 2; yes++) {
+            split_in_halves();
+            cluster.loses = loses_later_messages;
+            stack_cluster_run_ms(&cluster, 10);
+            vote(1, yes);
+            keep_voting(2, yes, 29);
+            is_stuck = ring_of(2).synchronising;
+            if (yes)
+                keep_voting(2, yes, 90);
+            expect_quorate(yes);
+            stack_cluster_fini(&cluster);
+        }
+    }
+    assert_in_range(messages_to_pass, 8, 20);
+}
+
+/* Each new ring restarts votequorum's wait for the device, so its old vote would never end. */
+static void new_rings_do_not_prolong_the_wait_for_the_device(void **state)
+{
+    (void)state;
+    split_in_halves();
+    for (uint32_t round = 0; round < 3; round++) {
+        expect_quorate(true);
+        stack_cluster_run_ms(&cluster, 30000);
+        stack_cluster_cut(&cluster, round % 2 == 0 ? 2 : 3);
+    }
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(false);
 }
 
 static void a_ring_that_does_not_synchronise_does_not_reset_the_clock(void **state)
 {
     (void)state;
     start(2, "token: 1000\n", DEVICE);
-    vote_once(2);
+    add_device(2, false);
     replay(5000);
     stack_cluster_run_ms(&cluster, 5000);
     assert_int_equal(ring_of(2).state, TOTEM_OPERATIONAL);
     expect_quorate(true);
-    replay(25000);
+    replay(20000);
     expect_quorate(false);
 }
 
@@ -206,7 +298,10 @@ int main(void)
         cmocka_unit_test_teardown(a_replay_suspends_the_quorum_until_the_next_ring, tear_down),
         cmocka_unit_test_teardown(the_limit_grows_with_the_timeouts, tear_down),
         cmocka_unit_test_teardown(a_suspension_does_not_restart_wait_for_all, tear_down),
-        cmocka_unit_test_teardown(the_wait_for_any_members_device_does_not_count, tear_down),
+        cmocka_unit_test_teardown(a_node_may_wait_for_its_own_device, tear_down),
+        cmocka_unit_test_teardown(only_a_node_with_the_vote_may_wait_for_another_device, tear_down),
+        cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
+        cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
         cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),
         cmocka_unit_test_teardown(a_slow_synchronisation_counts_only_without_a_majority, tear_down),
     };

@@ -407,6 +407,23 @@ register("core_replayed_in_split", "The encrypted datagrams of a cluster's start
          "its quorum in time.", _replayed_in_split)
 
 
+def _stuck_in_split(lab):
+    """A scenario: see its registration."""
+    lab.arbiter()
+    lab.device_flavour = "ours"
+    cluster = lab.cluster(nodes=4, transport="udpu", totem={"token_coefficient": 0})
+    # Votequorum's part of each synchronisation contains the device's name. Encryption would not hide the size of that datagram.
+    cluster.nodes[4].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-p", "udp", "-m", "string", "--algo", "bm", "--string", "Qdevice",
+                               "-j", "DROP"], ok=True)
+    cluster.cut([1, 2], [3, 4])
+    cluster.wait_quorate([1, 2], not_quorate=[3, 4], deadline_s=45)
+    check("no ring was completed" in cluster.nodes[4].corosync.text(), "the log does not explain it")
+
+
+register("core_stuck_in_split", "Someone on the path keeps the losing half from finishing its synchronisation: it loses its quorum "
+         "before the other half gets the vote.", _stuck_in_split)
+
+
 def _forged_icmp(family):
     """A scenario function: see the registration."""
     def run(lab):
