@@ -53,7 +53,10 @@ static void fail(struct fleet *fleet, struct device *device, const char *why)
 {
     if (device->state == DEVICE_FAILED)
         return;
-    if (fleet->failed++ < FAILURES_SHOWN)
+    /* This program answers such nodes last, so the arbiter may take them for stalled. */
+    device->tries_again =
+        device->can_wait && (device->state == DEVICE_HANDSHAKE || device->state == DEVICE_INIT);
+    if (!device->tries_again && fleet->failed++ < FAILURES_SHOWN)
         fprintf(stderr, "bench-load: cluster %u node %u: %s (state %d)\n", device->cluster->index,
                 device->node_id, why, (int)device->state);
     ERR_clear_error();
@@ -439,6 +442,11 @@ void device_on_event(struct fleet *fleet, struct device *device)
         if (device->state == DEVICE_HANDSHAKE)
             carry_on_handshake(fleet, device);
         break;
+    }
+    if (device->tries_again) {
+        device_leave(device);
+        device->can_wait = true;
+        device_start(fleet, device);
     }
 }
 

@@ -51,7 +51,8 @@ struct device {
     uint32_t seq;
     uint32_t echo_seq;
     bool echo_pending;
-    bool can_wait; /* says so in PREINIT */
+    bool can_wait;    /* says so in PREINIT */
+    bool tries_again; /* it has failed, but connects again as a real device would */
     uint64_t started_ns, ready_ns;
     uint64_t sent_ns;         /* when the last message was sent */
     struct wire_ring_id ring; /* of the last membership reported */

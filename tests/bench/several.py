@@ -109,13 +109,14 @@ def measure_crowd(group, count, split, key):
     for arbiter in group.arbiters:
         arbiter.quiet = True
         arbiter.options += ["-S", f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"]
-        arbiter.options += ["-S", f"dpd_enabled=off,max_handshakes={4 * count}"]  # the load generator sends few echoes, and answers late
+        arbiter.options += ["-S", "dpd_enabled=off"]  # the load generator sends few echoes
     group.start()
 
     def play(arbiter, *phases):
         load = arbiter.host.start([*arbiter.wrapper, program("tests/bench/bench-load", "ours"), "-p", 5403, "-s", arbiter.process.pid,
                                    "-c", count, "-d", files, "-H", 8000, "-e", 22, *phases], log="load")
         wait_for("the crowd", lambda: "\n" in load.text(), 120)
+        check(load.text().startswith("{"), f"the load generator says: {load.text()}")
         return load
 
     def etcd_s():
