@@ -63,6 +63,8 @@ static void on_timer(void *data)
 
     refresh_statistics(node, 0);
     node_step(node, &event);
+    if (!stack_shows_former_quorum(node->stack))
+        shm_watchdog_reset();
 }
 
 static void on_delay_ended(void *data)

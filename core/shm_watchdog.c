@@ -16,7 +16,7 @@
 #include "common/thread.h"
 
 /* The thread counts its wake-ups, not the time, so a pause of the whole process counts only once. */
-#define TICKS_MAX 16
+#define TICKS_MAX 64
 
 static const struct totem_settings *timeouts;
 static int timer_fd, abort_fd, status;
@@ -91,6 +91,11 @@ void shm_watchdog_arm(void)
 void shm_watchdog_disarm(void)
 {
     (void)timerfd_settime(timer_fd, 0, &(struct itimerspec){0}, NULL);
-    if (atomic_exchange(&ticks, 0) >= TICKS_MAX)
+    if (ticks >= TICKS_MAX)
         _exit(status); /* too late: the clients believe that the core has ended */
+}
+
+void shm_watchdog_reset(void)
+{
+    ticks = 0;
 }

@@ -27,10 +27,13 @@
 bool shm_watchdog_start(const struct totem_settings *settings, int exit_status);
 
 /*
- * Call these around work in /dev/shm; they do not nest. The work may take the consensus timeout and half the
- * token timeout: a little less than the other nodes need to form a ring without this one.
+ * Call these around work in /dev/shm; they do not nest. All such work together may take the consensus timeout
+ * and half the token timeout: a little less than the other nodes need to form a ring without this one.
  */
 void shm_watchdog_arm(void);
 void shm_watchdog_disarm(void);
+
+/* The stalls so far have done no harm: the clients' answer is up to date. Not while the watchdog is armed. */
+void shm_watchdog_reset(void);
 
 #endif

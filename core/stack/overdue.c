@@ -33,11 +33,16 @@ static bool is_forming(const struct stack *stack)
            (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
 }
 
+bool stack_shows_former_quorum(const struct stack *stack)
+{
+    return stack->votequorum != NULL && is_forming(stack) && stack_is_quorate(stack);
+}
+
 uint64_t overdue_deadline_ms(const struct stack *stack)
 {
     uint64_t limit;
 
-    if (stack->votequorum == NULL || !is_forming(stack) || !stack_is_quorate(stack))
+    if (!stack_shows_former_quorum(stack))
         return STACK_NEVER;
     limit = limit_ms(stack);
     return stack->now_ms + (limit > stack->forming_ms ? limit - stack->forming_ms : 0);

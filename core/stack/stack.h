@@ -145,5 +145,7 @@ struct cmap_store *stack_statistics(struct stack *stack);
 
 void stack_get_ring(const struct stack *stack, struct totem_status *status);
 bool stack_is_quorate(const struct stack *stack);
+/* Clients see "quorate" only because the former ring was; the next one may not be. */
+bool stack_shows_former_quorum(const struct stack *stack);
 
 #endif

@@ -374,6 +374,34 @@ register("core_locked_shm_connect", "A local user keeps /dev/shm locked, and a c
 register("core_locked_shm_disconnect", "The same when a client disconnects.", _locked_shm(True), unsettled=_NO_FUSE)
 
 
+def _locked_shm_repeatedly(lab):
+    """A scenario: see its registration."""
+    cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"}, totem={"token_coefficient": 0})
+    node = cluster.nodes[1]
+    users = []
+
+    def lock():
+        users.append(node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", "/dev/shm"], log="user"))
+    try:
+        lock()
+        wait_for("the lock", lambda: "locked" in users[0].text(), 10)
+        cluster.cut([1], [2, 3])
+        while 1 in cluster.quorate() and len(users) < 20:
+            for _ in range(2):
+                node.host.start(["/usr/sbin/corosync-quorumtool", "-s"], log="client")
+            lock()  # it queues behind the core
+            pause_ms(cluster.config.consensus_ms)  # less than one stall may take
+            users[-2].kill()
+        cluster.wait_quorate([2, 3], not_quorate=[1])
+    finally:
+        for user in users:
+            user.kill()
+
+
+register("core_locked_shm_repeatedly", "The lock is released just in time, again and again, so that a core that is cut off only crawls: "
+         "its clients stop believing that it is quorate.", _locked_shm_repeatedly, unsettled=_NO_FUSE)
+
+
 def _locked_proc(lab):
     """A scenario: see its registration."""
     cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"})
