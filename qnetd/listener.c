@@ -16,9 +16,10 @@
 
 /*
  * Kernel memory that one client can fill by sending without reading (the kernel doubles it, and would by
- * itself allow megabytes). Connections inherit it from the listening socket.
+ * itself allow megabytes). Connections inherit it from the listening socket, those of strangers too. A
+ * handshake with long chains of certificates still fits.
  */
-#define SOCKET_BUFFER_SIZE 131072
+#define SOCKET_BUFFER_SIZE 16384
 
 /* Returns the descriptor, or -1 with errno and the failed step in *step. */
 static int open_at(const struct sockaddr *address, socklen_t address_size, bool only_ipv6, int backlog,

@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Peers in bulk: slow, silent, not reading, half-closed, reset, with thousands of cluster names, or all back at the same moment."""
 
+import contextlib
 import json
 import os
+import re
 import resource
 import socket
 import time
@@ -42,6 +44,23 @@ def hostile_silent_crowd(lab):
             siege.served("with 3200 silent peers")
             siege.idle()
     siege.rounds(attack, 2)
+    siege.unharmed()
+
+
+@scenario(ours_only=True)
+def hostile_socket_memory(lab):
+    """A stranger sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
+    siege = Siege(lab)
+    with socket.socket() as stranger:
+        stranger.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+        stranger.connect((siege.address, 5403))
+        stranger.settimeout(1)
+        with contextlib.suppress(TimeoutError):
+            for _ in range(1000):
+                stranger.sendall(qnet.message(Type.ECHO_REQUEST) * 4000)
+        sockets = siege.arbiter.host.run(["/usr/bin/ss", "-tmn"], ok=True).out
+        most = max(int(received) + int(unsent) for received, unsent in re.findall(r"skmem:\(r(\d+),.*?,w(\d+),", sockets))
+        check(most < 100000, f"a socket holds {most} bytes")
     siege.unharmed()
 
 
