@@ -21,7 +21,8 @@
 #define PAGE_SIZE 1000 /* clusters per answer */
 #define PAGES_MAX 100  /* so that no arbiter can go on for ever */
 #define DECISIONS_AT_START 10
-#define DECISIONS_MAX 10000 /* of one answer, the newest */
+#define DECISIONS_MAX 10000    /* of one answer, the newest */
+#define DECISION_SIZE_MAX 8192 /* bytes of JSON; only a false arbiter sends more */
 
 /* Room for one more cluster; NULL: no memory, or too many. */
 static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
@@ -146,7 +147,8 @@ json_t *gather_decisions(const struct facts *facts)
     decisions = json_object_get(answer, "decisions");
     json_array_foreach(decisions, index, decision)
     {
-        if (json_array_size(decisions) - index <= DECISIONS_MAX)
+        if (json_array_size(decisions) - index <= DECISIONS_MAX &&
+            json_dumpb(decision, NULL, 0, 0) <= DECISION_SIZE_MAX)
             json_array_append_new(events, event_of(decision));
     }
     if (answer != NULL)

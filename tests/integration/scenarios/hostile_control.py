@@ -148,6 +148,19 @@ def hostile_arbiter_answers_too_much(lab):
 
 
 @scenario(ours_only=True)
+def hostile_arbiter_decides_at_length(lab):
+    """quorate serve and quorate watch keep the latest decisions in memory, but not one of a megabyte."""
+    host = lab.host("arbiter", {"arb": 254})
+    decisions = [{"time": "", "cluster": "", "text": "the-end"} | {key: "long" * 250000} for key in ("time", "cluster", "text")]
+    answer = {"newest_decision": 4, "newest": 4, "decisions": [*decisions, {"time": "", "cluster": "short", "text": "the-end"}]}
+    with _false_arbiter(host, b"OK\n" + json.dumps(answer).encode()):
+        process = host.start([program("quorate/quorate", "ours"), "watch"], log="watch")
+        wait_for("the short decision", lambda: "short: the-end" in process.text(), 30)
+        process.kill()
+    check(process.text().count("the-end") == 1 and "longlong" not in process.text(), "it has kept a long decision")
+
+
+@scenario(ours_only=True)
 def hostile_arbiter_steers_no_terminal(lab):
     """Control characters in a false arbiter's decisions, keys and errors do not reach root's terminal."""
     host = lab.host("arbiter", {"arb": 254})
