@@ -31,6 +31,7 @@ const char *const nss_db_files[NSS_DB_FILE_COUNT] = {"pkcs11.txt", "key4.db", "c
 
 struct nss_db {
     char *dir;
+    bool as_owner; /* nss_use_owners_rights() */
     NSSInitContext *context;
     PK11SlotInfo *slot;
 };
@@ -39,9 +40,9 @@ static enum q_err fail_nss(struct q_failure *why, const struct nss_db *db, const
 {
     char path[PATH_MAX];
 
-    return q_fail(why, Q_ERR_IO, "%s the certificate database %s: %s.", what,
+    return q_fail(why, Q_ERR_IO, "%s the certificate database %s: %s.%s", what,
                   realpath(db->dir, path) != NULL && printable_is_plain(path, strlen(path)) ? path : db->dir,
-                  nss_reason());
+                  nss_reason(), db->as_owner && db->context == NULL ? NSS_OWNER_HINT : "");
 }
 
 /* --- Opening and closing --------------------------------------------------------------------------- */
@@ -111,6 +112,8 @@ enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db *
     else if (access(certs_path(dir, "cert9.db", path), F_OK) != 0)
         err = q_fail(why, Q_ERR_NOT_FOUND, "There is no certificate database (cert9.db) in %s.", dir);
     if (err == Q_OK) {
+        /* Changes are made in a copy that only this user controls. */
+        db->as_owner = mode == NSS_DB_READ && nss_use_owners_rights(dir);
         db->context = NSS_InitContext(where, "", "", SECMOD_DB, NULL,
                                       mode == NSS_DB_READ ? flags | NSS_INIT_READONLY : flags);
         err = db->context == NULL ? fail_nss(why, db, "Cannot open") : open_slot(db, mode, why);
@@ -130,6 +133,7 @@ enum q_err nss_db_close(struct nss_db *db, enum q_err err, struct q_failure *why
         PK11_FreeSlot(db->slot);
     if (db->context != NULL && NSS_ShutdownContext(db->context) != SECSuccess && err == Q_OK)
         err = fail_nss(why, db, "NSS did not let go of");
+    nss_use_own_rights();
     free(db->dir);
     free(db);
     return err;

@@ -26,6 +26,7 @@
 struct nss_load {
     const struct tls_source_nss *src;
     struct q_failure *why;
+    bool as_owner; /* nss_use_owners_rights() */
     PK11SlotInfo *slot;
     CERTCertificate *cert;
     SECKEYPrivateKey *key;
@@ -237,13 +238,32 @@ static void warn_about_files(const struct nss_load *l, struct tls_material *m)
         tls_material_warn_if_exposed(m, "password file", l->src->password_file);
 }
 
+static enum q_err read_database(struct nss_load *l, const char *prefix, enum tls_role role,
+                                struct tls_material *m)
+{
+    char where[1024];
+    NSSInitContext *nss;
+    enum q_err err;
+
+    snprintf(where, sizeof(where), "%s%s", prefix, l->src->dir);
+    nss = NSS_InitContext(where, "", "", SECMOD_DB, NULL,
+                          NSS_INIT_READONLY | NSS_INIT_NOMODDB | NSS_INIT_NOROOTINIT);
+    if (nss == NULL)
+        return q_fail(l->why, Q_ERR_IO, "The certificate database %s cannot be opened: %s.%s", l->src->dir,
+                      nss_reason(), l->as_owner ? NSS_OWNER_HINT : "");
+    err = copy_out(l, role, m);
+    let_go(l);
+    if (NSS_ShutdownContext(nss) != SECSuccess && err == Q_OK)
+        err = q_fail(l->why, Q_ERR_IO, "NSS did not close the certificate database %s: %s.", l->src->dir,
+                     nss_reason());
+    return err;
+}
+
 enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role role, struct tls_material *m,
                                  struct q_failure *why)
 {
     struct nss_load l = {.src = src, .why = why};
     const char *prefix = NULL;
-    char where[1024];
-    NSSInitContext *nss;
     enum q_err err;
 
     if (asprintf(&m->source, "NSS database %s, certificate \"%s\"", src->dir, src->nickname) < 0) {
@@ -253,17 +273,9 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
     err = check_files(&l, &prefix);
     if (err != Q_OK)
         return err;
-    snprintf(where, sizeof(where), "%s%s", prefix, src->dir);
-    nss = NSS_InitContext(where, "", "", SECMOD_DB, NULL,
-                          NSS_INIT_READONLY | NSS_INIT_NOMODDB | NSS_INIT_NOROOTINIT);
-    if (nss == NULL)
-        return q_fail(why, Q_ERR_IO, "The certificate database %s cannot be opened: %s.", src->dir,
-                      nss_reason());
-    err = copy_out(&l, role, m);
-    let_go(&l);
-    if (NSS_ShutdownContext(nss) != SECSuccess && err == Q_OK)
-        err = q_fail(why, Q_ERR_IO, "NSS did not close the certificate database %s: %s.", src->dir,
-                     nss_reason());
+    l.as_owner = nss_use_owners_rights(src->dir);
+    err = read_database(&l, prefix, role, m);
+    nss_use_own_rights();
     if (err == Q_OK)
         warn_about_files(&l, m);
     return err;

@@ -1,9 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/tls/nss_objects.h"
 
+#include <libgen.h>
+#include <limits.h>
+#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <openssl/pkcs12.h>
 
@@ -18,6 +24,38 @@
 /* The key is encrypted with as many random bits as AES takes, so rounds of derivation add nothing. */
 #define TRANSPORT_PASSWORD_RANDOM_SIZE 32
 #define TRANSPORT_ROUNDS 1
+
+#define NOBODY 65534
+
+/* False: only root can write to this directory. */
+static bool use_rights_of(const char *dir)
+{
+    const struct passwd *owner;
+    struct stat st;
+
+    if (stat(dir, &st) != 0 || (st.st_uid == 0 && (st.st_gid == 0 || (st.st_mode & S_IWGRP) == 0)))
+        return false;
+    owner = st.st_uid != 0 ? getpwuid(st.st_uid) : NULL;
+    (void)setfsgid(owner != NULL ? owner->pw_gid : st.st_gid);
+    (void)setfsuid(st.st_uid != 0 ? st.st_uid : NOBODY);
+    return true;
+}
+
+bool nss_use_owners_rights(const char *dir)
+{
+    char copy[PATH_MAX];
+
+    snprintf(copy, sizeof(copy), "%s", dir);
+    return geteuid() == 0 && (use_rights_of(dirname(copy)) || use_rights_of(dir));
+}
+
+void nss_use_own_rights(void)
+{
+    if (geteuid() != 0)
+        return;
+    (void)setfsuid(0);
+    (void)setfsgid(getegid());
+}
 
 const char *nss_reason(void)
 {

@@ -20,6 +20,17 @@
 
 #include "common/err.h"
 
+/*
+ * SQLite follows links and creates files even when it only reads. So if another user controls the database's
+ * directory, or its parent, root accesses files with that user's rights, from before NSS is initialised until
+ * it is shut down. False: nothing had to change. The calls do not nest.
+ */
+bool nss_use_owners_rights(const char *dir);
+void nss_use_own_rights(void);
+
+/* For the message if the database does not open with those rights. */
+#define NSS_OWNER_HINT " Other users than root can change its directory, so they must be able to read it too."
+
 /* The reason of the last failure in NSS, in its words; never NULL. */
 const char *nss_reason(void);
 

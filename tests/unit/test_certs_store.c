@@ -311,8 +311,15 @@ static void who_may_write_there_has_nothing_copied(void **state)
     assert_int_equal(create(w), Q_OK);
     assert_int_equal(symlink(secret, link), 0);
     if (geteuid() == 0) {
+        char *certs = test_path(w->arbiter_dir, "cert9.db"), *keys = test_path(w->arbiter_dir, "key4.db");
+
         assert_int_equal(chown(w->arbiter_dir, 0, 65534), 0);
         assert_int_equal(chmod(w->arbiter_dir, 0770), 0);
+        assert_int_not_equal(certs_authority_convert(&w->arbiter, &pem, &why), Q_OK);
+        assert_non_null(strstr(why.text, "they must be able to read it too"));
+        assert_int_equal(chmod(w->dir, 0755) | chown(certs, 0, 65534) | chown(keys, 0, 65534), 0);
+        free(certs);
+        free(keys);
         assert_int_equal(certs_authority_convert(&w->arbiter, &pem, &why), Q_OK);
         assert_int_equal(mode_of(w->node_dir, CERTS_REVOKED), 0);
     }

@@ -3,6 +3,7 @@
 
 import json
 import os
+import pathlib
 import re
 import shutil
 import stat
@@ -12,6 +13,8 @@ from lab.cluster import program
 from lab.wait import check, check_equal, wait_for
 
 from . import scenario
+
+_LAB = pathlib.Path(__file__).resolve().parent.parent / "lab"
 
 
 def _refused(result, status, *words):
@@ -238,6 +241,24 @@ def certs_links(lab):
     attack("nssdb", folder=True)
     hands.qnetd("ours", "-i", status=None)
     check_victim("nssdb")
+
+
+@scenario(ours_only=True, no_device=True)
+def certs_planted_journal(lab):
+    """The arbiter's user owns the database, and makes SQLite create a file in root's directory while root only reads: it fails."""
+    hands = Hands(lab)
+    arbiter = hands.arbiter.host
+    victim = arbiter.path("etc", "victim")
+    victim.mkdir()
+    for command in (("corosync-qnetd-certutil", "--list"), ("corosync-qnetd-certutil", "--check"), ("quorate/quorate",)):
+        run(arbiter, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd && install -d -o coroqnetd -g coroqnetd /etc/corosync/qnetd")
+        hands.qnetd("ours", "-i")
+        user = arbiter.start(["/usr/bin/setpriv", "--reuid=coroqnetd", "--regid=coroqnetd", "--clear-groups", "/usr/bin/python3", "-c",
+                              (_LAB / "plant_journal.py").read_text(encoding="ascii"), "/etc/corosync/victim"], log=f"user{command[-1][-4:]}")
+        wait_for("the trap", lambda user=user: "ready" in user.text(), 30)
+        run(arbiter, program(command[0], "ours"), *command[1:], status=None)
+        check_equal(user.wait(10), 0, "the status of the trap")
+        check_equal(list(victim.iterdir()), [], f"files in root's directory after {command}")
 
 
 @scenario(ours_only=True, no_device=True)
