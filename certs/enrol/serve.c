@@ -12,7 +12,6 @@
 
 #include "certs/enrol/exchange.h"
 #include "certs/enrol/invitations.h"
-#include "certs/logic/serial.h"
 #include "certs/store/revoked.h"
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
@@ -152,38 +151,17 @@ static int64_t lifetime_of(const X509 *cert)
     return lifetime_s < CERTS_LIFETIME_MIN_S ? CERTS_LIFETIME_MIN_S : lifetime_s;
 }
 
-/*
- * Whether the recorded certificate is dated in the future, because the clock was ahead. It stays, so that
- * --revoke knows how late it is.
- */
-static bool is_record_of_the_future(const struct certs_folder *folder, const char *id, int64_t now_ms)
-{
-    struct invitation former;
-    uint64_t serial = 0;
-
-    if (invitation_read(folder, id, &former, NULL) != Q_OK)
-        return false;
-    if (former.certificate != NULL)
-        (void)ASN1_INTEGER_get_uint64(&serial, X509_get0_serialNumber(former.certificate));
-    invitation_fini(&former);
-    return certs_serial_made_ms(serial) > now_ms;
-}
-
 /* In place of an invitation: the same names again. The file has a name made of them, so that a member cannot
  * fill the disk. */
-static enum q_err find_renewal(struct enrol_session *v, const struct certs_folder *folder,
-                               struct invitation *one)
+static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
 {
     char identity[CLUSTER_IDENTITY_TEXT_SIZE], text[WHO_SIZE + CLUSTER_IDENTITY_TEXT_SIZE];
     struct tls_peer_names *names = NULL;
     enum q_err err = check_certificate(v, &names);
-    int64_t now_ms = 0;
 
     *one = (struct invitation){.created_ms = clock_wall_ms(), .expires_s = time(NULL)};
     if (err == Q_OK && (names->count != 1 || certs_name_fault(names->names[0]) != NULL))
         err = REFUSE(v, "the certificate that the node has shown is not a cluster's");
-    if (err == Q_OK)
-        err = certs_authority_now_ms(v->authority, &now_ms, &v->why);
     if (err == Q_OK) {
         set_who(v, names->names[0], names->node);
         snprintf(one->cluster, sizeof(one->cluster), "%s", names->names[0]);
@@ -192,10 +170,6 @@ static enum q_err find_renewal(struct enrol_session *v, const struct certs_folde
         cluster_identity_text(&one->identity, identity);
         snprintf(text, sizeof(text), "%s %s", identity, v->who);
         code_id(text, one->id);
-        while (is_record_of_the_future(folder, one->id, now_ms)) {
-            snprintf(text, sizeof(text), "%s", one->id);
-            code_id(text, one->id);
-        }
     }
     tls_peer_names_free(names);
     return err;
@@ -210,10 +184,11 @@ static enum q_err certify(struct enrol_session *v, struct certs_folder *folder, 
 {
     struct invitation one;
     enum q_err err =
-        v->exchange.by_code ? find_invitation(v, folder, says, key, &one) : find_renewal(v, folder, &one);
+        v->exchange.by_code ? find_invitation(v, folder, says, key, &one) : find_renewal(v, &one);
     const struct certs_order order = {.common_name = one.cluster,
                                       .cluster = one.identity,
                                       .node_name = one.node[0] == '\0' ? NULL : one.node,
+                                      .former = v->exchange.by_code ? NULL : v->exchange.peer,
                                       .public_key = key,
                                       .lifetime_s =
                                           v->exchange.peer == NULL ? 0 : lifetime_of(v->exchange.peer)};

@@ -16,6 +16,12 @@
 /* made_ms: since 1970, up to the year 2248. `random`: any. */
 uint64_t certs_serial_new(int64_t made_ms, uint64_t random);
 
+/*
+ * A renewal keeps the time of its predecessor, so that a revocation covers it even if it is made later, by an
+ * arbiter of the group that does not know yet. That time is now_ms at most.
+ */
+uint64_t certs_serial_renewed(uint64_t former, int64_t now_ms, uint64_t random);
+
 /* When the certificate of that number was made, in milliseconds since 1970. */
 int64_t certs_serial_made_ms(uint64_t serial);
 

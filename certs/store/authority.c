@@ -34,13 +34,17 @@ static X509 *authority_signing(const struct store_material *m)
 
 /* --- New certificates ------------------------------------------------------------------------------ */
 
-static enum q_err draw_serial(int64_t made_ms, uint64_t *serial, struct q_failure *why)
+/* former: the client's certificate that is being renewed, or NULL. */
+static enum q_err draw_serial(int64_t made_ms, const X509 *former, uint64_t *serial, struct q_failure *why)
 {
-    uint64_t random;
+    uint64_t random, former_serial;
 
     if (RAND_bytes((unsigned char *)&random, sizeof(random)) != 1)
         return certs_fail_openssl(why, "A serial number cannot be drawn");
-    *serial = certs_serial_new(made_ms, random);
+    if (former != NULL && ASN1_INTEGER_get_uint64(&former_serial, X509_get0_serialNumber(former)) == 1)
+        *serial = certs_serial_renewed(former_serial, made_ms, random);
+    else
+        *serial = certs_serial_new(made_ms, random);
     return Q_OK;
 }
 
@@ -54,7 +58,7 @@ static enum q_err new_certificate(struct certs_order *order, const struct certs_
     order->now = time(NULL);
     order->public_key = *key;
     if (err == Q_OK)
-        err = draw_serial(clock_wall_ms(), &order->serial, why);
+        err = draw_serial(clock_wall_ms(), NULL, &order->serial, why);
     if (err == Q_OK)
         err = certs_issue(order, signer != NULL ? signer : &self, cert, why);
     if (err != Q_OK)
@@ -278,10 +282,14 @@ enum q_err certs_authority_issue(struct certs_authority *a, const struct certs_o
     order.now = time(NULL);
     if (err == Q_OK)
         err = certs_authority_now_ms(a, &made_ms, why);
-    if (err == Q_OK)
-        err = draw_serial(made_ms, &order.serial, why);
-    if (err == Q_OK)
-        err = certs_issue(&order, &signer, out, why);
+    /* A node's renewals share the time in their numbers, so a number may come up again. */
+    while (err == Q_OK && (*out == NULL || certs_authority_has_record(a, *out))) {
+        X509_free(*out);
+        *out = NULL;
+        err = draw_serial(made_ms, client->former, &order.serial, why);
+        if (err == Q_OK)
+            err = certs_issue(&order, &signer, out, why);
+    }
     if (err == Q_OK && a->access == CERTS_CHANGE)
         err = certs_authority_record(a, *out, why);
     if (err != Q_OK) {

@@ -80,8 +80,8 @@ enum q_err certs_authority_now_ms(const struct certs_authority *authority, int64
 
 /*
  * Sign a certificate for a cluster, or for a node of it. Uses the order's common_name (the cluster),
- * node_name, cluster, public_key and lifetime_s. With CERTS_CHANGE a copy is kept as issued/SERIAL.crt in the
- * store before this returns; with CERTS_READ nothing is written, and the caller must see to a record
+ * node_name, cluster, former, public_key and lifetime_s. With CERTS_CHANGE a copy is kept as
+ * issued/SERIAL.crt before this returns; with CERTS_READ nothing is written, and the caller must record it
  * (certs_authority_record, by somebody who may write). *out is the caller's. Q_ERR_INVALID: name, key or
  * lifetime not allowed. Q_ERR_EXPIRED: the authority itself has ended.
  */

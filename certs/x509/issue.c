@@ -267,7 +267,7 @@ static enum q_err name_member(const struct making *m, GENERAL_NAMES *names)
 
 static enum q_err add_names(struct making *m)
 {
-    GENERAL_NAMES *names = m->order->former != NULL
+    GENERAL_NAMES *names = m->order->kind == CERTS_KIND_SERVER && m->order->former != NULL
                                ? X509_get_ext_d2i(m->order->former, NID_subject_alt_name, NULL, NULL)
                                : NULL;
     enum q_err err = Q_OK;

@@ -28,7 +28,7 @@ struct certs_order {
     struct cluster_identity cluster; /* clients: which cluster of that name; may be none */
     /* servers: more names, "DNS:arbiter.example" or "IP:10.0.0.1"; NULL, or ended by NULL */
     const char *const *alternatives;
-    /* servers: take the alternative names of this certificate instead; NULL: do not */
+    /* the certificate that this one renews, or NULL; a server gets its alternative names instead */
     const X509 *former;
     EVP_PKEY *public_key; /* borrowed; certs_key_check must have accepted it */
     uint64_t serial;      /* 1 to CERTS_SERIAL_MAX */

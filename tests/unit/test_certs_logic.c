@@ -56,6 +56,21 @@ static void the_case_of_letters_does_not_tell_names_apart(void **state)
 }
 
 /* So that everything made before a moment can be revoked together, whoever signed it. */
+static void a_renewal_keeps_the_time_of_its_predecessor(void **state)
+{
+    const int64_t now_ms = 1800000000000;
+    const uint64_t of_packaged = certs_serial_renewed(101, now_ms, 0);
+
+    (void)state;
+    assert_int_equal(certs_serial_renewed(certs_serial_new(now_ms - 9, 1), now_ms, 2),
+                     certs_serial_new(now_ms - 9, 2));
+    assert_int_equal(certs_serial_renewed(UINT64_MAX, now_ms, 2), certs_serial_new(now_ms, 2));
+    assert_true(of_packaged > UINT32_MAX);
+    assert_in_range(certs_serial_made_ms(certs_serial_renewed(101, now_ms, UINT64_MAX)), 1, 86400000);
+    assert_int_not_equal(certs_serial_renewed(101, now_ms, 1 << 20), of_packaged);
+    assert_int_equal(certs_serial_renewed(of_packaged, now_ms, 1 << 20), of_packaged);
+}
+
 static void a_serial_number_tells_when_it_was_made(void **state)
 {
     static const int64_t times_ms[] = {1, 1800000000000, ((int64_t)1 << 43) - 1};
@@ -140,6 +155,7 @@ int main(void)
         cmocka_unit_test(names_that_clusters_have_are_accepted),
         cmocka_unit_test(names_that_could_be_taken_for_others_are_refused),
         cmocka_unit_test(the_case_of_letters_does_not_tell_names_apart),
+        cmocka_unit_test(a_renewal_keeps_the_time_of_its_predecessor),
         cmocka_unit_test(a_serial_number_tells_when_it_was_made),
         cmocka_unit_test(validity_begins_early_and_ends_with_the_issuer),
         cmocka_unit_test(values_are_found_by_their_path),

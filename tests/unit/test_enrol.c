@@ -379,61 +379,28 @@ static void a_member_cannot_fill_the_disk(void **state)
 }
 
 /*
- * When the latest certificate was made that the arbiter has on record for renewals, and how many files that
- * takes.
+ * A revoked node can still renew at an arbiter of the group that does not have the new list yet. Nor may a
+ * clock that is ahead take a certificate out of a revocation's reach; the list stands in for such a clock.
  */
-static int64_t latest_on_record_ms(const struct world *w, unsigned *count)
-{
-    struct certs_folder folder;
-    struct invitation *list;
-    int64_t latest_ms = 0;
-
-    good(certs_folder_open(&folder, w->invitations, CERTS_READ, NULL, &why));
-    good(invitations_read(&folder, &list, &why));
-    *count = 0;
-    for (const struct invitation *one = list; one != NULL; one = one->next, ++*count) {
-        int64_t made_ms = made_ms_of(one->certificate);
-
-        latest_ms = made_ms > latest_ms ? made_ms : latest_ms;
-    }
-    invitations_free(list);
-    certs_folder_close(&folder);
-    return latest_ms;
-}
-
-/*
- * --revoke covers a node's certificates up to the latest on record: a member must not be able to drive that
- * one out. What is made after a revocation is always later than it, so the list stands in for a clock that is
- * ahead.
- */
-static void a_renewal_made_while_the_clock_was_ahead_stays_on_record(void **state)
+static void a_renewal_is_no_younger_than_its_predecessor(void **state)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
     struct certs_identity own = member(w, DAY_S);
     const struct exchange_side side = {.own = &own};
     struct ask_answer answer;
-    int64_t latest_ms = 0;
-    unsigned count;
+    X509 *renewed;
 
-    for (int i = 0; i < 10; i++) {
-        bool ahead = i < 7;
-
-        snprintf(text, sizeof(text), "quorate-revocations 3\nuntil %lld * /another\nend\n",
-                 (long long)(NOW + 3600 + i) * 1000);
-        if (ahead)
-            test_write_text(revoked, text);
-        else
-            (void)unlink(revoked);
-        good(ask(w, &side, w->other_key, "gamma", &answer));
-        assert_int_equal(answer.outcome, ASK_GRANTED);
-        if (ahead)
-            latest_ms = made_ms_of(sk_X509_value(answer.certificates, 0));
-        ask_answer_fini(&answer);
-    }
-    assert_true(latest_ms > (NOW + 3000) * 1000);
-    assert_int_equal(latest_on_record_ms(w, &count), latest_ms);
-    assert_int_equal(count, 2);
+    snprintf(text, sizeof(text), "quorate-revocations 3\nuntil %lld * /another\nend\n",
+             (long long)(NOW + 3600) * 1000);
+    test_write_text(revoked, text);
+    good(ask(w, &side, w->other_key, "gamma", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    renewed = sk_X509_value(answer.certificates, 0);
+    assert_int_equal(made_ms_of(renewed), made_ms_of(own.cert));
+    assert_int_not_equal(ASN1_INTEGER_cmp(X509_get0_serialNumber(renewed), X509_get0_serialNumber(own.cert)),
+                         0);
+    ask_answer_fini(&answer);
     X509_free(own.cert);
     free(revoked);
 }
@@ -498,7 +465,7 @@ int main(void)
         WITH_ARBITER(nobody_poses_as_an_arbiter_whose_authority_has_ended),
         WITH_ARBITER(a_renewed_certificate_lives_no_longer_than_the_one_before),
         WITH_ARBITER(a_member_cannot_fill_the_disk),
-        WITH_ARBITER(a_renewal_made_while_the_clock_was_ahead_stays_on_record),
+        WITH_ARBITER(a_renewal_is_no_younger_than_its_predecessor),
         WITH_ARBITER(a_renewed_certificate_can_be_revoked),
         WITH_ARBITER(strangers_certificates_renew_nothing),
     };
