@@ -215,7 +215,6 @@ static void on_activate(struct votequorum *vq)
         vq->out->list.failed = true;
     votequorum_count(vq, (struct votequorum_question){false, false});
     vq->synchronising = false;
-    vq->is_suspended = false;
     votequorum_report(vq);
     votequorum_settle_shrink(vq);
 }

@@ -110,10 +110,12 @@ void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out);
  */
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms);
 /*
- * Clients see "not quorate" until the next synchronisation ends. The count and the messages to other nodes
- * do not change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
+ * Clients see "not quorate" until votequorum_resume. The count and the messages to other nodes do not
+ * change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
  */
 bool votequorum_suspend(struct votequorum *vq, struct outbox *out);
+/* Call it before SERVICE_EV_SYNC_ACTIVATE, which tells the clients. */
+void votequorum_resume(struct votequorum *vq);
 /*
  * Whether the newest ring reaches the quorum without another message: with the nodes that remain in it, and
  * the vote that this node's device has cast for it.

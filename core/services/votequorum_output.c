@@ -140,6 +140,11 @@ bool votequorum_suspend(struct votequorum *vq, struct outbox *out)
     return true;
 }
 
+void votequorum_resume(struct votequorum *vq)
+{
+    vq->is_suspended = false;
+}
+
 /* ---- keys ---------------------------------------------------------------------------------------------- */
 
 void votequorum_publish(struct votequorum *vq, const char *name, enum cmap_type type, uint32_t value)

@@ -23,14 +23,19 @@ static uint64_t limit_ms(const struct stack *stack)
     return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_patience_ms(stack->votequorum);
 }
 
-/* A slow synchronisation does not count if the ring has enough votes anyway. */
-static bool is_forming(const struct stack *stack)
+/* The services hear of a ring's end only when the next has formed, and get its last messages before that. */
+static bool ring_is_gone(const struct stack *stack)
 {
     struct totem_status status;
 
     totem_get_status(stack->totem, &status);
-    return status.state != TOTEM_OPERATIONAL ||
-           (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
+    return status.state != TOTEM_OPERATIONAL || !totem_ring_equal(&status.ring, &stack->sync.ring_id);
+}
+
+/* A slow synchronisation does not count if the ring has enough votes anyway. */
+static bool is_forming(const struct stack *stack)
+{
+    return ring_is_gone(stack) || (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
 }
 
 bool stack_shows_former_quorum(const struct stack *stack)
@@ -52,6 +57,9 @@ void overdue_check(struct stack *stack, uint64_t now_ms)
 {
     if (stack->votequorum == NULL || !stack->was_ready || !is_forming(stack))
         return;
+    /* Late messages of that ring must not bring a quorum back. */
+    if (ring_is_gone(stack) && !stack_is_quorate(stack))
+        (void)votequorum_suspend(stack->votequorum, &stack->out->services);
     stack->forming_ms += now_ms - stack->now_ms;
     if (stack->forming_ms < limit_ms(stack) || !votequorum_suspend(stack->votequorum, &stack->out->services))
         return;
@@ -59,4 +67,12 @@ void overdue_check(struct stack *stack, uint64_t now_ms)
                 "no ring was completed in %" PRIu64 " s: this node is not quorate until one is. "
                 "Check the network for flapping links, lost datagrams or replayed traffic",
                 stack->forming_ms / 1000);
+}
+
+void overdue_on_votes_counted(struct stack *stack)
+{
+    if (ring_is_gone(stack))
+        return;
+    stack->forming_ms = 0;
+    votequorum_resume(stack->votequorum);
 }

@@ -132,6 +132,8 @@ void stall_clear(struct stack *stack);
 
 /* At the beginning of a step, before stack->now_ms is updated. */
 void overdue_check(struct stack *stack, uint64_t now_ms);
+/* Before votequorum reports the result of a synchronisation. */
+void overdue_on_votes_counted(struct stack *stack);
 uint64_t overdue_deadline_ms(const struct stack *stack);
 
 /* ---- requests.c: clients ---- */

@@ -24,7 +24,6 @@ static void on_complete(struct stack *stack)
 {
     stack->synchronising = false;
     stack->synced_is_due = true;
-    stack->forming_ms = 0;
     if (!stack->was_ready) {
         stack->was_ready = true;
         outbox_task(&stack->out->services, OUTBOX_READY, 0, NULL);
@@ -50,6 +49,8 @@ static void step(struct stack *stack, const struct sync_event *event)
             call(stack, action->service, SERVICE_EV_SYNC_PROCESS);
             break;
         case SYNC_ACT_ACTIVATE:
+            if (action->service == SERVICE_VOTEQUORUM)
+                overdue_on_votes_counted(stack);
             call(stack, action->service, SERVICE_EV_SYNC_ACTIVATE);
             break;
         case SYNC_ACT_ABORT:

@@ -210,12 +210,27 @@ static void only_a_node_with_the_vote_may_wait_for_another_device(void **state)
 
 static uint32_t messages_to_pass;
 
-static bool loses_later_messages(uint32_t from, const uint8_t *bytes, size_t size)
+static const struct totem_message *decoded(const uint8_t *bytes, size_t size)
 {
     static struct totem_message message;
 
     assert_int_equal(totem_decode(bytes, size, &message), TOTEM_WIRE_OK);
-    return from <= 2 && message.header.type == TOTEM_MCAST && message.u.mcast.seq > messages_to_pass;
+    return &message;
+}
+
+/* Of each new ring's messages, node 2 gets only the first few. */
+static bool loses_later_messages(uint32_t to, const uint8_t *bytes, size_t size)
+{
+    const struct totem_message *message = decoded(bytes, size);
+
+    return to == 2 && message->header.type == TOTEM_MCAST && message->header.encapsulated == TOTEM_PLAIN &&
+           message->u.mcast.seq > messages_to_pass;
+}
+
+static bool loses_tokens_too(uint32_t to, const uint8_t *bytes, size_t size)
+{
+    return loses_later_messages(to, bytes, size) ||
+           (to == 2 && decoded(bytes, size)->header.type == TOTEM_TOKEN);
 }
 
 /* Someone on the path lets the token pass, but stops the synchronisation at each of its messages in turn. */
@@ -239,6 +254,52 @@ static void lost_messages_keep_only_the_winner_quorate(void **state)
         }
     }
     assert_in_range(messages_to_pass, 8, 20);
+}
+
+static bool was_ever_told_quorate(size_t first_message)
+{
+    const struct stack_host *host = &cluster.hosts[2];
+
+    for (size_t i = first_message; i < host->message_count; i++)
+        if (host->messages[i].is_event && stack_message_u32(&host->messages[i], 0) == EVENT_QUORUM &&
+            stack_message_u32(&host->messages[i], 24) != 0)
+            return true;
+    return false;
+}
+
+/*
+ * Node 2 lacks the end of a synchronisation of four nodes when they split. Much later, node 1 hands it those
+ * messages as they form their own ring. Node 2 has lost its quorum by then, or was alone before.
+ */
+static void a_ring_that_is_gone_makes_nobody_quorate(void **state)
+{
+    bool is_stuck = true;
+
+    (void)state;
+    for (messages_to_pass = 0; is_stuck; messages_to_pass++) {
+        for (int was_alone = 0; was_alone < 2; was_alone++) {
+            size_t first_message;
+
+            start(4, "token: 1000\ntoken_coefficient: 0\n", "");
+            stack_cluster_cut(&cluster, was_alone ? 2 : 8);
+            stack_cluster_run_ms(&cluster, 5000);
+            cluster.loses = loses_later_messages;
+            stack_cluster_cut(&cluster, 0);
+            stack_cluster_run_ms(&cluster, 2000);
+            is_stuck = ring_of(2).synchronising;
+            stack_cluster_cut(&cluster, 3);
+            cluster.loses = loses_tokens_too;
+            stack_cluster_run_ms(&cluster, was_alone && is_stuck ? 5000 : 32000);
+            expect_quorate(false);
+            first_message = cluster.hosts[2].message_count;
+            cluster.loses = loses_later_messages;
+            stack_cluster_run_ms(&cluster, 5000);
+            assert_int_equal(ring_of(2).members->count, 2);
+            assert_false(was_ever_told_quorate(first_message));
+            stack_cluster_fini(&cluster);
+        }
+    }
+    assert_in_range(messages_to_pass, 16, 40);
 }
 
 /* Each new ring restarts votequorum's wait for the device, so its old vote would never end. */
@@ -301,6 +362,7 @@ int main(void)
         cmocka_unit_test_teardown(a_node_may_wait_for_its_own_device, tear_down),
         cmocka_unit_test_teardown(only_a_node_with_the_vote_may_wait_for_another_device, tear_down),
         cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
+        cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
         cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
         cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),
         cmocka_unit_test_teardown(a_slow_synchronisation_counts_only_without_a_majority, tear_down),
