@@ -2,6 +2,7 @@
 #include "common/qb_listener.h"
 
 #include <dirent.h>
+#include <dlfcn.h>
 #include <errno.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -12,8 +13,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* If it exists, libqb's sockets are files, in a directory that only libqb knows. */
-#define FILE_NAMES "/etc/libqb/force-filesystem-sockets"
+#include "common/array.h"
 
 /* In how many nested PID namespaces a process lives, of those that /proc shows; 0: there is no such
  * process. */
@@ -84,6 +84,55 @@ static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_f
         (long)peer.pid, (long)peer.uid, service);
 }
 
+static int libc_connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t size)
+{
+    int (*function)(int, __CONST_SOCKADDR_ARG, socklen_t);
+    void *symbol = dlsym(RTLD_NEXT, "connect");
+
+    memcpy(&function, &symbol, sizeof(function));
+    return function(fd, address, size);
+}
+
+/* The service of the core whose abstract name this socket is connected to; NULL: none. */
+static const char *service_of(int fd)
+{
+    static const char *const services[] = {"cmap", "cfg", "cpg", "quorum", "votequorum"};
+    struct sockaddr_un address = {.sun_family = AF_UNSPEC};
+    socklen_t size = sizeof(address) - 1; /* it ends with a zero in any case */
+
+    if (getpeername(fd, (struct sockaddr *)&address, &size) != 0 || address.sun_family != AF_UNIX)
+        return NULL;
+    for (size_t i = 0; i < ARRAY_COUNT(services); i++)
+        if (address.sun_path[0] == '\0' && strcmp(address.sun_path + 1, services[i]) == 0)
+            return services[i];
+    return NULL;
+}
+
+static _Thread_local struct q_failure refusal;
+
+/* Takes the place of the C library's function, for libqb too. */
+int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t size)
+{
+    const char *service;
+
+    if (libc_connect(fd, address, size) != 0)
+        return -1;
+    service = service_of(fd);
+    if (service == NULL || check_peer(fd, service, NULL, &refusal) == Q_OK)
+        return 0;
+    errno = ECONNREFUSED;
+    return -1;
+}
+
+bool qb_listener_take_refusal(struct q_failure *why)
+{
+    if (refusal.text[0] == '\0')
+        return false;
+    *why = refusal;
+    refusal.text[0] = '\0';
+    return true;
+}
+
 enum q_err qb_listener_check(const char *service, struct q_failure *why)
 {
     /* libqb's names are as long as the field, filled up with zeros */
@@ -92,14 +141,12 @@ enum q_err qb_listener_check(const char *service, struct q_failure *why)
     enum q_err err;
     int fd;
 
-    if (access(FILE_NAMES, F_OK) == 0)
-        return Q_OK;
     fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
         return q_fail(why, Q_ERR_IO, "Cannot create a socket: %s", strerror(errno));
     snprintf(address.sun_path + 1, sizeof(address.sun_path) - 1, "%s", service);
     if (setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience)) == 0 &&
-        connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0)
+        libc_connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0)
         err = check_peer(fd, service, NULL, why);
     else
         err = q_fail(why, Q_ERR_CLOSED, "Cannot connect to the socket @%s: %s", service, strerror(errno));

@@ -3,7 +3,11 @@
  * Identifies the process at the other end of libqb's sockets. Their names are in the abstract namespace,
  * which any local user, and any container with the host's network, can reach, and take while the daemon is
  * down. libqb's clients do not ask who answers, and open, resize and write the files that the answer names: a
- * false server could have root write to any file. Only root outside containers is trusted. Holds nothing.
+ * false server could have root write to any file. Only root outside containers is trusted.
+ *
+ * libqb has no hook between connecting and believing the answer, and a name can change hands after any
+ * earlier check. So this module defines connect(2) for the whole program: a connection to one of the core's
+ * names fails with ECONNREFUSED unless its server is trusted. All other connections are as usual.
  */
 #ifndef QUORATE_COMMON_QB_LISTENER_H
 #define QUORATE_COMMON_QB_LISTENER_H
@@ -25,17 +29,18 @@
  */
 bool qb_peer_is_elsewhere(int fd, const struct ucred *peer);
 
+/* Whether this thread's connect(2) has distrusted a server since the last call; if so, `why` says who. */
+bool qb_listener_take_refusal(struct q_failure *why);
+
 /*
- * Whether root serves the service. To be called before libqb's client connects, each time. Q_ERR_BUSY:
- * somebody else does; `why` says who. Q_ERR_CLOSED: nobody does. Waits for a server that is busy, for a
- * second at most.
+ * Whether root serves the service. Q_ERR_BUSY: somebody else does; `why` says who. Q_ERR_CLOSED: nobody does.
+ * Waits for a server that is busy, for a second at most.
  */
 enum q_err qb_listener_check(const char *service, struct q_failure *why);
 
 /*
- * The same for the connections that this process has to the service, since it may have changed hands in
- * between: to be called before the answers make root do something. `pid`, which may be NULL, gets the process
- * at the other end. Q_ERR_IO: there is no such connection.
+ * The same for the connections that this process has to the service, also if libqb's sockets are files.
+ * `pid`, which may be NULL, gets the process at the other end. Q_ERR_IO: there is no such connection.
  */
 enum q_err qb_connections_check(const char *service, pid_t *pid, struct q_failure *why);
 

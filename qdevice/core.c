@@ -76,7 +76,7 @@ static const char *core_cmap_conflict(void)
     const char *found = NULL;
     cmap_handle_t cmap;
 
-    if (qb_listener_check("cmap", NULL) != Q_OK || cmap_initialize(&cmap) != CS_OK)
+    if (cmap_initialize(&cmap) != CS_OK)
         return NULL;
     for (size_t i = 0; i < ARRAY_COUNT(names) && found == NULL; i++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -498,16 +498,12 @@ static void detach(struct core *core, bool unregister)
 
 static enum q_err attach(struct core *core, struct q_failure *why)
 {
-    enum q_err err = qb_listener_check("votequorum", why);
+    enum q_err err = core_votequorum_attach(core, why);
 
     if (err == Q_OK)
-        err = qb_listener_check("cmap", why);
-    if (err == Q_OK)
-        err = core_votequorum_attach(core, why);
-    if (err == Q_OK)
-        err = qb_listener_check("cmap", why); /* again: the core may have ended while we waited for it */
-    if (err == Q_OK)
         err = core_cmap_attach(core, why);
+    if (err != Q_OK && qb_listener_take_refusal(why))
+        err = Q_ERR_BUSY;
     if (err != Q_OK)
         detach(core, false);
     return err;

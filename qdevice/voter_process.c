@@ -17,7 +17,6 @@
 #include <corosync/votequorum.h>
 
 #include "common/clock.h"
-#include "common/qb_listener.h"
 #include "common/real_time.h"
 #include "qdevice/logic/voting.h"
 
@@ -61,8 +60,6 @@ static cs_error_t attach(struct process *process)
 
     if (process->attached)
         return CS_OK;
-    if (qb_listener_check("votequorum", NULL) != Q_OK)
-        return CS_ERR_LIBRARY;
     result = votequorum_initialize(&process->handle, &callbacks);
     if (result != CS_OK)
         return result;

@@ -304,18 +304,19 @@ static enum source connect_all(void)
             disconnect();
     }
     if (!corosync.has_cmap) {
-        if (qb_listener_check("cmap", NULL) != Q_OK) /* if somebody poses as corosync, it does not run */
+        cs_error_t error = cmap_initialize(&corosync.cmap);
+
+        corosync.has_cmap = error == CS_OK;
+        if (!corosync.has_cmap && geteuid() == 0)
             return SOURCE_ABSENT;
-        corosync.has_cmap = cmap_initialize(&corosync.cmap) == CS_OK;
-        if (!corosync.has_cmap)
-            return geteuid() == 0 ? SOURCE_ABSENT : SOURCE_DENIED;
+        if (!corosync.has_cmap) /* if somebody poses as corosync, it does not run */
+            return error == CS_ERR_ACCESS || qb_listener_check("cmap", NULL) == Q_OK ? SOURCE_DENIED
+                                                                                     : SOURCE_ABSENT;
     }
     if (!corosync.has_statistics)
-        corosync.has_statistics = qb_listener_check("cmap", NULL) == Q_OK &&
-                                  cmap_initialize_map(&corosync.statistics, CMAP_MAP_STATS) == CS_OK;
+        corosync.has_statistics = cmap_initialize_map(&corosync.statistics, CMAP_MAP_STATS) == CS_OK;
     if (!corosync.has_votequorum)
-        corosync.has_votequorum = qb_listener_check("votequorum", NULL) == Q_OK &&
-                                  votequorum_initialize(&corosync.votequorum, &callbacks) == CS_OK;
+        corosync.has_votequorum = votequorum_initialize(&corosync.votequorum, &callbacks) == CS_OK;
     return SOURCE_ANSWERS;
 }
 

@@ -266,8 +266,6 @@ static int show(struct cfgtool *connection, const struct cfgtool_options *option
     cs_error_t error = corosync_cfg_local_get(connection->cfg, &connection->own_id);
 
     if (error == CS_OK)
-        error = core_tool_reach("cmap");
-    if (error == CS_OK)
         error = cmap_initialize(&connection->cmap);
     if (error != CS_OK)
         return core_tool_fail(error, "Unable to get node status");
@@ -315,7 +313,7 @@ static int reload(struct cfgtool *connection)
         printf("Done\n");
         return CORE_TOOL_OK;
     }
-    if (core_tool_reach("cmap") == CS_OK && cmap_initialize(&connection->cmap) == CS_OK &&
+    if (cmap_initialize(&connection->cmap) == CS_OK &&
         cmap_get_string(connection->cmap, "config.reload_error_message", &why) != CS_OK)
         why = NULL;
     fflush(stdout);
@@ -400,9 +398,7 @@ int main(int argc, char **argv)
         printf("Reloading corosync.conf...\n");
     if (options.operation == KILL)
         printf("Killing node %" PRIu64 "\n", options.node_id);
-    error = core_tool_reach("cfg");
-    if (error == CS_OK)
-        error = corosync_cfg_initialize(&connection.cfg, NULL);
+    error = corosync_cfg_initialize(&connection.cfg, NULL);
     if (error != CS_OK)
         return core_tool_fail(error, "Could not initialize corosync configuration API error %s",
                               cs_strerror(error));

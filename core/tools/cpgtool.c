@@ -157,10 +157,9 @@ int main(int argc, char **argv)
     };
 
     options_read(&program, rows, argc, argv);
-    if ((error = core_tool_reach("cpg")) != CS_OK || (error = cpg_initialize(&connection.cpg, NULL)) != CS_OK)
+    if ((error = cpg_initialize(&connection.cpg, NULL)) != CS_OK)
         return core_tool_fail(error, "Could not initialize corosync cpg API error %s", cs_strerror(error));
-    if ((error = core_tool_reach("cfg")) != CS_OK ||
-        (error = corosync_cfg_initialize(&connection.cfg, NULL)) != CS_OK)
+    if ((error = corosync_cfg_initialize(&connection.cfg, NULL)) != CS_OK)
         return core_tool_fail(error, "Could not initialize corosync configuration API error %s",
                               cs_strerror(error));
     connection.groups = json_array();

@@ -7,16 +7,6 @@
 #include "common/control/json.h"
 #include "common/qb_listener.h"
 
-cs_error_t core_tool_reach(const char *service)
-{
-    struct q_failure why;
-    enum q_err err = qb_listener_check(service, &why);
-
-    if (err == Q_ERR_BUSY)
-        fprintf(stderr, "%s\n", why.text);
-    return err == Q_OK ? CS_OK : CS_ERR_LIBRARY;
-}
-
 static const char *meaning(cs_error_t error)
 {
     switch ((int)error) {
@@ -47,13 +37,14 @@ static const char *meaning(cs_error_t error)
 
 int core_tool_fail(cs_error_t error, const char *format_, ...)
 {
+    struct q_failure refusal;
     va_list arguments;
 
     fflush(stdout);
     va_start(arguments, format_);
     vfprintf(stderr, format_, arguments);
     va_end(arguments);
-    fprintf(stderr, ": %s\n", meaning(error));
+    fprintf(stderr, ": %s\n", qb_listener_take_refusal(&refusal) ? refusal.text : meaning(error));
     return CORE_TOOL_FAILED;
 }
 

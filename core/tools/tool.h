@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the core's tools (corosync-quorumtool and the others) have in common: reaching corosync, and what an
- * error of the client libraries means. They run one command and exit with CORE_TOOL_OK or CORE_TOOL_FAILED,
- * unless their manual page says otherwise.
+ * What the core's tools (corosync-quorumtool and the others) have in common: what an error of the client
+ * libraries means. They run one command and exit with CORE_TOOL_OK or CORE_TOOL_FAILED, unless their manual
+ * page says otherwise.
  */
 #ifndef QUORATE_CORE_TOOLS_TOOL_H
 #define QUORATE_CORE_TOOLS_TOOL_H
@@ -16,14 +16,6 @@
 #include "common/options.h"
 
 enum { CORE_TOOL_OK = 0, CORE_TOOL_FAILED = 1 };
-
-/*
- * To be called before a client library connects to this service (common/qb_listener.h says why). CS_OK: root
- * serves it. CS_ERR_LIBRARY, as from the library: corosync does not run; if somebody else has taken its
- * place, stderr says who. A running corosync serves "cmap", "cfg", "cpg" and "quorum", so that one check
- * covers these, but "votequorum" only if it counts votes.
- */
-cs_error_t core_tool_reach(const char *service);
 
 /*
  * Says on stderr what failed, in the packaged tool's words, and then what the error means: "WORDS: corosync
