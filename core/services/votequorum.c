@@ -20,6 +20,7 @@ struct votequorum *votequorum_new(enum totem_order order, const struct votequoru
     node_set_init(&vq->previous);
     node_set_init(&vq->settled);
     node_set_init(&vq->quorate_with);
+    node_set_init(&vq->stayed);
     node_set_init(&vq->listed);
     node_set_init(&vq->informed);
     node_set_init(&vq->counted);
@@ -35,6 +36,7 @@ void votequorum_free(struct votequorum *vq)
     node_set_fini(&vq->previous);
     node_set_fini(&vq->settled);
     node_set_fini(&vq->quorate_with);
+    node_set_fini(&vq->stayed);
     node_set_fini(&vq->listed);
     node_set_fini(&vq->informed);
     node_set_fini(&vq->counted);
@@ -175,6 +177,7 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
         node_set_copy(&vq->previous, &vq->settled) != Q_OK)
         vq->out->list.failed = true;
     assert(vq->out->list.failed || node_set_has(&vq->members, vq->own_id));
+    node_set_intersect(&vq->stayed, event->u.init.transitional);
     vq->ring_id = event->u.init.ring_id;
     vq->synchronising = true;
     vq->pass_is_due = false;

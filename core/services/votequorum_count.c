@@ -62,7 +62,9 @@ struct votequorum_view votequorum_view(struct votequorum *vq)
                                    .is_shrinking = vq->former_votes > 0,
                                    .members = &vq->members,
                                    .previous = &vq->previous,
-                                   .quorate_with = &vq->quorate_with};
+                                   .quorate_with = &vq->quorate_with,
+                                   .stayed = &vq->stayed,
+                                   .listed = &vq->listed};
 
     for (size_t i = 0; i < vq->node_count; i++) {
         const struct votequorum_node *node = &vq->nodes[i];
@@ -150,6 +152,8 @@ static void remember_membership(struct votequorum *vq, const struct votequorum_v
     for (size_t i = 0; i < view->voter_count; i++)
         if (node_set_add(&vq->quorate_with, view->voters[i].node_id) != Q_OK)
             vq->out->list.failed = true;
+    if (node_set_copy(&vq->stayed, &vq->quorate_with) != Q_OK)
+        vq->out->list.failed = true;
     vq->lowest_node_id = node_set_lowest(&vq->quorate_with);
     vq->highest_node_id = node_set_highest(&vq->quorate_with);
     votequorum_publish(vq, "runtime.votequorum.lowest_node_id", CMAP_U32, vq->lowest_node_id);
@@ -167,6 +171,8 @@ static const char *why(enum votequorum_reason reason)
         return "the quorum device votes for a node of this partition, and master wins";
     case VOTEQUORUM_TOO_FEW:
         return "too few votes";
+    case VOTEQUORUM_TIE_IN_DOUBT:
+        return "half of the votes, but a member has been away, so auto_tie_breaker may favour the other half";
     case VOTEQUORUM_WAITS_FOR_ALL:
         return "waiting for all nodes";
     }

@@ -57,6 +57,7 @@ struct votequorum {
     uint32_t lowest_node_id; /* 0: never quorate by votes yet */
     uint32_t highest_node_id;
     struct node_set quorate_with;
+    struct node_set stayed; /* struct votequorum_view */
 
     /* The node list (votequorum_shrink.c). */
     struct votequorum_config_node *node_list;

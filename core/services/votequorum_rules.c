@@ -9,6 +9,11 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
 static uint32_t shown(uint64_t votes)
 {
     return votes > UINT32_MAX ? UINT32_MAX : (uint32_t)votes;
@@ -85,19 +90,19 @@ static const struct node_set *those_before(const struct votequorum_view *view)
     return view->quorate_with->count > 0 ? view->quorate_with : view->previous;
 }
 
+/* The first listed node of the earlier membership decides; if it had none, any listed node will do. */
 static bool list_wins(const struct votequorum_view *view)
 {
-    const struct node_set *before = those_before(view);
+    bool is_any_here = false;
 
     for (size_t i = 0; i < view->options->tie_breaker_node_count; i++) {
         uint32_t node_id = view->options->tie_breaker_nodes[i];
 
-        if (node_set_has(view->members, node_id))
-            return true;
-        if (node_set_has(before, node_id))
-            return false; /* a preferred node that was in that membership: it may be on the other side */
+        if (node_set_has(those_before(view), node_id))
+            return node_set_has(view->members, node_id);
+        is_any_here |= node_set_has(view->members, node_id);
     }
-    return false;
+    return is_any_here;
 }
 
 bool votequorum_wins_tie(const struct votequorum_view *view)
@@ -112,6 +117,37 @@ bool votequorum_wins_tie(const struct votequorum_view *view)
     case VOTEQUORUM_TIE_BREAKER_LIST:
         return list_wins(view);
     }
+    return false;
+}
+
+/* The node with the smallest rank decides a tie; UINT64_MAX: it never does. */
+static uint64_t rank(const struct votequorum_options *options, uint32_t node_id)
+{
+    if (options->tie_breaker == VOTEQUORUM_TIE_BREAKER_LOWEST)
+        return node_id;
+    if (options->tie_breaker == VOTEQUORUM_TIE_BREAKER_HIGHEST)
+        return UINT32_MAX - node_id;
+    for (size_t i = 0; i < options->tie_breaker_node_count; i++)
+        if (options->tie_breaker_nodes[i] == node_id)
+            return i;
+    return UINT64_MAX;
+}
+
+/*
+ * A member that has been away may have formed a majority with the other half. That half then breaks ties
+ * by the best node of that majority, which is one of its own unless the member outranks them all.
+ */
+static bool rival_may_win_tie(const struct votequorum_view *view)
+{
+    uint64_t best_absent = UINT64_MAX;
+
+    for (uint32_t i = 0; i < view->listed->count; i++)
+        if (!node_set_has(view->members, view->listed->ids[i]))
+            best_absent = smaller(best_absent, rank(view->options, view->listed->ids[i]));
+    for (uint32_t i = 0; i < view->members->count; i++)
+        if (!node_set_has(view->stayed, view->members->ids[i]) &&
+            best_absent < rank(view->options, view->members->ids[i]))
+            return true;
     return false;
 }
 
@@ -157,7 +193,7 @@ static enum votequorum_reason reason_of(const struct votequorum_view *view, uint
     if (total_votes >= quorum)
         return VOTEQUORUM_BY_VOTES;
     if (is_tie(view, total_votes, own_expected, quorum) && votequorum_wins_tie(view))
-        return VOTEQUORUM_BY_TIE_BREAKER;
+        return rival_may_win_tie(view) ? VOTEQUORUM_TIE_IN_DOUBT : VOTEQUORUM_BY_TIE_BREAKER;
     if (master_wins(view))
         return VOTEQUORUM_BY_MASTER_WINS;
     return VOTEQUORUM_TOO_FEW;

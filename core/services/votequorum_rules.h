@@ -20,14 +20,14 @@
  *  by votes     Quorate: T reaches the quorum.
  *  tie-breaker  Quorate: T is half of our expected votes, fewer nodes than the quorum have left since the
  *               voters were last quorate by votes, and we win the tie: the lowest (highest) node of that
- *               membership is here; or, with a list, that membership had no node that is listed before the
- *               first listed node that is here.
+ *               membership is here; or, with a list, its first listed node (if it had none, any listed
+ *               node). And every member that has been away since ranks above all absent nodes.
  *  master wins  Quorate: our device has said that masters win, even if it has since stopped, and some voter
  *               whose device casts its vote says so too.
  *
- * One rule is stricter than the packaged daemon's, which counts lost nodes and looks for listed nodes only in
- * the previous ring: there, a half that has lost the tie wins it as soon as its ring forms again. Both use
- * the previous ring for a node that has never been quorate by votes.
+ * The tie-breaker is stricter than the packaged daemon's, where both halves can win (docs/observed.md). For a
+ * node that has never been quorate by votes, the previous ring stands in for that membership, and all members
+ * count as having been away.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H
@@ -64,6 +64,8 @@ struct votequorum_view {
     const struct node_set *members;      /* of the ring */
     const struct node_set *previous;     /* of the ring before it */
     const struct node_set *quorate_with; /* voters when they were last quorate by votes; empty: never yet */
+    const struct node_set *stayed;       /* those that have been in all our rings since */
+    const struct node_set *listed;       /* the node list */
 };
 
 struct votequorum_question {
@@ -76,6 +78,7 @@ enum votequorum_reason {
     VOTEQUORUM_BY_TIE_BREAKER,
     VOTEQUORUM_BY_MASTER_WINS,
     VOTEQUORUM_TOO_FEW,
+    VOTEQUORUM_TIE_IN_DOUBT,
     VOTEQUORUM_WAITS_FOR_ALL /* no decision: the previous state remains */
 };
 

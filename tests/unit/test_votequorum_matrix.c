@@ -5,9 +5,8 @@
  * computes a quorum. The expected results, for a part of k of the n nodes:
  *
  *  M1  Boot. Nodes that wait for all are quorate when all are present, not before. Two nodes with two_node
- *  are, even
- *      alone. Otherwise it takes more than half of the nodes; or exactly half with a list of tie-breakers, if
- *      one of these is present.
+ *      are, even alone. Otherwise it takes more than half of the nodes; or exactly half with a list of
+ *      tie-breakers, if no absent node is listed before one of this half.
  *  M2  Cut of a whole cluster. Both halves stay quorate with two_node; else a side does if it has more than
  *      half of the nodes, or exactly half and the winner of the tie. Waiting for all does not matter.
  *  M3  The window of last_man_standing changes nothing, except that half a cluster that depends on
@@ -86,8 +85,9 @@ static bool boots(const struct combination *c, uint32_t part)
         return part == everybody(c);
     if (c->two_node)
         return true;
-    return 2 * count_of(part) > c->n ||
-           (has_list && 2 * count_of(part) == c->n && has(part, winner(c, part)));
+    for (uint32_t id = 1; id <= c->n && has_list; id++)
+        has_list = !has(part, id) || winner(c, (everybody(c) & ~part) | 1u << (id - 1)) == id;
+    return 2 * count_of(part) > c->n || (has_list && 2 * count_of(part) == c->n);
 }
 
 /* M2: `part` of those who were together. */
@@ -270,6 +270,63 @@ static void every_cut_of_every_cluster_ends_as_the_rules_say(void **state)
     print_message("# %u combinations of options\n", combinations);
 }
 
+/* Divides four nodes; `choice` has two bits for each node's side. */
+static void divide(const struct combination *c, uint32_t choice, uint32_t story)
+{
+    uint32_t sides[4] = {0}, quorate_sides = 0;
+
+    for (uint32_t node = 0; node < 4; node++)
+        sides[choice >> 2 * node & 3] |= 1u << node;
+    for (size_t i = 0; i < 4 && sides[i] != 0; i++)
+        vq_cluster_form(&cluster, sides[i]);
+    for (size_t i = 0; i < 4; i++)
+        quorate_sides += (vq_cluster_quorate(&cluster) & sides[i]) != 0;
+    if (quorate_sides > 1)
+        tell(c, "two sides", story, choice);
+}
+
+/* Three divisions in a row, each in every way; before the last one a node may be restarted. */
+static void no_series_of_cuts_lets_both_halves_win_the_tie(void **state)
+{
+    static const char *const tie_breakers[] = {"lowest", "highest", LIST, "3"};
+    static const uint8_t divisions[] = {0x00, 0x40, 0x10, 0x04, 0x54, 0x50, 0x44, 0x14,
+                                        0x90, 0x84, 0x24, 0x94, 0x64, 0xa4, 0xe4};
+    const uint32_t count = sizeof(divisions);
+
+    (void)state;
+    for (size_t t = 0; t < 4; t++)
+        for (uint32_t story = 0; story < count * count * count * 5; story++) {
+            struct combination c = {.n = 4, .tie_breaker = tie_breakers[t]};
+            uint32_t restarted = story / (count * count * count); /* 0: none */
+
+            make(&c);
+            vq_cluster_start_all(&cluster, everybody(&c));
+            divide(&c, divisions[story % count], story);
+            divide(&c, divisions[story / count % count], story);
+            if (restarted != 0) {
+                vq_cluster_kill(&cluster, restarted);
+                vq_cluster_start(&cluster, restarted);
+            }
+            divide(&c, divisions[story / count / count % count], story);
+            vq_cluster_fini(&cluster);
+        }
+}
+
+/* The other site is down, and the second node of this one is restarted. */
+static void a_half_whose_rival_cannot_win_gets_the_tie_back(void **state)
+{
+    const struct combination c = {.n = 4, .tie_breaker = "lowest"};
+
+    (void)state;
+    bring_up_and_cut(&c, 3);
+    vq_cluster_kill(&cluster, 2);
+    vq_cluster_form(&cluster, 1);
+    vq_cluster_start(&cluster, 2);
+    vq_cluster_form(&cluster, 3);
+    assert_true(has(vq_cluster_quorate(&cluster), 1));
+    vq_cluster_fini(&cluster);
+}
+
 /* ---- with a device ------------------------------------------------------------------------------------- */
 
 struct device_case {
@@ -367,6 +424,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_cut_of_every_cluster_ends_as_the_rules_say),
+        cmocka_unit_test(no_series_of_cuts_lets_both_halves_win_the_tie),
+        cmocka_unit_test(a_half_whose_rival_cannot_win_gets_the_tie_back),
         cmocka_unit_test(every_vote_of_a_device_counts_as_the_rules_say),
     };
 

@@ -253,7 +253,9 @@ static struct votequorum_view view_of(const struct rule_case *c, struct votequor
                                    .highest_node_id = node_set_highest(&sets[c->remembered]),
                                    .members = &sets[c->here],
                                    .previous = &sets[c->previous],
-                                   .quorate_with = &sets[c->remembered]};
+                                   .quorate_with = &sets[c->remembered],
+                                   .stayed = &sets[c->here],
+                                   .listed = &sets[(1u << c->node_count) - 1]};
     bool peer_done = false;
 
     for (uint32_t node = 0; node < c->node_count; node++) {
