@@ -113,7 +113,7 @@ enum q_err certs_authority_export(struct certs_authority *authority, const char 
                                   char path[CERTS_PATH_SIZE], struct q_failure *why);
 
 /*
- * Every certificate in issued/, by ascending serial number, and the newest cluster-NAME.crt of clusters that
+ * Every certificate in issued/, oldest first, and the newest cluster-NAME.crt of clusters that
  * the packaged script signed. The list is the caller's to free. Unreadable files are skipped and counted in
  * *unreadable (may be NULL).
  */

@@ -81,15 +81,18 @@ static enum q_err collect(const struct certs_folder *folder, const char *sub, co
     return err;
 }
 
-static int by_serial(const X509 *const *a, const X509 *const *b)
+/* The serial numbers of a node's renewals are in no order. */
+static int by_age(const X509 *const *a, const X509 *const *b)
 {
-    return ASN1_INTEGER_cmp(X509_get0_serialNumber(*a), X509_get0_serialNumber(*b));
+    int order = ASN1_TIME_compare(X509_get0_notBefore(*a), X509_get0_notBefore(*b));
+
+    return order != 0 ? order : ASN1_INTEGER_cmp(X509_get0_serialNumber(*a), X509_get0_serialNumber(*b));
 }
 
 enum q_err issued_all(const struct certs_folder *folder, STACK_OF(X509) * *out, size_t *unreadable,
                       struct q_failure *why)
 {
-    STACK_OF(X509) *found = sk_X509_new(by_serial);
+    STACK_OF(X509) *found = sk_X509_new(by_age);
     size_t damaged = 0;
     enum q_err err = found != NULL ? Q_OK : certs_fail_memory(why);
 

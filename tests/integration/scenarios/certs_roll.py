@@ -41,7 +41,7 @@ class _Arbiter:
 
 
 def _issuers(hands):
-    """{node: roles of the authorities that signed its certificates, in the order of their numbers}, by fingerprint, because both
+    """{node: roles of the authorities that signed its certificates, the current one last}, by fingerprint, because both
     authorities have the same name."""
     listed = json.loads(hands.qnetd("ours", "--list", "--format=json").out)
     roles = {one["sha256"]: one["role"] for one in listed if one["role"] in ("authority", "former")}
@@ -49,7 +49,7 @@ def _issuers(hands):
     for one in listed:
         if one["role"] in ("cluster", "dropped"):
             found.setdefault(one["node"], []).append(roles.get(one["issuer_sha256"]))
-    return found
+    return {node: sorted(issuers, key=lambda role: role == "authority") for node, issuers in found.items()}
 
 
 @scenario(ours_only=True)
