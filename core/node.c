@@ -27,6 +27,7 @@ static void node_step(struct node *node, struct stack_event *event);
 static _Noreturn void node_die(int status, const char *why)
 {
     log_line(LOG_CRIT, "%s", why);
+    shm_watchdog_disconnect_clients();
     logging_close();
     _exit(status);
 }

@@ -11,6 +11,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "common/array.h"
 #include "common/log.h"
 #include "common/log_writer.h"
 #include "common/thread.h"
@@ -21,14 +22,15 @@
 static const struct totem_settings *timeouts;
 static int timer_fd, abort_fd, status;
 static atomic_uint ticks;
+static struct sigaction former_actions[NSIG];
 static DIR *descriptors; /* opened in advance: a user can lock the directories above it */
 
 /* Only clients and their listeners have stream sockets. */
-static void disconnect_clients(void)
+void shm_watchdog_disconnect_clients(void)
 {
     const struct dirent *entry;
 
-    while ((entry = readdir(descriptors)) != NULL) {
+    while (descriptors != NULL && (entry = readdir(descriptors)) != NULL) {
         int fd = atoi(entry->d_name), type;
         socklen_t size = sizeof(type);
 
@@ -38,16 +40,24 @@ static void disconnect_clients(void)
     }
 }
 
+/* Then the signal takes its former course: a faulty instruction is repeated, and raises it again. */
+static void on_crash(int number, siginfo_t *info, void *unused)
+{
+    (void)unused;
+    shm_watchdog_disconnect_clients();
+    sigaction(number, &former_actions[number], NULL);
+    if (info->si_code <= 0) /* a process has sent it */
+        raise(number);
+}
+
 /* False: the timer has not expired after all. */
 static bool await_tick(void)
 {
     struct pollfd fds[] = {{.fd = abort_fd, .events = POLLIN}, {.fd = timer_fd, .events = POLLIN}};
     uint64_t expirations;
 
-    if (poll(fds, 2, -1) > 0 && fds[0].revents != 0) {
-        disconnect_clients();
+    if (poll(fds, 2, -1) > 0 && fds[0].revents != 0)
         abort();
-    }
     return read(timer_fd, &expirations, sizeof(expirations)) > 0;
 }
 
@@ -59,16 +69,20 @@ static void *run(void *unused)
     log_line(LOG_CRIT,
              "Exiting: /proc or /dev/shm has been blocked for so long that this node drops out of the ring. "
              "Look for a process that keeps it locked, for example by means of a FUSE mount");
-    disconnect_clients();
+    shm_watchdog_disconnect_clients();
     log_writer_drain();
     _exit(status);
 }
 
 bool shm_watchdog_start(const struct totem_settings *settings, int exit_status)
 {
+    static const int crashes[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
+    const struct sigaction action = {.sa_sigaction = on_crash, .sa_flags = SA_SIGINFO};
     pthread_t thread;
     sigset_t signals;
 
+    for (size_t i = 0; i < ARRAY_COUNT(crashes); i++)
+        sigaction(crashes[i], &action, &former_actions[crashes[i]]);
     sigemptyset(&signals);
     sigaddset(&signals, SIGABRT);
     pthread_sigmask(SIG_BLOCK, &signals, NULL); /* abort() unblocks it */
@@ -91,8 +105,8 @@ void shm_watchdog_arm(void)
 void shm_watchdog_disarm(void)
 {
     (void)timerfd_settime(timer_fd, 0, &(struct itimerspec){0}, NULL);
-    if (ticks >= TICKS_MAX)
-        _exit(status); /* too late: the clients believe that the core has ended */
+    while (ticks >= TICKS_MAX)
+        pause(); /* too late: the thread disconnects the clients, and then ends the process */
 }
 
 void shm_watchdog_reset(void)

@@ -33,6 +33,12 @@ bool shm_watchdog_start(const struct totem_settings *settings, int exit_status);
 void shm_watchdog_arm(void);
 void shm_watchdog_disarm(void);
 
+/*
+ * Call it before the process ends abruptly; a crash does so by itself. A user can keep the closer's thread in
+ * the kernel (closer.h), and all sockets stay open until that has ended too.
+ */
+void shm_watchdog_disconnect_clients(void);
+
 /* The stalls so far have done no harm: the clients' answer is up to date. Not while the watchdog is armed. */
 void shm_watchdog_reset(void);
 

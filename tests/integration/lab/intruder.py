@@ -3,6 +3,7 @@
 """intruder.py MODE: what a local user without access tries on the sockets of the core.
 
     linger    passes descriptors whose last close() waits for ten minutes; prints "held" and stays
+    pin       passes a pipe whose close() waits, and cannot be interrupted, for as long as it stays; prints "held"
     inject    sends "admit me" to the datagram sockets of other users' connections
 """
 
@@ -13,6 +14,8 @@ import signal
 import socket
 import struct
 import sys
+import threading
+import time
 
 _NAME_SIZE = 108
 _REQUEST = struct.pack("<i4xi4xI4x", -1, 24, 8192)
@@ -56,6 +59,22 @@ def _linger():
         signal.pause()
 
 
+def _pin():
+    reading, writing = os.pipe()
+    quiet = socket.socketpair()
+    with _connect() as client:
+        socket.send_fds(client, [b"x"], [reading])
+        os.close(reading)
+        # splice() keeps the pipe's mutex while it waits for data.
+        holder = threading.Thread(target=os.splice, args=(quiet[0].fileno(), writing, 1), daemon=True)
+        holder.start()
+        call = pathlib.Path(f"/proc/self/task/{holder.native_id}/syscall")
+        while call.read_text(encoding="ascii").split()[1:4] != [hex(quiet[0].fileno()), "0x0", hex(writing)]:
+            time.sleep(0.01)
+        print("held", flush=True)
+        signal.pause()
+
+
 def _inject():
     key = f"uidgid.uid.{os.getuid()}".encode()
     request = struct.pack("<i4xi4xH6x256sQB7xB", 0, 297, len(key), key, 1, 2, 1)
@@ -66,4 +85,4 @@ def _inject():
 
 
 if __name__ == "__main__":
-    {"linger": _linger, "inject": _inject}[sys.argv[1]]()
+    {"linger": _linger, "pin": _pin, "inject": _inject}[sys.argv[1]]()

@@ -342,6 +342,34 @@ register("core_lingering_descriptors", "A user without access, or a container, s
          "goes on serving, and stops when it is told to.", _lingering)
 
 
+def _pinned(crashes):
+    """A scenario function: see the registrations."""
+    def run(lab):
+        cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"}, token_ms=10000)
+        node = cluster.nodes[1]
+        node.host.run(["/usr/bin/prlimit", "--core=0", "--pid", node.corosync.pid], ok=True)
+        os.kill(node.corosync.pid, signal.SIGSTOP)  # so that the intruder closes its copy first
+        user = node.host.start([*_NOBODY, "/usr/bin/python3", _INTRUDER, "pin"], log="user")
+        try:
+            wait_for("the intruder", lambda: "held" in user.text(), 20)
+            os.kill(node.corosync.pid, signal.SIGCONT)
+            check(_served(node), "root is not served")
+            if crashes:
+                node.corosync.signal(signal.SIGILL)
+            else:
+                cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-k", "1"], ok=True)
+            wait_for("the clients to notice", lambda: 1 not in cluster.quorate(), 8)
+        finally:
+            user.kill()
+        node.corosync.wait(10)
+    return run
+
+
+_PINNED = "A user keeps a thread of the core in the kernel, so that its sockets outlive it"
+register("core_pinned_and_killed", f"{_PINNED}: when it is told to die, its clients notice.", _pinned(False))
+register("core_pinned_and_crashed", f"{_PINNED}: when it crashes, its clients notice.", _pinned(True))
+
+
 def _locked_shm(client_leaves):
     """A scenario function: see the registrations."""
     def run(lab):
