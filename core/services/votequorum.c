@@ -155,6 +155,13 @@ void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out)
 
 /* ---- the synchronisation ------------------------------------------------------------------------------- */
 
+void votequorum_on_ring_gone(struct votequorum *vq)
+{
+    vq->ring_is_gone = true;
+    if (!quorum_is_quorate(vq->surroundings.quorum))
+        vq->is_suspended = true;
+}
+
 static void mark_dead(struct votequorum *vq)
 {
     for (size_t i = 0; i < vq->node_count; i++) {
@@ -179,6 +186,7 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
     assert(vq->out->list.failed || node_set_has(&vq->members, vq->own_id));
     node_set_intersect(&vq->stayed, event->u.init.transitional);
     vq->ring_id = event->u.init.ring_id;
+    vq->ring_is_gone = false;
     vq->synchronising = true;
     vq->pass_is_due = false;
     if (vq->members.count > 1)
@@ -224,10 +232,15 @@ static void on_activate(struct votequorum *vq)
 
 /* ---- the clock ----------------------------------------------------------------------------------------- */
 
-/* Not during a synchronisation: nodes that have yet to send their votes would not be counted. */
+/* Not while the ring changes: nodes that have left would be counted, and new ones would not. */
+static uint64_t window_deadline_ms(const struct votequorum *vq)
+{
+    return vq->ring_is_gone || vq->synchronising ? SERVICE_NEVER : vq->window_end_ms;
+}
+
 static void on_window_time(struct votequorum *vq)
 {
-    if (vq->synchronising || vq->now_ms < vq->window_end_ms)
+    if (vq->now_ms < window_deadline_ms(vq))
         return;
     vq->window_end_ms = SERVICE_NEVER;
     if (votequorum_is_quorate(vq))
@@ -236,7 +249,7 @@ static void on_window_time(struct votequorum *vq)
 
 uint64_t votequorum_deadline_ms(const struct votequorum *vq)
 {
-    uint64_t window_end_ms = vq->synchronising ? SERVICE_NEVER : vq->window_end_ms;
+    uint64_t window_end_ms = window_deadline_ms(vq);
 
     return window_end_ms < vq->device_deadline_ms ? window_end_ms : vq->device_deadline_ms;
 }

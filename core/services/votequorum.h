@@ -114,6 +114,11 @@ bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t no
  * change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
  */
 bool votequorum_suspend(struct votequorum *vq, struct outbox *out);
+/*
+ * The ring has broken, and the next one has not formed yet. Until then last_man_standing lowers nothing. A
+ * node that is not quorate is suspended, so that the ring's late messages cannot make it quorate.
+ */
+void votequorum_on_ring_gone(struct votequorum *vq);
 /* Call it before SERVICE_EV_SYNC_ACTIVATE, which tells the clients. */
 void votequorum_resume(struct votequorum *vq);
 /*

@@ -73,6 +73,7 @@ struct votequorum {
     struct node_set members;
     struct node_set previous; /* of the last ring whose synchronisation was completed */
     struct node_set settled;  /* of this one, once it is completed; else as previous */
+    bool ring_is_gone;
     bool synchronising;
     bool is_suspended;      /* votequorum_suspend() */
     bool pass_is_due;       /* PROCESS has not been answered yet */

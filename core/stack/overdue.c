@@ -57,9 +57,8 @@ void overdue_check(struct stack *stack, uint64_t now_ms)
 {
     if (stack->votequorum == NULL || !stack->was_ready || !is_forming(stack))
         return;
-    /* Late messages of that ring must not bring a quorum back. */
-    if (ring_is_gone(stack) && !stack_is_quorate(stack))
-        (void)votequorum_suspend(stack->votequorum, &stack->out->services);
+    if (ring_is_gone(stack))
+        votequorum_on_ring_gone(stack->votequorum);
     stack->forming_ms += now_ms - stack->now_ms;
     if (stack->forming_ms < limit_ms(stack) || !votequorum_suspend(stack->votequorum, &stack->out->services))
         return;

@@ -302,6 +302,22 @@ static void a_ring_that_is_gone_makes_nobody_quorate(void **state)
     assert_in_range(messages_to_pass, 16, 40);
 }
 
+/* With a window of 10 s, nodes 1 and 2 would lower the quorum for a ring of three that no longer exists. */
+static void a_ring_that_is_gone_does_not_lower_the_quorum(void **state)
+{
+    (void)state;
+    start(4, "token: 1000\ntoken_coefficient: 0\n", "last_man_standing: 1\n");
+    stack_cluster_cut(&cluster, 8);
+    stack_cluster_run_ms(&cluster, 5000);
+    stack_cluster_cut(&cluster, 3);
+    cluster.loses = loses_tokens_too;
+    stack_cluster_run_ms(&cluster, 15000);
+    cluster.loses = NULL;
+    stack_cluster_run_ms(&cluster, 15000);
+    assert_int_equal(ring_of(2).members->count, 2);
+    expect_quorate(false);
+}
+
 /* Each new ring restarts votequorum's wait for the device, so its old vote would never end. */
 static void new_rings_do_not_prolong_the_wait_for_the_device(void **state)
 {
@@ -363,6 +379,7 @@ int main(void)
         cmocka_unit_test_teardown(only_a_node_with_the_vote_may_wait_for_another_device, tear_down),
         cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
+        cmocka_unit_test_teardown(a_ring_that_is_gone_does_not_lower_the_quorum, tear_down),
         cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
         cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),
         cmocka_unit_test_teardown(a_slow_synchronisation_counts_only_without_a_majority, tear_down),
