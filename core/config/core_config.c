@@ -226,6 +226,19 @@ static size_t count_for_token(const struct core_config *config)
     return count;
 }
 
+/*
+ * libknet 1.25 overflows its buffer if it reassembles many small fragments with one large one, which anybody
+ * can replay. A datagram of this size has too few fragments for that.
+ */
+#define NETMTU_ENCRYPTED 4096
+
+static uint32_t default_netmtu(const struct core_config *config)
+{
+    if (config->transport != CORE_TRANSPORT_KNET)
+        return TOTEM_NETMTU_UDP;
+    return is_word(config->crypto_hash, "none") ? TOTEM_NETMTU_KNET : NETMTU_ENCRYPTED;
+}
+
 static void read_rest_of_totem(struct config_reading *r)
 {
     struct core_config *config = r->config;
@@ -233,7 +246,7 @@ static void read_rest_of_totem(struct config_reading *r)
 
     config->cluster_name = config_text(r, "totem.cluster_name");
     cmap_store_number(r->keys, "totem.config_version", CMAP_U64, &config->config_version);
-    config->totem.netmtu = config->transport == CORE_TRANSPORT_KNET ? TOTEM_NETMTU_KNET : TOTEM_NETMTU_UDP;
+    config->totem.netmtu = default_netmtu(config);
     if (cmap_store_number(r->keys, "totem.netmtu", CMAP_U32, &number) && number != 0)
         config->totem.netmtu = (uint32_t)number;
     config->token_node_count = count_for_token(config);
