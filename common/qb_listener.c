@@ -10,23 +10,27 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "common/array.h"
 
-/* In how many nested PID namespaces a process lives, of those that /proc shows; 0: there is no such
- * process. */
-static unsigned namespace_depth(const char *process)
+/*
+ * In how many nested PID namespaces a process lives, of those that /proc shows; 0: the kernel does not tell.
+ * Not from /proc/PID/status: whoever reads that may have to close all that the process had mapped, and the
+ * process decides how long that takes.
+ */
+static int namespace_depth(int pidfd)
 {
     char path[64], line[256];
-    unsigned depth = 0;
+    int depth = 0;
     FILE *file;
 
-    snprintf(path, sizeof(path), "/proc/%s/status", process);
+    snprintf(path, sizeof(path), "/proc/self/fdinfo/%d", pidfd);
     file = fopen(path, "re");
     if (file == NULL)
-        return 0;
+        return errno == ENOENT ? 0 : -1;
     while (depth == 0 && fgets(line, sizeof(line), file) != NULL) {
         if (strncmp(line, "NSpid:", 6) != 0)
             continue;
@@ -37,27 +41,33 @@ static unsigned namespace_depth(const char *process)
     return depth;
 }
 
-/* If so, /proc may have described another process that was given the same pid. */
-static bool has_peer_ended(int fd)
+/* Takes over a pidfd, or the -1 of its failure. -1: an error, or the process has ended. */
+static int depth_of(int pidfd)
 {
-    struct pollfd process = {.events = POLLIN};
-    socklen_t size = sizeof(process.fd);
-    int ready;
+    struct pollfd process = {.fd = pidfd, .events = POLLIN};
+    int depth;
 
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERPIDFD, &process.fd, &size) != 0)
-        return errno != ENOPROTOOPT;
-    ready = (int)TEMP_FAILURE_RETRY(poll(&process, 1, 0));
-    close(process.fd);
-    return ready != 0;
+    if (pidfd < 0)
+        return errno == ENOSYS ? 0 : -1;
+    depth = namespace_depth(pidfd);
+    if (TEMP_FAILURE_RETRY(poll(&process, 1, 0)) != 0)
+        depth = -1;
+    close(pidfd);
+    return depth;
 }
 
 /* A process that cannot be seen from here has the pid 0. */
 bool qb_peer_is_elsewhere(int fd, const struct ucred *peer)
 {
-    char process[16];
+    int pidfd = -1, depth;
+    socklen_t size = sizeof(pidfd);
 
-    snprintf(process, sizeof(process), "%ld", (long)peer->pid);
-    return peer->pid <= 0 || namespace_depth(process) != namespace_depth("self") || has_peer_ended(fd);
+    if (peer->pid <= 0)
+        return true;
+    if (getsockopt(fd, SOL_SOCKET, SO_PEERPIDFD, &pidfd, &size) != 0 && errno == ENOPROTOOPT)
+        pidfd = (int)syscall(SYS_pidfd_open, peer->pid, 0);
+    depth = depth_of(pidfd);
+    return depth < 0 || depth != depth_of((int)syscall(SYS_pidfd_open, getpid(), 0));
 }
 
 /* `fd` is connected to the service. */

@@ -370,6 +370,22 @@ register("core_pinned_and_killed", f"{_PINNED}: when it is told to die, its clie
 register("core_pinned_and_crashed", f"{_PINNED}: when it crashes, its clients notice.", _pinned(True))
 
 
+def _container_memory(lab):
+    """A scenario: see its registration."""
+    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
+    trace = node.host.start(["/usr/bin/strace", "-e", "trace=openat", "-p", node.corosync.pid], log="trace")
+    wait_for("strace", lambda: "attached" in trace.text(), 10)
+    crowd = node.host.start([*_CONTAINER, "/usr/bin/python3", _KNOCK, 1], log="crowd")
+    wait_for("the core to look the client up", lambda: "/proc/" in trace.text(), 10)
+    trace.kill()
+    crowd.kill()
+    check(not re.search(r'"/proc/\d+/', trace.text()), f"the core reads about the client's process: {trace.text()}")
+
+
+register("core_container_not_inspected", "The core reads nothing in /proc/PID of a container's process. That would make it the last user of "
+         "the process's memory, and of any lingering socket that is mapped there.", _container_memory)
+
+
 def _locked_shm(client_leaves):
     """A scenario function: see the registrations."""
     def run(lab):
