@@ -97,18 +97,14 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
                        struct knet_handle_crypto_cfg *settings, struct q_failure *why)
 {
     uint8_t slot = crypto->slot == 1 ? 2 : 1;
-    enum q_err err = Q_OK;
+    enum q_err err = is_on(config) ? set_slot(crypto, slot, settings, why) : Q_OK;
 
-    if (!is_on(config)) {
-        if (!allow_clear(crypto, true))
-            return q_fail(why, Q_ERR_IO, "libknet cannot allow clear traffic: %s", strerror(errno));
-        crypto->other_slot = 0;
-    } else {
-        err = set_slot(crypto, slot, settings, why);
-        if (err != Q_OK)
-            return err;
-        crypto->other_slot = slot;
-    }
+    if (err != Q_OK)
+        return err;
+    /* An earlier load, which this one replaces, may have allowed it. */
+    if (!allow_clear(crypto, !is_on(config) || crypto->slot == 0))
+        return q_fail(why, Q_ERR_IO, "libknet cannot allow or refuse clear traffic: %s", strerror(errno));
+    crypto->other_slot = is_on(config) ? slot : 0;
     crypto->phase = KNET_CRYPTO_LOADED;
     return Q_OK;
 }

@@ -407,6 +407,30 @@ register("core_replayed_in_split", "The encrypted datagrams of a cluster's start
          "its quorum in time.", _replayed_in_split)
 
 
+def _plain_text_taken_back(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
+    one, two = cluster.nodes.values()
+    for count, totem in enumerate(({}, _CRYPTO), 1):
+        cluster.config.totem = totem
+        cluster.write_config(one)
+        one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+        wait_for("the reload", lambda count=count: one.corosync.text().count("a new key or cipher is loaded") == count, 10)
+    two.stop_corosync()
+    cluster.config.totem = {}
+    cluster.write_config(two)
+
+    def pings():
+        return one.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.knet.node2.link0.rx_ping_packets"], ok=True).out
+    before = pings()
+    two.start_corosync()
+    watch_for("node 1 accepts plain text", lambda: pings() != before, 3)
+
+
+register("core_plain_text_taken_back", "One node reads a file without encryption by mistake, and then the right one again: it accepts no "
+         "plain text.", _plain_text_taken_back)
+
+
 def _stuck_in_split(lab):
     """A scenario: see its registration."""
     lab.arbiter()
