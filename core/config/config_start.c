@@ -42,10 +42,10 @@ static void check_netmtu(const struct core_config *config, const struct conf_map
 {
     uint32_t netmtu = config->totem.netmtu;
 
-    if (netmtu < TOTEM_NETMTU_MIN || netmtu > TOTEM_NETMTU_KNET)
+    if (netmtu < TOTEM_NETMTU_MIN || netmtu > TOTEM_NETMTU_MAX)
         conf_report_add(report, LOG_ERR, CONF_STAGE_CHECK, conf_map_place(map, "totem.netmtu"), NULL,
                         "The netmtu parameter (%u) must be between %d and %d.", netmtu, TOTEM_NETMTU_MIN,
-                        TOTEM_NETMTU_KNET);
+                        TOTEM_NETMTU_MAX);
 }
 
 /* ---- votequorum ---- */

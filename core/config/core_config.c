@@ -226,19 +226,6 @@ static size_t count_for_token(const struct core_config *config)
     return count;
 }
 
-/*
- * libknet 1.25 overflows its buffer if it reassembles many small fragments with one large one, which anybody
- * can replay. A datagram of this size has too few fragments for that.
- */
-#define NETMTU_ENCRYPTED 4096
-
-static uint32_t default_netmtu(const struct core_config *config)
-{
-    if (config->transport != CORE_TRANSPORT_KNET)
-        return TOTEM_NETMTU_UDP;
-    return is_word(config->crypto_hash, "none") ? TOTEM_NETMTU_KNET : NETMTU_ENCRYPTED;
-}
-
 static void read_rest_of_totem(struct config_reading *r)
 {
     struct core_config *config = r->config;
@@ -246,9 +233,12 @@ static void read_rest_of_totem(struct config_reading *r)
 
     config->cluster_name = config_text(r, "totem.cluster_name");
     cmap_store_number(r->keys, "totem.config_version", CMAP_U64, &config->config_version);
-    config->totem.netmtu = default_netmtu(config);
+    config->totem.netmtu = config->transport == CORE_TRANSPORT_KNET ? TOTEM_NETMTU_KNET : TOTEM_NETMTU_UDP;
     if (cmap_store_number(r->keys, "totem.netmtu", CMAP_U32, &number) && number != 0)
         config->totem.netmtu = (uint32_t)number;
+    if (is_word(cmap_store_text(r->keys, "totem.knet_compression_model"), "lzo2"))
+        config_warn(r, "totem.knet_compression_model", "choose another model, such as zstd",
+                    "with lzo2, replayed fragments can crash libknet 1.25, even on an encrypted ring");
     config->token_node_count = count_for_token(config);
     totem_config_read(&config->totem, r->keys, config->token_node_count);
 }

@@ -12,7 +12,12 @@
 
 #include "common/err.h"
 
-#define TOTEM_NETMTU_KNET 65536
+#define TOTEM_NETMTU_MAX 65536
+/*
+ * libknet 1.25 overflows its buffer if it reassembles many small fragments with one large one, which anybody
+ * can replay. A datagram of this size has too few fragments for that.
+ */
+#define TOTEM_NETMTU_KNET 4096
 #define TOTEM_NETMTU_UDP 1500
 #define TOTEM_NETMTU_MIN                                                                                     \
     512 /* our own limit: below it, headers and group lists would leave no room for data */

@@ -17,7 +17,7 @@
 #define ROW_TICKS 6
 /* A node that takes part in the protocol for this long without reporting is a packaged one. */
 #define UNREPORTED_TICKS 4
-/* Larger than a jumbo frame: knet, whose netmtu is 64 KiB, has to send a packet of the full size. */
+/* Larger than a jumbo frame: knet, whose netmtu may be 64 KiB, has to send a packet of the full size. */
 #define PADDED_SIZE_MAX 9216
 
 static uint32_t ticks_ms(const struct totem *m, uint32_t ticks)

@@ -266,7 +266,7 @@ static void test_defaults(void **state)
     assert_int_equal(t->token_warning_percent, 75);
     assert_int_equal(t->heartbeat_failures_allowed, 0);
     assert_int_equal(t->max_network_delay_ms, 50);
-    assert_int_equal(t->netmtu, 65536);
+    assert_int_equal(t->netmtu, 4096);
     assert_false(t->cancel_token_hold_on_retransmit);
     assert_int_equal(c->links[0].member_count, 2);
     assert_int_equal(c->links[0].port, 5405);
