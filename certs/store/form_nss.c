@@ -126,7 +126,8 @@ static enum q_err put_own(struct nss_db *db, const struct certs_identity *own, c
     if (err == Q_OK)
         err = nss_db_put_cert(db, own->cert, nickname, "u,u,u", why);
     for (int i = 0; err == Q_OK && i < sk_X509_num(own->intermediates); i++)
-        err = nss_db_put_cert(db, sk_X509_value(own->intermediates, i), NULL, ",,", why);
+        if (!certs_on_list(sk_X509_value(own->intermediates, i), own->authorities)) /* it keeps its trust */
+            err = nss_db_put_cert(db, sk_X509_value(own->intermediates, i), NULL, ",,", why);
     return err;
 }
 

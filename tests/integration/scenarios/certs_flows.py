@@ -235,6 +235,20 @@ def _foreign_certificates(folder, cluster):
         (folder / f"{name}.crt").write_text((folder / f"{name}.crt").read_text() + issuing, encoding="ascii")
 
 
+@scenario(ours_only=True, no_device=True)
+def certs_issuing_authority_stays_trusted(lab):
+    """A node trusts only an issuing authority, and an archive brings that along as an intermediate: the node keeps trusting it."""
+    hands = Hands(lab)
+    node, folder = hands.nodes[0], "/etc/corosync/company"
+    _foreign_certificates(node.path("etc", "company"), hands.name)
+    run(node, "/usr/bin/openssl", "pkcs12", "-export", "-passout", "pass:", "-inkey", f"{folder}/node.key", "-in", f"{folder}/node.crt",
+        "-out", f"{folder}/node.p12")
+    hands.device(node, "ours", "-i", "-c", f"{folder}/issuing.crt")
+    hands.device(node, "ours", "-m", "-c", f"{folder}/node.p12")
+    listed = run(node, "/usr/bin/certutil", "-L", "-d", NODE_DB).out
+    check("CT,c,c" in listed, f"no authority is trusted: {listed}")
+
+
 @scenario(ours_only=True)
 def certs_of_a_company(lab):
     """Certificates from another authority, with an issuing one between: those that devices would not accept are refused with the name
