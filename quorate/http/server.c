@@ -50,6 +50,9 @@ static void cut_off(struct http_server *server, struct client *client)
 {
     remove_client(server, client);
     client->is_cut_off = true;
+    /* Or the kernel would keep what is unsent. */
+    (void)setsockopt(client->fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
+                     sizeof(struct linger));
     shutdown(client->fd, SHUT_RDWR);
 }
 

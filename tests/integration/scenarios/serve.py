@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """quorate serve: what it answers, who can harm it, and its page in a real Chromium."""
 
+import contextlib
 import html
 import json
 import os
@@ -166,6 +167,16 @@ def hostile_http(lab):
         sockets = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htni", f"sport = :{_PORT}"], ok=True).out
         unsent = sum(int(size) for size in re.findall(r"notsent:(\d+)", sockets))
         check(unsent < 100000, f"the kernel holds {unsent} bytes for a client that does not read")
+
+    with contextlib.ExitStack() as stack:
+        for _ in range(600):
+            deaf = stack.enter_context(socket.socket())
+            deaf.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+            deaf.connect(serve.address)
+            deaf.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
+            deaf.recv(1)
+        orphans = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htn", "state", "fin-wait-1", f"sport = :{_PORT}"], ok=True).out.count("\n")
+        check(orphans < 50, f"the kernel keeps the answers of {orphans} clients that were cut off")
 
     begins = (b"", b"G", b"GET / HTTP/1.1\r\nHost: x\r\nA: ", b"GET /status.json HTTP/1.1\r\nHost: x\r\n\r\n" * 50,
               b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\nx")
