@@ -55,12 +55,10 @@ static enum q_err add(struct finder *f, const ASN1_STRING *string)
     for (int i = 0; i < length; i++) {
         if (bytes[i] == '\0')
             return reject(f, "contains a NUL byte");
-        if (bytes[i] < 0x20 || bytes[i] == 0x7f)
-            return reject(f, "contains a control character");
         if (bytes[i] >= 0x80 && ASN1_STRING_type(string) == V_ASN1_IA5STRING)
             return reject(f, "is not ASCII");
     }
-    return Q_OK;
+    return printable_is_plain(bytes, (size_t)length) ? Q_OK : reject(f, "contains a control character");
 }
 
 /* The first one counts. A malformed one is ignored: another authority may put anything there. */

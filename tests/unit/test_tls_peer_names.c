@@ -165,6 +165,7 @@ static void names_that_read_two_ways_are_refused(void **state)
     (void)state;
     expect_refusal(make("alpha\0evil", 10, NULL), "NUL");
     expect_refusal(make("alpha\nevil", 0, NULL), "control character");
+    expect_refusal(make("alpha\xc2\x9b", 0, NULL), "control character");
     expect_refusal(make("alpha\x7f", 0, NULL), "control character");
     expect_refusal(make("alpha", 0, ALTERNATIVES("DNS:alph\xc3\xa4")), "not ASCII");
     expect_refusal(make("alpha", 0, ALTERNATIVES("DNS:beta", "DNS:")), "empty");
