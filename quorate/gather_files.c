@@ -13,6 +13,7 @@
 #include "certs/logic/name.h"
 #include "certs/store/folder.h"
 #include "certs/tools/probe.h"
+#include "common/tls/nss_objects.h"
 #include "quorate/gather.h"
 
 #define LINE_SIZE 1024
@@ -136,7 +137,10 @@ static void gather_arbiter_certificate(struct facts *facts)
     struct q_failure why;
 
     certs_place_source(TLS_ROLE_SERVER, &database, &(struct tls_source_pem){0}, &source);
+    if (source.kind == TLS_SOURCE_PEM) /* the arbiter's user may have made them links */
+        (void)nss_use_owners_rights(CERTS_ARBITER_PEM);
     (void)tls_credentials_load(&source, TLS_ROLE_SERVER, &credentials, &why);
+    nss_use_own_rights();
     if (credentials != NULL)
         take_certificate(credentials, &facts->arbiter_certificate);
 }

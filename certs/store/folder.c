@@ -263,6 +263,8 @@ static enum q_err open_parts(struct certs_folder *folder, const char *parent, en
 
     if (err == Q_OK && access != CERTS_READ)
         err = prepare_change(folder, parent, access, reader_group, why);
+    else if (err == Q_OK && geteuid() == 0 && stat(parent, &st) == 0)
+        folder->no_follow = flag_for_links(&st);
     if (err != Q_OK)
         return err;
     folder->fd = open(folder->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | folder->no_follow);

@@ -9,19 +9,22 @@
 
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why)
 {
-    enum q_err err;
-    char path[CERTS_PATH_SIZE], *bytes;
-    size_t size;
+    struct certs_folder folder;
+    char path[CERTS_PATH_SIZE], *bytes = NULL;
+    size_t size = 0;
+    enum q_err err = certs_folder_open(&folder, dir, CERTS_READ, NULL, why);
 
     *out = (struct revocations){0};
-    err = certs_file_read(certs_path(dir, CERTS_REVOKED, path), &bytes, &size, why);
+    if (err == Q_OK)
+        err = certs_folder_read(&folder, CERTS_REVOKED, &bytes, &size, why);
+    certs_folder_close(&folder);
     if (err == Q_OK) {
         err = revocations_decode((const uint8_t *)bytes, size, out);
         if (err != Q_OK)
             q_fail(why, err,
                    "The list of revoked certificates, %s, cannot be read: %s. Restore it from a backup, or "
                    "remove it: then none is revoked, and --revoke has to be repeated.",
-                   path, q_err_text(err));
+                   certs_path(dir, CERTS_REVOKED, path), q_err_text(err));
     }
     free(bytes);
     return err == Q_ERR_NOT_FOUND ? Q_OK : err;

@@ -240,7 +240,7 @@ static int open_socket(const struct daemon_options *options)
         umask(old_mask);
     errno = error;
     if (result == 0 && options->local_socket_gid >= 0)
-        result = chown(options->local_socket_file, (uid_t)-1, (gid_t)options->local_socket_gid);
+        result = lchown(options->local_socket_file, (uid_t)-1, (gid_t)options->local_socket_gid);
     if (result == 0)
         result = listen(fd, (int)options->local_socket_backlog);
     if (result == 0)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/tls/nss_objects.h"
 
+#include <grp.h>
 #include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
@@ -36,6 +37,7 @@ static bool use_rights_of(const char *dir)
     if (stat(dir, &st) != 0 || (st.st_uid == 0 && (st.st_gid == 0 || (st.st_mode & S_IWGRP) == 0)))
         return false;
     owner = st.st_uid != 0 ? getpwuid(st.st_uid) : NULL;
+    (void)setgroups(0, NULL); /* root does not need them back */
     (void)setfsgid(owner != NULL ? owner->pw_gid : st.st_gid);
     (void)setfsuid(st.st_uid != 0 ? st.st_uid : NOBODY);
     return true;

@@ -244,19 +244,40 @@ def certs_links(lab):
 
 
 @scenario(ours_only=True, no_device=True)
+def certs_links_for_reading(lab):
+    """Nor does root open what such links lead to when it only reads: that may be another service's key, or a device."""
+    hands = Hands(lab)
+    arbiter = hands.arbiter.host
+    hands.qnetd("ours", "-i", "--pem")
+    run(arbiter, "/bin/sh", "-c", "cd /etc/corosync && cp -a qnetd/pem victim && touch victim/revoked && chmod -R go= victim && "
+        "chown -R coroqnetd: qnetd && ln -s ../../victim/revoked qnetd/pem/revoked")
+
+    def check_unopened(name, *options):
+        calls = arbiter.run(["/usr/bin/strace", "-fy", "-e", "trace=openat", "-E", "ASAN_OPTIONS=detect_leaks=0",
+                             program(name, "ours"), *options]).err
+        opened = re.findall(r"= \d+<(/etc/corosync/victim.*)>", calls)
+        check("openat" in calls and not opened, f"{name} {options} has opened {opened}")
+    check_unopened("corosync-qnetd-certutil", "--list")
+    run(arbiter, "/bin/sh", "-c", "cd /etc/corosync/qnetd && rm -r pem && ln -s ../victim pem")
+    check_unopened("quorate/quorate")
+    check_unopened("corosync-qnetd-certutil", "--convert", "nss")
+
+
+@scenario(ours_only=True, no_device=True)
 def certs_planted_journal(lab):
     """The arbiter's user owns the database, and makes SQLite create a file in root's directory while root only reads: it fails."""
     hands = Hands(lab)
     arbiter = hands.arbiter.host
     victim = arbiter.path("etc", "victim")
     victim.mkdir()
+    victim.chmod(0o770)
     for command in (("corosync-qnetd-certutil", "--list"), ("corosync-qnetd-certutil", "--check"), ("quorate/quorate",)):
         run(arbiter, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd && install -d -o coroqnetd -g coroqnetd /etc/corosync/qnetd")
         hands.qnetd("ours", "-i")
         user = arbiter.start(["/usr/bin/setpriv", "--reuid=coroqnetd", "--regid=coroqnetd", "--clear-groups", "/usr/bin/python3", "-c",
                               (_LAB / "plant_journal.py").read_text(encoding="ascii"), "/etc/corosync/victim"], log=f"user{command[-1][-4:]}")
         wait_for("the trap", lambda user=user: "ready" in user.text(), 30)
-        run(arbiter, program(command[0], "ours"), *command[1:], status=None)
+        run(arbiter, "/usr/bin/setpriv", "--groups=0", program(command[0], "ours"), *command[1:], status=None)
         check_equal(user.wait(10), 0, "the status of the trap")
         check_equal(list(victim.iterdir()), [], f"files in root's directory after {command}")
 
