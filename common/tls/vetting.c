@@ -13,6 +13,12 @@
 /* Bytes of certificates a peer may send; a leaf and two intermediates of 4096 bits take 5 KiB. */
 #define CERT_LIST_SIZE_MAX 16384
 
+/*
+ * Attributes of names and extensions in all of them; a certificate has about 20. Each takes some hundred
+ * bytes for as long as the connection lasts, even in a certificate that is not needed.
+ */
+#define CERT_PARTS_MAX 200
+
 /* Bytes of a ClientHello. Clients send up to 700, and up to 1,700 more for each post-quantum key share. */
 #define HELLO_SIZE_MAX 1536
 #define KEY_SHARES_SIZE_MAX 6144
@@ -65,7 +71,14 @@ static bool has_relative_distribution_point(const X509 *cert)
     return found;
 }
 
-static const char *vet_certificate(const uint8_t *bytes, size_t size)
+static int count_parts(const X509 *cert)
+{
+    return X509_NAME_entry_count(X509_get_subject_name(cert)) +
+           X509_NAME_entry_count(X509_get_issuer_name(cert)) + X509_get_ext_count(cert);
+}
+
+/* Adds the certificate's parts to *parts. */
+static const char *vet_certificate(const uint8_t *bytes, size_t size, int *parts)
 {
     OSSL_LIB_CTX *context = without_algorithms();
     X509 *cert = context == NULL ? NULL : X509_new_ex(context, NULL);
@@ -79,6 +92,8 @@ static const char *vet_certificate(const uint8_t *bytes, size_t size)
         fault = "a certificate's key has explicit parameters; use RSA or a named curve";
     else if (has_relative_distribution_point(cert))
         fault = "a certificate's CRL distribution point has a relative name; use a full one";
+    else if ((*parts += count_parts(cert)) > CERT_PARTS_MAX)
+        fault = "its certificates have too many name attributes and extensions";
     X509_free(cert);
     return fault;
 }
@@ -110,6 +125,7 @@ static const char *vet_message(struct tls_span body, bool is_tls13)
 {
     struct tls_span list, cert, ignored;
     const char *fault = NULL;
+    int parts = 0;
 
     if ((is_tls13 && !take_vector(&body, 1, &ignored)) || !take_vector(&body, 3, &list))
         return malformed;
@@ -118,7 +134,7 @@ static const char *vet_message(struct tls_span body, bool is_tls13)
             return "it sent too many certificates";
         if (!take_vector(&list, 3, &cert) || (is_tls13 && !take_vector(&list, 2, &ignored)))
             return malformed;
-        fault = vet_certificate(cert.bytes, cert.size);
+        fault = vet_certificate(cert.bytes, cert.size, &parts);
     }
     return fault;
 }

@@ -53,6 +53,11 @@ def relative_points():
     return named_curve(issuer=issuer, extensions=_der(0xa3, _sequence(_sequence(_der(6, b"\x55\x1d\x1f"), _der(4, points)))))
 
 
+def long_name():
+    """It takes 25 times its size once it is decoded."""
+    return named_curve(issuer=_der(0x31, _sequence(_der(6, b"\x01"), _der(12, b""))) * 1500)
+
+
 def _sized(data):
     return len(data).to_bytes(3, "big") + data
 

@@ -81,6 +81,7 @@ def hostile_costly_certificates(lab):
     used_s = siege.arbiter.process.threads_in_user_s
     for words, certificates in (("explicit parameters", [costly.own_curve()] * 10), ("relative name", [costly.relative_points()]),
                                 ("too many", [costly.named_curve()] * 11), ("excessive message size", [bytes(16400)]),
+                                ("too many name attributes", [costly.long_name()]),
                                 ("cannot be decoded", [b"x", costly.own_curve()])):
         before_s = used_s()
         with siege.probe("", ssl.TLSVersion.TLSv1_2) as probe:
