@@ -441,7 +441,7 @@ def _stuck_in_split(lab):
                                "-j", "DROP"], ok=True)
     cluster.cut([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4], deadline_s=45)
-    check("no ring was completed" in cluster.nodes[4].corosync.text(), "the log does not explain it")
+    wait_for("the reason in the log", lambda: "no ring was completed" in cluster.nodes[4].corosync.text(), 10)
 
 
 register("core_stuck_in_split", "Someone on the path keeps the losing half from finishing its synchronisation: it loses its quorum "
