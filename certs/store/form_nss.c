@@ -125,9 +125,13 @@ static enum q_err put_own(struct nss_db *db, const struct certs_identity *own, c
 
     if (err == Q_OK)
         err = nss_db_put_cert(db, own->cert, nickname, "u,u,u", why);
-    for (int i = 0; err == Q_OK && i < sk_X509_num(own->intermediates); i++)
-        if (!certs_on_list(sk_X509_value(own->intermediates, i), own->authorities)) /* it keeps its trust */
-            err = nss_db_put_cert(db, sk_X509_value(own->intermediates, i), NULL, ",,", why);
+    for (int i = 0; err == Q_OK && i < sk_X509_num(own->intermediates); i++) {
+        X509 *cert = sk_X509_value(own->intermediates, i);
+
+        /* These would lose their nickname and their trust. */
+        if (!certs_same(cert, own->cert) && !certs_on_list(cert, own->authorities))
+            err = nss_db_put_cert(db, cert, NULL, ",,", why);
+    }
     return err;
 }
 

@@ -237,16 +237,17 @@ def _foreign_certificates(folder, cluster):
 
 @scenario(ours_only=True, no_device=True)
 def certs_issuing_authority_stays_trusted(lab):
-    """A node trusts only an issuing authority, and an archive brings that along as an intermediate: the node keeps trusting it."""
+    """A node trusts only an issuing authority, and an archive repeats that and the node's own certificate: both keep their roles."""
     hands = Hands(lab)
     node, folder = hands.nodes[0], "/etc/corosync/company"
     _foreign_certificates(node.path("etc", "company"), hands.name)
     run(node, "/usr/bin/openssl", "pkcs12", "-export", "-passout", "pass:", "-inkey", f"{folder}/node.key", "-in", f"{folder}/node.crt",
-        "-out", f"{folder}/node.p12")
+        "-certfile", f"{folder}/node.crt", "-out", f"{folder}/node.p12")
     hands.device(node, "ours", "-i", "-c", f"{folder}/issuing.crt")
     hands.device(node, "ours", "-m", "-c", f"{folder}/node.p12")
     listed = run(node, "/usr/bin/certutil", "-L", "-d", NODE_DB).out
     check("CT,c,c" in listed, f"no authority is trusted: {listed}")
+    check("Cluster Cert" in listed, f"the node has no certificate: {listed}")
 
 
 @scenario(ours_only=True)
