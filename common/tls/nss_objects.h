@@ -29,7 +29,7 @@ bool nss_use_owners_rights(const char *dir);
 void nss_use_own_rights(void);
 
 /* For the message if the database does not open with those rights. */
-#define NSS_OWNER_HINT " Other users than root can change its directory, so they must be able to read it too."
+#define NSS_OWNER_HINT " Users other than root can change its directory, so they must be able to read it too."
 
 /* The reason of the last failure in NSS, in its words; never NULL. */
 const char *nss_reason(void);
