@@ -444,6 +444,13 @@ static void on_reachable(void *context)
     node_step(context, &event);
 }
 
+static bool is_overdue(void *context)
+{
+    const struct node *node = context;
+
+    return stack_ring_is_overdue(node->stack);
+}
+
 static bool is_member(void *context, uint32_t node_id)
 {
     const struct node *node = context;
@@ -483,7 +490,8 @@ static enum q_err start_transport(struct node *node, struct q_failure *why)
                                                 .on_datagram = on_datagram,
                                                 .on_link_up = on_link_up,
                                                 .on_reachable = on_reachable,
-                                                .is_member = is_member};
+                                                .is_member = is_member,
+                                                .is_overdue = is_overdue};
 
     node->exit_status = NODE_EXIT_FATAL;
     return transport_new(&node->transport, node->loop, &node->config->config, node->id, &handlers, why);

@@ -43,6 +43,11 @@ bool stack_shows_former_quorum(const struct stack *stack)
     return stack->votequorum != NULL && is_forming(stack) && stack_is_quorate(stack);
 }
 
+bool stack_ring_is_overdue(const struct stack *stack)
+{
+    return stack->votequorum != NULL && ring_is_gone(stack) && stack->forming_ms >= limit_ms(stack);
+}
+
 uint64_t overdue_deadline_ms(const struct stack *stack)
 {
     uint64_t limit;

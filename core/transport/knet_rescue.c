@@ -72,14 +72,15 @@ static void switch_links(knet_handle_t handle, struct knet_host *host, bool on)
 static void check_delivery(const struct knet_rescue *rescue, struct knet_host *host)
 {
     const struct transport_handlers *handlers = rescue->handlers;
+    bool is_overdue = handlers->is_overdue != NULL && handlers->is_overdue(handlers->context);
     struct knet_link_status status;
     uint64_t count = 0;
 
-    if ((rescue->heard[(knet_node_id_t)host->node_id / 32] >> host->node_id % 32 & 1) != 0)
+    if (!is_overdue && (rescue->heard[(knet_node_id_t)host->node_id / 32] >> host->node_id % 32 & 1) != 0)
         host->deaf_ticks = 0;
     if (host->is_switched_off)
         switch_links(rescue->links->handle, host, true);
-    if (handlers->is_member == NULL || handlers->is_member(handlers->context, host->node_id))
+    if (!is_overdue && (handlers->is_member == NULL || handlers->is_member(handlers->context, host->node_id)))
         return;
     for (uint8_t link = 0; link < CORE_LINKS_MAX; link++)
         if (knet_links_status(rescue->links, host, link, &status))
@@ -88,7 +89,7 @@ static void check_delivery(const struct knet_rescue *rescue, struct knet_host *h
         (host->deaf_ticks & (host->deaf_ticks - 1)) == 0) {
         logging_line(
             LOGGING_TOTEM, LOG_WARNING,
-            "knet: libknet drops all datagrams of node %u: resetting its links. If this happens again, "
+            "knet: libknet seems to drop datagrams of node %u: resetting its links. If this happens again, "
             "check whether somebody replays the ring's traffic",
             host->node_id);
         switch_links(rescue->links->handle, host, false);

@@ -10,7 +10,8 @@
  * libknet also drops a node's datagrams as duplicates after somebody has replayed those from before the
  * node's restart, until the node has sent as many again (docs/observed.md). So if packets keep arriving from
  * a node and none is delivered, its links are switched off for a second, which clears libknet's record.
- * Links to members of the ring are never touched.
+ * Links to members of the ring are left alone. A partial replay lets some datagrams through, but too few for
+ * a ring; so once that is overdue, the links to all nodes that send are reset.
  *
  * Embedded in the transport.
  */
