@@ -196,6 +196,57 @@ static struct cluster *open_cluster(struct arbiter *a, struct session *session)
     return cluster;
 }
 
+/* ---- applicants: sessions that have proved their cluster's name, or whose INIT is held ---- */
+
+static struct session **applicants_of(struct arbiter *a, const uint8_t *name, size_t size)
+{
+    uint32_t hash = 2166136261u; /* FNV-1a */
+
+    for (size_t i = 0; i < size; i++)
+        hash = (hash ^ name[i]) * 16777619u;
+    return &a->applicants[hash % APPLICANT_BUCKETS];
+}
+
+static bool has_name(const struct session *session, const uint8_t *name, size_t size)
+{
+    return session->name_size == size && (size == 0 || memcmp(session->name, name, size) == 0);
+}
+
+void init_add_applicant(struct arbiter *a, struct session *session)
+{
+    struct session **first = applicants_of(a, session->name, session->name_size), **place = first;
+    struct session *oldest = NULL;
+    uint32_t count = 0;
+
+    if (session->is_applicant)
+        return;
+    session->is_applicant = true;
+    while (*place != NULL && (*place)->connected_ms <= session->connected_ms)
+        place = &(*place)->next_applicant;
+    session->next_applicant = *place;
+    *place = session;
+    for (struct session *s = *first; s != NULL; s = s->next_applicant) {
+        if (!s->doomed && has_name(s, session->name, session->name_size) && count++ == 0)
+            oldest = s;
+    }
+    if (count > a->settings.nodes_per_cluster_max)
+        emit_close(a, oldest, "more than %u clients are waiting to join its cluster (max_nodes_per_cluster)",
+                   a->settings.nodes_per_cluster_max);
+}
+
+void init_remove_applicant(struct arbiter *a, struct session *session)
+{
+    struct session **place;
+
+    if (!session->is_applicant)
+        return;
+    place = applicants_of(a, session->name, session->name_size);
+    while (*place != session)
+        place = &(*place)->next_applicant;
+    *place = session->next_applicant;
+    session->is_applicant = false;
+}
+
 /* ---- several arbiters ---- */
 
 struct held_init {
@@ -204,20 +255,9 @@ struct held_init {
     struct wire_init init; /* without its views */
 };
 
-static struct session **held_bucket(struct arbiter *a, const uint8_t *name, size_t size)
-{
-    uint32_t hash = 2166136261u; /* FNV-1a */
-
-    for (size_t i = 0; i < size; i++)
-        hash = (hash ^ name[i]) * 16777619u;
-    return &a->held_sessions[hash % HELD_BUCKETS];
-}
-
 /* Which arbiter serves the cluster? Its first node waits for the answer. */
 static enum wire_error hold(struct arbiter *a, struct session *session, const struct wire_message *message)
 {
-    struct session **place = held_bucket(a, session->name, session->name_size);
-
     session->held = calloc(1, sizeof(*session->held));
     if (session->held == NULL)
         return WIRE_ERROR_INTERNAL;
@@ -226,26 +266,9 @@ static enum wire_error hold(struct arbiter *a, struct session *session, const st
     session->held->init = message->u.init;
     session->held->init.supported_messages = (struct wire_bytes){0};
     session->held->init.supported_options = (struct wire_bytes){0};
-    while (*place != NULL && (*place)->connected_ms <= session->connected_ms)
-        place = &(*place)->next_held;
-    session->next_held = *place;
-    *place = session;
+    init_add_applicant(a, session);
     emit_claim(a, (struct wire_bytes){session->name, session->name_size});
     return WIRE_ERROR_NONE;
-}
-
-void init_discard_held(struct arbiter *a, struct session *session)
-{
-    struct session **place;
-
-    if (session->held == NULL)
-        return;
-    place = held_bucket(a, session->name, session->name_size);
-    while (*place != session)
-        place = &(*place)->next_held;
-    *place = session->next_held;
-    free(session->held);
-    session->held = NULL;
 }
 
 static void take_up(struct arbiter *a, struct session *session)
@@ -254,7 +277,8 @@ static void take_up(struct arbiter *a, struct session *session)
     a->held.present = session->held->present;
     a->held.seq = session->held->seq;
     a->held.u.init = session->held->init;
-    init_discard_held(a, session);
+    free(session->held);
+    session->held = NULL;
     init_on_message(a, session, &a->held);
 }
 
@@ -262,9 +286,9 @@ void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours)
 {
     struct session *next;
 
-    for (struct session *s = *held_bucket(a, name.data, name.size); s != NULL; s = next) {
-        next = s->next_held;
-        if (s->name_size != name.size || (name.size > 0 && memcmp(s->name, name.data, name.size) != 0))
+    for (struct session *s = *applicants_of(a, name.data, name.size); s != NULL; s = next) {
+        next = s->next_applicant;
+        if (s->held == NULL || !has_name(s, name.data, name.size))
             continue;
         if (!ours) {
             emit_close(a, s, "another arbiter serves its cluster");

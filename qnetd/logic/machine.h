@@ -27,7 +27,7 @@ enum session_state {
  */
 #define UNVERIFIED_CLUSTERS_MAX 256u
 #define ORIGIN_BUCKETS 1024u
-#define HELD_BUCKETS 4096u
+#define APPLICANT_BUCKETS 4096u
 
 struct session {
     uint64_t conn;
@@ -44,7 +44,8 @@ struct session {
     struct cluster *cluster; /* READY */
     struct member *member;
     struct held_init *held; /* its INIT, until it is known which arbiter serves it; owned */
-    struct session *next_held;
+    bool is_applicant;
+    struct session *next_applicant;
     struct deadline deadline;
     struct session *older; /* uninitialised sessions in order of arrival */
     struct session *younger;
@@ -64,9 +65,9 @@ struct arbiter {
     uint32_t client_count;
     struct session *oldest_uninitialised;
     struct session *youngest_uninitialised;
-    struct session *held_sessions[HELD_BUCKETS]; /* by a hash of the cluster's name, oldest first */
-    struct session *doomed;                      /* to be closed when the step ends */
-    struct cluster *persist_first;               /* to be recorded when the step ends */
+    struct session *applicants[APPLICANT_BUCKETS]; /* by a hash of the cluster's name, oldest first */
+    struct session *doomed;                        /* to be closed when the step ends */
+    struct cluster *persist_first;                 /* to be recorded when the step ends */
 
     void *clusters_by_name; /* tsearch trees */
     void *clusters_by_id;
@@ -132,8 +133,12 @@ void init_on_message(struct arbiter *a, struct session *session, const struct wi
  * away.
  */
 void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours);
-/* The session ends: its INIT, if one is held, is discarded. */
-void init_discard_held(struct arbiter *a, struct session *session);
+/*
+ * An applicant waits to join a cluster. Each costs the memory of a TLS connection, so a cluster may have as
+ * many as it may have nodes; beyond that, its oldest is closed. Both calls may be repeated.
+ */
+void init_add_applicant(struct arbiter *a, struct session *session);
+void init_remove_applicant(struct arbiter *a, struct session *session);
 
 /* ---- report.c: what a member tells and asks ---- */
 

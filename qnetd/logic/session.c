@@ -125,6 +125,7 @@ void session_leave_uninitialised(struct arbiter *a, struct session *session)
         a->youngest_uninitialised = session->older;
     session->older = NULL;
     session->younger = NULL;
+    init_remove_applicant(a, session);
 }
 
 enum q_err session_open(struct arbiter *a, const struct arbiter_event *event)
@@ -181,7 +182,7 @@ void session_end(struct arbiter *a, struct session *session, enum arbiter_discon
         leave_cluster(a, session, how);
     else
         session_leave_uninitialised(a, session);
-    init_discard_held(a, session);
+    free(session->held);
     free(session->name);
     free(session);
 }
@@ -267,6 +268,7 @@ void session_on_tls(struct arbiter *a, struct session *session, const struct arb
     session->cert_verified = match == CERT_NAMES_EXACT;
     if (session->cert_verified) {
         session->identity = event->u.tls.cluster;
+        init_add_applicant(a, session);
         return;
     }
     emit_close(

@@ -65,6 +65,20 @@ def hostile_socket_memory(lab):
 
 
 @scenario(ours_only=True)
+def hostile_members_crowd(lab):
+    """A member completes handshake after handshake, and never sends INIT: the arbiter keeps as many of these connections as a cluster
+    may have nodes. Another cluster's node, which has waited longer than all of them, still joins."""
+    siege = Siege(lab)
+    with siege.probe("beta") as other, contextlib.ExitStack() as crowd:
+        other.secure("beta")
+        for _ in range(300):
+            crowd.enter_context(siege.probe("alpha")).secure("alpha")
+        wait_for("at most 128 of them", lambda: siege.open_files() <= siege.files + 1 + 128, 10)
+        check_equal(other.init(1).error, qnet.Error.NONE, "error in the other cluster's INIT_REPLY")
+    siege.served("after the crowd")
+
+
+@scenario(ours_only=True)
 def hostile_slow_crowd(lab):
     """3200 connections that send one byte per second each, of messages and of a ClientHello."""
     siege = Siege(lab)
