@@ -90,6 +90,23 @@ static bool is_worth_a_probe(const struct facts *facts)
 
 #define GATHERERS_MAX 3
 
+/* In memory that only the children of fork_sharing share: others may run as another user (nss_job.h). */
+static struct facts *share_facts(void)
+{
+    void *memory =
+        mmap(NULL, sizeof(struct facts), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    return memory == MAP_FAILED || madvise(memory, sizeof(struct facts), MADV_DONTFORK) != 0 ? NULL : memory;
+}
+
+static pid_t fork_sharing(struct facts *facts)
+{
+    pid_t child = madvise(facts, sizeof(*facts), MADV_DOFORK) == 0 ? fork() : -1;
+
+    (void)madvise(facts, sizeof(*facts), MADV_DONTFORK);
+    return child;
+}
+
 /* Running processes; each keeps the other end of the pipe open until it ends. */
 struct crew {
     pid_t children[GATHERERS_MAX];
@@ -106,7 +123,7 @@ static bool start(struct crew *crew, gatherer *const gatherers[], size_t count, 
         return false;
     crew->all_ended = ends[0];
     for (pid_t child; crew->count < count; crew->children[crew->count++] = child) {
-        child = fork();
+        child = fork_sharing(facts);
         if (child < 0)
             break;
         if (child == 0) {
@@ -130,15 +147,6 @@ static void finish(struct crew *crew, uint64_t end_ms)
 }
 
 /* ---- corosync ---- */
-
-/* In memory that processes started from here on share. */
-static struct facts *share_facts(void)
-{
-    void *memory =
-        mmap(NULL, sizeof(struct facts), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-
-    return memory == MAP_FAILED ? NULL : memory;
-}
 
 /*
  * The process that asks corosync stays for the next round, and so do its connections. If it hangs, because
@@ -170,7 +178,7 @@ static bool ask_core(void)
         asker.facts = share_facts();
     if (asker.channel < 0 && asker.facts != NULL &&
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0) {
-        asker.pid = fork();
+        asker.pid = fork_sharing(asker.facts);
         if (asker.pid == 0) {
             close(ends[0]);
             answer_for_ever(ends[1]);

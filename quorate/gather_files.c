@@ -10,10 +10,9 @@
 #include <unistd.h>
 
 #include "certs/logic/conf_value.h"
-#include "certs/logic/name.h"
+#include "certs/store/authority.h"
 #include "certs/store/folder.h"
 #include "certs/tools/probe.h"
-#include "common/tls/nss_objects.h"
 #include "quorate/gather.h"
 
 #define LINE_SIZE 1024
@@ -110,14 +109,6 @@ void gather_files(struct facts *facts)
     gather_neighbours(facts);
 }
 
-static void take_certificate(struct tls_credentials *credentials, struct certificate_facts *certificate)
-{
-    certificate->not_before = tls_credentials_facts(credentials)->own.not_before;
-    certificate->not_after = tls_credentials_facts(credentials)->own.not_after;
-    certificate->known = true;
-    tls_credentials_unref(credentials);
-}
-
 static void gather_node_certificate(struct facts *facts)
 {
     struct tls_credentials *credentials = NULL;
@@ -125,24 +116,29 @@ static void gather_node_certificate(struct facts *facts)
     struct certs_place place;
 
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    if (probe_credentials(&place, &credentials, &why) == Q_OK)
-        take_certificate(credentials, &facts->certificate);
+    if (probe_credentials(&place, &credentials, &why) != Q_OK)
+        return;
+    facts->certificate.not_before = tls_credentials_facts(credentials)->own.not_before;
+    facts->certificate.not_after = tls_credentials_facts(credentials)->own.not_after;
+    facts->certificate.known = true;
+    tls_credentials_unref(credentials);
 }
 
+/* Reads the store as the certificate tool does, because the arbiter's user may control it. */
 static void gather_arbiter_certificate(struct facts *facts)
 {
-    static const struct tls_source_nss database = {.dir = CERTS_ARBITER_NSS, .nickname = CERTS_NICK_SERVER};
-    struct tls_credentials_source source = {.allow_expired = true};
-    struct tls_credentials *credentials = NULL;
-    struct q_failure why;
+    struct certs_authority *authority;
+    struct certs_place place;
+    struct tm end;
 
-    certs_place_source(TLS_ROLE_SERVER, &database, &(struct tls_source_pem){0}, &source);
-    if (source.kind == TLS_SOURCE_PEM) /* the arbiter's user may have made them links */
-        (void)nss_use_owners_rights(CERTS_ARBITER_PEM);
-    (void)tls_credentials_load(&source, TLS_ROLE_SERVER, &credentials, &why);
-    nss_use_own_rights();
-    if (credentials != NULL)
-        take_certificate(credentials, &facts->arbiter_certificate);
+    certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &place);
+    if (certs_authority_open(&place, CERTS_READ, &authority, NULL) == Q_OK) {
+        const X509 *cert = certs_authority_identity(authority)->cert;
+
+        if (cert != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1)
+            facts->arbiter_certificate = (struct certificate_facts){.known = true, .not_after = timegm(&end)};
+    }
+    certs_authority_close(authority);
 }
 
 void gather_certificate(struct facts *facts)

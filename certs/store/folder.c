@@ -455,7 +455,7 @@ enum q_err certs_folder_write_pem(struct certs_folder *folder, const char *name,
     return err;
 }
 
-enum q_err certs_folder_stage_copy(struct certs_folder *folder, const char *name, struct q_failure *why)
+enum q_err certs_folder_stage_copy(const struct certs_folder *folder, const char *name, struct q_failure *why)
 {
     char *bytes;
     size_t size;

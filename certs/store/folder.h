@@ -94,7 +94,8 @@ enum q_err certs_folder_write(struct certs_folder *folder, const char *name, con
                               mode_t mode, struct q_failure *why);
 
 /* For files that NSS writes: copies the file of that name, if there is one, into ".new". */
-enum q_err certs_folder_stage_copy(struct certs_folder *folder, const char *name, struct q_failure *why);
+enum q_err certs_folder_stage_copy(const struct certs_folder *folder, const char *name,
+                                   struct q_failure *why);
 /* Moves a file from ".new" into the folder. */
 enum q_err certs_folder_publish(struct certs_folder *folder, const char *name, mode_t mode,
                                 struct q_failure *why);

@@ -4,23 +4,16 @@
  * files are published one by one: first the keys, which are then more than are used, then the certificates,
  * by which the database counts as being there. Keys that nothing refers to any more go last, by themselves.
  */
-#include <fcntl.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <unistd.h>
-
 #include "certs/logic/name.h"
-#include "certs/store/form.h"
-#include "certs/store/nss_db.h"
+#include "certs/store/nss_job.h"
 #include "certs/x509/encode.h"
-#include "common/file.h"
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
-static enum q_err load_all(struct nss_db *db, const struct store_owner *owner, struct store_material *out,
+static enum q_err load_all(struct nss_db *db, const void *input, struct store_material *out,
                            struct q_failure *why)
 {
+    const struct store_owner *owner = input;
     X509 *authority = NULL;
     enum q_err err = nss_db_find_own(db, owner->nickname, &out->own.cert, &out->own.key, why);
 
@@ -35,81 +28,30 @@ static enum q_err load_all(struct nss_db *db, const struct store_owner *owner, s
 static enum q_err load(const struct certs_folder *folder, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why)
 {
-    struct nss_db *db;
-    enum q_err err = nss_db_open(folder->path, NSS_DB_READ, &db, why);
+    enum q_err err = nss_job_read(folder, load_all, owner, out, why);
 
-    if (err != Q_OK)
-        return err == Q_ERR_NOT_FOUND ? Q_OK : err;
-    return nss_db_close(db, load_all(db, owner, out, why), why);
+    return err == Q_ERR_NOT_FOUND ? Q_OK : err;
+}
+
+static enum q_err load_key(struct nss_db *db, const void *cert, struct store_material *out,
+                           struct q_failure *why)
+{
+    return nss_db_find_key(db, cert, &out->own.key, why);
 }
 
 static enum q_err find_key(const struct certs_folder *folder, X509 *cert, EVP_PKEY **key,
                            struct q_failure *why)
 {
-    struct nss_db *db;
-    enum q_err err = nss_db_open(folder->path, NSS_DB_READ, &db, why);
+    struct store_material found = {0};
+    enum q_err err = nss_job_read(folder, load_key, cert, &found, why);
 
-    return err == Q_OK ? nss_db_close(db, nss_db_find_key(db, cert, key, why), why) : err;
+    *key = found.own.key;
+    found.own.key = NULL;
+    store_material_fini(&found);
+    return err;
 }
 
 /* ---- writing ------------------------------------------------------------------------------------------- */
-
-/*
- * SQLite resolves the database's path and opens journals by that name, and a forged journal makes it delete
- * any file. So where others could rename ".new", root works in a private directory instead.
- */
-struct copy {
-    struct nss_db *db;
-    char path[40];
-    int private_fd; /* -1: the copy is in ".new" */
-};
-
-/* The copy is empty if there is nothing to be copied. close_copy is needed in any case. */
-static enum q_err open_copy(const struct certs_folder *folder, struct copy *copy, struct q_failure *why)
-{
-    struct certs_folder source = *folder;
-    enum q_err err = Q_OK;
-
-    *copy = (struct copy){.path = "/dev/shm/quorate-certs-XXXXXX", .private_fd = -1};
-    if (folder->no_follow == 0)
-        snprintf(copy->path, sizeof(copy->path), "/proc/self/fd/%d", folder->stage);
-    else if (mkdtemp(copy->path) != NULL &&
-             (copy->private_fd = open(copy->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0)
-        source.stage = copy->private_fd;
-    else
-        return certs_fail_errno(why, "Cannot create the directory", copy->path);
-    for (size_t i = 0; err == Q_OK && i < NSS_DB_FILE_COUNT; i++)
-        err = certs_folder_stage_copy(&source, nss_db_files[i], why);
-    return err == Q_OK ? nss_db_open(copy->path, NSS_DB_CHANGE, &copy->db, why) : err;
-}
-
-static bool copy_file(int from_fd, int to_fd, const char *name)
-{
-    struct q_buf bytes = {0};
-    int fd = openat(from_fd, name, O_RDONLY | O_CLOEXEC);
-    bool copied = fd >= 0 && file_read(fd, SIZE_MAX, &bytes) &&
-                  file_write(to_fd, name, q_buf_bytes(&bytes), bytes.size);
-
-    certs_buf_clean(&bytes);
-    return copied;
-}
-
-/* `err`: the result so far. After Q_OK the files are in ".new". */
-static enum q_err close_copy(const struct certs_folder *folder, struct copy *copy, enum q_err err,
-                             struct q_failure *why)
-{
-    err = nss_db_close(copy->db, err, why);
-    if (copy->private_fd < 0)
-        return err;
-    for (size_t i = 0; i < NSS_DB_FILE_COUNT; i++) {
-        if (err == Q_OK && !copy_file(copy->private_fd, folder->stage, nss_db_files[i]))
-            err = certs_fail_errno(why, "Cannot write to", folder->path);
-        unlinkat(copy->private_fd, nss_db_files[i], 0);
-    }
-    close(copy->private_fd);
-    rmdir(copy->path);
-    return err;
-}
 
 static enum q_err publish(struct certs_folder *folder, enum q_err err, struct q_failure *why)
 {
@@ -149,12 +91,20 @@ static enum q_err put_authorities(struct nss_db *db, const struct store_material
                : err;
 }
 
-static enum q_err put_all(struct nss_db *db, const struct store_owner *owner, const struct store_material *m,
+struct contents {
+    const struct store_owner *owner;
+    const struct store_material *material;
+};
+
+static enum q_err put_all(struct nss_db *db, const void *contents, struct store_material *out,
                           struct q_failure *why)
 {
+    const struct store_owner *owner = ((const struct contents *)contents)->owner;
+    const struct store_material *m = ((const struct contents *)contents)->material;
     STACK_OF(X509) *keep = sk_X509_dup(m->own.authorities);
     enum q_err err = Q_OK;
 
+    (void)out;
     if (keep == NULL || (m->own.cert != NULL && sk_X509_push(keep, m->own.cert) <= 0))
         err = certs_fail_memory(why);
     if (err == Q_OK)
@@ -165,17 +115,26 @@ static enum q_err put_all(struct nss_db *db, const struct store_owner *owner, co
     return err == Q_OK && m->own.cert != NULL ? put_own(db, &m->own, owner->nickname, why) : err;
 }
 
+/* Q_ERR_NOT_FOUND: there are none. */
+static enum q_err remove_idle_keys(struct nss_db *db, const void *input, struct store_material *out,
+                                   struct q_failure *why)
+{
+    unsigned count = 0;
+    enum q_err err = nss_db_drop_idle_keys(db, &count, why);
+
+    (void)input;
+    (void)out;
+    return err == Q_OK && count == 0 ? Q_ERR_NOT_FOUND : err;
+}
+
 /* After the change that made them idle, never with it: no certificate is ever there without its key. */
 static enum q_err drop_idle_keys(struct certs_folder *folder, struct q_failure *why)
 {
-    struct copy copy;
-    unsigned count = 0;
-    enum q_err err = open_copy(folder, &copy, why);
+    enum q_err err = nss_job_change(folder, remove_idle_keys, NULL, why);
 
-    if (err == Q_OK)
-        err = nss_db_drop_idle_keys(copy.db, &count, why);
-    err = close_copy(folder, &copy, err, why);
-    return err == Q_OK && count > 0 ? certs_folder_publish(folder, "key4.db", CERTS_MODE_SHARED, why) : err;
+    if (err != Q_OK)
+        return err == Q_ERR_NOT_FOUND ? Q_OK : err;
+    return certs_folder_publish(folder, "key4.db", CERTS_MODE_SHARED, why);
 }
 
 /* A store exists as soon as its database does, so these files come before it. */
@@ -203,26 +162,24 @@ static enum q_err save_texts(struct certs_folder *folder, const struct store_own
 static enum q_err save(struct certs_folder *folder, const struct store_owner *owner,
                        const struct store_material *material, struct q_failure *why)
 {
-    struct copy copy;
+    const struct contents contents = {owner, material};
     enum q_err err = save_texts(folder, owner, material, why);
 
-    if (err != Q_OK)
-        return err;
-    err = open_copy(folder, &copy, why);
     if (err == Q_OK)
-        err = put_all(copy.db, owner, material, why);
-    err = publish(folder, close_copy(folder, &copy, err, why), why);
+        err = publish(folder, nss_job_change(folder, put_all, &contents, why), why);
     return err == Q_OK && material->own.cert != NULL ? drop_idle_keys(folder, why) : err;
+}
+
+static enum q_err put_key(struct nss_db *db, const void *key, struct store_material *out,
+                          struct q_failure *why)
+{
+    (void)out;
+    return nss_db_put_key(db, key, CERTS_NICK_CLUSTER, why);
 }
 
 static enum q_err add_key(struct certs_folder *folder, EVP_PKEY *key, struct q_failure *why)
 {
-    struct copy copy;
-    enum q_err err = open_copy(folder, &copy, why);
-
-    if (err == Q_OK)
-        err = nss_db_put_key(copy.db, key, CERTS_NICK_CLUSTER, why);
-    return publish(folder, close_copy(folder, &copy, err, why), why);
+    return publish(folder, nss_job_change(folder, put_key, key, why), why);
 }
 
 const struct store_form store_form_nss = {load, save, find_key, add_key};

@@ -31,7 +31,6 @@ const char *const nss_db_files[NSS_DB_FILE_COUNT] = {"pkcs11.txt", "key4.db", "c
 
 struct nss_db {
     char *dir;
-    bool as_owner; /* nss_use_owners_rights() */
     NSSInitContext *context;
     PK11SlotInfo *slot;
 };
@@ -40,9 +39,9 @@ static enum q_err fail_nss(struct q_failure *why, const struct nss_db *db, const
 {
     char path[PATH_MAX];
 
-    return q_fail(why, Q_ERR_IO, "%s the certificate database %s: %s.%s", what,
+    return q_fail(why, Q_ERR_IO, "%s the certificate database %s: %s.", what,
                   realpath(db->dir, path) != NULL && printable_is_plain(path, strlen(path)) ? path : db->dir,
-                  nss_reason(), db->as_owner && db->context == NULL ? NSS_OWNER_HINT : "");
+                  nss_reason());
 }
 
 /* --- Opening and closing --------------------------------------------------------------------------- */
@@ -112,8 +111,6 @@ enum q_err nss_db_open(const char *dir, enum nss_db_access mode, struct nss_db *
     else if (access(certs_path(dir, "cert9.db", path), F_OK) != 0)
         err = q_fail(why, Q_ERR_NOT_FOUND, "There is no certificate database (cert9.db) in %s.", dir);
     if (err == Q_OK) {
-        /* Changes are made in a copy that only this user controls. */
-        db->as_owner = mode == NSS_DB_READ && nss_use_owners_rights(dir);
         db->context = NSS_InitContext(where, "", "", SECMOD_DB, NULL,
                                       mode == NSS_DB_READ ? flags | NSS_INIT_READONLY : flags);
         err = db->context == NULL ? fail_nss(why, db, "Cannot open") : open_slot(db, mode, why);
@@ -133,7 +130,6 @@ enum q_err nss_db_close(struct nss_db *db, enum q_err err, struct q_failure *why
         PK11_FreeSlot(db->slot);
     if (db->context != NULL && NSS_ShutdownContext(db->context) != SECSuccess && err == Q_OK)
         err = fail_nss(why, db, "NSS did not let go of");
-    nss_use_own_rights();
     free(db->dir);
     free(db);
     return err;
@@ -330,7 +326,7 @@ enum q_err nss_db_list(struct nss_db *db, char flag, const char *first_nickname,
 /* --- Keys -------------------------------------------------------------------------------------------- */
 
 /* NSS finds a key by the modulus or the point of its public half. */
-static bool public_value(EVP_PKEY *key, SECItem *value)
+static bool public_value(const EVP_PKEY *key, SECItem *value)
 {
     unsigned char *bytes = NULL;
     size_t size = 0;
@@ -346,7 +342,7 @@ static bool public_value(EVP_PKEY *key, SECItem *value)
             BN_bn2bin(modulus, bytes);
         BN_free(modulus);
     } else {
-        size = EVP_PKEY_get1_encoded_public_key(key, &bytes);
+        size = EVP_PKEY_get1_encoded_public_key((EVP_PKEY *)(uintptr_t)key, &bytes);
     }
     *value = (SECItem){.type = siBuffer, .data = bytes, .len = (unsigned int)size};
     return bytes != NULL && size > 0;
@@ -362,7 +358,7 @@ static SECKEYPrivateKey *find_private(struct nss_db *db, SECItem *value)
     return found;
 }
 
-enum q_err nss_db_put_key(struct nss_db *db, EVP_PKEY *key, const char *nickname, struct q_failure *why)
+enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *nickname, struct q_failure *why)
 {
     SECItem name = {.type = siBuffer,
                     .data = (unsigned char *)(uintptr_t)nickname,
@@ -387,7 +383,7 @@ enum q_err nss_db_put_key(struct nss_db *db, EVP_PKEY *key, const char *nickname
     return err;
 }
 
-enum q_err nss_db_find_key(struct nss_db *db, X509 *cert, EVP_PKEY **key, struct q_failure *why)
+enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, struct q_failure *why)
 {
     SECItem value = {0};
     SECKEYPrivateKey *found = public_value(X509_get0_pubkey(cert), &value) ? find_private(db, &value) : NULL;

@@ -42,7 +42,7 @@ enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert,
                            struct q_failure *why);
 
 /* The private key of this certificate (free it). Q_ERR_NOT_FOUND. */
-enum q_err nss_db_find_key(struct nss_db *db, X509 *cert, EVP_PKEY **key, struct q_failure *why);
+enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, struct q_failure *why);
 
 /* The certificates trusted to sign servers (flag 'C') or clients ('T'), or the intermediates (0), which have
  * neither trust nor a key. In the order of the database, but first_nickname (may be NULL) comes first. */
@@ -61,7 +61,8 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
                            struct q_failure *why);
 
 /* The nickname is for people only. */
-enum q_err nss_db_put_key(struct nss_db *db, EVP_PKEY *key, const char *nickname, struct q_failure *why);
+enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *nickname,
+                          struct q_failure *why);
 
 /* Remove the certificates of authorities, and those that go by this nickname (NULL: none), unless they are on
  * the list. Keys stay. */

@@ -8,9 +8,11 @@
 #include "common/tls/nss_objects.h"
 
 #include <errno.h>
+#include <grp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/fsuid.h>
 #include <unistd.h>
 
 #include <openssl/x509.h>
@@ -26,7 +28,7 @@
 struct nss_load {
     const struct tls_source_nss *src;
     struct q_failure *why;
-    bool as_owner; /* nss_use_owners_rights() */
+    bool as_user; /* see nss_find_user */
     PK11SlotInfo *slot;
     CERTCertificate *cert;
     SECKEYPrivateKey *key;
@@ -250,7 +252,7 @@ static enum q_err read_database(struct nss_load *l, const char *prefix, enum tls
                           NSS_INIT_READONLY | NSS_INIT_NOMODDB | NSS_INIT_NOROOTINIT);
     if (nss == NULL)
         return q_fail(l->why, Q_ERR_IO, "The certificate database %s cannot be opened: %s.%s", l->src->dir,
-                      nss_reason(), l->as_owner ? NSS_OWNER_HINT : "");
+                      nss_reason(), l->as_user ? NSS_USER_HINT : "");
     err = copy_out(l, role, m);
     let_go(l);
     if (NSS_ShutdownContext(nss) != SECSuccess && err == Q_OK)
@@ -264,6 +266,7 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
 {
     struct nss_load l = {.src = src, .why = why};
     const char *prefix = NULL;
+    struct nss_user user;
     enum q_err err;
 
     if (asprintf(&m->source, "NSS database %s, certificate \"%s\"", src->dir, src->nickname) < 0) {
@@ -273,9 +276,17 @@ enum q_err tls_material_from_nss(const struct tls_source_nss *src, enum tls_role
     err = check_files(&l, &prefix);
     if (err != Q_OK)
         return err;
-    l.as_owner = nss_use_owners_rights(src->dir);
+    l.as_user = nss_find_user(src->dir, &user);
+    if (l.as_user) {
+        (void)setgroups(0, NULL); /* root does not need them back */
+        (void)setfsgid(user.gid);
+        (void)setfsuid(user.uid);
+    }
     err = read_database(&l, prefix, role, m);
-    nss_use_own_rights();
+    if (l.as_user) {
+        (void)setfsuid(0);
+        (void)setfsgid(getegid());
+    }
     if (err == Q_OK)
         warn_about_files(&l, m);
     return err;

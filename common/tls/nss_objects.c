@@ -1,14 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/tls/nss_objects.h"
 
-#include <grp.h>
 #include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,37 +24,37 @@
 #define TRANSPORT_PASSWORD_RANDOM_SIZE 32
 #define TRANSPORT_ROUNDS 1
 
-#define NOBODY 65534
+/* Unlike "nobody", it is not shared with other services. */
+#define UNASSIGNED_UID 65533
 
-/* False: only root can write to this directory. */
-static bool use_rights_of(const char *dir)
+static bool find_writer(const char *path, struct nss_user *user)
 {
     const struct passwd *owner;
     struct stat st;
 
-    if (stat(dir, &st) != 0 || (st.st_uid == 0 && (st.st_gid == 0 || (st.st_mode & S_IWGRP) == 0)))
+    if (stat(path, &st) != 0 || (st.st_uid == 0 && (st.st_gid == 0 || (st.st_mode & S_IWGRP) == 0)))
         return false;
     owner = st.st_uid != 0 ? getpwuid(st.st_uid) : NULL;
-    (void)setgroups(0, NULL); /* root does not need them back */
-    (void)setfsgid(owner != NULL ? owner->pw_gid : st.st_gid);
-    (void)setfsuid(st.st_uid != 0 ? st.st_uid : NOBODY);
+    user->uid = st.st_uid != 0 ? st.st_uid : UNASSIGNED_UID;
+    user->gid = owner != NULL ? owner->pw_gid : st.st_gid != 0 ? st.st_gid : UNASSIGNED_UID;
     return true;
 }
 
-bool nss_use_owners_rights(const char *dir)
+bool nss_find_user(const char *dir, struct nss_user *user)
 {
-    char copy[PATH_MAX];
+    static const char *const names[] = {".", "cert9.db", "key4.db", "cert8.db", "key3.db"};
+    char path[PATH_MAX];
+    bool found;
 
-    snprintf(copy, sizeof(copy), "%s", dir);
-    return geteuid() == 0 && (use_rights_of(dirname(copy)) || use_rights_of(dir));
-}
-
-void nss_use_own_rights(void)
-{
     if (geteuid() != 0)
-        return;
-    (void)setfsuid(0);
-    (void)setfsgid(getegid());
+        return false;
+    snprintf(path, sizeof(path), "%s", dir);
+    found = find_writer(dirname(path), user);
+    for (size_t i = 0; !found && i < sizeof(names) / sizeof(names[0]); i++) {
+        snprintf(path, sizeof(path), "%s/%s", dir, names[i]);
+        found = find_writer(path, user);
+    }
+    return found;
 }
 
 const char *nss_reason(void)

@@ -10,6 +10,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <sys/types.h>
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>
@@ -20,16 +21,20 @@
 
 #include "common/err.h"
 
+struct nss_user {
+    uid_t uid;
+    gid_t gid;
+};
+
 /*
- * SQLite follows links and creates files even when it only reads. So if another user controls the database's
- * directory, or its parent, root accesses files with that user's rights, from before NSS is initialised until
- * it is shut down. False: nothing had to change. The calls do not nest.
+ * Who, other than root, can change the database in this directory, or replace it? Root must use that user's
+ * rights: SQLite follows links and creates files even when it only reads. False: there is no such user, or
+ * the caller is not root.
  */
-bool nss_use_owners_rights(const char *dir);
-void nss_use_own_rights(void);
+bool nss_find_user(const char *dir, struct nss_user *user);
 
 /* For the message if the database does not open with those rights. */
-#define NSS_OWNER_HINT " Users other than root can change its directory, so they must be able to read it too."
+#define NSS_USER_HINT " Users other than root can change it, so they must be able to read it too."
 
 /* The reason of the last failure in NSS, in its words; never NULL. */
 const char *nss_reason(void);

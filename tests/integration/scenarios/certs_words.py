@@ -7,6 +7,7 @@ import pathlib
 import re
 import shutil
 import stat
+import struct
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.cluster import program
@@ -287,10 +288,41 @@ def certs_journal_out_of_reach(lab):
     """Root's tool opens no SQLite journal below a directory of the arbiter's user: a forged journal can delete any file."""
     host = lab.arbiter(start=False).host
     run(host, "/usr/bin/chown", "-R", "65534:65534", "/etc/corosync/qnetd")
-    calls = host.run(["/usr/bin/strace", "-e", "trace=openat", "-E", "ASAN_OPTIONS=detect_leaks=0",
+    calls = host.run(["/usr/bin/strace", "-fe", "trace=openat", "-E", "ASAN_OPTIONS=detect_leaks=0",
                       program("corosync-qnetd-certutil", "ours"), "--renew"], ok=True).err
     folders = set(re.findall(r'"([^"]*)/\w+\.db-journal", O_RDWR', calls))
     check(folders and not any(one.startswith("/etc/corosync/qnetd") for one in folders), f"journals were opened in {folders}")
     for one in folders:
         check(host.run(["/usr/bin/test", "-e", one]).status == 1, f"{one} was left behind")
     lab.the_arbiter.start()
+
+
+@scenario(ours_only=True, no_device=True)
+def certs_database_of_another_user(lab):
+    """However the arbiter's user comes to control the database, root's tools work, and no process that loads NSS's database code has root's
+    rights or terminal. A database that crashes NSS's reader of the old format costs an error message."""
+    hands = Hands(lab)
+    host = hands.arbiter.host
+    for number, layout in enumerate(("chown -R coroqnetd: .", "chown -R coroqnetd: nssdb", "chmod g+w nssdb", "chmod g+w nssdb/cert9.db")):
+        run(host, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd")
+        hands.qnetd("ours", "-i")
+        run(host, "/bin/sh", "-c", f"cd /etc/corosync/qnetd && {layout}")
+        for name, *options in (("quorate/quorate", "metrics"), ("corosync-qnetd-certutil", "--list"), ("corosync-qnetd-certutil", "--renew")):
+            if options == ["--renew"] and layout.endswith(".db"):
+                continue  # this would replace the file with one that only root can change
+            trace = f"/etc/corosync/trace{number}"
+            done = host.run(["/usr/bin/strace", "-fo", trace, "-e", "trace=openat,setuid,setsid", "-E", "ASAN_OPTIONS=detect_leaks=0",
+                             program(name, "ours"), *options])
+            check('of="arbiter"' in done.out if options == ["metrics"] else done.status == 0, f"{layout}: {done}")
+            calls = seen_from_outside(host, trace).read_text()
+            readers, others, detached = (set(re.findall(rf"^(\d+) +{call}", calls, re.M))
+                                         for call in (r"openat\(.*libsoftokn", r"setuid\([1-9]", "setsid"))
+            check(readers and readers <= others & detached, f"{layout}, {options}: {readers} load NSS, {others} are not root")
+    run(host, "/bin/sh", "-c", "cd /etc/corosync/qnetd && rm nssdb/* && certutil -N --empty-password -d dbm:nssdb && "
+        "touch nssdb/cert9.db nssdb/key4.db && chown -R coroqnetd: .", status=None)
+    old = host.path("etc", "qnetd", "nssdb", "cert8.db")
+    if old.exists():  # NSS may have been built without that format
+        data = bytearray(old.read_bytes())
+        struct.pack_into(">i", data, 68 + 4 * struct.unpack_from(">i", data, 32)[0], 0x7f000000)
+        old.write_bytes(data)
+        _refused(hands.qnetd("ours", "--list", status=None), 1, "damaged")
