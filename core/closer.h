@@ -2,7 +2,9 @@
 /*
  * Closes UNIX sockets of strangers without blocking the loop. Unread messages may carry descriptors
  * (SCM_RIGHTS). Whoever closes the socket closes these too, and their sender decides how long that takes: a
- * TCP socket with SO_LINGER can wait for days. So a thread does it. One per process, called from the loop.
+ * TCP socket with SO_LINGER can wait for days. So a thread does it. That thread has its own table of
+ * descriptors: while it waits, it must not keep the sockets of a core that has ended open, or the clients
+ * would go on believing their last answer. One per process, called from the loop.
  */
 #ifndef QUORATE_CORE_CLOSER_H
 #define QUORATE_CORE_CLOSER_H

@@ -35,7 +35,7 @@ void shm_watchdog_disarm(void);
 
 /*
  * Call it before the process ends abruptly; a crash does so by itself. A user can keep the closer's thread in
- * the kernel (closer.h), and all sockets stay open until that has ended too.
+ * the kernel (closer.h), and a core dump waits for that thread before any socket is closed.
  */
 void shm_watchdog_disconnect_clients(void);
 

@@ -342,7 +342,7 @@ register("core_lingering_descriptors", "A user without access, or a container, s
          "goes on serving, and stops when it is told to.", _lingering)
 
 
-def _pinned(crashes):
+def _pinned(number):
     """A scenario function: see the registrations."""
     def run(lab):
         cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"}, token_ms=10000)
@@ -354,8 +354,8 @@ def _pinned(crashes):
             wait_for("the intruder", lambda: "held" in user.text(), 20)
             os.kill(node.corosync.pid, signal.SIGCONT)
             check(_served(node), "root is not served")
-            if crashes:
-                node.corosync.signal(signal.SIGILL)
+            if number is not None:
+                node.corosync.signal(number)
             else:
                 cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-k", "1"], ok=True)
             wait_for("the clients to notice", lambda: 1 not in cluster.quorate(), 8)
@@ -365,9 +365,10 @@ def _pinned(crashes):
     return run
 
 
-_PINNED = "A user keeps a thread of the core in the kernel, so that its sockets outlive it"
-register("core_pinned_and_killed", f"{_PINNED}: when it is told to die, its clients notice.", _pinned(False))
-register("core_pinned_and_crashed", f"{_PINNED}: when it crashes, its clients notice.", _pinned(True))
+_PINNED = "A user keeps a thread of the core in the kernel, so that the process cannot end"
+register("core_pinned_and_killed", f"{_PINNED}: when it is told to die, its clients notice.", _pinned(None))
+register("core_pinned_and_crashed", f"{_PINNED}: when it crashes, its clients notice.", _pinned(signal.SIGILL))
+register("core_pinned_and_sigkill", f"{_PINNED}: after SIGKILL, its clients notice.", _pinned(signal.SIGKILL))
 
 
 def _container_memory(lab):
