@@ -109,6 +109,16 @@ void node_set_intersect(struct node_set *set, const struct node_set *other)
     set->count = kept;
 }
 
+void node_set_remove(struct node_set *set, uint32_t id)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < set->count; i++)
+        if (set->ids[i] != id)
+            set->ids[kept++] = set->ids[i];
+    set->count = kept;
+}
+
 void node_set_move(struct node_set *set, struct node_set *from)
 {
     free(set->ids);

@@ -27,6 +27,8 @@ enum q_err node_set_copy(struct node_set *set, const struct node_set *from);
 /* Adds every element of `other`. */
 enum q_err node_set_unite(struct node_set *set, const struct node_set *other);
 enum q_err node_set_add(struct node_set *set, uint32_t id);
+/* Does nothing if the id is not an element. */
+void node_set_remove(struct node_set *set, uint32_t id);
 /* Keeps only the elements that are also in `other`. Cannot fail. */
 void node_set_intersect(struct node_set *set, const struct node_set *other);
 /* Takes over the array of `from`, which becomes empty. */

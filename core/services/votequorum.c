@@ -178,8 +178,11 @@ static void mark_dead(struct votequorum *vq)
  */
 static void on_init(struct votequorum *vq, const struct service_event *event)
 {
-    struct votequorum_view view;
+    struct votequorum_view view = votequorum_view(vq);
 
+    /* Others may have counted the former ring as a majority, though this node did not: it too was away. */
+    if (votequorum_ring_has_other_tie_breaker(&view))
+        node_set_remove(&vq->stayed, vq->own_id);
     if (node_set_copy(&vq->members, event->u.init.members) != Q_OK ||
         node_set_copy(&vq->previous, &vq->settled) != Q_OK)
         vq->out->list.failed = true;

@@ -133,6 +133,20 @@ static uint64_t rank(const struct votequorum_options *options, uint32_t node_id)
     return UINT64_MAX;
 }
 
+static uint64_t best_rank(const struct votequorum_options *options, const struct node_set *nodes)
+{
+    uint64_t best = UINT64_MAX;
+
+    for (uint32_t i = 0; i < nodes->count; i++)
+        best = smaller(best, rank(options, nodes->ids[i]));
+    return best;
+}
+
+bool votequorum_ring_has_other_tie_breaker(const struct votequorum_view *view)
+{
+    return best_rank(view->options, view->members) != best_rank(view->options, view->quorate_with);
+}
+
 /*
  * A member that has been away may have formed a majority with the other half. That half then breaks ties
  * by the best node of that majority, which is one of its own unless the member outranks them all.

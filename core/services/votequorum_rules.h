@@ -110,6 +110,9 @@ uint32_t votequorum_highest_expected(const struct votequorum_view *view);
 /* Does this half win the tie, now that half of the votes are lost? */
 bool votequorum_wins_tie(const struct votequorum_view *view);
 
+/* Would another node break ties if this ring counted as a majority? */
+bool votequorum_ring_has_other_tie_breaker(const struct votequorum_view *view);
+
 /*
  * Does a change of the membership from `previous` to `members` start the window of last_man_standing?
  * `quorum` and the remembered nodes are those of before the change.

@@ -86,7 +86,8 @@ static void launch(struct stack_cluster *cluster, uint32_t from, uint32_t to, co
 {
     struct stack_flight *flight;
 
-    if (to == from || cluster->cut[from][to] || (cluster->loses != NULL && cluster->loses(to, bytes, size)))
+    if (to == from || cluster->cut[from][to] ||
+        (cluster->loses != NULL && cluster->loses(from, to, bytes, size)))
         return;
     flight = malloc(sizeof(*flight) + size);
     assert_non_null(flight);

@@ -9,7 +9,7 @@
 
 #include "core/stack/stack.h"
 
-#define STACK_NODES_MAX 4
+#define STACK_NODES_MAX 5
 #define STACK_MESSAGES_MAX 4096
 
 /* What a client was sent. */
@@ -42,7 +42,7 @@ struct stack_cluster {
     uint64_t last_conn;
     bool cut[STACK_NODES_MAX + 1][STACK_NODES_MAX + 1];
     /* NULL, or whether a datagram is lost although its path is not cut */
-    bool (*loses)(uint32_t to, const uint8_t *bytes, size_t size);
+    bool (*loses)(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size);
     struct stack_flight *first, *last;            /* datagrams under way */
     struct stack_host hosts[STACK_NODES_MAX + 1]; /* by id; 0 is not used */
 };

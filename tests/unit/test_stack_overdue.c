@@ -219,17 +219,18 @@ static const struct totem_message *decoded(const uint8_t *bytes, size_t size)
 }
 
 /* Of each new ring's messages, node 2 gets only the first few. */
-static bool loses_later_messages(uint32_t to, const uint8_t *bytes, size_t size)
+static bool loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
     const struct totem_message *message = decoded(bytes, size);
 
+    (void)from;
     return to == 2 && message->header.type == TOTEM_MCAST && message->header.encapsulated == TOTEM_PLAIN &&
            message->u.mcast.seq > messages_to_pass;
 }
 
-static bool loses_tokens_too(uint32_t to, const uint8_t *bytes, size_t size)
+static bool loses_tokens_too(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
-    return loses_later_messages(to, bytes, size) ||
+    return loses_later_messages(from, to, bytes, size) ||
            (to == 2 && decoded(bytes, size)->header.type == TOTEM_TOKEN);
 }
 
@@ -300,6 +301,49 @@ static void a_ring_that_is_gone_makes_nobody_quorate(void **state)
         }
     }
     assert_in_range(messages_to_pass, 16, 40);
+}
+
+static uint32_t deaf_half; /* bit id - 1 */
+
+static bool half_loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+{
+    return (deaf_half >> (to - 1) & 1) != 0 && loses_later_messages(from, 2, bytes, size);
+}
+
+/* Node `before` is cut off, then node `after` instead (0: none). That ring splits while it synchronises. */
+static void interrupt_ring(uint32_t before, uint32_t after)
+{
+    uint32_t quorate = 0;
+
+    start(4, "token: 1000\ntoken_coefficient: 0\n", "auto_tie_breaker: 1\n");
+    stack_cluster_cut(&cluster, 1u << before >> 1);
+    stack_cluster_run_ms(&cluster, 4000);
+    cluster.loses = half_loses_later_messages;
+    stack_cluster_cut(&cluster, 1u << after >> 1);
+    stack_cluster_run_ms(&cluster, 3000);
+    cluster.loses = NULL;
+    stack_cluster_cut(&cluster, deaf_half);
+    stack_cluster_run_ms(&cluster, 6000);
+    for (uint32_t id = 1; id <= 4; id++)
+        quorate |= (uint32_t)stack_is_quorate(cluster.hosts[id].stack) << (id - 1);
+    assert_true((quorate & deaf_half) == 0 || (quorate & ~deaf_half) == 0);
+    stack_cluster_fini(&cluster);
+}
+
+/* Only the other half learns that the ring is a majority, which moves auto_tie_breaker's node. */
+static void an_interrupted_ring_does_not_let_both_halves_win_the_tie(void **state)
+{
+    static const uint32_t halves[] = {3, 5, 6, 9, 10, 12};
+
+    (void)state;
+    for (size_t half = 0; half < sizeof(halves) / sizeof(halves[0]); half++) {
+        deaf_half = halves[half];
+        for (messages_to_pass = 0; messages_to_pass < 30; messages_to_pass++) {
+            interrupt_ring(0, 1);
+            interrupt_ring(1, 0);
+            interrupt_ring(2, 0);
+        }
+    }
 }
 
 /* With a window of 10 s, nodes 1 and 2 would lower the quorum for a ring of three that no longer exists. */
@@ -379,6 +423,7 @@ int main(void)
         cmocka_unit_test_teardown(only_a_node_with_the_vote_may_wait_for_another_device, tear_down),
         cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
+        cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_halves_win_the_tie, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_does_not_lower_the_quorum, tear_down),
         cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
         cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),
