@@ -41,7 +41,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-ring soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
+.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-ring soak-path soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
     asan format clean distclean FORCE
 
 all: build/Makefile
@@ -82,6 +82,7 @@ help:
 	@echo 'make soak-sim             100,000 seeds of the whole stack (SEEDS=...)'
 	@echo 'make soak-ring            10,000 seeds of each of the 11 plots of the ring alone (RING_SEEDS=...)'
 	@echo 'make soak-several         as many with several arbiters that share a store'
+	@echo 'make soak-path            5,000 attacks on the path of the ring'
 	@echo 'make soak-fuzz            each fuzz target for ten minutes (MINUTES=...)'
 	@echo 'sudo make soak-mixes      every scenario with every mix of our programs and Debian'\''s'
 	@echo 'sudo make soak-etcd       an hour of random faults of several arbiters and of etcd'
@@ -150,6 +151,10 @@ soak-ring: build/Makefile
 	@build/tests/sim/ringsim --compare --seeds 1000
 	@echo "# with the mutation third_packaged, which must fail:"; \
 	    build/tests/sim/ringsim --compare --seeds 1000 --mutate third_packaged; test $$? = 1
+
+soak-path: build/Makefile
+	+@$(SUB) -C build tests/sim/pathsim
+	@seq 0 500 4500 | xargs -I FIRST -P $(JOBS) build/tests/sim/pathsim FIRST 500
 
 soak-several: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim

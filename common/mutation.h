@@ -80,6 +80,7 @@ enum mutation {
     MUTATION_doubt,          /* a packaged node is believed before the accused can speak */
     MUTATION_make_way,       /* a node expels a packaged one that other packaged ones keep inviting */
     MUTATION_sync_barrier,   /* a service counts as synchronised as soon as one node says so */
+    MUTATION_overdue_sync,   /* a synchronisation may take any time, and the former quorum lasts meanwhile */
     MUTATION_shrink_wait,    /* expected votes fall though nodes taken out of the list may still be quorate */
     MUTATION_newcomers,      /* a node that was not expected takes the place of one that is cut off */
     MUTATION_odd_device,     /* an odd cluster expects the device's vote only after it has seen all nodes */

@@ -6,6 +6,7 @@
  */
 #include <inttypes.h>
 
+#include "common/mutation.h"
 #include "core/stack/stack_internal.h"
 
 /* The arbiter waits this long for a loser, and starts at least two heartbeats later. */
@@ -35,7 +36,8 @@ static bool ring_is_gone(const struct stack *stack)
 /* A slow synchronisation does not count if the ring has enough votes anyway. */
 static bool is_forming(const struct stack *stack)
 {
-    return ring_is_gone(stack) || (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
+    return ring_is_gone(stack) ||
+           (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum) && !MUTATION(overdue_sync));
 }
 
 bool stack_shows_former_quorum(const struct stack *stack)

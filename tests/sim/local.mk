@@ -104,3 +104,12 @@ tests_sim_shrinksim_SOURCES = \
 	tests/unit/votequorum_request.h
 tests_sim_shrinksim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_shrinksim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+# Whole cores against an attacker on the path.
+if HAVE_CMOCKA
+SIM_BINARIES += tests/sim/pathsim
+SIM_TESTS += tests/sim/path/check.sh
+endif
+tests_sim_pathsim_SOURCES = tests/sim/path/pathsim.c $(STACK_CLUSTER)
+tests_sim_pathsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
+tests_sim_pathsim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
