@@ -25,6 +25,8 @@ struct voter {
     int fd; /* SOCK_SEQPACKET, non-blocking: commands out, reports in; end of file: the voter has died */
 };
 
+#define VOTER_NONE ((struct voter){.pid = -1, .fd = -1})
+
 /*
  * Forks. Called before there are other descriptors, and again after the voter has died. `lock_file` tells an
  * orphaned voter whether another daemon has started. Both texts are copied. Q_ERR_IO with errno.

@@ -153,6 +153,7 @@ static void report(struct process *process)
     process->report.number = process->voting.command.number;
     process->report.sequence = process->voting.done;
     process->report.accepted = process->voting.accepted;
+    process->report.attached = process->attached;
     /* If the agent does not read, it is stopped; it will get the next report. */
     (void)!send(process->fd, &process->report, sizeof(process->report), MSG_NOSIGNAL);
 }

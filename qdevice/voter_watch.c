@@ -56,22 +56,52 @@ static void reap_former(struct voter_watch *watch)
         watch->former = 0;
 }
 
-static void replace(struct voter_watch *watch)
+static void end_voter(struct voter_watch *watch, struct voter *voter)
 {
-    reap_former(watch);
-    watch->former = watch->voter.pid;
-    qb_loop_poll_del(watch->loop, watch->voter.fd);
-    voter_kill(&watch->voter);
-    if (voter_start(&watch->voter, watch->device_name, watch->lock_file) != Q_OK) {
-        log_line(LOG_CRIT, "The voter cannot be started: %s", strerror(errno));
-        watch->handlers->on_failed(watch->context);
+    if (voter->pid < 0)
         return;
-    }
+    reap_former(watch);
+    watch->former = voter->pid;
+    qb_loop_poll_del(watch->loop, voter->fd);
+    voter_kill(voter);
+}
+
+/* In place of the present one, if there is any. */
+static bool start_successor(struct voter_watch *watch)
+{
+    end_voter(watch, &watch->successor);
+    if (voter_start(&watch->successor, watch->device_name, watch->lock_file) == Q_OK)
+        return true;
+    log_line(LOG_CRIT, "The voter cannot be started: %s", strerror(errno));
+    watch->handlers->on_failed(watch->context);
+    return false;
+}
+
+static void hand_over(struct voter_watch *watch)
+{
+    end_voter(watch, &watch->voter);
+    watch->voter = watch->successor;
+    watch->successor = VOTER_NONE;
     watch->owes_since_ms = 0;
     watch->command.poll = true;
     watch_socket(watch);
     if (watch->command.sequence != 0)
         send_command(watch);
+}
+
+static int32_t on_successor(int32_t fd, int32_t revents, void *data)
+{
+    struct voter_watch *watch = data;
+    struct voting_report report;
+    enum q_err err = voter_hear(&watch->successor, &report);
+
+    (void)fd;
+    (void)revents;
+    if (err == Q_OK && (report.attached || !watch->report.attached))
+        hand_over(watch);
+    else if (err != Q_ERR_AGAIN)
+        end_voter(watch, &watch->successor);
+    return 0;
 }
 
 /* ---- hearing ---- */
@@ -91,6 +121,7 @@ static void on_report(struct voter_watch *watch, const struct voting_report *rep
     watch->report = *report;
     watch->owes_since_ms = report->number == watch->command.number ? 0 : clock_monotonic_ms();
     if (watch->owes_since_ms == 0) {
+        end_voter(watch, &watch->successor);
         watch->patience_ms = PATIENCE_MS;
         tell_hung(watch, false);
     }
@@ -118,7 +149,8 @@ static int32_t on_socket(int32_t fd, int32_t revents, void *data)
         send_command(watch);
     if (hear(watch) == Q_ERR_CLOSED) {
         log_line(LOG_ERR, "The voter has died: starting another");
-        replace(watch);
+        if (start_successor(watch))
+            hand_over(watch);
     }
     arm(watch);
     return 0;
@@ -137,11 +169,18 @@ static void watch_socket(struct voter_watch *watch)
 /* If a voter was stopped, its successor answers; if no successor does, the core is to blame. */
 static void lose_patience(struct voter_watch *watch)
 {
+    const struct voting_command attach_only = {
+        .cast = AGENT_CAST_NOTHING, .ring_id = watch->command.ring_id, .until_ms = VOTING_NEVER};
+
     log_line(watch->core_hung ? LOG_DEBUG : LOG_ERR,
              "The voter has not answered for %u ms (stopped?): starting another",
              (unsigned)watch->patience_ms);
     watch->patience_ms = watch->patience_ms * 2 < PATIENCE_MS_MAX ? watch->patience_ms * 2 : PATIENCE_MS_MAX;
-    replace(watch);
+    watch->owes_since_ms = clock_monotonic_ms();
+    if (start_successor(watch)) {
+        (void)voter_tell(&watch->successor, &attach_only); /* if it has died, its socket says so */
+        qb_loop_poll_add(watch->loop, QB_LOOP_HIGH, watch->successor.fd, POLLIN, watch, on_successor);
+    }
     if (watch->patience_ms == PATIENCE_MS_MAX)
         tell_hung(watch, true);
 }
@@ -184,6 +223,7 @@ static void arm(struct voter_watch *watch)
 enum q_err voter_watch_start(struct voter_watch *watch, const char *device_name, const char *lock_file)
 {
     memset(watch, 0, sizeof(*watch));
+    watch->successor = VOTER_NONE;
     watch->device_name = device_name;
     watch->lock_file = lock_file;
     watch->patience_ms = PATIENCE_MS;
@@ -201,12 +241,13 @@ void voter_watch_attach(struct voter_watch *watch, qb_loop_t *loop,
 
 bool voter_watch_is_voter(const struct voter_watch *watch, pid_t pid)
 {
-    return pid == watch->voter.pid;
+    return pid == watch->voter.pid || pid == watch->successor.pid;
 }
 
 void voter_watch_stop(struct voter_watch *watch, uint32_t timeout_ms)
 {
     if (watch->loop != NULL)
         qb_loop_timer_del(watch->loop, watch->timer);
+    voter_stop(&watch->successor, 0);
     voter_stop(&watch->voter, timeout_ms);
 }

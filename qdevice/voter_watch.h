@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Supervises the voter: a vote ends with its lease only as long as there is a process that can end it. Owned
- * by the device, which tells it what to cast. Every command is answered by a sign of life; a voter that gives
- * none in time, because it is stopped or hangs, is killed (SIGKILL ends a stopped process too) and replaced,
- * as is one that has died. The new one polls at once: votequorum knows a device by its name, not by its
- * connection. The voter is asked several times a second, so that its silence shows before a NO is needed. If
- * five voters in a row are silent, for 3.1 seconds in all, it is the core that hangs.
+ * by the device, which tells it what to cast. Every command is answered by a sign of life. A voter that has
+ * died is replaced. One that gives no sign in time gets a successor, and is killed (SIGKILL ends a stopped
+ * process too) as soon as that has connected to votequorum. Not earlier: the core may only have been slow,
+ * and accept no new clients, so that nobody could cast NO any more. The new voter polls at once: votequorum
+ * knows a device by its name, not by its connection. The voter is asked several times a second, so that its
+ * silence shows before a NO is needed. If it and four successors are silent, for 3.1 s, the core hangs.
  */
 #ifndef QUORATE_QDEVICE_VOTER_WATCH_H
 #define QUORATE_QDEVICE_VOTER_WATCH_H
@@ -33,6 +34,7 @@ struct voter_watch {
     void *context;
 
     struct voter voter;
+    struct voter successor;        /* VOTER_NONE, except while the voter is silent */
     pid_t former;                  /* a killed voter that has not ended yet; 0: none */
     struct voting_command command; /* newest */
     bool unsent;                   /* the socket was full */

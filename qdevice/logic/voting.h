@@ -51,6 +51,7 @@ struct voting_report {
     /* what that poll cast: may be NO although YES was commanded, if the lease had ended */
     enum agent_cast cast;
     enum agent_cast accepted; /* the last vote that votequorum accepted from this voter */
+    bool attached;            /* it has a connection to votequorum */
     uint64_t polled_wall_ms;  /* CLOCK_REALTIME of the newest poll; 0: none yet */
 };
 

@@ -142,3 +142,22 @@ def device_voter_stopped_in_sync(lab):
     cluster.check_quorate_since([1], start)
     check(helper(node, _VOTER) not in (None, voter), "another voter")
     check_no_overlap(lab)
+
+
+@scenario(ours_only=True)
+def device_voter_without_successor(lab):
+    """The holder's /dev/shm is full, so its core accepts no new clients, and then the core pauses for longer than the voter may be silent.
+    The voter must not be killed: nobody else could cast NO when the node is cut off."""
+    _, cluster = our_cluster(lab, timeout_ms=0)
+    node = cluster.nodes[1]
+    split(cluster, 1, 2)
+    voter = helper(node, _VOTER)
+    node.host.run(["/usr/bin/mount", "-t", "tmpfs", "-o", "size=4k", "none", "/dev/shm"], ok=True)
+    node.corosync.signal(signal.SIGSTOP)
+    wait_for("the voter's silence", lambda: "The voter has not answered" in node.device.text(), 10)
+    node.corosync.signal(signal.SIGCONT)
+    cluster.hold("the core has paused", [1], 1)
+    cluster.cut_arbiter(1)
+    cluster.wait_quorate([2], not_quorate=[1])
+    check_no_overlap(lab)
+    check(helper(node, _VOTER) == voter, "the voter was replaced")
