@@ -26,14 +26,14 @@ static bool strangers_may(struct note_log *log, uint64_t now_ms)
     return may;
 }
 
-static bool cluster_may(struct note_log *log, uint64_t cluster_id, const char *prefix, uint64_t now_ms)
+static bool cluster_may(struct note_log *log, uint64_t name_hash, const char *prefix, uint64_t now_ms)
 {
-    struct note_log_cluster *place = &log->clusters[cluster_id % NOTE_LOG_CLUSTERS];
+    struct note_log_cluster *place = &log->clusters[name_hash % NOTE_LOG_CLUSTERS];
     uint64_t left_out = 0;
     bool may;
 
-    if (place->cluster_id != cluster_id)
-        *place = (struct note_log_cluster){.cluster_id = cluster_id};
+    if (place->name_hash != name_hash)
+        *place = (struct note_log_cluster){.name_hash = name_hash};
     may = log_budget_take(&place->budget, NOTE_LOG_CLUSTER_BURST, NOTE_LOG_CLUSTER_REFILL_MS, now_ms,
                           &left_out);
     if (left_out > 0)
@@ -73,13 +73,14 @@ static void write_prefix(const struct arbiter *arbiter, const struct actions *ac
 bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const struct actions *actions,
                     const struct arbiter_action *action, const char *peer, uint64_t now_ms)
 {
+    struct wire_bytes name = {actions_bytes(actions, action->name), action->name.size};
     bool shown = log_enabled(action->priority);
     char prefix[PREFIX_SIZE];
 
     if (!shown && action->kind != ARBITER_NOTE_DECISION)
         return true;
     write_prefix(arbiter, actions, action, peer, prefix);
-    if (action->cluster_id != 0 && !cluster_may(log, action->cluster_id, prefix, now_ms))
+    if (action->cluster_id != 0 && !cluster_may(log, cluster_name_hash(name), prefix, now_ms))
         return false;
     if (action->cluster_id == 0 && peer != NULL && !strangers_may(log, now_ms))
         return false;

@@ -23,13 +23,13 @@
 #define NOTE_LOG_CLUSTERS 1024
 
 struct note_log_cluster {
-    uint64_t cluster_id;
+    uint64_t name_hash;
     struct log_budget budget;
 };
 
 struct note_log {
     struct log_budget strangers;
-    struct note_log_cluster clusters[NOTE_LOG_CLUSTERS]; /* by id, modulo; the most recent one */
+    struct note_log_cluster clusters[NOTE_LOG_CLUSTERS]; /* by hash, modulo; the most recent one */
 };
 
 void note_log_init(struct note_log *log);

@@ -115,33 +115,31 @@ static void on_timer(void *data)
 
 /* ---- fairness between clusters ------------------------------------------------------------------------- */
 
-/* The id of the cluster that it has joined, or else that its certificate names; 0: none. */
-static uint64_t cluster_id_of(const struct server *server, const struct connection *connection)
+/* The hash of the name of the cluster that it has joined, or else that its certificate names; 0: none. */
+static uint64_t account_of(const struct server *server, const struct connection *connection)
 {
     const struct tls_peer_names *peer = tls_channel_peer(&connection->stream.channel);
-    const struct cluster *cluster = NULL;
+    const struct cluster *cluster;
 
-    (void)arbiter_member(server->arbiter, connection->id, &cluster);
-    if (cluster == NULL && peer != NULL && peer->count > 0) {
-        struct wire_bytes name = {(const uint8_t *)peer->names[0], strlen(peer->names[0])};
-
-        cluster = arbiter_find_cluster(server->arbiter, name);
-    }
-    return cluster != NULL ? cluster->id : 0;
+    if (arbiter_member(server->arbiter, connection->id, &cluster) != NULL)
+        return cluster_name_hash(cluster->name);
+    if (peer == NULL || peer->count == 0)
+        return 0;
+    return cluster_name_hash((struct wire_bytes){(const uint8_t *)peer->names[0], strlen(peer->names[0])});
 }
 
 /*
  * Charges a cluster for a turn. Most take microseconds, so those in which the clock ticks pay for all. The
  * processor time, which is slow to read, caps the charge: no cluster is blamed for a busy machine.
  */
-static void charge(struct server *server, uint64_t cluster_id, uint64_t start_ms, uint64_t end_ms)
+static void charge(struct server *server, uint64_t account, uint64_t start_ms, uint64_t end_ms)
 {
     uint64_t before_ms = server->worked_ms;
 
     if (end_ms == start_ms)
         return;
     server->worked_ms = clock_thread_cpu_ms();
-    accounts_charge(&server->accounts, cluster_id, MIN(end_ms - start_ms, server->worked_ms - before_ms),
+    accounts_charge(&server->accounts, account, MIN(end_ms - start_ms, server->worked_ms - before_ms),
                     end_ms);
 }
 
@@ -541,14 +539,14 @@ static bool postpone_hangup(struct server *server, struct connection *connection
 /* If its cluster has become costly while the connection waited, it waits again, among the costly ones. */
 static void take_turn(struct server *server, struct connection *connection, uint64_t now_ms)
 {
-    uint64_t cluster_id = cluster_id_of(server, connection);
+    uint64_t account = account_of(server, connection);
 
-    connection->is_costly = accounts_is_costly(&server->accounts, cluster_id, now_ms);
+    connection->is_costly = accounts_is_costly(&server->accounts, account, now_ms);
     if (!connection->is_costly || connection->epoll_fd == server->costly_epoll)
         on_readiness(server, connection);
     else if (connection_watch(connection, server->costly_epoll) != Q_OK)
         disconnect(server, connection);
-    charge(server, cluster_id, now_ms, clock_monotonic_ms());
+    charge(server, account, now_ms, clock_monotonic_ms());
 }
 
 /*

@@ -169,6 +169,9 @@ struct cluster {
 /* Takes part in decisions: connected, and has sent what its algorithm needs since INIT. */
 bool member_is_reporting(const struct cluster *cluster, const struct member *member);
 
+/* Never 0. Unlike a cluster's id, it stays the same when all its nodes leave and return. */
+uint64_t cluster_name_hash(struct wire_bytes name);
+
 struct member *cluster_find_member(const struct cluster *cluster, uint32_t node_id);
 
 #endif

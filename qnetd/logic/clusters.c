@@ -237,3 +237,12 @@ bool member_is_reporting(const struct cluster *cluster, const struct member *mem
     return member->conn != 0 && member->reported.has_membership &&
            (member->reported.has_config || !algorithm_table[cluster->algorithm].needs_config);
 }
+
+uint64_t cluster_name_hash(struct wire_bytes name)
+{
+    uint64_t hash = UINT64_C(14695981039346656037); /* FNV-1a */
+
+    for (size_t i = 0; i < name.size; i++)
+        hash = (hash ^ name.data[i]) * UINT64_C(1099511628211);
+    return hash | UINT64_C(1) << 63;
+}

@@ -200,11 +200,7 @@ static struct cluster *open_cluster(struct arbiter *a, struct session *session)
 
 static struct session **applicants_of(struct arbiter *a, const uint8_t *name, size_t size)
 {
-    uint32_t hash = 2166136261u; /* FNV-1a */
-
-    for (size_t i = 0; i < size; i++)
-        hash = (hash ^ name[i]) * 16777619u;
-    return &a->applicants[hash % APPLICANT_BUCKETS];
+    return &a->applicants[cluster_name_hash((struct wire_bytes){name, size}) % APPLICANT_BUCKETS];
 }
 
 static bool has_name(const struct session *session, const uint8_t *name, size_t size)

@@ -65,6 +65,7 @@ struct arbiter {
     uint32_t client_count;
     struct session *oldest_uninitialised;
     struct session *youngest_uninitialised;
+    uint32_t uninitialised_count[ORIGIN_BUCKETS];  /* by origin */
     struct session *applicants[APPLICANT_BUCKETS]; /* by a hash of the cluster's name, oldest first */
     struct session *doomed;                        /* to be closed when the step ends */
     struct cluster *persist_first;                 /* to be recorded when the step ends */

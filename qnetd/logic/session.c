@@ -111,6 +111,7 @@ static void join_uninitialised(struct arbiter *a, struct session *session)
     else
         a->oldest_uninitialised = session;
     a->youngest_uninitialised = session;
+    a->uninitialised_count[session->origin % ORIGIN_BUCKETS]++;
 }
 
 void session_leave_uninitialised(struct arbiter *a, struct session *session)
@@ -125,7 +126,22 @@ void session_leave_uninitialised(struct arbiter *a, struct session *session)
         a->youngest_uninitialised = session->older;
     session->older = NULL;
     session->younger = NULL;
+    a->uninitialised_count[session->origin % ORIGIN_BUCKETS]--;
     init_remove_applicant(a, session);
+}
+
+/*
+ * Which connection makes room: the one that has waited longest without INIT, so that strangers cannot keep
+ * members out; but the new one if more wait from its address, so that a flood cannot push them out either.
+ */
+static struct session *least_wanted(const struct arbiter *a, struct session *newest)
+{
+    struct session *oldest = a->oldest_uninitialised;
+
+    return a->uninitialised_count[newest->origin % ORIGIN_BUCKETS] >
+                   a->uninitialised_count[oldest->origin % ORIGIN_BUCKETS]
+               ? newest
+               : oldest;
 }
 
 enum q_err session_open(struct arbiter *a, const struct arbiter_event *event)
@@ -151,12 +167,8 @@ enum q_err session_open(struct arbiter *a, const struct arbiter_event *event)
     a->client_count++;
     join_uninitialised(a, session);
     session_schedule(a, session);
-    /*
-     * The connection that has waited longest without INIT is closed, so that strangers cannot keep members
-     * out.
-     */
     if (a->settings.clients_max != 0 && a->client_count > a->settings.clients_max)
-        emit_close(a, a->oldest_uninitialised, "more than %u clients (-m)", a->settings.clients_max);
+        emit_close(a, least_wanted(a, session), "more than %u clients (-m)", a->settings.clients_max);
     return Q_OK;
 }
 

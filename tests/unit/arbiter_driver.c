@@ -187,7 +187,9 @@ static const char *run(struct driver *driver, struct arbiter_event *event, int s
 
 const char *driver_connect(struct driver *driver, int slot)
 {
-    struct arbiter_event event = {.type = ARBITER_EV_CONNECTED, .u.connected.peer = "192.0.2.1:40000"};
+    struct arbiter_event event = {.type = ARBITER_EV_CONNECTED,
+                                  .u.connected.peer = "192.0.2.1:40000",
+                                  .u.connected.origin = driver->origin};
 
     driver->generation[slot]++;
     driver->closed &= ~(1u << slot);

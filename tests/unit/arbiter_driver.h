@@ -14,6 +14,7 @@
 #define DRIVER_OUTPUT_SIZE 16384
 
 struct driver {
+    uint32_t origin; /* of the next connections */
     struct arbiter_settings settings;
     struct arbiter *arbiter;
     struct actions actions;

@@ -619,6 +619,25 @@ static void p10_clients_beyond_the_limit_are_closed_without_a_word(void **state)
     driver_fini(&d);
 }
 
+static void a_flood_from_one_address_pushes_out_only_itself(void **state)
+{
+    struct arbiter_settings settings;
+
+    (void)state;
+    arbiter_settings_default(&settings);
+    settings.clients_max = 2;
+    driver_init_with(&d, &settings, true);
+    driver_connect(&d, 1);
+    driver_connect(&d, 2);
+    d.origin = 1;
+    assert_string_equal(driver_connect(&d, 3), "1<CLOSE"); /* the node */
+    d.origin = 0;
+    assert_string_equal(driver_connect(&d, 1), "2<CLOSE");
+    for (int i = 0; i < 3; i++)
+        assert_string_equal(driver_connect(&d, 2), "2<CLOSE");
+    driver_fini(&d);
+}
+
 static void the_oldest_connection_without_init_is_the_one_to_sacrifice(void **state)
 {
     (void)state;
@@ -681,6 +700,7 @@ int main(void)
         cmocka_unit_test(set_option_changes_the_dead_peer_interval_at_once),
         cmocka_unit_test(without_dead_peer_detection_nobody_is_dropped_for_silence),
         cmocka_unit_test(p10_clients_beyond_the_limit_are_closed_without_a_word),
+        cmocka_unit_test(a_flood_from_one_address_pushes_out_only_itself),
         cmocka_unit_test(the_oldest_connection_without_init_is_the_one_to_sacrifice),
         cmocka_unit_test(events_of_a_former_connection_are_ignored),
     };

@@ -79,6 +79,17 @@ def hostile_members_crowd(lab):
 
 
 @scenario(ours_only=True)
+def hostile_member_comes_and_goes(lab):
+    """A cluster that ends and begins again with each connection does not get a new budget for the log each time."""
+    siege = Siege(lab)
+    for _ in range(2000):
+        siege.member(1, "beta").close()
+        if "lines were left out" in siege.arbiter.log:
+            return
+    check(False, f"{siege.arbiter.log.count('beta')} lines about one cluster")
+
+
+@scenario(ours_only=True)
 def hostile_slow_crowd(lab):
     """3200 connections that send one byte per second each, of messages and of a ClientHello."""
     siege = Siege(lab)
