@@ -213,8 +213,8 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
     for (size_t i = 0; err == Q_OK && i < params->node_count; i++)
         err = invite_one(&stores.invitations, one, params->nodes[i], why);
     if (err == Q_OK)
-        fprintf(stderr,
-                "On the node, as root: corosync-qdevice-net-certutil --join CODE --host THIS_ARBITER\n");
+        fprintf(stderr, "On the node, as root: corosync-qdevice-net-certutil --join - --host THIS_ARBITER "
+                        "(it asks for the code)\n");
     arbiter_stores_close(&stores);
     return err;
 }

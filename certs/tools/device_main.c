@@ -54,6 +54,7 @@ static void usage(const char *program)
            "     -S COMMAND, -C COMMAND  instead of ssh and scp, options included\n"
            "  --join CODE --host ARBITER  get all that from the arbiter, with a code that "
            "corosync-qnetd-certutil --invite made there\n"
+           "                      CODE \"-\": read it from standard input, where other users cannot see it\n"
            "     --port PORT         default 5403\n"
            "     -n NAME             the cluster; default: from corosync.conf, or as the code says\n"
            "     --node NAME         the node's name; default: its host name\n"

@@ -27,7 +27,7 @@ has_no_key() {
 }
 joins() {
     local code
-    code=$(eval "$(block invite)") && there bash -ec "$(block join | sed "s/CODE/$code/; s/NAS/127.0.0.1/")"
+    code=$(eval "$(block invite)") && there bash -ec "$(block join | sed "s/^/echo $code | /; s/NAS/127.0.0.1/")"
 }
 # By another way, after a death without a goodbye.
 is_recreated() {

@@ -27,7 +27,7 @@ def install(readme, machines):
     codes = re.findall(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", follow(arbiter, readme["sh", "arbiter"]))
     check(len(codes) == len(nodes), "a code for each node", codes)
     for node, code in zip(nodes, codes):
-        follow(node, readme["sh", "join"].replace("CODE", code))
+        follow(node, readme["sh", "join"].replace("sudo corosync-", f"echo {code} | sudo corosync-"))
     for node in nodes:
         path = node.tree / "etc/corosync/corosync.conf"
         path.write_text(re.sub(r"^quorum \{.*?^\}\n", lambda _: readme["conf", ""], path.read_text(), flags=re.M | re.S))
