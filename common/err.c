@@ -3,6 +3,9 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
+
+#include "common/printable.h"
 
 const char *q_err_text(enum q_err err)
 {
@@ -42,5 +45,6 @@ enum q_err q_fail(struct q_failure *why, enum q_err err, const char *format, ...
     va_start(arguments, format);
     vsnprintf(why->text, sizeof(why->text), format, arguments);
     va_end(arguments);
+    printable_disarm(why->text, strlen(why->text), true); /* others may have chosen a file's name */
     return err;
 }

@@ -33,8 +33,8 @@ struct q_failure {
 };
 
 /*
- * Writes the sentences and returns err, so that "return q_fail(...)" reads well. `why` may be NULL, here and
- * where it is passed on: then nobody reads them.
+ * Writes the sentences, without control characters, and returns err, so that "return q_fail(...)" reads well.
+ * `why` may be NULL, here and where it is passed on: then nobody reads them.
  */
 enum q_err q_fail(struct q_failure *why, enum q_err err, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

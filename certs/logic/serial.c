@@ -8,7 +8,7 @@
 
 uint64_t certs_serial_new(int64_t made_ms, uint64_t random)
 {
-    assert(made_ms > 0 && made_ms <= INT64_MAX >> RANDOM_BITS);
+    assert(made_ms > 0 && made_ms <= CERTS_SERIAL_MS_MAX);
     return (uint64_t)made_ms << RANDOM_BITS | (random & (((uint64_t)1 << RANDOM_BITS) - 1));
 }
 

@@ -13,7 +13,9 @@
 /* Positive in a signed 64-bit number, which every program that shows serial numbers can hold. */
 #define CERTS_SERIAL_MAX ((uint64_t)INT64_MAX)
 
-/* made_ms: since 1970, up to the year 2248. `random`: any. */
+#define CERTS_SERIAL_MS_MAX (INT64_MAX >> 20) /* in the year 2248 */
+
+/* made_ms: since 1970, from 1 to CERTS_SERIAL_MS_MAX. `random`: any. */
 uint64_t certs_serial_new(int64_t made_ms, uint64_t random);
 
 /*

@@ -237,6 +237,10 @@ enum q_err certs_authority_now_ms(const struct certs_authority *a, int64_t *now_
 
     *now_ms = revocations_next_ms(&revoked, clock_wall_ms());
     revocations_fini(&revoked);
+    if (err == Q_OK && *now_ms > CERTS_SERIAL_MS_MAX)
+        return q_fail(why, Q_ERR_INVALID,
+                      "The clock, or a time in %s/" CERTS_REVOKED ", is after the year 2248. Correct it.",
+                      a->store.folder.path);
     return err;
 }
 

@@ -22,7 +22,6 @@
 
 #include "certs/x509/identity.h"
 #include "certs/store/place.h"
-#include "common/printable.h"
 #include "common/tls/nss_objects.h"
 
 #define PASSWORD_SIZE_MAX 512
@@ -40,8 +39,7 @@ static enum q_err fail_nss(struct q_failure *why, const struct nss_db *db, const
     char path[PATH_MAX];
 
     return q_fail(why, Q_ERR_IO, "%s the certificate database %s: %s.", what,
-                  realpath(db->dir, path) != NULL && printable_is_plain(path, strlen(path)) ? path : db->dir,
-                  nss_reason());
+                  realpath(db->dir, path) != NULL ? path : db->dir, nss_reason());
 }
 
 /* --- Opening and closing --------------------------------------------------------------------------- */

@@ -13,7 +13,6 @@
 
 #include "certs/x509/encode.h"
 #include "common/file.h"
-#include "common/printable.h"
 #include "common/tls/nss_objects.h"
 
 #define ANSWER_SIZE_MAX ((size_t)256 << 20)
@@ -200,7 +199,6 @@ static bool take_answer(const struct order *order, const uint8_t *next, size_t l
         if (part.kind == PART_RESULT && part.size == sizeof(*result)) {
             memcpy(result, next, sizeof(*result));
             result->why.text[sizeof(result->why.text) - 1] = '\0';
-            printable_disarm(result->why.text, strlen(result->why.text), false);
             return true;
         }
         if (!take_part(order, part, next, m))

@@ -216,6 +216,20 @@ static enum q_err sort_others(STACK_OF(X509) * others, struct certs_identity *ou
     return err;
 }
 
+#define KEY_BITS_MAX 8192
+
+/* Otherwise the private half of an RSA key may hold numbers with which each signature takes hours. */
+static bool is_consistent(EVP_PKEY *key)
+{
+    EVP_PKEY_CTX *context = EVP_PKEY_CTX_new(key, NULL);
+    bool good = context != NULL && i2d_PrivateKey(key, NULL) < KEY_BITS_MAX * 5 / 8 &&
+                EVP_PKEY_pairwise_check(context) == 1;
+
+    EVP_PKEY_CTX_free(context);
+    ERR_clear_error();
+    return good;
+}
+
 enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size, struct certs_identity *out,
                                struct q_failure *why)
 {
@@ -237,6 +251,11 @@ enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size,
         err = q_fail(why, Q_ERR_INVALID,
                      "%s does not contain a %s. Create it again with corosync-qdevice-net-certutil -M.", name,
                      out->key == NULL ? "private key" : "certificate that belongs to its key");
+    } else if (EVP_PKEY_get_bits(out->key) > KEY_BITS_MAX || !is_consistent(out->key)) {
+        err = q_fail(why, Q_ERR_INVALID,
+                     "The private key in %s is damaged or too long. Create the file again with "
+                     "corosync-qdevice-net-certutil -M.",
+                     name);
     } else {
         err = sort_others(others, out, why);
     }

@@ -326,3 +326,30 @@ def certs_database_of_another_user(lab):
         struct.pack_into(">i", data, 68 + 4 * struct.unpack_from(">i", data, 32)[0], 0x7f000000)
         old.write_bytes(data)
         _refused(hands.qnetd("ours", "--list", status=None), 1, "damaged")
+
+
+@scenario(ours_only=True, no_device=True)
+def certs_false_key_in_archive(lab):
+    """-m refuses an RSA key whose private numbers do not belong to its public ones: they could make each of the device's signatures take hours."""
+    hands = Hands(lab)
+    node = hands.nodes[0]
+    run(node, "/bin/sh", "-c", "cd /etc/corosync && openssl req -x509 -nodes -newkey rsa:2048 -subj /CN=alpha -keyout key -out cert && "
+        "openssl rsa -in key -traditional -outform DER -out key.der")
+    key = bytearray(node.path("etc", "key.der").read_bytes())
+    key[-200] ^= 1  # in the exponent dQ
+    node.path("etc", "key.der").write_bytes(key)
+    run(node, "/bin/sh", "-c", "cd /etc/corosync && openssl rsa -inform DER -in key.der -out key && "
+        "openssl pkcs12 -export -inkey key -in cert -passout pass: -out archive")
+    _refused(hands.device(node, "ours", "-m", "-c", "/etc/corosync/archive", status=None), 18, "private key", "damaged")
+
+
+@scenario(ours_only=True, no_device=True)
+def certs_revoked_until_the_end_of_time(lab):
+    """A certificate on record with the largest serial number is revoked. No later number is left, and signing says so."""
+    hands = Hands(lab)
+    host = hands.arbiter.host
+    hands.qnetd("ours", "-i")
+    run(host, "/bin/sh", "-c", f"mkdir -p {ARBITER_DB}/issued && cd /etc/corosync && openssl req -new -nodes -newkey rsa:2048 -subj /CN=old -keyout key "
+        f"-out request && openssl x509 -req -in request -key key -set_serial {2**63 - 1} -outform DER -out {ARBITER_DB}/issued/{2**63 - 1}.crt")
+    hands.qnetd("ours", "--revoke", "old")
+    _refused(hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", "beta", status=None), 1, "after the year 2248")
