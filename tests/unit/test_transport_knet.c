@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include <cmocka.h>
+#include <malloc.h>
 
 #include "tests/unit/transport_lab.h"
 
@@ -357,6 +358,20 @@ static void test_key_change(void **state)
     assert_false(is_linked(1, 3, 0) || is_linked(3, 1, 0));
 }
 
+/* libknet 1.25 reads memory that it has not initialised; here, new blocks are full of garbage. */
+static void test_hash_without_cipher(void **state)
+{
+    (void)state;
+    if (mallopt(M_PERTURB, 1) != 1)
+        skip(); /* a sanitizer's allocator, on which the workaround has no effect */
+    encrypt(1, "nss", "none", "sha256");
+    encrypt(2, "openssl", "none", "sha256");
+    lab_start_all(2);
+    mallopt(M_PERTURB, 0);
+    assert_true(lab_wait_connected(1, 2));
+    talk(1);
+}
+
 static void test_key_text(void **state)
 {
     static char text[200];
@@ -495,6 +510,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_links_are_reset_when_the_ring_is_overdue, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_keys, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_key_change, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_hash_without_cipher, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_key_text, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_what_cannot_be, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_statistics, set_up, tear_down),
