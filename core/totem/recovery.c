@@ -67,7 +67,8 @@ static void queue_old_messages(struct totem *m)
         return;
     if (totem_seq_before(low, m->regular->released))
         low = m->regular->released;
-    for (uint32_t seq = low + 1; totem_seq_not_after(seq, m->old_high); seq++) {
+    for (uint32_t seq = low + 1; totem_seq_not_after(seq, m->old_high) && store_in_window(m->regular, seq);
+         seq++) {
         const struct datagram *old = store_get(m->regular, seq);
 
         if (old != NULL && totem_encapsulation_of(old->bytes) == TOTEM_PLAIN)
