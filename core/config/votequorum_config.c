@@ -321,6 +321,10 @@ enum q_err votequorum_settings_start(struct votequorum_settings *settings,
         if (settings->options.last_man_standing)
             return refuse(complaints, ODD_WITH_LMS, "set wait_for_all: 1, or remove one of the two");
         drop_tie_breaker(settings, complaints);
+    } else if (settings->options.tie_breaker != VOTEQUORUM_TIE_BREAKER_NONE && sum.votes % 2 == 1 &&
+               !settings->options.last_man_standing) {
+        complain(complaints, "auto_tie_breaker has no effect while the sum of votes is odd: the other side "
+                             "might have a majority");
     }
     take_votes(settings, config, &sum, complaints);
     return Q_OK;

@@ -178,13 +178,16 @@ bool votequorum_starts_window(const struct votequorum_view *view)
            node_set_has(view->members, view->lowest_node_id);
 }
 
-/* Half of the votes, after a loss that leaves room for no more than one other half. */
+/*
+ * Half of the votes, after a loss that leaves room for no more than one other half. The packaged daemon
+ * rounds an odd sum down, although the other side may then have a majority.
+ */
 static bool is_tie(const struct votequorum_view *view, uint64_t total_votes, uint64_t own_expected,
                    uint64_t quorum)
 {
     int64_t gone = (int64_t)those_before(view)->count - (int64_t)view->members->count;
 
-    return total_votes == own_expected / 2 && gone < (int64_t)quorum;
+    return 2 * total_votes == own_expected && gone < (int64_t)quorum;
 }
 
 static bool master_wins(const struct votequorum_view *view)

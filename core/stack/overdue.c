@@ -12,13 +12,18 @@
 /* The arbiter waits this long for a loser, and starts at least two heartbeats later. */
 #define LIMIT_MS_MIN 30000
 
+static bool has_device(const struct stack *stack)
+{
+    return cmap_store_text(&stack->keys, "quorum.device.model") != NULL;
+}
+
 /*
  * With a device, the limit must stay within the arbiter's wait for as many clusters as possible. That wait
  * begins when the device has withdrawn its vote; until then, a slow verdict must not cost the quorum.
  */
 static uint64_t limit_ms(const struct stack *stack)
 {
-    uint64_t attempts = cmap_store_text(&stack->keys, "quorum.device.model") != NULL ? 2 : 4;
+    uint64_t attempts = has_device(stack) ? 2 : 4;
     uint64_t ms = attempts * ((uint64_t)stack->settings.token_ms + stack->settings.consensus_ms);
 
     return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_patience_ms(stack->votequorum);
@@ -33,11 +38,17 @@ static bool ring_is_gone(const struct stack *stack)
     return status.state != TOTEM_OPERATIONAL || !totem_ring_equal(&status.ring, &stack->sync.ring_id);
 }
 
-/* A slow synchronisation does not count if the ring has enough votes anyway. */
+/* A slow synchronisation does not cost the quorum if the ring has enough votes anyway. */
 static bool is_forming(const struct stack *stack)
 {
     return ring_is_gone(stack) ||
            (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum) && !MUTATION(overdue_sync));
+}
+
+/* The arbiter may be waiting for this node to lose its quorum, and its wait does not stand still. */
+static bool may_be_loser(const struct stack *stack)
+{
+    return stack->synchronising && has_device(stack) && votequorum_device_patience_ms(stack->votequorum) == 0;
 }
 
 bool stack_shows_former_quorum(const struct stack *stack)
@@ -62,12 +73,13 @@ uint64_t overdue_deadline_ms(const struct stack *stack)
 
 void overdue_check(struct stack *stack, uint64_t now_ms)
 {
-    if (stack->votequorum == NULL || !stack->was_ready || !is_forming(stack))
+    if (stack->votequorum == NULL || !stack->was_ready || !(is_forming(stack) || may_be_loser(stack)))
         return;
     if (ring_is_gone(stack))
         votequorum_on_ring_gone(stack->votequorum);
     stack->forming_ms += now_ms - stack->now_ms;
-    if (stack->forming_ms < limit_ms(stack) || !votequorum_suspend(stack->votequorum, &stack->out->services))
+    if (!is_forming(stack) || stack->forming_ms < limit_ms(stack) ||
+        !votequorum_suspend(stack->votequorum, &stack->out->services))
         return;
     outbox_note(&stack->out->services, SERVICE_VOTEQUORUM, LOG_WARNING,
                 "no ring was completed in %" PRIu64 " s: this node is not quorate until one is. "

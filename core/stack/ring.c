@@ -41,10 +41,26 @@ static enum q_err send(struct stack *stack, const char *group, struct totem_part
     return totem_step(stack->totem, &event, &stack->out->ring);
 }
 
+static void send_queued(struct stack *stack, const char *group, struct message_queue *queue)
+{
+    while (queue->first != NULL) {
+        const struct queued_message *item = queue->first;
+        enum q_err err =
+            send(stack, group, (struct totem_part){item->bytes, item->size}, (struct totem_part){NULL, 0});
+
+        if (err == Q_ERR_AGAIN)
+            break;
+        stack_failed(stack, err);
+        message_queue_remove_first(queue);
+    }
+}
+
+/* Rings in which this node never got to send may have filled Totem's queue. */
 void ring_send_sync(struct stack *stack, const uint8_t *bytes, size_t size)
 {
-    stack_failed(stack,
-                 send(stack, GROUP_SYNC, (struct totem_part){bytes, size}, (struct totem_part){NULL, 0}));
+    if (!message_queue_add(&stack->sync_backlog, bytes, size, NULL, 0, true))
+        stack_failed(stack, Q_ERR_NO_MEMORY);
+    send_queued(stack, GROUP_SYNC, &stack->sync_backlog);
 }
 
 static void count_sent(struct stack *stack, uint32_t id)
@@ -79,16 +95,9 @@ void ring_multicast(struct stack *stack, const struct outbox_item *item)
 
 void ring_send_backlog(struct stack *stack)
 {
-    while (stack->backlog.first != NULL) {
-        const struct queued_message *item = stack->backlog.first;
-        enum q_err err = send(stack, GROUP_SERVICES, (struct totem_part){item->bytes, item->size},
-                              (struct totem_part){NULL, 0});
-
-        if (err == Q_ERR_AGAIN)
-            break;
-        stack_failed(stack, err);
-        message_queue_remove_first(&stack->backlog);
-    }
+    send_queued(stack, GROUP_SYNC, &stack->sync_backlog);
+    if (!stack->synchronising)
+        send_queued(stack, GROUP_SERVICES, &stack->backlog);
 }
 
 /* ---- from the ring ------------------------------------------------------------------------------------- */
@@ -142,6 +151,7 @@ static void on_change(struct stack *stack, const struct totem_action *change)
         break;
     case TOTEM_REGULAR:
         message_queue_drop_obsolete(&stack->backlog);
+        message_queue_clear(&stack->sync_backlog);
         sync_driver_begin(stack, change);
         break;
     }

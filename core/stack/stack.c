@@ -310,8 +310,7 @@ enum q_err stack_step(struct stack *stack, const struct stack_event *event, stru
     advance_time(stack, event->now_ms);
     stack->random = event->random;
     handle(stack, event);
-    if (!stack->synchronising)
-        ring_send_backlog(stack);
+    ring_send_backlog(stack);
     do
         settle(stack);
     while (go_on_leaving(stack));
@@ -425,6 +424,7 @@ void stack_free(struct stack *stack)
     actions_fini(&stack->sync_actions);
     node_set_fini(&stack->transitional);
     message_queue_clear(&stack->backlog);
+    message_queue_clear(&stack->sync_backlog);
     cmap_changes_fini(&stack->changes);
     cmap_store_fini(&stack->keys);
     free(stack);

@@ -67,9 +67,10 @@ struct stack {
     struct quorum *quorum;
     struct votequorum *votequorum; /* NULL: no provider */
 
-    bool is_outdated;               /* its configuration is older than that of the others, so it leaves */
-    struct message_queue backlog;   /* messages that the ring has no room for yet */
-    struct link_status_table links; /* borrowed from the current request */
+    bool is_outdated;                  /* its configuration is older than that of the others, so it leaves */
+    struct message_queue backlog;      /* messages that the ring has no room for yet */
+    struct message_queue sync_backlog; /* the same for those that drive a synchronisation */
+    struct link_status_table links;    /* borrowed from the current request */
     struct {
         uint64_t sent, received;
     } counters[SERVICE_COUNT][STACK_FUNCTIONS_MAX];

@@ -346,6 +346,71 @@ static void an_interrupted_ring_does_not_let_both_halves_win_the_tie(void **stat
     }
 }
 
+/* Of three votes, one is not half: the other two are a majority as soon as they meet. */
+static void an_odd_cluster_has_no_ties(void **state)
+{
+    (void)state;
+    start(3, "token: 1000\n", "auto_tie_breaker: 1\nwait_for_all: 1\n");
+    stack_cluster_cut(&cluster, 3);
+    stack_cluster_run_ms(&cluster, 10000);
+    stack_cluster_cut(&cluster, 1);
+    stack_cluster_run_ms(&cluster, 10000);
+    expect_quorate(true);
+    assert_false(stack_is_quorate(cluster.hosts[1].stack));
+}
+
+/*
+ * The arbiter waits 30 s for a loser, and does not know that a ring with enough votes has formed in between.
+ * So that time counts once the ring is gone again.
+ */
+static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **state)
+{
+    (void)state;
+    start(2, "token: 1000\n", DEVICE);
+    add_device(2, false);
+    replay(5000);
+    messages_to_pass = 0;
+    cluster.loses = loses_later_messages;
+    stack_cluster_cut(&cluster, 0);
+    stack_cluster_run_ms(&cluster, 20000);
+    assert_int_equal(ring_of(2).members->count, 2);
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(true);
+    replay(5100);
+    expect_quorate(false);
+}
+
+static uint32_t tokens_passed;
+
+/* Each ring completes, but no node gets to send in it. */
+static bool loses_later_tokens(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+{
+    enum totem_type type = decoded(bytes, size)->header.type;
+
+    if (type == TOTEM_COMMIT)
+        tokens_passed = 0;
+    return from == 1 && to == 2 && type == TOTEM_TOKEN && ++tokens_passed > 4;
+}
+
+/* Each ring adds the first message of its synchronisation to the queue, which holds 64 frames here. */
+static void rings_that_send_nothing_may_fill_the_queue(void **state)
+{
+    struct totem_status status;
+
+    (void)state;
+    start(3, "token: 1000\ntoken_coefficient: 0\nnetmtu: 65000\n", "");
+    cluster.loses = loses_later_tokens;
+    tokens_passed = 4;
+    stack_cluster_run_ms(&cluster, 300000);
+    status = ring_of(2);
+    assert_true(status.queued + 2 >= status.queue_max);
+    cluster.loses = NULL;
+    stack_cluster_run_ms(&cluster, 10000);
+    assert_int_equal(ring_of(2).members->count, 3);
+    assert_false(ring_of(2).synchronising);
+    expect_quorate(true);
+}
+
 /* With a window of 10 s, nodes 1 and 2 would lower the quorum for a ring of three that no longer exists. */
 static void a_ring_that_is_gone_does_not_lower_the_quorum(void **state)
 {
@@ -423,6 +488,9 @@ int main(void)
         cmocka_unit_test_teardown(only_a_node_with_the_vote_may_wait_for_another_device, tear_down),
         cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
+        cmocka_unit_test_teardown(an_odd_cluster_has_no_ties, tear_down),
+        cmocka_unit_test_teardown(a_stuck_synchronisation_does_not_prolong_a_losers_quorum, tear_down),
+        cmocka_unit_test_teardown(rings_that_send_nothing_may_fill_the_queue, tear_down),
         cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_halves_win_the_tie, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_does_not_lower_the_quorum, tear_down),
         cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),

@@ -131,11 +131,11 @@ static bool survives_second(const struct combination *c, uint32_t part, uint32_t
     if (2 * k > c->n)
         return true;
     if (has_window(c, quorate)) /* half of what is expected now, and not too many gone for the old quorum */
-        return k == count_of(quorate) / 2 && has(part, winner(c, quorate)) &&
+        return 2 * k == count_of(quorate) && has(part, winner(c, quorate)) &&
                count_of(quorate) < k + c->n / 2 + 1;
     /* Half, rounded down: in an odd cluster, which waits for all, the remaining majority is known to be
      * gone. */
-    return k == c->n / 2 && has(part, winner(c, by_votes ? quorate : everybody(c))) &&
+    return 2 * k == c->n && has(part, winner(c, by_votes ? quorate : everybody(c))) &&
            count_of(by_votes ? quorate : everybody(c)) < k + c->n / 2 + 1;
 }
 

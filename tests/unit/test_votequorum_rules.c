@@ -15,7 +15,7 @@
  *  R3  two_node: with one or two voters (a device that votes for us is one) the quorum is 1.
  *  R4  A node that waits for all decides nothing before exactly the expected votes are present.
  *  R5  Quorate by votes: the votes present reach the quorum.
- *  R6  Quorate by tie-breaker: half of the expected votes are present (rounded down), fewer nodes than the
+ *  R6  Quorate by tie-breaker: exactly half of the expected votes are present, fewer nodes than the
  *      quorum have left since the membership was last quorate by votes (if never: since the previous ring),
  *      and the winner of the tie is here: the lowest or highest node of that membership; or the first of the
  *      list that is here or was in it.
@@ -210,7 +210,7 @@ static bool wins_tie(const struct rule_case *c)
 
 static bool wins_by_tie_breaker(const struct rule_case *c, uint32_t expected)
 {
-    bool half = 2 * votes_here(c) == expected || 2 * votes_here(c) + 1 == expected;
+    bool half = 2 * votes_here(c) == expected;
 
     return half && count_of(before(c)) < count_of(c->here) + wanted_quorum(c) && wins_tie(c);
 }
