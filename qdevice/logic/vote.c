@@ -232,14 +232,18 @@ void vote_on_info(struct agent *a, const struct wire_message *message)
 
 void vote_on_ring(struct agent *a)
 {
+    bool is_minority =
+        a->config.algorithm == WIRE_ALGORITHM_FFSPLIT && 2 * a->members.count < a->config.node_count;
+
     a->patience_until_ms = a->now_ms + a->config.timing.patience_ms;
     a->reason[0] = '\0';
     /*
-     * While votequorum waits, it shows its former answer. That may be "quorate" although this node has said
-     * NO: the former ring needed no vote, or never finished its own wait. The arbiter does not wait for such
-     * a node before it gives a rival the vote.
+     * While votequorum waits, it shows its former answer. That may be "quorate" although this node holds no
+     * vote: the former ring needed none, or never finished its own wait. The arbiter does not wait for such a
+     * node before it gives a rival the vote. Nor does ffsplit wait for less than half of the nodes.
      */
-    if ((a->in_sync || a->quorate) && a->cast == AGENT_CAST_NO)
+    if ((a->in_sync || a->quorate) &&
+        (a->cast == AGENT_CAST_NO || a->verdict != WIRE_VOTE_ACK || is_minority))
         end_wait(a);
     if (!a->confirm_pending)
         return;

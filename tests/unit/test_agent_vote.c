@@ -438,6 +438,34 @@ static void a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring(void **s
     agent_driver_fini(&d);
 }
 
+/* It waits for its first verdict, which someone withholds. The arbiter knows of no vote to wait for. */
+static void a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, OURS);
+    agent_driver_quorum(&d, true);
+    assert_string_equal(agent_driver_nodelist(&d, "1", 12), "SEND NODE_LIST 2; NO");
+    agent_driver_fini(&d);
+}
+
+/* The majority gets its vote at once, whether or not this node's report arrives. */
+static void a_minority_does_not_wait_for_the_verdict_of_ffsplit(void **state)
+{
+    (void)state;
+    for (uint32_t count = 2; count <= 4; count++) {
+        agent_driver_ready(&d, OURS);
+        d.nodes[2].node_id = 3;
+        d.nodes[3].node_id = 4;
+        d.config.node_count = count;
+        agent_driver_config(&d);
+        agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+        agent_driver_quorum(&d, true);
+        agent_driver_nodelist(&d, "1", 12);
+        assert_int_equal(d.cast, count == 2 ? AGENT_CAST_NOTHING : AGENT_CAST_NO);
+        agent_driver_fini(&d);
+    }
+}
+
 static void heuristics_come_before_the_list(void **state)
 {
     (void)state;
@@ -656,6 +684,8 @@ int main(void)
         cmocka_unit_test(nothing_of_an_ended_session_is_confirmed_in_the_next),
         cmocka_unit_test(another_arbiter_is_only_met_without_the_vote_of_the_first),
         cmocka_unit_test(a_quorate_node_without_the_vote_does_not_hold_up_a_new_ring),
+        cmocka_unit_test(a_quorate_node_without_a_verdict_does_not_hold_up_a_new_ring),
+        cmocka_unit_test(a_minority_does_not_wait_for_the_verdict_of_ffsplit),
         cmocka_unit_test(heuristics_come_before_the_list),
         cmocka_unit_test(sessions_that_end_at_once_are_failures),
         cmocka_unit_test(another_port_is_another_arbiter),
