@@ -20,6 +20,7 @@
 #include "certs/enrol/serve.h"
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/log_budget.h"
 #include "common/options.h"
 
 #define PROGRAM "corosync-qnetd-enrol"
@@ -34,6 +35,9 @@
 /* After a stranger its place stays empty for a while, so that nobody can keep the machine busy by starting
  * processes. */
 #define PENALTY_MS 3000
+/* So does a member's, beyond this many at once and one more per second: each connection is logged. */
+#define MEMBERS_BURST 100
+#define MEMBERS_REFILL_MS 1000
 /* The program ends after so many ticks without a connection. */
 #define IDLE_TICKS 60
 
@@ -69,12 +73,17 @@ static void give_way_to_the_arbiter(void)
 /* Reaps finished processes. A penalty counts from here. */
 static void collect(struct place places[PLACES])
 {
+    static struct log_budget members;
+    uint64_t now_ms = clock_monotonic_ms(), left_out;
     int status = 0;
 
     for (struct place *place = places; place < places + PLACES; place++) {
         if (place->pid > 0 && waitpid(place->pid, &status, WNOHANG) != 0) {
+            bool is_free = status == EXIT_SUCCESS &&
+                           log_budget_take(&members, MEMBERS_BURST, MEMBERS_REFILL_MS, now_ms, &left_out);
+
             place->pid = 0;
-            place->until_ms = status == EXIT_SUCCESS ? 0 : clock_monotonic_ms() + PENALTY_MS;
+            place->until_ms = is_free ? 0 : now_ms + PENALTY_MS;
         }
     }
 }

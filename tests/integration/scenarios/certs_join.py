@@ -158,6 +158,16 @@ def certs_join_stranger(lab):
 
 
 @scenario(ours_only=True)
+def certs_join_member_asks_without_end(lab):
+    """Each question is logged, so after a burst a member has to wait like a stranger."""
+    arbiter, here = lab.arbiter("ours"), attach(lab, 240)
+    start, answered = time.monotonic(), 0
+    while time.monotonic() < start + (10 if answered else 60):
+        answered += say(arbiter.address, b"", here, lab.certificates / "probe" / "alpha.pem") != ""
+    check(0 < answered <= 105 + 2 * (time.monotonic() - start), f"{answered} questions were answered")
+
+
+@scenario(ours_only=True)
 def certs_join_after_strangers(lab):
     """Two strangers use both places of an address, and leave. Three seconds later the next one from there is served, although nobody
     has connected meanwhile."""
