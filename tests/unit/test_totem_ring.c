@@ -2,6 +2,7 @@
 /*
  * One ring machine by hand: against the datagrams of a packaged node (captured while it joined another, udpu,
  * token 1000 ms), and where its state table and timers matter. tests/sim/ring tests many of them together.
+ * Long because all its tests share the helpers that play the other nodes.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -742,9 +743,24 @@ static void a_token_from_days_ago_is_ignored(void **state)
     join_node_2();
     synced();
     for (uint32_t quarter = 1; quarter <= 3; quarter++)
-        receive_token(quarter << 30, 1, 1, 0);
+        receive_token(quarter << 30, quarter, 0, 0);
+    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
     receive_token(9, 0, 0, 0); /* its number has come round again */
     assert_int_equal(sent_count, 0);
+}
+
+/* Otherwise nothing would tell its recorded tokens from new ones. */
+static void a_ring_without_messages_ends_before_its_token_comes_round(void **state)
+{
+    (void)state;
+    be_the_captured_node();
+    join_node_2();
+    synced();
+    receive_token(100, 1, 1, 0);
+    receive_token(100 + (1u << 30), 1, 1, 0);
+    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
+    receive_token(102 + (1u << 30), 1, 1, 0);
+    assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
 static void frames_of_strangers_are_not_assembled(void **state)
@@ -793,6 +809,7 @@ int main(void)
         TEST(a_join_after_a_pause_drains_what_arrived),
         TEST(a_token_that_lay_in_the_socket_for_too_long_is_none),
         TEST(a_token_from_days_ago_is_ignored),
+        TEST(a_ring_without_messages_ends_before_its_token_comes_round),
         TEST(frames_of_strangers_are_not_assembled),
     };
 
