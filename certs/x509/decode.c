@@ -251,6 +251,8 @@ enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size,
         err = q_fail(why, Q_ERR_INVALID,
                      "%s does not contain a %s. Create it again with corosync-qdevice-net-certutil -M.", name,
                      out->key == NULL ? "private key" : "certificate that belongs to its key");
+    } else if (sk_X509_num(others) >= CERTS_PER_FILE_MAX) {
+        err = q_fail(why, Q_ERR_INVALID, "%s holds more than %d certificates.", name, CERTS_PER_FILE_MAX);
     } else if (EVP_PKEY_get_bits(out->key) > KEY_BITS_MAX || !is_consistent(out->key)) {
         err = q_fail(why, Q_ERR_INVALID,
                      "The private key in %s is damaged or too long. Create the file again with "

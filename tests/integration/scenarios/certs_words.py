@@ -330,7 +330,8 @@ def certs_database_of_another_user(lab):
 
 @scenario(ours_only=True, no_device=True)
 def certs_false_key_in_archive(lab):
-    """-m refuses an RSA key whose private numbers do not belong to its public ones: they could make each of the device's signatures take hours."""
+    """-m refuses an RSA key whose private numbers do not belong to its public ones: they could make each of the device's signatures take hours.
+    And it refuses more certificates than the store could read again."""
     hands = Hands(lab)
     node = hands.nodes[0]
     run(node, "/bin/sh", "-c", "cd /etc/corosync && openssl req -x509 -nodes -newkey rsa:2048 -subj /CN=alpha -keyout key -out cert && "
@@ -341,6 +342,9 @@ def certs_false_key_in_archive(lab):
     run(node, "/bin/sh", "-c", "cd /etc/corosync && openssl rsa -inform DER -in key.der -out key && "
         "openssl pkcs12 -export -inkey key -in cert -passout pass: -out archive")
     _refused(hands.device(node, "ours", "-m", "-c", "/etc/corosync/archive", status=None), 18, "private key", "damaged")
+    run(node, "/bin/sh", "-c", "cd /etc/corosync && for i in $(seq 32); do cat cert; done > many && "
+        "openssl pkcs12 -export -inkey key -in cert -certfile many -passout pass: -out archive")
+    _refused(hands.device(node, "ours", "-m", "-c", "/etc/corosync/archive", status=None), 18, "more than 32 certificates")
 
 
 @scenario(ours_only=True, no_device=True)
