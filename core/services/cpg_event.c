@@ -40,6 +40,11 @@
 /* Stock libraries have room for that many in each list, and do not check. */
 #define LIST_MAX 128
 
+static size_t at_most(size_t count)
+{
+    return count < LIST_MAX ? count : LIST_MAX;
+}
+
 static bool listens(const struct cpg_conn *conn)
 {
     return !conn->gone && !conn->silent && (conn->state == CPG_JOINED || conn->state == CPG_LEAVING);
@@ -80,12 +85,12 @@ static uint8_t *begin(struct cpg *cpg, uint64_t conn, int32_t id, size_t head_si
 
 static void tell_ring(struct cpg *cpg, uint64_t conn)
 {
-    size_t size = RING_SIZE + 4 * cpg->node_count;
+    size_t count = at_most(cpg->node_count), size = RING_SIZE + 4 * count;
     uint8_t *head = begin(cpg, conn, EVENT_RING, size, size);
 
     ipc_put_ring_id(head, RING_ID, cpg->ring_id);
-    ipc_put_u32(head, RING_COUNT, (uint32_t)cpg->node_count);
-    for (size_t i = 0; i < cpg->node_count; i++)
+    ipc_put_u32(head, RING_COUNT, (uint32_t)count);
+    for (size_t i = 0; i < count; i++)
         ipc_put_u32(head, RING_NODES + 4 * i, cpg->nodes[i].id);
 }
 
@@ -105,11 +110,6 @@ void cpg_tell_ring(struct cpg *cpg)
 }
 
 /* ---- changes of a group -------------------------------------------------------------------------------- */
-
-static size_t at_most(size_t count)
-{
-    return count < LIST_MAX ? count : LIST_MAX;
-}
 
 static void put_address(uint8_t *bytes, uint32_t node_id, uint32_t pid, enum cpg_reason reason)
 {
