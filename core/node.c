@@ -64,7 +64,7 @@ static void on_timer(void *data)
 
     refresh_statistics(node, 0);
     node_step(node, &event);
-    if (!stack_shows_former_quorum(node->stack))
+    if (!stack_ring_is_forming(node->stack))
         shm_watchdog_reset();
 }
 

@@ -39,7 +39,7 @@ void shm_watchdog_disarm(void);
  */
 void shm_watchdog_disconnect_clients(void);
 
-/* The stalls so far have done no harm: the clients' answer is up to date. Not while the watchdog is armed. */
+/* The stalls so far have done no harm: no node waits for this one's ring. Not while the watchdog is armed. */
 void shm_watchdog_reset(void);
 
 #endif

@@ -172,9 +172,15 @@ enum cs_error votequorum_poll(struct votequorum *vq, const char *name, struct to
         return CS_ERROR_ACCESS;
     if (!votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_REGISTERED))
         return CS_ERROR_NOT_EXIST;
-    /* A vote for an earlier ring does not count. */
-    if (!totem_ring_equal(&ring_id, &vq->ring_id) && !MUTATION(stale_poll))
+    /*
+     * A vote for an earlier ring does not count, and ends no wait. But a NO withdraws the vote: a packaged
+     * device confirms it to the arbiter in any case.
+     */
+    if (!totem_ring_equal(&ring_id, &vq->ring_id) && !MUTATION(stale_poll)) {
+        if (!vote && check_registered(vq, name) == CS_ERROR_OK)
+            set_flags(vq, device_flags(vq) & ~(uint32_t)VOTEQUORUM_FLAG_DEVICE_CAST_VOTE);
         return CS_ERROR_MESSAGE_ERROR;
+    }
     error = check_registered(vq, name);
     if (error != CS_ERROR_OK)
         return error;

@@ -51,9 +51,9 @@ static bool may_be_loser(const struct stack *stack)
     return stack->synchronising && has_device(stack) && votequorum_device_patience_ms(stack->votequorum) == 0;
 }
 
-bool stack_shows_former_quorum(const struct stack *stack)
+bool stack_ring_is_forming(const struct stack *stack)
 {
-    return stack->votequorum != NULL && is_forming(stack) && stack_is_quorate(stack);
+    return stack->votequorum != NULL && is_forming(stack);
 }
 
 bool stack_ring_is_overdue(const struct stack *stack)
@@ -65,7 +65,7 @@ uint64_t overdue_deadline_ms(const struct stack *stack)
 {
     uint64_t limit;
 
-    if (!stack_shows_former_quorum(stack))
+    if (!stack_ring_is_forming(stack) || !stack_is_quorate(stack))
         return STACK_NEVER;
     limit = limit_ms(stack);
     return stack->now_ms + (limit > stack->forming_ms ? limit - stack->forming_ms : 0);

@@ -145,8 +145,8 @@ struct cmap_store *stack_statistics(struct stack *stack);
 
 void stack_get_ring(const struct stack *stack, struct totem_status *status);
 bool stack_is_quorate(const struct stack *stack);
-/* Clients see "quorate" only because the former ring was; the next one may not be. */
-bool stack_shows_former_quorum(const struct stack *stack);
+/* The next ring has not formed yet, or synchronises and may lack the votes for a quorum. */
+bool stack_ring_is_forming(const struct stack *stack);
 /* The ring is broken, and has been for so long that clients no longer see its quorum. */
 bool stack_ring_is_overdue(const struct stack *stack);
 

@@ -380,6 +380,21 @@ static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **stat
     expect_quorate(false);
 }
 
+/* The device has not been told of the new ring, so its NO names another. The arbiter's wait begins. */
+static void a_no_for_the_former_ring_ends_the_patience(void **state)
+{
+    uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
+
+    (void)state;
+    messages_to_pass = 0;
+    split_in_halves();
+    cluster.loses = loses_later_messages;
+    assert_int_equal(stack_cluster_ask(&cluster, 2, device_conns[2], VOTEQUORUM_POLL, body, sizeof(body)),
+                     CS_ERROR_MESSAGE_ERROR);
+    stack_cluster_run_ms(&cluster, 30000);
+    expect_quorate(false);
+}
+
 static uint32_t tokens_passed;
 
 /* Each ring completes, but no node gets to send in it. */
@@ -489,6 +504,7 @@ int main(void)
         cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
         cmocka_unit_test_teardown(an_odd_cluster_has_no_ties, tear_down),
+        cmocka_unit_test_teardown(a_no_for_the_former_ring_ends_the_patience, tear_down),
         cmocka_unit_test_teardown(a_stuck_synchronisation_does_not_prolong_a_losers_quorum, tear_down),
         cmocka_unit_test_teardown(rings_that_send_nothing_may_fill_the_queue, tear_down),
         cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_halves_win_the_tie, tear_down),

@@ -31,6 +31,7 @@ static const struct setup {
     const char *quorum;
 } setups[] = {{3, ""},
               {5, ""},
+              {3, "auto_tie_breaker: 1\nwait_for_all: 1\n"},
               {4, "auto_tie_breaker: 1\n"},
               {4, "auto_tie_breaker: 1\nauto_tie_breaker_node: highest\n"},
               {4, "auto_tie_breaker: 1\nauto_tie_breaker_node: 3 1\n"}};
