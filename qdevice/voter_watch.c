@@ -114,16 +114,30 @@ static void tell_hung(struct voter_watch *watch, bool hung)
     watch->handlers->on_core_hung(watch->context, hung);
 }
 
+/* A core that refuses the voter gets no vote either, so the arbiter should give it to another node. */
+static bool is_shut_out(const struct voter_watch *watch)
+{
+    if (watch->shut_out_since_ms == 0 || clock_monotonic_ms() - watch->shut_out_since_ms < PATIENCE_MS_MAX)
+        return false;
+    if (!watch->core_hung)
+        log_line(LOG_ERR, "The voter cannot connect to votequorum. Check whether /dev/shm is full");
+    return true;
+}
+
 static void on_report(struct voter_watch *watch, const struct voting_report *report)
 {
     bool progress = report->sequence > watch->report.sequence;
 
     watch->report = *report;
+    if (report->attached || watch->command.cast == AGENT_CAST_NOTHING)
+        watch->shut_out_since_ms = 0;
+    else if (watch->shut_out_since_ms == 0)
+        watch->shut_out_since_ms = clock_monotonic_ms();
     watch->owes_since_ms = report->number == watch->command.number ? 0 : clock_monotonic_ms();
     if (watch->owes_since_ms == 0) {
         end_voter(watch, &watch->successor);
         watch->patience_ms = PATIENCE_MS;
-        tell_hung(watch, false);
+        tell_hung(watch, is_shut_out(watch));
     }
     if (progress)
         watch->handlers->on_carried_out(watch->context, report->sequence);

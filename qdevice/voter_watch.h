@@ -40,6 +40,7 @@ struct voter_watch {
     bool unsent;                   /* the socket was full */
     struct voting_report report;   /* newest */
     uint64_t owes_since_ms;        /* when the pending sign of life was requested; 0: none pending */
+    uint64_t shut_out_since_ms;    /* it has something to cast, but no connection; 0: not so */
     uint32_t patience_ms;
     bool core_hung;
     qb_loop_timer_handle timer;

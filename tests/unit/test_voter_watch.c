@@ -221,6 +221,16 @@ static void a_core_that_keeps_every_voter_waiting_hangs(void **state)
     tell(3, AGENT_CAST_NO);
     run_until(is_hung);
     close(hung_core);
+    tell(4, AGENT_CAST_NOTHING); /* as the agent does when the core has ended */
+    run_until(is_not_hung);
+}
+
+static void a_core_that_refuses_the_voter_counts_as_hung(void **state)
+{
+    (void)state;
+    tell(3, AGENT_CAST_YES);
+    run_until(is_hung);
+    tell(4, AGENT_CAST_NOTHING);
     run_until(is_not_hung);
 }
 
@@ -234,6 +244,7 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(a_voter_that_dies_is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stopped_voter_does_not_outlive_the_end, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_core_that_refuses_the_voter_counts_as_hung, setup, teardown),
         cmocka_unit_test_setup_teardown(a_core_that_keeps_every_voter_waiting_hangs, setup_beside_hung_core,
                                         teardown),
     };
