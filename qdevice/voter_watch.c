@@ -163,7 +163,7 @@ static int32_t on_socket(int32_t fd, int32_t revents, void *data)
         send_command(watch);
     if (hear(watch) == Q_ERR_CLOSED) {
         log_line(LOG_ERR, "The voter has died: starting another");
-        if (start_successor(watch))
+        if (watch->successor.pid > 0 || start_successor(watch))
             hand_over(watch);
     }
     arm(watch);
@@ -183,8 +183,12 @@ static void watch_socket(struct voter_watch *watch)
 /* If a voter was stopped, its successor answers; if no successor does, the core is to blame. */
 static void lose_patience(struct voter_watch *watch)
 {
-    const struct voting_command attach_only = {
-        .cast = AGENT_CAST_NOTHING, .ring_id = watch->command.ring_id, .until_ms = VOTING_NEVER};
+    /* It needs the times in case the agent dies before the hand-over. */
+    const struct voting_command attach_only = {.cast = AGENT_CAST_NOTHING,
+                                               .ring_id = watch->command.ring_id,
+                                               .until_ms = VOTING_NEVER,
+                                               .poll_ms = watch->command.poll_ms,
+                                               .device_timeout_ms = watch->command.device_timeout_ms};
 
     log_line(watch->core_hung ? LOG_DEBUG : LOG_ERR,
              "The voter has not answered for %u ms (stopped?): starting another",

@@ -225,6 +225,29 @@ static void a_core_that_keeps_every_voter_waiting_hangs(void **state)
     run_until(is_not_hung);
 }
 
+static pid_t orphan;
+
+static bool orphan_has_ended(void)
+{
+    return waitpid(orphan, NULL, WNOHANG) != 0;
+}
+
+/* The core hangs, then the agent and the core are killed. A successor that lived on would keep casting NO. */
+static void an_orphaned_successor_ends(void **state)
+{
+    (void)state;
+    if (hung_core < 0)
+        skip(); /* needs root */
+    tell(3, AGENT_CAST_NO);
+    run_until(is_hung);
+    orphan = watch.successor.pid;
+    qb_loop_poll_del(loop, watch.successor.fd);
+    close(watch.successor.fd);
+    watch.successor = VOTER_NONE;
+    close(hung_core);
+    run_until(orphan_has_ended);
+}
+
 static void a_core_that_refuses_the_voter_counts_as_hung(void **state)
 {
     (void)state;
@@ -245,6 +268,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_voter_that_dies_is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stopped_voter_does_not_outlive_the_end, setup, teardown),
         cmocka_unit_test_setup_teardown(a_core_that_refuses_the_voter_counts_as_hung, setup, teardown),
+        cmocka_unit_test_setup_teardown(an_orphaned_successor_ends, setup_beside_hung_core, teardown),
         cmocka_unit_test_setup_teardown(a_core_that_keeps_every_voter_waiting_hangs, setup_beside_hung_core,
                                         teardown),
     };
