@@ -44,12 +44,16 @@ bool nss_find_user(const char *dir, struct nss_user *user)
 {
     static const char *const names[] = {".", "cert9.db", "key4.db", "cert8.db", "key3.db"};
     char path[PATH_MAX];
+    struct stat st;
     bool found;
 
     if (geteuid() != 0)
         return false;
     snprintf(path, sizeof(path), "%s", dir);
     found = find_writer(dirname(path), user);
+    /* It does not matter who owns files that only root can reach. */
+    if (!found && stat(dir, &st) == 0 && st.st_uid == 0 && st.st_gid == 0 && (st.st_mode & S_IXOTH) == 0)
+        return false;
     for (size_t i = 0; !found && i < sizeof(names) / sizeof(names[0]); i++) {
         snprintf(path, sizeof(path), "%s/%s", dir, names[i]);
         found = find_writer(path, user);

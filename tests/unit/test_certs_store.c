@@ -312,8 +312,13 @@ static void who_may_write_there_has_nothing_copied(void **state)
     assert_int_equal(symlink(secret, link), 0);
     if (geteuid() == 0) {
         char *certs = test_path(w->arbiter_dir, "cert9.db"), *keys = test_path(w->arbiter_dir, "key4.db");
+        struct certs_authority *authority;
 
-        assert_int_equal(chown(w->arbiter_dir, 0, 65534), 0);
+        /* Only root can reach the files, whoever owns them. */
+        assert_int_equal(chown(w->arbiter_dir, 0, 0) | chown(certs, 65534, 0), 0);
+        assert_int_equal(certs_authority_open(&w->arbiter, CERTS_READ, &authority, &why), Q_OK);
+        certs_authority_close(authority);
+        assert_int_equal(chown(certs, 0, 0) | chown(w->arbiter_dir, 0, 65534), 0);
         assert_int_equal(chmod(w->arbiter_dir, 0770), 0);
         assert_int_not_equal(certs_authority_convert(&w->arbiter, &pem, &why), Q_OK);
         assert_non_null(strstr(why.text, "they must be able to read it too"));
