@@ -17,7 +17,7 @@ _LETTERS = {"o": "ours", "p": "packaged"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _SPRAY = pathlib.Path(__file__).resolve().parent.parent / "lab" / "spray.py"
 _FORGE_ICMP = _SPRAY.with_name("forge_icmp.py")
-_SECURITY = pathlib.Path(__file__).resolve().parents[3] / "docs" / "security.md"
+_RING_PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "ring.md"
 _KEYS = (b"a" * 256, b"b" * 300)
 _LINK_UP_S = 10
 _TRUSTED_S = 6
@@ -454,7 +454,7 @@ def _forged_icmp(family):
         cluster = _cluster(lab, "oo", "knet", family=family, token_ms=3000, totem=_CRYPTO)
         node = cluster.nodes[1]
         tool = "iptables" if family == 4 else "ip6tables"
-        for rule in map(str.split, _SECURITY.read_text(encoding="utf-8").splitlines()):
+        for rule in map(str.split, _RING_PAGE.read_text(encoding="utf-8").splitlines()):
             if rule[:1] == [tool]:
                 node.host.run([f"/usr/sbin/{tool}", *rule[1:]], ok=True)
         forger = lab.host("n9", {"lan": 9}).start([sys.executable, _FORGE_ICMP, *(Wires.address("lan", i, family) for i in (1, 2))],
@@ -470,7 +470,7 @@ def _forged_icmp(family):
 
 
 for _family in (4, 6):
-    register(f"core_forged_icmp{_family}", f"The firewall rules of docs/security.md keep forged ICMP errors from taking a link over "
+    register(f"core_forged_icmp{_family}", f"The firewall rules of docs/ring.md keep forged ICMP errors from taking a link over "
              f"IPv{_family} down.", _forged_icmp(_family))
 
 
