@@ -351,11 +351,13 @@ static void check_vote(struct agent_model *model)
     const struct agent_model_vote *vote = &model->vote;
     bool yes = vote->cast == AGENT_CAST_YES;
 
-    /* The agent is about to introduce itself to another arbiter. */
+    /* The agent is about to introduce itself to another arbiter. A NO for another ring does not prove it. */
     if (vote->cast == AGENT_CAST_NO && agent_model_is_open(model) && !model->line.ready &&
         model->line.said != WIRE_INIT && model->grant.ack && model->grant.group == 0 &&
-        strcmp(model->grant.host, model->line.host) != 0)
-        model->grant.ack = false;
+        strcmp(model->grant.host, model->line.host) != 0) {
+        model->grant.ack = !wire_ring_id_equal(model->grant.ring, model->ring);
+        model->hosts_changed = true;
+    }
     assert(!yes || may_cast_yes(model));
     assert(!yes || (vote->until_ms > model->now_ms && vote->until_ms <= grant_until_ms(model)));
     assert(!model->has_ring || wire_ring_id_equal(vote->ring, model->ring));
