@@ -147,7 +147,7 @@ static void on_timer(void *data)
 
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status)
 {
-    const struct voter_watch *voter = &device->voter;
+    const struct supervisor *voter = &device->voter.supervisor;
 
     if (status->cast == AGENT_CAST_NOTHING && voter->report.sequence >= voter->command.sequence)
         return AGENT_CAST_NOTHING;
@@ -420,7 +420,7 @@ static void stop(struct device *device)
     control_server_free(device->control);
     if (device->link.loop != NULL)
         arbiter_link_close(&device->link, false);
-    core_free(device->core, !device->voter.core_hung); /* it would never answer */
+    core_free(device->core, !device->voter.supervisor.core_hung); /* it would never answer */
     voter_watch_stop(&device->voter, VOTER_END_MS);
     heuristics_free(device->heuristics);
     agent_free(device->agent);

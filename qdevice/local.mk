@@ -18,6 +18,8 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/link.c \
 	qdevice/logic/node_keys.c \
 	qdevice/logic/node_keys.h \
+	qdevice/logic/supervisor.c \
+	qdevice/logic/supervisor.h \
 	qdevice/logic/timing.c \
 	qdevice/logic/timing.h \
 	qdevice/logic/vote.c \

@@ -58,7 +58,7 @@ static void put_members(const struct agent_status *status, struct q_buf *out)
 static void put_quorum(const struct device *device, const struct agent_status *status, struct q_buf *out)
 {
     static const char *const states[] = {"", "member", "dead", "leaving"};
-    const struct voting_report *report = &device->voter.report;
+    const struct voting_report *report = &device->voter.supervisor.report;
     char text[TIME_SIZE];
 
     text_append(out, "Quorate:\t\t%s\n", yes_no(status->quorate));

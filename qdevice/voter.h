@@ -8,7 +8,7 @@
  * stays as long as votequorum considers the device alive, so that a new ring need not wait for an answer that
  * cannot come, and then ends; at once if another daemon has started.
  *
- * voter_watch.h supervises it. If the core goes away, the voter reconnects at the next poll.
+ * logic/supervisor.h supervises it. If the core goes away, the voter reconnects at the next poll.
  */
 #ifndef QUORATE_QDEVICE_VOTER_H
 #define QUORATE_QDEVICE_VOTER_H

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Supervises the voter: a vote ends with its lease only as long as there is a process that can end it. Owned
- * by the device, which tells it what to cast. Every command is answered by a sign of life. A voter that has
- * died is replaced. One that gives no sign in time gets a successor, and is killed (SIGKILL ends a stopped
- * process too) as soon as that has connected to votequorum. Not earlier: the core may only have been slow,
- * and accept no new clients, so that nobody could cast NO any more. The new voter polls at once: votequorum
- * knows a device by its name, not by its connection. The voter is asked several times a second, so that its
- * silence shows before a NO is needed. If it and four successors are silent, for 3.1 s, the core hangs.
+ * The shell around qdevice/logic/supervisor.h: the sockets, processes and timer with which the device tells
+ * the voter what to cast, and replaces it.
  */
 #ifndef QUORATE_QDEVICE_VOTER_WATCH_H
 #define QUORATE_QDEVICE_VOTER_WATCH_H
@@ -17,6 +12,7 @@
 #include <qb/qbloop.h>
 
 #include "common/err.h"
+#include "qdevice/logic/supervisor.h"
 #include "qdevice/voter.h"
 
 struct voter_watch_handlers {
@@ -33,16 +29,12 @@ struct voter_watch {
     const struct voter_watch_handlers *handlers;
     void *context;
 
+    struct supervisor supervisor;
     struct voter voter;
-    struct voter successor;        /* VOTER_NONE, except while the voter is silent */
-    pid_t former;                  /* a killed voter that has not ended yet; 0: none */
-    struct voting_command command; /* newest */
-    bool unsent;                   /* the socket was full */
-    struct voting_report report;   /* newest */
-    uint64_t owes_since_ms;        /* when the pending sign of life was requested; 0: none pending */
-    uint64_t shut_out_since_ms;    /* it has something to cast, but no connection; 0: not so */
-    uint32_t patience_ms;
-    bool core_hung;
+    struct voter successor; /* VOTER_NONE, except while the voter is silent */
+    pid_t former;           /* a killed voter that has not ended yet; 0: none */
+    bool unsent;            /* the socket was full */
+    bool unsent_poll;       /* and a command that it did not take asked for a poll */
     qb_loop_timer_handle timer;
 };
 

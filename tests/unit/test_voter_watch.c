@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A voter that is stopped, or dies, is replaced, and the new one gets the newest command; no core runs
- * here. */
+/* The device and its real voter processes, with no core or a hung one. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -71,7 +70,8 @@ static void run_until(bool (*condition)(void))
 
 static bool has_answered(void)
 {
-    return watch.report.number == watch.command.number && watch.owes_since_ms == 0;
+    return watch.supervisor.report.number == watch.supervisor.command.number &&
+           watch.supervisor.owes_since_ms == 0;
 }
 
 static bool is_another_that_answers(void)
@@ -134,35 +134,9 @@ static void what_votequorum_has_not_taken_is_not_told(void **state)
     (void)state;
     tell(3, AGENT_CAST_NO);
     run_until(has_answered);
-    assert_int_equal(watch.report.cast, AGENT_CAST_NO);
-    assert_int_equal(watch.report.accepted, AGENT_CAST_NOTHING);
+    assert_int_equal(watch.supervisor.report.cast, AGENT_CAST_NO);
+    assert_int_equal(watch.supervisor.report.accepted, AGENT_CAST_NOTHING);
     assert_int_equal(carried_out, 0);
-}
-
-/* Nobody sends it a command: the agent notices while YES is cast. */
-static void a_stopped_voter_is_replaced(void **state)
-{
-    (void)state;
-    tell(3, AGENT_CAST_YES);
-    run_until(has_answered);
-    former = watch.voter.pid;
-    kill(former, SIGSTOP);
-    run_until(is_another_that_answers);
-    assert_int_equal(watch.report.cast, AGENT_CAST_YES);
-    assert_true(has_ended(former));
-}
-
-static void a_voter_stopped_before_a_no_is_replaced_by_one_that_polls_it(void **state)
-{
-    (void)state;
-    tell(3, AGENT_CAST_NO);
-    run_until(has_answered);
-    former = watch.voter.pid;
-    kill(former, SIGSTOP);
-    tell(4, AGENT_CAST_YES);
-    tell(5, AGENT_CAST_NO);
-    run_until(is_another_that_answers);
-    assert_int_equal(watch.report.cast, AGENT_CAST_NO);
 }
 
 static void a_voter_that_dies_is_replaced(void **state)
@@ -173,7 +147,8 @@ static void a_voter_that_dies_is_replaced(void **state)
     former = watch.voter.pid;
     kill(former, SIGKILL);
     run_until(is_another_that_answers);
-    assert_int_equal(watch.report.cast, AGENT_CAST_YES);
+    assert_int_equal(watch.supervisor.report.cast, AGENT_CAST_YES);
+    assert_true(has_ended(former));
 }
 
 static void a_stopped_voter_does_not_outlive_the_end(void **state)
@@ -262,9 +237,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(what_is_carried_out_is_told, setup, teardown),
         cmocka_unit_test_setup_teardown(what_votequorum_has_not_taken_is_not_told, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_stopped_voter_is_replaced, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_voter_stopped_before_a_no_is_replaced_by_one_that_polls_it, setup,
-                                        teardown),
         cmocka_unit_test_setup_teardown(a_voter_that_dies_is_replaced, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stopped_voter_does_not_outlive_the_end, setup, teardown),
         cmocka_unit_test_setup_teardown(a_core_that_refuses_the_voter_counts_as_hung, setup, teardown),

@@ -1,0 +1,129 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "qdevice/logic/supervisor.h"
+
+#include "qdevice/logic/timing.h"
+
+/* Half of what the arbiter allows for; the other half is for the successor. It grows while replacing voters
+ * does not help, as when the core hangs and every voter with it. */
+#define PATIENCE_MS (TIMING_HOLD_MS / 2)
+#define PATIENCE_MS_MAX 3200
+#define ASK_MS 250
+
+void supervisor_init(struct supervisor *s)
+{
+    *s = (struct supervisor){.patience_ms = PATIENCE_MS};
+}
+
+static void send_command(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
+{
+    s->command.number++;
+    if (s->owes_since_ms == 0)
+        s->owes_since_ms = now_ms;
+    out->send = true;
+}
+
+static void set_hung(struct supervisor *s, bool hung, struct supervisor_actions *out)
+{
+    out->tell_hung = s->core_hung != hung;
+    s->core_hung = hung;
+}
+
+static void end_successor(struct supervisor *s, struct supervisor_actions *out)
+{
+    out->end_successor = s->has_successor;
+    s->has_successor = false;
+}
+
+static void hand_over(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
+{
+    out->start_successor = !s->has_successor;
+    out->hand_over = true;
+    s->has_successor = false;
+    s->owes_since_ms = 0;
+    s->command.poll = true;
+    if (s->command.sequence != 0)
+        send_command(s, now_ms, out);
+}
+
+static void on_report(struct supervisor *s, const struct voting_report *report, uint64_t now_ms,
+                      struct supervisor_actions *out)
+{
+    out->tell_done = report->sequence > s->report.sequence;
+    s->report = *report;
+    if (report->attached || s->command.cast == AGENT_CAST_NOTHING)
+        s->shut_out_since_ms = 0;
+    else if (s->shut_out_since_ms == 0)
+        s->shut_out_since_ms = now_ms;
+    s->owes_since_ms = report->number == s->command.number ? 0 : now_ms;
+    if (s->owes_since_ms != 0)
+        return;
+    s->answered_ms = now_ms;
+    s->patience_ms = PATIENCE_MS;
+    end_successor(s, out);
+    /* A core that refuses the voter gets no vote either, so the arbiter should give it to another node. */
+    set_hung(s, s->shut_out_since_ms != 0 && now_ms - s->shut_out_since_ms >= PATIENCE_MS_MAX, out);
+    out->shut_out = out->tell_hung && s->core_hung;
+}
+
+/* If the voter was stopped, its successor connects; if no successor does, the core is to blame. */
+static void lose_patience(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
+{
+    out->silent_ms = s->core_hung ? 0 : s->patience_ms;
+    s->patience_ms = s->patience_ms * 2 < PATIENCE_MS_MAX ? s->patience_ms * 2 : PATIENCE_MS_MAX;
+    s->owes_since_ms = now_ms;
+    end_successor(s, out);
+    s->has_successor = out->start_successor = true;
+    if (s->patience_ms == PATIENCE_MS_MAX)
+        set_hung(s, true, out);
+}
+
+struct supervisor_actions supervisor_step(struct supervisor *s, const struct supervisor_event *event)
+{
+    struct supervisor_actions out = {0};
+    uint64_t number = s->command.number;
+
+    switch (event->type) {
+    case SUPERVISOR_EV_COMMAND:
+        s->command = *event->command;
+        s->command.number = number;
+        send_command(s, event->now_ms, &out);
+        break;
+    case SUPERVISOR_EV_REPORT:
+        on_report(s, event->report, event->now_ms, &out);
+        break;
+    case SUPERVISOR_EV_VOTER_DIED:
+    case SUPERVISOR_EV_SUCCESSOR_ATTACHED:
+        hand_over(s, event->now_ms, &out);
+        break;
+    case SUPERVISOR_EV_SUCCESSOR_FAILED:
+        end_successor(s, &out);
+        break;
+    case SUPERVISOR_EV_TIME:
+        if (event->now_ms < supervisor_deadline_ms(s))
+            break;
+        if (s->owes_since_ms != 0) {
+            lose_patience(s, event->now_ms, &out);
+        } else {
+            s->command.poll = false;
+            send_command(s, event->now_ms, &out);
+        }
+        break;
+    }
+    return out;
+}
+
+uint64_t supervisor_deadline_ms(const struct supervisor *s)
+{
+    if (s->owes_since_ms != 0)
+        return s->owes_since_ms + s->patience_ms;
+    return s->command.cast == AGENT_CAST_NOTHING ? VOTING_NEVER : s->answered_ms + ASK_MS;
+}
+
+struct voting_command supervisor_attach_command(const struct supervisor *s)
+{
+    return (struct voting_command){.cast = AGENT_CAST_NOTHING,
+                                   .ring_id = s->command.ring_id,
+                                   .until_ms = VOTING_NEVER,
+                                   .poll_ms = s->command.poll_ms,
+                                   .device_timeout_ms = s->command.device_timeout_ms};
+}

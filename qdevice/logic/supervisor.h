@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Decides when the voter is replaced, and when the core counts as hung. Pure; qdevice/voter_watch.c is its
+ * shell. A vote ends with its lease only as long as there is a process that can end it.
+ *
+ * The voter answers every command, and is asked several times a second, so that its silence shows before a NO
+ * is needed. A voter that has died is replaced. A silent one gets a successor, and is killed as soon as that
+ * has connected to votequorum. Not earlier: the core may only have been slow, and accept no new clients, so
+ * that nobody could cast NO any more. The new voter polls at once: votequorum knows a device by its name, not
+ * by its connection. If the voter and four successors fail, for 3.1 s, the core hangs.
+ */
+#ifndef QUORATE_QDEVICE_LOGIC_SUPERVISOR_H
+#define QUORATE_QDEVICE_LOGIC_SUPERVISOR_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "qdevice/logic/voting.h"
+
+enum supervisor_event_type {
+    SUPERVISOR_EV_COMMAND, /* the agent has a new `command`; the supervisor numbers it */
+    SUPERVISOR_EV_REPORT,  /* the voter has sent `report` */
+    SUPERVISOR_EV_VOTER_DIED,
+    SUPERVISOR_EV_SUCCESSOR_ATTACHED, /* it has connected to votequorum */
+    SUPERVISOR_EV_SUCCESSOR_FAILED,   /* it cannot connect, or has died */
+    SUPERVISOR_EV_TIME
+};
+
+struct supervisor_event {
+    enum supervisor_event_type type;
+    uint64_t now_ms; /* monotonic, above 0 */
+    const struct voting_command *command;
+    const struct voting_report *report;
+};
+
+/* The shell carries them out in this order. */
+struct supervisor_actions {
+    uint32_t silent_ms; /* for the log: the voter has not answered for so long; 0: nothing to say */
+    bool shut_out;      /* for the log: the core refuses the voter */
+    bool end_successor;
+    bool start_successor; /* and send it supervisor_attach_command() */
+    bool hand_over;       /* kill the voter; the successor takes its place */
+    bool send;            /* the supervisor's `command`, to the voter */
+    bool tell_hung;       /* tell the agent the new value of `core_hung` */
+    bool tell_done;       /* tell the agent that the commands up to `report.sequence` are carried out */
+};
+
+struct supervisor {
+    struct voting_command command; /* the newest */
+    struct voting_report report;   /* the newest */
+    bool has_successor;
+    bool core_hung;
+    uint32_t patience_ms;
+    uint64_t answered_ms;       /* when the voter last answered the newest command */
+    uint64_t owes_since_ms;     /* since when an answer is due; 0: none is */
+    uint64_t shut_out_since_ms; /* since when it has something to cast, but no connection; 0: not so */
+};
+
+void supervisor_init(struct supervisor *supervisor);
+struct supervisor_actions supervisor_step(struct supervisor *supervisor,
+                                          const struct supervisor_event *event);
+/* When SUPERVISOR_EV_TIME is due; VOTING_NEVER: no timer needed. */
+uint64_t supervisor_deadline_ms(const struct supervisor *supervisor);
+
+/* Makes a successor connect without polling. It has the times, in case the agent dies before it votes. */
+struct voting_command supervisor_attach_command(const struct supervisor *supervisor);
+
+#endif

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* When the voter is replaced, and when the core counts as hung. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include "qdevice/logic/supervisor.h"
+#include "qdevice/logic/timing.h"
+
+#define HUNG_MS 3100
+
+/* The supervisor, and what its actions have made of the world. */
+struct world {
+    struct supervisor supervisor;
+    uint64_t now_ms;
+    bool has_successor;
+    bool hung;
+    struct voting_command sent; /* to the present voter */
+};
+
+static struct supervisor_actions step(struct world *w, struct supervisor_event event)
+{
+    struct supervisor_actions act;
+
+    event.now_ms = w->now_ms;
+    act = supervisor_step(&w->supervisor, &event);
+    assert_true(!act.end_successor || w->has_successor);
+    w->has_successor = w->has_successor && !act.end_successor;
+    assert_false(act.start_successor && w->has_successor);
+    w->has_successor = w->has_successor || act.start_successor;
+    if (act.hand_over) {
+        assert_true(w->has_successor);
+        w->has_successor = false;
+        w->sent = (struct voting_command){0};
+    }
+    if (act.send)
+        w->sent = w->supervisor.command;
+    w->hung = w->hung != act.tell_hung;
+    assert_int_equal(w->hung, w->supervisor.core_hung);
+    return act;
+}
+
+static struct supervisor_actions happen(struct world *w, enum supervisor_event_type type)
+{
+    return step(w, (struct supervisor_event){.type = type});
+}
+
+static struct supervisor_actions tell(struct world *w, enum agent_cast cast)
+{
+    struct voting_command command = {
+        .sequence = w->supervisor.command.sequence + 1, .cast = cast, .poll = true};
+
+    return step(w, (struct supervisor_event){.type = SUPERVISOR_EV_COMMAND, .command = &command});
+}
+
+static struct supervisor_actions answer(struct world *w, bool attached)
+{
+    struct voting_report report = {
+        .number = w->sent.number, .sequence = attached ? w->sent.sequence : 0, .attached = attached};
+
+    return step(w, (struct supervisor_event){.type = SUPERVISOR_EV_REPORT, .report = &report});
+}
+
+static struct supervisor_actions pass_time(struct world *w)
+{
+    uint64_t at_ms = supervisor_deadline_ms(&w->supervisor);
+
+    if (at_ms != VOTING_NEVER && at_ms > w->now_ms)
+        w->now_ms = at_ms;
+    return happen(w, SUPERVISOR_EV_TIME);
+}
+
+static struct world casting_yes(void)
+{
+    struct world w = {.now_ms = 1000};
+
+    supervisor_init(&w.supervisor);
+    tell(&w, AGENT_CAST_YES);
+    assert_true(answer(&w, true).tell_done);
+    return w;
+}
+
+static void a_silent_voter_is_replaced(void **state)
+{
+    struct world w = casting_yes();
+    uint64_t asked_ms;
+
+    (void)state;
+    assert_true(pass_time(&w).send);
+    assert_false(w.sent.poll);
+    asked_ms = w.now_ms;
+    tell(&w, AGENT_CAST_NO);
+    assert_true(pass_time(&w).start_successor);
+    assert_true(w.now_ms - asked_ms <= TIMING_HOLD_MS / 2);
+    assert_true(happen(&w, SUPERVISOR_EV_SUCCESSOR_ATTACHED).hand_over);
+    assert_true(w.sent.poll && w.sent.cast == AGENT_CAST_NO);
+}
+
+static void a_slow_voter_stays(void **state)
+{
+    struct world w = casting_yes();
+
+    (void)state;
+    tell(&w, AGENT_CAST_NO);
+    pass_time(&w);
+    assert_true(answer(&w, true).end_successor);
+    assert_false(pass_time(&w).start_successor);
+}
+
+static void the_core_hangs_if_no_successor_connects(void **state)
+{
+    struct world w = casting_yes();
+    uint64_t told_ms = w.now_ms;
+
+    (void)state;
+    tell(&w, AGENT_CAST_NO);
+    while (!pass_time(&w).tell_hung)
+        happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED);
+    assert_int_equal(w.now_ms - told_ms, HUNG_MS);
+    assert_int_equal(pass_time(&w).silent_ms, 0); /* it is logged only until then */
+    answer(&w, true);
+    assert_false(w.hung);
+}
+
+static void the_core_hangs_while_it_refuses_the_voter(void **state)
+{
+    struct world w = casting_yes();
+    uint64_t since_ms = w.now_ms;
+
+    (void)state;
+    while (!answer(&w, false).shut_out)
+        pass_time(&w);
+    assert_true(w.hung);
+    assert_in_range(w.now_ms - since_ms, HUNG_MS, HUNG_MS + 500);
+    tell(&w, AGENT_CAST_NOTHING);
+    answer(&w, false);
+    assert_false(w.hung);
+    assert_int_equal(supervisor_deadline_ms(&w.supervisor), VOTING_NEVER);
+}
+
+enum move { YES, NOTHING, ANSWER, ANSWER_UNATTACHED, TIME, DIE, ATTACH, FAIL, MOVES };
+
+static void explore(const struct world *before, unsigned depth)
+{
+    for (enum move move = 0; depth > 0 && move < (before->has_successor ? MOVES : ATTACH); move++) {
+        struct world w = *before;
+        struct supervisor_actions act = move <= NOTHING
+                                            ? tell(&w, move == YES ? AGENT_CAST_YES : AGENT_CAST_NOTHING)
+                                        : move < TIME    ? answer(&w, move == ANSWER)
+                                        : move == TIME   ? pass_time(&w)
+                                        : move == DIE    ? happen(&w, SUPERVISOR_EV_VOTER_DIED)
+                                        : move == ATTACH ? happen(&w, SUPERVISOR_EV_SUCCESSOR_ATTACHED)
+                                                         : happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED);
+
+        /* A living voter may have connected since its last report: only a connected one may replace it. */
+        assert_int_equal(act.hand_over, move == DIE || move == ATTACH);
+        assert_true(!act.hand_over || w.sent.poll);
+        assert_int_equal(w.sent.sequence, w.supervisor.command.sequence);
+        assert_true(w.sent.cast == AGENT_CAST_NOTHING ||
+                    supervisor_deadline_ms(&w.supervisor) <= w.now_ms + (w.hung ? 2 : 1) * HUNG_MS);
+        explore(&w, depth - 1);
+    }
+}
+
+static void in_any_order_the_voter_has_the_newest_command_and_is_watched(void **state)
+{
+    struct world w = casting_yes();
+
+    (void)state;
+    explore(&w, 7);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_silent_voter_is_replaced),
+        cmocka_unit_test(a_slow_voter_stays),
+        cmocka_unit_test(the_core_hangs_if_no_successor_connects),
+        cmocka_unit_test(the_core_hangs_while_it_refuses_the_voter),
+        cmocka_unit_test(in_any_order_the_voter_has_the_newest_command_and_is_watched),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
