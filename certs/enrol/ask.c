@@ -19,6 +19,7 @@
 /* An overloaded arbiter closes connections at once: for how long to try again, and how often. */
 #define CROWD_PATIENCE_MS 5000
 #define CROWD_PAUSE_MS 250
+#define TIME_MS_MAX (INT64_MAX / 2) /* so that differences cannot overflow */
 
 /* "TIME granted", "TIME refused WHY" or "TIME failed", and certificates in PEM after the first. */
 static bool take_apart(const struct q_buf *text, struct ask_answer *answer)
@@ -33,6 +34,8 @@ static bool take_apart(const struct q_buf *text, struct ask_answer *answer)
         return false;
     snprintf(line, sizeof(line), "%.*s", (int)(end - at), at);
     answer->arbiter_ms = strtoll(line, &word, 10);
+    if (answer->arbiter_ms < 0 || answer->arbiter_ms > TIME_MS_MAX)
+        return false;
     answer->outcome = ASK_GRANTED;
     while (strncmp(word, words[answer->outcome], strlen(words[answer->outcome])) != 0) {
         if (answer->outcome++ == ASK_FAILED)

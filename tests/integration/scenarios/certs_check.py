@@ -3,10 +3,13 @@
 
 import json
 import shutil
+import socket
+import ssl
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
 from lab.cluster import program
 from lab.enrolment import Door
+from lab.strangers import Relay
 from lab.wait import check, check_equal, wait_for
 
 from . import scenario
@@ -139,3 +142,29 @@ def certs_check_of_a_newcomer(lab):
     said = run(node, tool, "--check", status=1).out
     check(said.startswith("problem  corosync       it is not running: run systemctl start corosync"), f"a core that is down: {said}")
     check("corosync-cfgtool" not in said, f"nothing that needs a running core: {said}")
+
+
+class _WrongClock(Relay):
+    """Has the arbiter's key. It passes the device's protocol on, and answers the tool's question with a time of its own."""
+
+    time_ms = 0
+
+    def serve(self, client):
+        if client.recv(1, socket.MSG_PEEK) != b"\x16":
+            super().serve(client)
+            return
+        with self.context.wrap_socket(client, server_side=True) as secure:
+            secure.sendall(b"%d granted\n" % self.time_ms)
+            secure.unwrap()
+
+
+@scenario(ours_only=True)
+def certs_check_impossible_time(lab):
+    """--check does not calculate with a time that would overflow."""
+    arbiter, node = lab.arbiter("ours"), lab.cluster(start=False).nodes[1].host
+    with _WrongClock(lab, arbiter.address) as liar:
+        liar.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        liar.context.load_cert_chain(lab.certificates / "qnetd-pem" / "cert.pem", lab.certificates / "qnetd-pem" / "key.pem")
+        for liar.time_ms, expected in (0, "days ahead of the arbiter's"), (-2**63, "cannot be compared"), (2**63 - 1, "cannot be compared"):
+            text = node.run([program("corosync-qdevice-net-certutil", "ours"), "--check", "--host", liar.address]).out
+            check(expected in text, f"at {liar.time_ms}: {text}")
