@@ -115,7 +115,7 @@ static enum q_err put_all(struct nss_db *db, const void *contents, struct store_
     return err == Q_OK && m->own.cert != NULL ? put_own(db, &m->own, owner->nickname, why) : err;
 }
 
-/* Q_ERR_NOT_FOUND: there are none. */
+/* Q_ERR_AGAIN, which no other step returns: there are none, so the copy is not needed. */
 static enum q_err remove_idle_keys(struct nss_db *db, const void *input, struct store_material *out,
                                    struct q_failure *why)
 {
@@ -124,7 +124,7 @@ static enum q_err remove_idle_keys(struct nss_db *db, const void *input, struct 
 
     (void)input;
     (void)out;
-    return err == Q_OK && count == 0 ? Q_ERR_NOT_FOUND : err;
+    return err == Q_OK && count == 0 ? Q_ERR_AGAIN : err;
 }
 
 /* After the change that made them idle, never with it: no certificate is ever there without its key. */
@@ -133,7 +133,7 @@ static enum q_err drop_idle_keys(struct certs_folder *folder, struct q_failure *
     enum q_err err = nss_job_change(folder, remove_idle_keys, NULL, why);
 
     if (err != Q_OK)
-        return err == Q_ERR_NOT_FOUND ? Q_OK : err;
+        return err == Q_ERR_AGAIN ? Q_OK : err;
     return certs_folder_publish(folder, "key4.db", CERTS_MODE_SHARED, why);
 }
 
