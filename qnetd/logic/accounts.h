@@ -2,8 +2,8 @@
 /*
  * The processor time that each cluster has used lately. A cluster is costly while it uses more than a
  * twentieth of a processor, after a burst of 25 ms, and for at most 4.5 s after it has stopped. All zero: no
- * cluster has used any. Times are monotonic; a cluster is known by
- * cluster_name_hash, and 0 stands for strangers, who have no account.
+ * cluster has used any. Times are monotonic; a cluster is known by cluster_name_hash, and 0 stands for
+ * strangers, who have no account.
  */
 #ifndef QUORATE_QNETD_LOGIC_ACCOUNTS_H
 #define QUORATE_QNETD_LOGIC_ACCOUNTS_H

@@ -305,7 +305,7 @@ static void init_node(struct cluster *cluster, uint32_t id, const struct node_se
 
     node_set_init(&together);
     for (uint32_t i = 0; i < members->count; i++)
-        if (old_rings[members->ids[i]] == old_rings[id])
+        if (members->ids[i] <= CLUSTER_NODES_MAX && old_rings[members->ids[i]] == old_rings[id])
             assert_int_equal(node_set_add(&together, members->ids[i]), Q_OK);
     event.u.init.ring_id = (struct totem_ring_id){members->ids[0], seq};
     event.u.init.members = members;
@@ -337,14 +337,17 @@ void cluster_init_ring(struct cluster *cluster, const uint32_t *members)
 
     node_set_init(&set);
     for (size_t i = 0; members[i] != 0; i++) {
-        struct cluster_node *node = &cluster->nodes[members[i]];
+        struct cluster_node *node;
 
         assert_int_equal(node_set_add(&set, members[i]), Q_OK);
+        if (members[i] > CLUSTER_NODES_MAX)
+            continue;
+        node = &cluster->nodes[members[i]];
         old_rings[members[i]] = node->cpg == NULL ? 0 : node->ring;
         node->ring = ring;
         drop_stale(node);
     }
-    for (uint32_t i = 0; i < set.count; i++)
+    for (uint32_t i = 0; i < set.count && set.ids[i] <= CLUSTER_NODES_MAX; i++)
         if (cluster->nodes[set.ids[i]].cpg != NULL)
             init_node(cluster, set.ids[i], &set, old_rings, 4 * ring);
     node_set_fini(&set);

@@ -624,6 +624,23 @@ static void more_members_than_libraries_have_room_for_come_in_portions(void **st
     cluster_free(cluster);
 }
 
+/* Only a forged message can name so many. */
+static void a_ring_is_cut_to_the_length_that_libraries_have_room_for(void **state)
+{
+    struct cluster *cluster = nodes_up(1);
+    uint32_t members[130] = {0};
+
+    (void)state;
+    for (uint32_t i = 0; i < 129; i++)
+        members[i] = i + 1;
+    cluster_join(cluster, 1, 0, 10, "g");
+    cluster_init_ring(cluster, members);
+    cluster_process(cluster, MEMBERS(1));
+    cluster_activate(cluster, MEMBERS(1));
+    assert_non_null(strstr(cluster_said(cluster, 1, 0), " 127 128\n"));
+    cluster_free(cluster);
+}
+
 /* ---- anything in any order ----------------------------------------------------------------------------- */
 
 #define PLAY_NODES 4
@@ -774,6 +791,7 @@ int main(void)
         cmocka_unit_test(nobody_speaks_for_other_nodes),
         cmocka_unit_test(nodes_may_have_so_many_members_and_no_more),
         cmocka_unit_test(more_members_than_libraries_have_room_for_come_in_portions),
+        cmocka_unit_test(a_ring_is_cut_to_the_length_that_libraries_have_room_for),
         cmocka_unit_test(all_nodes_of_a_ring_agree_whatever_happens),
     };
 

@@ -240,6 +240,9 @@ static void a_tie_breaker_in_an_odd_cluster_waits_for_all_or_is_off(void **state
     config.wait_for_all = true;
     check_started();
     assert_int_equal(settings.options.tie_breaker, VOTEQUORUM_TIE_BREAKER_LOWEST);
+    config.last_man_standing = false; /* so the sum stays odd */
+    assert_int_equal(start(), Q_OK);
+    assert_non_null(strstr(complaints.texts[0], "auto_tie_breaker has no effect"));
 }
 
 static void a_tie_breaker_switches_two_node_off(void **state)
