@@ -20,6 +20,8 @@ CONFIG = """totem {
     version: 2
     cluster_name: trial
     transport: knet
+    crypto_cipher: aes256
+    crypto_hash: sha256
     token: %d
 }
 nodelist {
@@ -129,6 +131,8 @@ def device_votes():
 
 def configure(device=False, system="", token=1000):
     os.makedirs("/etc/corosync", exist_ok=True)
+    if not os.path.exists("/etc/corosync/authkey"):
+        does("umask 077 && head -c 256 /dev/urandom >/etc/corosync/authkey", "a key for the ring")
     with open("/etc/corosync/corosync.conf", "w", encoding="utf-8") as file:
         file.write(CONFIG % (token * SLOW, DEVICE if device else "", system))
 
