@@ -190,6 +190,7 @@ static void on_time(struct arbiter *a)
         }
         first = deadline_heap_first(&a->deadlines);
     }
+    session_expire_uninitialised(a);
 }
 
 static void on_connected(struct arbiter *a, const struct arbiter_event *event)
@@ -293,8 +294,9 @@ enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *eve
 uint64_t arbiter_deadline_ms(const struct arbiter *arbiter)
 {
     const struct deadline *first = deadline_heap_first(&arbiter->deadlines);
+    uint64_t init_ms = session_init_deadline_ms(arbiter);
 
-    return first != NULL ? first->at_ms : ARBITER_NEVER;
+    return first != NULL && first->at_ms < init_ms ? first->at_ms : init_ms;
 }
 
 /* ---- status ---- */

@@ -65,6 +65,7 @@ struct arbiter {
     uint32_t client_count;
     struct session *oldest_uninitialised;
     struct session *youngest_uninitialised;
+    uint64_t next_expiry_ms;                       /* no more of them are closed for their age before then */
     uint32_t uninitialised_count[ORIGIN_BUCKETS];  /* by origin */
     struct session *applicants[APPLICANT_BUCKETS]; /* by a hash of the cluster's name, oldest first */
     struct session *doomed;                        /* to be closed when the step ends */
@@ -77,7 +78,7 @@ struct arbiter {
     uint32_t cluster_total;
     uint64_t next_cluster_id;
 
-    struct deadline_heap deadlines; /* sessions and clusters */
+    struct deadline_heap deadlines; /* members' sessions, and clusters */
 
     uint64_t now_ms;
     struct actions *out;
@@ -117,6 +118,9 @@ void session_on_undecodable(struct arbiter *a, struct session *session, const st
 void session_on_skipped(struct arbiter *a, struct session *session, enum wire_error error);
 void session_on_tls(struct arbiter *a, struct session *session, const struct arbiter_event *event);
 void session_on_deadline(struct arbiter *a, struct session *session);
+/* When connections without INIT are next closed for their age; and closing a limited number of them. */
+uint64_t session_init_deadline_ms(const struct arbiter *a);
+void session_expire_uninitialised(struct arbiter *a);
 /* Brings the session's entry in the heap up to date, never later than it need be. */
 void session_schedule(struct arbiter *a, struct session *session);
 /* INIT is done, or the session ends before it: it can no longer be the one that makes room for others. */

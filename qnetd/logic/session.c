@@ -26,6 +26,10 @@ struct session *session_find(const struct arbiter *a, uint64_t conn)
 
 /* ---- deadlines ---- */
 
+/* A stranger can make thousands of connections expire at once. Votes must not wait until all are closed. */
+#define EXPIRY_BATCH 32
+#define EXPIRY_PAUSE_MS 10
+
 /*
  * Silence after which a peer counts as gone. A device that states its bounds does not cast its vote any more
  * by the end of them: waiting longer would only keep the others waiting.
@@ -45,8 +49,6 @@ static uint64_t deadline_of(const struct arbiter *a, const struct session *sessi
     uint64_t at = ARBITER_NEVER;
     uint64_t confirmation;
 
-    if (session->state != SESSION_READY)
-        return session->connected_ms + a->settings.init_timeout_ms;
     if (a->settings.dpd_enabled)
         at = member->heard_ms + silence_limit_ms(a, member);
     confirmation = delivery_confirmation_deadline_ms(member);
@@ -74,13 +76,38 @@ void session_on_deadline(struct arbiter *a, struct session *session)
         return;
     }
     deadline_clear(&a->deadlines, &session->deadline);
-    if (session->state != SESSION_READY)
-        emit_close(a, session, "no INIT within %u ms", a->settings.init_timeout_ms);
-    else if (delivery_confirmation_deadline_ms(session->member) <= a->now_ms)
+    if (delivery_confirmation_deadline_ms(session->member) <= a->now_ms)
         emit_close(a, session, "NACK not confirmed within %u ms", session->member->heartbeat_ms);
     else
         emit_close(a, session, "silent for %llu ms",
                    (unsigned long long)(a->now_ms - session->member->heard_ms));
+}
+
+uint64_t session_init_deadline_ms(const struct arbiter *a)
+{
+    uint64_t at;
+
+    if (a->oldest_uninitialised == NULL)
+        return ARBITER_NEVER;
+    at = a->oldest_uninitialised->connected_ms + a->settings.init_timeout_ms;
+    return at > a->next_expiry_ms ? at : a->next_expiry_ms;
+}
+
+void session_expire_uninitialised(struct arbiter *a)
+{
+    struct session *session = a->oldest_uninitialised;
+
+    if (a->now_ms < session_init_deadline_ms(a))
+        return;
+    for (unsigned count = 0;
+         session != NULL && session->connected_ms + a->settings.init_timeout_ms <= a->now_ms;
+         session = session->younger) {
+        if (count++ == EXPIRY_BATCH) {
+            a->next_expiry_ms = a->now_ms + EXPIRY_PAUSE_MS;
+            return;
+        }
+        emit_close(a, session, "no INIT within %u ms", a->settings.init_timeout_ms);
+    }
 }
 
 /* ---- begin and end ---- */
@@ -166,7 +193,6 @@ enum q_err session_open(struct arbiter *a, const struct arbiter_event *event)
     a->sessions[slot_of(conn)] = session;
     a->client_count++;
     join_uninitialised(a, session);
-    session_schedule(a, session);
     if (a->settings.clients_max != 0 && a->client_count > a->settings.clients_max)
         emit_close(a, least_wanted(a, session), "more than %u clients (-m)", a->settings.clients_max);
     return Q_OK;

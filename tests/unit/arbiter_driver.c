@@ -139,7 +139,7 @@ static void carry_out(struct driver *driver, const struct actions *actions,
         print_output(driver, slot, "START_TLS");
         return;
     case ARBITER_ACT_CLOSE:
-        driver->closed |= 1u << slot;
+        driver->closed |= UINT64_C(1) << slot;
         print_output(driver, slot, "CLOSE");
         print_note(driver, slot, actions_text(actions, action->data));
         return;
@@ -192,7 +192,7 @@ const char *driver_connect(struct driver *driver, int slot)
                                   .u.connected.origin = driver->origin};
 
     driver->generation[slot]++;
-    driver->closed &= ~(1u << slot);
+    driver->closed &= ~(UINT64_C(1) << slot);
     return run(driver, &event, slot);
 }
 

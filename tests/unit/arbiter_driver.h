@@ -10,7 +10,7 @@
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/logic/cluster.h"
 
-#define DRIVER_SLOTS 16
+#define DRIVER_SLOTS 64
 #define DRIVER_OUTPUT_SIZE 16384
 
 struct driver {
@@ -31,7 +31,7 @@ struct driver {
     char record[1024];                   /* the newest record, as text; also what FORGET leaves behind */
     uint64_t held_cluster_id;
     uint64_t held_generation;
-    uint32_t closed;                 /* bit per slot: the arbiter closed it */
+    uint64_t closed;                 /* bit per slot: the arbiter closed it */
     struct wire_message message;     /* scratch */
     char output[DRIVER_OUTPUT_SIZE]; /* of the last call: "1<VOTE_INFO ACK 1.8; 2<CLOSE ..." without notes */
     char notes[DRIVER_OUTPUT_SIZE];  /* of the last call, one per line */

@@ -592,6 +592,20 @@ static void without_dead_peer_detection_nobody_is_dropped_for_silence(void **sta
     driver_fini(&d);
 }
 
+/* Closing takes the shell time, in which it answers nobody. */
+static void a_crowd_without_init_is_closed_in_batches(void **state)
+{
+    (void)state;
+    driver_init(&d);
+    for (int slot = 1; slot <= 60; slot++)
+        driver_connect(&d, slot);
+    driver_pass(&d, 60000);
+    assert_int_equal(arbiter_client_count(d.arbiter), 28);
+    driver_pass(&d, 10);
+    assert_int_equal(arbiter_client_count(d.arbiter), 0);
+    driver_fini(&d);
+}
+
 /* ---- limits ---- */
 
 static void p10_clients_beyond_the_limit_are_closed_without_a_word(void **state)
@@ -699,6 +713,7 @@ int main(void)
         cmocka_unit_test(an_echo_costs_no_timer_work),
         cmocka_unit_test(set_option_changes_the_dead_peer_interval_at_once),
         cmocka_unit_test(without_dead_peer_detection_nobody_is_dropped_for_silence),
+        cmocka_unit_test(a_crowd_without_init_is_closed_in_batches),
         cmocka_unit_test(p10_clients_beyond_the_limit_are_closed_without_a_word),
         cmocka_unit_test(a_flood_from_one_address_pushes_out_only_itself),
         cmocka_unit_test(the_oldest_connection_without_init_is_the_one_to_sacrifice),
