@@ -14,8 +14,10 @@
 #include "core/config/config_start.h"
 #include "core/logging.h"
 #include "core/scheduling.h"
+#include "core/watchdog.h"
 
 #define MS_TO_NS UINT64_C(1000000)
+#define WATCHDOG_MS 15000 /* between two signs of life, unless systemd asks for another interval */
 #define LOG_FLUSH_MS 5000 /* the next line flushes too */
 
 /* While names cannot be resolved. */
@@ -49,6 +51,7 @@ static void on_watchdog_tick(void *data)
 {
     struct core_daemon *daemon = data;
 
+    watchdog_feed(2 * daemon->watchdog_ms);
     notify_watchdog();
     every(daemon, daemon->watchdog_ms, on_watchdog_tick);
 }
@@ -195,8 +198,9 @@ int core_daemon_run(struct core_daemon *daemon)
 {
     every(daemon, LOG_FLUSH_MS, on_log_tick);
     daemon->watchdog_ms = notify_watchdog_interval_ms();
-    if (daemon->watchdog_ms > 0)
-        on_watchdog_tick(daemon);
+    if (daemon->watchdog_ms == 0)
+        daemon->watchdog_ms = WATCHDOG_MS;
+    on_watchdog_tick(daemon);
     node_run(&daemon->node);
     qb_loop_run(daemon->loop);
     log_line(LOG_NOTICE, "Left the ring in an orderly way: exiting");

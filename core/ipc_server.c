@@ -23,7 +23,7 @@
 #include "common/log.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/message_queue.h"
-#include "core/shm_watchdog.h"
+#include "core/watchdog.h"
 
 #define RETRY_MS_MIN 1 /* a ring of 1 MiB each: as fast as any client reads */
 #define RETRY_MS_MAX 16
@@ -204,12 +204,12 @@ static void on_disconnect_job(void *data)
     struct ipc_server *server = data;
 
     server->job_is_set = false;
-    shm_watchdog_arm();
+    watchdog_enter_shm();
     for (size_t i = 0; i < server->slot_count; i++) {
         if (server->slots[i] != NULL && server->slots[i]->is_closing)
             qb_ipcs_disconnect(server->slots[i]->qb);
     }
-    shm_watchdog_disarm();
+    watchdog_leave_shm();
     malloc_trim(0); /* free their queues, which would otherwise stay locked in memory */
 }
 
@@ -549,12 +549,12 @@ void ipc_server_free(struct ipc_server *server)
     if (server == NULL)
         return;
     server->closing = true;
-    shm_watchdog_arm();
+    watchdog_enter_shm();
     for (size_t i = 0; i < ARRAY_COUNT(closing_order); i++) {
         if (server->services[closing_order[i]].qb != NULL)
             qb_ipcs_destroy(server->services[closing_order[i]].qb);
     }
-    shm_watchdog_disarm();
+    watchdog_leave_shm();
     ipc_watch_fini();
     loop_timer_close(&server->retry);
     free(server->slots);

@@ -15,7 +15,7 @@
 
 #include "common/qb_listener.h"
 #include "core/closer.h"
-#include "core/shm_watchdog.h"
+#include "core/watchdog.h"
 #include "common/log.h"
 
 #define PRIORITY QB_LOOP_MED
@@ -290,14 +290,14 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
     }
     comes_or_goes = watch->is_listener || watch->is_new || (revents & POLLHUP) != 0;
     if (comes_or_goes)
-        shm_watchdog_arm();
+        watchdog_enter_shm();
     if (watch->is_new && (revents & POLLIN) != 0 && is_bad_request(fd, watch->uid))
         revents = POLLHUP; /* libqb treats it as disconnected */
     state.spent = 0;
     state.accepting = watch->is_listener;
     result = watch->dispatch(fd, revents, watch->data);
     if (comes_or_goes)
-        shm_watchdog_disarm();
+        watchdog_leave_shm();
     state.accepting = false;
     release_kept();
     watch = find(fd); /* the table may have moved, and the watch may be gone */

@@ -185,12 +185,12 @@ libcore_a_SOURCES = \
 	core/node.h \
 	core/ring_store.c \
 	core/ring_store.h \
-	core/shm_watchdog.c \
-	core/shm_watchdog.h \
 	core/scheduling.c \
 	core/scheduling.h \
 	core/settings.c \
-	core/settings.h
+	core/settings.h \
+	core/watchdog.c \
+	core/watchdog.h
 
 # How nodes reach each other.
 libcore_a_SOURCES += \

@@ -16,7 +16,7 @@
 #include "core/config/config_reload.h"
 #include "core/config/votequorum_config.h"
 #include "core/logging.h"
-#include "core/shm_watchdog.h"
+#include "core/watchdog.h"
 
 #define TIMER_REST_MS 20 /* the least interval between postponements of the timer */
 
@@ -27,7 +27,7 @@ static void node_step(struct node *node, struct stack_event *event);
 static _Noreturn void node_die(int status, const char *why)
 {
     log_line(LOG_CRIT, "%s", why);
-    shm_watchdog_disconnect_clients();
+    watchdog_disconnect_clients();
     logging_close();
     _exit(status);
 }
@@ -65,7 +65,7 @@ static void on_timer(void *data)
     refresh_statistics(node, 0);
     node_step(node, &event);
     if (!stack_ring_is_forming(node->stack))
-        shm_watchdog_reset();
+        watchdog_forget_stalls();
 }
 
 static void on_delay_ended(void *data)
@@ -259,9 +259,9 @@ static void unlink_file(struct node *node, uint64_t conn, const char *path)
 
     if (!ipc_server_peer(node->ipc, conn, &owner))
         return;
-    shm_watchdog_arm();
+    watchdog_enter_shm();
     err = client_file_remove(path, owner);
-    shm_watchdog_disarm();
+    watchdog_leave_shm();
     if (err == Q_ERR_INVALID)
         logging_line(
             LOGGING_CPG, LOG_WARNING,
@@ -519,7 +519,7 @@ static enum q_err start_stack(struct node *node, struct q_failure *why)
 static enum q_err start_clients(struct node *node, struct q_failure *why)
 {
     node->exit_status = NODE_EXIT_IPC;
-    if (!shm_watchdog_start(stack_ring_settings(node->stack), NODE_EXIT_FATAL))
+    if (!watchdog_start(stack_ring_settings(node->stack), NODE_EXIT_FATAL))
         return q_fail(why, Q_ERR_NO_MEMORY, "Cannot start a thread: out of memory or descriptors");
     node->ipc = ipc_server_new(node->loop, node->stack, on_client, node);
     if (node->ipc == NULL)

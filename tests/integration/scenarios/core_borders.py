@@ -477,27 +477,27 @@ register("core_locked_proc", "A local user locks the directories of the core and
 
 def _locked_log(lab):
     """A scenario: see its registration."""
-    cluster = lab.cluster(nodes=1, device=False, cores={1: "ours"})
+    cluster = lab.cluster(nodes=1, device=False, cores={1: "ours"}, start=False)
     node = cluster.nodes[1]
+    node.corosync = node.host.start([program("corosync-core", "ours"), "-f"], env={**os.environ, "WATCHDOG_USEC": "4000000"})
+    cluster.wait_quorate([1])
     node.host.path("etc", "log").mkdir()
     for key, value in (("logging.logfile", "/etc/corosync/log/core"), ("logging.to_logfile", "yes")):
         node.host.run(["/usr/sbin/corosync-cmapctl", "-s", key, "str", value], ok=True)
     log = node.host.path("etc", "log", "core")
     wait_for("the log file", log.exists, 30)
     log.unlink()
-    node.host.run(["/usr/bin/prlimit", "--core=0", "--pid", node.corosync.pid], ok=True)
     stat = pathlib.Path(f"/proc/{node.corosync.pid}/stat")
     user = node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", "/etc/corosync/log"], log="user")
     try:
         wait_for("the lock", lambda: "locked" in user.text(), 30)
         node.corosync.signal(signal.SIGHUP)
         wait_for("the core to hang", lambda: ") D " in stat.read_text(encoding="ascii"), 30)
-        node.corosync.signal(signal.SIGABRT)
         cluster.wait_quorate([], not_quorate=[1], deadline_s=30)
     finally:
         user.kill()
-    check(node.corosync.wait(30) == -signal.SIGABRT, "the core should end by SIGABRT")
+    check(node.corosync.wait(30) == 15, "the core should end with a status after which systemd restarts it")
 
 
-register("core_locked_log", "A local user locks the log directory during a rotation: when systemd's watchdog aborts the core, its clients "
-         "stop believing that it is quorate.", _locked_log, unsettled=_NO_FUSE)
+register("core_locked_log", "A local user locks the log directory during a rotation: the core's clients stop believing that it "
+         "is quorate, without help from systemd.", _locked_log, unsettled=_NO_FUSE)

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "core/shm_watchdog.h"
+#include "core/watchdog.h"
 
 #include <dirent.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdlib.h>
-#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -18,15 +17,17 @@
 
 /* The thread counts its wake-ups, not the time, so a pause of the whole process counts only once. */
 #define TICKS_MAX 64
+#define SECOND_MS 1000
 
 static const struct totem_settings *timeouts;
-static int timer_fd, abort_fd, status;
-static atomic_uint ticks;
+static int timer_fd, status;
+static atomic_uint ticks;                /* spent in /dev/shm */
+static atomic_uint seconds, seconds_max; /* since the last feeding */
 static struct sigaction former_actions[NSIG];
 static DIR *descriptors; /* opened in advance: a user can lock the directories above it */
 
 /* Only clients and their listeners have stream sockets. */
-void shm_watchdog_disconnect_clients(void)
+void watchdog_disconnect_clients(void)
 {
     const struct dirent *entry;
 
@@ -44,57 +45,64 @@ void shm_watchdog_disconnect_clients(void)
 static void on_crash(int number, siginfo_t *info, void *unused)
 {
     (void)unused;
-    shm_watchdog_disconnect_clients();
+    watchdog_disconnect_clients();
     sigaction(number, &former_actions[number], NULL);
     if (info->si_code <= 0) /* a process has sent it */
         raise(number);
 }
 
-/* False: the timer has not expired after all. */
-static bool await_tick(void)
+/* Waits for a tick, or for a second. Returns what is wrong, or NULL. */
+static const char *look(void)
 {
-    struct pollfd fds[] = {{.fd = abort_fd, .events = POLLIN}, {.fd = timer_fd, .events = POLLIN}};
+    struct pollfd timer = {.fd = timer_fd, .events = POLLIN};
     uint64_t expirations;
 
-    if (poll(fds, 2, -1) > 0 && fds[0].revents != 0)
-        abort();
-    return read(timer_fd, &expirations, sizeof(expirations)) > 0;
+    if (poll(&timer, 1, SECOND_MS) == 0 && ++seconds > seconds_max && seconds_max > 0)
+        return "the daemon has hung for too long. Look for a disk, a directory or a name server that does "
+               "not "
+               "answer";
+    if (read(timer_fd, &expirations, sizeof(expirations)) > 0 && ++ticks >= TICKS_MAX)
+        return "/proc or /dev/shm has been blocked for so long that this node drops out of the ring. Look "
+               "for "
+               "a process that keeps it locked, for example by means of a FUSE mount";
+    return NULL;
 }
 
 static void *run(void *unused)
 {
+    const char *trouble;
+
     (void)unused;
-    while (!await_tick() || ++ticks < TICKS_MAX)
+    while ((trouble = look()) == NULL)
         continue;
-    log_line(LOG_CRIT,
-             "Exiting: /proc or /dev/shm has been blocked for so long that this node drops out of the ring. "
-             "Look for a process that keeps it locked, for example by means of a FUSE mount");
-    shm_watchdog_disconnect_clients();
+    log_line(LOG_CRIT, "Exiting: %s", trouble);
+    watchdog_disconnect_clients();
     log_writer_drain();
     _exit(status);
 }
 
-bool shm_watchdog_start(const struct totem_settings *settings, int exit_status)
+bool watchdog_start(const struct totem_settings *settings, int exit_status)
 {
     static const int crashes[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
     const struct sigaction action = {.sa_sigaction = on_crash, .sa_flags = SA_SIGINFO};
     pthread_t thread;
-    sigset_t signals;
 
     for (size_t i = 0; i < ARRAY_COUNT(crashes); i++)
         sigaction(crashes[i], &action, &former_actions[crashes[i]]);
-    sigemptyset(&signals);
-    sigaddset(&signals, SIGABRT);
-    pthread_sigmask(SIG_BLOCK, &signals, NULL); /* abort() unblocks it */
-    abort_fd = signalfd(-1, &signals, SFD_CLOEXEC);
     timeouts = settings;
     status = exit_status;
     timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     descriptors = opendir("/proc/self/fd");
-    return abort_fd >= 0 && timer_fd >= 0 && descriptors != NULL && thread_start(&thread, run);
+    return timer_fd >= 0 && descriptors != NULL && thread_start(&thread, run);
 }
 
-void shm_watchdog_arm(void)
+void watchdog_feed(uint64_t limit_ms)
+{
+    seconds = 0;
+    seconds_max = (unsigned)((limit_ms + SECOND_MS - 1) / SECOND_MS);
+}
+
+void watchdog_enter_shm(void)
 {
     uint64_t tick_ms = ((uint64_t)timeouts->consensus_ms + timeouts->token_ms / 2) / TICKS_MAX + 1;
     struct timespec tick = {.tv_sec = (time_t)(tick_ms / 1000), .tv_nsec = (long)(tick_ms % 1000) * 1000000};
@@ -102,14 +110,14 @@ void shm_watchdog_arm(void)
     (void)timerfd_settime(timer_fd, 0, &(struct itimerspec){tick, tick}, NULL);
 }
 
-void shm_watchdog_disarm(void)
+void watchdog_leave_shm(void)
 {
     (void)timerfd_settime(timer_fd, 0, &(struct itimerspec){0}, NULL);
     while (ticks >= TICKS_MAX)
         pause(); /* too late: the thread disconnects the clients, and then ends the process */
 }
 
-void shm_watchdog_reset(void)
+void watchdog_forget_stalls(void)
 {
     ticks = 0;
 }
