@@ -35,6 +35,7 @@ libcommon_a_SOURCES = \
 	common/err.h \
 	common/cert_names.c \
 	common/cert_names.h \
+	common/hash.h \
 	common/log_budget.c \
 	common/log_budget.h \
 	common/rate_limit.h \

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/hash.h"
 #include "common/tcp.h"
 
 /*
@@ -126,26 +127,16 @@ static void write_peer(const struct sockaddr_storage *address, char peer[LISTENE
     snprintf(peer, LISTENER_PEER_SIZE, "%.46s:%s", host, port);
 }
 
-/* FNV-1a. */
-static uint32_t hash(const uint8_t *bytes, size_t size)
-{
-    uint32_t value = 2166136261u;
-
-    for (size_t i = 0; i < size; i++)
-        value = (value ^ bytes[i]) * 16777619u;
-    return value ^ value >> 16;
-}
-
 static uint32_t origin_of(const struct sockaddr_storage *address)
 {
     const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)address;
     const struct sockaddr_in *v4 = (const struct sockaddr_in *)address;
 
     if (address->ss_family != AF_INET6)
-        return hash((const uint8_t *)&v4->sin_addr, 4);
+        return hash_bytes_32(&v4->sin_addr, 4);
     if (IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr))
-        return hash(v6->sin6_addr.s6_addr + 12, 4);
-    return hash(v6->sin6_addr.s6_addr, 8);
+        return hash_bytes_32(v6->sin6_addr.s6_addr + 12, 4);
+    return hash_bytes_32(v6->sin6_addr.s6_addr, 8);
 }
 
 /* accept(2) reserves a descriptor first, and fails without one even if no client is waiting. */

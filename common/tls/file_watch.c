@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-/* FNV-1a over a number. */
+#include "common/hash.h"
+
 static void mix(uint64_t *hash, uint64_t number)
 {
-    for (int i = 0; i < 8; i++, number >>= 8)
-        *hash = (*hash ^ (number & 0xff)) * UINT64_C(1099511628211);
+    *hash = hash_bytes(*hash, &number, sizeof(number));
 }
 
 static bool mix_file(uint64_t *hash, const char *path)
@@ -36,7 +36,7 @@ static bool mix_file_in(uint64_t *hash, const char *dir, const char *name)
 /* 0: they are not all there. */
 static uint64_t look(const struct tls_credentials_source *source)
 {
-    uint64_t hash = UINT64_C(14695981039346656037) + (uint64_t)source->kind;
+    uint64_t hash = HASH_START + (uint64_t)source->kind;
     bool there = false;
 
     switch (source->kind) {

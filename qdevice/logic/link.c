@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/hash.h"
 #include "qdevice/logic/agent_machine.h"
 
 static uint64_t earliest(uint64_t a, uint64_t b)
@@ -41,18 +42,11 @@ static void forget_told(struct agent *a)
     memset(a->told, 0, sizeof(a->told));
 }
 
-/* FNV-1a. */
-static uint64_t digest(uint64_t digest, const char *text)
-{
-    for (; *text != '\0'; text++)
-        digest = (digest ^ (uint8_t)*text) * UINT64_C(0x100000001b3);
-    return digest;
-}
-
 /* Whether to log this as a warning now: many attempts fail for the same reason. */
 static bool is_to_be_told(struct agent *a, const char *text)
 {
-    uint64_t trouble = digest(digest(UINT64_C(0xcbf29ce484222325), host_name(a)), text);
+    uint64_t trouble =
+        hash_bytes(hash_bytes(HASH_START, host_name(a), strlen(host_name(a))), text, strlen(text));
     struct told *place = &a->told[0];
 
     for (size_t i = 0; i < TOLD_MAX; i++) {

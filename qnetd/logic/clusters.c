@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/hash.h"
 #include "qnetd/logic/machine.h"
 
 static int compare_names(const void *a, const void *b)
@@ -240,9 +241,5 @@ bool member_is_reporting(const struct cluster *cluster, const struct member *mem
 
 uint64_t cluster_name_hash(struct wire_bytes name)
 {
-    uint64_t hash = UINT64_C(14695981039346656037); /* FNV-1a */
-
-    for (size_t i = 0; i < name.size; i++)
-        hash = (hash ^ name.data[i]) * UINT64_C(1099511628211);
-    return hash | UINT64_C(1) << 63;
+    return hash_bytes(HASH_START, name.data, name.size) | UINT64_C(1) << 63;
 }

@@ -18,6 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/hash.h"
+
 #define FIRST_LINE "quorate-grants 1\n"
 
 void grant_record_init(struct grant_record *record)
@@ -268,13 +270,6 @@ enum q_err grant_record_decode(struct grant_record *record, const uint8_t *bytes
 
 /* ---- file name ---- */
 
-static uint64_t fnv1a(struct wire_bytes name, uint64_t hash)
-{
-    for (size_t i = 0; i < name.size; i++)
-        hash = (hash ^ name.data[i]) * UINT64_C(0x100000001b3);
-    return hash;
-}
-
 /*
  * Letters, digits and '-' stand for themselves, any other byte is _HH; too long a name ends in a hash
  * instead. The empty name is a lone '_', so that its file is not a hidden one.
@@ -306,8 +301,8 @@ void grant_record_file_name(struct wire_bytes name, char file_name[GRANT_RECORD_
     }
     if (!fits) {
         snprintf(file_name + cut, hashed_size + 1, "..%016llx%016llx",
-                 (unsigned long long)fnv1a(name, UINT64_C(0xcbf29ce484222325)),
-                 (unsigned long long)fnv1a(name, UINT64_C(0x9e3779b97f4a7c15)));
+                 (unsigned long long)hash_bytes(HASH_START, name.data, name.size),
+                 (unsigned long long)hash_bytes(UINT64_C(0x9e3779b97f4a7c15), name.data, name.size));
         used = cut + hashed_size;
     }
     memcpy(file_name + used, suffix, sizeof(suffix));
