@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/totem/wire.h"
 
+#include "common/hash.h"
+
 /* Reads from `at` in the sender's byte order; the caller has checked that the bytes are there. */
 struct totem_reader {
     const uint8_t *at;
@@ -98,6 +100,11 @@ static enum totem_wire_error decode_token(struct totem_reader reader, size_t siz
     return TOTEM_WIRE_OK;
 }
 
+uint32_t totem_checksum(const uint8_t *payload, size_t size)
+{
+    return hash_bytes_32(payload, size) | 2;
+}
+
 static enum totem_wire_error decode_mcast(struct totem_reader reader, size_t size, struct totem_mcast *mcast)
 {
     if (size < TOTEM_MCAST_SIZE)
@@ -112,6 +119,8 @@ static enum totem_wire_error decode_mcast(struct totem_reader reader, size_t siz
     mcast->guarantee = read_u32(&reader);
     mcast->payload = reader.at;
     mcast->payload_size = size - TOTEM_MCAST_SIZE;
+    if (mcast->guarantee > 1 && mcast->guarantee != totem_checksum(mcast->payload, mcast->payload_size))
+        return TOTEM_WIRE_CHECKSUM;
     return mcast->system_from != 0 ? TOTEM_WIRE_OK : TOTEM_WIRE_VALUE;
 }
 
@@ -253,6 +262,8 @@ const char *totem_wire_error_text(enum totem_wire_error error)
         return "a list in it is too long";
     case TOTEM_WIRE_VALUE:
         return "a field in it has an impossible value";
+    case TOTEM_WIRE_CHECKSUM:
+        return "its checksum is wrong (does someone replay fragments?)";
     }
     return "unknown error";
 }

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Datagrams that libknet has put together from fragments that do not belong together. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "tests/unit/ring_settings.h"
+#include "tests/unit/totem_driver.h"
+
+/* A message of node 1 on an encrypted ring, changed into the next message of node 2. Returns its size. */
+static size_t make_message(uint8_t *bytes)
+{
+    struct totem_settings settings = ring_settings(1000);
+
+    settings.checksums = true;
+    be_the_captured_node();
+    join_node_2();
+    synced();
+    assert_int_equal(step((struct totem_event){.type = TOTEM_EV_SETTINGS, .u.settings = &settings}), Q_OK);
+    receive_token(9, 0, 0, 0);
+    send_text("one");
+    receive_token(11, 0, 0, 0);
+    decode_sent(0, TOTEM_MCAST);
+    message.header.node_id = message.u.mcast.system_from = 2;
+    message.u.mcast.seq++;
+    totem_encode(bytes, &message);
+    return totem_encoded_size(&message);
+}
+
+static void a_changed_message_is_not_delivered(void **state)
+{
+    uint8_t bytes[256];
+    size_t size = make_message(bytes);
+
+    (void)state;
+    bytes[size - 1] ^= 1;
+    receive_bytes(bytes, size);
+    assert_string_equal(happened, "");
+    assert_non_null(strstr(warnings, "its checksum is wrong"));
+    bytes[size - 1] ^= 1;
+    receive_bytes(bytes, size);
+    assert_string_equal(happened, "2 says one; ");
+}
+
+/* A node that kept it would send it again, and each such hop could make it longer. */
+static void a_lengthened_message_is_not_kept(void **state)
+{
+    uint8_t bytes[256] = {0};
+    size_t size = make_message(bytes);
+
+    (void)state;
+    receive_bytes(bytes, size + 100);
+    receive_bytes(bytes, size);
+    assert_string_equal(happened, "2 says one; ");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_changed_message_is_not_delivered, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_lengthened_message_is_not_kept, set_up, tear_down),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
