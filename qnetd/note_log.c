@@ -82,7 +82,7 @@ bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const s
     write_prefix(arbiter, actions, action, peer, prefix);
     if (action->cluster_id != 0 && !cluster_may(log, cluster_name_hash(name), prefix, now_ms))
         return false;
-    if (action->cluster_id == 0 && peer != NULL && !strangers_may(log, now_ms))
+    if (action->cluster_id == 0 && action->conn != 0 && !strangers_may(log, now_ms))
         return false;
     if (shown)
         log_line(action->priority, "%s%s%s", prefix,

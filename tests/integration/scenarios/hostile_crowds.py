@@ -90,6 +90,19 @@ def hostile_member_comes_and_goes(lab):
 
 
 @scenario(ours_only=True)
+def hostile_member_resets(lab):
+    """A line about a connection counts towards the log's budget even if that connection has just been lost."""
+    start, siege = time.monotonic(), Siege(lab)
+    for _ in range(400):
+        probe = siege.probe("alpha")
+        probe.secure("alpha")
+        probe.send(qnet.message(Type.INIT, qnet.u32(Option.SEQ, 1)) * 40)
+        probe.reset()
+    lines = siege.arbiter.log.count("INIT of")
+    check(0 < lines <= 101 + 10 * (time.monotonic() - start), f"{lines} lines about refused INITs")
+
+
+@scenario(ours_only=True)
 def hostile_slow_crowd(lab):
     """3200 connections that send one byte per second each, of messages and of a ClientHello."""
     siege = Siege(lab)
