@@ -134,6 +134,16 @@ int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t size)
     return -1;
 }
 
+/* Takes the place of the C library's function, for libqb too. */
+int unlinkat(int at, const char *name, int flags)
+{
+    int result = (int)syscall(SYS_unlinkat, at, name, flags);
+
+    if (result != 0 && strncmp(name, "qb-", 3) == 0)
+        errno = ENOENT;
+    return result;
+}
+
 bool qb_listener_take_refusal(struct q_failure *why)
 {
     if (refusal.text[0] == '\0')

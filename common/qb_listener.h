@@ -8,6 +8,10 @@
  * libqb has no hook between connecting and believing the answer, and a name can change hands after any
  * earlier check. So this module defines connect(2) for the whole program: a connection to one of the core's
  * names fails with ECONNREFUSED unless its server is trusted. All other connections are as usual.
+ *
+ * When the server has ended, a client removes the connection's files by their names, which any user can have
+ * made again. If that fails, libqb truncates the file, and follows links. So this module defines unlinkat(2)
+ * as well: a file of libqb's that cannot be removed counts as missing.
  */
 #ifndef QUORATE_COMMON_QB_LISTENER_H
 #define QUORATE_COMMON_QB_LISTENER_H

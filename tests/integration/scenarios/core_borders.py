@@ -501,3 +501,31 @@ def _locked_log(lab):
 
 register("core_locked_log", "A local user locks the log directory during a rotation: the core's clients stop believing that it "
          "is quorate, without help from systemd.", _locked_log, unsettled=_NO_FUSE)
+
+
+def _false_files(lab):
+    """A scenario: see its registration."""
+    lab.device_flavour = "ours"
+    node = lab.cluster(nodes=2, cores={1: "ours", 2: "ours"}, start=False, wait=False).nodes[1]
+    node.start_corosync()
+    node.start_device_alone()
+    wait_for("the device to register", lambda: "Qdevice" in node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out, 30)
+    files = node.host.run(["/bin/sh", "-c", f"ls /dev/shm/qb-*-{node.device.pid}-*/*"], ok=True).out.split()
+    victim = node.host.path("lib", "of-root")
+    victim.write_text("of root", encoding="ascii")
+    node.device.signal(signal.SIGSTOP)
+    node.corosync.stop()
+    for file in files:
+        node.host.run([*_NOBODY, "/bin/sh", "-c", f"mkdir -p {os.path.dirname(file)} && ln -s /var/lib/of-root {file}"], ok=True)
+    # A user makes the removal fail by winning a race; a read-only mount does so every time.
+    for folder in {os.path.dirname(file) for file in files}:
+        node.host.run(["/usr/bin/mount", "--bind", "-o", "ro", folder, folder], ok=True)
+    node.device.signal(signal.SIGCONT)
+    maps = pathlib.Path(f"/proc/{node.device.pid}/maps")
+    wait_for("the device to close its connections", lambda: "/dev/shm/qb-" not in maps.read_text(encoding="ascii"), 30)
+    node.device.stop()
+    check(victim.read_text(encoding="ascii") == "of root", "the device has truncated root's file")
+
+
+register("core_false_files", "After the core has ended, a local user puts links in the place of a connection's files: our device does not "
+         "truncate what they lead to.", _false_files)
