@@ -228,6 +228,8 @@ static void on_activate(struct votequorum *vq)
     if (node_set_copy(&vq->settled, &vq->members) != Q_OK)
         vq->out->list.failed = true;
     votequorum_count(vq, (struct votequorum_question){false, false});
+    if (vq->settings.options.wait_for_all && !votequorum_is_quorate(vq))
+        votequorum_set_waiting(vq, true);
     vq->synchronising = false;
     votequorum_report(vq);
     votequorum_settle_shrink(vq);

@@ -206,8 +206,9 @@ void votequorum_count(struct votequorum *vq, struct votequorum_question question
     if (verdict.reason == VOTEQUORUM_BY_VOTES)
         remember_membership(vq, &view);
     set_flag(&votequorum_own(vq)->flags, VOTEQUORUM_FLAG_QUORATE, verdict.quorate);
+    /* In a synchronisation the votes of nodes that join may still come: its end decides whether to wait. */
     if (vq->settings.options.wait_for_all)
-        votequorum_set_waiting(vq, verdict.waiting);
+        votequorum_set_waiting(vq, verdict.waiting && !vq->synchronising);
     if (verdict.quorate == was_quorate)
         return;
     tell_change(vq, &verdict);

@@ -33,11 +33,35 @@ static uint32_t counted_votes(const struct votequorum *vq)
     return votes > UINT32_MAX ? UINT32_MAX : (uint32_t)votes;
 }
 
+/*
+ * With last_man_standing, a majority of the previous ring may be quorate by itself. A node that leaves it can
+ * form a second majority with the nodes that were given up. wait_for_all prevents that if the node loses its
+ * quorum first, so it must also wait if it meets them at once. Its own expected votes do not matter, because
+ * each node lowers them by its own timer.
+ */
+static void wait_if_outvoted(struct votequorum *vq)
+{
+    struct votequorum_view view = votequorum_view(vq);
+    uint64_t stayed = 0, gone = 0;
+
+    if (!view.options->last_man_standing || !view.options->wait_for_all ||
+        node_set_is_subset(&vq->members, &vq->previous))
+        return;
+    for (uint32_t i = 0; i < vq->previous.count; i++)
+        *(node_set_has(&vq->members, vq->previous.ids[i]) ? &stayed : &gone) +=
+            votes_of_node(vq, vq->previous.ids[i]);
+    if (stayed > gone || (stayed == gone && votequorum_wins_tie(&view)))
+        return;
+    votequorum_own(vq)->flags &= ~(uint32_t)VOTEQUORUM_FLAG_QUORATE;
+    votequorum_set_waiting(vq, true);
+}
+
 void votequorum_expect_newcomers(struct votequorum *vq)
 {
     struct votequorum_node *own = votequorum_own(vq);
     bool has_newcomer;
 
+    wait_if_outvoted(vq);
     node_set_intersect(&vq->counted, &vq->listed);
     if (own->expected_votes < counted_votes(vq)) /* they were lowered in the previous ring */
         node_set_intersect(&vq->counted, &vq->previous);

@@ -371,6 +371,44 @@ static void in_a_synchronisation_the_window_is_no_deadline(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->expected_votes, 3);
 }
 
+static void all_wait(struct votequorum_config *config)
+{
+    config->has_wait_for_all = true;
+    config->wait_for_all = true;
+}
+
+/* Node 3 has too few votes until node 1 has reported its own. */
+static void a_node_that_changes_sides_does_not_wait_in_a_quorate_ring(void **state)
+{
+    (void)state;
+    bring_up(3, all_wait);
+    split(0x1, 0x6);
+    split(0x2, 0x5);
+    assert_int_equal(vq_cluster_quorate(&cluster), 0x5);
+}
+
+static void nodes_that_were_given_up_do_not_outvote_the_last_ones(void **state)
+{
+    static const struct {
+        uint32_t count, rest, last;
+        void (*change)(struct votequorum_config *config);
+    } cases[] = {{5, 0x7, 0x3, last_man}, {3, 0x3, 0x1, last_man_and_tie_breaker}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        uint32_t all = ALL(cases[i].count);
+
+        vq_cluster_fini(&cluster);
+        bring_up(cases[i].count, cases[i].change);
+        split(cases[i].rest, all & ~cases[i].rest);
+        vq_cluster_advance(&cluster, 10000);
+        split(cases[i].last, all & ~cases[i].last);
+        assert_int_equal(vq_cluster_quorate(&cluster), cases[i].last);
+        vq_cluster_form(&cluster, all);
+        assert_int_equal(vq_cluster_quorate(&cluster), all);
+    }
+}
+
 static void last_man_standing_needs_equal_nodes(void **state)
 {
     (void)state;
@@ -723,6 +761,8 @@ int main(void)
         cmocka_unit_test_teardown(with_a_tie_breaker_the_last_man_stands, tear_down),
         cmocka_unit_test_teardown(the_window_does_not_end_in_a_synchronisation, tear_down),
         cmocka_unit_test_teardown(in_a_synchronisation_the_window_is_no_deadline, tear_down),
+        cmocka_unit_test_teardown(a_node_that_changes_sides_does_not_wait_in_a_quorate_ring, tear_down),
+        cmocka_unit_test_teardown(nodes_that_were_given_up_do_not_outvote_the_last_ones, tear_down),
         cmocka_unit_test_teardown(last_man_standing_needs_equal_nodes, tear_down),
         cmocka_unit_test_teardown(of_two_halves_the_tie_breakers_is_quorate, tear_down),
         cmocka_unit_test_teardown(a_half_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again,
