@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/mutation.h"
+#include "core/totem/checksum.h"
 #include "core/totem/machine.h"
 
 /* Never happens: delivery waits for missing messages. */
@@ -91,12 +92,15 @@ void ordering_send(struct totem *m, struct datagram *datagram, enum totem_encaps
                    uint32_t seq)
 {
     const struct totem_header header = {TOTEM_ORDER_OURS, TOTEM_MCAST, encapsulated, m->me, 0};
-    struct totem_mcast mcast = {
-        .system_from = m->me, .seq = seq, .this_seqno = m->this_seqno, .ring = m->ring};
+    struct totem_mcast mcast = {.system_from = m->me,
+                                .seq = seq,
+                                .this_seqno = m->this_seqno,
+                                .ring = m->ring,
+                                .payload = datagram->bytes + TOTEM_MCAST_SIZE,
+                                .payload_size = datagram->size - TOTEM_MCAST_SIZE};
 
     if (m->settings.checksums)
-        mcast.guarantee =
-            totem_checksum(datagram->bytes + TOTEM_MCAST_SIZE, datagram->size - TOTEM_MCAST_SIZE);
+        checksum_set(&mcast);
     /* Never checked by any receiver; wraps around. */
     m->this_seqno = (int32_t)((uint32_t)m->this_seqno + 1);
     totem_encode_mcast_header(datagram->bytes, &header, &mcast);

@@ -129,8 +129,8 @@ struct totem_mcast {
     uint32_t seq;
     int32_t this_seqno;
     struct totem_ring_id ring;
-    uint32_t node_id;   /* always 0 */
-    uint32_t guarantee; /* 0 or 1, which mean nothing to receivers; or totem_checksum of the payload */
+    uint32_t node_id;   /* 0 */
+    uint32_t guarantee; /* 0 or 1, which mean nothing to receivers; but see checksum.h */
     const uint8_t *payload;
     size_t payload_size;
 };
@@ -226,13 +226,6 @@ const char *totem_wire_error_text(enum totem_wire_error error);
  * after TYPE. Fields beyond the counts of lists are left as they were: the union is large.
  */
 enum totem_wire_error totem_decode(const uint8_t *bytes, size_t size, struct totem_message *message);
-
-/*
- * Never 0 or 1. libknet authenticates each fragment of a datagram, but not that they belong together, so
- * someone without the key can put a recorded fragment into a new datagram. The checksum reveals that. It need
- * not resist forgery: it travels inside an authenticated fragment. The packaged daemon ignores the field.
- */
-uint32_t totem_checksum(const uint8_t *payload, size_t size);
 
 /* How many bytes totem_encode writes. */
 size_t totem_encoded_size(const struct totem_message *message);

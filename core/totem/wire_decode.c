@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/totem/wire.h"
 
-#include "common/hash.h"
+#include "core/totem/checksum.h"
 
 /* Reads from `at` in the sender's byte order; the caller has checked that the bytes are there. */
 struct totem_reader {
@@ -100,11 +100,6 @@ static enum totem_wire_error decode_token(struct totem_reader reader, size_t siz
     return TOTEM_WIRE_OK;
 }
 
-uint32_t totem_checksum(const uint8_t *payload, size_t size)
-{
-    return hash_bytes_32(payload, size) | 2;
-}
-
 static enum totem_wire_error decode_mcast(struct totem_reader reader, size_t size, struct totem_mcast *mcast)
 {
     if (size < TOTEM_MCAST_SIZE)
@@ -119,7 +114,7 @@ static enum totem_wire_error decode_mcast(struct totem_reader reader, size_t siz
     mcast->guarantee = read_u32(&reader);
     mcast->payload = reader.at;
     mcast->payload_size = size - TOTEM_MCAST_SIZE;
-    if (mcast->guarantee > 1 && mcast->guarantee != totem_checksum(mcast->payload, mcast->payload_size))
+    if (checksum_is_wrong(mcast))
         return TOTEM_WIRE_CHECKSUM;
     return mcast->system_from != 0 ? TOTEM_WIRE_OK : TOTEM_WIRE_VALUE;
 }

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "core/totem/checksum.h"
+
+/* Unlike their successors, these functions cannot fail, allocate nothing and read no configuration file. */
+#define OPENSSL_SUPPRESS_DEPRECATED
+#include <openssl/sha.h>
+
+#define GUARANTEE_CHECKSUM UINT32_C(0x4d555351)
+
+void checksum_set(struct totem_mcast *mcast)
+{
+    uint8_t digest[SHA256_DIGEST_LENGTH];
+    SHA256_CTX context;
+
+    SHA256_Init(&context);
+    SHA256_Update(&context, mcast->payload, mcast->payload_size);
+    SHA256_Final(digest, &context);
+    mcast->this_seqno = (int32_t)totem_get_u32(digest, TOTEM_BIG_ENDIAN);
+    mcast->node_id = totem_get_u32(digest + 4, TOTEM_BIG_ENDIAN);
+    mcast->guarantee = GUARANTEE_CHECKSUM;
+}
+
+bool checksum_is_wrong(const struct totem_mcast *mcast)
+{
+    struct totem_mcast right = *mcast;
+
+    if (mcast->guarantee == GUARANTEE_CHECKSUM)
+        checksum_set(&right);
+    return right.this_seqno != mcast->this_seqno || right.node_id != mcast->node_id;
+}
