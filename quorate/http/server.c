@@ -123,6 +123,9 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     (void)upload_size;
     if (client == NULL || client->is_cut_off)
         return MHD_NO;
+    /* No request needs a body, and a long line in a chunked one makes libmicrohttpd 0.9.75 spin. */
+    if (MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_TRANSFER_ENCODING) != NULL)
+        return MHD_NO;
     remove_client(server, client);
     add_client(server, client);
     server->state.has_news = server->news_ms != 0 && clock_monotonic_ms() - server->news_ms < NEWS_LIFE_MS;

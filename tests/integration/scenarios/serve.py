@@ -193,6 +193,9 @@ def hostile_http(lab):
             except ConnectionError:
                 pass
     served("after nonsense")
+    with socket.create_connection(serve.address, _CLIENT_LIFE_S / 2) as client, contextlib.suppress(ConnectionResetError):
+        client.sendall(b"GET / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;" + b"e" * 9000)
+        check(client.recv(100) == b"", "a chunked request should end the connection")
     for path in ("../etc/passwd", "..%2f..%2fetc/passwd", "%2e%2e/%2e%2e/etc/shadow", "/etc/passwd", "metrics/../../etc/passwd"):
         with socket.create_connection(serve.address) as client:
             client.sendall(f"GET /{path} HTTP/1.0\r\n\r\n".encode())
