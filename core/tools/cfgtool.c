@@ -304,19 +304,45 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
 /* ---- control ---- */
 
 /* The core puts the reason for a failure in a key; Debian 12's only logs it. */
+/* The request travels through the ring, so it reaches only the members. */
+static void warn_of_absent_nodes(cmap_handle_t cmap)
+{
+    char key[CMAP_KEYNAME_MAXLEN + 1];
+    uint32_t id;
+
+    for (size_t i = 0;; i++) {
+        char *status = NULL;
+
+        snprintf(key, sizeof(key), "nodelist.node.%zu.nodeid", i);
+        if (cmap_get_uint32(cmap, key, &id) != CS_OK)
+            return;
+        snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".status", id);
+        if (cmap_get_string(cmap, key, &status) != CS_OK || strcmp(status, "joined") != 0)
+            fprintf(stderr,
+                    "Warning: node %" PRIu32
+                    " is not in the ring and will not reload. If it is running, reload "
+                    "there too\n",
+                    id);
+        free(status);
+    }
+}
+
 static int reload(struct cfgtool *connection)
 {
-    cs_error_t error = corosync_cfg_reload_config(connection->cfg);
+    bool has_cmap = cmap_initialize(&connection->cmap) == CS_OK;
     char *why = NULL;
+    cs_error_t error;
 
+    fflush(stdout);
+    if (has_cmap)
+        warn_of_absent_nodes(connection->cmap);
+    error = corosync_cfg_reload_config(connection->cfg);
     if (error == CS_OK) {
         printf("Done\n");
         return CORE_TOOL_OK;
     }
-    if (cmap_initialize(&connection->cmap) == CS_OK &&
-        cmap_get_string(connection->cmap, "config.reload_error_message", &why) != CS_OK)
+    if (has_cmap && cmap_get_string(connection->cmap, "config.reload_error_message", &why) != CS_OK)
         why = NULL;
-    fflush(stdout);
     fprintf(stderr, "Could not reload configuration. Error %s: %s\n", cs_strerror(error),
             why != NULL ? why : "see the corosync log; nothing has changed");
     free(why);

@@ -118,7 +118,9 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
                        struct knet_handle_crypto_cfg *settings, struct q_failure *why)
 {
     uint8_t slot = crypto->slot == 1 ? 2 : 1;
-    enum q_err err = is_on(config) ? set_slot(crypto, slot, settings, why) : Q_OK;
+    /* Without encryption the settings are empty, and erase a key that was loaded but never used. */
+    bool has_unused = crypto->phase == KNET_CRYPTO_LOADED && crypto->other_slot != 0;
+    enum q_err err = is_on(config) || has_unused ? set_slot(crypto, slot, settings, why) : Q_OK;
 
     if (err == Q_OK && is_on(config) && strcmp(config->crypto_cipher, "none") == 0) {
         zero_free_blocks(); /* only now, since loading the plug-in has used them */

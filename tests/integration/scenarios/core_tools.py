@@ -141,7 +141,8 @@ def _same(line, packaged, ours):
         return packaged[0] == ours[0] and (ours[1] or ours[2])
     if packaged[0] == 0 and "Could not reload configuration" in packaged[2] and ours[0] != 0:
         packaged = (ours[0], *packaged[1:])  # the tool of 3.1.9 ends with 0 after a reload that failed
-    theirs, mine = _errors(packaged[2]), _errors(ours[2])
+    # Only ours names the nodes that a reload does not reach (core_key_unused).
+    theirs, mine = _errors(packaged[2]), _errors(re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2]))
     return packaged[:2] == ours[:2] and len(theirs) == len(mine) and all(
         one == other or other.startswith(one + ": ") for one, other in zip(theirs, mine))
 

@@ -6,6 +6,7 @@ import pathlib
 import signal
 import sys
 
+from lab.cluster import program
 from lab.net import Wires
 from lab.our_device import watch_for
 from lab.replay import Replay
@@ -244,6 +245,37 @@ def _key_changes(letters):
 
 for _letters in ("ooo", "opo", "pop"):
     register(f"core_key_{_letters}", f"A new key for a running cluster ({_letters}), twice.", _key_changes(_letters))
+
+
+def _unused_key(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
+    one, two = cluster.nodes.values()
+
+    def give(node, key):
+        cluster.config.totem = _CRYPTO if key else {}
+        cluster.write_config(node)
+        node.host.path("etc", "authkey").write_bytes(key)
+
+    give(one, _KEYS[1])
+    _reload(one)
+    for turn, key in enumerate((b"", b"c" * 256)):
+        give(one, key)
+        give(two, key)
+        _reload(one)
+        wait_for("the change to end", lambda turn=turn: all(node.corosync.text().count("are discarded") > turn for node in (one, two)), 30)
+    two.stop_corosync()
+    cluster.wait_quorate([], not_quorate=[1])
+    give(two, _KEYS[1])
+    before = len(one.corosync.text())
+    two.start_corosync()
+    wait_for("node 1 to refuse the key", lambda: "Unable to decrypt" in one.corosync.text()[before:], 20)
+    result = one.host.run([program("corosync-cfgtool", "ours"), "-R"], ok=True)
+    check("node 2 is not in the ring" in result.err and "node 1" not in result.err, f"the reload says {result}")
+
+
+register("core_key_unused", "A key that one node has loaded but never used is erased when encryption is switched off. A reload names the "
+         "nodes that it does not reach.", _unused_key)
 
 
 def _node_comes_and_goes(transport, letters):
