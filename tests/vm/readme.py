@@ -31,6 +31,10 @@ def install(readme, machines):
     for node in nodes:
         path = node.tree / "etc/corosync/corosync.conf"
         path.write_text(re.sub(r"^quorum \{.*?^\}\n", lambda _: readme["conf", ""], path.read_text(), flags=re.M | re.S))
+    # A person is slower than the restart of the second core.
+    for node in reversed(nodes):
+        holds(f"{node.name} is in a ring of two", lambda: re.search(r"^Nodes:\s+2$", node.run("corosync-quorumtool -s")[1], re.M),  # pylint: disable=cell-var-from-loop
+              lambda: node.run("corosync-quorumtool -s")[1])  # pylint: disable=cell-var-from-loop
     follow(nodes[0], readme["sh", "reload"])
     for node in nodes:
         follow(node, readme["sh", "start"])
