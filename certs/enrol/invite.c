@@ -51,7 +51,7 @@ static enum q_err settle(struct arbiter_stores *stores, struct q_failure *why)
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
         if (one->certificate != NULL)
             err = certs_authority_record(stores->authority, one->certificate, why);
-        if (err == Q_OK && (one->code[0] == '\0' || now_s - one->expires_s > REMEMBERED_S))
+        if (err == Q_OK && (one->code[0] == '\0' || one->expires_s < now_s - REMEMBERED_S))
             err = invitation_remove(folder, one, why);
     }
     invitations_free(all);
