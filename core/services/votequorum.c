@@ -222,14 +222,20 @@ static void on_process(struct votequorum *vq)
         outbox_sync_done(vq->out, SERVICE_VOTEQUORUM);
 }
 
+/* At the end of a synchronisation, whether it was completed or not. */
+static void wait_if_not_quorate(struct votequorum *vq)
+{
+    if (vq->settings.options.wait_for_all && !votequorum_is_quorate(vq))
+        votequorum_set_waiting(vq, true);
+}
+
 static void on_activate(struct votequorum *vq)
 {
     assert(!vq->pass_is_due);
     if (node_set_copy(&vq->settled, &vq->members) != Q_OK)
         vq->out->list.failed = true;
     votequorum_count(vq, (struct votequorum_question){false, false});
-    if (vq->settings.options.wait_for_all && !votequorum_is_quorate(vq))
-        votequorum_set_waiting(vq, true);
+    wait_if_not_quorate(vq);
     vq->synchronising = false;
     votequorum_report(vq);
     votequorum_settle_shrink(vq);
@@ -296,6 +302,7 @@ enum q_err votequorum_step(struct votequorum *vq, const struct service_event *ev
         break;
     case SERVICE_EV_SYNC_ABORT:
         vq->pass_is_due = false;
+        wait_if_not_quorate(vq);
         break;
     case SERVICE_EV_DELIVERED:
         votequorum_on_delivered(vq, event);

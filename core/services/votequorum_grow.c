@@ -47,6 +47,9 @@ static void wait_if_outvoted(struct votequorum *vq)
     if (!view.options->last_man_standing || !view.options->wait_for_all ||
         node_set_is_subset(&vq->members, &vq->previous))
         return;
+    /* One absent node can be quorate only by a tie-breaker. */
+    if (view.options->tie_breaker == VOTEQUORUM_TIE_BREAKER_NONE && vq->members.count + 1 == vq->listed.count)
+        return;
     for (uint32_t i = 0; i < vq->previous.count; i++)
         *(node_set_has(&vq->members, vq->previous.ids[i]) ? &stayed : &gone) +=
             votes_of_node(vq, vq->previous.ids[i]);

@@ -381,10 +381,13 @@ static void all_wait(struct votequorum_config *config)
 static void a_node_that_changes_sides_does_not_wait_in_a_quorate_ring(void **state)
 {
     (void)state;
-    bring_up(3, all_wait);
-    split(0x1, 0x6);
-    split(0x2, 0x5);
-    assert_int_equal(vq_cluster_quorate(&cluster), 0x5);
+    for (int i = 0; i < 2; i++) {
+        vq_cluster_fini(&cluster);
+        bring_up(3, i == 0 ? all_wait : last_man);
+        split(0x1, 0x6);
+        split(0x2, 0x5);
+        assert_int_equal(vq_cluster_quorate(&cluster), 0x5);
+    }
 }
 
 static void nodes_that_were_given_up_do_not_outvote_the_last_ones(void **state)

@@ -526,9 +526,31 @@ static void a_device_can_be_added_and_removed(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->device_votes, 0);
 }
 
+static void all_wait_with_device(struct votequorum_config *config)
+{
+    with_device(config);
+    config->has_wait_for_all = true;
+    config->wait_for_all = true;
+}
+
+/* The wait for the device keeps the synchronisation open. */
+static void a_quorum_lost_in_an_aborted_synchronisation_starts_the_wait_for_all(void **state)
+{
+    (void)state;
+    bring_up(4, all_wait_with_device);
+    register_all();
+    poll_all(true);
+    assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.wait_for_all_status"), 0);
+    vq_cluster_form(&cluster, 0x1);
+    vq_cluster_abort(&cluster, 0x1);
+    assert_int_equal(vq_cluster_key(&cluster, 1, "runtime.votequorum.wait_for_all_status"), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(a_quorum_lost_in_an_aborted_synchronisation_starts_the_wait_for_all,
+                                  tear_down),
         cmocka_unit_test_teardown(without_registration_a_device_may_do_nothing, tear_down),
         cmocka_unit_test_teardown(one_name_is_known_in_the_whole_cluster, tear_down),
         cmocka_unit_test_teardown(the_name_is_forgotten_with_the_last_registration, tear_down),
