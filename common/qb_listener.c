@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -138,9 +139,9 @@ int connect(int fd, __CONST_SOCKADDR_ARG address, socklen_t size)
 int unlinkat(int at, const char *name, int flags)
 {
     int result = (int)syscall(SYS_unlinkat, at, name, flags);
+    int error = errno;
 
-    if (result != 0 && strncmp(name, "qb-", 3) == 0)
-        errno = ENOENT;
+    errno = fnmatch("qb-*-data", name, 0) == 0 || fnmatch("qb-*-header", name, 0) == 0 ? ENOENT : error;
     return result;
 }
 
