@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/log.h"
@@ -50,10 +51,15 @@ static void on_log_tick(void *data)
 static void on_watchdog_tick(void *data)
 {
     struct core_daemon *daemon = data;
+    const struct totem_settings *ring = stack_ring_settings(daemon->node.stack);
+    uint64_t interval_ms = notify_watchdog_interval_ms();
 
-    watchdog_feed(2 * daemon->watchdog_ms);
+    /* A stall that the ring tolerates must not end the node. */
+    if (interval_ms == 0)
+        interval_ms = MAX(WATCHDOG_MS, (uint64_t)ring->token_ms + ring->consensus_ms);
+    watchdog_feed(2 * interval_ms);
     notify_watchdog();
-    every(daemon, daemon->watchdog_ms, on_watchdog_tick);
+    every(daemon, interval_ms, on_watchdog_tick);
 }
 
 static int32_t on_stop_signal(int32_t signal_number, void *data)
@@ -197,9 +203,6 @@ int core_daemon_start(struct core_daemon *daemon, const struct core_settings *se
 int core_daemon_run(struct core_daemon *daemon)
 {
     every(daemon, LOG_FLUSH_MS, on_log_tick);
-    daemon->watchdog_ms = notify_watchdog_interval_ms();
-    if (daemon->watchdog_ms == 0)
-        daemon->watchdog_ms = WATCHDOG_MS;
     on_watchdog_tick(daemon);
     node_run(&daemon->node);
     qb_loop_run(daemon->loop);

@@ -16,7 +16,6 @@ struct core_daemon {
     struct pid_lock lock;
     struct node node;
     bool node_started;
-    uint64_t watchdog_ms; /* 0: none */
 };
 
 /* Opens everything and logs any error. 0, or the exit status. core_daemon_stop is needed in any case. */

@@ -59,12 +59,10 @@ static const char *look(void)
 
     if (poll(&timer, 1, SECOND_MS) == 0 && ++seconds > seconds_max && seconds_max > 0)
         return "the daemon has hung for too long. Look for a disk, a directory or a name server that does "
-               "not "
-               "answer";
+               "not answer";
     if (read(timer_fd, &expirations, sizeof(expirations)) > 0 && ++ticks >= TICKS_MAX)
         return "/proc or /dev/shm has been blocked for so long that this node drops out of the ring. Look "
-               "for "
-               "a process that keeps it locked, for example by means of a FUSE mount";
+               "for a process that keeps it locked, for example by means of a FUSE mount";
     return NULL;
 }
 

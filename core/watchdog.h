@@ -7,7 +7,7 @@
  * Waits in /dev/shm and /proc have a short limit. libqb makes and removes a directory in /dev/shm for each
  * client, and the core looks the client up in /proc. A local user can keep either locked, for example by
  * listing it into memory that is mapped from FUSE. All other waits have a long limit: a slow disk or name
- * server may hold up all nodes at once, and they recover.
+ * server may hold up all nodes at once, and should not end them all.
  *
  * One per process, called from the loop.
  */

@@ -303,7 +303,6 @@ static int show_addresses(struct cfgtool *connection, const struct cfgtool_optio
 
 /* ---- control ---- */
 
-/* The core puts the reason for a failure in a key; Debian 12's only logs it. */
 /* The request travels through the ring, so it reaches only the members. */
 static void warn_of_absent_nodes(cmap_handle_t cmap)
 {
@@ -327,6 +326,7 @@ static void warn_of_absent_nodes(cmap_handle_t cmap)
     }
 }
 
+/* The core puts the reason for a failure in a key; Debian 12's only logs it. */
 static int reload(struct cfgtool *connection)
 {
     bool has_cmap = cmap_initialize(&connection->cmap) == CS_OK;

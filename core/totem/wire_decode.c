@@ -258,7 +258,7 @@ const char *totem_wire_error_text(enum totem_wire_error error)
     case TOTEM_WIRE_VALUE:
         return "a field in it has an impossible value";
     case TOTEM_WIRE_CHECKSUM:
-        return "its checksum is wrong (does someone replay fragments?)";
+        return "its checksum is wrong (is someone replaying fragments?)";
     }
     return "unknown error";
 }
