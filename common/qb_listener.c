@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <fnmatch.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -143,6 +144,19 @@ int unlinkat(int at, const char *name, int flags)
 
     errno = fnmatch("qb-*-data", name, 0) == 0 || fnmatch("qb-*-header", name, 0) == 0 ? ENOENT : error;
     return result;
+}
+
+static bool keeps_directories;
+
+void qb_keep_directories(void)
+{
+    keeps_directories = true;
+}
+
+/* Takes the place of the C library's function, for libqb too. */
+int rmdir(const char *path)
+{
+    return keeps_directories ? 0 : unlinkat(AT_FDCWD, path, AT_REMOVEDIR);
 }
 
 bool qb_listener_take_refusal(struct q_failure *why)

@@ -33,6 +33,13 @@
  */
 bool qb_peer_is_elsewhere(int fd, const struct ucred *peer);
 
+/*
+ * For a server that is about to end: from now on rmdir(2) does nothing. Its clients may still open or remove
+ * their files by name, and if a directory were gone, any user could put files in its place that make a client
+ * write to any file. So the empty directories stay in /dev/shm, as after a crash.
+ */
+void qb_keep_directories(void);
+
 /* Whether this thread's connect(2) has distrusted a server since the last call; if so, `why` says who. */
 bool qb_listener_take_refusal(struct q_failure *why);
 

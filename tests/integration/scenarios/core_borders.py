@@ -506,7 +506,7 @@ register("core_locked_log", "A local user locks the log directory during a rotat
 def _false_files(lab):
     """A scenario: see its registration."""
     lab.device_flavour = "ours"
-    node = lab.cluster(nodes=2, cores={1: "ours", 2: "ours"}, start=False, wait=False).nodes[1]
+    node = lab.cluster(nodes=2, cores={1: "packaged"}, start=False, wait=False).nodes[1]
     node.start_corosync()
     node.start_device_alone()
     wait_for("the device to register", lambda: "Qdevice" in node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out, 30)
@@ -527,5 +527,18 @@ def _false_files(lab):
     check(victim.read_text(encoding="ascii") == "of root", "the device has truncated root's file")
 
 
-register("core_false_files", "After the core has ended, a local user puts links in the place of a connection's files: our device does not "
+register("core_false_files", "After the packaged core has ended, a local user puts links in the place of a connection's files: our device does not "
          "truncate what they lead to.", _false_files)
+
+
+def _false_directory(lab):
+    """A scenario: see its registration."""
+    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
+    folders = node.host.run(["/bin/sh", "-c", "ls -d /dev/shm/qb-*"], ok=True).out.split()
+    node.stop_corosync()
+    for folder in folders:
+        made = node.host.run([*_NOBODY, "/bin/sh", "-c", f"mkdir -p {folder} && touch {folder}/qb-request-cmap-header"])
+        check(made.status != 0, f"a user has put a file into {folder}")
+
+
+register("core_false_directory", "After our core has ended, a local user cannot put files where its clients look for theirs.", _false_directory)
