@@ -167,11 +167,22 @@ static bool is_settled_and_quorate(uint32_t id)
            !ring_of(id).synchronising;
 }
 
+/* A member of the other's ring has since joined this node's. Then only the other can be at fault. */
+static bool supersedes(uint32_t id, uint32_t other)
+{
+    EACH_NODE (member) {
+        if (totem_nodes_has(ring_of(id).members, member) && totem_nodes_has(ring_of(other).members, member))
+            return is_settled_and_quorate(id) && ring_of(id).ring.seq > ring_of(other).ring.seq;
+    }
+    return false;
+}
+
 /* A ring without this node has the quorum. */
 static bool has_rival(uint32_t id)
 {
     EACH_NODE (other) {
-        if (is_settled_and_quorate(other) && !totem_nodes_has(ring_of(other).members, id))
+        if (is_settled_and_quorate(other) && !totem_nodes_has(ring_of(other).members, id) &&
+            !supersedes(id, other))
             return true;
     }
     return false;
