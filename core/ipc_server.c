@@ -409,6 +409,8 @@ static int32_t on_accept(qb_ipcs_connection_t *qb, uid_t uid, gid_t gid)
     connection->uid = uid;
     connection->fd = -1;
     qb_ipcs_context_set(qb, connection);
+    /* Otherwise any user in the client's group could replace the files of the connection. */
+    qb_ipcs_connection_auth_set(qb, uid, getegid(), 0600);
     return 0;
 }
 

@@ -542,3 +542,18 @@ def _false_directory(lab):
 
 
 register("core_false_directory", "After our core has ended, a local user cannot put files where its clients look for theirs.", _false_directory)
+
+
+def _same_group(lab):
+    """A scenario: see its registration."""
+    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
+    node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.uid.1000", "u8", "1"], ok=True)
+    connect = "import ctypes, signal; ctypes.CDLL('libcmap.so.4').cmap_initialize(ctypes.byref(ctypes.c_uint64())); signal.pause()"
+    client = node.host.start(["/usr/bin/setpriv", "--reuid=1000", f"--regid={_NOBODY_ID}", "--clear-groups", "/usr/bin/python3", "-c", connect])
+    find = ["/usr/bin/find", "/dev/shm", "-uid", "1000", "-name", "qb-event-cmap-header"]
+    file = wait_for("the client to connect", lambda: node.host.run(find).out.strip(), 30)
+    check(node.host.run([*_NOBODY, "/usr/bin/mv", file, file + ".old"]).status != 0, "another user has moved the client's file")
+    client.kill()
+
+
+register("core_same_group", "A user who only shares the group of an admitted user cannot replace the files of that user's connections.", _same_group)
