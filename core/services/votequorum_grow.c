@@ -50,9 +50,14 @@ static void wait_if_outvoted(struct votequorum *vq)
     /* One absent node can be quorate only by a tie-breaker. */
     if (view.options->tie_breaker == VOTEQUORUM_TIE_BREAKER_NONE && vq->members.count + 1 == vq->listed.count)
         return;
-    for (uint32_t i = 0; i < vq->previous.count; i++)
-        *(node_set_has(&vq->members, vq->previous.ids[i]) ? &stayed : &gone) +=
-            votes_of_node(vq, vq->previous.ids[i]);
+    for (uint32_t i = 0; i < vq->previous.count; i++) {
+        uint32_t id = vq->previous.ids[i];
+
+        if (node_set_has(&vq->members, id))
+            stayed += votes_of_node(vq, id);
+        else
+            gone += votes_of_node(vq, id);
+    }
     if (stayed > gone || (stayed == gone && votequorum_wins_tie(&view)))
         return;
     votequorum_own(vq)->flags &= ~(uint32_t)VOTEQUORUM_FLAG_QUORATE;

@@ -318,9 +318,8 @@ static void warn_of_absent_nodes(cmap_handle_t cmap)
         snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".status", id);
         if (cmap_get_string(cmap, key, &status) != CS_OK || strcmp(status, "joined") != 0)
             fprintf(stderr,
-                    "Warning: node %" PRIu32
-                    " is not in the ring and will not reload. If it is running, reload "
-                    "there too\n",
+                    "Warning: node %" PRIu32 " is not in the ring and will not reload. "
+                    "If it is running, reload there too\n",
                     id);
         free(status);
     }
