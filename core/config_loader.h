@@ -26,10 +26,11 @@ struct config_loaded {
 
 /*
  * `live`: the keys of the running daemon, whose fixed ones keep their value (core/config/config_reload.h);
- * NULL at start. Q_ERR_INVALID: the report has errors; Q_ERR_NO_MEMORY.
+ * NULL at start. `names_limit_ms`: how long all lookups of host names may take; 0: no limit.
+ * Q_ERR_INVALID: the report has errors; Q_ERR_NO_MEMORY.
  */
 enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins,
-                       const struct cmap_store *live);
+                       const struct cmap_store *live, uint32_t names_limit_ms);
 void config_loaded_fini(struct config_loaded *loaded);
 
 #endif

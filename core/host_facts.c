@@ -15,10 +15,25 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/text.h"
+#include "common/thread.h"
 #include "core/config/core_config.h"
 #include "core/transport/ip_address.h"
 #include "core/transport/key_file.h"
+
+static uint64_t deadline_ms; /* for host names, on the monotonic clock; 0: none */
+
+/* A lookup cannot be interrupted, so it may outlive its caller. The thread owns this until it is joined. */
+static struct {
+    bool running;
+    pthread_t thread;
+    enum conf_fact_kind kind;
+    char name[NI_MAXHOST];
+    struct conf_fact fact;
+    struct conf_address addresses[CONF_FACT_ADDRESSES_MAX];
+    char text[CONF_FACT_TEXT_SIZE];
+} lookup;
 
 /* False: neither IPv4 nor IPv6. */
 static bool from_sockaddr(const struct sockaddr *sockaddr, struct conf_address *address)
@@ -29,7 +44,7 @@ static bool from_sockaddr(const struct sockaddr *sockaddr, struct conf_address *
     return true;
 }
 
-enum q_err host_facts_begin(struct conf_facts *facts)
+enum q_err host_facts_begin(struct conf_facts *facts, uint32_t limit_ms)
 {
     struct utsname names;
     struct ifaddrs *list;
@@ -37,6 +52,7 @@ enum q_err host_facts_begin(struct conf_facts *facts)
 
     if (uname(&names) != 0 || getifaddrs(&list) != 0)
         return Q_ERR_IO;
+    deadline_ms = limit_ms == 0 ? 0 : clock_monotonic_ms() + limit_ms;
     facts->state_dir = getenv("STATE_DIRECTORY"); /* systemd.exec(5) */
     snprintf(facts->node_name, sizeof(facts->node_name), "%s", names.nodename);
     for (const struct ifaddrs *i = list; i != NULL && err == Q_OK; i = i->ifa_next) {
@@ -69,6 +85,52 @@ static void find_host(enum conf_fact_kind kind, const char *name, struct conf_fa
                  error == EAI_SYSTEM ? strerror(errno) : gai_strerror(error));
     if (list != NULL)
         freeaddrinfo(list);
+}
+
+static void *run_lookup(void *unused)
+{
+    find_host(lookup.kind, lookup.name, &lookup.fact);
+    return unused;
+}
+
+/* False: the thread still runs at the deadline. */
+static bool await_lookup(void)
+{
+    const struct timespec until = {.tv_sec = (time_t)(deadline_ms / 1000),
+                                   .tv_nsec = (long)(deadline_ms % 1000) * 1000000};
+
+    if (lookup.running && pthread_clockjoin_np(lookup.thread, NULL, CLOCK_MONOTONIC, &until) == 0)
+        lookup.running = false;
+    return !lookup.running;
+}
+
+/* Like find_host. False: there was no answer before the deadline, and `fact` is unchanged. */
+static bool find_host_in_time(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
+{
+    if (!await_lookup())
+        return false;
+    lookup.kind = kind;
+    snprintf(lookup.name, sizeof(lookup.name), "%s", name);
+    lookup.text[0] = '\0';
+    lookup.fact = (struct conf_fact){.addresses = lookup.addresses, .text = lookup.text};
+    lookup.running = thread_start(&lookup.thread, run_lookup);
+    if (!lookup.running || !await_lookup())
+        return false;
+    lookup.fact.addresses = memcpy(fact->addresses, lookup.addresses, sizeof(lookup.addresses));
+    lookup.fact.text = memcpy(fact->text, lookup.text, sizeof(lookup.text));
+    *fact = lookup.fact;
+    return true;
+}
+
+static bool needs_name_service(enum conf_fact_kind kind, const char *name)
+{
+    struct addrinfo *list;
+
+    if (kind == CONF_FACT_HOST_NAME ||
+        getaddrinfo(name, NULL, &(struct addrinfo){.ai_flags = AI_NUMERICHOST}, &list) != 0)
+        return true;
+    freeaddrinfo(list);
+    return false;
 }
 
 static bool find_account(enum conf_fact_kind kind, const char *name, uint64_t *id)
@@ -121,7 +183,13 @@ void host_facts_look_up(enum conf_fact_kind kind, const char *name, struct conf_
     switch (kind) {
     case CONF_FACT_ADDRESSES:
     case CONF_FACT_HOST_NAME:
-        find_host(kind, name, fact);
+        if (deadline_ms == 0 || !needs_name_service(kind, name)) {
+            find_host(kind, name, fact);
+        } else if (!find_host_in_time(kind, name, fact)) {
+            fact->no_answer = true;
+            snprintf(fact->text, CONF_FACT_TEXT_SIZE,
+                     "the ring cannot wait for it. Repair it or use /etc/hosts, then try again in a minute");
+        }
         break;
     case CONF_FACT_USER:
     case CONF_FACT_GROUP:

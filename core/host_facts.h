@@ -8,8 +8,11 @@
 
 #include "core/config/conf_facts.h"
 
-/* The host's own name and addresses. Q_ERR_IO, Q_ERR_NO_MEMORY. */
-enum q_err host_facts_begin(struct conf_facts *facts);
+/*
+ * The host's own name and addresses. The lookups of host names that follow may take `limit_ms` in all; later
+ * ones get no answer. 0: no limit. Q_ERR_IO, Q_ERR_NO_MEMORY.
+ */
+enum q_err host_facts_begin(struct conf_facts *facts, uint32_t limit_ms);
 /* For conf_facts_resolve; blocks on files and on the name service. */
 conf_lookup_fn host_facts_look_up;
 

@@ -119,7 +119,10 @@ static enum q_err apply_config(struct node *node, const struct core_config *next
 static enum q_err load_next(struct node *node, struct config_loaded *next, bool *crypto_differs,
                             struct q_failure *why)
 {
-    enum q_err err = config_load(next, node->config_file, node_plugins(), stack_keys(node->stack));
+    /* All nodes reload at once, and none passes the token on meanwhile. */
+    uint32_t names_limit_ms = stack_ring_settings(node->stack)->token_ms / 4;
+    enum q_err err =
+        config_load(next, node->config_file, node_plugins(), stack_keys(node->stack), names_limit_ms);
     const struct conf_finding *finding;
 
     if (err == Q_OK)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Reloads that our core refuses: the command says so, the reason is in a key, and nothing has changed, neither in effect nor in the map."""
 
+from lab.names import Names
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from . import register
@@ -124,3 +125,28 @@ def _two_node(lab):
 register("core_reload_two_node_and_device",
          "A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one quorate half.",
          _two_node)
+
+
+def _silent_names(lab):
+    """A scenario: see its registration."""
+    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"token": 8000}, start=False)
+    address = lab.wires.address("lan", 2)
+    servers = [Names(node.host, address) for node in cluster.nodes.values()]
+    _write(cluster, f"ring0_addr: {address}", "ring0_addr: second.test")
+    cluster.start()
+    cluster.wait_all()
+    node, start = cluster.nodes[1], now_ns()
+    check_equal(_reload(node), None, "reason while the name server answers")
+
+    for server in servers:
+        server.say("silent")
+    for _ in range(2):  # the second reload finds the first one's lookup still under way
+        reason = _reload(node)
+        check("second.test" in str(reason) and "the ring cannot wait for it" in reason, f"reason: {reason}")
+    _write(cluster, "ring0_addr: second.test", f"ring0_addr: {address}")
+    check_equal(_reload(node), None, "reason for a node list without names")
+    check_equal([belief.members for belief in node.watch.update().beliefs if belief.since_ns > start], [], "new memberships")
+    cluster.check_quorate_since([1, 2], start)
+
+
+register("core_reload_silent_names", "A reload while the name server is silent is refused before the ring loses its token.", _silent_names)
