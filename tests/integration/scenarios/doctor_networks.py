@@ -43,7 +43,8 @@ def doctor_slow_network(lab):
 def doctor_lossy_network(lab):
     """A network that loses every tenth packet."""
     lab.arbiter(lab.flavour)
-    cluster = lab.cluster()
+    # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
+    cluster = lab.cluster(totem={"interface": {"linknumber": 0, "knet_ping_interval": 250, "knet_ping_timeout": 5000}})
     lab.bad_line("lan", "n2", delay_ms=0.1).lose(10)
     groups = Groups(cluster)
     groups.add(1, "talk", 500, 1000)
