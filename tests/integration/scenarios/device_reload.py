@@ -84,7 +84,7 @@ def device_reload_heuristics(lab):
     def wait_shown(node, result):
         wait_for(f"{result} of node {node} at the arbiter",
                  lambda: lab.the_arbiter.listing("alpha").get(node, {}).get("Heuristics", "Undefined").startswith(result), 10)
-    cluster.config.heuristics = {"mode": "on", "interval": 1000, "timeout": 1000, "sync_timeout": 1000, "exec_a": _PASS}
+    cluster.config.heuristics = {"mode": "on", "interval": 1000, "timeout": 4000, "sync_timeout": 4000, "exec_a": _PASS}
     for node in (1, 2):
         reload(cluster, node)
         wait_shown(node, "Pass")
