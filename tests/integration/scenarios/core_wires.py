@@ -18,6 +18,7 @@ _LETTERS = {"o": "ours", "p": "packaged"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _SPRAY = pathlib.Path(__file__).resolve().parent.parent / "lab" / "spray.py"
 _FORGE_ICMP = _SPRAY.with_name("forge_icmp.py")
+_FORGE_PONG = _SPRAY.with_name("forge_pong.py")
 _RING_PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "ring.md"
 _KEYS = (b"a" * 256, b"b" * 300)
 _LINK_UP_S = 10
@@ -437,6 +438,28 @@ def _replayed_in_split(lab):
 
 register("core_replayed_in_split", "The encrypted datagrams of a cluster's start are replayed to a node that has been cut off: it loses "
          "its quorum in time.", _replayed_in_split)
+
+
+def _stray_pongs(lab):
+    """A scenario: see its registration."""
+    # Without a key, the test need not wait for a recorded pong's time to come. Without access lists, a placeholder accepts the pongs.
+    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem={"block_unlisted_ips": "no"})
+    one, two = cluster.nodes.values()
+    start = now_ns()
+    for links in (2, 1, 2):
+        if cluster.config.links == 1:
+            two.host.run([sys.executable, _FORGE_PONG, Wires.address("lan", 1), "2", "1"], ok=True)
+            check(one.corosync.running, "the pongs have ended node 1")
+        cluster.config.links = links
+        for node in cluster.nodes.values():
+            cluster.write_config(node)
+        _reload(one)
+        _wait_link(cluster, 1, links == 2)
+    cluster.check_quorate_since([1, 2], start)
+
+
+register("core_stray_pongs", "Pongs for a link that was never configured, or has been removed, do not crash the core, and the link can "
+         "still be added.", _stray_pongs)
 
 
 def _plain_text_taken_back(lab):
