@@ -8,6 +8,13 @@
 #include "core/totem/frame.h"
 
 #define QUEUE_BYTES (4 * TOTEM_MESSAGE_MAX)
+/* libknet never fragments a frame of this size, even on the narrowest path. */
+#define SHORT_FRAME_SIZE 256
+
+static size_t smaller(size_t a, size_t b)
+{
+    return a < b ? a : b;
+}
 
 bool packing_init(struct packing *packing, uint32_t netmtu)
 {
@@ -27,13 +34,32 @@ void packing_fini(struct packing *packing)
     *packing = (struct packing){0};
 }
 
-/* Bytes that one more item may have in this frame. */
-static uint32_t room(const struct packing *packing)
+/* The size of this frame with one more item, which is empty. */
+static size_t used(const struct packing *packing)
 {
-    uint32_t used =
-        TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE * (uint32_t)(packing->item_count + 1) + packing->items_size;
+    return TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE * (size_t)(packing->item_count + 1) + packing->items_size;
+}
 
-    return used < packing->frame_size_max ? packing->frame_size_max - used : 0;
+/* Bytes that one more item may have in this frame. */
+static size_t room(const struct packing *packing)
+{
+    return packing->frame_size_max - smaller(used(packing), packing->frame_size_max);
+}
+
+/*
+ * If these bytes contain the beginning of a datagram (see packing.h): how many of them may follow `used_size`
+ * bytes in a frame, which must then end. Otherwise SIZE_MAX.
+ */
+static size_t safe_size(const uint8_t *bytes, size_t size, size_t used_size)
+{
+    for (size_t at = TOTEM_AT_VERSION; at < size; at++) {
+        const uint8_t *magic = bytes + at - TOTEM_AT_VERSION;
+
+        if (bytes[at] == TOTEM_VERSION && (totem_get_u16(magic, TOTEM_LITTLE_ENDIAN) == TOTEM_MAGIC ||
+                                           totem_get_u16(magic, TOTEM_BIG_ENDIAN) == TOTEM_MAGIC))
+            return used_size + at < SHORT_FRAME_SIZE ? SHORT_FRAME_SIZE - used_size : at;
+    }
+    return SIZE_MAX;
 }
 
 static bool finish_frame(struct packing *packing, struct datagram_queue *queue, uint8_t fragmented)
@@ -64,22 +90,17 @@ bool packing_has_room(const struct packing *packing, const struct datagram_queue
     return queue->count + frames <= packing->queue_max;
 }
 
-/* Appends `size` bytes of the parts to the items, starting at `at`, which is advanced. */
-static void append(struct packing *packing, const struct totem_part **part, size_t *at, size_t size)
+/* Copies `size` bytes of the message, from offset `at` on. */
+static void copy_parts(uint8_t *out, const struct totem_part *part, size_t at, size_t size)
 {
-    while (size > 0) {
-        size_t piece = (*part)->size - *at;
+    for (; size > 0; part++) {
+        size_t skipped = smaller(at, part->size), piece = smaller(size, part->size - skipped);
 
-        piece = piece < size ? piece : size;
         if (piece > 0)
-            memcpy(packing->items + packing->items_size, (*part)->bytes + *at, piece);
-        packing->items_size += (uint32_t)piece;
-        *at += piece;
+            memcpy(out, part->bytes + skipped, piece);
+        out += piece;
         size -= piece;
-        if (*at == (*part)->size) {
-            (*part)++;
-            *at = 0;
-        }
+        at -= skipped;
     }
 }
 
@@ -88,29 +109,26 @@ bool packing_add(struct packing *packing, struct datagram_queue *queue, const st
 {
     uint8_t fragment = 0;
     size_t size = 0;
-    size_t at = 0;
 
     for (size_t i = 0; i < count; i++)
         size += parts[i].size;
-    while (size > 0) {
-        uint32_t piece = room(packing);
+    for (size_t at = 0; at < size;) {
+        uint8_t *item = packing->items + packing->items_size;
+        size_t piece = smaller(room(packing), size - at), safe;
 
-        if (piece == 0) {
-            if (!finish_frame(packing, queue, fragment))
-                return false;
-            continue;
-        }
-        piece = piece < size ? piece : (uint32_t)size;
-        append(packing, &parts, &at, piece);
+        if (piece == 0)
+            return false; /* an earlier call had no memory to finish the frame */
+        copy_parts(item, parts, at, piece);
+        safe = safe_size(item, piece, used(packing));
+        piece = smaller(piece, safe);
         packing->sizes[packing->item_count++] = (uint16_t)piece;
-        size -= piece;
-        if (size > 0) {
-            fragment = fragment == UINT8_MAX ? 1 : (uint8_t)(fragment + 1);
-            if (!finish_frame(packing, queue, fragment))
-                return false;
-        }
+        packing->items_size += (uint32_t)piece;
+        at += piece;
+        fragment = at == size ? 0 : fragment == UINT8_MAX ? 1 : (uint8_t)(fragment + 1);
+        if ((at < size || safe != SIZE_MAX || room(packing) == 0) && !finish_frame(packing, queue, fragment))
+            return false;
     }
-    return room(packing) > 0 || finish_frame(packing, queue, 0);
+    return true;
 }
 
 bool packing_flush(struct packing *packing, struct datagram_queue *queue)
@@ -225,7 +243,7 @@ static void add_item(struct whole *whole, const struct totem_frame *frame, uint1
 static bool push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
                        const struct datagram_queue *sent, const struct datagram_queue *rest, size_t end)
 {
-    const uint32_t piece_max = frame_size_max - TOTEM_FRAME_SIZE - TOTEM_FRAME_ITEM_SIZE;
+    const size_t header_size = TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE;
     struct whole whole = {malloc((sent->count + end + 1) * frame_size_max), 0};
     uint8_t number = 0;
     bool done = whole.bytes != NULL;
@@ -240,12 +258,14 @@ static bool push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
 
         add_item(&whole, &frame, 0);
     }
-    for (size_t at = 0; at < whole.size && done; at += piece_max) {
-        bool is_last = whole.size - at <= piece_max;
-        uint8_t next = is_last ? 0 : number == UINT8_MAX ? 1 : (uint8_t)(number + 1);
+    for (size_t at = 0, piece; at < whole.size && done; at += piece) {
+        size_t fits = smaller(whole.size - at, frame_size_max - header_size);
+        size_t safe = safe_size(whole.bytes + at, fits, header_size);
+        uint8_t next;
 
-        done = push_piece(queue, whole.bytes + at, (uint16_t)(is_last ? whole.size - at : piece_max), number,
-                          next);
+        piece = smaller(fits, safe);
+        next = at + piece == whole.size ? 0 : number == UINT8_MAX ? 1 : (uint8_t)(number + 1);
+        done = push_piece(queue, whole.bytes + at, (uint16_t)piece, number, next);
         number = next;
     }
     free(whole.bytes);

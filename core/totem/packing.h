@@ -4,6 +4,11 @@
  * section 6). What is not yet full waits for the token's next visit or for more. Pure, but for memory.
  * Embedded in the machine, which owns the queue that the frames go to; each is a datagram with room for the
  * MCAST header in front.
+ *
+ * Someone without the key can make libknet deliver the last fragment of a datagram as if it were a whole one
+ * (docs/observed.md). So data that an application was given must never pass for a datagram. Wherever a
+ * message contains Totem's magic number and version, its frame either ends between them, or is too short to
+ * be fragmented.
  */
 #ifndef QUORATE_CORE_TOTEM_PACKING_H
 #define QUORATE_CORE_TOTEM_PACKING_H
@@ -25,7 +30,10 @@ struct packing {
 bool packing_init(struct packing *packing, uint32_t netmtu);
 void packing_fini(struct packing *packing);
 
-/* Whether a message of this size surely fits into the queue; what is in the frame already is provided for. */
+/*
+ * Whether a message of this size fits into the queue; what is in the frame already is provided for. A message
+ * that needs short frames may overfill the queue, which then accepts no other for longer.
+ */
 bool packing_has_room(const struct packing *packing, const struct datagram_queue *queue, size_t size);
 
 /* Appends the message made up of these parts; full frames go to the queue. False without memory. */
