@@ -100,7 +100,7 @@ void ordering_send(struct totem *m, struct datagram *datagram, enum totem_encaps
                                 .payload_size = datagram->size - TOTEM_MCAST_SIZE};
 
     if (m->settings.checksums)
-        checksum_set(&mcast);
+        checksum_set(&mcast, m->random);
     /* Never checked by any receiver; wraps around. */
     m->this_seqno = (int32_t)((uint32_t)m->this_seqno + 1);
     totem_encode_mcast_header(datagram->bytes, &header, &mcast);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "core/totem/checksum.h"
 #include "tests/unit/ring_settings.h"
 #include "tests/unit/totem_driver.h"
 
@@ -57,11 +58,25 @@ static void a_lengthened_message_is_not_kept(void **state)
     assert_string_equal(happened, "2 says one; ");
 }
 
+/* Otherwise 2^32 attempts would find two payloads with the same checksum. */
+static void the_checksum_depends_on_the_salt(void **state)
+{
+    struct totem_mcast one = {.payload = (const uint8_t *)"one", .payload_size = 3}, other = one;
+
+    (void)state;
+    checksum_set(&one, 1);
+    checksum_set(&other, 2);
+    assert_false(checksum_is_wrong(&one) || checksum_is_wrong(&other));
+    other.guarantee = one.guarantee;
+    assert_true(checksum_is_wrong(&other));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_changed_message_is_not_delivered, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_lengthened_message_is_not_kept, set_up, tear_down),
+        cmocka_unit_test(the_checksum_depends_on_the_salt),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
