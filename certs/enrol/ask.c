@@ -22,7 +22,7 @@
 #define TIME_MS_MAX (INT64_MAX / 2) /* so that differences cannot overflow */
 
 /* "TIME granted", "TIME refused WHY" or "TIME failed", and certificates in PEM after the first. */
-static bool take_apart(const struct q_buf *text, struct ask_answer *answer)
+static enum q_err take_apart(const struct q_buf *text, struct ask_answer *answer, struct q_failure *why)
 {
     static const char *const words[] = {
         [ASK_GRANTED] = " granted", [ASK_REFUSED] = " refused ", [ASK_FAILED] = " failed"};
@@ -30,21 +30,22 @@ static bool take_apart(const struct q_buf *text, struct ask_answer *answer)
     char line[sizeof(answer->reason) + 64], *word;
     size_t left;
 
+    (void)q_fail(why, Q_ERR_INVALID, "it does not keep to the protocol");
     if (end == NULL || !printable_is_plain(at, (size_t)(end - at)) || (size_t)(end - at) >= sizeof(line))
-        return false;
+        return Q_ERR_INVALID;
     snprintf(line, sizeof(line), "%.*s", (int)(end - at), at);
     answer->arbiter_ms = strtoll(line, &word, 10);
     if (answer->arbiter_ms < 0 || answer->arbiter_ms > TIME_MS_MAX)
-        return false;
+        return Q_ERR_INVALID;
     answer->outcome = ASK_GRANTED;
     while (strncmp(word, words[answer->outcome], strlen(words[answer->outcome])) != 0) {
         if (answer->outcome++ == ASK_FAILED)
-            return false;
+            return Q_ERR_INVALID;
     }
     snprintf(answer->reason, sizeof(answer->reason), "%s", word + strlen(words[answer->outcome]));
     left = text->size - (size_t)(end + 1 - at);
-    return left == 0 ||
-           certs_decode_certificates("the answer", end + 1, left, &answer->certificates, NULL) == Q_OK;
+    return left == 0 ? Q_OK
+                     : certs_decode_certificates("its answer", end + 1, left, &answer->certificates, why);
 }
 
 static enum q_err talk(struct exchange *x, const struct q_buf *request, struct ask_answer *answer)
@@ -57,8 +58,8 @@ static enum q_err talk(struct exchange *x, const struct q_buf *request, struct a
     if (err == Q_OK)
         err = exchange_receive(x, &text, ANSWER_SIZE_MAX);
     answer->after_ms = clock_wall_ms();
-    if (err == Q_OK && !take_apart(&text, answer))
-        err = q_fail(&x->why, Q_ERR_INVALID, "it does not keep to the protocol");
+    if (err == Q_OK)
+        err = take_apart(&text, answer, &x->why);
     q_buf_fini(&text);
     return err;
 }

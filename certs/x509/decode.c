@@ -8,6 +8,8 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
+#include "common/tls/vetting.h"
+
 /* No password is ever asked for on a terminal. */
 static int no_password(char *buf, int size, int writing, void *context)
 {
@@ -94,6 +96,17 @@ static enum q_err wrong(const char *name, const char *wanted, const void *bytes,
 
 /* --- Certificates ---------------------------------------------------------------------------------- */
 
+/* The daemons will load what the tools accept, and someone else may have chosen it. Either may be NULL. */
+static enum q_err vet(const char *name, const X509 *first, STACK_OF(X509) * others, struct q_failure *why)
+{
+    const char *fault = first == NULL ? NULL : tls_vetting_certificate(first, &(int){0});
+
+    for (int i = 0; i < sk_X509_num(others) && fault == NULL; i++)
+        fault = tls_vetting_certificate(sk_X509_value(others, i), &(int){0});
+    ERR_clear_error();
+    return fault == NULL ? Q_OK : q_fail(why, Q_ERR_INVALID, "%s is refused: %s.", name, fault);
+}
+
 static enum q_err push(STACK_OF(X509) * list, X509 *cert, struct q_failure *why)
 {
     if (sk_X509_push(list, cert) > 0)
@@ -146,6 +159,8 @@ enum q_err certs_decode_certificates(const char *name, const void *bytes, size_t
     BIO_free(bio);
     if (err == Q_OK && sk_X509_num(list) == 0)
         err = wrong(name, "certificate", bytes, size, why);
+    if (err == Q_OK)
+        err = vet(name, NULL, list, why);
     if (err != Q_OK) {
         sk_X509_pop_free(list, X509_free);
         return err;
@@ -259,7 +274,9 @@ enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size,
                      "corosync-qdevice-net-certutil -M.",
                      name);
     } else {
-        err = sort_others(others, out, why);
+        err = vet(name, out->cert, others, why);
+        if (err == Q_OK)
+            err = sort_others(others, out, why);
     }
     sk_X509_pop_free(others, X509_free);
     PKCS12_free(p12);

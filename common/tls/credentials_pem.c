@@ -11,6 +11,8 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
+#include "common/tls/vetting.h"
+
 /* Open for reading; kind names the file in the sentence. */
 static enum q_err open_file(const char *path, const char *kind, BIO **bio, struct q_failure *why)
 {
@@ -67,9 +69,13 @@ static enum q_err read_certificates(const char *path, const char *kind, STACK_OF
     if (err != Q_OK)
         return err;
     while ((cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
-        if (sk_X509_push(list, cert) <= 0) {
+        const char *fault = tls_vetting_certificate(cert, &(int){0});
+
+        if (fault != NULL || sk_X509_push(list, cert) <= 0) {
             X509_free(cert);
             BIO_free(bio);
+            if (fault != NULL)
+                return q_fail(why, Q_ERR_INVALID, "The %s file %s is refused: %s.", kind, path, fault);
             return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while reading %s.", path);
         }
     }

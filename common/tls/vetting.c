@@ -77,23 +77,25 @@ static int count_parts(const X509 *cert)
            X509_NAME_entry_count(X509_get_issuer_name(cert)) + X509_get_ext_count(cert);
 }
 
-/* Adds the certificate's parts to *parts. */
+const char *tls_vetting_certificate(const X509 *cert, int *parts)
+{
+    if (has_own_group(cert))
+        return "a certificate's key has explicit parameters; use RSA or a named curve";
+    if (has_relative_distribution_point(cert))
+        return "a certificate's CRL distribution point has a relative name; use a full one";
+    *parts += count_parts(cert);
+    return *parts > CERT_PARTS_MAX ? "its certificates have too many name attributes and extensions" : NULL;
+}
+
 static const char *vet_certificate(const uint8_t *bytes, size_t size, int *parts)
 {
     OSSL_LIB_CTX *context = without_algorithms();
     X509 *cert = context == NULL ? NULL : X509_new_ex(context, NULL);
-    const char *fault = NULL;
+    const char *fault;
 
     if (cert == NULL)
         return "out of memory";
-    if (d2i_X509(&cert, &bytes, (long)size) == NULL)
-        fault = malformed;
-    else if (has_own_group(cert))
-        fault = "a certificate's key has explicit parameters; use RSA or a named curve";
-    else if (has_relative_distribution_point(cert))
-        fault = "a certificate's CRL distribution point has a relative name; use a full one";
-    else if ((*parts += count_parts(cert)) > CERT_PARTS_MAX)
-        fault = "its certificates have too many name attributes and extensions";
+    fault = d2i_X509(&cert, &bytes, (long)size) == NULL ? malformed : tls_vetting_certificate(cert, parts);
     X509_free(cert);
     return fault;
 }

@@ -17,6 +17,12 @@
 
 #include <openssl/ssl.h>
 
+/*
+ * Checks one certificate, which may also come from a file. Adds the number of its name attributes and
+ * extensions to *parts. Returns why it is refused, or NULL.
+ */
+const char *tls_vetting_certificate(const X509 *cert, int *parts);
+
 /* Limits what peers may send. ctx must use the default library context. */
 void tls_vetting_install(SSL_CTX *ctx);
 

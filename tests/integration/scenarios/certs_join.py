@@ -5,9 +5,10 @@ import json
 import os
 import re
 import socket
+import ssl
 import time
 
-from lab import certs, strangers
+from lab import certs, costly, strangers
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, run, seen_from_outside
 from lab.cluster import program
 from lab.enrolment import Door
@@ -254,6 +255,26 @@ def certs_join_renewed_and_revoked(lab):
     door.arbiter.stop()
     door.arbiter.start()
     check_equal(connected(), [], "nodes that come back after a restart")
+
+
+@scenario(ours_only=True)
+def certs_costly_authority(lab):
+    """An authority that would make the device hang and grow by gigabytes is not installed. The answers to --join and --renew take the same
+    way as this file."""
+    door = Door(lab)
+    host = door.nodes[0]
+    for words, certificate in (("relative name", costly.relative_points()), ("explicit parameters", costly.own_curve()),
+                               ("too many name attributes", costly.long_name())):
+        host.path("etc", "costly.crt").write_text(ssl.DER_cert_to_PEM_cert(certificate), encoding="ascii")
+        result = host.run([program("corosync-qdevice-net-certutil", "ours"), "-i", "-c", "/etc/corosync/costly.crt"])
+        check(result.status != 0 and words in result.err, f"{words}: {result}")
+        check(not seen_from_outside(host, NODE_DB).exists(), "a database was made")
+
+    # The packaged tools do not refuse it, so the daemons do.
+    arbiter = door.arbiter
+    arbiter.host.path("etc", "costly.crt").write_text(ssl.DER_cert_to_PEM_cert(costly.relative_points()), encoding="ascii")
+    run(arbiter.host, "/usr/bin/certutil", "-A", "-d", ARBITER_DB, "-n", "costly", "-t", "CT,c,c", "-a", "-i", "/etc/corosync/costly.crt")
+    wait_for("the arbiter to refuse it", lambda: "is damaged (unsupported)" in arbiter.log, 20)
 
 
 @scenario(ours_only=True)
