@@ -39,9 +39,11 @@ bool file_read(int fd, size_t limit, struct q_buf *bytes)
 
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size)
 {
-    int fd = openat(directory_fd, name, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
     const char *next = bytes;
+    int fd;
 
+    (void)unlinkat(directory_fd, name, 0);
+    fd = openat(directory_fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (fd < 0)
         return false;
     while (size > 0) {

@@ -11,8 +11,7 @@
 /* Appends what an open file holds, and closes it. EFBIG: more than `limit` bytes. */
 bool file_read(int fd, size_t limit, struct q_buf *bytes);
 
-/* A new file of mode 0600 in a directory, or the new contents of one that is there; not through a symbolic
- * link. */
+/* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
 bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
 
 /* The same by way of another name in that directory and rename(2): readers never see a partial file. */

@@ -34,22 +34,37 @@ static void read_boot_id(char boot_id[40])
         close(fd);
 }
 
-static int take_directory(const char *path)
+/* Why the open directory cannot be used; NULL: it is locked now. */
+static const char *check_and_lock(int fd)
 {
-    int fd;
+    struct stat status;
 
-    if (mkdir(path, 0700) != 0 && errno != EEXIST)
-        return -1;
-    fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
-    if (fd < 0)
-        return -1;
+    /* Whoever can remove a record can make the next arbiter give the vote away too early. */
+    if (fstat(fd, &status) != 0 || status.st_uid != geteuid() || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+        return "another user can change it";
     for (int i = 0; i < TAKEOVER_TRIES; i++) {
         if (flock(fd, LOCK_EX | LOCK_NB) == 0)
-            return fd;
+            return NULL;
         usleep(TAKEOVER_PAUSE_US);
     }
-    close(fd);
-    errno = EBUSY;
+    return "another instance uses it";
+}
+
+/* -1: it cannot be used, and the log says why. */
+static int take_directory(const char *path)
+{
+    bool exists = mkdir(path, 0700) == 0 || errno == EEXIST;
+    int fd = exists ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW) : -1;
+    const char *fault = fd < 0 ? strerror(errno) : check_and_lock(fd);
+
+    if (fault == NULL)
+        return fd;
+    log_line(LOG_WARNING,
+             "State directory %s cannot be used (%s): every restart will make clusters wait. Make it "
+             "writable for this daemon's user only, or set state_dir",
+             path, fault);
+    if (fd >= 0)
+        close(fd);
     return -1;
 }
 
@@ -163,12 +178,6 @@ void state_dir_open(struct state_dir *state, const char *path, const struct pid_
     read_boot_id(state->boot_id);
     state->path = strdup(path);
     state->fd = state->path == NULL ? -1 : take_directory(path);
-    if (state->fd < 0)
-        log_line(LOG_WARNING,
-                 "State directory %s cannot be used (%s): every restart will make clusters wait. Make it "
-                 "writable, or "
-                 "set state_dir",
-                 path, errno == EBUSY ? "another instance uses it" : strerror(errno));
     state->start_reason = why_incomplete(state, lock, &marker);
     if (state->start_reason != NULL) {
         state->unknown_since_ms = clock_monotonic_ms();

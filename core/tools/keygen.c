@@ -59,8 +59,8 @@ static bool write_key(const char *path, const uint8_t *key, size_t size)
 
     if (asprintf(&new_path, "%s.new", path) < 0)
         return false;
-    (void)unlink(new_path); /* somebody else may own it */
-    written = file_replace(AT_FDCWD, path, new_path, key, size) && chmod(path, S_IRUSR) == 0;
+    umask(0777 & ~S_IRUSR);
+    written = file_replace(AT_FDCWD, path, new_path, key, size);
     free(new_path);
     return written;
 }

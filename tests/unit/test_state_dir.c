@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/file.h"
 #include "qnetd/state_dir.h"
 
 #define LONGEST_MS 300000
@@ -120,6 +122,37 @@ static void the_first_life_knows_nothing(void **state)
     assert_non_null(state_dir.start_reason);
     assert_int_equal(state_dir_status(&state_dir), STATE_DIR_WORKING);
     end_life();
+}
+
+static void a_directory_that_another_user_can_change_is_not_trusted(void **state)
+{
+    (void)state;
+    begin_knowing_life();
+    crash();
+    /* Only root can give a directory away. */
+    assert_int_equal(geteuid() == 0 ? chown(state_path, 65534, 0) : chmod(state_path, 0770), 0);
+    assert_false(begin_life());
+    assert_int_equal(state_dir_status(&state_dir), STATE_DIR_OFF);
+    end_life();
+    assert_int_equal(chown(state_path, geteuid(), (gid_t)-1), 0);
+    assert_int_equal(chmod(state_path, 0702), 0);
+    assert_false(begin_life());
+    assert_int_equal(state_dir_status(&state_dir), STATE_DIR_OFF);
+    end_life();
+}
+
+/* corosync-keygen writes its key in the same way. */
+static void whoever_holds_the_temporary_file_reads_nothing(void **state)
+{
+    int directory = open(top, O_RDONLY | O_DIRECTORY);
+    int planted = openat(directory, "key.new", O_RDWR | O_CREAT, 0666);
+    char byte;
+
+    (void)state;
+    assert_true(file_replace(directory, "key", "key.new", "secret", 6));
+    assert_int_equal(read(planted, &byte, 1), 0);
+    close(planted);
+    close(directory);
 }
 
 static void records_survive_a_crash_and_a_stop(void **state)
@@ -320,6 +353,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(the_first_life_knows_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_directory_that_another_user_can_change_is_not_trusted, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(whoever_holds_the_temporary_file_reads_nothing, set_up, tear_down),
         cmocka_unit_test_setup_teardown(records_survive_a_crash_and_a_stop, set_up, tear_down),
         cmocka_unit_test_setup_teardown(nobody_trusts_records_after_a_life_that_did_not_write_them, set_up,
                                         tear_down),
