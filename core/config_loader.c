@@ -104,7 +104,7 @@ static enum q_err load_once(struct config_loaded *loaded, const char *path, cons
 }
 
 enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins,
-                       const struct cmap_store *live, uint32_t names_limit_ms)
+                       const struct cmap_store *live, const struct core_config *running)
 {
     struct conf_facts facts;
     enum q_err err;
@@ -113,7 +113,7 @@ enum q_err config_load(struct config_loaded *loaded, const char *path, const str
     conf_facts_init(&facts);
     facts.crypto_models = plugins->crypto_models;
     facts.compression_models = plugins->compression_models;
-    err = host_facts_begin(&facts, names_limit_ms);
+    err = host_facts_begin(&facts, running);
     if (err == Q_ERR_IO) {
         conf_report_add(&loaded->report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){.file = NULL}, NULL,
                         "Can't find out this host's name and addresses: %s", strerror(errno));

@@ -26,11 +26,11 @@ struct config_loaded {
 
 /*
  * `live`: the keys of the running daemon, whose fixed ones keep their value (core/config/config_reload.h);
- * NULL at start. `names_limit_ms`: how long all lookups of host names may take; 0: no limit.
+ * `running`: its configuration (host_facts.h). Both are NULL at start.
  * Q_ERR_INVALID: the report has errors; Q_ERR_NO_MEMORY.
  */
 enum q_err config_load(struct config_loaded *loaded, const char *path, const struct config_plugins *plugins,
-                       const struct cmap_store *live, uint32_t names_limit_ms);
+                       const struct cmap_store *live, const struct core_config *running);
 void config_loaded_fini(struct config_loaded *loaded);
 
 #endif

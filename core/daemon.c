@@ -114,7 +114,7 @@ static int exit_status_of(const struct config_loaded *loaded)
  */
 static enum q_err load_when_names_resolve(const struct core_settings *settings, struct config_loaded *loaded)
 {
-    enum q_err err = config_load(loaded, settings->config_file, node_plugins(), NULL, 0);
+    enum q_err err = config_load(loaded, settings->config_file, node_plugins(), NULL, NULL);
 
     for (unsigned attempt = 0;
          err == Q_ERR_INVALID && loaded->report.transient_count == loaded->report.error_count; attempt++) {
@@ -125,7 +125,7 @@ static enum q_err load_when_names_resolve(const struct core_settings *settings, 
         notify_extend(NAMES_TIMEOUT_S);
         poll(NULL, 0, ATTEMPT_INTERVAL_MS);
         config_loaded_fini(loaded);
-        err = config_load(loaded, settings->config_file, node_plugins(), NULL, 0);
+        err = config_load(loaded, settings->config_file, node_plugins(), NULL, NULL);
     }
     return err;
 }
@@ -232,7 +232,7 @@ int core_daemon_test_configuration(const struct core_settings *settings)
 
     if (loaded == NULL)
         return NODE_EXIT_FATAL;
-    err = config_load(loaded, settings->config_file, node_plugins(), NULL, 0);
+    err = config_load(loaded, settings->config_file, node_plugins(), NULL, NULL);
     if (err == Q_OK)
         config_start_check(&loaded->config, &loaded->map, &loaded->report);
     for (size_t i = 0; i < loaded->report.count; i++) {

@@ -22,11 +22,12 @@
 #include "core/transport/ip_address.h"
 #include "core/transport/key_file.h"
 
-static uint64_t deadline_ms; /* for host names, on the monotonic clock; 0: none */
+static const struct core_config *running; /* at a reload; otherwise NULL */
+static uint64_t deadline_ms;              /* for its host names, on the monotonic clock */
 
 /* A lookup cannot be interrupted, so it may outlive its caller. The thread owns this until it is joined. */
 static struct {
-    bool running;
+    bool is_started;
     pthread_t thread;
     enum conf_fact_kind kind;
     char name[NI_MAXHOST];
@@ -44,7 +45,7 @@ static bool from_sockaddr(const struct sockaddr *sockaddr, struct conf_address *
     return true;
 }
 
-enum q_err host_facts_begin(struct conf_facts *facts, uint32_t limit_ms)
+enum q_err host_facts_begin(struct conf_facts *facts, const struct core_config *running_config)
 {
     struct utsname names;
     struct ifaddrs *list;
@@ -52,7 +53,9 @@ enum q_err host_facts_begin(struct conf_facts *facts, uint32_t limit_ms)
 
     if (uname(&names) != 0 || getifaddrs(&list) != 0)
         return Q_ERR_IO;
-    deadline_ms = limit_ms == 0 ? 0 : clock_monotonic_ms() + limit_ms;
+    running = running_config;
+    if (running != NULL)
+        deadline_ms = clock_monotonic_ms() + running->totem.token_ms / 4;
     facts->state_dir = getenv("STATE_DIRECTORY"); /* systemd.exec(5) */
     snprintf(facts->node_name, sizeof(facts->node_name), "%s", names.nodename);
     for (const struct ifaddrs *i = list; i != NULL && err == Q_OK; i = i->ifa_next) {
@@ -93,29 +96,24 @@ static void *run_lookup(void *unused)
     return unused;
 }
 
-/* False: the thread still runs at the deadline. */
-static bool await_lookup(void)
+/* Like find_host. False: there was no answer before the deadline, and `fact` is unchanged. */
+static bool find_host_in_time(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
 {
     const struct timespec until = {.tv_sec = (time_t)(deadline_ms / 1000),
                                    .tv_nsec = (long)(deadline_ms % 1000) * 1000000};
 
-    if (lookup.running && pthread_clockjoin_np(lookup.thread, NULL, CLOCK_MONOTONIC, &until) == 0)
-        lookup.running = false;
-    return !lookup.running;
-}
-
-/* Like find_host. False: there was no answer before the deadline, and `fact` is unchanged. */
-static bool find_host_in_time(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
-{
-    if (!await_lookup())
+    /* Several reloads in a row wait only once. */
+    if (clock_monotonic_ms() >= deadline_ms ||
+        (lookup.is_started && pthread_tryjoin_np(lookup.thread, NULL) != 0))
         return false;
     lookup.kind = kind;
     snprintf(lookup.name, sizeof(lookup.name), "%s", name);
     lookup.text[0] = '\0';
     lookup.fact = (struct conf_fact){.addresses = lookup.addresses, .text = lookup.text};
-    lookup.running = thread_start(&lookup.thread, run_lookup);
-    if (!lookup.running || !await_lookup())
+    lookup.is_started = thread_start(&lookup.thread, run_lookup);
+    if (!lookup.is_started || pthread_clockjoin_np(lookup.thread, NULL, CLOCK_MONOTONIC, &until) != 0)
         return false;
+    lookup.is_started = false;
     lookup.fact.addresses = memcpy(fact->addresses, lookup.addresses, sizeof(lookup.addresses));
     lookup.fact.text = memcpy(fact->text, lookup.text, sizeof(lookup.text));
     *fact = lookup.fact;
@@ -131,6 +129,31 @@ static bool needs_name_service(enum conf_fact_kind kind, const char *name)
         return true;
     freeaddrinfo(list);
     return false;
+}
+
+/* A link's address cannot change while it runs, so a name that gets no answer keeps the one it has. */
+static void find_host_at_reload(enum conf_fact_kind kind, const char *name, struct conf_fact *fact)
+{
+    if (!find_host_in_time(kind, name, fact)) {
+        fact->no_answer = true;
+        snprintf(
+            fact->text, CONF_FACT_TEXT_SIZE,
+            "a reload waits only %u ms. Repair the name service or use /etc/hosts, and try again in a minute",
+            running->totem.token_ms / 4);
+    }
+    for (size_t i = 0; kind == CONF_FACT_ADDRESSES && i < running->node_count; i++) {
+        const struct core_node *node = &running->nodes[i];
+
+        for (size_t link = 0; link < CORE_LINKS_MAX && fact->no_answer; link++) {
+            if (node->address_texts[link] == NULL || strcmp(node->address_texts[link], name) != 0)
+                continue;
+            fact->addresses[0] = node->addresses[link];
+            fact->address_count = 1;
+            fact->text[0] = '\0';
+            fact->found = true;
+            fact->no_answer = false;
+        }
+    }
 }
 
 static bool find_account(enum conf_fact_kind kind, const char *name, uint64_t *id)
@@ -183,13 +206,10 @@ void host_facts_look_up(enum conf_fact_kind kind, const char *name, struct conf_
     switch (kind) {
     case CONF_FACT_ADDRESSES:
     case CONF_FACT_HOST_NAME:
-        if (deadline_ms == 0 || !needs_name_service(kind, name)) {
+        if (running != NULL && needs_name_service(kind, name))
+            find_host_at_reload(kind, name, fact);
+        else
             find_host(kind, name, fact);
-        } else if (!find_host_in_time(kind, name, fact)) {
-            fact->no_answer = true;
-            snprintf(fact->text, CONF_FACT_TEXT_SIZE,
-                     "the ring cannot wait for it. Repair it or use /etc/hosts, then try again in a minute");
-        }
         break;
     case CONF_FACT_USER:
     case CONF_FACT_GROUP:

@@ -7,12 +7,16 @@
 #define QUORATE_CORE_HOST_FACTS_H
 
 #include "core/config/conf_facts.h"
+#include "core/config/core_config.h"
 
 /*
- * The host's own name and addresses. The lookups of host names that follow may take `limit_ms` in all; later
- * ones get no answer. 0: no limit. Q_ERR_IO, Q_ERR_NO_MEMORY.
+ * The host's own name and addresses. Q_ERR_IO, Q_ERR_NO_MEMORY.
+ *
+ * `running`: NULL at start; at a reload the configuration in effect, borrowed for the lookups that follow.
+ * All nodes reload at once, and none passes the token on meanwhile. So the lookups of host names may take a
+ * quarter of the token timeout in all; later ones get no answer.
  */
-enum q_err host_facts_begin(struct conf_facts *facts, uint32_t limit_ms);
+enum q_err host_facts_begin(struct conf_facts *facts, const struct core_config *running);
 /* For conf_facts_resolve; blocks on files and on the name service. */
 conf_lookup_fn host_facts_look_up;
 

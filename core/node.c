@@ -119,10 +119,8 @@ static enum q_err apply_config(struct node *node, const struct core_config *next
 static enum q_err load_next(struct node *node, struct config_loaded *next, bool *crypto_differs,
                             struct q_failure *why)
 {
-    /* All nodes reload at once, and none passes the token on meanwhile. */
-    uint32_t names_limit_ms = stack_ring_settings(node->stack)->token_ms / 4;
     enum q_err err =
-        config_load(next, node->config_file, node_plugins(), stack_keys(node->stack), names_limit_ms);
+        config_load(next, node->config_file, node_plugins(), stack_keys(node->stack), &node->config->config);
     const struct conf_finding *finding;
 
     if (err == Q_OK)
@@ -381,7 +379,7 @@ static void node_carry_out(struct node *node)
 
 /* ---- steps ---- */
 
-/* xorshift64: it only has to differ from node to node. */
+/* xorshift64: it must differ from node to node, and be unknown outside the encrypted ring. */
 static uint32_t next_random(struct node *node)
 {
     node->random ^= node->random << 13;

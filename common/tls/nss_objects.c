@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <openssl/err.h>
 #include <openssl/pkcs12.h>
 
 #include <cert.h>
@@ -20,8 +19,6 @@
 #include <secasn1.h>
 #include <secerr.h>
 #include <secitem.h>
-
-#include "common/tls/vetting.h"
 
 /* The key is encrypted with as many random bits as AES takes, so rounds of derivation add nothing. */
 #define TRANSPORT_PASSWORD_RANDOM_SIZE 32
@@ -136,13 +133,8 @@ bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPriva
 X509 *nss_to_x509(const CERTCertificate *cert)
 {
     const unsigned char *der = cert->derCert.data;
-    X509 *copy = d2i_X509(NULL, &der, (long)cert->derCert.len);
 
-    if (copy == NULL || tls_vetting_certificate(copy, &(int){0}) == NULL)
-        return copy;
-    X509_free(copy);
-    ERR_raise(ERR_LIB_X509, ERR_R_UNSUPPORTED);
-    return NULL;
+    return d2i_X509(NULL, &der, (long)cert->derCert.len);
 }
 
 /* --- The private key ------------------------------------------------------------------------------ */

@@ -52,7 +52,7 @@ bool nss_read_password(const char *path, char *password, size_t size);
  */
 bool nss_find_with_key(const char *nickname, CERTCertificate **cert, SECKEYPrivateKey **key);
 
-/* NULL: damaged, refused (vetting.h), or no memory; OpenSSL's queue has the reason. */
+/* NULL: damaged, or no memory; OpenSSL's queue has the reason. */
 X509 *nss_to_x509(const CERTCertificate *cert);
 
 /*

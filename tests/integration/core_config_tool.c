@@ -55,7 +55,7 @@ static void print_keys(const struct cmap_store *keys)
 static int reload(struct config_loaded *now, const char *path, const struct config_plugins *plugins)
 {
     struct config_loaded next;
-    enum q_err err = config_load(&next, path, plugins, &now->map.keys, 0);
+    enum q_err err = config_load(&next, path, plugins, &now->map.keys, NULL);
 
     if (err == Q_OK)
         err = config_reload_check(&now->config, &next.config, &next.map, &next.report);
@@ -78,7 +78,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: %s FILE [FILE-TO-RELOAD | --start]\n", argv[0]);
         return 1;
     }
-    err = config_load(&loaded, argv[1], &plugins, NULL, 0);
+    err = config_load(&loaded, argv[1], &plugins, NULL, NULL);
     if (err == Q_OK && again != NULL && strcmp(again, "--start") == 0) {
         config_start_check(&loaded.config, &loaded.map, &loaded.report);
         again = NULL;

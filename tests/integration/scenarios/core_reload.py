@@ -141,12 +141,11 @@ def _silent_names(lab):
     for server in servers:
         server.say("silent")
     for _ in range(2):  # the second reload finds the first one's lookup still under way
-        reason = _reload(node)
-        check("second.test" in str(reason) and "the ring cannot wait for it" in reason, f"reason: {reason}")
-    _write(cluster, "ring0_addr: second.test", f"ring0_addr: {address}")
-    check_equal(_reload(node), None, "reason for a node list without names")
+        check_equal(_reload(node), None, "reason for names that have an address already")
+    _refused(cluster, "nodelist {", "nodelist {\n    node {\n        nodeid: 3\n        ring0_addr: third.test\n    }", "third.test", "a reload waits only")
     check_equal([belief.members for belief in node.watch.update().beliefs if belief.since_ns > start], [], "new memberships")
     cluster.check_quorate_since([1, 2], start)
 
 
-register("core_reload_silent_names", "A reload while the name server is silent is refused before the ring loses its token.", _silent_names)
+register("core_reload_silent_names", "The name server is silent: a reload keeps the addresses of known names, refuses new names, and does not "
+         "hold up the ring.", _silent_names)
