@@ -6,6 +6,7 @@
  */
 #include "common/tls/credentials_internal.h"
 #include "common/tls/nss_objects.h"
+#include "common/tls/vetting.h"
 
 #include <errno.h>
 #include <grp.h>
@@ -122,6 +123,20 @@ static bool is_trusted(const CERTCertificate *cert, enum tls_role role)
     return CERT_GetCertTrust(cert, &trust) == SECSuccess && (trust.sslFlags & wanted) != 0;
 }
 
+/* *cert is a copy of `original`. If it is refused, it is freed and set to NULL. */
+static enum q_err vet(struct nss_load *l, const CERTCertificate *original, X509 **cert)
+{
+    const char *fault = tls_vetting_certificate(*cert, &(int){0});
+
+    if (fault == NULL)
+        return Q_OK;
+    X509_free(*cert);
+    *cert = NULL;
+    return q_fail(l->why, Q_ERR_INVALID,
+                  "The certificate \"%s\" in the database %s is refused: %s. Remove it with certutil -D.",
+                  original->nickname != NULL ? original->nickname : "", l->src->dir, fault);
+}
+
 static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tls_material *m)
 {
     for (CERTCertListNode *n = CERT_LIST_HEAD(l->all); !CERT_LIST_END(n, l->all); n = CERT_LIST_NEXT(n)) {
@@ -133,6 +148,8 @@ static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tl
         if (cert == NULL)
             return q_fail(l->why, Q_ERR_INVALID, "A trusted authority in the database %s is damaged (%s).",
                           l->src->dir, tls_openssl_reason());
+        if (vet(l, n->cert, &cert) != Q_OK)
+            return Q_ERR_INVALID;
         if (sk_X509_push(m->trusted, cert) <= 0) {
             X509_free(cert);
             return q_fail(l->why, Q_ERR_NO_MEMORY, "Out of memory while loading credentials.");
@@ -158,7 +175,7 @@ static enum q_err copy_chain(struct nss_load *l, struct tls_material *m)
          n = CERT_LIST_NEXT(n)) {
         X509 *cert = nss_to_x509(n->cert);
 
-        if (cert != NULL && sk_X509_push(candidates, cert) <= 0) {
+        if (cert != NULL && vet(l, n->cert, &cert) == Q_OK && sk_X509_push(candidates, cert) <= 0) {
             X509_free(cert);
             err = Q_ERR_NO_MEMORY;
         }
@@ -209,7 +226,9 @@ static enum q_err copy_out(struct nss_load *l, enum tls_role role, struct tls_ma
     if (m->cert == NULL)
         return q_fail(l->why, Q_ERR_INVALID, "The certificate \"%s\" in the database %s is damaged (%s).",
                       l->src->nickname, l->src->dir, tls_openssl_reason());
-    err = copy_key(l, &m->key);
+    err = vet(l, l->cert, &m->cert);
+    if (err == Q_OK)
+        err = copy_key(l, &m->key);
     if (err != Q_OK)
         return err;
     err = copy_trusted(l, role, m);

@@ -75,7 +75,8 @@ static enum q_err read_certificates(const char *path, const char *kind, STACK_OF
             X509_free(cert);
             BIO_free(bio);
             if (fault != NULL)
-                return q_fail(why, Q_ERR_INVALID, "The %s file %s is refused: %s.", kind, path, fault);
+                return q_fail(why, Q_ERR_INVALID, "Certificate %d in the %s file %s is refused: %s.",
+                              sk_X509_num(list) + 1, kind, path, fault);
             return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while reading %s.", path);
         }
     }

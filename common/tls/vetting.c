@@ -84,7 +84,7 @@ const char *tls_vetting_certificate(const X509 *cert, int *parts)
     if (has_relative_distribution_point(cert))
         return "a certificate's CRL distribution point has a relative name; use a full one";
     *parts += count_parts(cert);
-    return *parts > CERT_PARTS_MAX ? "its certificates have too many name attributes and extensions" : NULL;
+    return *parts > CERT_PARTS_MAX ? "there are too many name attributes and extensions" : NULL;
 }
 
 static const char *vet_certificate(const uint8_t *bytes, size_t size, int *parts)

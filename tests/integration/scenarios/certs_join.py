@@ -274,7 +274,7 @@ def certs_costly_authority(lab):
     arbiter = door.arbiter
     arbiter.host.path("etc", "costly.crt").write_text(ssl.DER_cert_to_PEM_cert(costly.relative_points()), encoding="ascii")
     run(arbiter.host, "/usr/bin/certutil", "-A", "-d", ARBITER_DB, "-n", "costly", "-t", "CT,c,c", "-a", "-i", "/etc/corosync/costly.crt")
-    wait_for("the arbiter to refuse it", lambda: "is damaged (unsupported)" in arbiter.log, 20)
+    wait_for("the arbiter to refuse it", lambda: '"costly" in the database' in arbiter.log and "relative name" in arbiter.log, 20)
 
 
 @scenario(ours_only=True)
