@@ -41,7 +41,7 @@ static const char *check_and_lock(int fd)
 
     /* Whoever can remove a record can make the next arbiter give the vote away too early. */
     if (fstat(fd, &status) != 0 || status.st_uid != geteuid() || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-        return "another user can change it";
+        return "it belongs to another user, or others can write to it";
     for (int i = 0; i < TAKEOVER_TRIES; i++) {
         if (flock(fd, LOCK_EX | LOCK_NB) == 0)
             return NULL;

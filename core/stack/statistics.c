@@ -42,7 +42,8 @@ void statistics_refresh(struct stack *stack)
     subtract(&counters, &stack->cleared);
 
     const struct statistic statistics[] = {
-        {"pg.msg_queue_avail", CMAP_U32, status.queue_max - status.queued},
+        {"pg.msg_queue_avail", CMAP_U32,
+         status.queued < status.queue_max ? status.queue_max - status.queued : 0},
         {"pg.msg_reserved", CMAP_U32, status.queued},
         {"srp.commit_entered", CMAP_U64, counters.entered[TOTEM_COMMITTING]},
         {"srp.commit_token_lost", CMAP_U64, counters.token_lost[TOTEM_COMMITTING]},

@@ -8,7 +8,7 @@
 #include "core/totem/frame.h"
 
 #define QUEUE_BYTES (4 * TOTEM_MESSAGE_MAX)
-/* libknet never fragments a frame of this size, even on the narrowest path. */
+/* libknet never fragments a frame of this size, not even with an MTU of 576, the least it discovers. */
 #define SHORT_FRAME_SIZE 256
 
 static size_t smaller(size_t a, size_t b)

@@ -32,7 +32,7 @@ void packing_fini(struct packing *packing);
 
 /*
  * Whether a message of this size fits into the queue; what is in the frame already is provided for. A message
- * that needs short frames may overfill the queue, which then accepts no other for longer.
+ * that needs short frames may exceed the limit; further messages then wait until the queue has drained.
  */
 bool packing_has_room(const struct packing *packing, const struct datagram_queue *queue, size_t size);
 

@@ -110,7 +110,6 @@ static bool succeeds(struct round *round, int result, const char *what, uint32_t
 /*
  * libknet divides by zero when a pong names a link that is not configured, and someone without the key can
  * replay such a pong (docs/observed.md). So every unused link is configured, but disabled and leads nowhere.
- * This fails if the loopback interface has no address; the ring works all the same.
  */
 static void add_placeholder(knet_handle_t handle, knet_node_id_t id, size_t link)
 {
@@ -120,7 +119,10 @@ static void add_placeholder(knet_handle_t handle, knet_node_id_t id, size_t link
 
     ip_address_to_sockaddr(&loopback, 0, 0, &source);
     ip_address_to_sockaddr(&nowhere, 0, 0, &destination);
-    (void)knet_link_set_config(handle, id, (uint8_t)link, KNET_TRANSPORT_UDP, &source, &destination, 0);
+    if (knet_link_set_config(handle, id, (uint8_t)link, KNET_TRANSPORT_UDP, &source, &destination, 0) != 0)
+        logging_line(LOGGING_TOTEM, LOG_WARNING,
+                     "knet: unused links cannot be protected against replayed packets (%s). Is 127.0.0.1 up?",
+                     strerror(errno));
 }
 
 /* ---- taking down ---- */
