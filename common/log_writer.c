@@ -127,7 +127,7 @@ void log_writer_start(void)
     init_mutex();
     pthread_cond_init(&state.wanted, NULL);
     pthread_cond_init(&state.idle, NULL);
-    state.running = thread_start(&state.thread, run);
+    state.running = thread_start(&state.thread, run, NULL);
 }
 
 /* Returns whether everything has been written. */

@@ -39,7 +39,7 @@ static bool start_thread(void)
 
     if (pipe2(queue, O_CLOEXEC) != 0)
         return false;
-    if (fcntl(queue[1], F_SETFL, O_NONBLOCK) == 0 && thread_start(&thread, run))
+    if (fcntl(queue[1], F_SETFL, O_NONBLOCK) == 0 && thread_start(&thread, run, NULL))
         return true;
     close(queue[0]);
     close(queue[1]);

@@ -6,7 +6,7 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-/* Calls run(NULL) with a small stack, all signals blocked and the caller's priority. False: it failed. */
-bool thread_start(pthread_t *thread, void *(*run)(void *));
+/* Calls `run` with a small stack, all signals blocked and the caller's priority. False: it failed. */
+bool thread_start(pthread_t *thread, void *(*run)(void *), void *argument);
 
 #endif

@@ -83,7 +83,7 @@ bool closer_start(void)
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_RESTART};
 
     return sigaction(SIGURG, &action, NULL) == 0 && sem_init(&released, 0, 0) == 0 &&
-           socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, queue) == 0 && thread_start(&thread, run);
+           socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, queue) == 0 && thread_start(&thread, run, NULL);
 }
 
 static bool send_descriptor(int fd)

@@ -110,7 +110,7 @@ static bool find_host_in_time(enum conf_fact_kind kind, const char *name, struct
     snprintf(lookup.name, sizeof(lookup.name), "%s", name);
     lookup.text[0] = '\0';
     lookup.fact = (struct conf_fact){.addresses = lookup.addresses, .text = lookup.text};
-    lookup.is_started = thread_start(&lookup.thread, run_lookup);
+    lookup.is_started = thread_start(&lookup.thread, run_lookup, NULL);
     if (!lookup.is_started || pthread_clockjoin_np(lookup.thread, NULL, CLOCK_MONOTONIC, &until) != 0)
         return false;
     lookup.is_started = false;

@@ -91,7 +91,7 @@ bool watchdog_start(const struct totem_settings *settings, int exit_status)
     status = exit_status;
     timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK);
     descriptors = opendir("/proc/self/fd");
-    return timer_fd >= 0 && descriptors != NULL && thread_start(&thread, run);
+    return timer_fd >= 0 && descriptors != NULL && thread_start(&thread, run, NULL);
 }
 
 void watchdog_feed(uint64_t limit_ms)

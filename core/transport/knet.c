@@ -77,9 +77,7 @@ static void on_socket_fault(void *context, int fd, int8_t channel, uint8_t direc
     (void)channel;
     (void)direction;
     snprintf(message.msg, sizeof(message.msg), "the data socket failed: %d, errno %d", error, error_number);
-    /* Like libknet, drop the message if the pipe is full. */
-    if (write(k->log.write_fd, &message, sizeof(message)) < 0)
-        return;
+    (void)!write(k->log.pipe[1], &message, sizeof(message));
 }
 
 static void on_host_change(void *context, knet_node_id_t id, uint8_t reachable, uint8_t remote,
@@ -367,12 +365,12 @@ static knet_handle_t open_handle(struct knet *k, const struct core_config *confi
 {
     knet_node_id_t id = (knet_node_id_t)k->transport.node_id;
     uint8_t level = logging_wants(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;
-    knet_handle_t handle = knet_handle_new_ex(id, k->log.write_fd, level, KNET_HANDLE_FLAG_PRIVILEGED);
+    knet_handle_t handle = knet_handle_new_ex(id, k->log.pipe[1], level, KNET_HANDLE_FLAG_PRIVILEGED);
 
     if (handle == NULL && errno == ENAMETOOLONG && config->system.allow_knet_handle_fallback) {
         logging_line(LOGGING_TOTEM, LOG_WARNING,
                      "knet: the system does not allow large socket buffers; using smaller ones");
-        handle = knet_handle_new_ex(id, k->log.write_fd, level, 0);
+        handle = knet_handle_new_ex(id, k->log.pipe[1], level, 0);
     }
     return handle;
 }
@@ -466,7 +464,6 @@ static enum q_err knet_open(struct transport *transport, const struct core_confi
         knet_rescue_start(&k->rescue, transport->loop, &k->links, &transport->handlers,
                           config->totem.knet_mtu);
     }
-    knet_log_drain(&k->log);
     return err;
 }
 

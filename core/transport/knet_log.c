@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <libknet.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,10 +13,12 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "common/thread.h"
 
 #define LINES_AT_ONCE 5000 /* a few for each link when a large cluster starts */
 #define LINE_INTERVAL_MS 50
 #define MESSAGES_AT_ONCE 64
+#define QUEUE_SIZE (1 << 20) /* bytes; the loop does not run while a large cluster is configured */
 
 /*
  * The interval between repetitions of a line, at first and at most. After a silence of this length it is
@@ -103,6 +106,7 @@ static void take(struct knet_log *log, struct knet_log_msg *message)
     if (priority != LOG_DEBUG &&
         !log_budget_take(&log->budget, LINES_AT_ONCE, LINE_INTERVAL_MS, clock_monotonic_ms(), &left_out))
         return;
+    left_out += atomic_exchange(&log->dropped_count, 0);
     if (left_out > 0)
         logging_line(LOGGING_KNET, LOG_WARNING, "%" PRIu64 " lines were left out", left_out);
     if (count > 0)
@@ -118,7 +122,7 @@ static void take(struct knet_log *log, struct knet_log_msg *message)
 static bool read_some(struct knet_log *log)
 {
     struct knet_log_msg messages[MESSAGES_AT_ONCE];
-    ssize_t got = read(log->read_fd, messages, sizeof(messages));
+    ssize_t got = read(log->queue[0], messages, sizeof(messages));
 
     if (got <= 0)
         return got < 0 && errno == EINTR;
@@ -135,38 +139,46 @@ static int32_t on_readable(int32_t fd, int32_t events, void *data)
     return 0;
 }
 
-enum q_err knet_log_init(struct knet_log *log, qb_loop_t *loop)
+/* Ends when libknet's end of the pipe is closed. */
+static void *relay(void *data)
 {
-    int fds[2];
+    struct knet_log *log = data;
+    struct knet_log_msg messages[PIPE_BUF / sizeof(struct knet_log_msg)]; /* written whole, or not at all */
+    ssize_t got;
 
-    *log = (struct knet_log){.loop = loop, .read_fd = -1, .write_fd = -1};
-    if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) != 0)
-        return Q_ERR_IO;
-    int result = qb_loop_poll_add(loop, QB_LOOP_LOW, fds[0], POLLIN, log, on_readable);
-    if (result != 0) {
-        close(fds[0]);
-        close(fds[1]);
-        errno = -result;
-        return Q_ERR_IO;
-    }
-    log->read_fd = fds[0];
-    log->write_fd = fds[1];
-    return Q_OK;
+    while ((got = read(log->pipe[0], messages, sizeof(messages))) > 0)
+        if (write(log->queue[1], messages, (size_t)got) < 0)
+            log->dropped_count += (unsigned)((size_t)got / sizeof(messages[0]));
+    return NULL;
 }
 
-void knet_log_drain(struct knet_log *log)
+enum q_err knet_log_init(struct knet_log *log, qb_loop_t *loop)
 {
-    while (log->read_fd >= 0 && read_some(log))
-        ;
+    int result;
+
+    *log = (struct knet_log){.loop = loop, .pipe = {-1, -1}, .queue = {-1, -1}};
+    if (pipe2(log->pipe, O_CLOEXEC) != 0 || pipe2(log->queue, O_CLOEXEC | O_NONBLOCK) != 0)
+        return Q_ERR_IO;
+    (void)fcntl(log->queue[1], F_SETPIPE_SZ, QUEUE_SIZE);
+    result = qb_loop_poll_add(loop, QB_LOOP_LOW, log->queue[0], POLLIN, log, on_readable);
+    log->is_relaying = result == 0 && thread_start(&log->relay, relay, log);
+    errno = result != 0 ? -result : EAGAIN;
+    return log->is_relaying ? Q_OK : Q_ERR_IO;
 }
 
 void knet_log_fini(struct knet_log *log)
 {
-    knet_log_drain(log);
-    if (log->read_fd >= 0) {
-        qb_loop_poll_del(log->loop, log->read_fd);
-        close(log->read_fd);
-        close(log->write_fd);
-    }
-    log->read_fd = log->write_fd = -1;
+    if (log->pipe[1] < 0)
+        return;
+    close(log->pipe[1]);
+    if (log->is_relaying)
+        pthread_join(log->relay, NULL);
+    close(log->pipe[0]);
+    if (log->queue[0] < 0)
+        return;
+    while (read_some(log))
+        continue;
+    qb_loop_poll_del(log->loop, log->queue[0]);
+    close(log->queue[0]);
+    close(log->queue[1]);
 }

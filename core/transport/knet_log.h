@@ -3,10 +3,16 @@
  * Forwards libknet's messages from its threads through a pipe to our log. Embedded in the transport. Garbage
  * from the network can cause a line per datagram, so there is a budget: lines beyond it are counted and left
  * out.
+ *
+ * libknet waits for room in its pipe, even with O_NONBLOCK, and holds a lock that the loop may need next.
+ * So a thread keeps that pipe empty, and drops what does not fit into the loop's queue.
  */
 #ifndef QUORATE_CORE_TRANSPORT_KNET_LOG_H
 #define QUORATE_CORE_TRANSPORT_KNET_LOG_H
 
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 #include <qb/qbloop.h>
@@ -26,16 +32,18 @@ struct knet_log_repeat {
 
 struct knet_log {
     qb_loop_t *loop;
-    int read_fd, write_fd; /* -1: none; libknet gets the latter */
+    int pipe[2];  /* libknet writes to pipe[1] */
+    int queue[2]; /* a pipe from the thread to the loop */
+    pthread_t relay;
+    bool is_relaying;
+    atomic_uint dropped_count;
     struct log_budget budget;
     struct knet_log_repeat repeats[KNET_LOG_REPEATS];
 };
 
-/* Q_ERR_IO: errno. */
+/* Q_ERR_IO: errno. knet_log_fini must follow in either case. */
 enum q_err knet_log_init(struct knet_log *log, qb_loop_t *loop);
 /* After libknet's handle is gone. Logs what is still in the pipe. */
 void knet_log_fini(struct knet_log *log);
-/* Logs what is in the pipe, for when the loop does not run. */
-void knet_log_drain(struct knet_log *log);
 
 #endif

@@ -200,6 +200,27 @@ def _other_key(lab):
 register("core_other_key", "A neighbour with another key does not fill the log.", _other_key)
 
 
+def _garbage_during_changes(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem=_CRYPTO)
+    node = cluster.nodes[1]
+    send = ("import socket, time\nout = socket.socket(type=socket.SOCK_DGRAM)\nwhile True:\n    time.sleep(0.01)\n"
+            f"    for _ in range(50): out.sendto(bytes(80), ('{Wires.address('lan', 1)}', 5405))")
+    lab.host("n9", {"lan": 9}).start([sys.executable, "-c", send], log="garbage")
+    wait_for("libknet to log the garbage", lambda: "Unable to decrypt" in node.corosync.text(), 10)
+    cluster.config.links = 2
+    for one in cluster.nodes.values():
+        cluster.write_config(one)
+    _reload(node)
+    _wait_link(cluster, 1, True)
+    node.corosync.signal(signal.SIGTERM)
+    check_equal(node.corosync.wait(12), 0, "exit status")
+
+
+register("core_garbage_during_changes", "Each datagram of garbage makes libknet log a line: the core can still add a link and stop.",
+         _garbage_during_changes)
+
+
 def _garbage_named(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, "oo", "udpu", start=False)
