@@ -53,10 +53,13 @@ static size_t room(const struct packing *packing)
 static size_t safe_size(const uint8_t *bytes, size_t size, size_t used_size)
 {
     for (size_t at = TOTEM_AT_VERSION; at < size; at++) {
-        const uint8_t *magic = bytes + at - TOTEM_AT_VERSION;
+        const uint8_t *version = memchr(bytes + at, TOTEM_VERSION, size - at);
 
-        if (bytes[at] == TOTEM_VERSION && (totem_get_u16(magic, TOTEM_LITTLE_ENDIAN) == TOTEM_MAGIC ||
-                                           totem_get_u16(magic, TOTEM_BIG_ENDIAN) == TOTEM_MAGIC))
+        if (version == NULL)
+            break;
+        at = (size_t)(version - bytes);
+        if (totem_get_u16(version - TOTEM_AT_VERSION, TOTEM_LITTLE_ENDIAN) == TOTEM_MAGIC ||
+            totem_get_u16(version - TOTEM_AT_VERSION, TOTEM_BIG_ENDIAN) == TOTEM_MAGIC)
             return used_size + at < SHORT_FRAME_SIZE ? SHORT_FRAME_SIZE - used_size : at;
     }
     return SIZE_MAX;
