@@ -71,12 +71,23 @@ static void the_checksum_depends_on_the_salt(void **state)
     assert_true(checksum_is_wrong(&other));
 }
 
+static void the_salt_is_the_random_number_of_the_event(void **state)
+{
+    uint8_t bytes[256];
+
+    (void)state;
+    next_random = 12345;
+    make_message(bytes);
+    assert_int_equal(message.u.mcast.guarantee & INT32_MAX, 12345);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_changed_message_is_not_delivered, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_lengthened_message_is_not_kept, set_up, tear_down),
         cmocka_unit_test(the_checksum_depends_on_the_salt),
+        cmocka_unit_test_setup_teardown(the_salt_is_the_random_number_of_the_event, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,6 +13,7 @@
 
 struct totem *ring;
 static struct totem_actions actions;
+uint32_t next_random;
 uint64_t now_ms;
 char happened[TEXT_SIZE];
 char warnings[TEXT_SIZE];
@@ -94,6 +95,7 @@ enum q_err step(struct totem_event event)
     enum q_err result;
 
     event.now_ms = now_ms;
+    event.random = next_random;
     happened[0] = '\0';
     warnings[0] = '\0';
     sent_count = 0;

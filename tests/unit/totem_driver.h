@@ -18,6 +18,7 @@ struct sent {
 };
 
 extern struct totem *ring;
+extern uint32_t next_random; /* of the events that follow */
 extern uint64_t now_ms;
 extern char happened
     [TEXT_SIZE]; /* in the last step but for datagrams: "persist 9; transitional 1.9 [1] -[] +[]; ..." */

@@ -140,8 +140,11 @@ def _silent_names(lab):
 
     for server in servers:
         server.say("silent")
-    for _ in range(2):  # the second reload finds the first one's lookup still under way
-        check_equal(_reload(node), None, "reason for names that have an address already")
+    silent_ns = now_ns()
+    for reload in [node.host.start([_CFGTOOL, "-R"], log=f"reload{i}") for i in range(8)]:
+        check_equal(reload.wait(60), 0, "status of a reload")
+    check(now_ns() - silent_ns < 10e9, "eight reloads took over 10 s, although only the first should wait its 2 s")
+    check_equal(_reload(node), None, "reason for names that have an address already")
     _refused(cluster, "nodelist {", "nodelist {\n    node {\n        nodeid: 3\n        ring0_addr: third.test\n    }", "third.test", "a reload waits only")
     check_equal([belief.members for belief in node.watch.update().beliefs if belief.since_ns > start], [], "new memberships")
     cluster.check_quorate_since([1, 2], start)
