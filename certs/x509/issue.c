@@ -34,7 +34,10 @@ static bool usable_curve(EVP_PKEY *key)
     char name[64];
     size_t length;
 
-    if (EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_GROUP_NAME, name, sizeof(name), &length) != 1)
+    /* OpenSSL can name explicit parameters too, but the daemons refuse them (common/tls/vetting.h). */
+    if (EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_EC_ENCODING, name, sizeof(name), &length) != 1 ||
+        strcmp(name, OSSL_PKEY_EC_ENCODING_GROUP) != 0 ||
+        EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_GROUP_NAME, name, sizeof(name), &length) != 1)
         return false;
     for (size_t i = 0; i < sizeof(usable) / sizeof(usable[0]); i++) {
         if (strcmp(name, usable[i]) == 0)
@@ -71,8 +74,8 @@ enum q_err certs_key_check(EVP_PKEY *key, struct q_failure *why)
         return Q_OK;
     return q_fail(
         why, Q_ERR_INVALID,
-        "This kind of key cannot be used here: make an RSA key of 2048 bits or more, or one on the curve "
-        "P-256, P-384 or P-521.");
+        "This kind of key cannot be used here: make an RSA key of 2048 bits or more, or one on the named "
+        "curve P-256, P-384 or P-521.");
 }
 
 /* --- Requests -------------------------------------------------------------------------------------- */

@@ -258,6 +258,20 @@ def certs_join_renewed_and_revoked(lab):
 
 
 @scenario(ours_only=True)
+def certs_renewal_with_explicit_curve(lab):
+    """A member asks to renew its certificate for a key that spells out its curve. No program of ours would read that certificate, not
+    even the arbiter in its own records, so the arbiter refuses. The node can still renew with a new key."""
+    door = Door(lab)
+    host = door.nodes[0]
+    door.join(host, door.invite(nodes=["n1"])[0])
+    run(host, "/usr/bin/openssl", "ecparam", "-genkey", "-noout", "-name", "prime256v1", "-param_enc", "explicit",
+        "-out", "/etc/corosync/qdevice/net/enrol-renewal.key")
+    result = door.hands.device(host, "ours", "--renew", "--host", door.arbiter.address, status=None)
+    check(result.status != 0 and "The arbiter refuses" in result.err and "named curve" in result.err, f"--renew: {result}")
+    door.hands.device(host, "ours", "--renew", "--host", door.arbiter.address)
+
+
+@scenario(ours_only=True)
 def certs_costly_authority(lab):
     """An authority that would make the device hang and grow by gigabytes is not installed. The answers to --join and --renew take the same
     way as this file."""
