@@ -227,5 +227,6 @@ libcore_a_SOURCES += \
 	core/transport/udp_socket.h
 
 sbin_PROGRAMS += corosync-core
-corosync_core_SOURCES = core/main.c
+# knet_send.c replaces functions of libc, so it is not in a library that other programs link.
+corosync_core_SOURCES = core/main.c core/transport/knet_send.c
 corosync_core_LDADD = $(CORE_LIBS)

@@ -104,6 +104,18 @@ class Wires:
         """The switch port of this host silently loses larger packets, in both directions."""
         _ip(f"link set {self.plugs[net][name]} mtu {mtu}")
 
+    def clog(self, net, name, other):
+        """What this host sends to the other over IPv4 fails with ENOBUFS, as it does when the neighbour table is full."""
+        self.hosts[name].run(["/usr/sbin/ip", "-batch", "-"], stdin="\n".join([
+            "link add clog type veth peer name clog-end mtu 68",  # the far end refuses all but the smallest packets
+            "link set clog arp off up",
+            "link set clog-end up",
+            f"route add {self.address(net, self.numbers[other])} dev clog"]) + "\n", ok=True)
+
+    def unclog(self, name):
+        """Undo `clog`."""
+        self.hosts[name].run(["/usr/sbin/ip", "link", "del", "clog"], ok=True)
+
     def deafen(self, net, name, *speakers):
         """This host no longer hears these others over IPv4, while everybody else does: they send to an address that nobody has."""
         for speaker in speakers:

@@ -221,6 +221,35 @@ register("core_garbage_during_changes", "Each datagram of garbage makes libknet 
          _garbage_during_changes)
 
 
+def _unsendable_node(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "ooo", "knet", token_ms=3000, totem=_CRYPTO)
+    node, start = cluster.nodes[1], now_ns()
+    lab.wires.clog("lan", "n1", "n3")
+    lab.wires.unplug("lan", "n3")
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    _reload(node)
+    lab.wires.unclog("n1")
+    lab.wires.heal("lan")
+    cluster.wait_all()
+    cluster.check_quorate_since([1, 2], start)
+
+
+def _unsendable_probe(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", token_ms=3000, start=False)
+    lab.wires.set_port_mtu("lan", "n1", 1400)
+    cluster.start()
+    cluster.wait_all()
+    _reload(cluster.nodes[1])
+    wait_for("node 1 to measure the path", lambda: "Global data MTU changed to: 13" in cluster.nodes[1].corosync.text(), 60)
+
+
+register("core_unsendable_node", "The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum.", _unsendable_node)
+register("core_unsendable_probe", "The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its "
+         "host's: the core does not hang, and finds the path's MTU.", _unsendable_probe)
+
+
 def _garbage_named(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, "oo", "udpu", start=False)
