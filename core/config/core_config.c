@@ -237,9 +237,10 @@ static void read_rest_of_totem(struct config_reading *r)
     config->totem.netmtu = config->transport == CORE_TRANSPORT_KNET ? TOTEM_NETMTU_KNET : TOTEM_NETMTU_UDP;
     if (cmap_store_number(r->keys, "totem.netmtu", CMAP_U32, &number) && number != 0)
         config->totem.netmtu = (uint32_t)number;
-    if (is_word(cmap_store_text(r->keys, "totem.knet_compression_model"), "lzo2"))
-        config_warn(r, "totem.knet_compression_model", "choose another model, such as zstd",
-                    "with lzo2, replayed fragments can crash libknet 1.25, even on an encrypted ring");
+    if (cmap_store_text(r->keys, "totem.knet_compression_model") != NULL)
+        config_warn(r, "totem.knet_compression_model",
+                    "remove the option, restart the daemon and change the key",
+                    "with compression, replayed fragments can crash libknet 1.25, even on an encrypted ring");
     config->token_node_count = count_for_token(config);
     totem_config_read(&config->totem, r->keys, config->token_node_count);
 }

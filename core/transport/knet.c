@@ -35,9 +35,8 @@ struct knet {
     struct knet_links links;
     struct knet_rescue rescue;
     struct knet_crypto crypto;
-    struct conf_address local[CORE_LINKS_MAX];   /* for status; family 0: no such link */
-    struct knet_handle_compress_cfg compression; /* this and the next two: as set in libknet */
-    bool access_lists;
+    struct conf_address local[CORE_LINKS_MAX]; /* for status; family 0: no such link */
+    bool access_lists;                         /* this and the next: as set in libknet */
     uint32_t mtu;
 };
 
@@ -215,25 +214,21 @@ static enum q_err fail(const char *what, struct q_failure *why)
     return q_fail(why, Q_ERR_IO, "libknet cannot %s: %s", what, strerror(errno));
 }
 
+/* Only at start: libknet can neither switch it off nor undo a refused change (docs/observed.md). */
 static enum q_err set_compression(struct knet *k, const struct totem_settings *totem, struct q_failure *why)
 {
-    struct knet_handle_compress_cfg wanted;
+    struct knet_handle_compress_cfg wanted = {.compress_threshold = totem->knet_compression_threshold,
+                                              .compress_level = totem->knet_compression_level};
 
-    memset(&wanted, 0, sizeof(wanted));
-    wanted.compress_threshold = totem->knet_compression_threshold;
-    wanted.compress_level = totem->knet_compression_level;
     if (snprintf(wanted.compress_model, sizeof(wanted.compress_model), "%s", totem->knet_compression_model) >=
         (int)sizeof(wanted.compress_model))
         return q_fail(why, Q_ERR_INVALID, "libknet has no compression named %s",
                       totem->knet_compression_model);
-    if (memcmp(&wanted, &k->compression, sizeof(wanted)) == 0)
-        return Q_OK;
     if (knet_handle_compress(k->handle, &wanted) != 0)
         return q_fail(why, Q_ERR_IO,
                       "libknet cannot use knet_compression_model %s with level %d and threshold %u: its "
                       "plug-in is missing or does not support them",
                       wanted.compress_model, wanted.compress_level, wanted.compress_threshold);
-    k->compression = wanted;
     return Q_OK;
 }
 
@@ -253,7 +248,7 @@ static enum q_err set_settings(struct knet *k, const struct totem_settings *tote
     if (totem->knet_mtu != k->mtu && knet_handle_pmtud_set(k->handle, totem->knet_mtu) != 0)
         return fail("use knet_mtu", why);
     k->mtu = k->rescue.mtu = totem->knet_mtu;
-    return set_compression(k, totem, why);
+    return Q_OK;
 }
 
 static void set_local(struct knet *k, const struct core_config *config)
@@ -275,14 +270,9 @@ static void set_log_level(struct knet *k)
 /* The present settings, in the form of a configuration. */
 static struct totem_settings settings_in_effect(const struct knet *k)
 {
-    struct totem_settings now = {.block_unlisted_ips = k->access_lists,
-                                 .knet_mtu = k->mtu,
-                                 .knet_compression_threshold = k->compression.compress_threshold,
-                                 .knet_compression_level = k->compression.compress_level};
+    struct totem_settings now = {.block_unlisted_ips = k->access_lists, .knet_mtu = k->mtu};
 
     knet_handle_pmtud_getfreq(k->handle, &now.knet_pmtud_interval_s);
-    snprintf(now.knet_compression_model, sizeof(now.knet_compression_model), "%s",
-             k->compression.compress_model);
     return now;
 }
 
@@ -447,8 +437,9 @@ static enum q_err knet_open(struct transport *transport, const struct core_confi
     if (err != Q_OK)
         return err;
     knet_links_init(&k->links, k->handle, transport->node_id);
-    snprintf(k->compression.compress_model, sizeof(k->compression.compress_model), "none");
     err = set_settings(k, &config->totem, why);
+    if (err == Q_OK)
+        err = set_compression(k, &config->totem, why);
     if (err == Q_OK)
         err = set_dscp(k, config->ip_dscp, why);
     if (err == Q_OK)

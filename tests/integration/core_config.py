@@ -231,7 +231,7 @@ REFUSED = {
     "expected_votes and device without votes": replaced(("provider:", "expected_votes: 3\ndevice {\nmodel: net\n}\nprovider:")),
 }
 # Takes effect only at the next start: the packaged daemon shows it at once, ours when it is in effect.
-NEXT_START = re.compile(r"^(totem\.link_mode|quorum\.(wait_for_all|last_man_standing|allow_downscale)) ")
+NEXT_START = re.compile(r"^(totem\.link_mode|.*\.knet_compression_model|quorum\.(wait_for_all|last_man_standing|allow_downscale)) ")
 # In use, but lost by the packaged daemon at a reload (docs/spec/corosync-conf.md section 9.1); ours keeps it.
 LOST = re.compile(r"^(totem\.interface\.\d\.bindnetaddr|nodelist\.local_node_pos) ")
 

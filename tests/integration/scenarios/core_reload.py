@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Reloads that our core refuses: the command says so, the reason is in a key, and nothing has changed, neither in effect nor in the map."""
 
+from lab.cpg import Groups
 from lab.names import Names
 from lab.wait import check, check_equal, now_ns, wait_for
 
@@ -66,8 +67,7 @@ def _libknet(lab):
     cluster = lab.cluster(nodes=2, device=False, links=2, cores={1: "ours", 2: "ours"}, start=False)
     for node in cluster.nodes.values():
         node.host.path("etc", "authkey").write_bytes(b"k" * 256)
-        for plugin in ("crypto_openssl.so", "compress_zstd.so"):
-            node.host.run(["/usr/bin/mount", "--bind", "/dev/null", f"{_PLUGINS}/{plugin}"], ok=True)
+        node.host.run(["/usr/bin/mount", "--bind", "/dev/null", f"{_PLUGINS}/crypto_openssl.so"], ok=True)
     cluster.start()
     cluster.wait_all()
     timers = "interface {\n        linknumber: 1\n        knet_ping_interval: 5\n        knet_ping_timeout: 10\n    }"
@@ -76,7 +76,6 @@ def _libknet(lab):
     _refused(cluster, "token: 1000", "token: 1200\n    " + timers, "knet_ping_timeout parameter (10 ms)")
     _refused(cluster, "token: 1000", "token: 1200\n    " + pongs, "libknet cannot use knet_ping_interval 0")
     _refused(cluster, "token: 1000", "token: 1200\n    " + crypto, "openssl", "aes256")
-    _refused(cluster, "token: 1000", "token: 1200\n    knet_compression_model: zstd", "knet_compression_model zstd")
     _refused(cluster, "to_syslog: no", "to_syslog: no\n    logfile: /nowhere/log", "/nowhere/log")
 
     # The rest of a refused file has no effect either: a link that goes, a node that comes.
@@ -89,8 +88,24 @@ def _libknet(lab):
 
 
 register("core_reload_refused_by_libknet",
-         "Ping timers, a cipher and a compression that libknet refuses, and a log file that cannot be opened: the reload fails with the "
+         "Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the "
          "reason, no key changes, and no node notices.", _libknet)
+
+
+def _compression(lab):
+    """A scenario: see its registration."""
+    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"knet_compression_model": "zstd"})
+    node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
+    _write(cluster, "knet_compression_model: zstd", "")
+    check_equal(_reload(node), None, "reason")
+    groups.add(1, "group", 100, 50000)  # its announcement is long enough to be compressed
+    groups.settle()
+    check_equal(_key(node, "runtime.config.totem.knet_compression_model"), "zstd", "the model in effect")
+    wait_for("the warning", lambda: "knet_compression_model' in corosync.conf cannot be changed" in node.corosync.text(), 5)
+    cluster.check_quorate_since([1, 2], start)
+
+
+register("core_reload_compression", "A reload that removes compression would crash libknet, so the change waits for the next start.", _compression)
 
 
 def _two_node(lab):
