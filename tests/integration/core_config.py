@@ -334,6 +334,10 @@ def work(t, scratch):
         write(text, files)
         status, errors, _, _ = ours(CONF)
         t.ok(status == 8 and errors, "refuses " + name, "%s %s" % (status, errors))
+    for word, setting in (("sctp", "interface {\nknet_transport: sctp\n}"), ("compression", "knet_compression_model: zstd")):
+        write(cases.conf(totem=setting), files)
+        status, _, warnings, _ = ours(CONF)
+        t.ok(status == 0 and any(one.startswith("with " + word) for one in warnings), "warns about " + word, "%s %s" % (status, warnings))
     with t.test("files of uidgid.d"):
         check_uidgid_dir(files)
     with t.test("a file that cannot be read"):
