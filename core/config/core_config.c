@@ -239,7 +239,7 @@ static void read_rest_of_totem(struct config_reading *r)
         config->totem.netmtu = (uint32_t)number;
     if (cmap_store_text(r->keys, "totem.knet_compression_model") != NULL)
         config_warn(r, "totem.knet_compression_model",
-                    "remove the option, restart the daemon and change the key",
+                    "remove the option and restart the daemon, then change the encryption key, if any",
                     "with compression, replayed fragments can crash libknet 1.25, even on an encrypted ring");
     config->token_node_count = count_for_token(config);
     totem_config_read(&config->totem, r->keys, config->token_node_count);

@@ -2,6 +2,7 @@
 #include "core/transport/knet_rescue.h"
 
 #include <errno.h>
+#include <stdatomic.h>
 #include <string.h>
 
 #include "common/clock.h"
@@ -11,6 +12,9 @@
 #define FIRST_TICK 1 /* a successful measurement takes less than a second */
 #define INTERVAL_TICKS_MAX 16
 #define DEAF_TICKS_MIN 4 /* before the first reset; further ones follow at each power of two */
+#define DROPS_QUIET_MS 60000
+
+static atomic_uint dropped_count; /* since it was last logged */
 
 static bool is_connected(const struct knet_links *links, const struct knet_host *host)
 {
@@ -102,10 +106,29 @@ void knet_rescue_heard(struct knet_rescue *rescue, knet_node_id_t node_id)
     rescue->heard[node_id / 32] |= 1u << node_id % 32;
 }
 
+void knet_rescue_dropped(void)
+{
+    dropped_count++;
+}
+
+static void log_drops(struct knet_rescue *rescue)
+{
+    uint64_t left_out;
+
+    if (dropped_count > 0 &&
+        log_budget_take(&rescue->drops_budget, 1, DROPS_QUIET_MS, clock_monotonic_ms(), &left_out))
+        logging_line(
+            LOGGING_TOTEM, LOG_WARNING,
+            "knet: the kernel has no room for packets (%u dropped). Check whether the neighbour table is "
+            "full, an interface is stalled, or its MTU is too large",
+            atomic_exchange(&dropped_count, 0));
+}
+
 static void on_tick(void *data)
 {
     struct knet_rescue *rescue = data;
 
+    log_drops(rescue);
     check_hosts(rescue);
     for (size_t i = 0; i < rescue->links->host_count; i++)
         check_delivery(rescue, &rescue->links->hosts[i]);

@@ -23,6 +23,7 @@
 
 #include <qb/qbloop.h>
 
+#include "common/log_budget.h"
 #include "common/loop_timer.h"
 #include "core/transport/knet_links.h"
 #include "core/transport/transport.h"
@@ -35,6 +36,7 @@ struct knet_rescue {
     bool is_ticking;   /* the timer is open */
     uint32_t ticks;    /* for how many seconds a node has needed it, 0: none does */
     uint32_t due_tick; /* when to ask next */
+    struct log_budget drops_budget;
 
     uint32_t heard[KNET_MAX_HOST / 32]; /* since the last tick; a bit for each node id */
 };
@@ -45,5 +47,7 @@ void knet_rescue_stop(struct knet_rescue *rescue);
 
 /* libknet has delivered a datagram from this node, which need not exist. */
 void knet_rescue_heard(struct knet_rescue *rescue, knet_node_id_t node_id);
+/* knet_send.c has dropped a packet, which the next tick logs. Any thread may call this. */
+void knet_rescue_dropped(void);
 
 #endif

@@ -259,7 +259,6 @@ static void test_links_come_and_go(void **state)
     lab_nodes[1].config.totem.knet_mtu = 1000;
     lab_nodes[1].config.totem.knet_pmtud_interval_s = 10;
     lab_nodes[1].config.totem.block_unlisted_ips = false;
-    strcpy(lab_nodes[1].config.totem.knet_compression_model, "zlib");
     lab_reconfigure(1);
     assert_true(lab_wait_connected(1, 2));
     lab_send(1, 0, 1, 30000);

@@ -101,7 +101,7 @@ class Wires:
             self.hosts[name].run(["/usr/sbin/ip", "link", "set", net, "mtu", "9000"], ok=True)
 
     def set_port_mtu(self, net, name, mtu):
-        """The switch port of this host silently loses larger packets, in both directions."""
+        """The switch port of this host loses larger packets in both directions. Only a sender with IP_RECVERR notices, by ENOBUFS."""
         _ip(f"link set {self.plugs[net][name]} mtu {mtu}")
 
     def clog(self, net, name, other):

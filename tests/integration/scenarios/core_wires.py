@@ -7,6 +7,7 @@ import signal
 import sys
 
 from lab.cluster import program
+from lab.cpg import Groups
 from lab.net import Wires
 from lab.our_device import watch_for
 from lab.replay import Replay
@@ -228,6 +229,7 @@ def _unsendable_node(lab):
     lab.wires.clog("lan", "n1", "n3")
     lab.wires.unplug("lan", "n3")
     cluster.wait_quorate([1, 2], not_quorate=[3])
+    wait_for("the log to explain it", lambda: "the kernel has no room for packets" in node.corosync.text(), 5)
     _reload(node)
     lab.wires.unclog("n1")
     lab.wires.heal("lan")
@@ -245,6 +247,20 @@ def _unsendable_probe(lab):
     wait_for("node 1 to measure the path", lambda: "Global data MTU changed to: 13" in cluster.nodes[1].corosync.text(), 60)
 
 
+def _short_queue(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem={"netmtu": 65000})
+    node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
+    node.host.run(["/usr/sbin/tc", *"qdisc add dev lan root tbf rate 10mbit burst 4k limit 8k".split()], ok=True)
+    for node_id in cluster.nodes:
+        groups.add(node_id, "group", 60000, 20000)
+    groups.talk(100)
+    groups.settle()
+    groups.check()
+    _was_quiet_since(cluster, start)
+
+
+register("core_short_queue", "The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive.", _short_queue)
 register("core_unsendable_node", "The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum.", _unsendable_node)
 register("core_unsendable_probe", "The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its "
          "host's: the core does not hang, and finds the path's MTU.", _unsendable_probe)
