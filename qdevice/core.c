@@ -299,8 +299,8 @@ static void core_cmap_detach(struct core *core)
 
 /* ---- votequorum: registration and notifications ---- */
 
-/* A process closes its sockets a moment before it has ended. */
-#define PROCESS_END_MS 100
+/* A process closes its sockets before it has ended; on a busy machine, 240 ms before. */
+#define PROCESS_END_MS 500
 
 static struct core *core_of(votequorum_handle_t handle)
 {
