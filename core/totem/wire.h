@@ -50,7 +50,7 @@ enum totem_type {
     TOTEM_HOLD_CANCEL = 5
 };
 
-/* Values of totem_header.encapsulated in an MCAST; 0 in all others. */
+/* Values of totem_header.encapsulated in an MCAST; 0 in all others, but see checksum.h. */
 enum totem_encapsulation {
     TOTEM_NOT_MCAST = 0,
     TOTEM_OLD_RING = 1, /* the payload is a whole MCAST of an old ring, sent again during recovery */

@@ -64,6 +64,8 @@ static enum totem_wire_error decode_header(const uint8_t *bytes, size_t size, st
         return TOTEM_WIRE_TYPE;
     header->type = totem_type_of(bytes);
     header->encapsulated = totem_encapsulation_of(bytes);
+    if (checksum_type_has_trailer(header->type) && (header->encapsulated & CHECKSUM_MARK) != 0)
+        header->encapsulated = TOTEM_NOT_MCAST;
     if (header->type == TOTEM_MCAST
             ? header->encapsulated != TOTEM_OLD_RING && header->encapsulated != TOTEM_PLAIN
             : header->encapsulated != TOTEM_NOT_MCAST)
@@ -213,7 +215,7 @@ static enum totem_wire_error decode_hold_cancel(struct totem_reader reader, size
     return TOTEM_WIRE_OK;
 }
 
-enum totem_wire_error totem_decode(const uint8_t *bytes, size_t size, struct totem_message *message)
+static enum totem_wire_error decode_message(const uint8_t *bytes, size_t size, struct totem_message *message)
 {
     enum totem_wire_error error = decode_header(bytes, size, &message->header);
     struct totem_reader reader;
@@ -261,4 +263,14 @@ const char *totem_wire_error_text(enum totem_wire_error error)
         return "its checksum is wrong (is someone replaying fragments?)";
     }
     return "unknown error";
+}
+
+enum totem_wire_error totem_decode(const uint8_t *bytes, size_t size, struct totem_message *message)
+{
+    enum totem_wire_error error = decode_message(bytes, size, message);
+
+    if (error == TOTEM_WIRE_OK && checksum_type_has_trailer(message->header.type) &&
+        checksum_trailer_is_wrong(bytes, size, message->header.order))
+        return TOTEM_WIRE_CHECKSUM;
+    return error;
 }

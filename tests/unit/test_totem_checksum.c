@@ -81,11 +81,49 @@ static void the_salt_is_the_random_number_of_the_event(void **state)
     assert_int_equal(message.u.mcast.guarantee & INT32_MAX, 12345);
 }
 
+/* Every changed byte and every other length is refused. A packaged daemon's next hop is accepted. */
+static void check_trailer(enum totem_type type, size_t token_seq_at)
+{
+    struct sent copy = sent[sent_count - 1];
+
+    decode_sent(sent_count - 1, type);
+    for (size_t size = 0; size < copy.size + 20; size++)
+        assert_int_equal(totem_decode(copy.bytes, size, &message) == TOTEM_WIRE_OK, size == copy.size);
+    for (size_t at = TOTEM_HEADER_SIZE + 8; at < copy.size; at++) {
+        copy.bytes[at] ^= 1;
+        assert_int_not_equal(totem_decode(copy.bytes, copy.size, &message), TOTEM_WIRE_OK);
+        copy.bytes[at] ^= 1;
+    }
+    if (type == TOTEM_JOIN)
+        return;
+    totem_put_u32(copy.bytes + token_seq_at, totem_get_u32(copy.bytes + token_seq_at, TOTEM_ORDER_OURS) + 1,
+                  TOTEM_ORDER_OURS);
+    assert_int_equal(totem_decode(copy.bytes, copy.size - CHECKSUM_TRAILER_SIZE, &message), TOTEM_WIRE_OK);
+}
+
+static void joins_and_tokens_cannot_be_spliced(void **state)
+{
+    struct totem_settings settings = ring_settings(1000);
+
+    (void)state;
+    settings.checksums = true;
+    be_the_captured_node();
+    assert_int_equal(step((struct totem_event){.type = TOTEM_EV_SETTINGS, .u.settings = &settings}), Q_OK);
+    receive("70c00303000200000000000000020000000100000000000000010000000000000002000000");
+    check_trailer(TOTEM_JOIN, 0);
+    receive(node2_join);
+    check_trailer(TOTEM_COMMIT, TOTEM_HEADER_SIZE);
+    receive(node2_commit);
+    receive(node2_commit_again);
+    check_trailer(TOTEM_TOKEN, TOTEM_HEADER_SIZE + 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_changed_message_is_not_delivered, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_lengthened_message_is_not_kept, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(joins_and_tokens_cannot_be_spliced, set_up, tear_down),
         cmocka_unit_test(the_checksum_depends_on_the_salt),
         cmocka_unit_test_setup_teardown(the_salt_is_the_random_number_of_the_event, set_up, tear_down),
     };
