@@ -8,8 +8,8 @@
  *
  * Tokens, commit tokens and JOINs have no spare fields, so their checksum is a trailer, which the packaged
  * daemon ignores. A mark in `encapsulated` announces it. The packaged daemon may forward a token with that
- * mark and without the trailer, so the mark includes the low bits of `token_seq`: it is valid for one hop.
- * Pure.
+ * mark and without the trailer, so the mark includes 7 bits of `token_seq`, which each hop changes. A token
+ * would be dropped by mistake only after a multiple of 128 packaged nodes in a row. Pure.
  */
 #ifndef QUORATE_CORE_TOTEM_CHECKSUM_H
 #define QUORATE_CORE_TOTEM_CHECKSUM_H
