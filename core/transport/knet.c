@@ -259,12 +259,14 @@ static void set_local(struct knet *k, const struct core_config *config)
             k->local[i] = config->links[i].local;
 }
 
+/* Only where it differs: each change waits for all of libknet's threads (docs/observed.md). */
 static void set_log_level(struct knet *k)
 {
     uint8_t level = logging_wants(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;
 
-    for (uint8_t subsystem = 0; subsystem < KNET_MAX_SUBSYSTEMS; subsystem++)
-        knet_log_set_loglevel(k->handle, subsystem, level);
+    for (uint8_t subsystem = 0, present; subsystem < KNET_MAX_SUBSYSTEMS; subsystem++)
+        if (knet_log_get_loglevel(k->handle, subsystem, &present) == 0 && present != level)
+            knet_log_set_loglevel(k->handle, subsystem, level);
 }
 
 /* The present settings, in the form of a configuration. */

@@ -54,7 +54,7 @@ def _keys_take_effect(lab):
     check(" debug " not in one.corosync.text(), "debug messages though nobody wants them")
     _set(one, "logging.debug", "str", "on")
     _set(one, "totem.knet_mtu", "u32", "0")
-    _wait_logged(one, " debug ")
+    _wait_logged(one, " debug   [KNET  ] ")
 
     ask = ["/usr/bin/setpriv", "--reuid", NOBODY, "--regid", NOBODY, "--clear-groups", "/usr/sbin/corosync-cmapctl", "-g", "totem.version"]
     check(one.host.run(ask).status != 0, "a stranger is let in")
