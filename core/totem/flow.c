@@ -21,10 +21,14 @@ uint32_t flow_allowance(const struct totem_settings *settings, uint32_t fcc, uin
     return allowed;
 }
 
-uint32_t flow_window_guard(const struct totem_settings *settings, uint32_t released, uint32_t seq,
-                           uint32_t allowed)
+uint32_t flow_window_guard(const struct totem_settings *settings, uint32_t shares, uint32_t released,
+                           uint32_t seq, uint32_t allowed)
 {
-    uint32_t safe = released + TOTEM_WINDOW - allowed - settings->window_size;
+    uint64_t least = 4 * (uint64_t)settings->window_size + settings->max_messages; /* for full speed */
+    uint32_t share = TOTEM_WINDOW / shares, safe;
 
+    if (share < least)
+        share = least < TOTEM_WINDOW ? (uint32_t)least : TOTEM_WINDOW;
+    safe = released + share - allowed - settings->window_size;
     return totem_seq_before(safe, seq) ? 0 : allowed;
 }

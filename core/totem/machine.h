@@ -351,9 +351,12 @@ void token_delay_on_end(struct totem *m);
 /* How many datagrams may be sent at this visit (docs/spec/totem-protocol.md section 5.5). */
 uint32_t flow_allowance(const struct totem_settings *settings, uint32_t fcc, uint32_t backlog,
                         uint32_t backlog_now, uint32_t backlog_last);
-/* 0 if that many, and a whole window, might not fit between the last released and the newest message. */
-uint32_t flow_window_guard(const struct totem_settings *settings, uint32_t released, uint32_t seq,
-                           uint32_t allowed);
+/*
+ * 0 if that many, and a whole window, might not fit between the last released and the newest message. They
+ * may fill one of `shares` (1 or more) equal parts of the store.
+ */
+uint32_t flow_window_guard(const struct totem_settings *settings, uint32_t shares, uint32_t released,
+                           uint32_t seq, uint32_t allowed);
 
 /* ---- ordering.c ---- */
 

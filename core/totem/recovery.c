@@ -63,7 +63,7 @@ static void queue_old_messages(struct totem *m)
         if (totem_seq_before(entry->aru, low))
             low = entry->aru;
     }
-    if (complete)
+    if (complete || m->trans_members.count == 1)
         return;
     if (totem_seq_before(low, m->regular->released))
         low = m->regular->released;

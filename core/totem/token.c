@@ -221,7 +221,10 @@ static void visit(struct totem *m, struct totem_token *token)
         m->token_held = false;
         forward = true;
     }
-    allowed = flow_window_guard(&m->settings, ordering_store(m)->released, token->seq, allowed);
+    /* In a recovery each member may resend every unreleased message, and all must fit into one store. */
+    allowed = flow_window_guard(&m->settings,
+                                m->state == TOTEM_RECOVERY || m->members.count == 0 ? 1 : m->members.count,
+                                ordering_store(m)->released, token->seq, allowed);
     news = send_messages(m, token, allowed);
     sent += news;
     token->fcc += sent - m->sent_last_visit;

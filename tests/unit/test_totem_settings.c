@@ -33,8 +33,9 @@ static void flow_is_limited_per_visit_and_per_rotation(void **state)
     /* A share of the window in proportion to what waits here and everywhere. */
     assert_int_equal(flow_allowance(&s, 0, 500, 100, 100), 10);
     assert_int_equal(flow_allowance(&s, 0, 100000, 1, 1), 17);
-    assert_int_equal(flow_window_guard(&s, 0, 16384 - 17 - 50, 17), 17);
-    assert_int_equal(flow_window_guard(&s, 0, 16384 - 17 - 49, 17), 0);
+    assert_int_equal(flow_window_guard(&s, 1, 0, 16384 - 17 - 50, 17), 17);
+    assert_int_equal(flow_window_guard(&s, 1, 0, 16384 - 17 - 49, 17), 0);
+    assert_int_equal(flow_window_guard(&s, 384, 0, 150, 17), 17);
 }
 
 int main(void)
