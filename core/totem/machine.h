@@ -55,7 +55,7 @@ struct heard {
     uint64_t ring_seq; /* the ring that it named last */
     uint64_t at_ms;
     uint64_t shared_seq;   /* the newest ring that both of us were in */
-    uint64_t shared_ms;    /* when both still were, or the node last showed that it counts from there */
+    uint64_t shared_ms;    /* when the next ring replaced it, or the node last used that count */
     bool given_up;         /* for its silence, and not heard since */
     uint64_t given_up_seq; /* ring_seq when it was last given up, for whatever reason */
     bool is_avoided;       /* while a backoff lasts */

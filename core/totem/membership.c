@@ -25,14 +25,6 @@ void membership_send_join(struct totem *m)
     send_join(m, m->ring.seq);
 }
 
-/* The present ring ends: its members have all been in it until now. */
-static void remember_members(struct totem *m)
-{
-    for (uint32_t i = 0; i < m->heard_count; i++)
-        if (m->heard[i].shared_seq == m->ring.seq)
-            m->heard[i].shared_ms = m->now_ms;
-}
-
 void membership_gather(struct totem *m, const char *why)
 {
     static const enum timer stopped[] = {
@@ -47,7 +39,6 @@ void membership_gather(struct totem *m, const char *why)
     if (m->state == TOTEM_RECOVERY)
         recovery_abandon(m);
     if (m->state == TOTEM_OPERATIONAL) {
-        remember_members(m);
         m->gather_ms = m->now_ms;
         survey_on_gather(m);
         backoff_end(m);
@@ -290,6 +281,9 @@ static void give_up_again(struct totem *m, const struct totem_nodes *failed)
 
 void membership_on_ring(struct totem *m)
 {
+    for (uint32_t i = 0; i < m->heard_count; i++)
+        if (m->heard[i].shared_seq == m->old_ring.seq)
+            m->heard[i].shared_ms = m->now_ms;
     for (uint32_t i = 0; i < m->members.count; i++) {
         struct heard *heard = heard_of(m, m->members.ids[i]);
 
@@ -297,7 +291,6 @@ void membership_on_ring(struct totem *m)
             continue;
         heard->given_up = false; /* it is alive, even if only other nodes have heard it */
         heard->shared_seq = m->ring.seq;
-        heard->shared_ms = m->now_ms;
     }
 }
 
@@ -329,9 +322,9 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
 /*
  * Did the node send this before the last ring that we recently formed together? Then it is out of date, above
  * all its list of failed nodes. Only a ring that was really formed counts, not what a datagram claims: with a
- * forged high number, the node's own JOINs would look old. A token timeout after both have left it, the ring
- * is forgotten, because a node may lose its count of rings. But not while the node counts as a member: its
- * replayed JOINs would keep this node gathering, and quorate, after the others have gone on without it.
+ * forged high number, the node's own JOINs would look old. A node may lose its count of rings, so this node
+ * forgets the ring a token timeout after it has completed the next one. By then its services have left the
+ * ring too. Any sooner, replayed JOINs could keep it gathering, and quorate, while the others go on.
  */
 static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
 {

@@ -551,6 +551,16 @@ static void an_old_join_sent_again_gives_nobody_up(void **state)
         assert_true(now_ms < until_ms);
         receive_lists(2, 5, &nodes, &third);
     }
+
+    /* Nor does it interrupt the new ring before the services have dropped the old ring's quorum. */
+    receive_lists(2, 5, &nodes, &none);
+    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
+
+    /* Later it counts: the node may have lost its count of rings. */
+    for (uint64_t until_ms = now_ms + 1000; now_ms < until_ms;)
+        wait_for_deadline();
+    receive_lists(2, 5, &nodes, &none);
+    assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
 /* One datagram in the name of a member can fill a list: nodes that are silent after that must still be given
