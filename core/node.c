@@ -100,15 +100,13 @@ void node_log_findings(const struct conf_report *report)
 /* ---- reload ---- */
 
 /* Applies the new configuration to log and transport; on failure both stay as before. */
-static enum q_err apply_config(struct node *node, const struct core_config *next, bool *crypto_differs,
-                               struct q_failure *why)
+static enum q_err apply_config(struct node *node, const struct core_config *next, struct q_failure *why)
 {
     struct q_failure undo_why;
     enum q_err err = logging_configure(&next->logging, why);
 
     if (err != Q_OK)
         return err;
-    *crypto_differs = transport_crypto_differs(node->transport, next);
     err = transport_reconfigure(node->transport, next, why);
     if (err != Q_OK && logging_configure(&node->config->config.logging, &undo_why) != Q_OK)
         log_line(LOG_ERR, "The previous logging settings cannot be restored: %s", undo_why.text);
@@ -116,8 +114,7 @@ static enum q_err apply_config(struct node *node, const struct core_config *next
 }
 
 /* Q_ERR_INVALID, Q_ERR_IO: refused, `why` is for the administrator and has been logged. */
-static enum q_err load_next(struct node *node, struct config_loaded *next, bool *crypto_differs,
-                            struct q_failure *why)
+static enum q_err load_next(struct node *node, struct config_loaded *next, struct q_failure *why)
 {
     enum q_err err =
         config_load(next, node->config_file, node_plugins(), stack_keys(node->stack), &node->config->config);
@@ -131,7 +128,7 @@ static enum q_err load_next(struct node *node, struct config_loaded *next, bool 
         conf_finding_text(finding, why->text, sizeof(why->text));
     if (err != Q_OK)
         return err;
-    err = apply_config(node, &next->config, crypto_differs, why);
+    err = apply_config(node, &next->config, why);
     if (err != Q_OK)
         log_line(LOG_ERR, "%s", why->text);
     return err;
@@ -142,14 +139,14 @@ static void reload_one(struct node *node)
     struct config_loaded *next = malloc(sizeof(*next));
     struct stack_event event = {.type = STACK_EV_RELOADED, .u.reloaded = {.next = NULL}};
     struct q_failure why = {""};
-    enum q_err err =
-        next != NULL ? load_next(node, next, &event.u.reloaded.crypto_differs, &why) : Q_ERR_NO_MEMORY;
+    enum q_err err = next != NULL ? load_next(node, next, &why) : Q_ERR_NO_MEMORY;
 
     if (err == Q_ERR_NO_MEMORY)
         node_die(NODE_EXIT_FATAL, "Out of memory");
     if (err == Q_OK) {
         event.u.reloaded.map = &next->map;
         event.u.reloaded.next = &next->config;
+        event.u.reloaded.has_new_key = transport_has_new_key(node->transport);
         node_step(node, &event);
         config_loaded_fini(node->config);
         free(node->config);

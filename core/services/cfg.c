@@ -128,10 +128,8 @@ static enum q_err on_reload(struct cfg *cfg, const struct service_event *event, 
             }
         }
     }
-    /* A member that loads a key only now forgets earlier announcements, so those that wait repeat theirs. */
-    if (cfg->crypto_waits)
-        announce_loaded(cfg, out);
-    else
+    /* Earlier announcements were about another key. Nodes that still wait repeat theirs after the reload. */
+    if (!cfg->crypto_waits)
         node_set_fini(&cfg->crypto_loaded);
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Config reload requested by node %u",
                 event->u.delivered.sender);
@@ -159,6 +157,11 @@ void cfg_crypto_changed(struct cfg *cfg, struct outbox *out)
     announce_loaded(cfg, out);
 }
 
+void cfg_crypto_cancel(struct cfg *cfg)
+{
+    cfg->crypto_waits = false;
+}
+
 /* A member that has not loaded the new key; 0: all have. */
 static uint32_t find_late_member(const struct cfg *cfg)
 {
@@ -174,8 +177,8 @@ static uint32_t find_late_member(const struct cfg *cfg)
 /*
  * A node that used the new key too early could not be decrypted by the others. Each node, a packaged one too,
  * says when it has loaded the key (docs/spec/totem-protocol.md section 15.5); it is used when all members
- * have said so, and when this node's own newest message has arrived: a key that has been replaced meanwhile
- * is not used.
+ * have said so, this node's own newest message has arrived, and no reload is under way: a key that has been
+ * replaced meanwhile is not used.
  */
 static enum q_err on_crypto(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {
@@ -190,7 +193,8 @@ static enum q_err on_crypto(struct cfg *cfg, const struct service_event *event, 
             return Q_ERR_NO_MEMORY;
         if (is_own && cfg->crypto_first_count > 0)
             cfg->crypto_first_count--;
-        if (!cfg->crypto_waits || cfg->crypto_first_count > 0 || find_late_member(cfg) != 0)
+        if (!cfg->crypto_waits || cfg->crypto_first_count > 0 || cfg->running.count > 0 ||
+            find_late_member(cfg) != 0)
             return Q_OK;
         cfg->crypto_waits = false;
         outbox_task(out, OUTBOX_CRYPTO_USE, 0, NULL);

@@ -58,8 +58,10 @@ uint64_t cfg_deadline_ms(const struct cfg *cfg);
 
 /* The result of the oldest OUTBOX_RELOAD that has not been answered yet. */
 void cfg_reloaded(struct cfg *cfg, enum cs_error result, struct outbox *out);
-/* The reload has brought a new key: starts its phases, from the beginning if some are under way. */
+/* After a reload, a new key is loaded: starts its phases, from the beginning if some are under way. */
 void cfg_crypto_changed(struct cfg *cfg, struct outbox *out);
+/* After a reload, none is: this node stops telling the others that it has one. */
+void cfg_crypto_cancel(struct cfg *cfg);
 /* A signal: shuts down without asking any client. */
 void cfg_shutdown(struct cfg *cfg, struct outbox *out);
 

@@ -79,7 +79,7 @@ struct stack_event {
         struct {
             struct conf_map *map;
             const struct core_config *next; /* checked (config_reload.h); the stack keeps the pointer */
-            bool crypto_differs;            /* the transport has loaded another key, cipher or hash */
+            bool has_new_key;               /* transport_has_new_key() */
             const char *reason;             /* why they are refused, for the administrator */
         } reloaded;
     } u;

@@ -312,9 +312,9 @@ static enum q_err apply(struct transport *transport, const struct totem_settings
     return set_settings(k, totem, why);
 }
 
-static bool crypto_differs(struct transport *transport, const struct core_config *next)
+static bool has_new_key(const struct transport *transport)
 {
-    return knet_crypto_differs(&((struct knet *)transport)->crypto, next);
+    return ((const struct knet *)transport)->crypto.phase == KNET_CRYPTO_LOADED;
 }
 
 static void crypto_use(struct transport *transport)
@@ -469,7 +469,7 @@ const struct transport_backend transport_knet = {
     .get_links = get_links,
     .get_statistics = get_statistics,
     .clear_statistics = clear_statistics,
-    .crypto_differs = crypto_differs,
+    .has_new_key = has_new_key,
     .reconfigure = reconfigure,
     .apply = apply,
     .crypto_use = crypto_use,

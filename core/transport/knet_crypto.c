@@ -145,17 +145,23 @@ static void stop_timer(struct knet_crypto *crypto)
     crypto->is_forgetting = false;
 }
 
-static void forget_former(struct knet_crypto *crypto)
+/* From now on, only what this node sends with is accepted. */
+static void erase_other(struct knet_crypto *crypto)
 {
     struct knet_handle_crypto_cfg none = no_crypto;
     struct q_failure why;
 
     if (crypto->other_slot != 0 && set_slot(crypto, crypto->other_slot, &none, &why) != Q_OK)
-        logging_line(LOGGING_TOTEM, LOG_ERR, "knet: the previous key cannot be discarded: %s", why.text);
+        logging_line(LOGGING_TOTEM, LOG_ERR, "knet: the unused key cannot be discarded: %s", why.text);
     if (!allow_clear(crypto, crypto->slot == 0))
         logging_line(LOGGING_TOTEM, LOG_ERR, "knet: clear traffic cannot be %s: %s",
                      crypto->slot == 0 ? "allowed" : "refused", strerror(errno));
     crypto->phase = KNET_CRYPTO_IDLE;
+}
+
+static void forget_former(struct knet_crypto *crypto)
+{
+    erase_other(crypto);
     logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the previous key and cipher are discarded");
 }
 
@@ -177,14 +183,20 @@ enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config
 
     if (err == Q_OK && !digest_of(&settings, digest))
         err = q_fail(why, Q_ERR_IO, "the key cannot be hashed");
-    if (err == Q_OK && memcmp(digest, crypto->digest, sizeof(digest)) != 0) {
+    if (err == Q_OK && memcmp(digest, crypto->digest, sizeof(digest)) == 0) {
+        if (crypto->phase == KNET_CRYPTO_LOADED) {
+            erase_other(crypto);
+            logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the change of key or cipher is cancelled");
+        }
+    } else if (err == Q_OK && (crypto->phase != KNET_CRYPTO_LOADED ||
+                               memcmp(digest, crypto->next_digest, sizeof(digest)) != 0)) {
         /* The new key needs the slot of the previous one. */
         stop_timer(crypto);
         if (crypto->phase == KNET_CRYPTO_USED)
             forget_former(crypto);
         err = load(crypto, next, &settings, why);
         if (err == Q_OK) {
-            memcpy(crypto->digest, digest, sizeof(digest));
+            memcpy(crypto->next_digest, digest, sizeof(digest));
             logging_line(LOGGING_TOTEM, LOG_INFO,
                          "knet: a new key or cipher is loaded: model %s, cipher %s, hash %s",
                          settings.crypto_model, settings.crypto_cipher_type, settings.crypto_hash_type);
@@ -192,17 +204,6 @@ enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config
     }
     explicit_bzero(&settings, sizeof(settings));
     return err;
-}
-
-bool knet_crypto_differs(const struct knet_crypto *crypto, const struct core_config *next)
-{
-    struct knet_handle_crypto_cfg settings;
-    uint8_t digest[KNET_CRYPTO_DIGEST_SIZE];
-    bool is_same = read_settings(next, &settings, NULL) == Q_OK && digest_of(&settings, digest) &&
-                   memcmp(digest, crypto->digest, sizeof(digest)) == 0;
-
-    explicit_bzero(&settings, sizeof(settings));
-    return !is_same;
 }
 
 void knet_crypto_use(struct knet_crypto *crypto)
@@ -218,6 +219,7 @@ void knet_crypto_use(struct knet_crypto *crypto)
     }
     crypto->slot = crypto->other_slot;
     crypto->other_slot = former;
+    memcpy(crypto->digest, crypto->next_digest, sizeof(crypto->digest));
     crypto->phase = KNET_CRYPTO_USED;
     logging_line(LOGGING_TOTEM, LOG_INFO, "knet: the new key and cipher are used for sending");
 }

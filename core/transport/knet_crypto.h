@@ -32,9 +32,10 @@ struct knet_crypto {
     enum knet_crypto_phase phase;
     bool is_forgetting; /* USED: the timer runs */
     qb_loop_timer_handle timer;
-    uint8_t slot;                            /* of libknet, for sending: 1, 2; 0: clear */
-    uint8_t other_slot;                      /* LOADED: the next one; USED: the former one */
-    uint8_t digest[KNET_CRYPTO_DIGEST_SIZE]; /* of what was loaded last */
+    uint8_t slot;                                 /* of libknet, for sending: 1, 2; 0: clear */
+    uint8_t other_slot;                           /* LOADED: the next one; USED: the former one */
+    uint8_t digest[KNET_CRYPTO_DIGEST_SIZE];      /* of the settings in `slot` */
+    uint8_t next_digest[KNET_CRYPTO_DIGEST_SIZE]; /* LOADED: of those in `other_slot` */
 };
 
 /*
@@ -45,10 +46,7 @@ enum q_err knet_crypto_init(struct knet_crypto *crypto, knet_handle_t handle, qb
                             const struct core_config *config, struct q_failure *why);
 void knet_crypto_fini(struct knet_crypto *crypto);
 
-/* Whether the configuration differs from what was last loaded; a key that cannot be read counts as
- * different. */
-bool knet_crypto_differs(const struct knet_crypto *crypto, const struct core_config *next);
-/* Q_OK, also if nothing differs. */
+/* Q_OK, also if nothing differs. Loading the key in use cancels a change that is still LOADED. */
 enum q_err knet_crypto_load(struct knet_crypto *crypto, const struct core_config *next,
                             struct q_failure *why);
 void knet_crypto_use(struct knet_crypto *crypto);

@@ -91,9 +91,9 @@ void transport_clear_statistics(struct transport *transport)
         transport->backend->clear_statistics(transport);
 }
 
-bool transport_crypto_differs(struct transport *transport, const struct core_config *next)
+bool transport_has_new_key(const struct transport *transport)
 {
-    return transport->backend->crypto_differs != NULL && transport->backend->crypto_differs(transport, next);
+    return transport->backend->has_new_key != NULL && transport->backend->has_new_key(transport);
 }
 
 enum q_err transport_reconfigure(struct transport *transport, const struct core_config *next,

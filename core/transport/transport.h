@@ -68,8 +68,8 @@ const struct link_status_table *transport_links(struct transport *transport);
 void transport_statistics(struct transport *transport, struct cmap_store *statistics);
 void transport_clear_statistics(struct transport *transport);
 
-/* Whether `next` has a different key, cipher or hash from what was loaded last; reads the key file. */
-bool transport_crypto_differs(struct transport *transport, const struct core_config *next);
+/* Whether a key, cipher or hash has been loaded and is not used for sending yet. */
+bool transport_has_new_key(const struct transport *transport);
 
 /*
  * Applies the nodes, links and settings of `next`, which has passed config_reload_check; a new key is

@@ -27,7 +27,7 @@ struct transport_backend {
     void (*get_links)(struct transport *transport, struct node_link_status *status);
     void (*get_statistics)(struct transport *transport, struct cmap_store *statistics);
     void (*clear_statistics)(struct transport *transport);
-    bool (*crypto_differs)(struct transport *transport, const struct core_config *next);
+    bool (*has_new_key)(const struct transport *transport);
     enum q_err (*reconfigure)(struct transport *transport, const struct core_config *next,
                               struct q_failure *why);
     enum q_err (*apply)(struct transport *transport, const struct totem_settings *totem,

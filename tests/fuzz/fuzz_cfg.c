@@ -164,6 +164,8 @@ static void happen(struct play *play)
     case 11:
         if (world_take(world) % 4 == 0)
             cfg_shutdown(play->cfg, &world->out);
+        else if (world_take(world) % 4 == 0)
+            cfg_crypto_cancel(play->cfg);
         else
             cfg_crypto_changed(play->cfg, &world->out);
         world_check(world);

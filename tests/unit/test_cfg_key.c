@@ -130,8 +130,8 @@ static void a_new_key_waits_for_all_members(void **state)
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
 }
 
-/* The reload that brings the key to a late member also makes that member forget who has it. */
-static void a_waiting_node_announces_its_key_at_each_reload(void **state)
+/* The reload may replace the key or take it back, so the node neither announces nor uses it meanwhile. */
+static void a_new_key_waits_for_a_reload(void **state)
 {
     uint8_t first[MESSAGE_SIZE], reload[MESSAGE_SIZE] = {0};
 
@@ -139,18 +139,31 @@ static void a_waiting_node_announces_its_key_at_each_reload(void **state)
     service_header_put(reload, service_message_id(SERVICE_CFG, CFG_MESSAGE_RELOAD), MESSAGE_SIZE,
                        TOTEM_ORDER_OURS);
     assert_int_equal(cmap_store_set_text(&keys, "runtime.members.1.status", "joined", NULL), CS_ERROR_OK);
-    deliver(1, reload);
-    assert_int_equal(out_count(&driver, OUTBOX_MULTICAST), 0);
     cfg_crypto_changed(cfg, fresh());
     memcpy(first, announcement(), MESSAGE_SIZE);
     deliver(ME, first);
 
     deliver(1, reload);
-    assert_memory_equal(announcement(), first, MESSAGE_SIZE);
+    assert_int_equal(out_count(&driver, OUTBOX_MULTICAST), 0);
     deliver(1, first);
     assert_int_equal(driver.out.list.count, 0);
+    cfg_reloaded(cfg, CS_ERROR_OK, fresh());
+    cfg_crypto_changed(cfg, fresh());
     deliver(ME, first);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
+}
+
+static void a_key_that_was_taken_back_is_neither_announced_nor_used(void **state)
+{
+    uint8_t first[MESSAGE_SIZE];
+
+    (void)state;
+    cfg_crypto_changed(cfg, fresh());
+    memcpy(first, announcement(), MESSAGE_SIZE);
+    cfg_crypto_cancel(cfg);
+    assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
+    deliver(ME, first);
+    assert_int_equal(driver.out.list.count, 0);
 }
 
 static void a_key_that_was_replaced_is_not_used(void **state)
@@ -180,7 +193,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_new_key_has_two_phases, setup, teardown),
         cmocka_unit_test_setup_teardown(a_new_key_waits_for_all_members, setup, teardown),
-        cmocka_unit_test_setup_teardown(a_waiting_node_announces_its_key_at_each_reload, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_new_key_waits_for_a_reload, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_key_that_was_taken_back_is_neither_announced_nor_used, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(a_key_that_was_replaced_is_not_used, setup, teardown),
     };
 

@@ -312,9 +312,9 @@ static void talk(uint32_t number)
 static void change(uint32_t number)
 {
     for (uint32_t id = 1; id <= 2; id++) {
-        assert_true(transport_crypto_differs(lab_nodes[id].transport, &lab_nodes[id].config));
+        assert_false(transport_has_new_key(lab_nodes[id].transport));
         lab_reconfigure(id);
-        assert_false(transport_crypto_differs(lab_nodes[id].transport, &lab_nodes[id].config));
+        assert_true(transport_has_new_key(lab_nodes[id].transport));
         talk(number++);
     }
     for (uint32_t id = 2; id >= 1; id--) {
@@ -334,7 +334,8 @@ static void test_key_change(void **state)
     encrypt(2, "nss", "aes256", "sha256");
     lab_start_all(2);
     assert_true(lab_wait_connected(1, 2));
-    assert_false(transport_crypto_differs(lab_nodes[1].transport, &lab_nodes[1].config));
+    lab_reconfigure(1);
+    assert_false(transport_has_new_key(lab_nodes[1].transport));
     transport_crypto_use(lab_nodes[1].transport);
     transport_crypto_forget(lab_nodes[1].transport);
     talk(1);
@@ -421,7 +422,6 @@ static void test_what_cannot_be(void **state)
     lab_start_all(2);
     assert_true(lab_wait_connected(1, 2));
     unlink(key_path);
-    assert_true(transport_crypto_differs(lab_nodes[1].transport, &lab_nodes[1].config));
     assert_int_equal(transport_reconfigure(lab_nodes[1].transport, &lab_nodes[1].config, &why), Q_ERR_IO);
     assert_non_null(strstr(why.text, key_path));
     transport_crypto_use(lab_nodes[1].transport);

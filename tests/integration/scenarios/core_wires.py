@@ -345,6 +345,26 @@ register("core_key_unused", "A key that one node has loaded but never used is er
          "nodes that it does not reach.", _unused_key)
 
 
+def _key_taken_back(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
+    one, two, three = cluster.nodes.values()
+    start = now_ns()
+    for turn, (node, key) in enumerate(((one, _KEYS[1]), (one, _KEYS[0]), (two, _KEYS[1]), (three, _KEYS[1]))):
+        node.host.path("etc", "authkey").write_bytes(key)
+        _reload(node)
+        wait_for("the reload", lambda turn=turn: all(each.corosync.text().count("has been reloaded") > turn for each in _ours(cluster)), 10)
+    wait_for("node 2 to wait for node 1", lambda: "node 1 has not loaded it" in two.corosync.text(), 20)
+    _was_quiet_since(cluster, start)
+    cluster.cut([2, 3], [1])
+    wait_for("the others to finish the change", lambda: "are discarded" in two.corosync.text(), 30)
+    check("are used for sending" not in one.corosync.text(), "node 1 reports a change of its key")
+
+
+register("core_key_taken_back", "One node loads a new key, and then its old one again. In the next change it neither claims to have the new "
+         "key nor logs that the old one is discarded.", _key_taken_back)
+
+
 def _node_comes_and_goes(transport, letters):
     """A scenario function: a third node is added to the list of two running ones, and removed again."""
     def run(lab):
@@ -532,11 +552,11 @@ def _plain_text_taken_back(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     one, two = cluster.nodes.values()
-    for count, totem in enumerate(({}, _CRYPTO), 1):
+    for totem, logged in (({}, "a new key or cipher is loaded"), (_CRYPTO, "is cancelled")):
         cluster.config.totem = totem
         cluster.write_config(one)
         one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
-        wait_for("the reload", lambda count=count: one.corosync.text().count("a new key or cipher is loaded") == count, 10)
+        wait_for("the reload", lambda logged=logged: logged in one.corosync.text(), 10)
     two.stop_corosync()
     cluster.config.totem = {}
     cluster.write_config(two)
