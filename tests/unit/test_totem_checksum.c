@@ -111,6 +111,8 @@ static void joins_and_tokens_cannot_be_spliced(void **state)
     assert_int_equal(step((struct totem_event){.type = TOTEM_EV_SETTINGS, .u.settings = &settings}), Q_OK);
     receive("70c00303000200000000000000020000000100000000000000010000000000000002000000");
     check_trailer(TOTEM_JOIN, 0);
+    settings.checksums = false; /* a reload without encryption: the key stays in use for now */
+    assert_int_equal(step((struct totem_event){.type = TOTEM_EV_SETTINGS, .u.settings = &settings}), Q_OK);
     receive(node2_join);
     check_trailer(TOTEM_COMMIT, TOTEM_HEADER_SIZE);
     receive(node2_commit);
