@@ -615,6 +615,24 @@ for _family in (4, 6):
              f"IPv{_family} down.", _forged_icmp(_family))
 
 
+def _fixed_mtu(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", start=False, totem=_CRYPTO)
+    cluster.config.totem = {**_CRYPTO, "knet_mtu": 1200}
+    cluster.write_config(cluster.nodes[1])
+    cluster.start()
+    cluster.wait_all()
+
+    def probes(node_id):
+        key = f"stats.knet.node{3 - node_id}.link0.tx_pmtu_packets"
+        return int(cluster.nodes[node_id].host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", key], ok=True).out.split()[-1])
+    check(probes(2) > 0, "node 2 has sent no probe, although its MTU is not fixed")
+    check(probes(1) == 0, "node 1 has sent a probe")
+
+
+register("core_fixed_mtu", "With knet_mtu set, libknet sends no MTU probes, so nobody can hang it by dropping them.", _fixed_mtu)
+
+
 def _not_encrypted(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, "o", "knet")
