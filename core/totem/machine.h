@@ -143,7 +143,7 @@ struct totem {
     uint32_t aru;           /* numbers of the current ring: of `recovery` in RECOVERY */
     uint32_t high_seq;
     uint32_t high_delivered;
-    bool saved; /* aru and high_seq of old_ring are kept below, as they were when it ended */
+    bool saved; /* aru and high_seq of old_ring are kept below; only resent messages advance them */
     uint32_t old_aru;
     uint32_t old_high;
     int32_t this_seqno;
@@ -304,6 +304,11 @@ void commit_on_token(struct totem *m, struct totem_commit *commit);
 /* ---- recovery.c: RECOVERY ---- */
 
 void recovery_enter(struct totem *m, struct totem_commit *commit);
+/*
+ * All members have the messages up to seq: unwraps and frees those that were resent, because the members may
+ * resend more than a store holds. (Beyond docs/spec/totem-protocol.md section 9, which keeps all to the end.)
+ */
+void recovery_release(struct totem *m, uint32_t seq);
 /* At the end of a token's visit; may complete the ring. */
 void recovery_on_visit(struct totem *m, struct totem_token *token);
 /* Back to GATHER: restores the sequence numbers of the old ring. */

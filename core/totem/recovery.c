@@ -96,6 +96,7 @@ void recovery_enter(struct totem *m, struct totem_commit *commit)
     queue_old_messages(m);
     m->aru = 0;
     m->high_seq = 0;
+    m->last_aru = 0;
     m->aru_unchanged = 0;
     m->seq_unchanged = 0;
     m->last_seq = 0;
@@ -119,34 +120,58 @@ void recovery_abandon(struct totem *m)
     m->high_seq = m->old_high;
 }
 
-/* Puts resent messages back in their place among the messages of the old ring. */
-static void unwrap_old_messages(struct totem *m)
+/* Puts a resent message back in its place among the messages of the old ring. */
+static void unwrap(struct totem *m, const struct datagram *outer)
 {
-    for (uint32_t seq = 1; totem_seq_not_after(seq, m->aru); seq++) {
-        const struct datagram *outer = store_get(m->recovery, seq);
-        struct totem_message *inner = &m->sending; /* nothing is being sent */
-        struct datagram *datagram;
-        size_t size;
+    struct totem_message *inner = &m->sending; /* nothing is being sent */
+    size_t size = outer->size - TOTEM_MCAST_SIZE;
+    struct datagram *datagram;
 
-        if (outer == NULL || totem_encapsulation_of(outer->bytes) != TOTEM_OLD_RING || MUTATION(recovered))
-            continue;
-        size = outer->size - TOTEM_MCAST_SIZE;
-        if (totem_decode(outer->bytes + TOTEM_MCAST_SIZE, size, inner) != TOTEM_WIRE_OK ||
-            inner->header.type != TOTEM_MCAST || inner->header.encapsulated != TOTEM_PLAIN ||
-            inner->header.order != TOTEM_ORDER_OURS ||
-            !totem_ring_equal(&inner->u.mcast.ring, &m->old_ring) ||
-            !store_in_window(m->regular, inner->u.mcast.seq) ||
-            store_get(m->regular, inner->u.mcast.seq) != NULL)
-            continue;
-        datagram = datagram_new(size);
-        if (datagram == NULL) {
-            m->out->list.failed = true;
-            return;
-        }
-        memcpy(datagram->bytes, outer->bytes + TOTEM_MCAST_SIZE, size);
-        store_put(m->regular, inner->u.mcast.seq, datagram);
-        if (totem_seq_before(m->old_high, inner->u.mcast.seq))
-            m->old_high = inner->u.mcast.seq;
+    if (totem_decode(outer->bytes + TOTEM_MCAST_SIZE, size, inner) != TOTEM_WIRE_OK ||
+        inner->header.type != TOTEM_MCAST || inner->header.encapsulated != TOTEM_PLAIN ||
+        inner->header.order != TOTEM_ORDER_OURS || !totem_ring_equal(&inner->u.mcast.ring, &m->old_ring) ||
+        !store_in_window(m->regular, inner->u.mcast.seq) ||
+        store_get(m->regular, inner->u.mcast.seq) != NULL || MUTATION(recovered))
+        return;
+    datagram = datagram_new(size);
+    if (datagram == NULL) {
+        m->out->list.failed = true;
+        return;
+    }
+    memcpy(datagram->bytes, outer->bytes + TOTEM_MCAST_SIZE, size);
+    store_put(m->regular, inner->u.mcast.seq, datagram);
+    if (totem_seq_before(m->old_high, inner->u.mcast.seq))
+        m->old_high = inner->u.mcast.seq;
+    while (store_get(m->regular, m->old_aru + 1) != NULL)
+        m->old_aru++;
+}
+
+/* NULL if that message of the new ring is missing, or does not wrap an old one. */
+static const struct datagram *resent_message(const struct store *store, uint32_t seq)
+{
+    const struct datagram *mcast = store_get(store, seq);
+
+    return mcast != NULL && totem_encapsulation_of(mcast->bytes) == TOTEM_OLD_RING ? mcast : NULL;
+}
+
+void recovery_release(struct totem *m, uint32_t seq)
+{
+    const struct datagram *outer;
+
+    while (totem_seq_before(m->recovery->released, seq) &&
+           (outer = resent_message(m->recovery, m->recovery->released + 1)) != NULL) {
+        unwrap(m, outer);
+        store_release(m->recovery, m->recovery->released + 1);
+    }
+}
+
+static void unwrap_rest(struct totem *m)
+{
+    for (uint32_t seq = m->recovery->released + 1; totem_seq_not_after(seq, m->aru); seq++) {
+        const struct datagram *outer = resent_message(m->recovery, seq);
+
+        if (outer != NULL)
+            unwrap(m, outer);
     }
 }
 
@@ -195,14 +220,12 @@ static void change_configuration(struct totem *m)
 static void take_over_store(struct totem *m)
 {
     struct store *old = m->regular;
-    const struct datagram *mcast;
 
     m->regular = m->recovery;
     m->recovery = old;
     store_clear(m->recovery);
-    m->high_delivered = 0;
-    while ((mcast = store_get(m->regular, m->high_delivered + 1)) != NULL &&
-           totem_encapsulation_of(mcast->bytes) == TOTEM_OLD_RING)
+    m->high_delivered = m->regular->released;
+    while (resent_message(m->regular, m->high_delivered + 1) != NULL)
         m->high_delivered++;
 }
 
@@ -211,11 +234,10 @@ static void complete(struct totem *m)
     const bool is_same = totem_nodes_equal(&m->members, &m->new_members);
 
     m->saved = false;
-    unwrap_old_messages(m);
+    unwrap_rest(m);
     ordering_deliver(m);
     change_configuration(m);
     take_over_store(m);
-    m->last_aru = 0;
     totem_nodes_copy(&m->proc, &m->members);
     totem_nodes_clear(&m->failed);
     membership_on_ring(m);

@@ -62,9 +62,10 @@ static void release_messages(struct totem *m, const struct totem_token *token)
 
     if (totem_seq_before(m->last_aru, seq))
         seq = m->last_aru;
-    if (totem_seq_before(m->high_delivered, seq))
-        seq = m->high_delivered;
-    store_release(m->regular, seq);
+    if (m->state == TOTEM_RECOVERY)
+        recovery_release(m, seq);
+    else
+        store_release(m->regular, totem_seq_before(m->high_delivered, seq) ? m->high_delivered : seq);
 }
 
 /*
@@ -221,7 +222,7 @@ static void visit(struct totem *m, struct totem_token *token)
         m->token_held = false;
         forward = true;
     }
-    /* In a recovery each member may resend every unreleased message, and all must fit into one store. */
+    /* In a recovery each member may resend every unreleased message, and a packaged one must store all. */
     allowed = flow_window_guard(&m->settings,
                                 m->state == TOTEM_RECOVERY || m->members.count == 0 ? 1 : m->members.count,
                                 ordering_store(m)->released, token->seq, allowed);
@@ -291,11 +292,9 @@ void token_take(struct totem *m, struct totem_token *token)
     m->messages_last_visit = m->messages_since_visit;
     m->messages_since_visit = 0;
     notice_idleness(m, token);
-    if (m->state == TOTEM_OPERATIONAL) {
-        release_messages(m, token);
-        if (!packing_flush(&m->packing, outgoing_queue(m)))
-            m->out->list.failed = true;
-    }
+    release_messages(m, token);
+    if (m->state == TOTEM_OPERATIONAL && !packing_flush(&m->packing, outgoing_queue(m)))
+        m->out->list.failed = true;
     visit(m, token);
 }
 

@@ -250,6 +250,7 @@ UNIT_TESTS += \
 	tests/unit/test_totem_checksum \
 	tests/unit/test_totem_delay \
 	tests/unit/test_totem_packing \
+	tests/unit/test_totem_recovery \
 	tests/unit/test_totem_ring \
 	tests/unit/test_totem_settings
 tests_unit_test_totem_checksum_SOURCES = tests/unit/test_totem_checksum.c $(TOTEM_DRIVER)
@@ -258,6 +259,8 @@ tests_unit_test_totem_delay_SOURCES = tests/unit/test_totem_delay.c $(TOTEM_DRIV
 tests_unit_test_totem_delay_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_totem_packing_SOURCES = tests/unit/test_totem_packing.c
 tests_unit_test_totem_packing_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+tests_unit_test_totem_recovery_SOURCES = tests/unit/test_totem_recovery.c $(TOTEM_DRIVER)
+tests_unit_test_totem_recovery_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_totem_ring_SOURCES = tests/unit/test_totem_ring.c $(TOTEM_DRIVER)
 tests_unit_test_totem_ring_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_totem_settings_SOURCES = tests/unit/test_totem_settings.c tests/unit/ring_settings.h

@@ -787,44 +787,9 @@ static void frames_of_strangers_are_not_assembled(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
-/* Both members would resend all of them in a recovery, which must fit into the store. */
-static void messages_behind_a_gap_fill_only_a_share_of_the_store(void **state)
-{
-    struct totem_status status = {0};
-
-    (void)state;
-    be_the_captured_node();
-    join_node_2();
-    synced();
-    for (uint32_t visit = 0; visit < 10000; visit++) {
-        send_text("one");
-        receive_token(9 + 2 * visit, status.aru, 0, 2);
-        totem_get_status(ring, &status);
-    }
-    assert_in_range(status.aru, 8000, 16384 / 2);
-}
-
-/* A packaged member fills the whole store. */
-static void a_node_that_is_left_alone_with_a_full_store_forms_a_ring(void **state)
-{
-    (void)state;
-    be_the_captured_node();
-    join_node_2();
-    synced();
-    for (uint32_t seq = 2; seq < 16380; seq++)
-        receive_text(seq, "after the gap");
-    for (int i = 0; i < 100 && strstr(happened, "regular") == NULL; i++)
-        wait_for_deadline();
-    assert_non_null(strstr(happened, "regular 1.13 [1]"));
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(messages_behind_a_gap_fill_only_a_share_of_the_store, set_up,
-                                        tear_down),
-        cmocka_unit_test_setup_teardown(a_node_that_is_left_alone_with_a_full_store_forms_a_ring, set_up,
-                                        tear_down),
         TEST(a_lone_node_is_a_ring_at_once),
         TEST(replayed_reports_are_ignored),
         TEST(a_packaged_node_gets_what_a_packaged_node_would_send),

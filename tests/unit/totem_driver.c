@@ -251,9 +251,8 @@ void receive_text(uint32_t seq, const char *text)
     receive_text_from(2, seq, text);
 }
 
-void receive_text_from(uint32_t sender, uint32_t seq, const char *text)
+size_t encode_text(uint8_t bytes[256], uint32_t sender, uint32_t seq, const char *text)
 {
-    uint8_t bytes[256];
     uint8_t frame[128];
     size_t size = strlen(text);
 
@@ -268,7 +267,14 @@ void receive_text_from(uint32_t sender, uint32_t seq, const char *text)
                                            .payload = frame,
                                            .payload_size = TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE + size};
     totem_encode(bytes, &message);
-    receive_bytes(bytes, totem_encoded_size(&message));
+    return totem_encoded_size(&message);
+}
+
+void receive_text_from(uint32_t sender, uint32_t seq, const char *text)
+{
+    uint8_t bytes[256];
+
+    receive_bytes(bytes, encode_text(bytes, sender, seq, text));
 }
 
 void decode_sent(size_t index, enum totem_type type)

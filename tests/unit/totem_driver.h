@@ -51,6 +51,8 @@ void receive_token(uint32_t token_seq, uint32_t seq, uint32_t aru, uint32_t aru_
 /* A frame with one item in ring 1.9, from node 2. */
 void receive_text(uint32_t seq, const char *text);
 void receive_text_from(uint32_t sender, uint32_t seq, const char *text);
+/* The same datagram, not received; returns its size. */
+size_t encode_text(uint8_t bytes[256], uint32_t sender, uint32_t seq, const char *text);
 
 /* Datagram number `index` of the last step; the target field is not looked at: on udpu it is rubbish in
  * captures. */
