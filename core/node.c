@@ -143,10 +143,10 @@ static void reload_one(struct node *node)
 
     if (err == Q_ERR_NO_MEMORY)
         node_die(NODE_EXIT_FATAL, "Out of memory");
+    event.u.reloaded.has_new_key = transport_has_new_key(node->transport); /* even if refused */
     if (err == Q_OK) {
         event.u.reloaded.map = &next->map;
         event.u.reloaded.next = &next->config;
-        event.u.reloaded.has_new_key = transport_has_new_key(node->transport);
         node_step(node, &event);
         config_loaded_fini(node->config);
         free(node->config);

@@ -180,8 +180,6 @@ void keys_on_reloaded(struct stack *stack, const struct stack_event *event)
     keys_check(stack, config_reload_end(&stack->keys, result, event->u.reloaded.reason, &stack->changes));
     keys_tell(stack);
     cfg_reloaded(stack->cfg, result, &stack->out->services);
-    if (event->u.reloaded.next == NULL)
-        return;
     if (event->u.reloaded.has_new_key)
         cfg_crypto_changed(stack->cfg, &stack->out->services);
     else

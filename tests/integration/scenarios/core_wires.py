@@ -365,6 +365,26 @@ register("core_key_taken_back", "One node loads a new key, and then its old one 
          "key nor logs that the old one is discarded.", _key_taken_back)
 
 
+def _key_and_refused_reload(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
+    one, two, three = cluster.nodes.values()
+    start = now_ns()
+    one.host.path("etc", "authkey").write_bytes(_KEYS[1])
+    _reload(one)
+    wait_for("the reload", lambda: all("has been reloaded" in node.corosync.text() for node in _ours(cluster)), 10)
+    one.host.path("etc", "authkey").unlink()
+    for node in (two, three):
+        node.host.path("etc", "authkey").write_bytes(_KEYS[1])
+    _reload(two)
+    wait_for("the change to end", lambda: all("are discarded" in node.corosync.text() for node in _ours(cluster)), 30)
+    _was_quiet_since(cluster, start)
+
+
+register("core_key_refused_reload", "The node that has a new key first refuses the reload that brings it to the others: all switch together.",
+         _key_and_refused_reload)
+
+
 def _node_comes_and_goes(transport, letters):
     """A scenario function: a third node is added to the list of two running ones, and removed again."""
     def run(lab):
