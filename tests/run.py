@@ -150,8 +150,8 @@ def run(suite, path, build, progress):
 
 
 def show_progress(line):
-    """One line for each test of a program that runs for minutes, and for each that it runs again."""
-    if RESULT.match(line) or line.endswith("runs again"):
+    """One line for each test of a program that runs for minutes, for why it failed, and for each that it runs again."""
+    if RESULT.match(line) or line.startswith("# lab.wait.Failure: ") or line.endswith("runs again"):
         print("    %s\n" % line, end="", flush=True)
 
 
