@@ -94,7 +94,7 @@ static enum q_err set_slot(struct knet_crypto *crypto, uint8_t slot, struct knet
  */
 static void zero_free_blocks(void)
 {
-    for (size_t size = 24; size <= 256; size += 16) {
+    for (size_t size = 3 * sizeof(size_t); size <= 256; size += 2 * sizeof(size_t)) { /* its size classes */
         void *blocks[8];
 
         for (size_t i = 0; i < ARRAY_COUNT(blocks); i++) {
