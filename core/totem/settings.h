@@ -18,6 +18,7 @@
  * can replay. A datagram of this size has too few fragments for that.
  */
 #define TOTEM_NETMTU_KNET 4096
+#define TOTEM_NODES_KNET 144 /* their commit token is no larger than that */
 #define TOTEM_NETMTU_UDP 1500
 #define TOTEM_NETMTU_MIN                                                                                     \
     512 /* our own limit: below it, headers and group lists would leave no room for data */

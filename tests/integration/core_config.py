@@ -334,8 +334,11 @@ def work(t, scratch):
         write(text, files)
         status, errors, _, _ = ours(CONF)
         t.ok(status == 8 and errors, "refuses " + name, "%s %s" % (status, errors))
-    for word, setting in (("sctp", "interface {\nknet_transport: sctp\n}"), ("compression", "knet_compression_model: zstd")):
-        write(cases.conf(totem=setting), files)
+    more_nodes = [("ring0_addr: 10.4.1.%d" % i, "nodeid: %d" % i, "name: n%d" % i) for i in range(3, 146)]
+    for word, text in (("sctp", cases.conf("interface {\nknet_transport: sctp\n}")),
+                       ("compression", cases.conf("knet_compression_model: zstd")), ("a netmtu", cases.conf("netmtu: 4097")),
+                       ("more than 144 nodes", cases.conf(nodes=(cases.A, cases.B, *more_nodes)))):
+        write(text, files)
         status, _, warnings, _ = ours(CONF)
         t.ok(status == 0 and any(one.startswith("with " + word) for one in warnings), "warns about " + word, "%s %s" % (status, warnings))
     with t.test("files of uidgid.d"):
