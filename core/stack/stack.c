@@ -207,11 +207,18 @@ static void update_flow(struct stack *stack)
         stack->flow = STACK_FLOW_SLOW;
 }
 
+/*
+ * Only cpg's clients can fill the ring's queue, so only they wait for it. The queue stays full for as long as
+ * the ring is broken, which is exactly when the quorum device must be heard and others ask for the quorum.
+ */
 enum stack_flow stack_flow(const struct stack *stack, enum service_id service)
 {
     if (stack->synchronising && stack->was_ready && service != SERVICE_VOTEQUORUM)
         return STACK_FLOW_OFF;
-    return stack->flow;
+    if (service != SERVICE_CPG)
+        return STACK_FLOW_FAST;
+    /* A node that is leaving waits for its queue to drain. */
+    return stack->leaving == STACK_FLUSHING ? STACK_FLOW_OFF : stack->flow;
 }
 
 /* ---- events -------------------------------------------------------------------------------------------- */

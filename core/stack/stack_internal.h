@@ -81,7 +81,7 @@ struct stack {
 
     enum stack_leaving leaving;
     uint64_t leave_deadline_ms;
-    enum stack_flow flow; /* by how full the ring's queue is */
+    enum stack_flow flow; /* of cpg, by how full the ring's queue is */
 };
 
 /* ---- ring.c: between the ring and the services ---- */

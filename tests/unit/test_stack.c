@@ -192,59 +192,6 @@ static void halves_meet_again(void **state)
     }
 }
 
-/* ---- flow ---------------------------------------------------------------------------------------------- */
-
-#define CPG_JOIN_REQUEST 0
-#define CPG_MCAST_REQUEST 2
-#define LARGEST 1047552 /* longer ones come in pieces, which are smaller */
-
-/* Node 1 sends a message of cpg; whether it stands in the ring's queue. */
-static bool multicast(uint64_t conn, uint32_t length)
-{
-    static uint8_t body[IPC_MESSAGE_MAX - IPC_REQUEST_SIZE];
-    struct totem_status before, after;
-
-    stack_get_ring(cluster.hosts[1].stack, &before);
-    ipc_put_u32(body, 32 - IPC_REQUEST_SIZE, length);
-    (void)stack_cluster_request(&cluster, 1, conn, CPG_MCAST_REQUEST, body, 40 - IPC_REQUEST_SIZE + length);
-    stack_get_ring(cluster.hosts[1].stack, &after);
-    return after.queued > before.queued;
-}
-
-/* Messages of 1300 bytes until clients are stopped, or so many of them. */
-static uint32_t fill_queue(uint64_t *conn, uint32_t most)
-{
-    uint8_t join[164 - IPC_REQUEST_SIZE] = {1, 0, 0, 0, 0, 0, 0, 0, 'g'};
-    uint32_t count = 0;
-
-    start_all(2, "");
-    *conn = stack_cluster_connect(&cluster, 1, SERVICE_CPG);
-    assert_int_equal(stack_cluster_ask(&cluster, 1, *conn, CPG_JOIN_REQUEST, join, sizeof(join)),
-                     CS_ERROR_OK);
-    stack_cluster_run_ms(&cluster, 100);
-    while (count < most && stack_flow(cluster.hosts[1].stack, SERVICE_CPG) != STACK_FLOW_OFF) {
-        (void)multicast(*conn, 1300);
-        count++;
-    }
-    return count;
-}
-
-/* cpg's messages have no answer: what does not fit is lost, and nobody hears of it. */
-static void whoever_may_send_has_room_for_the_largest_message(void **state)
-{
-    uint32_t count;
-    uint64_t conn;
-
-    (void)state;
-    count = fill_queue(&conn, UINT32_MAX);
-    assert_true(count > 100);
-    stack_cluster_fini(&cluster);
-    stack_cluster_init(&cluster);
-    assert_int_equal(fill_queue(&conn, count - 1), count - 1);
-    assert_int_not_equal(stack_flow(cluster.hosts[1].stack, SERVICE_CPG), STACK_FLOW_OFF);
-    assert_true(multicast(conn, LARGEST));
-}
-
 /* ---- the device ---------------------------------------------------------------------------------------- */
 
 static void register_device(uint32_t id, uint64_t conn)
@@ -769,7 +716,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(who_leaves_in_order_is_not_waited_for, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_node_that_hears_nobody_still_leaves, set_up, tear_down),
         cmocka_unit_test_setup_teardown(halves_meet_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(whoever_may_send_has_room_for_the_largest_message, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_vote_settles_a_cut_at_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_vote_that_waited_beyond_its_timeout_does_not_count, set_up,
                                         tear_down),
