@@ -97,6 +97,27 @@ bool votequorum_ring_has_votes(const struct votequorum *vq)
     return votes >= vq->quorum;
 }
 
+bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_set *partition,
+                                     bool with_device)
+{
+    struct votequorum_view view = votequorum_view(vq);
+    uint64_t votes = with_device ? vq->device_votes : 0;
+
+    for (size_t i = 0; i < view.voter_count; i++)
+        if (node_set_has(partition, view.voters[i].node_id))
+            votes += view.voters[i].votes;
+    view.members = partition;
+    return votes >= vq->quorum ||
+           (2 * votes == votequorum_own(vq)->expected_votes && votequorum_wins_tie(&view));
+}
+
+bool votequorum_needs_others(struct votequorum *vq)
+{
+    const struct node_set alone = {&vq->own_id, 1};
+
+    return vq->settled.count > 1 && !votequorum_partition_has_quorum(vq, &alone, false);
+}
+
 static void set_flag(uint32_t *flags, uint32_t flag, bool on)
 {
     *flags = on ? *flags | flag : *flags & ~flag;

@@ -2,7 +2,7 @@
 /*
  * While a ring forms and synchronises, clients see the former ring's quorum. Replayed or lost datagrams and
  * flapping links can prolong that without end, while the other nodes go on. So the quorum is suspended when
- * the new ring is overdue (docs/safety.md).
+ * the new ring is overdue (docs/safety.md), and sooner if this process was paused.
  */
 #include <inttypes.h>
 
@@ -63,17 +63,46 @@ bool stack_ring_is_overdue(const struct stack *stack)
 
 uint64_t overdue_deadline_ms(const struct stack *stack)
 {
-    uint64_t limit;
+    uint64_t limit, overdue_ms;
 
     if (!stack_ring_is_forming(stack) || !stack_is_quorate(stack))
-        return STACK_NEVER;
+        return stack->dropped_ms;
     limit = limit_ms(stack);
-    return stack->now_ms + (limit > stack->forming_ms ? limit - stack->forming_ms : 0);
+    overdue_ms = stack->now_ms + (limit > stack->forming_ms ? limit - stack->forming_ms : 0);
+    return overdue_ms < stack->dropped_ms ? overdue_ms : stack->dropped_ms;
+}
+
+/*
+ * Steps follow each other within a fraction of the token timeout, so a longer gap was a pause, and it has
+ * broken the ring. The other members drop this node token + consensus after the pause began. Its own
+ * consensus timeout only starts now, and until that ends it would show its old quorum beside theirs.
+ */
+static void check_pause(struct stack *stack, uint64_t now_ms)
+{
+    if (now_ms - stack->now_ms > stack->settings.token_ms && stack->dropped_ms == STACK_NEVER)
+        stack->dropped_ms = stack->now_ms + stack->settings.token_ms + stack->settings.consensus_ms;
+    if (now_ms < stack->dropped_ms)
+        return;
+    stack->dropped_ms = STACK_NEVER;
+    if (votequorum_needs_others(stack->votequorum) &&
+        votequorum_suspend(stack->votequorum, &stack->out->services))
+        outbox_note(&stack->out->services, SERVICE_VOTEQUORUM, LOG_WARNING,
+                    "This node was paused for so long that the others may have dropped it. It is not quorate "
+                    "until a new ring has formed.");
+}
+
+void overdue_on_ring(struct stack *stack)
+{
+    if (!ring_is_gone(stack))
+        stack->dropped_ms = STACK_NEVER;
 }
 
 void overdue_check(struct stack *stack, uint64_t now_ms)
 {
-    if (stack->votequorum == NULL || !stack->was_ready || !(is_forming(stack) || may_be_loser(stack)))
+    if (stack->votequorum == NULL || !stack->was_ready)
+        return;
+    check_pause(stack, now_ms);
+    if (!is_forming(stack) && !may_be_loser(stack))
         return;
     if (ring_is_gone(stack))
         votequorum_on_ring_gone(stack->votequorum);

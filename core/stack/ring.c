@@ -153,6 +153,7 @@ static void on_change(struct stack *stack, const struct totem_action *change)
         message_queue_drop_obsolete(&stack->backlog);
         message_queue_clear(&stack->sync_backlog);
         sync_driver_begin(stack, change);
+        overdue_on_ring(stack);
         break;
     }
 }

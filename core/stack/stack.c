@@ -404,6 +404,7 @@ enum q_err stack_new(struct stack **made, const struct stack_start *start)
     stack->config = start->config;
     stack->stored_expected_votes = start->stored_expected_votes;
     stack->flow = STACK_FLOW_FAST;
+    stack->dropped_ms = STACK_NEVER;
     cmap_store_init(&stack->keys);
     cmap_changes_init(&stack->changes);
     actions_init(&stack->sync_actions, sizeof(struct sync_action));

@@ -60,6 +60,7 @@ struct stack {
     bool synced_is_due;           /* the ring is to be told so */
     bool was_ready;
     uint64_t forming_ms; /* spent on new rings since a synchronisation last ended (overdue.c) */
+    uint64_t dropped_ms; /* after a pause: when the others drop this node (overdue.c); or STACK_NEVER */
 
     struct cmap_service *cmap;
     struct cfg *cfg;
@@ -133,6 +134,8 @@ void stall_clear(struct stack *stack);
 
 /* At the beginning of a step, before stack->now_ms is updated. */
 void overdue_check(struct stack *stack, uint64_t now_ms);
+/* The synchronisation of a new ring has begun. */
+void overdue_on_ring(struct stack *stack);
 /* Before votequorum reports the result of a synchronisation. */
 void overdue_on_votes_counted(struct stack *stack);
 uint64_t overdue_deadline_ms(const struct stack *stack);

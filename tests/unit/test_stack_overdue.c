@@ -479,8 +479,10 @@ static void stall_synchronisation(uint32_t count)
         stack_cluster_run_ms(&cluster, 0);
     }
     assert_true(ring_of(2).synchronising);
-    cluster.now_us += 30000 * 1000;
-    (void)stack_cluster_connect(&cluster, 2, SERVICE_QUORUM);
+    for (int i = 0; i < 60; i++) { /* in steps that are too short for a pause */
+        cluster.now_us += 500 * 1000;
+        stack_cluster_disconnect(&cluster, 2, stack_cluster_connect(&cluster, 2, SERVICE_QUORUM));
+    }
 }
 
 static void a_slow_synchronisation_counts_only_without_a_majority(void **state)
@@ -491,6 +493,73 @@ static void a_slow_synchronisation_counts_only_without_a_majority(void **state)
     stack_cluster_fini(&cluster);
     stall_synchronisation(4);
     expect_quorate(false);
+}
+
+/* ---- pauses: with token: 1000, the others drop a node after 2200 ms ---- */
+
+#define PAUSE_TOTEM "token: 1000\ntoken_coefficient: 0\n"
+
+/* Node 2 is paused, and the first thing that it handles afterwards is a client. */
+static void pause_ms(uint64_t ms)
+{
+    cluster.now_us += ms * 1000;
+    (void)stack_cluster_connect(&cluster, 2, SERVICE_QUORUM);
+}
+
+static void a_long_pause_ends_the_quorum_before_any_answer(void **state)
+{
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    pause_ms(2200);
+    expect_quorate(false);
+    stack_cluster_run_ms(&cluster, 3000);
+    expect_quorate(true);
+}
+
+static void a_shorter_pause_costs_nothing_if_the_others_answer(void **state)
+{
+    size_t told;
+
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    told = stack_cluster_event_count(&cluster, 2, quorum_conn, EVENT_QUORUM);
+    pause_ms(1500);
+    stack_cluster_run_ms(&cluster, 5000);
+    expect_quorate(true);
+    assert_int_equal(stack_cluster_event_count(&cluster, 2, quorum_conn, EVENT_QUORUM), told + 1);
+}
+
+static void a_shorter_pause_does_not_delay_the_detection_of_a_partition(void **state)
+{
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    stack_cluster_cut(&cluster, 2);
+    pause_ms(1800);
+    expect_quorate(true);
+    stack_cluster_run_ms(&cluster, 400);
+    assert_int_equal(ring_of(2).state, TOTEM_GATHER);
+    expect_quorate(false);
+}
+
+static void a_node_that_needs_no_other_keeps_its_quorum_after_a_pause(void **state)
+{
+    static const char *const options[] = {"two_node: 1\n",
+                                          "auto_tie_breaker: 1\nauto_tie_breaker_node: highest\n"};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        start(2, PAUSE_TOTEM, options[i]);
+        pause_ms(30000);
+        expect_quorate(true);
+        stack_cluster_fini(&cluster);
+    }
+    start(2, PAUSE_TOTEM, DEVICE);
+    stack_cluster_cut(&cluster, 2);
+    stack_cluster_run_ms(&cluster, 5000);
+    add_device(2, true);
+    stack_cluster_run_ms(&cluster, 100);
+    pause_ms(5000);
+    expect_quorate(true);
 }
 
 int main(void)
@@ -512,6 +581,10 @@ int main(void)
         cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
         cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),
         cmocka_unit_test_teardown(a_slow_synchronisation_counts_only_without_a_majority, tear_down),
+        cmocka_unit_test_teardown(a_long_pause_ends_the_quorum_before_any_answer, tear_down),
+        cmocka_unit_test_teardown(a_shorter_pause_costs_nothing_if_the_others_answer, tear_down),
+        cmocka_unit_test_teardown(a_shorter_pause_does_not_delay_the_detection_of_a_partition, tear_down),
+        cmocka_unit_test_teardown(a_node_that_needs_no_other_keeps_its_quorum_after_a_pause, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,7 +2,7 @@
 """Everyday accidents of a core, with the default timeouts: a partition under load, and a long pause."""
 
 from lab.cpg import Groups
-from lab.wait import now_ns, wait_for
+from lab.wait import check, now_ns, wait_for
 
 from . import register
 
@@ -35,3 +35,22 @@ for _device, _busy in (("packaged", 2), ("packaged", 1), ("ours", 2)):
     register(f"core_busy_partition_{_device}_{_busy}",
              f"Right after a partition, an application on node {_busy} fills the send queue. The device ({_device}) and the tools are still "
              "served, and the partition is decided as quickly as in an idle cluster.", _busy_partition(_device, _busy))
+
+
+def _long_pause(lab):
+    lab.device_flavour = "ours"
+    lab.arbiter("ours").know_all()
+    cluster = lab.cluster(**_DEFAULTS, cores={1: "ours", 2: "ours"})
+    paused = cluster.nodes[1]
+    paused.hang_corosync()
+    cluster.wait_quorate([2])
+    cluster.cut([1], [2])
+    tool = paused.host.start(["/usr/sbin/corosync-quorumtool", "-s"])
+    paused.wake_corosync()
+    wait_for("quorumtool to get an answer", lambda: not tool.running, 20)
+    check("Quorate:          No" in tool.text(), f"the first answer after the pause: {tool.text()}")
+    cluster.heal()
+    cluster.wait_all()
+
+
+register("core_long_pause", "A core is paused until the other node has taken over. Its first answer afterwards is \"not quorate\".", _long_pause)
