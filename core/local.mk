@@ -155,6 +155,7 @@ libcore_logic_a_SOURCES += \
 libcore_logic_a_SOURCES += \
 	core/stack/keys.c \
 	core/stack/overdue.c \
+	core/stack/reload.c \
 	core/stack/requests.c \
 	core/stack/ring.c \
 	core/stack/stack.c \

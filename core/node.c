@@ -122,6 +122,8 @@ static enum q_err load_next(struct node *node, struct config_loaded *next, struc
 
     if (err == Q_OK)
         err = config_reload_check(&node->config->config, &next->config, &next->map, &next->report);
+    if (err == Q_OK)
+        err = stack_check_reload(node->stack, &next->config, &next->map, &next->report);
     node_log_findings(&next->report);
     finding = conf_report_first_error(&next->report);
     if (finding != NULL)

@@ -8,6 +8,7 @@
  *     config_reload_keep_fixed    reverts the keys that cannot change
  *     core_config_read            as at the start
  *     config_reload_check         refuses what cannot change
+ *     stack_check_reload          refuses what another member must refuse
  *     ... log and transport apply it, or the shell rolls them back ...
  *     config_reload_begin
  *     config_reload_apply         the keys

@@ -133,6 +133,13 @@ bool stack_has_service(const struct stack *stack, enum service_id service);
 enum stack_flow { STACK_FLOW_OFF, STACK_FLOW_SLOW, STACK_FLOW_NORMAL, STACK_FLOW_FAST };
 enum stack_flow stack_flow(const struct stack *stack, enum service_id service);
 
+/*
+ * Checks a configuration that has passed config_reload_check against the running members. Q_ERR_INVALID:
+ * refused, `report` says why. Q_ERR_NO_MEMORY.
+ */
+enum q_err stack_check_reload(struct stack *stack, const struct core_config *next, const struct conf_map *map,
+                              struct conf_report *report);
+
 /* The live map. */
 const struct cmap_store *stack_keys(const struct stack *stack);
 /* The ring's settings from the keys, as far as they could be applied. */

@@ -142,6 +142,26 @@ register("core_reload_two_node_and_device",
          _two_node)
 
 
+def _running_member(lab):
+    """A scenario: see its registration."""
+    lab.device_flavour = "ours"
+    lab.arbiter("ours").know_all()
+    cluster = lab.cluster(nodes=2, cores={1: "ours", 2: "ours"})
+    entry = f"    node {{\n        ring0_addr: {lab.wires.address('lan', 2)}\n        nodeid: 2\n        name: n2\n    }}\n"
+    _refused(cluster, "nodeid: 2", "nodeid: 4", "n2", "from 2 to 4")
+    _refused(cluster, entry, "", "n2", "still running")
+    check_equal([node.watch.update().members for node in cluster.nodes.values()], [{1, 2}] * 2, "members")
+
+    cluster.nodes[2].stop()
+    cluster.wait_quorate([1])
+    _write(cluster, "nodeid: 2", "nodeid: 4")
+    check_equal(_reload(cluster.nodes[1]), None, "reason once node 2 is stopped")
+
+
+register("core_reload_running_member",
+         "A file that renumbers or removes node 2, which must refuse it, is refused by node 1 too, until node 2 is stopped.", _running_member)
+
+
 def _silent_names(lab):
     """A scenario: see its registration."""
     cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, totem={"token": 8000}, start=False)

@@ -165,7 +165,7 @@ register("core_reload_token", "A reload requested on a packaged node reaches our
 
 
 def _take_out(cluster, gone):
-    """Remove these nodes from the node list of all others, which reload it while everybody is running."""
+    """Remove these nodes from the node list of all others, which reload it while everybody is running. Returns the tool's result."""
     stay = [node for node in cluster.nodes.values() if node.id not in gone]
     for node in stay:
         path = node.host.path("etc", "corosync.conf")
@@ -173,7 +173,7 @@ def _take_out(cluster, gone):
         for node_id in gone:
             text = re.sub(rf"    node {{[^}}]*nodeid: {node_id}\n[^}}]*}}\n", "", text)
         path.write_text(text, encoding="ascii")
-    stay[0].host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    return stay[0].host.run(["/usr/sbin/corosync-cfgtool", "-R"])
 
 
 def _expected(node):
@@ -183,7 +183,7 @@ def _expected(node):
 def _shrink_by_half(lab):
     """A reload removes two of four nodes from the list while they are running; then they stop."""
     cluster = _cluster(lab, "oooo", "knet")
-    _take_out(cluster, (3, 4))
+    check_equal(_take_out(cluster, (3, 4)).status, 0, "status of the reload")
     cluster.wait_quorate([1, 2], members=[1, 2], not_quorate=[3, 4])
     for node_id in (3, 4):
         cluster.nodes[node_id].stop_corosync()
@@ -195,7 +195,10 @@ def _shrink_by_more(lab):
     """A reload removes three of five nodes from the list: they could go on without the others, which wait until told otherwise."""
     cluster = _cluster(lab, "ooooo", "knet")
     _take_out(cluster, (3, 4, 5))
+    wait_for("node 1 to refuse while they are members", lambda: "n3 is still running and could" in cluster.nodes[1].corosync.text(), 10)
+    cluster.cut([1, 2], [3, 4, 5])
     cluster.wait_quorate([3, 4, 5], members=[3, 4, 5], not_quorate=[1, 2])
+    check_equal(_take_out(cluster, (3, 4, 5)).status, 0, "status of the reload in a partition")
     wait_for("node 1 to say what to do", lambda: "run corosync-quorumtool -e 2" in cluster.nodes[1].corosync.text(), 10)
     for node_id in (3, 4, 5):
         cluster.nodes[node_id].stop_corosync()
