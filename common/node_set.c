@@ -178,13 +178,19 @@ uint32_t node_set_highest(const struct node_set *set)
 
 void node_set_text(const struct node_set *set, char *text, size_t size)
 {
+    node_set_join(set, ',', text, size);
+}
+
+void node_set_join(const struct node_set *set, char separator, char *text, size_t size)
+{
     size_t used = 0;
 
     assert(size >= sizeof("none"));
     snprintf(text, size, "none");
     for (uint32_t i = 0; i < set->count; i++) {
         char one[sizeof(",4294967295")];
-        size_t length = (size_t)snprintf(one, sizeof(one), i == 0 ? "%u" : ",%u", set->ids[i]);
+        size_t length = (size_t)(i == 0 ? snprintf(one, sizeof(one), "%u", set->ids[i])
+                                        : snprintf(one, sizeof(one), "%c%u", separator, set->ids[i]));
         bool last = i + 1 == set->count;
 
         if (used + length + (last ? 0 : strlen("...")) >= size) {

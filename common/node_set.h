@@ -43,5 +43,7 @@ uint32_t node_set_highest(const struct node_set *set); /* 0 when empty */
 
 /* "1,2,7" into text (always terminated; ends in "..." when it does not fit). "none" for the empty set. */
 void node_set_text(const struct node_set *set, char *text, size_t size);
+/* The same with another separator. */
+void node_set_join(const struct node_set *set, char separator, char *text, size_t size);
 
 #endif

@@ -66,7 +66,7 @@ static int32_t on_stop_signal(int32_t signal_number, void *data)
 {
     struct core_daemon *daemon = data;
 
-    log_line(LOG_NOTICE, "Stopping: received signal %d (%s)", (int)signal_number, strsignal(signal_number));
+    log_line(LOG_NOTICE, "Node was shut down by a signal (%s)", strsignal(signal_number));
     notify_stopping();
     node_shut_down(&daemon->node);
     return 0;
@@ -143,7 +143,7 @@ static int read_configuration(const struct core_settings *settings, struct confi
     }
     if (logging_configure(&loaded->config.logging, &why) != Q_OK)
         return fail(EXIT_LOGGING, why.text);
-    log_line(LOG_NOTICE, "Quorate membership core %s starting up", PACKAGE_VERSION);
+    log_line(LOG_NOTICE, "Corosync Cluster Engine (Quorate %s) starting up", PACKAGE_VERSION);
     node_log_findings(&loaded->report); /* warnings */
     if (strcmp(loaded->config.crypto_hash, "none") == 0)
         log_line(LOG_WARNING,
@@ -206,7 +206,7 @@ int core_daemon_run(struct core_daemon *daemon)
     on_watchdog_tick(daemon);
     node_run(&daemon->node);
     qb_loop_run(daemon->loop);
-    log_line(LOG_NOTICE, "Left the ring in an orderly way: exiting");
+    log_line(LOG_NOTICE, "Corosync Cluster Engine exiting normally");
     return daemon->node.exit_status;
 }
 

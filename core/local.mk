@@ -132,6 +132,7 @@ libcore_logic_a_SOURCES += \
 	core/totem/membership.c \
 	core/totem/nodes.c \
 	core/totem/nodes.h \
+	core/totem/notes.c \
 	core/totem/octets.h \
 	core/totem/ordering.c \
 	core/totem/packing.c \

@@ -314,7 +314,6 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
         unlink_file(node, item->conn, text);
         break;
     case OUTBOX_READY:
-        log_line(LOG_NOTICE, "Completed service synchronization, ready to provide service.");
         notify_ready();
         break;
     case OUTBOX_LEAVE:

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 #include "common/array.h"
 #include "core/services/ipc_wire.h"
@@ -153,6 +154,29 @@ static void subtract(struct node_set *to, const struct node_set *all, const stru
             out->list.failed = true;
 }
 
+/* These lines, and those about the primary component, are upstream's: support tools search for them. */
+static void log_nodes(const char *label, const struct node_set *nodes, struct outbox *out)
+{
+    char text[400];
+
+    if (nodes->count == 0)
+        return;
+    node_set_join(nodes, ' ', text, sizeof(text));
+    outbox_note(out, SERVICE_QUORUM, LOG_NOTICE, "%s[%u]: %s", label, nodes->count, text);
+}
+
+static void log_sync(const struct quorum *quorum, struct outbox *out)
+{
+    struct node_set changed = {NULL, 0};
+
+    log_nodes("Sync members", &quorum->next_members, out);
+    subtract(&changed, &quorum->next_members, &quorum->carried, out);
+    log_nodes("Sync joined", &changed, out);
+    subtract(&changed, &quorum->members, &quorum->carried, out);
+    log_nodes("Sync left", &changed, out);
+    node_set_fini(&changed);
+}
+
 /*
  * An aborted synchronisation is not reported, but nodes that were lost in it do not count as present all the
  * time.
@@ -164,6 +188,7 @@ static void on_sync_init(struct quorum *quorum, const struct service_event *even
         out->list.failed = true;
     node_set_intersect(&quorum->carried, event->u.init.transitional);
     node_set_intersect(&quorum->carried, event->u.init.members);
+    log_sync(quorum, out);
 }
 
 static void on_sync_activate(struct quorum *quorum, struct outbox *out)
@@ -179,8 +204,15 @@ static void on_sync_activate(struct quorum *quorum, struct outbox *out)
             tell_nodelist(quorum, &quorum->clients[i], &quorum->joined, &quorum->left, out);
 }
 
-static void tell_trackers(const struct quorum *quorum, struct outbox *out)
+static void publish(struct quorum *quorum, bool quorate, struct outbox *out)
 {
+    if (quorate != quorum->quorate)
+        outbox_note(out, SERVICE_QUORUM, LOG_NOTICE,
+                    quorate
+                        ? "This node is within the primary component and will provide service."
+                        : "This node is within the non-primary component and will NOT provide any services.");
+    log_nodes("Members", &quorum->view, out);
+    quorum->quorate = quorate;
     for (size_t i = 0; i < quorum->client_count; i++)
         if (quorum->clients[i].tracks)
             tell_quorum(quorum, &quorum->clients[i], out);
@@ -189,17 +221,15 @@ static void tell_trackers(const struct quorum *quorum, struct outbox *out)
 void quorum_report(struct quorum *quorum, bool quorate, struct totem_ring_id ring_id,
                    const struct node_set *members, struct outbox *out)
 {
-    quorum->quorate = quorate;
     quorum->view_ring_id = ring_id;
     if (node_set_copy(&quorum->view, members) != Q_OK)
         out->list.failed = true;
-    tell_trackers(quorum, out);
+    publish(quorum, quorate, out);
 }
 
 void quorum_suspend(struct quorum *quorum, struct outbox *out)
 {
-    quorum->quorate = false;
-    tell_trackers(quorum, out);
+    publish(quorum, false, out);
 }
 
 /* ---- clients ------------------------------------------------------------------------------------------- */

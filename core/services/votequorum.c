@@ -229,6 +229,16 @@ static void wait_if_not_quorate(struct votequorum *vq)
         votequorum_set_waiting(vq, true);
 }
 
+static void log_waiting(struct votequorum *vq)
+{
+    struct votequorum_view view = votequorum_view(vq);
+
+    outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_NOTICE,
+                "Waiting for all cluster members. Current votes: %u expected_votes: %u",
+                votequorum_total_votes(&view, votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_CAST_VOTE)),
+                votequorum_own(vq)->expected_votes);
+}
+
 static void on_activate(struct votequorum *vq)
 {
     assert(!vq->pass_is_due);
@@ -236,6 +246,8 @@ static void on_activate(struct votequorum *vq)
         vq->out->list.failed = true;
     votequorum_count(vq, (struct votequorum_question){false, false});
     wait_if_not_quorate(vq);
+    if (vq->waiting)
+        log_waiting(vq);
     vq->synchronising = false;
     votequorum_report(vq);
     votequorum_settle_shrink(vq);

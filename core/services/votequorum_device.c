@@ -68,11 +68,18 @@ bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t no
 
 void votequorum_await_device(struct votequorum *vq)
 {
+    char name[PRINTABLE_NAME_SIZE];
+
     vq->polls_stale_until_ms = 0; /* a poll that names this ring cannot be older than the ring */
     vq->device_is_awaited =
         votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_REGISTERED | VOTEQUORUM_FLAG_DEVICE_ALIVE);
-    if (vq->device_is_awaited)
-        vq->device_deadline_ms = vq->now_ms + vq->settings.device_sync_timeout_ms;
+    if (!vq->device_is_awaited)
+        return;
+    vq->device_deadline_ms = vq->now_ms + vq->settings.device_sync_timeout_ms;
+    printable_text(vq->device_name, strlen(vq->device_name), name, sizeof(name));
+    outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_INFO,
+                "waiting for quorum device %s poll (but maximum for %u ms)", name,
+                vq->settings.device_sync_timeout_ms);
 }
 
 uint32_t votequorum_device_patience_ms(const struct votequorum *vq)

@@ -3,8 +3,6 @@
  * The synchronisation calls the services: carries out the actions of sync.h and returns the services' answers
  * to it.
  */
-#include <stdio.h>
-
 #include "core/stack/stack_internal.h"
 
 static void call(struct stack *stack, uint32_t service, enum service_event_type type)
@@ -24,6 +22,8 @@ static void on_complete(struct stack *stack)
 {
     stack->synchronising = false;
     stack->synced_is_due = true;
+    outbox_note(&stack->out->services, SERVICE_MAIN, LOG_NOTICE,
+                "Completed service synchronization, ready to provide service.");
     if (!stack->was_ready) {
         stack->was_ready = true;
         outbox_task(&stack->out->services, OUTBOX_READY, 0, NULL);
@@ -68,20 +68,8 @@ static void step(struct stack *stack, const struct sync_event *event)
     }
 }
 
-static void note_members(struct stack *stack, const struct totem_action *change)
-{
-    char text[256];
-    struct node_set members = {(uint32_t *)(uintptr_t)change->members, change->member_count};
-
-    node_set_text(&members, text, sizeof(text));
-    outbox_note(&stack->out->services, SERVICE_TOTEM, LOG_NOTICE,
-                "A new membership (%x.%llx) was formed. Members: %s", change->ring.rep,
-                (unsigned long long)change->ring.seq, text);
-}
-
 void sync_driver_begin(struct stack *stack, const struct totem_action *change)
 {
-    note_members(stack, change);
     step(stack, &(struct sync_event){
                     .type = SYNC_EV_BEGIN,
                     .u.begin = {change->ring, change->members, change->member_count, stack->transitional.ids,

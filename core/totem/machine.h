@@ -6,6 +6,7 @@
 #ifndef QUORATE_CORE_TOTEM_MACHINE_H
 #define QUORATE_CORE_TOTEM_MACHINE_H
 
+#include "common/log_budget.h"
 #include "common/mutation.h"
 #include "core/totem/assembly.h"
 #include "core/totem/frame.h"
@@ -125,6 +126,7 @@ struct totem {
     struct totem_nodes members; /* of the last complete ring */
     struct totem_nodes new_members;
     struct totem_nodes trans_members; /* also members of the last ring */
+    struct totem_nodes leavers;       /* members whose leave message has arrived */
     struct totem_commit commit;       /* the commit token as it was complete */
     uint32_t target;                  /* the next node on the token's path */
     uint32_t commit_token_seq;        /* of the last commit token sent */
@@ -189,6 +191,7 @@ struct totem {
     bool delivery_paused; /* until the next event that may end the synchronisation */
 
     struct totem_counters counters;
+    struct log_budget retransmit_lines, retransmit_advice;
 };
 
 /* ---- actions.c: appending to the step's actions ---- */
@@ -208,6 +211,13 @@ void act_persist(struct totem *m, uint64_t ring_seq);
 void act_drain(struct totem *m);
 void act_delay(struct totem *m, uint32_t us);
 void act_note(struct totem *m, int priority, const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* ---- notes.c: log lines that support tools search for ---- */
+
+/* A new ring is complete; `left` and `joined` may overlap. */
+void notes_on_ring(struct totem *m, const struct totem_nodes *left, const struct totem_nodes *joined);
+/* A token has arrived. */
+void notes_on_token(struct totem *m, const struct totem_token *token);
 
 /* ---- totem.c ---- */
 
@@ -230,7 +240,7 @@ void membership_gather(struct totem *m, const char *why);
 void membership_on_join(struct totem *m, const struct totem_header *header, const struct totem_join *join);
 void membership_on_foreign(struct totem *m, uint32_t node_id, const struct totem_ring_id *ring,
                            const char *why);
-void membership_on_token_lost(struct totem *m, const char *how);
+void membership_on_token_lost(struct totem *m, const char *how, uint32_t timeout_ms);
 void membership_on_consensus_timer(struct totem *m);
 void membership_on_retreat_timer(struct totem *m);
 void membership_on_join_timer(struct totem *m);

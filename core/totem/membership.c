@@ -213,13 +213,15 @@ void membership_on_consensus_timer(struct totem *m)
     membership_gather(m, "consensus timeout");
 }
 
-void membership_on_token_lost(struct totem *m, const char *how)
+void membership_on_token_lost(struct totem *m, const char *how, uint32_t timeout_ms)
 {
     m->counters.token_lost[m->state]++;
     switch (m->state) {
     case TOTEM_OPERATIONAL:
-        act_note(m, LOG_WARNING, "the token was lost in ring %x.%llx (%s)", m->ring.rep,
-                 (unsigned long long)m->ring.seq, how);
+        act_note(m, LOG_WARNING,
+                 "A processor failed, forming new configuration: token timed out (%ums), waiting %ums for "
+                 "consensus.",
+                 timeout_ms, m->settings.consensus_ms);
         membership_gather(m, how);
         break;
     case TOTEM_GATHER:
@@ -461,6 +463,8 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
         return;
     if (!hear_ring_seq(m, join->ring_seq) || was_overtaken(m, join->system_from, join->ring_seq))
         return;
+    if (is_leave && totem_nodes_has(&m->members, join->system_from))
+        totem_nodes_add(&m->leavers, join->system_from);
     if (!concerns_me(m, join, &proc, &failed)) {
         /* The commit token can be faster than a member's first JOIN. */
         if (m->state == TOTEM_COMMITTING)
@@ -522,8 +526,8 @@ void membership_on_foreign(struct totem *m, uint32_t node_id, const struct totem
 void membership_fail_to_receive(struct totem *m)
 {
     act_note(m, LOG_ERR,
-             "this node does not receive the ring's messages (%u token visits without progress): forming a "
-             "ring alone",
+             "FAILED TO RECEIVE: this node does not receive the ring's messages (%u token visits without "
+             "progress), so it forms a ring alone",
              m->aru_unchanged);
     add_failed(m, m->me);
     m->failed_to_receive = true;

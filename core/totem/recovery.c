@@ -205,6 +205,7 @@ static void change_configuration(struct totem *m)
 
     totem_nodes_subtract(&left, &m->members, &m->trans_members);
     totem_nodes_subtract(&joined, &m->new_members, &m->trans_members);
+    notes_on_ring(m, &left, &joined);
     totem_nodes_copy(&m->members, &m->new_members);
     delivery_change(m, TOTEM_TRANSITIONAL, &m->trans_members, &left);
     begin_waiting(m);
@@ -247,8 +248,6 @@ static void complete(struct totem *m)
     m->state = TOTEM_OPERATIONAL;
     m->counters.entered[TOTEM_OPERATIONAL]++;
     m->counters.gathers_in_a_row = 0;
-    act_note(m, LOG_NOTICE, "ring %x.%llx is complete with %u nodes", m->ring.rep,
-             (unsigned long long)m->ring.seq, m->members.count);
 }
 
 /* The flag in the token says whether any node has more to resend. */

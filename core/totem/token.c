@@ -291,6 +291,7 @@ void token_take(struct totem *m, struct totem_token *token)
     m->counters.token_at_ms = m->now_ms;
     m->messages_last_visit = m->messages_since_visit;
     m->messages_since_visit = 0;
+    notes_on_token(m, token);
     notice_idleness(m, token);
     release_messages(m, token);
     if (m->state == TOTEM_OPERATIONAL && !packing_flush(&m->packing, outgoing_queue(m)))

@@ -38,21 +38,21 @@ static void on_timer(struct totem *m, enum timer timer)
 {
     switch (timer) {
     case TIMER_TOKEN_LOSS:
-        membership_on_token_lost(m, "token timeout");
+        membership_on_token_lost(m, "token timeout", m->settings.token_ms);
         break;
     case TIMER_TOKEN_RETRANSMIT:
         token_resend(m);
         timer_arm(m, TIMER_TOKEN_RETRANSMIT, m->settings.token_retransmit_ms);
         break;
     case TIMER_TOKEN_WARNING:
-        act_note(m, LOG_WARNING, "no token for %u%% of the token timeout of %u ms",
-                 m->settings.token_warning_percent, m->settings.token_ms);
+        act_note(m, LOG_WARNING, "Token has not been received in %llu ms (the token timeout is %u ms)",
+                 (unsigned long long)(m->now_ms - m->counters.token_at_ms), m->settings.token_ms);
         break;
     case TIMER_HOLD:
         token_resend(m);
         break;
     case TIMER_HEARTBEAT:
-        membership_on_token_lost(m, "heartbeat timeout");
+        membership_on_token_lost(m, "heartbeat timeout", totem_settings_heartbeat_ms(&m->settings));
         break;
     case TIMER_MERGE:
         token_on_merge_timer(m);

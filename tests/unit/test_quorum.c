@@ -101,6 +101,8 @@ static const char *told(void)
         const struct outbox_item *item = outbox_at(&driver.out, i);
         const uint8_t *bytes = outbox_head_of(&driver.out, item);
 
+        if (item->type == OUTBOX_NOTE)
+            continue;
         assert_int_equal(ipc_get_u32(bytes, 8), item->head_size);
         tell("%s%u: ", text[0] == '\0' ? "" : "; ", (unsigned)item->conn);
         if (item->type == OUTBOX_EVENT)
