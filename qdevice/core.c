@@ -10,6 +10,7 @@
 
 #include <corosync/cmap.h>
 #include <corosync/votequorum.h>
+#include <qb/qbipcc.h>
 
 #include "common/array.h"
 #include "common/log.h"
@@ -302,6 +303,11 @@ static void core_cmap_detach(struct core *core)
 /* A process closes its sockets before it has ended; on a busy machine, 240 ms before. */
 #define PROCESS_END_MS 500
 
+#define REGISTER_ATTEMPTS 3 /* one that is undone, one that finds the nameless device, one that works */
+#define REQUEST_UNREGISTER 6
+#define REQUEST_BUFFER_SIZE 8192
+#define REQUEST_TIMEOUT_MS 1000
+
 static struct core *core_of(votequorum_handle_t handle)
 {
     void *context = NULL;
@@ -390,23 +396,64 @@ static enum q_err explain_refusal(struct q_failure *why)
                   "algorithm ffsplit), run corosync-cfgtool -R, and start corosync-qdevice again");
 }
 
-static enum q_err register_device(struct core *core, struct q_failure *why)
+/*
+ * Upstream corosync can be left with a device that is registered under the empty name (docs/observed.md,
+ * "A device that restarts during a ring change"). It then refuses every request that names the device, and
+ * libvotequorum refuses to send an empty name. So this one request is sent without the library; its layout is
+ * in docs/spec/corosync-ipc.md.
+ */
+static void unregister_nameless_device(void)
+{
+    struct {
+        struct qb_ipc_request_header header;
+        char name[VOTEQUORUM_QDEVICE_MAX_NAME_LEN];
+    } request = {.header = {.id = REQUEST_UNREGISTER, .size = sizeof(request)}};
+    struct iovec part = {&request, sizeof(request)};
+    struct qb_ipc_response_header response;
+    qb_ipcc_connection_t *connection = qb_ipcc_connect("votequorum", REQUEST_BUFFER_SIZE);
+
+    if (connection == NULL)
+        return;
+    log_line(LOG_NOTICE, "Corosync has lost the name of the quorum device: removing the old registration");
+    (void)qb_ipcc_sendv_recv(connection, &part, 1, &response, sizeof(response), REQUEST_TIMEOUT_MS);
+    qb_ipcc_disconnect(connection);
+}
+
+/* Q_ERR_AGAIN: the registration was undone by that of an earlier device, and is worth repeating at once. */
+static enum q_err register_once(struct core *core, struct q_failure *why)
 {
     const char *name = core->config.device_name;
     cs_error_t result = votequorum_qdevice_register(core->votequorum, name);
+    struct votequorum_info info;
 
+    if (result == CS_OK)
+        result = votequorum_qdevice_master_wins(core->votequorum, name, (unsigned)core->config.master_wins);
+    if (result == CS_OK)
+        return Q_OK;
     if (result == CS_ERR_ACCESS)
         return explain_refusal(why);
-    if (result == CS_ERR_EXIST)
-        return q_fail(
-            why, Q_ERR_ACCESS,
-            "a quorum device with a name other than \"%s\" is already registered with corosync: stop "
-            "that one first",
-            name);
-    if (result != CS_OK)
-        return core_fail(why, "votequorum_qdevice_register", result);
-    result = votequorum_qdevice_master_wins(core->votequorum, name, (unsigned)core->config.master_wins);
-    return result == CS_OK ? Q_OK : core_fail(why, "votequorum_qdevice_master_wins", result);
+    if (result == CS_ERR_EXIST && votequorum_getinfo(core->votequorum, 0, &info) == CS_OK) {
+        if (info.qdevice_name[0] == '\0')
+            unregister_nameless_device();
+        else if (strcmp(info.qdevice_name, name) != 0)
+            return q_fail(why, Q_ERR_ACCESS,
+                          "the quorum device \"%.64s\" is already registered with corosync, and this one is "
+                          "named \"%s\": stop the other one first, on all nodes",
+                          info.qdevice_name, name);
+    }
+    (void)core_fail(why, "registering the device", result);
+    return result == CS_ERR_EXIST || result == CS_ERR_NOT_EXIST || result == CS_ERR_INVALID_PARAM
+               ? Q_ERR_AGAIN
+               : Q_ERR_IO;
+}
+
+static enum q_err register_device(struct core *core, struct q_failure *why)
+{
+    enum q_err err = Q_ERR_AGAIN;
+
+    for (int i = 0; i < REGISTER_ATTEMPTS && err == Q_ERR_AGAIN; i++)
+        err = register_once(core, why);
+    return err;
 }
 
 /*
@@ -512,6 +559,8 @@ static enum q_err attach(struct core *core, struct q_failure *why)
 static void on_not_attached(struct core *core, enum q_err err, const struct q_failure *why)
 {
     try_again_later(core);
+    if (err != Q_ERR_ACCESS)
+        core->refusal.text[0] = '\0';
     if (err == Q_ERR_BUSY) { /* an impostor, whose configuration would name commands that we run as root */
         if (strcmp(core->impostor.text, why->text) != 0)
             log_line(LOG_ERR, "Not attached to the core: %s", why->text);
@@ -585,6 +634,32 @@ void core_free(struct core *core, bool unregister)
     qb_loop_timer_del(core->config.loop, core->retry_timer);
     detach(core, unregister);
     free(core);
+}
+
+void core_register_again(struct core *core)
+{
+    struct q_failure why;
+    enum q_err err;
+
+    if (!core->attached)
+        return;
+    log_line(LOG_WARNING, "Corosync does not count the vote, because the device is no longer registered: "
+                          "registering again");
+    err = register_device(core, &why);
+    if (err == Q_OK) {
+        log_line(LOG_NOTICE, "The device is registered again");
+    } else if (err == Q_ERR_ACCESS) {
+        /* Give up the vote and leave the arbiter, so that it can vote for another partition. */
+        votequorum_qdevice_unregister(core->votequorum, core->config.device_name);
+        core_lose(core, why.text);
+    } else {
+        log_line(LOG_WARNING, "The device is still not registered, and will try again: %s", why.text);
+    }
+}
+
+const char *core_refusal(const struct core *core)
+{
+    return core->refusal.text[0] != '\0' ? core->refusal.text : NULL;
 }
 
 uint32_t core_expected_votes(const struct core *core)

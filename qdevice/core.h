@@ -44,6 +44,15 @@ enum q_err core_new(const struct core_params *config, struct core **out);
 /* Unregisters the device if attached, and disconnects from the core. */
 void core_free(struct core *core, bool unregister);
 
+/*
+ * Votequorum refuses the voter's polls: registers the device again. Blocks until the ring has delivered the
+ * registration; the node has no vote meanwhile anyway. If the core no longer allows a device, this detaches.
+ */
+void core_register_again(struct core *core);
+
+/* Why the core does not accept the device; NULL if it does, or is not running. */
+const char *core_refusal(const struct core *core);
+
 uint32_t core_expected_votes(const struct core *core); /* 0: not known */
 bool core_is_attached(const struct core *core);
 

@@ -37,6 +37,13 @@ static void on_core_hung(void *context, bool hung)
     step(context, &event);
 }
 
+static void on_unregistered(void *context)
+{
+    struct device *device = context;
+
+    core_register_again(device->core);
+}
+
 static void give_up(void *context)
 {
     struct device *device = context;
@@ -152,6 +159,34 @@ enum agent_cast device_carried_out(const struct device *device, const struct age
     if (status->cast == AGENT_CAST_NOTHING && voter->report.sequence >= voter->command.sequence)
         return AGENT_CAST_NOTHING;
     return voter->report.accepted;
+}
+
+/* Why the node does not have the vote although the agent may want to cast it; NULL: no such reason. */
+static const char *why_not_counted(const struct device *device, const struct agent_status *status)
+{
+    const struct voting_report *report = &device->voter.supervisor.report;
+
+    if (core_refusal(device->core) != NULL)
+        return core_refusal(device->core);
+    if (status->cast != AGENT_CAST_YES)
+        return NULL;
+    if (report->refused)
+        return "the arbiter granted it, but the device is not registered with corosync; registering again";
+    if (report->accepted != AGENT_CAST_YES)
+        return "the arbiter granted it, but corosync has not accepted it yet";
+    if (report->has_no_votes)
+        return "the arbiter granted it, but corosync gives the device 0 votes; check quorum.device.votes";
+    return NULL;
+}
+
+void device_get_status(const struct device *device, struct agent_status *status)
+{
+    const char *why;
+
+    agent_get_status(device->agent, status);
+    why = why_not_counted(device, status);
+    if (why != NULL)
+        snprintf(status->why, sizeof(status->why), "No: %.500s", why);
 }
 
 /* Hands the agent one event and carries out what follows. Must not be called from within a step. */
@@ -376,8 +411,10 @@ static enum q_err start_core(struct device *device, struct q_failure *why)
 /* Forks the helpers, takes the lock, opens the control socket and begins to look for the core. */
 static enum q_err start(struct device *device, const struct qdevice_settings *settings, struct q_failure *why)
 {
-    static const struct voter_watch_handlers voter_handlers = {
-        .on_carried_out = on_carried_out, .on_core_hung = on_core_hung, .on_failed = give_up};
+    static const struct voter_watch_handlers voter_handlers = {.on_carried_out = on_carried_out,
+                                                               .on_core_hung = on_core_hung,
+                                                               .on_unregistered = on_unregistered,
+                                                               .on_failed = give_up};
     static const struct heuristics_handlers heuristics_handlers = {.on_result = on_heuristics,
                                                                    .is_other_child = is_other_child};
     struct message_stream_limits limits = {.receive_size = settings->net_max_msg_receive_size,

@@ -68,6 +68,9 @@ struct device {
  */
 enum agent_cast device_carried_out(const struct device *device, const struct agent_status *status);
 
+/* The agent's status, except that `why` says "Yes" only if votequorum counts the vote. */
+void device_get_status(const struct device *device, struct agent_status *status);
+
 /* Runs the device until it is stopped or fails. Returns the exit status. */
 int device_run(const struct qdevice_settings *settings);
 

@@ -82,7 +82,7 @@ void status_json(const struct device *device, struct q_buf *out)
     struct agent_status status;
     json_t *root;
 
-    agent_get_status(device->agent, &status);
+    device_get_status(device, &status);
     root = json_pack("{s:s, s:I, s:o, s:s, s:o, s:o, s:o, s:b, s:b, s:I, s:o, s:o, s:o, s:o}", "version",
                      PACKAGE_VERSION, "node_id", (json_int_t)config->node_id, "cluster",
                      text(config->cluster_name), "algorithm", wire_algorithm_name(config->algorithm),

@@ -216,7 +216,7 @@ void status_text(const struct device *device, bool verbose, struct q_buf *out)
 {
     struct agent_status status;
 
-    agent_get_status(device->agent, &status);
+    device_get_status(device, &status);
     put_general(device, &status, verbose, out);
     put_net(device, &status, verbose, out);
 }

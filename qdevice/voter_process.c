@@ -86,6 +86,14 @@ static cs_error_t poll_once(struct process *process, const struct voting_poll *p
     return votequorum_qdevice_poll(process->handle, process->device_name, poll->yes, ring_id);
 }
 
+/* A reload can leave the device registered with 0 votes, and its polls are still accepted. */
+static bool has_no_votes(const struct process *process)
+{
+    struct votequorum_info info;
+
+    return votequorum_getinfo(process->handle, 0, &info) == CS_OK && info.qdevice_votes == 0;
+}
+
 static enum voting_result cast(struct process *process, const struct voting_poll *poll)
 {
     cs_error_t result = poll_once(process, poll);
@@ -98,8 +106,12 @@ static enum voting_result cast(struct process *process, const struct voting_poll
     process->report.result = (int32_t)result;
     process->report.cast = poll->yes ? AGENT_CAST_YES : AGENT_CAST_NO;
     process->report.polled_wall_ms = (uint64_t)clock_wall_ms();
-    if (result == CS_OK)
+    if (result == CS_OK) {
+        process->report.has_no_votes = poll->yes && has_no_votes(process);
         return VOTING_ACCEPTED;
+    }
+    if (result == CS_ERR_NOT_EXIST || result == CS_ERR_INVALID_PARAM || result == CS_ERR_ACCESS)
+        return VOTING_REFUSED;
     if (result == CS_ERR_TRY_AGAIN)
         return VOTING_TRY_AGAIN;
     return result == CS_ERR_MESSAGE_ERROR ? VOTING_FORMER_RING : VOTING_FAILED;
@@ -153,6 +165,7 @@ static void report(struct process *process)
     process->report.number = process->voting.command.number;
     process->report.sequence = process->voting.done;
     process->report.accepted = process->voting.accepted;
+    process->report.refused = process->voting.refused;
     process->report.attached = process->attached;
     /* If the agent does not read, it is stopped; it will get the next report. */
     (void)!send(process->fd, &process->report, sizeof(process->report), MSG_NOSIGNAL);

@@ -148,6 +148,8 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
                           ((at_ms > event.now_ms ? at_ms - event.now_ms : 0) + 1) * NS_PER_MS, watch, on_time,
                           &watch->timer);
     /* Last, because the agent may answer with a new command. */
+    if (act.register_again)
+        watch->handlers->on_unregistered(watch->context);
     if (act.tell_hung)
         watch->handlers->on_core_hung(watch->context, watch->supervisor.core_hung);
     if (act.tell_done)

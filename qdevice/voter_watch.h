@@ -19,7 +19,8 @@ struct voter_watch_handlers {
     void (*on_carried_out)(void *context, uint64_t sequence);
     /* voters no longer get answers from votequorum; they do again */
     void (*on_core_hung)(void *context, bool hung);
-    void (*on_failed)(void *context); /* no voter can be started: the device has to end */
+    void (*on_unregistered)(void *context); /* votequorum refuses polls: register the device again */
+    void (*on_failed)(void *context);       /* no voter can be started: the device has to end */
 };
 
 struct voter_watch {

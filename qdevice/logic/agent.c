@@ -185,8 +185,12 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
     a->has_quorum = true;
     a->quorate = event->u.quorum.quorate;
     a->in_sync = false;
-    if (a->quorate && a->cast == AGENT_CAST_NO)
-        a->cast_again = true; /* votequorum may have brought the withdrawn vote back (docs/observed.md) */
+    /*
+     * Upstream's votequorum may have restored an earlier state of the device from a message that was
+     * delivered late (docs/observed.md). That can bring a withdrawn vote back, or remove the present one.
+     */
+    if (a->cast == (a->quorate ? AGENT_CAST_NO : AGENT_CAST_YES))
+        a->cast_again = true;
     conversation_quorum_list(a);
 }
 

@@ -8,6 +8,7 @@
 #define PATIENCE_MS (TIMING_HOLD_MS / 2)
 #define PATIENCE_MS_MAX 3200
 #define ASK_MS 250
+#define REGISTER_MS 1000
 
 void supervisor_init(struct supervisor *s)
 {
@@ -50,6 +51,10 @@ static void on_report(struct supervisor *s, const struct voting_report *report, 
 {
     out->tell_done = report->sequence > s->report.sequence;
     s->report = *report;
+    out->register_again =
+        report->refused && s->command.cast != AGENT_CAST_NOTHING && now_ms >= s->register_at_ms;
+    if (out->register_again)
+        s->register_at_ms = now_ms + REGISTER_MS;
     if (report->attached || s->command.cast == AGENT_CAST_NOTHING)
         s->shut_out_since_ms = 0;
     else if (s->shut_out_since_ms == 0)

@@ -8,6 +8,8 @@
  * has connected to votequorum. Not earlier: the core may only have been slow, and accept no new clients, so
  * that nobody could cast NO any more. The new voter polls at once: votequorum knows a device by its name, not
  * by its connection. If the voter and four successors fail, for 3.1 s, the core hangs.
+ *
+ * While votequorum refuses the voter's polls, the device is registered again, at most once a second.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_SUPERVISOR_H
 #define QUORATE_QDEVICE_LOGIC_SUPERVISOR_H
@@ -41,6 +43,7 @@ struct supervisor_actions {
     bool start_successor; /* and send it supervisor_attach_command() */
     bool hand_over;       /* kill the voter; the successor takes its place */
     bool send;            /* the supervisor's `command`, to the voter */
+    bool register_again;  /* votequorum has lost the device's registration */
     bool tell_hung;       /* tell the agent the new value of `core_hung` */
     bool tell_done;       /* tell the agent that the commands up to `report.sequence` are carried out */
 };
@@ -54,6 +57,7 @@ struct supervisor {
     uint64_t answered_ms;       /* when the voter last answered the newest command */
     uint64_t owes_since_ms;     /* since when an answer is due; 0: none is */
     uint64_t shut_out_since_ms; /* since when it has something to cast, but no connection; 0: not so */
+    uint64_t register_at_ms;    /* the earliest time for the next registration */
 };
 
 void supervisor_init(struct supervisor *supervisor);

@@ -8,6 +8,7 @@
 #define TRY_AGAIN_MS 20
 /* The voter's own NO was not accepted, and no newer ring is known: votequorum is about to report one. */
 #define WITHDRAWAL_RETRY_MS 200
+#define REFUSED_RETRY_MS 100 /* the daemon is registering the device again */
 #define POLL_MS_UNTIL_TOLD 1000
 
 static uint64_t earliest(uint64_t a, uint64_t b)
@@ -96,6 +97,7 @@ void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enu
     voting->poll_now = false;
     voting->polled = poll->yes ? AGENT_CAST_YES : AGENT_CAST_NO;
     voting->polled_ring = poll->ring_id;
+    voting->refused = result == VOTING_REFUSED;
     switch (result) {
     case VOTING_ACCEPTED:
         voting->accepted = voting->polled;
@@ -106,6 +108,11 @@ void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enu
         return;
     case VOTING_TRY_AGAIN:
         voting->poll_at_ms = now_ms + TRY_AGAIN_MS;
+        return;
+    case VOTING_REFUSED:
+        voting->accepted = AGENT_CAST_NOTHING;
+        /* An orphaned voter gives up: its NO would only overwrite the vote of the next daemon. */
+        voting->poll_at_ms = voting->agent_gone ? VOTING_NEVER : now_ms + REFUSED_RETRY_MS;
         return;
     case VOTING_FORMER_RING:
     case VOTING_FAILED:
@@ -128,6 +135,8 @@ uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms)
 
 bool voting_is_withdrawn(const struct voting *voting)
 {
+    if (voting->refused)
+        return true;
     return voting->accepted == AGENT_CAST_NO &&
            (voting->newest_ring.seq == 0 || wire_ring_id_equal(voting->accepted_ring, voting->newest_ring));
 }

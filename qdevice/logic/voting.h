@@ -19,6 +19,9 @@
  *
  * A command is carried out when votequorum has accepted a poll of what was wanted then. CS_ERR_MESSAGE_ERROR
  * does not count: the ring has changed, and votequorum still uses the vote for the previous one.
+ *
+ * A poll is refused if the device is not registered. The voter reports that and keeps trying; the daemon
+ * registers the device again (supervisor.h).
  */
 #ifndef QUORATE_QDEVICE_LOGIC_VOTING_H
 #define QUORATE_QDEVICE_LOGIC_VOTING_H
@@ -50,15 +53,19 @@ struct voting_report {
     int32_t result;    /* cs_error_t of the newest poll; 0 if there was none */
     /* what that poll cast: may be NO although YES was commanded, if the lease had ended */
     enum agent_cast cast;
-    enum agent_cast accepted; /* the last vote that votequorum accepted from this voter */
-    bool attached;            /* it has a connection to votequorum */
-    uint64_t polled_wall_ms;  /* CLOCK_REALTIME of the newest poll; 0: none yet */
+    /* the last vote that votequorum accepted from this voter; NOTHING if it has refused a poll since */
+    enum agent_cast accepted;
+    bool refused;            /* the newest poll was VOTING_REFUSED */
+    bool has_no_votes;       /* votequorum has accepted YES, but gives the device 0 votes */
+    bool attached;           /* it has a connection to votequorum */
+    uint64_t polled_wall_ms; /* CLOCK_REALTIME of the newest poll; 0: none yet */
 };
 
 enum voting_result {
     VOTING_ACCEPTED,
     VOTING_FORMER_RING, /* votequorum is on another ring, and has reported it or is about to */
     VOTING_TRY_AGAIN,
+    VOTING_REFUSED, /* the device is not registered under its name, or votequorum allows no device */
     VOTING_FAILED
 };
 
@@ -72,6 +79,7 @@ struct voting {
     enum agent_cast polled;
     enum agent_cast accepted;
     struct wire_ring_id accepted_ring;
+    bool refused; /* the newest poll was VOTING_REFUSED */
     bool poll_now;
     uint64_t poll_at_ms; /* the next repetition; VOTING_NEVER: none */
     uint64_t done;       /* sequence carried out */
@@ -96,7 +104,7 @@ void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enu
 /* When voting_next_poll must be asked again if nothing happens before; VOTING_NEVER. */
 uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms);
 
-/* Votequorum has a NO for the newest ring: an orphaned voter has nothing more to withdraw. */
+/* An orphaned voter has nothing more to withdraw: votequorum has a NO for the newest ring, or no device. */
 bool voting_is_withdrawn(const struct voting *voting);
 
 #endif

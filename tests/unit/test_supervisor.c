@@ -140,6 +140,22 @@ static void the_core_hangs_while_it_refuses_the_voter(void **state)
     assert_int_equal(supervisor_deadline_ms(&w.supervisor), VOTING_NEVER);
 }
 
+static void a_refused_device_is_registered_again_once_a_second(void **state)
+{
+    struct world w = casting_yes();
+    struct voting_report report = {.number = w.sent.number, .attached = true, .refused = true};
+    struct supervisor_event refused = {.type = SUPERVISOR_EV_REPORT, .report = &report};
+
+    (void)state;
+    assert_true(step(&w, refused).register_again);
+    w.now_ms += 999;
+    assert_false(step(&w, refused).register_again);
+    w.now_ms += 1;
+    assert_true(step(&w, refused).register_again);
+    w.now_ms += 1000;
+    assert_false(answer(&w, true).register_again);
+}
+
 enum move { YES, NOTHING, ANSWER, ANSWER_UNATTACHED, TIME, DIE, ATTACH, FAIL, MOVES };
 
 static void explore(const struct world *before, unsigned depth)
@@ -179,6 +195,7 @@ int main(void)
         cmocka_unit_test(a_slow_voter_stays),
         cmocka_unit_test(the_core_hangs_if_no_successor_connects),
         cmocka_unit_test(the_core_hangs_while_it_refuses_the_voter),
+        cmocka_unit_test(a_refused_device_is_registered_again_once_a_second),
         cmocka_unit_test(in_any_order_the_voter_has_the_newest_command_and_is_watched),
     };
 

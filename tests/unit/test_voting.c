@@ -210,6 +210,27 @@ static void nothing_after_no_goes_on_with_no(void **state)
     assert_string_equal(wait_ms(POLL_MS, VOTING_ACCEPTED), "NO 12");
 }
 
+static void a_refused_vote_is_repeated_until_the_device_is_registered(void **state)
+{
+    (void)state;
+    tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
+    assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_REFUSED), "YES 8");
+    assert_false(carried_out());
+    assert_int_equal(voting.accepted, AGENT_CAST_NOTHING);
+    assert_string_equal(wait_ms(100, VOTING_ACCEPTED), "YES 8");
+    assert_true(carried_out() && !voting.refused);
+}
+
+static void an_orphan_without_a_registration_has_nothing_to_withdraw(void **state)
+{
+    (void)state;
+    tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED);
+    voting_on_agent_gone(&voting);
+    assert_string_equal(polls(VOTING_REFUSED), "NO 8");
+    assert_true(voting_is_withdrawn(&voting));
+    assert_int_equal(voting_deadline_ms(&voting, now_ms), VOTING_NEVER);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -225,6 +246,8 @@ int main(void)
         cmocka_unit_test_setup(a_vote_for_a_former_ring_is_not_carried_out, setup),
         cmocka_unit_test_setup(a_new_pace_counts_from_now, setup),
         cmocka_unit_test_setup(nothing_after_no_goes_on_with_no, setup),
+        cmocka_unit_test_setup(a_refused_vote_is_repeated_until_the_device_is_registered, setup),
+        cmocka_unit_test_setup(an_orphan_without_a_registration_has_nothing_to_withdraw, setup),
     };
 
     return cmocka_run_group_tests_name("voting", tests, NULL, NULL);
