@@ -361,6 +361,7 @@ static void on_expected_votes(votequorum_handle_t handle, uint64_t context, uint
         return;
     core->expected_votes = expected_votes;
     log_line(LOG_DEBUG, "Expected votes: %u", expected_votes);
+    core->config.on_votes(core->config.context);
 }
 
 static int32_t on_votequorum_readable(int32_t fd, int32_t revents, void *data)
@@ -665,6 +666,16 @@ const char *core_refusal(const struct core *core)
 uint32_t core_expected_votes(const struct core *core)
 {
     return core->expected_votes;
+}
+
+bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes)
+{
+    struct votequorum_info info;
+
+    if (!core->attached || votequorum_getinfo(core->votequorum, node_id, &info) != CS_OK)
+        return false;
+    *votes = info.node_votes;
+    return true;
 }
 
 bool core_is_attached(const struct core *core)

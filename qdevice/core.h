@@ -35,6 +35,8 @@ struct core_params {
     void (*on_keys)(void *context, const struct keys *keys);
     /* AGENT_EV_CORE_NODELIST, _QUORUM (without the pseudo node 0) or _LOST. */
     void (*on_event)(void *context, struct agent_event *event);
+    /* The expected votes have changed, and so the votes of a node may have. */
+    void (*on_votes)(void *context);
     void *context;
 };
 
@@ -54,6 +56,8 @@ void core_register_again(struct core *core);
 const char *core_refusal(const struct core *core);
 
 uint32_t core_expected_votes(const struct core *core); /* 0: not known */
+/* The votes that votequorum gives this node now. False: it does not know the node. */
+bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes);
 bool core_is_attached(const struct core *core);
 
 #endif

@@ -263,6 +263,35 @@ static void refuse_config(struct device *device, const char *why)
     give_up(device);
 }
 
+/*
+ * A node can have other votes than this node's configuration says: by corosync-quorumtool -v, or because its
+ * own file differs. The device keeps voting, because the cluster would be no better off without it.
+ */
+static void check_node_votes(void *context)
+{
+    struct device *device = context;
+    const struct agent_config *config = &device->config.agent;
+    uint32_t votes;
+
+    if (!device->configured || !device_algorithm_table[config->algorithm].single_vote)
+        return;
+    for (uint32_t i = 0; i < config->node_count; i++) {
+        uint32_t id = config->nodes[i].node_id;
+
+        if (!core_node_votes(device->core, id, &votes) || votes == 1)
+            continue;
+        if (device->unequal_node_id != id)
+            log_line(
+                LOG_ERR,
+                "Corosync counts %u votes for node %u, but the algorithm %s works only if every node has "
+                "exactly 1: a network partition could stop all nodes. Set its votes to 1",
+                votes, id, wire_algorithm_name(config->algorithm));
+        device->unequal_node_id = id;
+        return;
+    }
+    device->unequal_node_id = 0;
+}
+
 static void take_config(struct device *device, struct device_config *config)
 {
     struct agent_event event = {.type = AGENT_EV_CONFIG};
@@ -280,6 +309,7 @@ static void take_config(struct device *device, struct device_config *config)
     device->configured = true;
     step(device, &event);
     device_config_fini(&former);
+    check_node_votes(device);
     if (is_first)
         notify_ready();
 }
@@ -403,6 +433,7 @@ static enum q_err start_core(struct device *device, struct q_failure *why)
                                  .on_refused = on_refused,
                                  .on_keys = on_keys,
                                  .on_event = step,
+                                 .on_votes = check_node_votes,
                                  .context = device};
 
     return core_new(&config, &device->core) == Q_OK ? Q_OK : q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");

@@ -58,6 +58,7 @@ struct device {
 
     struct device_config config; /* in force */
     bool configured;
+    uint32_t unequal_node_id; /* the node whose votes were last logged as wrong; 0: none */
     uint64_t instance;
     bool failed; /* end with status 1 */
 };

@@ -241,15 +241,31 @@ static void read_port(struct device_reading *r)
     r->config->port = (uint16_t)port;
 }
 
+/*
+ * ffsplit counts nodes, and votequorum counts votes. If the two differ, the arbiter may vote for a partition
+ * that is not quorate even with that vote, and so stop the whole cluster. quorum.votes does not matter:
+ * corosync ignores it when there is a node list.
+ */
 static void check_votes(struct device_reading *r)
 {
+    const char *algorithm = wire_algorithm_name(r->config->agent.algorithm);
     uint64_t votes = 0;
+    bool has_votes = keys_number(r->keys, "quorum.device.votes", KEY_U32, &votes);
+    struct node_votes node;
 
-    if (!device_algorithm_table[r->config->agent.algorithm].single_vote)
+    if (!device_algorithm_table[r->config->agent.algorithm].single_vote) {
+        if (has_votes && votes == 0)
+            warn(r, "quorum.device.votes is 0, so the arbiter's vote counts for nothing: remove that line");
         return;
-    if (!keys_number(r->keys, "quorum.device.votes", KEY_U32, &votes) || votes != 1)
-        refuse(r, "quorum.device.votes must be set to 1 for the algorithm %s",
-               wire_algorithm_name(r->config->agent.algorithm));
+    }
+    if (!has_votes || votes != 1)
+        refuse(r, "quorum.device.votes must be set to 1 for the algorithm %s", algorithm);
+    if (node_keys_find_unequal_votes(r->keys, &node))
+        refuse(r,
+               "node %u (%.64s) has %llu votes, but the algorithm %s works only if every node has exactly 1: "
+               "a network partition could stop all nodes. Remove quorum_votes from the nodelist",
+               node.node_id, node.name != NULL ? node.name : "no name", (unsigned long long)node.votes,
+               algorithm);
 }
 
 /* ---- identity, times, nodes ---- */

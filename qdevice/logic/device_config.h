@@ -61,7 +61,7 @@ struct device_limits {
 
 /* What differs by algorithm on the device's side. */
 struct device_algorithm {
-    bool single_vote; /* the device must have one vote */
+    bool single_vote; /* the device and each node must have one vote */
     bool is_unsafe;   /* must be enabled by -S */
     /* what the status says of keep_active_partition_tie_breaker; NULL: as configured */
     const char *keep_active_fixed;

@@ -115,3 +115,22 @@ enum q_err node_keys_parse(const struct keys *keys, struct wire_node_info **node
     *count = found;
     return Q_OK;
 }
+
+bool node_keys_find_unequal_votes(const struct keys *keys, struct node_votes *found)
+{
+    for (size_t i = 0; i < keys->count; i++) {
+        const char *position, *name;
+        size_t length;
+        char key[256];
+
+        position = position_of(keys->items[i].name, &length, &name);
+        if (position == NULL || !marks_node(name) ||
+            !sub_number(keys, position, length, "quorum_votes", &found->votes) || found->votes == 1)
+            continue;
+        snprintf(key, sizeof(key), PREFIX "%.*s.name", (int)length, position);
+        found->name = keys_text(keys, key);
+        found->node_id = node_id(keys, position, length);
+        return true;
+    }
+    return false;
+}

@@ -16,4 +16,14 @@
 enum q_err node_keys_parse(const struct keys *keys, struct wire_node_info **nodes, uint32_t *count,
                            struct q_failure *why);
 
+/* A node whose quorum_votes is not 1. */
+struct node_votes {
+    uint32_t node_id;
+    const char *name; /* points into the keys; NULL: it has none */
+    uint64_t votes;
+};
+
+/* Finds the first such node. False: every node has one vote. */
+bool node_keys_find_unequal_votes(const struct keys *keys, struct node_votes *found);
+
 #endif

@@ -222,7 +222,7 @@ bool check_even(const struct facts *facts, struct finding *f)
     else
         SAY(f->what,
             "There are %" PRIu32 " nodes and no arbiter: after a split into two halves, neither has quorum, "
-                                 "and all services stop.",
+            "and all services stop.",
             count);
     SAY(f->remedy, "Add an arbiter on another machine: corosync-qdevice(8) says how.");
     return true;
@@ -244,4 +244,25 @@ bool check_odd(const struct facts *facts, struct finding *f)
         "quorum.device in corosync.conf on all nodes, run corosync-cfgtool -R, then systemctl "
         "restart corosync-qdevice on every node.");
     return true;
+}
+
+bool check_unequal_votes(const struct facts *facts, struct finding *f)
+{
+    const struct core_facts *core = &facts->core;
+
+    if (strcmp(core->running.value[CONF_DEVICE_ALGORITHM], "ffsplit") != 0)
+        return false;
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        const struct node_facts *node = &core->nodes[i];
+
+        if (!node->is_configured || node->votes == 1)
+            continue;
+        SAY(f->what,
+            "%s has %" PRIu32 " votes, but the arbiter's algorithm ffsplit works only if every node has "
+            "exactly 1: a network partition could stop all nodes.",
+            node->name, node->votes);
+        SAY(f->remedy, "Remove quorum_votes from corosync.conf on all nodes, and run corosync-cfgtool -R.");
+        return true;
+    }
+    return false;
 }

@@ -15,6 +15,7 @@ static const struct {
     {"corosync", SEVERITY_TROUBLE, check_core},
     {"loopback_address", SEVERITY_TROUBLE, check_loopback},
     {"no_quorum", SEVERITY_TROUBLE, check_quorum},
+    {"unequal_votes", SEVERITY_TROUBLE, check_unequal_votes},
     {"device", SEVERITY_TROUBLE, check_device},
     {"certificate_ended", SEVERITY_TROUBLE, check_certificate_ended},
     {"arbiter", SEVERITY_TROUBLE, check_arbiter},

@@ -229,6 +229,34 @@ static void lms_needs_no_device_votes(void **state)
     device_config_fini(&config);
 }
 
+static void ffsplit_needs_one_vote_on_every_node(void **state)
+{
+    (void)state;
+    number("nodelist.node.0.quorum_votes", KEY_U32, 1);
+    accept();
+    device_config_fini(&config);
+    text("nodelist.node.1.name", "n2");
+    number("nodelist.node.1.quorum_votes", KEY_U32, 2);
+    refuse("node 2 (n2) has 2 votes");
+    remove_key("nodelist.node.1.quorum_votes");
+    number("nodelist.node.1.quorum_votes", KEY_U32, 0);
+    refuse("node 2 (n2) has 0 votes");
+    text(NET "algorithm", "lms");
+    accept();
+    device_config_fini(&config);
+}
+
+static void lms_with_no_device_votes_is_warned_about(void **state)
+{
+    (void)state;
+    remove_key("quorum.device.votes");
+    number("quorum.device.votes", KEY_U32, 0);
+    text(NET "algorithm", "lms");
+    accept();
+    assert_non_null(strstr(config.warning, "quorum.device.votes is 0"));
+    device_config_fini(&config);
+}
+
 static void nodes_are_taken_once_in_their_order(void **state)
 {
     (void)state;
@@ -411,6 +439,8 @@ int main(void)
         TEST(more_hosts_than_fit_are_refused),
         TEST(a_timeout_that_is_set_gives_the_packaged_interval),
         TEST(lms_needs_no_device_votes),
+        TEST(ffsplit_needs_one_vote_on_every_node),
+        TEST(lms_with_no_device_votes_is_warned_about),
         TEST(nodes_are_taken_once_in_their_order),
         TEST(the_high_bit_of_a_derived_id_can_be_cleared),
         TEST(a_node_without_an_id_is_refused_by_position),

@@ -277,6 +277,11 @@ static void odd_with_ffsplit(void)
     healthy(3, "ffsplit");
 }
 
+static void unequal_votes(void)
+{
+    facts.core.nodes[1].votes = 2;
+}
+
 static void loopback(void)
 {
     alone();
@@ -415,6 +420,7 @@ static const struct trouble {
     {two_without_device, "even_without_device", SEVERITY_WARNING, "neither has quorum"},
     {two_node_without_device, "even_without_device", SEVERITY_WARNING, "only fencing"},
     {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_WARNING, "algorithm: lms"},
+    {unequal_votes, "unequal_votes", SEVERITY_TROUBLE, "n2 has 2 votes"},
     {loopback, "loopback_address", SEVERITY_TROUBLE, "/etc/hosts"},
     {file_not_read, "file_not_read", SEVERITY_WARNING,
      "totem.config_version is 8 in the file, and not set in corosync"},

@@ -100,6 +100,23 @@ def _without_votes(core):
     return run
 
 
+def _unequal_votes(core):
+    def run(lab):
+        lab.core_flavour = core
+        _, cluster = our_cluster(lab)
+        node = cluster.nodes[1]
+        node.host.run([_QUORUMTOOL, "-v", "3", "-n", "2"], ok=True)
+        wait_for("an error after quorumtool -v", lambda: "3 votes for node 2" in node.device.text(), 10)
+        cluster.config.votes = {2: 2}
+        reload(cluster, 1)
+        wait_for("an error after a reload", lambda: "node 2 (n2) has 2 votes" in node.device.text(), 10)
+        check_equal(node.device.stop(), 0, "exit status of the device that kept running")
+        node.start_device()
+        check_equal(node.device.wait(10), 1, "exit status at the start")
+        check("node 2 (n2) has 2 votes" in node.device.text(), f"the node is named: {node.device.text()[-400:]}")
+    return run
+
+
 for _core in ("ours", "packaged"):
     register(f"device_unregistered_{_core}",
              "The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device "
@@ -107,3 +124,6 @@ for _core in ("ours", "packaged"):
     register(f"device_without_votes_{_core}",
              "A reload removes the device section while the device runs: its tool stops saying that the node has the vote, "
              f"until the section is back. Core: {_core}.", _without_votes(_core), ours_only=True)
+    register(f"device_unequal_votes_{_core}",
+             "Under ffsplit a node gets more than one vote. A running device logs an error, and one that starts exits; both name "
+             f"the node. Core: {_core}.", _unequal_votes(_core), ours_only=True)
