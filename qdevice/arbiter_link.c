@@ -10,7 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/log.h"
 #include "common/tcp.h"
+#include "common/tls/peer_names.h"
 
 #define STEPS_PER_TURN 64
 
@@ -132,6 +134,19 @@ static void on_connected(struct arbiter_link *link)
     tell_simply(link, AGENT_EV_CONNECTED);
 }
 
+/* Once per certificate, since a device that is refused reconnects every second. */
+static void warn_of_clock(struct arbiter_link *link)
+{
+    const struct tls_peer_names *peer = tls_channel_peer(&link->stream.channel);
+    char warning[EXPIRY_CLOCK_WARNING_SIZE];
+
+    if (peer == NULL || peer->not_before == link->warned_not_before ||
+        !expiry_clock_warning("the arbiter's certificate", peer->not_before, time(NULL), warning))
+        return;
+    link->warned_not_before = peer->not_before;
+    log_line(LOG_WARNING, "TLS: %s", warning);
+}
+
 static void shake_hands(struct arbiter_link *link)
 {
     enum q_err err = tls_channel_handshake(&link->stream.channel);
@@ -142,6 +157,7 @@ static void shake_hands(struct arbiter_link *link)
         lost_stream(link, err);
         return;
     }
+    warn_of_clock(link);
     link->state = ARBITER_LINK_OPEN;
     tell_simply(link, AGENT_EV_SECURED);
     if (link->state == ARBITER_LINK_OPEN)

@@ -40,6 +40,7 @@ struct arbiter_link {
     struct tls_credentials *credentials; /* for the handshake that is due; a reference of ours */
     bool has_input;                      /* some is buffered that the loop does not know of */
     char peer[64];
+    time_t warned_not_before;    /* of the arbiter's certificate that the clock was last found to be behind */
     struct wire_message message; /* scratch */
 };
 

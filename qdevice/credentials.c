@@ -36,6 +36,7 @@ struct tls_credentials *credentials_open(const struct qdevice_settings *settings
     struct tls_credentials_source source;
     struct tls_credentials *credentials = NULL;
     const struct tls_facts *facts;
+    char warning[EXPIRY_CLOCK_WARNING_SIZE];
 
     find_source(settings, &source);
     tls_file_watch_reset(files, &source);
@@ -47,5 +48,7 @@ struct tls_credentials *credentials_open(const struct qdevice_settings *settings
     log_line(LOG_INFO, "TLS: certificate %s from %s", facts->own.subject, facts->source);
     if (facts->warning != NULL)
         log_line(LOG_WARNING, "TLS: %s", facts->warning);
+    if (tls_facts_clock_warning(facts, time(NULL), warning))
+        log_line(LOG_WARNING, "TLS: %s", warning);
     return credentials;
 }

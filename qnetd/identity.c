@@ -7,8 +7,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "common/log.h"
+#include "common/log_budget.h"
 #include "common/tls/expiry.h"
+
+/* A wrong clock affects every client, and a few lines say enough. */
+#define CLOCK_WARNINGS_BURST 3
+#define CLOCK_WARNINGS_REFILL_MS 600000
 
 static void identity_source(const struct settings *settings, struct tls_credentials_source *source)
 {
@@ -108,9 +114,10 @@ void identity_reload(struct identity *identity, const struct settings *settings)
 
 static void warn_one(const char *what, const struct tls_cert_facts *facts, time_t now)
 {
+    enum expiry_state state = expiry_check(facts->not_before, facts->not_after, now);
     char text[EXPIRY_TEXT_SIZE];
 
-    if (expiry_check(facts->not_before, facts->not_after, now) == EXPIRY_VALID)
+    if (state == EXPIRY_VALID || state == EXPIRY_NOT_YET_VALID)
         return;
     expiry_text(facts->not_before, facts->not_after, now, text, sizeof(text));
     log_line(LOG_WARNING, "TLS: %s %s %s; renew it and send SIGHUP", what, facts->subject, text);
@@ -120,11 +127,26 @@ void identity_warn_of_expiry(const struct identity *identity)
 {
     const struct tls_facts *facts;
     time_t now = time(NULL);
+    char warning[EXPIRY_CLOCK_WARNING_SIZE];
 
     if (identity->credentials == NULL)
         return;
     facts = tls_credentials_facts(identity->credentials);
+    if (tls_facts_clock_warning(facts, now, warning))
+        log_line(LOG_WARNING, "TLS: %s", warning);
     warn_one("certificate", &facts->own, now);
     for (size_t i = 0; i < facts->ca_count; i++)
         warn_one("certificate authority", &facts->ca[i], now);
+}
+
+void identity_warn_of_peer(const struct tls_peer_names *peer, const char *address)
+{
+    static struct log_budget budget;
+    char warning[EXPIRY_CLOCK_WARNING_SIZE];
+    uint64_t left_out;
+
+    if (expiry_clock_warning("the client's certificate", peer->not_before, time(NULL), warning) &&
+        log_budget_take(&budget, CLOCK_WARNINGS_BURST, CLOCK_WARNINGS_REFILL_MS, clock_monotonic_ms(),
+                        &left_out))
+        log_line(LOG_WARNING, "TLS with %s: %s", address, warning);
 }

@@ -14,6 +14,7 @@
 #include "common/err.h"
 #include "common/tls/credentials.h"
 #include "common/tls/file_watch.h"
+#include "common/tls/peer_names.h"
 #include "qnetd/settings.h"
 
 struct identity {
@@ -40,5 +41,8 @@ bool identity_is_old(struct identity *identity, const struct settings *settings)
 
 /* Warns in the log of everything that has expired or will within 30 days. At start and once a day. */
 void identity_warn_of_expiry(const struct identity *identity);
+
+/* After a handshake: warns if the client's certificate is not yet valid by this machine's clock. */
+void identity_warn_of_peer(const struct tls_peer_names *peer, const char *address);
 
 #endif

@@ -16,6 +16,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/tls/peer_names.h"
+#include "qnetd/identity.h"
 #include "qnetd/logic/cluster.h"
 
 #define NEWCOMERS_ID 0 /* in an epoll instance, instead of a connection's, which is never 0 */
@@ -300,8 +301,10 @@ static void on_secured(struct server *server, struct connection *connection)
     }
     event.u.tls.names = peer == NULL ? NULL : (const char *const *)peer->names;
     event.u.tls.name_count = peer == NULL ? 0 : peer->count;
-    if (peer != NULL)
+    if (peer != NULL) {
         event.u.tls.cluster = peer->cluster;
+        identity_warn_of_peer(peer, connection->peer);
+    }
     server_step(server, &event);
     if (!is_open(connection)) {
         refusals_add(&server->refusals, connection->peer, "the certificate is for another cluster",

@@ -79,9 +79,12 @@ static void warn_of_expiry(struct status_warnings *warnings, const char *what,
 {
     char expiry[EXPIRY_TEXT_SIZE];
     time_t now = time(NULL);
+    enum expiry_state state = expiry_check(facts->not_before, facts->not_after, now);
 
     expiry_text(facts->not_before, facts->not_after, now, expiry, sizeof(expiry));
-    if (expiry_check(facts->not_before, facts->not_after, now) != EXPIRY_VALID)
+    if (state == EXPIRY_NOT_YET_VALID)
+        warn(warnings, "this machine's clock is behind: %s %s is %s", what, facts->subject, expiry);
+    else if (state != EXPIRY_VALID)
         warn(warnings, "%s %s %s", what, facts->subject, expiry);
 }
 

@@ -10,6 +10,7 @@
 #include "certs/store/node_store.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
+#include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 
 #define TRIES 6
@@ -134,6 +135,14 @@ static void note_other_name(const struct join_params *params, const X509 *cert)
     tls_peer_names_free(names);
 }
 
+static void warn_of_clock(const X509 *cert)
+{
+    char warning[EXPIRY_CLOCK_WARNING_SIZE];
+
+    if (expiry_clock_warning("the new certificate", tls_time(X509_get0_notBefore(cert)), time(NULL), warning))
+        fprintf(stderr, "Warning: %s\n", warning);
+}
+
 static enum q_err install(struct joining *j, struct ask_answer *answer, char *cluster)
 {
     struct certs_identity identity = {
@@ -161,6 +170,7 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
     if (err == Q_OK) {
         remove_key(j);
         note_other_name(j->params, identity.cert);
+        warn_of_clock(identity.cert);
     }
     X509_free(identity.cert);
     return err;

@@ -137,9 +137,11 @@ void check_dates(struct check *check, const char *what, X509 *cert)
         check_find(check, CHECK_PROBLEM, what, "%s %s: have a new one issued.", subject, text);
         break;
     case EXPIRY_NOT_YET_VALID:
-        check_find(check, CHECK_PROBLEM, what,
-                   "%s is %s: this machine's clock is behind, or was ahead where it was issued.", subject,
-                   text);
+        check_find(
+            check, CHECK_WARNING, what,
+            "%s is %s: this machine's clock is behind, or the issuer's was ahead. Quorate accepts it, but "
+            "upstream's corosync-qnetd goes by its clock. Set the clock, preferably with NTP.",
+            subject, text);
         break;
     }
 }

@@ -63,8 +63,6 @@ static const char *remedy(int code)
         return " (field extendedKeyUsage or keyUsage)";
     case X509_V_ERR_CERT_HAS_EXPIRED:
         return " (field notAfter). Have a new one issued";
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-        return " (field notBefore). Check the clock of this machine and of the one that issued it";
     case X509_V_ERR_EE_KEY_TOO_SMALL:
     case X509_V_ERR_CA_KEY_TOO_SMALL:
         return " (field subjectPublicKey). Make a key of 2048 bits or more";
@@ -79,12 +77,17 @@ static enum q_err report(X509_STORE_CTX *context, struct q_failure *why)
 {
     int code = X509_STORE_CTX_get_error(context);
     X509 *at = X509_STORE_CTX_get_current_cert(context);
-    bool time = code == X509_V_ERR_CERT_HAS_EXPIRED || code == X509_V_ERR_CERT_NOT_YET_VALID;
     char subject[SUBJECT_SIZE];
 
-    return q_fail(why, time ? Q_ERR_EXPIRED : Q_ERR_INVALID,
+    return q_fail(why, code == X509_V_ERR_CERT_HAS_EXPIRED ? Q_ERR_EXPIRED : Q_ERR_INVALID,
                   "The certificate %s would not be accepted: %s%s.", subject_of(at, subject),
                   X509_verify_cert_error_string(code), remedy(code));
+}
+
+/* Like the daemons, accepts a certificate that is not yet valid (common/tls/expiry.h). */
+static int on_finding(int ok, X509_STORE_CTX *context)
+{
+    return ok || X509_STORE_CTX_get_error(context) == X509_V_ERR_CERT_NOT_YET_VALID;
 }
 
 static enum q_err verify_with(const struct certs_identity *identity, int purpose, unsigned long flags,
@@ -97,6 +100,8 @@ static enum q_err verify_with(const struct certs_identity *identity, int purpose
     if (store == NULL || context == NULL ||
         X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN | flags) != 1)
         err = certs_fail_memory(why);
+    if (err == Q_OK)
+        X509_STORE_set_verify_cb(store, on_finding);
     for (int i = 0; err == Q_OK && i < sk_X509_num(identity->authorities); i++) {
         if (X509_STORE_add_cert(store, sk_X509_value(identity->authorities, i)) != 1)
             err = certs_fail_memory(why);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Whether certificates are what the other side will accept: signed by an authority of the list, for the
- * purpose, with a name, within their time. This is where certificates from someone else's authority are
+ * purpose, with a name, not expired. This is where certificates from someone else's authority are
  * checked, so every sentence names the field that is at fault (docs/certificates.md, "Someone else's
  * authority"). In memory only.
  */
@@ -16,7 +16,7 @@ enum q_err chain_check_authorities(const STACK_OF(X509) * authorities, struct q_
 
 /*
  * cert, with the help of intermediates, against authorities, as the arbiter checks a client. Q_ERR_INVALID,
- * or Q_ERR_EXPIRED if nothing but the time is wrong.
+ * or Q_ERR_EXPIRED if nothing is wrong but that a certificate has expired.
  */
 enum q_err chain_check_client(const struct certs_identity *identity, struct q_failure *why);
 

@@ -161,14 +161,26 @@ static enum q_err set_names(struct making *m)
     return X509_set_issuer_name(m->cert, issuer) == 1 ? Q_OK : certs_fail_memory(m->why);
 }
 
+/*
+ * If the clock is before the beginning of `cert`, it is behind, and the time at which `cert` was made is the
+ * better guess. Otherwise a certificate with a short lifetime would have expired before it was issued.
+ */
+static int64_t not_earlier_than(const X509 *cert, int64_t now)
+{
+    int64_t not_before = cert != NULL ? tls_time(X509_get0_notBefore(cert)) : now;
+
+    return now < not_before ? not_before + CERTS_CLOCK_TOLERANCE_S : now;
+}
+
 static enum q_err set_times(struct making *m)
 {
+    int64_t now = not_earlier_than(m->order->former, not_earlier_than(m->signer->cert, m->order->now));
     int64_t issuer_end = INT64_MAX;
     struct certs_validity validity;
 
     if (m->signer->cert != NULL)
         issuer_end = tls_time(X509_get0_notAfter(m->signer->cert));
-    if (!certs_validity(m->order->now, m->order->lifetime_s, issuer_end, &validity))
+    if (!certs_validity(now, m->order->lifetime_s, issuer_end, &validity))
         return q_fail(
             m->why, Q_ERR_EXPIRED,
             "The certificate authority itself has expired: nobody would accept what it signs. See \"When the "

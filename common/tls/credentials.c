@@ -114,18 +114,16 @@ static enum q_err check_validity(const struct tls_facts *facts, time_t now, stru
 {
     char when[EXPIRY_TEXT_SIZE];
     const struct tls_cert_facts *own = &facts->own;
-    enum expiry_state state = expiry_check(own->not_before, own->not_after, now);
 
-    if (state == EXPIRY_EXPIRED || state == EXPIRY_NOT_YET_VALID) {
+    if (expiry_check(own->not_before, own->not_after, now) == EXPIRY_EXPIRED) {
         expiry_text(own->not_before, own->not_after, now, when, sizeof(when));
-        return q_fail(why, Q_ERR_EXPIRED, "This host's certificate %s (%s) %s. Peers refuse it: %s.",
-                      own->subject, facts->source, when,
-                      state == EXPIRY_EXPIRED ? "renew the certificate and reload"
-                                              : "check the clock of this machine, or wait");
+        return q_fail(
+            why, Q_ERR_EXPIRED,
+            "This host's certificate %s (%s) %s. Peers refuse it: renew the certificate and reload.",
+            own->subject, facts->source, when);
     }
     for (size_t i = 0; i < facts->ca_count; i++) {
-        state = expiry_check(facts->ca[i].not_before, facts->ca[i].not_after, now);
-        if (state != EXPIRY_EXPIRED && state != EXPIRY_NOT_YET_VALID)
+        if (expiry_check(facts->ca[i].not_before, facts->ca[i].not_after, now) != EXPIRY_EXPIRED)
             return Q_OK;
     }
     expiry_text(facts->ca[0].not_before, facts->ca[0].not_after, now, when, sizeof(when));
@@ -240,4 +238,15 @@ void tls_credentials_unref(struct tls_credentials *creds)
 const struct tls_facts *tls_credentials_facts(const struct tls_credentials *creds)
 {
     return &creds->facts;
+}
+
+bool tls_facts_clock_warning(const struct tls_facts *facts, time_t now, char text[EXPIRY_CLOCK_WARNING_SIZE])
+{
+    if (expiry_clock_warning("this host's certificate", facts->own.not_before, now, text))
+        return true;
+    for (size_t i = 0; i < facts->ca_count; i++) {
+        if (expiry_clock_warning("the CA's certificate", facts->ca[i].not_before, now, text))
+            return true;
+    }
+    return false;
 }

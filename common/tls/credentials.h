@@ -14,6 +14,7 @@
 #include <time.h>
 
 #include "common/err.h"
+#include "common/tls/expiry.h"
 
 enum tls_role {
     TLS_ROLE_SERVER, /* the arbiter: answers handshakes, may ask for a client certificate */
@@ -41,13 +42,13 @@ struct tls_credentials_source {
         struct tls_source_nss nss;
         struct tls_source_pem pem;
     };
-    /* Accept a local certificate that is expired or not yet valid (start of a daemon; not for a reload). */
+    /* Accept a local certificate that has expired (start of a daemon; not for a reload). */
     bool allow_expired;
     /* Server: ask for a client certificate and refuse clients that have none or an untrusted one. */
     bool client_cert_required;
     /* Client: the name the server's certificate must carry, such as "Qnetd Server"; sent as SNI too. */
     const char *peer_name;
-    /* Client: accept a server certificate outside its validity period, like the packaged device does. */
+    /* Client: accept a server certificate that has expired, like the packaged device does. */
     bool accept_expired_peer;
 };
 
@@ -75,7 +76,7 @@ struct tls_credentials;
  * tls_credentials_unref). On failure *out is NULL and why holds one or more full
  * sentences: what is wrong (file, nickname, reason) and what to do.
  *
- * Q_ERR_EXPIRED: the local certificate is outside its validity period; *out is set nevertheless if
+ * Q_ERR_EXPIRED: the local certificate has expired; *out is set nevertheless if
  * src->allow_expired, and why then is the warning to log.
  * Q_ERR_NOT_FOUND: file, database, nickname or key is missing. Q_ERR_ACCESS: not permitted to read, or
  * wrong password. Q_ERR_INVALID: content unusable (key does not match, not PEM, no trusted authority).
@@ -92,5 +93,8 @@ void tls_credentials_unref(struct tls_credentials *creds);
 
 /* Facts for status and log; live as long as creds. */
 const struct tls_facts *tls_credentials_facts(const struct tls_credentials *creds);
+
+/* Whether the own certificate or a CA's is not yet valid; then `text` is the warning to show. */
+bool tls_facts_clock_warning(const struct tls_facts *facts, time_t now, char text[EXPIRY_CLOCK_WARNING_SIZE]);
 
 #endif

@@ -72,3 +72,28 @@ void expiry_text(time_t not_before, time_t not_after, time_t now, char *text, si
         return;
     }
 }
+
+static void format_time(time_t when, char text[48])
+{
+    int minutes = (int)(((long long)when - floor_days((long long)when) * SECONDS_PER_DAY) / 60);
+    char date[32];
+
+    format_date(when, date);
+    snprintf(text, 48, "%s %02d:%02d", date, minutes / 60 % 24, minutes % 60);
+}
+
+bool expiry_clock_warning(const char *what, time_t not_before, time_t now,
+                          char text[EXPIRY_CLOCK_WARNING_SIZE])
+{
+    char shown[48], begin[48];
+
+    if (now >= not_before)
+        return false;
+    format_time(now, shown);
+    format_time(not_before, begin);
+    snprintf(text, EXPIRY_CLOCK_WARNING_SIZE,
+             "This machine's clock is behind: it shows %.20s UTC, and %.80s is not valid before %.20s. It is "
+             "accepted anyway. Set the clock, preferably with NTP.",
+             shown, what, begin);
+    return true;
+}

@@ -3,6 +3,10 @@
  * Arithmetic and words about the end of a certificate's validity. Pure: the current time is an
  * argument. Used for status output and for the daily warning of the daemons. All times are seconds
  * since 1970 UTC.
+ *
+ * A certificate that is not yet valid is accepted everywhere, with a warning. That it exists shows that this
+ * machine's clock is behind (or that the issuer's was ahead), as on a board without a battery before NTP has
+ * answered, and a wrong clock must not cost a cluster its quorum.
  */
 #ifndef QUORATE_COMMON_TLS_EXPIRY_H
 #define QUORATE_COMMON_TLS_EXPIRY_H
@@ -34,5 +38,15 @@ long long expiry_days_left(time_t not_after, time_t now);
  * (in 3 days)", always terminated. Dates are UTC.
  */
 void expiry_text(time_t not_before, time_t not_after, time_t now, char *text, size_t size);
+
+/* Enough for the text of expiry_clock_warning. */
+#define EXPIRY_CLOCK_WARNING_SIZE 256
+
+/*
+ * If now is before not_before, writes a warning that names the clock and returns true. `what` names the
+ * certificate, as in "the arbiter's certificate".
+ */
+bool expiry_clock_warning(const char *what, time_t not_before, time_t now,
+                          char text[EXPIRY_CLOCK_WARNING_SIZE]);
 
 #endif

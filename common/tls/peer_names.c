@@ -142,6 +142,7 @@ static struct tls_peer_names *pack(const struct finder *f, const X509 *cert)
     names = malloc(size);
     if (names == NULL)
         return NULL;
+    names->not_before = tls_time(X509_get0_notBefore(cert));
     names->not_after = tls_time(X509_get0_notAfter(cert));
     if (ASN1_INTEGER_get_uint64(&names->serial, X509_get0_serialNumber(cert)) != 1)
         names->serial = 0;

@@ -22,6 +22,7 @@ struct asn1_string_st;
 struct x509_st;
 
 struct tls_peer_names {
+    time_t not_before;
     time_t not_after;
     uint64_t serial; /* 0: larger than 64 bits */
     /* the node's name, from an alternative name CN=NODE; "" if it is missing or not plain text */

@@ -60,8 +60,9 @@ static int on_finding(int ok, X509_STORE_CTX *store_ctx)
 
     if (ok)
         return 1;
-    if (creds->accept_expired_peer && depth == 0 &&
-        (code == X509_V_ERR_CERT_HAS_EXPIRED || code == X509_V_ERR_CERT_NOT_YET_VALID)) {
+    /* A clock that is behind costs no connection (expiry.h). OpenSSL goes on with its other checks. */
+    if (code == X509_V_ERR_CERT_NOT_YET_VALID ||
+        (code == X509_V_ERR_CERT_HAS_EXPIRED && creds->accept_expired_peer && depth == 0)) {
         X509_STORE_CTX_set_error(store_ctx, X509_V_OK);
         return 1;
     }

@@ -59,6 +59,11 @@ bool check_pauses(const struct facts *facts, struct finding *f)
 
 bool check_clock(const struct facts *facts, struct finding *f)
 {
+    if (facts->certificate.known && facts->now < facts->certificate.not_before) {
+        SAY(f->what, "This machine's clock is behind: by it, this node's certificate is not valid yet.");
+        SAY(f->remedy, "Set the clock, and run a time service: apt-get install chrony.");
+        return true;
+    }
     if (!facts->clock_is_free)
         return false;
     SAY(f->what, "This machine's clock is not synchronised: logs of different machines cannot be compared, "

@@ -378,6 +378,11 @@ static void watchdog_too_short(void)
     facts.sbd_watchdog_s = 5;
 }
 
+static void clock_behind(void)
+{
+    facts.certificate.not_before = facts.now + 1;
+}
+
 static void clock_free(void)
 {
     facts.clock_is_free = true;
@@ -440,6 +445,7 @@ static const struct trouble {
     {machine_pauses, "pauses", SEVERITY_WARNING, "set token: 3000"},
     {no_fencing, "no_fencing", SEVERITY_WARNING, "stonith-enabled=true"},
     {watchdog_too_short, "sbd_watchdog", SEVERITY_WARNING, "SBD_WATCHDOG_TIMEOUT=31"},
+    {clock_behind, "clock", SEVERITY_WARNING, "clock is behind"},
     {clock_free, "clock", SEVERITY_WARNING, "chrony"},
 };
 

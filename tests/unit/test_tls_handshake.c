@@ -260,13 +260,11 @@ static void an_unknown_issuer_is_named(void **state)
     test_cert_free(&foreign);
 }
 
-static void certificates_outside_their_validity_are_refused(void **state)
+static void expired_certificates_are_refused(void **state)
 {
     struct test_cert_wish past = {
         .common_name = "alpha", .not_before_offset_s = -9 * DAY_S, .not_after_offset_s = -DAY_S};
-    struct test_cert_wish future = {.common_name = "alpha", .not_before_offset_s = 9 * DAY_S};
     struct test_cert expired = test_cert_make(&past, &ca);
-    struct test_cert early = test_cert_make(&future, &ca);
     struct bare b;
 
     (void)state;
@@ -277,11 +275,7 @@ static void certificates_outside_their_validity_are_refused(void **state)
     bare_init(&b, server_creds, &expired, TLS1_2_VERSION);
     expect_refusal(&b, "certificate has expired");
     bare_fini(&b);
-    bare_init(&b, server_creds, &early, TLS1_3_VERSION);
-    expect_refusal(&b, "certificate is not yet valid");
-    bare_fini(&b);
     test_cert_free(&expired);
-    test_cert_free(&early);
 }
 
 static void a_leaf_cannot_sign(void **state)
@@ -497,6 +491,22 @@ static void the_device_checks_the_arbiters_name(void **state)
     }
 }
 
+static void a_clock_that_is_behind_excuses_only_the_date(void **state)
+{
+    struct test_cert_wish wish = {
+        .common_name = "Qnetd Server", .key = server_cert.key, .not_before_offset_s = 9 * DAY_S};
+    struct test_cert early = test_cert_make(&wish, &ca);
+    struct test_cert forged = test_cert_make(&wish, &foreign_ca);
+    const char *server_why;
+    char why[256];
+
+    (void)state;
+    assert_int_equal(client_meets(&early, false, why, sizeof(why), &server_why), Q_OK);
+    assert_int_equal(client_meets(&forged, false, why, sizeof(why), &server_why), Q_ERR_INVALID);
+    test_cert_free(&early);
+    test_cert_free(&forged);
+}
+
 static void the_device_refuses_expired_arbiters_unless_told(void **state)
 {
     struct test_cert_wish wish = {.common_name = "Qnetd Server",
@@ -630,7 +640,7 @@ int main(void)
         cmocka_unit_test(without_the_requirement_no_certificate_is_asked_for),
         cmocka_unit_test(a_foreign_certificate_is_refused),
         cmocka_unit_test(an_unknown_issuer_is_named),
-        cmocka_unit_test(certificates_outside_their_validity_are_refused),
+        cmocka_unit_test(expired_certificates_are_refused),
         cmocka_unit_test(a_leaf_cannot_sign),
         cmocka_unit_test(elliptic_curve_certificates_are_taken),
         cmocka_unit_test(a_certificate_with_an_impossible_name_is_refused),
@@ -639,6 +649,7 @@ int main(void)
         cmocka_unit_test(key_updates_without_data_are_limited),
         cmocka_unit_test(key_updates_that_come_at_once_are_limited),
         cmocka_unit_test(the_device_checks_the_arbiters_name),
+        cmocka_unit_test(a_clock_that_is_behind_excuses_only_the_date),
         cmocka_unit_test(the_device_refuses_expired_arbiters_unless_told),
         cmocka_unit_test(the_device_learns_that_the_arbiter_refused_it),
         cmocka_unit_test(a_channel_outlives_the_reload_of_its_credentials),

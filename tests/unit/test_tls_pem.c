@@ -214,31 +214,45 @@ static void text_around_the_certificate_does_not_matter(void **state)
     remove_files(&f);
 }
 
-static void a_certificate_outside_its_validity_needs_permission(void **state)
+static void an_expired_certificate_needs_permission(void **state)
 {
-    struct test_cert_wish wishes[2] = {
-        {.common_name = "Qnetd Server", .not_before_offset_s = -9 * DAY_S, .not_after_offset_s = -DAY_S - 60},
-        {.common_name = "Qnetd Server", .not_before_offset_s = 3 * DAY_S + 60}};
-    static const char *const words[2] = {"(1 day ago)", "(in 3 days)"};
+    struct test_cert_wish wish = {.common_name = "Qnetd Server",
+                                  .key = own.key,
+                                  .not_before_offset_s = -9 * DAY_S,
+                                  .not_after_offset_s = -DAY_S - 60};
+    struct test_cert expired = test_cert_make(&wish, &ca);
     struct files f = make_files();
+    struct tls_credentials *creds;
 
     (void)state;
-    for (size_t i = 0; i < 2; i++) {
-        struct tls_credentials *creds;
-        struct test_cert bad;
+    test_write_certs(f.src.pem.cert_file, (const struct test_cert *[]){&expired, NULL});
+    expect(&f, Q_ERR_EXPIRED, f.src.pem.cert_file, "(1 day ago)");
+    f.src.allow_expired = true;
+    assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, &why), Q_ERR_EXPIRED);
+    assert_non_null(creds);
+    assert_non_null(strstr(why.text, "(1 day ago)"));
+    tls_credentials_unref(creds);
+    test_cert_free(&expired);
+    remove_files(&f);
+}
 
-        wishes[i].key = own.key;
-        bad = test_cert_make(&wishes[i], &ca);
-        test_write_certs(f.src.pem.cert_file, (const struct test_cert *[]){&bad, NULL});
-        f.src.allow_expired = false;
-        expect(&f, Q_ERR_EXPIRED, f.src.pem.cert_file, words[i]);
-        f.src.allow_expired = true;
-        assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, &why), Q_ERR_EXPIRED);
-        assert_non_null(creds);
-        assert_non_null(strstr(why.text, words[i]));
-        tls_credentials_unref(creds);
-        test_cert_free(&bad);
-    }
+static void a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning(void **state)
+{
+    struct test_cert_wish wish = {
+        .common_name = "Qnetd Server", .key = own.key, .not_before_offset_s = 3 * DAY_S};
+    struct test_cert early = test_cert_make(&wish, &ca);
+    char warning[EXPIRY_CLOCK_WARNING_SIZE];
+    struct files f = make_files();
+    struct tls_credentials *creds;
+
+    (void)state;
+    test_write_certs(f.src.pem.cert_file, (const struct test_cert *[]){&early, NULL});
+    assert_int_equal(tls_credentials_load(&f.src, TLS_ROLE_SERVER, &creds, &why), Q_OK);
+    assert_false(tls_facts_clock_warning(tls_credentials_facts(creds), time(NULL) + 4 * DAY_S, warning));
+    assert_true(tls_facts_clock_warning(tls_credentials_facts(creds), 3660, warning));
+    assert_non_null(strstr(warning, "clock is behind: it shows 1970-01-01 01:01 UTC"));
+    tls_credentials_unref(creds);
+    test_cert_free(&early);
     remove_files(&f);
 }
 
@@ -303,7 +317,8 @@ int main(void)
         cmocka_unit_test(an_exposed_key_is_warned_about),
         cmocka_unit_test(files_that_are_not_pem_are_refused),
         cmocka_unit_test(text_around_the_certificate_does_not_matter),
-        cmocka_unit_test(a_certificate_outside_its_validity_needs_permission),
+        cmocka_unit_test(an_expired_certificate_needs_permission),
+        cmocka_unit_test(a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning),
         cmocka_unit_test(authorities_that_have_all_expired_are_refused),
         cmocka_unit_test(a_failed_reload_leaves_the_old_credentials_usable),
         cmocka_unit_test(the_reason_may_be_ignored),

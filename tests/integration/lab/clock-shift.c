@@ -2,7 +2,7 @@
 /*
  * Loaded before a program (LD_PRELOAD), this makes its wall clock wrong by CLOCK_SHIFT_S seconds, which may
  * be negative. The kernel has no namespace for this clock. Clocks that cannot be set are unchanged.
- * Stateless; used by scenarios about --check.
+ * Stateless; used by scenarios about wrong clocks.
  */
 #include <stdlib.h>
 #include <sys/syscall.h>

@@ -25,7 +25,7 @@ def _problems(result):
 @scenario(ours_only=True)
 def certs_check(lab):
     """In a cluster with votes, --check finds nothing, does not disturb the device, and leaves the arbiter's clients unchanged. Then it
-    finds: the node's clock wrong, harmlessly and not, loose permissions, the wrong cluster, the wrong port, no arbiter, a packaged arbiter, a
+    finds: the node's clock ahead and behind, loose permissions, the wrong cluster, the wrong port, no arbiter, a packaged arbiter, a
     revoked certificate, another arbiter's authority, nothing there at all."""
     hands = Hands(lab)
     hands.packaged_flow("ours", "ours")
@@ -47,9 +47,9 @@ def certs_check(lab):
     text = hands.device_at(node, 3 * HOUR_S, "--check").out
     check("warning  clock          this node's clock is 3 hours ahead of the arbiter's" in text and "preferably with NTP on both hosts" in text,
           f"a clock that is wrong: {text}")
-    text = hands.device_at(node, -48 * HOUR_S, "--check", status=1).out
+    text = hands.device_at(node, -48 * HOUR_S, "--check").out
     check("this node's clock is 2 days behind the arbiter's" in text and "not valid before" in text,
-          f"a clock by which no certificate is valid: {text}")
+          f"a clock by which no certificate is valid yet: {text}")
 
     key = seen_from_outside(node, f"{NODE_DB}/key4.db")
     key.chmod(0o644)

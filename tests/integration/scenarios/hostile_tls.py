@@ -40,19 +40,20 @@ def _refused(siege, who, cluster, version):
 
 @scenario(ours_only=True)
 def hostile_certificates(lab):
-    """No certificate, one from a foreign CA of the same name, expired, not yet valid, for another cluster; with TLS 1.2 and
-    1.3; 1.1 and below are not supported."""
+    """No certificate, one from a foreign CA of the same name, expired, for another cluster; with TLS 1.2 and 1.3; 1.1 and
+    below are not supported. One that is not yet valid is accepted, with a warning about the clock."""
     siege = Siege(lab)
     with siege.member(1) as member:
         member.send(qnet.lists([1]))
         member.wait_vote(qnet.ACK)
         before = siege.arbiter.listing("alpha")
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
-            for who in ("", "foreign", "expired", "not-yet-valid", "beta"):
+            for who in ("", "foreign", "expired", "beta"):
                 for _ in range(20):
                     _refused(siege, who, "alpha", version)
                 siege.served(f"with certificate {who or 'none'}")
             siege.probe("alpha", version).join("alpha", 2).close()
+            siege.probe("not-yet-valid", version).join("alpha", 3).close()
         with siege.probe("alpha") as probe:
             probe.introduce("alpha")
             hello = bytearray(probe.client_hello())
@@ -66,7 +67,7 @@ def hostile_certificates(lab):
                 pass
             else:
                 raise Failure("TLS 1.1 was accepted")
-        for words in ("certificate has expired", "certificate is not yet valid", "peer did not return a certificate"):
+        for words in ("certificate has expired", "clock is behind", "peer did not return a certificate"):
             check(words in siege.arbiter.log, f"the log says: {words}")
         member.echo()
         listing = siege.arbiter.listing("alpha")
