@@ -399,13 +399,15 @@ static void on_tick(void *context)
 
 /* ---- start and stop ---- */
 
-/* The lease must be kept alive when every service starts at once, after a failover. Heuristics and lookups
- * can wait. */
+/*
+ * The lease must be kept alive when every service starts at once, after a failover. Heuristics and lookups
+ * can wait. Unlike the core, the device never moves to the root control group to get real time: that would
+ * take it out of its service, which the administrator may have forbidden (system.move_to_root_cgroup).
+ */
 static void be_prompt(void)
 {
     struct real_time_wish wish = {.priority = sched_get_priority_min(SCHED_RR), /* the core comes first */
                                   .is_inherited = false,
-                                  .may_change_group = true,
                                   .consequence = "on a busy machine the arbiter's vote may be lost"};
 
     real_time_request(&wish);
@@ -459,7 +461,7 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
     device->voter.voter = (struct voter){-1, -1};
     device->timer.fd = -1;
     actions_init(&device->actions, sizeof(struct agent_action));
-    be_prompt(); /* first: if this changes the control group, the voter needs the same one */
+    be_prompt();
     err = start_helpers(device, why);
     if (err != Q_OK)
         return err;

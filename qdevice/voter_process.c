@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -270,8 +271,9 @@ static void outlive_agent(struct process *process)
 /* So that neither memory pressure nor load delays a NO. Without permission the voter works all the same. */
 static void be_prompt(void)
 {
+    if (real_time_set(sched_get_priority_min(SCHED_RR), false) != 0)
+        (void)setpriority(PRIO_PROCESS, 0, PRIO_MIN);
     (void)mlockall(MCL_CURRENT | MCL_FUTURE);
-    (void)real_time_set(sched_get_priority_min(SCHED_RR), false);
 }
 
 _Noreturn void voter_process_run(int fd, const char *device_name, const char *lock_file)
