@@ -11,9 +11,9 @@
 
 static void keep_only(int fd)
 {
-    if (fd > 0)
-        close_range(0, (unsigned)fd - 1, 0);
-    close_range((unsigned)fd + 1, ~0u, 0);
+    for (int i = 0; i < fd; i++)
+        close(i);
+    closefrom(fd + 1); /* unlike close_range, it also works where the kernel lacks that call */
     /* Libraries expect the first three to be open. */
     for (int i = 0; i < 3; i++)
         if (i != fd)

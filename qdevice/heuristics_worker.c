@@ -233,7 +233,7 @@ _Noreturn static void become_command(const struct worker *worker, const struct c
     dup2(null_fd, STDIN_FILENO);
     dup2(output_fd, STDOUT_FILENO);
     dup2(output_fd, STDERR_FILENO);
-    close_range(STDERR_FILENO + 1, ~0u, 0);
+    closefrom(STDERR_FILENO + 1);
     if (worker->use_path)
         execvp(command->line.arguments[0], command->line.arguments);
     else

@@ -70,7 +70,7 @@ static struct hook *start(struct hooks *hooks, const char *name)
     child = fork();
     if (child == 0) {
         dup2(ends[0], STDIN_FILENO);
-        close_range(STDERR_FILENO + 1, ~0u, 0);
+        closefrom(STDERR_FILENO + 1);
         work(name);
     }
     close(ends[0]);

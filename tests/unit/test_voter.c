@@ -6,11 +6,19 @@
 #include <stdint.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+
+#include "common/array.h"
 #include "common/clock.h"
 #include "qdevice/voter.h"
 
@@ -221,6 +229,40 @@ static void signals_for_the_daemon_do_not_end_it(void **state)
     assert_int_equal(hear().number, 2);
 }
 
+/* As on Linux before 5.9, or in a container with an old seccomp profile. It cannot be undone. */
+static bool disable_close_range(void)
+{
+    struct sock_filter filter[] = {
+        BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_close_range, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | ENOSYS),
+        BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+    };
+    struct sock_fprog program = {ARRAY_COUNT(filter), filter};
+
+    return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
+           prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0;
+}
+
+/* A voter that kept the daemon's descriptors would keep its connections open after the daemon's death. */
+static void it_keeps_no_descriptor_without_close_range(void **state)
+{
+    struct pollfd other_end = {.events = POLLIN};
+    int ends[2], high;
+
+    (void)state;
+    if (!disable_close_range())
+        skip();
+    assert_int_equal(pipe(ends), 0);
+    high = fcntl(ends[1], F_DUPFD, 100); /* one below the voter's socket, one above */
+    assert_int_equal(setup(NULL), 0);
+    close(ends[1]);
+    close(high);
+    other_end.fd = ends[0];
+    assert_int_equal(poll(&other_end, 1, DEADLINE_MS), 1);
+    close(ends[0]);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -236,6 +278,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(it_ends_with_its_agent, setup, teardown),
         cmocka_unit_test_setup_teardown(its_death_is_noticed, setup, teardown),
         cmocka_unit_test_setup_teardown(signals_for_the_daemon_do_not_end_it, setup, teardown),
+        cmocka_unit_test_teardown(it_keeps_no_descriptor_without_close_range, teardown), /* last */
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
