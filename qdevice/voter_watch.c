@@ -120,8 +120,6 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
 
     event.now_ms = clock_monotonic_ms();
     act = supervisor_step(&watch->supervisor, &event);
-    if (act.silent_ms != 0)
-        log_line(LOG_ERR, "The voter has not answered for %u ms (stopped?): starting another", act.silent_ms);
     if (act.shut_out)
         log_line(LOG_ERR, "The voter cannot connect to votequorum. Check whether /dev/shm is full");
     if (act.end_successor)
@@ -141,6 +139,11 @@ static void step(struct voter_watch *watch, struct supervisor_event event)
     }
     if (act.send)
         send_command(watch);
+    /* After the actions, which must not wait for the log. */
+    if (act.silent_ms != 0)
+        log_line(LOG_INFO, "The voter has not answered for %u ms: starting another", act.silent_ms);
+    if (event.type == SUPERVISOR_EV_SUCCESSOR_ATTACHED)
+        log_line(LOG_WARNING, "The voter was stopped or stuck, and has been replaced");
     qb_loop_timer_del(watch->loop, watch->timer);
     at_ms = supervisor_deadline_ms(&watch->supervisor);
     if (at_ms != VOTING_NEVER)

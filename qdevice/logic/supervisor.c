@@ -3,16 +3,38 @@
 
 #include "qdevice/logic/timing.h"
 
-/* Half of what the arbiter allows for; the other half is for the successor. It grows while replacing voters
- * does not help, as when the core hangs and every voter with it. */
-#define PATIENCE_MS (TIMING_HOLD_MS / 2)
-#define PATIENCE_MS_MAX 3200
+/* While a NO is due: half of what the arbiter allows for; the other half is for the successor. */
+#define URGENT_PATIENCE_MS (TIMING_HOLD_MS / 2)
+/* At other times: longer than the stalls of a busy machine, which no successor would shorten. */
+#define CALM_PATIENCE_MS 1500
+/* For so long neither the voter nor a successor has answered, or the voter was refused: the core hangs. */
+#define HUNG_MS 3100
 #define ASK_MS 250
 #define REGISTER_MS 1000
 
 void supervisor_init(struct supervisor *s)
 {
-    *s = (struct supervisor){.patience_ms = PATIENCE_MS};
+    *s = (struct supervisor){0};
+}
+
+static uint32_t shortest(uint32_t a, uint32_t b)
+{
+    return a < b ? a : b;
+}
+
+/* How long the voter may be silent from owes_since_ms on, before a successor, or the next one, is started. */
+static uint32_t patience_ms(const struct supervisor *s)
+{
+    /* The successor has to repeat the vote before votequorum drops it. */
+    uint32_t calm_ms = shortest(CALM_PATIENCE_MS, s->command.device_timeout_ms / 4);
+
+    if (s->waited_ms >= HUNG_MS)
+        return HUNG_MS;
+    if (s->waited_ms > 0) /* it doubles while successors do not help */
+        return shortest(s->waited_ms + URGENT_PATIENCE_MS, HUNG_MS - s->waited_ms);
+    if (s->report.sequence < s->withdrawal || calm_ms < URGENT_PATIENCE_MS)
+        return URGENT_PATIENCE_MS;
+    return calm_ms;
 }
 
 static void send_command(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
@@ -63,22 +85,22 @@ static void on_report(struct supervisor *s, const struct voting_report *report, 
     if (s->owes_since_ms != 0)
         return;
     s->answered_ms = now_ms;
-    s->patience_ms = PATIENCE_MS;
+    s->waited_ms = 0;
     end_successor(s, out);
     /* A core that refuses the voter gets no vote either, so the arbiter should give it to another node. */
-    set_hung(s, s->shut_out_since_ms != 0 && now_ms - s->shut_out_since_ms >= PATIENCE_MS_MAX, out);
+    set_hung(s, s->shut_out_since_ms != 0 && now_ms - s->shut_out_since_ms >= HUNG_MS, out);
     out->shut_out = out->tell_hung && s->core_hung;
 }
 
 /* If the voter was stopped, its successor connects; if no successor does, the core is to blame. */
 static void lose_patience(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
 {
-    out->silent_ms = s->core_hung ? 0 : s->patience_ms;
-    s->patience_ms = s->patience_ms * 2 < PATIENCE_MS_MAX ? s->patience_ms * 2 : PATIENCE_MS_MAX;
+    s->waited_ms = shortest(s->waited_ms + patience_ms(s), HUNG_MS);
+    out->silent_ms = s->core_hung ? 0 : s->waited_ms;
     s->owes_since_ms = now_ms;
     end_successor(s, out);
     s->has_successor = out->start_successor = true;
-    if (s->patience_ms == PATIENCE_MS_MAX)
+    if (s->waited_ms == HUNG_MS)
         set_hung(s, true, out);
 }
 
@@ -91,6 +113,8 @@ struct supervisor_actions supervisor_step(struct supervisor *s, const struct sup
     case SUPERVISOR_EV_COMMAND:
         s->command = *event->command;
         s->command.number = number;
+        if (s->command.cast == AGENT_CAST_NO && s->command.poll)
+            s->withdrawal = s->command.sequence;
         send_command(s, event->now_ms, &out);
         break;
     case SUPERVISOR_EV_REPORT:
@@ -120,7 +144,7 @@ struct supervisor_actions supervisor_step(struct supervisor *s, const struct sup
 uint64_t supervisor_deadline_ms(const struct supervisor *s)
 {
     if (s->owes_since_ms != 0)
-        return s->owes_since_ms + s->patience_ms;
+        return s->owes_since_ms + patience_ms(s);
     return s->command.cast == AGENT_CAST_NOTHING ? VOTING_NEVER : s->answered_ms + ASK_MS;
 }
 

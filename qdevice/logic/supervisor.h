@@ -7,7 +7,11 @@
  * is needed. A voter that has died is replaced. A silent one gets a successor, and is killed as soon as that
  * has connected to votequorum. Not earlier: the core may only have been slow, and accept no new clients, so
  * that nobody could cast NO any more. The new voter polls at once: votequorum knows a device by its name, not
- * by its connection. If the voter and four successors fail, for 3.1 s, the core hangs.
+ * by its connection. If the voter and its successors are silent for 3.1 s, the core hangs.
+ *
+ * Silence is usually a stall of the machine or of the core, which a successor cannot shorten. So the voter
+ * may be silent for 1.5 s, except while it has a NO to cast: the arbiter relies on that within hold_ms, so
+ * then 100 ms are the limit, and a voter that has been silent for longer already gets its successor at once.
  *
  * While votequorum refuses the voter's polls, the device is registered again, at most once a second.
  */
@@ -53,7 +57,8 @@ struct supervisor {
     struct voting_report report;   /* the newest */
     bool has_successor;
     bool core_hung;
-    uint32_t patience_ms;
+    uint32_t waited_ms;         /* silence so far that has led to successors; 0: none has been needed */
+    uint64_t withdrawal;        /* sequence of the newest command to poll NO */
     uint64_t answered_ms;       /* when the voter last answered the newest command */
     uint64_t owes_since_ms;     /* since when an answer is due; 0: none is */
     uint64_t shut_out_since_ms; /* since when it has something to cast, but no connection; 0: not so */

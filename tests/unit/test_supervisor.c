@@ -49,8 +49,10 @@ static struct supervisor_actions happen(struct world *w, enum supervisor_event_t
 
 static struct supervisor_actions tell(struct world *w, enum agent_cast cast)
 {
-    struct voting_command command = {
-        .sequence = w->supervisor.command.sequence + 1, .cast = cast, .poll = true};
+    struct voting_command command = {.sequence = w->supervisor.command.sequence + 1,
+                                     .cast = cast,
+                                     .poll = true,
+                                     .device_timeout_ms = TIMING_DEVICE_TIMEOUT_DEFAULT_MS};
 
     return step(w, (struct supervisor_event){.type = SUPERVISOR_EV_COMMAND, .command = &command});
 }
@@ -98,6 +100,34 @@ static void a_silent_voter_is_replaced(void **state)
     assert_true(w.sent.poll && w.sent.cast == AGENT_CAST_NO);
 }
 
+static void a_stall_is_waited_out_unless_a_no_is_due(void **state)
+{
+    struct world w = casting_yes();
+
+    (void)state;
+    assert_true(pass_time(&w).send);
+    w.now_ms += 1400;
+    assert_false(happen(&w, SUPERVISOR_EV_TIME).start_successor);
+    tell(&w, AGENT_CAST_NO);
+    assert_true(happen(&w, SUPERVISOR_EV_TIME).start_successor);
+
+    /* A NO that has been cast is not due any more. */
+    answer(&w, true);
+    assert_true(pass_time(&w).send);
+    assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + 1500);
+}
+
+static void a_no_is_due_until_votequorum_has_accepted_it(void **state)
+{
+    struct world w = casting_yes();
+
+    (void)state;
+    tell(&w, AGENT_CAST_NO);
+    answer(&w, false);
+    assert_true(pass_time(&w).send);
+    assert_int_equal(supervisor_deadline_ms(&w.supervisor), w.now_ms + TIMING_HOLD_MS / 2);
+}
+
 static void a_slow_voter_stays(void **state)
 {
     struct world w = casting_yes();
@@ -111,17 +141,19 @@ static void a_slow_voter_stays(void **state)
 
 static void the_core_hangs_if_no_successor_connects(void **state)
 {
-    struct world w = casting_yes();
-    uint64_t told_ms = w.now_ms;
-
     (void)state;
-    tell(&w, AGENT_CAST_NO);
-    while (!pass_time(&w).tell_hung)
-        happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED);
-    assert_int_equal(w.now_ms - told_ms, HUNG_MS);
-    assert_int_equal(pass_time(&w).silent_ms, 0); /* it is logged only until then */
-    answer(&w, true);
-    assert_false(w.hung);
+    for (enum agent_cast cast = AGENT_CAST_NOTHING; cast <= AGENT_CAST_YES; cast++) {
+        struct world w = casting_yes();
+        uint64_t told_ms = w.now_ms;
+
+        tell(&w, cast);
+        while (!pass_time(&w).tell_hung)
+            happen(&w, SUPERVISOR_EV_SUCCESSOR_FAILED);
+        assert_int_equal(w.now_ms - told_ms, HUNG_MS);
+        assert_int_equal(pass_time(&w).silent_ms, 0); /* it is logged only until then */
+        answer(&w, true);
+        assert_false(w.hung);
+    }
 }
 
 static void the_core_hangs_while_it_refuses_the_voter(void **state)
@@ -192,6 +224,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_silent_voter_is_replaced),
+        cmocka_unit_test(a_stall_is_waited_out_unless_a_no_is_due),
+        cmocka_unit_test(a_no_is_due_until_votequorum_has_accepted_it),
         cmocka_unit_test(a_slow_voter_stays),
         cmocka_unit_test(the_core_hangs_if_no_successor_connects),
         cmocka_unit_test(the_core_hangs_while_it_refuses_the_voter),

@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Our device on hosts that are less than ideal: busy, or without permission for real-time scheduling."""
 
-from lab.our_device import our_cluster
-from lab.wait import check, check_equal
+import os
+import signal
+
+from lab.our_device import helper, leases_ended, our_cluster, wait_cast
+from lab.wait import check, check_equal, pause_ms
 
 from . import scenario
 
@@ -19,3 +22,20 @@ def device_stays_in_its_cgroup(lab):
     node.wait_device_answers()
     check("Could not set SCHED_RR" in node.device.text(), f"a warning: {node.device.text()}")
     check_equal(node.host.run(["/usr/bin/cat", "/sys/fs/cgroup/cgroup.procs"], ok=True).out, "", "moves into the root group")
+
+
+@scenario(ours_only=True)
+def device_rides_out_stalls(lab):
+    """The core or the voter gets no processor for 400 ms, again and again. The device neither complains nor starts another voter."""
+    _, cluster = our_cluster(lab, timeout_ms=0, token_ms=3000)
+    node = cluster.nodes[1]
+    wait_cast(node, "yes")
+    voter, before = helper(node, "qdevice-voter"), len(node.device.text())
+    for pid in (node.corosync.pid, voter) * 3:
+        os.kill(pid, signal.SIGSTOP)
+        pause_ms(400)
+        os.kill(pid, signal.SIGCONT)
+        check("The voter" not in node.device.text()[before:], f"a complaint: {node.device.text()[before:]}")
+        pause_ms(100)
+    check_equal(helper(node, "qdevice-voter"), voter, "the voter")
+    check_equal(leases_ended(node), 0, "leases that ended")

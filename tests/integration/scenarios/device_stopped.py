@@ -106,10 +106,26 @@ def _voter_stopped(cut_first):
     return run
 
 
-register("device_voter_stopped", "The holder's voter is stopped (SIGSTOP): it is replaced at once, the vote is kept; then the "
+register("device_voter_stopped", "The holder's voter is stopped (SIGSTOP): it is replaced in time, the vote is kept; then the "
          "path to the arbiter goes silent, and the vote ends with the lease.", _voter_stopped(False), ours_only=True)
 register("device_voter_stopped_in_silence", "The same, but the path goes silent first: the vote ends with the lease.",
          _voter_stopped(True), ours_only=True)
+
+
+@scenario(ours_only=True)
+def device_voter_stopped_as_lease_ends(lab):
+    """The holder loses the arbiter, and its voter is stopped just before the lease ends. The voter is replaced as soon as a NO
+    is due, not only when its silence has lasted long."""
+    _, cluster = our_cluster(lab, timeout_ms=0)
+    node = cluster.nodes[1]
+    split(cluster, 1, 2)
+    voter = helper(node, _VOTER)
+    cluster.cut_arbiter(1)
+    wait_for("the lease to be nearly over", lambda: status(node)["vote"]["lease_left_ms"] < 400, 10)
+    os.kill(voter, signal.SIGSTOP)
+    lab.note("voter of node 1 stopped (SIGSTOP)")
+    cluster.wait_quorate([2], not_quorate=[1])
+    check_no_overlap(lab)
 
 
 @scenario(ours_only=True)
