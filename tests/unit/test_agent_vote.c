@@ -652,6 +652,16 @@ static void a_core_that_answers_again_within_the_lease_keeps_the_vote(void **sta
     agent_driver_fini(&d);
 }
 
+static void yes_is_repeated_when_votequorum_is_not_quorate(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, OURS);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    assert_null(strstr(agent_driver_quorum(&d, true), "YES"));
+    assert_non_null(strstr(agent_driver_quorum(&d, false), "YES"));
+    agent_driver_fini(&d);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -698,6 +708,7 @@ int main(void)
         cmocka_unit_test(a_core_that_has_ended_is_a_goodbye),
         cmocka_unit_test(a_core_that_hangs_is_no_business_of_the_arbiter),
         cmocka_unit_test(a_core_that_answers_again_within_the_lease_keeps_the_vote),
+        cmocka_unit_test(yes_is_repeated_when_votequorum_is_not_quorate),
     };
 
     return cmocka_run_group_tests_name("agent vote", tests, NULL, NULL);

@@ -392,6 +392,20 @@ static void what_is_packed_can_be_unpacked(void **state)
     X509_free(packed.cert);
 }
 
+static void a_clock_in_1970_issues_no_expired_certificate(void **state)
+{
+    const struct world *w = *state;
+    X509 *cert = issue(w, &(struct certs_order){.kind = CERTS_KIND_CLIENT,
+                                                .common_name = "alpha",
+                                                .public_key = w->key,
+                                                .serial = 102,
+                                                .lifetime_s = 86400,
+                                                .now = 60});
+
+    assert_true(tls_time(X509_get0_notAfter(cert)) > NOW);
+    X509_free(cert);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -409,6 +423,7 @@ int main(void)
         cmocka_unit_test(certificates_are_read_in_every_form_that_is_about),
         cmocka_unit_test(a_wrong_file_is_called_what_it_is),
         cmocka_unit_test(what_is_packed_can_be_unpacked),
+        cmocka_unit_test(a_clock_in_1970_issues_no_expired_certificate),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);
