@@ -160,12 +160,16 @@ class Running:
                 with open(os.devnull, "rb") as nothing, open(self.output_path, "wb") as output:
                     for number, file in enumerate((nothing, output, output)):
                         os.dup2(file.fileno(), number)
-                status = work_inside(work, cast, scratch, arguments.story)
+                status = self.play(scratch, arguments)
             except BaseException:  # pylint: disable=broad-except
                 traceback.print_exc()
             finally:
                 sys.stdout.flush()
                 os._exit(status)
+
+    def play(self, scratch, arguments):
+        """What the child does; returns its exit status."""
+        return work_inside(self.work, self.cast, scratch, arguments.story)
 
     def wait(self, options=0):
         """Collect its status and its processor time once it has ended."""

@@ -261,6 +261,10 @@ class Node:
         watcher = self.host.start([lab.watcher], log="watch")
         self.watch = Watch(node_id, watcher.log)
 
+    def restart_watcher(self):
+        """Start the watcher again after the host has lost power."""
+        self.watch.continue_in(self.host.start([self.lab.watcher], log="watch").log)
+
     def start_corosync(self, flavour=None):
         """Start the core (again), perhaps as the other flavour."""
         self.core_flavour = flavour or self.core_flavour
@@ -523,7 +527,7 @@ class Cluster:
         back: a node that is cut off keeps its old membership until it has missed the token for a token timeout and has waited for
         consensus, both counted from its last token before the cut. The others may finish as soon as they have counted from
         theirs, up to one rotation of the token earlier, which may take nearly a token timeout on a busy machine."""
-        return TOLERANCE_MS + (0 if self.config.device else self.config.token_ms + self.config.consensus_ms)
+        return TOLERANCE_MS + (0 if self.config.device else self.config.token_timeout_ms + self.config.consensus_ms)
 
     @property
     def disconnected_frozen_ms(self):

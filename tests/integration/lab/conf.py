@@ -21,6 +21,7 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     timeout_ms: int = 1250
     sync_timeout_ms: int = 12000
     token_ms: int = 1000
+    """0: the programs' default, which grows with the number of nodes."""
     wait_for_all: bool = False
     keep_active_partition: bool = True
     heuristics: dict = dataclasses.field(default_factory=dict)
@@ -31,8 +32,8 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     """More options of the device's net section."""
     device: bool = True
     """False: no quorum device, and no arbiter."""
-    real_time: bool = False
-    """Without a device: run the cores at real-time priority, their default. When clients flood a ring, such cores starve all
+    real_time: bool | None = None
+    """Run the cores at real-time priority, their default; None: only with a device. When clients flood a ring, such cores starve all
     scenarios that run beside them."""
     quorum: dict = dataclasses.field(default_factory=dict)
     """More options of the quorum section."""
@@ -52,9 +53,14 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
         return max(1000, self.timeout_ms * 8 // 10)
 
     @property
+    def token_timeout_ms(self):
+        """The token timeout in force."""
+        return self.token_ms or 3000 + 650 * max(0, self.nodes - 2)
+
+    @property
     def consensus_ms(self):
         """How long a node waits for others to agree on the members of a ring."""
-        return self.totem.get("consensus", self.token_ms * 6 // 5)
+        return self.totem.get("consensus", self.token_timeout_ms * 6 // 5)
 
     @property
     def device_votes(self):
@@ -88,11 +94,11 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
                               for link, net in list(enumerate(Wires.NETS))[:self.links]},
                            "nodeid": i, "name": f"n{i}", **({"quorum_votes": self.votes[i]} if i in self.votes else {})})
                  for i in self.node_ids]
-        totem = {"version": 2, "cluster_name": self.name, "transport": self.transport, "token": self.token_ms,
-                 "token_coefficient": 0, **self.totem}
+        token = {"token": self.token_ms, "token_coefficient": 0} if self.token_ms else {}
+        totem = {"version": 2, "cluster_name": self.name, "transport": self.transport, **token, **self.totem}
         logging = {"to_stderr": "yes", "to_syslog": "no", "to_logfile": "no"}
         sections = [("totem", totem), ("nodelist", nodes), ("quorum", quorum), ("logging", logging)]
-        if not self.device and not self.real_time:
+        if not (self.device if self.real_time is None else self.real_time):
             sections.append(("system", {"sched_rr": "no", "priority": -10}))
         lines = []
         for name, content in sections:

@@ -4,10 +4,13 @@
  * receives it, so that the order can be compared between nodes (cpg.py). The lab starts one or more per node
  * and reads their logs. It reconnects when the core goes away, so that one log covers a node's whole life.
  *
- *   cpg-client GROUP SIZE_MAX INTERVAL_US [SEED]
+ *   cpg-client GROUP SIZE_MAX INTERVAL_US [SEED [PACE]]
  *
  * SIGUSR1: send, one message per interval, of sizes between 24 bytes and SIZE_MAX: equally many of each power
  * of two up to 16 KiB, few beyond, and some at the edges of what libcpg sends in one piece.
+ * It also sends whenever it has received something, which keeps the ring as busy as it can be. With PACE it
+ * sends only that many messages per interval instead.
+ * SIGHUP: send a burst of 64 KiB messages until the core refuses them for half a second.
  * SIGUSR2: be quiet, and say so. SIGTERM: leave cleanly and end.
  *
  * Lines:
@@ -17,6 +20,7 @@
  *   ring <node>.<seq> <members>
  *   message <node>:<pid> <number> <size>          or "damaged" instead of the size
  *   sent <number> <size>
+ *   burst <count>                                so many messages were accepted
  *   quiet                                        nothing is sent any more
  *   error <call> <cs_error>                       other than "try again", and than those of a core that has
  *   gone
@@ -41,6 +45,9 @@
 #include <corosync/cpg.h>
 
 #define RETRY_INTERVAL_MS 20
+#define BURST_SIZE 65536
+#define BURST_REFUSALS 25
+#define BURST_COUNT_MAX 96 /* more than a core can queue; a healthy ring would take them for ever */
 
 struct message {
     uint32_t node;
@@ -53,6 +60,8 @@ struct message {
 static volatile sig_atomic_t talking;
 static volatile sig_atomic_t hushed; /* not said yet */
 static volatile sig_atomic_t ending;
+static volatile sig_atomic_t burst_wanted;
+static uint32_t pace;
 static struct cpg_name group;
 static uint32_t own_node;
 static bool is_member;
@@ -230,10 +239,9 @@ static uint32_t choose_size(void)
  */
 static cs_error_t doubtful = CS_OK;
 
-static bool talk(cpg_handle_t handle)
+static bool talk(cpg_handle_t handle, uint32_t size)
 {
-    struct message head = {own_node, (uint32_t)getpid(), next_number, choose_size(),
-                           next_random(&random_state)};
+    struct message head = {own_node, (uint32_t)getpid(), next_number, size, next_random(&random_state)};
     struct iovec parts[2] = {{.iov_base = &head, .iov_len = sizeof(head)}, {.iov_base = buffer}};
     cs_error_t error, before = doubtful;
 
@@ -253,6 +261,46 @@ static bool talk(cpg_handle_t handle)
         doubtful = error;
     }
     return true;
+}
+
+/*
+ * Sends at multiples of the interval on the clock, so that all clients of the machine send together and the
+ * token can rest in between. A token that never rests costs half a processor per ring.
+ */
+static bool talk_at_pace(cpg_handle_t handle, long interval_ns, struct timespec *until_next)
+{
+    static int64_t last_turn;
+    struct timespec now;
+    int64_t now_ns;
+    bool alive = true;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    now_ns = (int64_t)now.tv_sec * 1000000000 + now.tv_nsec;
+    for (uint32_t i = 0; alive && i < pace && now_ns / interval_ns != last_turn; i++)
+        alive = talk(handle, choose_size());
+    last_turn = now_ns / interval_ns;
+    until_next->tv_nsec = (long)(interval_ns - now_ns % interval_ns);
+    return alive;
+}
+
+/* A single refusal may only mean that we are faster than the core reads; a full queue lasts. */
+static bool burst(cpg_handle_t handle)
+{
+    uint32_t first = next_number;
+    unsigned refusals = 0;
+    bool alive = true;
+
+    burst_wanted = 0;
+    while (alive && refusals < BURST_REFUSALS && next_number - first < BURST_COUNT_MAX) {
+        uint32_t before = next_number;
+
+        alive = talk(handle, BURST_SIZE) && is_alive("dispatch", cpg_dispatch(handle, CS_DISPATCH_ALL));
+        refusals = next_number == before ? refusals + 1 : 0;
+        if (refusals > 0)
+            pause_ms(RETRY_INTERVAL_MS);
+    }
+    say("burst %" PRIu32, next_number - first);
+    return alive;
 }
 
 static bool join(cpg_handle_t handle)
@@ -295,18 +343,22 @@ static void say_if_hushed(void)
 static void follow(cpg_handle_t handle, const struct timespec *interval, const sigset_t *waiting_mask)
 {
     struct pollfd pfd = {.events = POLLIN};
+    struct timespec timeout = *interval;
     bool alive = cpg_fd_get(handle, &pfd.fd) == CS_OK && join(handle);
 
     is_member = false;
     doubtful = CS_OK;
     while (alive && !ending) {
         bool talks = talking && is_member;
-        int ready = ppoll(&pfd, 1, talks ? interval : NULL, waiting_mask);
+        int ready = ppoll(&pfd, 1, talks ? &timeout : NULL, waiting_mask);
 
         if (ready > 0)
             alive = is_alive("dispatch", cpg_dispatch(handle, CS_DISPATCH_ALL));
         if (alive && talks && ready >= 0)
-            alive = talk(handle);
+            alive =
+                pace > 0 ? talk_at_pace(handle, interval->tv_nsec, &timeout) : talk(handle, choose_size());
+        if (alive && is_member && burst_wanted)
+            alive = burst(handle);
         say_if_hushed();
     }
     if (alive && is_member)
@@ -319,6 +371,8 @@ static void on_signal(int number)
 {
     if (number == SIGTERM)
         ending = 1;
+    else if (number == SIGHUP)
+        burst_wanted = 1;
     else
         talking = number == SIGUSR1;
     hushed = number == SIGUSR2;
@@ -344,17 +398,20 @@ int main(int argc, char **argv)
     interval.tv_sec = 0;
     interval.tv_nsec = 1000 * strtol(argv[3], NULL, 10);
     random_state = (argc > 4 ? strtoull(argv[4], NULL, 10) : (uint64_t)getpid()) * 2654435761u | 1;
-    buffer = malloc(size_max);
+    pace = argc > 5 ? (uint32_t)strtoul(argv[5], NULL, 10) : 0;
+    buffer = malloc(size_max > BURST_SIZE ? size_max : BURST_SIZE);
     if (buffer == NULL || size_max < 2 * sizeof(struct message))
         return 2;
     /* Signals come while waiting and at no other time. */
     sigemptyset(&signals);
     sigaddset(&signals, SIGUSR1);
     sigaddset(&signals, SIGUSR2);
+    sigaddset(&signals, SIGHUP);
     sigaddset(&signals, SIGTERM);
     sigprocmask(SIG_BLOCK, &signals, &waiting_mask);
     sigaction(SIGUSR1, &action, NULL);
     sigaction(SIGUSR2, &action, NULL);
+    sigaction(SIGHUP, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     say("ready");
     while (!ending) {

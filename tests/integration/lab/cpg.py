@@ -25,11 +25,11 @@ TALK_S = 60
 class Client:
     """A cpg-client on a host; survives the core, and reads its own log."""
 
-    def __init__(self, node, path, group, size_max, interval_us, seed):
+    def __init__(self, node, path, group, size_max, interval_us, seed, pace=0):
         self.node_id = node.id
         self.is_packaged = node.core_flavour == "packaged"
         self.group = group
-        self.process = node.host.start([path, group, size_max, interval_us, seed], log=f"cpg-{group}-{seed}")
+        self.process = node.host.start([path, group, size_max, interval_us, seed, pace], log=f"cpg-{group}-{seed}")
         self.name = self.process.name
         self.is_there = True
         self.hushes = 0
@@ -39,6 +39,10 @@ class Client:
 
     def talk(self):
         self.process.signal(signal.SIGUSR1)
+
+    def burst(self):
+        """Make it send 64 KiB messages until its core refuses them."""
+        self.process.signal(signal.SIGHUP)
 
     def be_quiet(self):
         """Ask it to be quiet; on a busy machine it goes on for a while. `is_settled` tells when it is."""
@@ -86,10 +90,10 @@ class Groups:
         self.cluster = cluster
         self.clients = []
 
-    def add(self, node_id, group, size_max, interval_us):
-        """Start a client on that node, quiet at first."""
+    def add(self, node_id, group, size_max, interval_us, pace=0):
+        """Start a client on that node, quiet at first. With `pace` it sends only so many messages per interval."""
         path = runner.cpg_client_path(self.cluster.lab.scratch.parent)
-        client = Client(self.cluster.nodes[node_id], path, group, size_max, interval_us, len(self.clients) + 1)
+        client = Client(self.cluster.nodes[node_id], path, group, size_max, interval_us, len(self.clients) + 1, pace)
         self.clients.append(client)
         return client
 

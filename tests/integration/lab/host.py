@@ -8,6 +8,7 @@ Everything else, above all programs, belongs to the machine.
 `host.start([...])` starts a program that keeps running and returns a `Process`; `host.run([...])` runs one to its end.
 """
 
+import contextlib
 import os
 import pathlib
 import signal
@@ -186,6 +187,28 @@ class Host:
                           f"{done.stderr}{done.stdout}")
         return Result(done.returncode, done.stdout, done.stderr)
 
+    def signal_all(self, number):
+        """Send a signal to every program on this host, and to the children that they have forked."""
+        own = os.readlink(f"/proc/{self.pid}/ns/net")
+        signalled = {self.pid}
+        while True:  # again, because a process may have forked meanwhile
+            pids = [int(name) for name in os.listdir("/proc") if name.isdigit() and _net_namespace(name) == own]
+            if signalled.issuperset(pids):
+                return
+            for pid in sorted(set(pids) - signalled):
+                signalled.add(pid)
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, number)
+
+    def lose_power(self, interfaces):
+        """Kill every program and replace the namespaces: /run, /dev/shm and all sockets are lost, the disk stays. The `interfaces`
+        move to the new namespace, without their addresses. Use `Wires.cut_power`, which makes sure that no peer notices."""
+        self.signal_all(signal.SIGKILL)
+        successor = self._hold()
+        self.run(["/usr/sbin/ip", "-batch", "-"], stdin="".join(f"link set {name} netns {successor}\n" for name in interfaces), ok=True)
+        self.close()
+        self.pid = successor
+
     def close(self):
         """Kill everything that still runs here and drop the namespaces."""
         for process in self.processes:
@@ -195,6 +218,14 @@ class Host:
             os.kill(self.pid, signal.SIGKILL)
             os.waitpid(self.pid, 0)
             self.pid = 0
+
+
+def _net_namespace(pid):
+    """The network namespace of a process; None if it has exited."""
+    try:
+        return os.readlink(f"/proc/{pid}/ns/net")
+    except OSError:
+        return None
 
 
 def wait_gone(pid, deadline_s):

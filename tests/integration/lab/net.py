@@ -61,14 +61,27 @@ class Wires:
         port = f"qr-{host.name}-{net}"
         _ip(f"link add {port} type veth peer name {net} netns {host.pid}",
             f"link set {port} master {self._bridge(net, 0)} up")
+        self._configure(host, net, number)
+        self.plugs[net][host.name] = port
+        self.hosts[host.name] = host
+        self.numbers[host.name] = number
+
+    def _configure(self, host, net, number):
         host.run(["/usr/sbin/ip", "-batch", "-"], stdin="\n".join([
             "link set lo up",
             f"addr add {self.address(net, number)}/24 dev {net}",
             f"addr add {self.address(net, number, 6)}/64 dev {net} nodad",
             f"link set {net} up"]) + "\n", ok=True)
-        self.plugs[net][host.name] = port
-        self.hosts[host.name] = host
-        self.numbers[host.name] = number
+
+    def cut_power(self, name):
+        """The host loses power without sending a FIN or a reset. It is left unplugged and empty, ready to boot; `deafen` no longer
+        applies to what it sends."""
+        nets = [net for net in self.NETS if name in self.plugs[net]]
+        for net in nets:
+            self.unplug(net, name)
+        self.hosts[name].lose_power(nets)
+        for net in nets:
+            self._configure(self.hosts[name], net, self.numbers[name])
 
     def attach(self, net, number):
         """Put the sandbox itself on a net, as host `number`, for peers that are not cluster nodes."""

@@ -79,6 +79,11 @@ class Watch:
         """The node's corosync was killed at that time; from then on it believes nothing."""
         self._believe(Belief(at_ns, False, frozenset()))
 
+    def continue_in(self, path):
+        """The watcher was killed; its successor writes to this file."""
+        self.update()
+        self.path, self._read, self.connected = path, 0, False
+
     def _line(self, words):
         at_ns, event = int(words[0]), words[1]
         values = dict(word.split("=", 1) for word in words[2:])
