@@ -14,6 +14,11 @@ only_debians() {
 kept() {
     (cd / && sha256sum --check --quiet /made) && ls /etc/systemd/system/multi-user.target.wants/corosync{,-qdevice,-qnetd}.service
 }
+records_untouched() { sha256sum --check /records && ! dpkg-divert --list | grep quorate; }
+purge_debians() {
+    bash -ec "$(sed -n '/^```sh purge$/,/^```$/{//!p}' README.md | sed 's/^sudo //; s/apt purge/& -y/')" &&
+        ! dpkg-query -W -f '${db:Status-Status}\n' "${ours[@]}" | grep config-files
+}
 
 ours=(corosync-qnetd corosync-qdevice corosync)
 # Programs that only other programs run have no manual pages. (An override would be needed on one release, and a fault on another.)
@@ -49,9 +54,11 @@ ok "none of ours is left" only_debians
 ok "what was made is kept" kept
 ok "what is left of ours is purged" dpkg --purge quorate-arbiter quorate-device quorate-core
 ok "what was made is kept" kept
+sha256sum /var/lib/dpkg/info/corosync{,-qdevice,-qnetd}.postrm >/records
 ok "ours take the place of Debian's, without a question" install ./build/packages/*.deb
 ok "none of Debian's is left" only_ours
-ok "what is left of Debian's is purged" dpkg --purge "${ours[@]}"
+ok "dpkg's records of Debian's packages are untouched" records_untouched
+ok "what is left of Debian's is purged as the README says" purge_debians
 ok "what was made is kept" kept
 ok "ours are purged" dpkg --purge --force-depends quorate-arbiter quorate-device quorate-core
 ok "the arbiter's certificates are kept" test -s /etc/corosync/qnetd/nssdb/key4.db

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Our packages in a running cluster: two nodes and an arbiter with Debian's packages get ours, machine by machine, then a newer version of ours,
-then Debian's again. Throughout, there is quorum, and what ran runs again.
+then Debian's again. Throughout, there is quorum, and our packages start nothing that was stopped.
 """
 import contextlib
 import itertools
@@ -12,7 +12,7 @@ import pvecm
 from machines import (NODES, OURS, Machine, allow_ssh, check, copy_packages, debian_trees, debians_left, holds, quorate, reboot, run_play,
                       wait_three_votes)
 from pvecm import ARBITER_DB
-from trees import FOLDER, PACKAGES, call, say
+from trees import FOLDER, PACKAGES, blocks, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
 DEBIANS["n2"] = DEBIANS["n1"]
@@ -46,12 +46,35 @@ def settle(nodes, when):
               lambda: node.run("crm_mon -1; systemctl status --no-pager pacemaker corosync")[1])  # pylint: disable=cell-var-from-loop
 
 
-def replace(machines, what, command):
-    """Run a command on each machine in turn, while the nodes that it does not touch keep quorum; {name} is the machine's."""
+def services(machine):
+    return DEBIANS[machine.name] + (["pacemaker"] if machine.name in NODES else [])
+
+
+def check_stopped(machine, when):
+    text = machine.run("systemctl is-active " + " ".join(services(machine)))[1]
+    check(set(text.split()) <= {"inactive", "failed"}, f"{machine.name} runs nothing {when}", text)
+
+
+def install_ours(machine):
+    """As the README says. On n1 the administrator does not stop the services first; elsewhere they were stopped a moment ago."""
+    if machine.name != "n1":
+        machine.play("systemctl stop " + " ".join(services(machine)))
+    machine.says("apt-get install -y ./packages/*.deb", "is not running. Start it", "purging Debian's package")
+    check_stopped(machine, "after the installation")
+    machine.play(blocks("README.md")["sh", "purge"].replace("apt purge", "apt purge -y"))
+
+
+def install_debians(machine):
+    machine.play("apt-get install -y -o Dpkg::Options::=--force-confold " + " ".join(DEBIANS[machine.name]))
+
+
+def replace(machines, what, change):
+    """Call change(machine) for each machine in turn and start its services, while the other nodes keep quorum."""
     nodes = [machines[name] for name in NODES]
     for name, machine in machines.items():
         with quorum_throughout([node for node in nodes if node is not machine], f"{name} {what}"):
-            machine.play(command(name))
+            change(machine)
+            machine.play("systemctl start " + " ".join(services(machine)))
             settle(nodes, f"after {name} {what}")
 
 
@@ -106,7 +129,7 @@ def play(machines):
 
     say("our packages take the place of Debian's")
     copy_packages(PACKAGES, machines)
-    replace(machines, "gets our packages", lambda _: "apt-get install -y ./packages/*.deb")
+    replace(machines, "gets our packages", install_ours)
     for machine in machines.values():
         check(not debians_left(machine), f"{machine.name} has no program of Debian's packages", debians_left(machine))
     for node in nodes:
@@ -126,16 +149,15 @@ def play(machines):
     check(nodes[1].run("systemctl is-active corosync-qdevice")[1].strip() == "inactive", "a device that was stopped stays so")
     nodes[1].play("systemctl start corosync-qdevice")
     settle(nodes, "after the upgrade")
+    check(nodes[1].run("systemctl is-enabled corosync")[1].strip() == "disabled", "a core that was disabled stays so")
 
-    say("what is left of Debian's packages is purged")
-    for name, machine in machines.items():
-        machine.play("dpkg --purge " + " ".join(DEBIANS[name]))
+    say("all are rebooted")
     nodes[1].play("systemctl enable corosync corosync-qdevice pacemaker")
     reboot(machines.values())
     settle(nodes, "after a reboot")
 
     say("and back")
-    replace(machines, "gets Debian's packages", lambda name: "apt-get install -y -o Dpkg::Options::=--force-confold " + " ".join(DEBIANS[name]))
+    replace(machines, "gets Debian's packages", install_debians)
     for name, machine in machines.items():
         check(set(DEBIANS[name]) <= set(debians_left(machine)), f"{name} has Debian's packages", debians_left(machine))
         machine.play("dpkg --purge " + " ".join(f"quorate-{package}" for package in OURS[name]))
