@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "common/clock.h"
@@ -85,6 +86,21 @@ void notify_extend(unsigned s)
 void notify_watchdog(void)
 {
     notify((struct message){"WATCHDOG=1"});
+}
+
+void notify_watchdog_tolerate(uint64_t stall_ms)
+{
+    static uint64_t told_ms;
+    uint64_t interval_ms = notify_watchdog_interval_ms();
+    /* A stall can begin just before the next notification is due. */
+    uint64_t limit_ms = interval_ms + MAX(interval_ms, stall_ms);
+    struct message message = {""};
+
+    if (interval_ms == 0 || limit_ms == told_ms)
+        return;
+    told_ms = limit_ms;
+    snprintf(message.text, sizeof(message.text), "WATCHDOG_USEC=%" PRIu64, limit_ms * 1000);
+    notify(message);
 }
 
 uint64_t notify_watchdog_interval_ms(void)

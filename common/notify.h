@@ -16,6 +16,12 @@ void notify_stopping(void);
 void notify_extend(unsigned s);
 void notify_watchdog(void);
 
+/*
+ * Tells the manager that the loop may be blocked for `stall_ms`. This raises the limit of the unit's
+ * WatchdogSec where necessary, but never lowers it. The latest call counts.
+ */
+void notify_watchdog_tolerate(uint64_t stall_ms);
+
 /* How often notify_watchdog must be called, in milliseconds (half of what the manager allows); 0: not
  * wanted. */
 uint64_t notify_watchdog_interval_ms(void);

@@ -18,8 +18,9 @@
 #include "core/watchdog.h"
 
 #define MS_TO_NS UINT64_C(1000000)
-#define WATCHDOG_MS 15000 /* between two signs of life, unless systemd asks for another interval */
-#define LOG_FLUSH_MS 5000 /* the next line flushes too */
+#define WATCHDOG_TICK_MS 1000   /* short, so that a new token timeout soon takes effect */
+#define WATCHDOG_LIMIT_MS 30000 /* the least limit for a hang, unless the unit's WatchdogSec sets another */
+#define LOG_FLUSH_MS 5000       /* the next line flushes too */
 
 /* While names cannot be resolved. */
 #define ATTEMPT_INTERVAL_MS 1000
@@ -52,14 +53,15 @@ static void on_watchdog_tick(void *data)
 {
     struct core_daemon *daemon = data;
     const struct totem_settings *ring = stack_ring_settings(daemon->node.stack);
-    uint64_t interval_ms = notify_watchdog_interval_ms();
+    /* Until then the other nodes have not formed a ring without this one, so it must not be killed. */
+    uint64_t tolerated_ms = (uint64_t)ring->token_ms + ring->consensus_ms;
+    uint64_t unit_limit_ms = 2 * notify_watchdog_interval_ms();
 
-    /* A stall that the ring tolerates must not end the node. */
-    if (interval_ms == 0)
-        interval_ms = MAX(WATCHDOG_MS, (uint64_t)ring->token_ms + ring->consensus_ms);
-    watchdog_feed(2 * interval_ms);
+    watchdog_feed(
+        MAX(unit_limit_ms > 0 ? unit_limit_ms : WATCHDOG_LIMIT_MS, tolerated_ms + WATCHDOG_TICK_MS));
+    notify_watchdog_tolerate(tolerated_ms + WATCHDOG_TICK_MS);
     notify_watchdog();
-    every(daemon, interval_ms, on_watchdog_tick);
+    every(daemon, WATCHDOG_TICK_MS, on_watchdog_tick);
 }
 
 static int32_t on_stop_signal(int32_t signal_number, void *data)

@@ -14,6 +14,7 @@
 
 #include "common/array.h"
 #include "common/log.h"
+#include "common/notify.h"
 #include "common/qb_listener.h"
 
 #define RETRY_NS UINT64_C(1000000000)
@@ -196,6 +197,16 @@ static void read_again_later(struct core *core)
                           &core->reread_timer);
 }
 
+/* A call to the core blocks while the core hangs. If the ring tolerates that hang, so must our watchdog. */
+static void adapt_watchdog(struct core *core)
+{
+    uint32_t token_ms, consensus_ms;
+
+    if (cmap_get_uint32(core->cmap, "runtime.config.totem.token", &token_ms) == CS_OK &&
+        cmap_get_uint32(core->cmap, "runtime.config.totem.consensus", &consensus_ms) == CS_OK)
+        notify_watchdog_tolerate((uint64_t)token_ms + consensus_ms);
+}
+
 /*
  * Reads the keys and passes them on, if they have changed and may be read now. False: they cannot be read;
  * tried again.
@@ -207,6 +218,7 @@ static bool core_cmap_deliver(struct core *core)
 
     if (!core->keys_changed || core->in_sync || core->reload_under_way || !core->has_cmap)
         return true;
+    adapt_watchdog(core);
     keys_init(&keys);
     for (size_t i = 0; i < ARRAY_COUNT(prefixes_read) && ok; i++)
         ok = read_prefix(core, prefixes_read[i], &keys);

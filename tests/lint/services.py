@@ -32,11 +32,11 @@ def check_sandbox(path):
 
 
 def check_settings(path):
-    """Lessons from an outage: a daemon that fails is restarted, and its output can be read."""
+    """Lessons from an outage: a daemon that fails is restarted, except for the core, and its output can be read."""
     sandbox = {"NoNewPrivileges=yes", "ProtectSystem=strict", "RuntimeDirectoryPreserve=yes"}
     with open(path) as file:
         lines = set(file.read().splitlines())
-    wanted = {"Restart=on-failure", "StandardError=journal"}
+    wanted = {"Restart=no" if os.path.basename(path) == CORE else "Restart=on-failure", "StandardError=journal"}
     if os.path.basename(path) in SANDBOXED:
         wanted |= sandbox
     if os.path.basename(path) == DEVICE:
@@ -44,7 +44,7 @@ def check_settings(path):
                    "ProtectSystem=full"}
     if os.path.basename(path) == CORE:
         wanted |= {"StateDirectory=corosync", "Alias=corosync.service",  # for hosts that never had the packaged core
-                   "StartLimitIntervalSec=0", "ProtectSystem=full", "NoNewPrivileges=yes"}
+                   "ProtectSystem=full", "NoNewPrivileges=yes"}
     unwanted = set() if os.path.basename(path) in SANDBOXED else {"RestrictRealtime=yes"}
     return ["%s is missing" % line for line in sorted(wanted - lines)] + [
         "%s must not be there" % line for line in sorted(unwanted & lines)]
@@ -77,7 +77,7 @@ def main():
                 device = text
             if name == CORE:
                 core = text
-            tree.tell(tap, "%s restarts and says why" % name, check_settings(path))
+            tree.tell(tap, "%s has the right restart policy and logs" % name, check_settings(path))
         tap.ok(text != "", "there is a unit to check")
         text = sandboxed
 
@@ -86,6 +86,8 @@ def main():
         tree.tell_sample(tap, "a weak sandbox", check_sandbox(write(folder, loose)))
         tree.tell_sample(tap, "a unit that is not restarted",
                          check_settings(write(folder, text.replace("Restart=on-failure", "Restart=on-abnormal"))))
+        tree.tell_sample(tap, "a core that is restarted before its node is fenced",
+                         check_settings(write(folder, core.replace("Restart=no", "Restart=on-failure"), CORE)))
         tree.tell_sample(tap, "a core without a directory for its ring",
                          check_settings(write(folder, core.replace("StateDirectory=corosync", ""), CORE)))
         tree.tell_sample(tap, "a device that may not run in real time",

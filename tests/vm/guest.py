@@ -214,6 +214,12 @@ def quiet(unit, journal):
     check("-- No entries --" in bad or not bad, f"no warnings about {unit}", bad)
 
 
+def stays_down(name, deadline_s=DEADLINE_S):
+    """The core has failed, until the administrator starts it. A unit that systemd is about to restart is "activating" instead."""
+    holds(name, lambda: active("corosync") == "failed", deadline_s)
+    does("systemctl start corosync")
+
+
 def core_alone():
     section("a cluster of one node")
     configure()
@@ -241,12 +247,18 @@ def core_alone():
     check(show("corosync", "CanReload") == "no", "there is no systemctl reload, as with the packaged unit")
     does("corosync-cfgtool -R", "corosync-cfgtool -R reloads")
 
+    section("a long token timeout")
+    configure(token=60000)
+    does("corosync-cfgtool -R")
+    holds("the watchdog's limit has grown to minutes", lambda: "min" in show("corosync", "WatchdogUSec"))
+    configure()
+    does("corosync-cfgtool -R")
+    holds("and shrinks again", lambda: "min" not in show("corosync", "WatchdogUSec"))
+
     section("the core is killed")
-    before, started = pid("corosync"), int(show("corosync", "NRestarts"))
     journal = Journal()
     does("systemctl kill -s KILL corosync")
-    holds("systemd has started it again", lambda: active("corosync") == "active" and pid("corosync") not in (0, before))
-    check(int(show("corosync", "NRestarts")) == started + 1, "once", show("corosync", "NRestarts"))
+    stays_down("systemd does not start it again")
     holds("quorate after the crash", quorate)
     note(journal.text("corosync"))
 
@@ -261,7 +273,7 @@ def core_alone():
         is_heard("corosync")
         check(pid("corosync") == before, "and leaves it alone", journal.text("corosync"))
     does("systemctl kill -s KILL corosync")
-    holds("systemd sees its death there too", lambda: active("corosync") == "active" and pid("corosync") not in (0, before))
+    stays_down("systemd sees its death there too")
     journal = Journal()
     does("systemctl stop corosync")
     check(show("corosync", "Result") == "success", "and stops it", journal.text("corosync"))
@@ -288,7 +300,7 @@ def is_heard(unit):
 
 
 def watchdog(unit, back):
-    """A paused daemon is killed and restarted; that takes WatchdogSec and a little."""
+    """A paused daemon is killed and, unless it is the core, restarted; that takes WatchdogSec and a little."""
     limit = show(unit, "WatchdogUSec")
     section(f"watchdog of {unit}: {limit}")
     is_heard(unit)
@@ -296,8 +308,11 @@ def watchdog(unit, back):
     journal = Journal()
     start = time.monotonic()
     os.kill(before, 19)
-    holds(f"{unit} was stopped by SIGSTOP: systemd has another one",
-          lambda: active(unit) == "active" and pid(unit) not in (0, before), 160 + DEADLINE_S)
+    if unit == "corosync":
+        stays_down("the core was stopped by SIGSTOP: systemd has killed it", 160 + DEADLINE_S)
+    else:
+        holds(f"{unit} was stopped by SIGSTOP: systemd has another one",
+              lambda: active(unit) == "active" and pid(unit) not in (0, before), 160 + DEADLINE_S)
     note(f"after {time.monotonic() - start:.0f} s")
     holds("and all is well", back)
     note(journal.text(unit))
@@ -382,11 +397,9 @@ def device():
     holds("restarting the core restarts the device",
           lambda: active("corosync-qdevice") == "active" and pid("corosync-qdevice") not in (0, before))
     holds("the vote is back", device_votes)
-    before = pid("corosync")
     journal = Journal()
     does("systemctl kill -s KILL corosync")
-    holds("a crash of the core: both come back", lambda: active("corosync") == "active" and pid("corosync") not in (0, before)
-          and active("corosync-qdevice") == "active")
+    stays_down("a crash of the core: the device does not bring it back")
     holds("the vote is back", device_votes)
     note(journal.text())
 

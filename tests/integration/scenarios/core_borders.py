@@ -407,7 +407,7 @@ def _locked_shm(client_leaves):
             wait_for("the reason in the log", lambda: "/dev/shm has been blocked" in node.corosync.text(), 5)
         finally:
             user.kill()
-        check(node.corosync.wait(10) == 15, "the core should exit with status 15, after which systemd restarts it")
+        check(node.corosync.wait(10) == 15, "the core should exit with status 15")
         node.start_corosync()
         cluster.wait_all()
     return run
@@ -468,7 +468,7 @@ def _locked_proc(lab):
     finally:
         for user in users:
             user.kill()
-    check(node.corosync.wait(10) == 15, "the core should exit with status 15, after which systemd restarts it")
+    check(node.corosync.wait(10) == 15, "the core should exit with status 15")
 
 
 register("core_locked_proc", "A local user locks the directories of the core and of a new client in /proc: the core hangs, but its clients "
@@ -496,7 +496,7 @@ def _locked_log(lab):
         cluster.wait_quorate([], not_quorate=[1], deadline_s=30)
     finally:
         user.kill()
-    check(node.corosync.wait(30) == 15, "the core should end with a status after which systemd restarts it")
+    check(node.corosync.wait(30) == 15, "the core should exit with status 15")
 
 
 register("core_locked_log", "A local user locks the log directory during a rotation: the core's clients stop believing that it "
