@@ -69,6 +69,9 @@ static int run_logged(const struct daemon_program *program, const struct daemon_
         fprintf(stderr, "%s: can't fork: %s\n", program->name, strerror(errno));
         return EXIT_FAILURE;
     }
+    /* Helpers inherit this. SIGUSR2 is meant for the core, but `pkill -USR2 corosync` finds us too. */
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGUSR2, SIG_IGN);
     log_open(&log);
     if (warning[0] != '\0')
         log_line(LOG_WARNING, "%s", warning);
@@ -147,7 +150,6 @@ qb_loop_t *daemon_loop_new(struct daemon_handlers handlers)
 
     installed = handlers;
     loop = qb_loop_create();
-    signal(SIGPIPE, SIG_IGN);
     if (loop == NULL ||
         qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGTERM, handlers.context, on_signal, &handle) != 0 ||
         qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGINT, handlers.context, on_signal, &handle) != 0 ||

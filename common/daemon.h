@@ -56,7 +56,8 @@ struct daemon_program {
 
 /*
  * Carries out the command line: usage, version, or the daemon, in the background unless -f is given. `parsed`
- * and `text` are the outcome of reading the options. Returns the exit status.
+ * and `text` are the outcome of reading the options. The daemon ignores SIGPIPE and SIGUSR2.
+ * Returns the exit status.
  */
 int daemon_main(const struct daemon_program *program, const struct daemon_options *options, enum q_err parsed,
                 const char *text);
@@ -68,7 +69,7 @@ struct daemon_handlers {
     void *context;
 };
 
-/* The one event loop of the process; SIGPIPE is ignored from now on. NULL: out of memory. */
+/* The one event loop of the process. NULL: out of memory. */
 qb_loop_t *daemon_loop_new(struct daemon_handlers handlers);
 
 /* The start has succeeded: lets the parent process exit, and runs the loop until it is stopped. */

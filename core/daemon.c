@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/node_set.h"
 #include "common/notify.h"
 #include "core/config/config_start.h"
 #include "core/logging.h"
@@ -83,15 +84,33 @@ static int32_t on_reopen_signal(int32_t signal_number, void *data)
     return 0;
 }
 
+/* sos sends SIGUSR2 before it collects the logs. */
+static int32_t on_report_signal(int32_t signal_number, void *data)
+{
+    const struct core_daemon *daemon = data;
+    struct totem_status ring;
+    char members[256];
+
+    (void)signal_number;
+    stack_get_ring(daemon->node.stack, &ring);
+    node_set_text(&(struct node_set){(uint32_t *)(uintptr_t)ring.members->ids, ring.members->count}, members,
+                  sizeof(members));
+    log_line(LOG_NOTICE, "Received SIGUSR2. Ring: %x.%llx%s; members: %s; quorate: %s", ring.ring.rep,
+             (unsigned long long)ring.ring.seq,
+             stack_ring_is_forming(daemon->node.stack) ? " (changing)" : "", members,
+             stack_is_quorate(daemon->node.stack) ? "yes" : "no");
+    return 0;
+}
+
 static bool handle_signals(struct core_daemon *daemon)
 {
     qb_loop_signal_handle handle;
 
-    signal(SIGPIPE, SIG_IGN);
     return qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGTERM, daemon, on_stop_signal, &handle) == 0 &&
            qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGINT, daemon, on_stop_signal, &handle) == 0 &&
            qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGQUIT, daemon, on_stop_signal, &handle) == 0 &&
-           qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGHUP, daemon, on_reopen_signal, &handle) == 0;
+           qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGHUP, daemon, on_reopen_signal, &handle) == 0 &&
+           qb_loop_signal_add(daemon->loop, QB_LOOP_HIGH, SIGUSR2, daemon, on_report_signal, &handle) == 0;
 }
 
 /* ---- start --------------------------------------------------------------------------------------------- */
@@ -176,6 +195,8 @@ int core_daemon_start(struct core_daemon *daemon, const struct core_settings *se
     int status;
 
     *daemon = (struct core_daemon){.settings = settings, .lock.fd = -1};
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGUSR2, SIG_IGN); /* until the loop handles it: the start can wait long for the name service */
     if (loaded == NULL)
         return fail(NODE_EXIT_FATAL, "Out of memory");
     status = read_configuration(settings, loaded);

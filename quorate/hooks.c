@@ -28,6 +28,7 @@ static int run_once(const char *path, const struct event *event)
 
     if (child == 0) {
         signal(SIGPIPE, SIG_DFL);
+        signal(SIGUSR2, SIG_DFL);
         close(STDIN_FILENO);
         open("/dev/null", O_RDONLY);
         execlp("timeout", "timeout", "--kill-after=1", TIME_LIMIT_S, path, event->name, event->node,

@@ -174,14 +174,17 @@ int serve_run(const struct serve_options *options, uint64_t patience_ms)
     static struct collector collector;
     struct q_buf out;
     pid_t http;
-    int pipe = start_http(options, &http);
+    int pipe;
 
+    /* As our daemons do. The HTTP process inherits this. */
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGUSR2, SIG_IGN);
+    pipe = start_http(options, &http);
     if (pipe < 0) {
         fprintf(stderr, "quorate: Cannot start " HTTP_PROGRAM ": %s\n", strerror(errno));
         return FAILED;
     }
     collector.history = json_array();
-    signal(SIGPIPE, SIG_IGN);
     q_buf_init(&out);
     for (;;) {
         if (!collect(&collector, patience_ms, &out)) {
