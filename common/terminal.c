@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/terminal.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
@@ -60,4 +61,17 @@ void terminal_draw(struct terminal *terminal, const struct q_buf *text)
         terminal->drawn++;
         at += length + 1;
     }
+}
+
+void terminal_hint(const char *format, ...)
+{
+    va_list arguments;
+
+    if (isatty(STDERR_FILENO) != 1)
+        return;
+    fputs("Hint: ", stderr);
+    va_start(arguments, format);
+    vfprintf(stderr, format, arguments);
+    va_end(arguments);
+    fputc('\n', stderr);
 }

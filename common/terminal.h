@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
+ * Output for people.
+ *
  * For tools that watch: a block of text that stays at the bottom of the terminal and is kept current, while
  * lines scroll by above it. Erase it, print the lines, draw it again, flush standard output.
  */
@@ -16,5 +18,11 @@ void terminal_erase(struct terminal *terminal);
 
 /* Draws whole lines, as many as fit, each as far as it fits. They may have colours. */
 void terminal_draw(struct terminal *terminal, const struct q_buf *text);
+
+/*
+ * Prints a line of advice on standard error, but only if that is a terminal. Programs such as pcs compare
+ * all that a tool prints with upstream's text, so our tools add to that text only through this function.
+ */
+void terminal_hint(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 #endif

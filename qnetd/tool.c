@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "common/printable.h"
+#include "common/terminal.h"
 #include "qnetd/what_if.h"
 
 #define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
@@ -64,7 +65,7 @@ static enum tool_exit run_text(const struct control_tool *options)
         fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
         if (options->operation == TOOL_LIST && options->cluster != NULL && options->cluster[0] != '\0' &&
             answer.body.size == 0)
-            fprintf(stderr, TOOL_PROGRAM ": No node of cluster \"%s\" is connected\n", options->cluster);
+            terminal_hint("no node of cluster \"%s\" is connected", options->cluster);
     }
     control_answer_fini(&answer);
     return status;

@@ -424,8 +424,11 @@ int main(int argc, char **argv)
     if (options.operation == KILL)
         printf("Killing node %" PRIu64 "\n", options.node_id);
     error = corosync_cfg_initialize(&connection.cfg, NULL);
-    if (error != CS_OK)
+    /* Upstream prints the error's name for two operations, and its number for the others. */
+    if (error != CS_OK && (options.operation == RELOAD || options.operation == REOPEN))
         return core_tool_fail(error, "Could not initialize corosync configuration API error %s",
                               cs_strerror(error));
+    if (error != CS_OK)
+        return core_tool_fail(error, "Could not initialize corosync configuration API error %d", error);
     return run(&connection, &options);
 }

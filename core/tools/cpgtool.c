@@ -122,7 +122,7 @@ static int show(const struct cpgtool *connection, const struct cpgtool_options *
     cs_error_t error = cpg_iteration_initialize(connection->cpg, what, NULL, &iterator);
 
     if (error != CS_OK)
-        return core_tool_fail(error, "Cannot initialize cpg iterator error %s", cs_strerror(error));
+        return core_tool_fail(error, "Cannot initialize cpg iterator error %d", error);
     if (!options->json && !options->names_only) {
         const char *d = options->delimiter;
 
@@ -158,10 +158,9 @@ int main(int argc, char **argv)
 
     options_read(&program, rows, argc, argv);
     if ((error = cpg_initialize(&connection.cpg, NULL)) != CS_OK)
-        return core_tool_fail(error, "Could not initialize corosync cpg API error %s", cs_strerror(error));
+        return core_tool_fail(error, "Could not initialize corosync cpg API error %d", error);
     if ((error = corosync_cfg_initialize(&connection.cfg, NULL)) != CS_OK)
-        return core_tool_fail(error, "Could not initialize corosync configuration API error %s",
-                              cs_strerror(error));
+        return core_tool_fail(error, "Could not initialize corosync configuration API error %d", error);
     connection.groups = json_array();
     return show(&connection, &options);
 }

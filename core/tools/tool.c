@@ -6,6 +6,7 @@
 
 #include "common/control/json.h"
 #include "common/qb_listener.h"
+#include "common/terminal.h"
 
 static const char *meaning(cs_error_t error)
 {
@@ -44,7 +45,11 @@ int core_tool_fail(cs_error_t error, const char *format_, ...)
     va_start(arguments, format_);
     vfprintf(stderr, format_, arguments);
     va_end(arguments);
-    fprintf(stderr, ": %s\n", qb_listener_take_refusal(&refusal) ? refusal.text : meaning(error));
+    fputc('\n', stderr);
+    if (qb_listener_take_refusal(&refusal))
+        fprintf(stderr, "%s\n", refusal.text); /* upstream's tool would not have failed */
+    else
+        terminal_hint("%s", meaning(error));
     return CORE_TOOL_FAILED;
 }
 

@@ -18,8 +18,8 @@
 enum { CORE_TOOL_OK = 0, CORE_TOOL_FAILED = 1 };
 
 /*
- * Says on stderr what failed, in the packaged tool's words, and then what the error means: "WORDS: corosync
- * is not running on this node". Returns CORE_TOOL_FAILED.
+ * Says on stderr what failed, in upstream's words. On a terminal, a second line says what the error means.
+ * Returns CORE_TOOL_FAILED.
  */
 int core_tool_fail(cs_error_t error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

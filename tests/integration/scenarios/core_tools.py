@@ -2,7 +2,7 @@
 """Our tools beside the packaged ones (corosync-quorumtool and its sisters): the same command lines in each state of a node, over
 either core, say the same and end with the same status.
 
-Ours may add to an error what it means, behind a colon. LINES says where else they differ, and which way.
+Ours adds to a refused reload why it was refused, behind a colon. LINES says where else they differ, and which way.
 """
 
 import json
@@ -144,7 +144,7 @@ def _same(line, packaged, ours):
     # Only ours names the nodes that a reload does not reach (core_key_unused).
     theirs, mine = _errors(packaged[2]), _errors(re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2]))
     return packaged[:2] == ours[:2] and len(theirs) == len(mine) and all(
-        one == other or other.startswith(one + ": ") for one, other in zip(theirs, mine))
+        one == other or "Could not reload" in one and other.startswith(one + ": ") for one, other in zip(theirs, mine))
 
 
 def _compare(lab, node, state):
