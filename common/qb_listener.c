@@ -6,7 +6,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,60 +17,6 @@
 
 #include "common/array.h"
 
-/*
- * In how many nested PID namespaces a process lives, of those that /proc shows; 0: the kernel does not tell.
- * Not from /proc/PID/status: whoever reads that may have to close all that the process had mapped, and the
- * process decides how long that takes.
- */
-static int namespace_depth(int pidfd)
-{
-    char path[64], line[256];
-    int depth = 0;
-    FILE *file;
-
-    snprintf(path, sizeof(path), "/proc/self/fdinfo/%d", pidfd);
-    file = fopen(path, "re");
-    if (file == NULL)
-        return errno == ENOENT ? 0 : -1;
-    while (depth == 0 && fgets(line, sizeof(line), file) != NULL) {
-        if (strncmp(line, "NSpid:", 6) != 0)
-            continue;
-        for (const char *at = line; (at = strchr(at, '\t')) != NULL; at++)
-            depth++;
-    }
-    fclose(file);
-    return depth;
-}
-
-/* Takes over a pidfd, or the -1 of its failure. -1: an error, or the process has ended. */
-static int depth_of(int pidfd)
-{
-    struct pollfd process = {.fd = pidfd, .events = POLLIN};
-    int depth;
-
-    if (pidfd < 0)
-        return errno == ENOSYS ? 0 : -1;
-    depth = namespace_depth(pidfd);
-    if (TEMP_FAILURE_RETRY(poll(&process, 1, 0)) != 0)
-        depth = -1;
-    close(pidfd);
-    return depth;
-}
-
-/* A process that cannot be seen from here has the pid 0. */
-bool qb_peer_is_elsewhere(int fd, const struct ucred *peer)
-{
-    int pidfd = -1, depth;
-    socklen_t size = sizeof(pidfd);
-
-    if (peer->pid <= 0)
-        return true;
-    if (getsockopt(fd, SOL_SOCKET, SO_PEERPIDFD, &pidfd, &size) != 0 && errno == ENOPROTOOPT)
-        pidfd = (int)syscall(SYS_pidfd_open, peer->pid, 0);
-    depth = depth_of(pidfd);
-    return depth < 0 || depth != depth_of((int)syscall(SYS_pidfd_open, getpid(), 0));
-}
-
 /* `fd` is connected to the service. */
 static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_failure *why)
 {
@@ -82,14 +27,8 @@ static enum q_err check_peer(int fd, const char *service, pid_t *pid, struct q_f
         return q_fail(why, Q_ERR_IO, "Cannot tell who owns the socket @%s: %s", service, strerror(errno));
     if (pid != NULL)
         *pid = peer.pid;
-    if (peer.uid == 0 && !qb_peer_is_elsewhere(fd, &peer))
-        return Q_OK;
     if (peer.uid == 0)
-        return q_fail(
-            why, Q_ERR_BUSY,
-            "process %ld of uid 0, in another PID namespace, serves the socket @%s. If it is corosync, "
-            "run both programs in the same PID namespace; if not, end it",
-            (long)peer.pid, service);
+        return Q_OK;
     return q_fail(
         why, Q_ERR_BUSY,
         "process %ld of uid %ld, which is not root, has taken corosync's place (socket @%s): end it",

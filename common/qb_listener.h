@@ -3,7 +3,7 @@
  * Identifies the process at the other end of libqb's sockets. Their names are in the abstract namespace,
  * which any local user, and any container with the host's network, can reach, and take while the daemon is
  * down. libqb's clients do not ask who answers, and open, resize and write the files that the answer names: a
- * false server could have root write to any file. Only root outside containers is trusted.
+ * false server could have root write to any file. Only root is trusted.
  *
  * libqb has no hook between connecting and believing the answer, and a name can change hands after any
  * earlier check. So this module defines connect(2) for the whole program: a connection to one of the core's
@@ -21,17 +21,6 @@
 #include <sys/types.h>
 
 #include "common/err.h"
-
-#ifndef SO_PEERPIDFD
-#define SO_PEERPIDFD 77 /* since Linux 6.5, which is newer than the headers of Debian 12 */
-#endif
-
-/*
- * Whether a process at the other end of a socket is in another PID namespace, as in a container, where user
- * ids mean other users, or has ended. `peer` holds the credentials of the socket `fd`. Before Linux 6.5, a
- * process that has ended is mistaken for the one that has its pid now.
- */
-bool qb_peer_is_elsewhere(int fd, const struct ucred *peer);
 
 /*
  * For a server that is about to end: from now on rmdir(2) does nothing. Its clients may still open or remove
@@ -51,7 +40,8 @@ enum q_err qb_listener_check(const char *service, struct q_failure *why);
 
 /*
  * The same for the connections that this process has to the service, also if libqb's sockets are files.
- * `pid`, which may be NULL, gets the process at the other end. Q_ERR_IO: there is no such connection.
+ * `pid`, which may be NULL, gets the process at the other end, or 0 if this PID namespace cannot see it.
+ * Q_ERR_IO: there is no such connection.
  */
 enum q_err qb_connections_check(const char *service, pid_t *pid, struct q_failure *why);
 

@@ -13,7 +13,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/qb_listener.h"
 #include "core/closer.h"
 #include "core/watchdog.h"
 #include "common/log.h"
@@ -152,21 +151,8 @@ static bool has_descriptors(int fd, uid_t uid)
            (rlim_t)fd + (uid == 0 ? DAEMON_RESERVE : DAEMON_RESERVE + ROOT_RESERVE) < limit.rlim_cur;
 }
 
-/* Only users who would otherwise be admitted are examined. */
-static bool is_from_container(int fd, const struct ucred *peer)
-{
-    if (!state.admits(peer->uid, peer->gid) || !qb_peer_is_elsewhere(fd, peer))
-        return false;
-    logging_refusal("A client of uid %ld was refused: it is in another PID namespace, as in a container, "
-                    "or has ended",
-                    (long)peer->uid);
-    return true;
-}
-
 static bool may_stay(int fd, const struct ucred *peer)
 {
-    if (is_from_container(fd, peer))
-        return false;
     if (!has_descriptors(fd, peer->uid)) {
         logging_refusal("A client of uid %ld was refused: the last descriptors are for %s", (long)peer->uid,
                         peer->uid == 0 ? "the daemon itself" : "root");
@@ -219,7 +205,7 @@ static bool is_disguised(int fd, const struct msghdr *message)
         return true;
     memcpy(&sender, CMSG_DATA(header), sizeof(sender));
     if (sender.uid == peer.uid && sender.gid == peer.gid)
-        return is_from_container(fd, &peer);
+        return false;
     logging_refusal("A client of uid %ld, gid %ld was refused: it sent its request as uid %ld, gid %ld. Its "
                     "real and effective ids must be the same",
                     (long)peer.uid, (long)peer.gid, (long)sender.uid, (long)sender.gid);

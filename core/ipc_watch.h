@@ -7,7 +7,6 @@
  *
  * libqb also accepts a connection before it asks who connects, and waits for the answer for ever. Here the
  * kernel says who it is, and no user can use up the daemon's descriptors:
- *  - Processes in containers are refused: their user ids mean other users.
  *  - A client that did not connect as root must send its request with the ids with which it connected.
  *  - Users who will be refused hold STRANGERS_MAX descriptors together. If there are more, the oldest
  *    connection is closed: a client that asks for service at once is told that it is refused, and one that is

@@ -18,8 +18,6 @@ _IMPOSTOR = _LAB / "impostor.py"
 _INTRUDER = _LAB / "intruder.py"
 _NOBODY_ID = 65534
 _NOBODY = ["/usr/bin/setpriv", f"--reuid={_NOBODY_ID}", f"--regid={_NOBODY_ID}", "--clear-groups"]
-_CONTAINER = ["/usr/bin/unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
-"""Root in a container that shares the host's network."""
 _DESCRIPTORS = 1024
 """The privileges that systemd gives a service."""
 
@@ -32,15 +30,15 @@ def _served(node):
     return node.host.run(["/usr/sbin/corosync-cmapctl", "-g", "totem.version"], timeout_s=10).status == 0
 
 
-def _crowd(count, who=None, admitted=False):
-    """A scenario function: see the registrations. `who`: the prefix of its command."""
+def _crowd(count, admitted=False):
+    """A scenario function: see the registrations."""
     def run(lab):
         cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"})
         one, two = cluster.nodes[1], cluster.nodes[2]
         one.host.run(["/usr/bin/prlimit", f"--nofile={_DESCRIPTORS}", "--pid", one.corosync.pid], ok=True)
         if admitted:
             one.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
-        crowd = one.host.start([*(who or _NOBODY), "/usr/bin/python3", _KNOCK, count], log="crowd")
+        crowd = one.host.start([*_NOBODY, "/usr/bin/python3", _KNOCK, count], log="crowd")
         wait_for("the crowd", lambda: "held" in crowd.text() or not crowd.running, 60)
         check(crowd.running, crowd.text())
         check(_served(one), "root is not served beside the crowd")
@@ -187,8 +185,6 @@ register("core_impostor", "A user's core runs in place of root's: the device doe
          "Once it has ended, everything continues.", _impostor)
 register("core_crowd_of_strangers", "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
          "the log stays short.", _crowd(10000))
-register("core_crowd_from_a_container", "The same from root in a container that shares the network: to the core it is a stranger.",
-         _crowd(1100, who=_CONTAINER))
 register("core_crowd_of_an_admitted_user", "A user with access connects 1,100 times: there is still room for others.",
          _crowd(1100, admitted=True))
 
@@ -204,24 +200,16 @@ for key, value in ((b"logfile", b"/etc/corosync/written-by-root"), (b"to_logfile
 """Connects as a stranger and asks as root: a connection has the effective ids, and a message has the real ones."""
 
 
-def _container(lab):
+def _disguised(lab):
     """A scenario: see its registration."""
-    node = lab.cluster(nodes=1, start=False, wait=False, device=False, cores={1: "ours"}).nodes[1]
-    node.start_corosync()
-    wait_for("root to be served", lambda: _served(node), 20)
-    target = node.host.path("etc", "written-by-root")
-    for key, value in (("logging.logfile", "/etc/corosync/written-by-root"), ("logging.to_logfile", "yes"), ("logging.debug", "on")):
-        node.host.run([*_CONTAINER, "/usr/sbin/corosync-cmapctl", "-s", key, "str", value])
+    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
+    node.host.run(["/usr/bin/python3", "-c", _DISGUISED_CLIENT], ok=True)
     check(_served(node), "root is not served")
-    check(not target.exists(), "the core writes where root of a container wants it")
-    check("PID namespace" in node.corosync.text(), "the log does not say why")
-    node.host.run([*_CONTAINER, "/usr/bin/python3", "-c", _DISGUISED_CLIENT], ok=True)
-    check(_served(node), "root is not served")
-    check(not target.exists(), "the core obeys root of a container that connects as another user")
+    check(not node.host.path("etc", "written-by-root").exists(), "the core obeys a client that connects as a user without access")
     node.stop_corosync()
 
 
-register("core_container", "Root in a container that shares the host's network cannot use the core to write files outside.", _container)
+register("core_disguised_client", "A client that connects as one user and asks as another is refused.", _disguised)
 
 
 def _untouched(victim, who):
@@ -327,18 +315,16 @@ def _lingering(lab):
         wait_for("the intruder", lambda: "held" in intruder.text(), 20)
         os.kill(node.corosync.pid, signal.SIGCONT)
         return intruder
-    intruders = []
-    for who, name in ((_NOBODY, "user"), (_CONTAINER, "container")):
-        intruders.append(attack(who, name))
-        check(_served(node), f"root is not served beside the {name}")
-        check(_open_files(node) < before + 60, f"{_open_files(node)} descriptors are in use, {before} before")
+    intruders = [attack(_NOBODY, "user")]
+    check(_served(node), "root is not served beside the user")
+    check(_open_files(node) < before + 60, f"{_open_files(node)} descriptors are in use, {before} before")
     intruders.append(attack(_NOBODY, "at-the-end"))
     node.stop_corosync()
     for intruder in intruders:
         intruder.kill()
 
 
-register("core_lingering_descriptors", "A user without access, or a container, sends descriptors that take minutes to close: the core "
+register("core_lingering_descriptors", "A user without access sends descriptors that take minutes to close: the core "
          "goes on serving, and stops when it is told to.", _lingering)
 
 
@@ -369,22 +355,6 @@ _PINNED = "A user keeps a thread of the core in the kernel, so that the process 
 register("core_pinned_and_killed", f"{_PINNED}: when it is told to die, its clients notice.", _pinned(None))
 register("core_pinned_and_crashed", f"{_PINNED}: when it crashes, its clients notice.", _pinned(signal.SIGILL))
 register("core_pinned_and_sigkill", f"{_PINNED}: after SIGKILL, its clients notice.", _pinned(signal.SIGKILL))
-
-
-def _container_memory(lab):
-    """A scenario: see its registration."""
-    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
-    trace = node.host.start(["/usr/bin/strace", "-e", "trace=openat", "-p", node.corosync.pid], log="trace")
-    wait_for("strace", lambda: "attached" in trace.text(), 10)
-    crowd = node.host.start([*_CONTAINER, "/usr/bin/python3", _KNOCK, 1], log="crowd")
-    wait_for("the core to look the client up", lambda: "/proc/" in trace.text(), 10)
-    trace.kill()
-    crowd.kill()
-    check(not re.search(r'"/proc/\d+/', trace.text()), f"the core reads about the client's process: {trace.text()}")
-
-
-register("core_container_not_inspected", "The core reads nothing in /proc/PID of a container's process. That would make it the last user of "
-         "the process's memory, and of any lingering socket that is mapped there.", _container_memory)
 
 
 def _locked_shm(client_leaves):
