@@ -200,25 +200,59 @@ static bool tune_link(struct round *round, uint32_t node_id, size_t link, struct
     return true;
 }
 
-/* A link that cannot be set up completely is removed again. */
-static void add_link(struct round *round, struct knet_host *host, size_t link, const struct knet_link *wanted)
+/* How many of the wanted links `host` has. */
+static size_t count_links(const struct knet_host *host, const struct knet_host *wanted)
 {
+    size_t count = 0;
+
+    for (size_t link = 0; link < CORE_LINKS_MAX; link++)
+        count += host->links[link].exists && wanted->links[link].exists;
+    return count;
+}
+
+/*
+ * Whether the node goes on without a link whose socket libknet cannot open. Like upstream, it always does if
+ * the host lacks SCTP or IPv6. Other errors, such as a port in use, must not keep the node from running on
+ * its other links either, but a reload that adds such a link is refused.
+ */
+static bool may_leave_out(const struct round *round, const struct knet_host *host, size_t link,
+                          const struct knet_host *wanted, int error)
+{
+    bool is_start = round->links->former == NULL;
+
+    if (error == EPROTONOSUPPORT || error == EAFNOSUPPORT || (error == EINVAL && wanted->links[link].is_sctp))
+        return true;
+    return (is_start || host->links[link].is_left_out) && count_links(wanted, wanted) > 1;
+}
+
+/* A link that cannot be set up completely is removed again. */
+static void add_link(struct round *round, struct knet_host *host, size_t link,
+                     const struct knet_host *wanted_host)
+{
+    const struct knet_link *wanted = &wanted_host->links[link];
     knet_handle_t handle = round->links->handle;
     knet_node_id_t id = (knet_node_id_t)host->node_id;
     struct sockaddr_storage source, destination;
     uint32_t interface_index = interface_of(&wanted->source);
     uint8_t kind = wanted->is_sctp ? KNET_TRANSPORT_SCTP : KNET_TRANSPORT_UDP;
     struct knet_link untuned = {.exists = true};
+    int result;
 
     ip_address_to_sockaddr(&wanted->source, wanted->port, interface_index, &source);
     ip_address_to_sockaddr(&wanted->destination, wanted->port, interface_index, &destination);
     (void)knet_link_clear_config(handle, id, (uint8_t)link); /* the placeholder */
-    if (succeeds(round,
-                 knet_link_set_config(handle, id, (uint8_t)link, kind, &source, &destination,
-                                      KNET_LINK_FLAG_TRAFFICHIPRIO),
-                 wanted->is_sctp ? "set up, over SCTP," : "set up", id, link) &&
-        tune_link(round, id, link, &untuned, wanted) &&
-        succeeds(round, knet_link_set_enable(handle, id, (uint8_t)link, 1), "enable", id, link)) {
+    result = knet_link_set_config(handle, id, (uint8_t)link, kind, &source, &destination,
+                                  KNET_LINK_FLAG_TRAFFICHIPRIO);
+    if (result != 0 && may_leave_out(round, host, link, wanted_host, errno)) {
+        logging_line(LOGGING_TOTEM, LOG_ERR,
+                     "Link %zu to node %u is not used, because this host cannot open %s port %u on %s: %s. "
+                     "Fix that or change the link, then run corosync-cfgtool -R",
+                     link, id, wanted->is_sctp ? "SCTP" : "UDP", wanted->port, wanted->source.text,
+                     strerror(errno));
+        host->links[link].is_left_out = true;
+    } else if (succeeds(round, result, wanted->is_sctp ? "set up, over SCTP," : "set up", id, link) &&
+               tune_link(round, id, link, &untuned, wanted) &&
+               succeeds(round, knet_link_set_enable(handle, id, (uint8_t)link, 1), "enable", id, link)) {
         host->links[link] = *wanted;
         return;
     }
@@ -230,6 +264,7 @@ static void set_host(struct round *round, struct knet_host *host, const struct k
 {
     knet_handle_t handle = round->links->handle;
     knet_node_id_t id = (knet_node_id_t)host->node_id;
+    bool was_linked = count_links(host, host) > 0;
 
     if (!host->exists) {
         if (!succeeds(round, knet_host_add(handle, id), "add", id, 0))
@@ -245,7 +280,13 @@ static void set_host(struct round *round, struct knet_host *host, const struct k
         if (host->links[link].exists)
             tune_link(round, id, link, &host->links[link], &wanted->links[link]);
         else
-            add_link(round, host, link, &wanted->links[link]);
+            add_link(round, host, link, wanted);
+    }
+    if (was_linked && count_links(wanted, wanted) > 0 && count_links(host, wanted) == 0 &&
+        !round->has_failed) {
+        (void)q_fail(round->why, Q_ERR_IO,
+                     "This host can use none of the new links to node %u. Keep a link that works", id);
+        round->has_failed = true;
     }
 }
 

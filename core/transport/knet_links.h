@@ -24,6 +24,7 @@
 
 struct knet_link {
     bool exists;
+    bool is_left_out; /* configured, but this host cannot set it up; each reload tries again */
     bool is_sctp;
     uint16_t port;
     struct conf_address source, destination;
@@ -55,7 +56,8 @@ void knet_links_fini(struct knet_links *links);
 
 /*
  * Q_OK: knet_links_settle must follow. Q_ERR_IO: libknet refuses, `why` says what. Q_ERR_NO_MEMORY. On
- * failure everything is as it was.
+ * failure everything is as it was. A link that this host cannot set up may be left out instead, with an
+ * error in the log.
  */
 enum q_err knet_links_extend(struct knet_links *links, const struct core_config *config,
                              struct q_failure *why);
