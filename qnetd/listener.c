@@ -23,10 +23,9 @@
 #define SOCKET_BUFFER_SIZE 16384
 
 /* Returns the descriptor, or -1 with errno and the failed step in *step. */
-static int open_at(const struct sockaddr *address, socklen_t address_size, bool only_ipv6, int backlog,
-                   const char **step)
+static int open_at(const struct sockaddr *address, socklen_t address_size, int backlog, const char **step)
 {
-    int on = 1, v6_only = only_ipv6, buffer_size = SOCKET_BUFFER_SIZE;
+    int on = 1, off = 0, buffer_size = SOCKET_BUFFER_SIZE;
     int fd = socket(address->sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     int error;
 
@@ -38,8 +37,8 @@ static int open_at(const struct sockaddr *address, socklen_t address_size, bool 
         setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer_size, sizeof(buffer_size)) != 0 ||
         setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &buffer_size, sizeof(buffer_size)) != 0)
         goto failed;
-    if (address->sa_family == AF_INET6 &&
-        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &v6_only, sizeof(v6_only)) != 0)
+    /* Like upstream's, an IPv6 wildcard socket accepts IPv4 clients too, even with -6. */
+    if (address->sa_family == AF_INET6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off)) != 0)
         goto failed;
     tcp_be_prompt(fd);
     *step = "bind";
@@ -64,15 +63,14 @@ static int open_wildcard(const struct settings *settings, const char **step)
     int fd = -1;
 
     if (settings->family != SETTINGS_FAMILY_IPV4) {
-        fd = open_at((struct sockaddr *)&any6, sizeof(any6), settings->family == SETTINGS_FAMILY_IPV6,
-                     backlog, step);
+        fd = open_at((struct sockaddr *)&any6, sizeof(any6), backlog, step);
         if (fd >= 0 || settings->family == SETTINGS_FAMILY_IPV6)
             return fd;
         /* A host without IPv6 still has IPv4; anything else (address in use) is an error. */
         if (errno != EAFNOSUPPORT && errno != EADDRNOTAVAIL)
             return -1;
     }
-    return open_at((struct sockaddr *)&any4, sizeof(any4), false, backlog, step);
+    return open_at((struct sockaddr *)&any4, sizeof(any4), backlog, step);
 }
 
 static int open_named(const struct settings *settings, const char **step, const char **reason)
@@ -94,7 +92,7 @@ static int open_named(const struct settings *settings, const char **step, const 
         return -1;
     }
     for (const struct addrinfo *info = found; info != NULL && fd < 0; info = info->ai_next)
-        fd = open_at(info->ai_addr, info->ai_addrlen, false, (int)settings->listen_backlog, step);
+        fd = open_at(info->ai_addr, info->ai_addrlen, (int)settings->listen_backlog, step);
     error = errno;
     freeaddrinfo(found);
     errno = error;
