@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 
 #include "common/daemonize.h"
 #include "core/daemon.h"
@@ -14,6 +15,7 @@
 #include "core/settings.h"
 
 #define PROGRAM "corosync-core"
+#define UPSTREAM_NAME "corosync"
 #define EXIT_FORK 4
 
 static void show_names(const char *what, const char *const *names)
@@ -30,6 +32,19 @@ static void show_version(void)
     printf("Quorate membership core, version '%s'\n\n", PACKAGE_VERSION);
     show_names("crypto", node_plugins()->crypto_models);
     show_names("compression", node_plugins()->compression_models);
+}
+
+/*
+ * pcs, sos and many scripts look for a process with upstream's name. killall and pgrep compare the kernel's
+ * name of the process; pidof compares the last component of argv[0].
+ */
+static void take_upstream_name(char *argv0)
+{
+    char *name = basename(argv0);
+
+    if (strcmp(name, PROGRAM) == 0)
+        memset(name + strlen(UPSTREAM_NAME), 0, strlen(PROGRAM) - strlen(UPSTREAM_NAME));
+    prctl(PR_SET_NAME, UPSTREAM_NAME);
 }
 
 static int run(const struct core_settings *settings)
@@ -71,6 +86,7 @@ int main(int argc, char **argv)
     case CORE_TEST:
         return core_daemon_test_configuration(&settings);
     case CORE_RUN:
+        take_upstream_name(argv[0]);
         return run(&settings);
     }
     return EXIT_SUCCESS;

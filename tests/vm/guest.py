@@ -277,7 +277,7 @@ def core_alone():
     journal = Journal()
     does("systemctl stop corosync")
     check(show("corosync", "Result") == "success", "and stops it", journal.text("corosync"))
-    check(not output("pgrep -x corosync-core"), "nothing of it is left", output("ps ax"))
+    check(not output("pgrep -x corosync"), "nothing of it is left", output("ps ax"))
 
     section("what is not started again")
     with open("/etc/corosync/corosync.conf", "a", encoding="utf-8") as file:
@@ -496,7 +496,7 @@ def change_over():
          "stop corosync, enable corosync-core, start corosync")
     check(own("corosync") == "corosync-core.service", "corosync.service is ours now", own("corosync"))
     holds("quorate", quorate)
-    check(not output("pgrep -x corosync"), "nothing of the packaged one is left", output("ps ax"))
+    check(output("readlink /proc/$(pidof corosync)/exe") == "/usr/sbin/corosync-core", "pidof finds only our core", output("ps ax"))
 
 
 def change_back():
@@ -510,11 +510,11 @@ def in_the_wrong_order():
     """Only reported: what happens to the packaged daemon when its unit's name is taken from it while it is running."""
     section("corosync-core is enabled while the packaged core runs")
     note(output("systemctl enable corosync-core"))
-    note(output("systemctl show -p Id -p ActiveState -p MainPID corosync; pgrep -ax corosync; pgrep -ax corosync-core"))
+    note(output("systemctl show -p Id -p ActiveState -p MainPID corosync; pgrep -ax corosync"))
     note(output("systemctl restart corosync"))
-    note(output("systemctl show -p Id -p ActiveState -p MainPID corosync; pgrep -ax corosync; pgrep -ax corosync-core"))
+    note(output("systemctl show -p Id -p ActiveState -p MainPID corosync; pgrep -ax corosync"))
     holds("after a restart there is one core, and it is quorate",
-          lambda: quorate() and len(output("pgrep -x 'corosync|corosync-core'").split()) == 1)
+          lambda: quorate() and len(output("pgrep -x corosync").split()) == 1)
 
 
 def beside():
