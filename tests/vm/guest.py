@@ -405,7 +405,7 @@ def device():
 
     section("the arbiter is killed and restarted")
     before = pid("corosync-qnetd")
-    does("systemctl kill -s KILL corosync-qnetd")
+    does("systemctl kill -s KILL --kill-who=main corosync-qnetd")
     holds("systemd has started it again",
           lambda: active("corosync-qnetd") == "active" and pid("corosync-qnetd") not in (0, before))
     check(output("ls /run/corosync-qnetd/"), "its runtime directory has survived")
