@@ -28,7 +28,6 @@ else
 JOBS ?= $(shell nproc)
 SEEDS ?= 100000
 RING_SEEDS ?= 10000
-MINUTES ?= 10
 DEVICE ?= ours
 ARBITER ?= ours
 CORE ?= ours
@@ -41,7 +40,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-ring soak-path soak-several soak-etcd soak-mixes soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
+.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
     asan format clean distclean FORCE
 
 all: build/Makefile
@@ -85,6 +84,8 @@ help:
 	@echo 'make soak-path            5,000 attacks on the path of the ring'
 	@echo 'make soak-fuzz            each fuzz target for ten minutes (MINUTES=...)'
 	@echo 'sudo make soak-mixes      every scenario with every mix of our programs and Debian'\''s'
+	@echo 'sudo make soak-accidents  an hour of random accidents, with upstream'\''s daemons beside ours (MINUTES=...,'
+	@echo '                          SEED=... for the first round, or ROUNDS="7 42" for just these seeds)'
 	@echo 'sudo make soak-etcd       an hour of random faults of several arbiters and of etcd'
 	@echo 'sudo make soak-crash      the certificate tools, killed at every writing system call'
 	@echo 'sudo make soak-systemd    the units, on machines with a booted systemd'
@@ -165,6 +166,12 @@ soak-mixes: packages-test-all
 	+@$(SUB) -C build all
 	@$(SCRIPT_ENV) tests/integration/run.py --mix all
 
+soak-accidents: packages-test
+	+@$(SUB) build/Makefile
+	+@$(SUB) -C build all
+	@$(SCRIPT_ENV) tests/integration/soak_accidents.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
+	    $(if $(ROUNDS),--rounds $(ROUNDS))
+
 soak-etcd: packages-test-all
 	+@$(SUB) build/Makefile
 	+@$(SUB) -C build all
@@ -203,7 +210,7 @@ endif
 
 soak-fuzz: build-fuzz/Makefile
 	+@$(SUB) -C build-fuzz check-build
-	@Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build-fuzz' tests/fuzz/run.sh $(MINUTES)
+	@Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build-fuzz' tests/fuzz/run.sh $(or $(MINUTES),10)
 
 soak-starved: packages-test
 	+@$(SUB) build/Makefile

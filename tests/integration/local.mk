@@ -7,6 +7,7 @@ INTEGRATION_TESTS += tests/integration/run.py
 # Programs alone, without a cluster, where no time is measured: these run side by side.
 PROGRAM_TESTS += tests/integration/core_config.py
 PROGRAM_TESTS += tests/integration/certs_crash.py
+PROGRAM_TESTS += tests/integration/soak/test_accounting.py
 
 # The core's configuration and its key/value map beside the packaged daemon's.
 check_PROGRAMS += tests/integration/core_config_tool tests/integration/core_cmap_tool

@@ -1,0 +1,319 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Turns the record of a round into seconds of split brain and of owed quorum. Pure functions; test_accounting.py has examples.
+
+Split brain: two nodes tell their clients "quorate" although one has dropped the other (lab/watch.py). A node whose core is paused
+serves nobody and does not count, but its old answer counts again from the moment it wakes. Each instant of split brain is either
+within the detection time (`_is_detecting`), or belongs to a case that docs/safety.md names (`NAMED_CASES`), or is unexplained.
+
+Owed quorum: a partition has had the votes for token + consensus + 3 s, and one of its nodes is not quorate (`owed`).
+
+Time is sampled in ticks of 50 ms. All times are nanoseconds of the monotonic clock.
+"""
+
+import dataclasses
+import itertools
+import math
+
+from lab.cluster import TOLERANCE_MS
+from lab.watch import overlaps
+
+from .plan import ARBITER
+
+MS = 10**6
+SECOND = 10**9
+TICK = 50 * MS
+
+UNEXPLAINED = "unexplained"
+
+_DETECTION_MARGIN = SECOND
+"""Two nodes start their token timeouts up to one token rotation apart, and an idle ring holds the token for up to 0.8 s."""
+_OWED_MARGIN = 3 * SECOND
+_DEVICE_TIMEOUT = 10 * SECOND
+_SYNC_TIMEOUT = 30 * SECOND
+_FIRST_VERDICT = 21 * SECOND
+_OVERDUE = 30 * SECOND
+
+
+@dataclasses.dataclass
+class Outage:
+    """Something that did not work for a while.
+
+    kind "loss": subject is (sender, receiver), both host numbers; packets in this direction were lost.
+    kind "paused", "killed", "stopped", "exited" or "off" (power loss): subject is (host, daemon)."""
+
+    kind: str
+    subject: tuple
+    start_ns: int
+    end_ns: float = math.inf
+
+    def covers(self, at_ns):
+        return self.start_ns <= at_ns < self.end_ns
+
+
+@dataclasses.dataclass
+class Record:  # pylint: disable=too-many-instance-attributes
+    """What happened in a round. `core` and `device` are the lab's flavours."""
+
+    config: object
+    core: str
+    device: str
+    start_ns: int = 0
+    end_ns: int = 0
+    watches: list = dataclasses.field(default_factory=list)
+    outages: list = dataclasses.field(default_factory=list)
+    stalls: list = dataclasses.field(default_factory=list)
+    exits: list = dataclasses.field(default_factory=list)
+    """(host, daemon, exit status) of each daemon that exited by itself."""
+    not_healed: str = ""
+
+    @property
+    def ring_change_ns(self):
+        """token + consensus."""
+        return (self.config.token_timeout_ms + self.config.consensus_ms) * MS
+
+    def outages_of(self, subject, *kinds):
+        """Of these kinds, or of any."""
+        return [outage for outage in self.outages if outage.subject == subject and (not kinds or outage.kind in kinds)]
+
+    def belief(self, node, at_ns):
+        return [belief for belief in self.watches[node - 1].beliefs if belief.since_ns <= at_ns][-1]
+
+    def ring(self, node, at_ns):
+        """(when it was formed, members) of the node's newest ring."""
+        return ([(0, frozenset())] + [ring for ring in self.watches[node - 1].rings if ring[0] <= at_ns])[-1]
+
+    def is_paused(self, node, at_ns):
+        return any(outage.covers(at_ns) for outage in self.outages_of((node, "core"), "paused"))
+
+    def stalled_ns(self, start_ns, end_ns):
+        """For how long in this period the programs could not run because the machine was busy."""
+        return sum(max(0, min(end_ns, stall.end_ns) - max(start_ns, stall.end_ns - stall.ms * MS))
+                   for stall in self.stalls if stall.who == "programs")
+
+
+@dataclasses.dataclass(frozen=True)
+class Period:
+    """Consecutive ticks of split brain or owed quorum."""
+
+    start_ns: int
+    end_ns: int
+    nodes: tuple
+    case: str = UNEXPLAINED
+
+
+def _ticks(start_ns, end_ns):
+    return range(-(-start_ns // TICK) * TICK, end_ns, TICK)
+
+
+def _runs(ticks, key):
+    """(start, end, value) of each run of ticks for which `key` has the same value."""
+    for value, run in itertools.groupby(ticks, key):
+        run = list(run)
+        yield run[0], run[-1] + TICK, value
+
+
+def seconds(periods):
+    """Their total length; periods that overlap count once."""
+    return len({tick for period in periods for tick in _ticks(period.start_ns, period.end_ns)}) * TICK / SECOND
+
+
+# ---- detection time ----
+
+def _ring_breaks(record, node, at_ns):
+    """When the node's newest ring lost a member or a path between two members, as a list of times up to `at_ns`."""
+    formed_ns, members = record.ring(node, at_ns)
+    subjects = {(member, "core") for member in members} | set(itertools.permutations(members, 2))
+    return [max(outage.start_ns, formed_ns) for outage in record.outages
+            if outage.subject in subjects and outage.start_ns <= at_ns and outage.end_ns > formed_ns]
+
+
+def _pauses(record, node, start_ns, at_ns):
+    """The pauses of the node's core that ended in this period."""
+    return [pause for pause in record.outages_of((node, "core"), "paused") if start_ns < pause.end_ns <= at_ns]
+
+
+def _long_pauses(record, node, at_ns):
+    """The pauses since the node's newest ring that were so long that the others must have dropped the node."""
+    return [pause for pause in _pauses(record, node, record.ring(node, at_ns)[0], at_ns)
+            if pause.end_ns - pause.start_ns >= record.ring_change_ns]
+
+
+def _within(record, node, since_ns, limit_ns, at_ns):
+    """Whether the node's core has been able to run for less than `limit_ns` since then."""
+    paused_ns = sum(pause.end_ns - max(pause.start_ns, since_ns) for pause in _pauses(record, node, since_ns, at_ns))
+    return since_ns <= at_ns < since_ns + limit_ns + _DETECTION_MARGIN + paused_ns + record.stalled_ns(since_ns, at_ns)
+
+
+def _is_detecting(record, node, began_ns, at_ns):
+    """Whether Totem cannot yet have told the node that its ring is broken.
+
+    That takes token + consensus from the accident that broke the ring, and ends early if the node forms its next ring. An accident
+    after the split brain began (`began_ns`) does not extend it. A core that wakes from a long pause gets no time, because its
+    clock tells it at once."""
+    return not _long_pauses(record, node, at_ns) and any(_within(record, node, break_ns, record.ring_change_ns, at_ns)
+                                                         for break_ns in _ring_breaks(record, node, at_ns) if break_ns <= began_ns)
+
+
+# ---- the cases that docs/safety.md names; each tests one of the two nodes ----
+
+def _one_way_loss_on_lan(record, at_ns):
+    lost = {outage.subject for outage in record.outages if outage.kind == "loss" and outage.covers(at_ns) and ARBITER not in outage.subject}
+    return any((receiver, sender) not in lost for sender, receiver in lost)
+
+
+def _is_frozen(record, node, at_ns):
+    """Whether the node has formed a new ring, but still shows its answer for the previous one."""
+    return record.ring(node, at_ns)[1] != record.belief(node, at_ns).members
+
+
+def _kept_gathering(record, node, began_ns, at_ns):
+    """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members changed again
+    within the last token + consensus. Our core must give up its quorum once the ring is overdue."""
+    breaks = _ring_breaks(record, node, at_ns)
+    if not breaks or _long_pauses(record, node, at_ns) or record.core == "ours" and not _within(record, node, began_ns, _OVERDUE, at_ns):
+        return False
+    changes = [change_ns for outage in record.outages if _affects_rings(outage)
+               for change_ns in (outage.start_ns, outage.end_ns) if min(breaks) < change_ns <= at_ns]
+    return _one_way_loss_on_lan(record, at_ns) or any(_within(record, node, change_ns, record.ring_change_ns, at_ns) for change_ns in changes)
+
+
+def _affects_rings(outage):
+    return ARBITER not in outage.subject and "device" not in outage.subject
+
+
+def _upstream_core_half_deaf(record, node, _, at_ns):
+    """One-way loss on the LAN keeps interrupting the synchronisation of upstream's core."""
+    return record.core != "ours" and _one_way_loss_on_lan(record, at_ns) and _is_frozen(record, node, at_ns)
+
+
+def _upstream_core_woke(record, node, _, at_ns):
+    """Upstream's core shows its old quorum for one consensus timeout when it wakes from a long pause."""
+    return record.core != "ours" and any(_within(record, node, pause.end_ns, record.config.consensus_ms * MS, at_ns)
+                                         for pause in _long_pauses(record, node, at_ns))
+
+
+def _upstream_device_killed(record, node, _, at_ns):
+    """Upstream's device was killed within its timeout before the ring changed and is still dead, so votequorum waits for its poll."""
+    formed_ns = record.ring(node, at_ns)[0]
+    return (record.device != "ours" and _is_frozen(record, node, at_ns) and _within(record, node, formed_ns, _SYNC_TIMEOUT, at_ns)
+            and any(outage.covers(at_ns) and outage.start_ns > formed_ns - _DEVICE_TIMEOUT
+                    for outage in record.outages_of((node, "device"), "killed")))
+
+
+def _upstream_device_without_verdict(record, node, _, at_ns):
+    """Upstream's device does not poll while it waits for the first verdict after its own start or the arbiter's."""
+    starts = [outage.end_ns for subject in ((node, "device"), (ARBITER, "arbiter"))
+              for outage in record.outages_of(subject, "killed", "stopped", "exited", "off") if outage.end_ns <= at_ns]
+    return (record.device != "ours" and _is_frozen(record, node, at_ns)
+            and any(_within(record, node, start_ns, _FIRST_VERDICT, at_ns) for start_ns in starts))
+
+
+def _relapse(record, node, _, at_ns):
+    """Upstream's votequorum has turned a withdrawn vote on again, until the device's next poll."""
+    belief = record.belief(node, at_ns)
+    return record.core != "ours" and belief.relapse and _within(record, node, belief.since_ns, _DEVICE_TIMEOUT // 2, at_ns)
+
+
+NAMED_CASES = {
+    "an upstream core that wakes from a pause": _upstream_core_woke,
+    "a node that is kept gathering": _kept_gathering,
+    "an upstream core in a half-deaf network": _upstream_core_half_deaf,
+    "an upstream device killed before a membership change": _upstream_device_killed,
+    "an upstream device that waits for its first verdict": _upstream_device_without_verdict,
+    "relapse of upstream's votequorum": _relapse,
+}
+
+
+# ---- the columns ----
+
+def split_brain(record):
+    """The periods of split brain beyond the detection time, each with its case. Those within the error of measurement are left out."""
+    periods = []
+    for overlap in overlaps(record.watches, record.end_ns):
+        pair = (overlap.a, overlap.b)
+        ticks = _ticks(max(overlap.start_ns, record.start_ns), overlap.end_ns)
+        for start_ns, end_ns, case in _runs(ticks, lambda at_ns, pair=pair, began_ns=overlap.start_ns: _case(record, pair, began_ns, at_ns)):
+            if case and end_ns - start_ns > TOLERANCE_MS * MS + record.stalled_ns(start_ns, end_ns):
+                periods.append(Period(start_ns, end_ns, pair, case))
+    return periods
+
+
+def _case(record, pair, began_ns, at_ns):
+    """What this instant of split brain counts as; None if it does not count."""
+    if any(record.is_paused(node, at_ns) or _is_detecting(record, node, began_ns, at_ns) for node in pair):
+        return None
+    return next((name for name, applies in NAMED_CASES.items() if any(applies(record, node, began_ns, at_ns) for node in pair)), UNEXPLAINED)
+
+
+def only_lan_failed(record, until_ns):
+    """Whether all daemons ran and all devices reached the arbiter until then. In that case upstream's device has its verdict at once,
+    so a split brain cannot be blamed on it."""
+    return all(outage.kind == "loss" and ARBITER not in outage.subject for outage in record.outages if outage.start_ns < until_ns)
+
+
+def _partitions_with_votes(record, at_ns):
+    """{partition: whether it needs the arbiter's vote}. A partition is a set of running cores that all hear each other, and neither
+    hear nor are heard by any other. So a half-deaf network has none, and is owed nothing."""
+    config = record.config
+    failed = {outage.subject for outage in record.outages if outage.covers(at_ns)}
+    running = [node for node in config.node_ids if (node, "core") not in failed]
+    contacts = {node: frozenset(other for other in running if not {(node, other), (other, node)} <= failed) for node in running}
+    quorum = (config.nodes + config.device_votes) // 2 + 1
+    found = {}
+    for nodes in set(contacts.values()):
+        if any(contacts[node] != nodes for node in nodes) or failed & set(itertools.permutations(nodes, 2)):
+            continue
+        vote_depends_on = {(ARBITER, "arbiter")}.union(*({(node, "device"), (node, ARBITER), (ARBITER, node)} for node in nodes))
+        if len(nodes) + (0 if failed & vote_depends_on else config.device_votes) >= quorum:
+            found[nodes] = len(nodes) < quorum
+    return found
+
+
+def owed(record):
+    """The periods of owed quorum. The arbiter has only one vote, so it owes none while a node outside the partition is quorate."""
+    since = {}
+
+    def creditor(at_ns):
+        nonlocal since
+        partitions = _partitions_with_votes(record, at_ns)
+        since = {nodes: since.get(nodes, at_ns) for nodes in partitions}
+        quorate = {node for node in record.config.node_ids if record.belief(node, at_ns).quorate and not record.is_paused(node, at_ns)}
+        return min((tuple(sorted(nodes)) for nodes, needs_vote in partitions.items()
+                    if at_ns - since[nodes] >= record.ring_change_ns + _OWED_MARGIN
+                    and not nodes <= quorate and not (needs_vote and quorate - nodes)), default=None)
+    return [Period(*run) for run in _runs(_ticks(record.start_ns, record.end_ns), creditor) if run[2]]
+
+
+@dataclasses.dataclass
+class Row:
+    """A line of the table: the sum of a cast's rounds."""
+
+    split_brain_s: float = 0
+    named_s: dict = dataclasses.field(default_factory=lambda: dict.fromkeys(NAMED_CASES, 0))
+    owed_s: float = 0
+    exits: int = 0
+    not_healed: int = 0
+    rounds: int = 0
+
+    def add(self, record):
+        periods = split_brain(record)
+        counted = [period for period in periods if period.case == UNEXPLAINED]
+        self.split_brain_s += seconds(counted)
+        for case in NAMED_CASES:  # with several pairs of nodes, an instant may have several cases; it counts for the first
+            before_s = seconds(counted)
+            counted += [period for period in periods if period.case == case]
+            self.named_s[case] += seconds(counted) - before_s
+        self.owed_s += seconds(owed(record))
+        self.exits += len(record.exits)
+        self.not_healed += bool(record.not_healed)
+        self.rounds += 1
+
+
+def passes(record):
+    """With our device: no unexplained split brain, no exit, and the cluster heals. Our core with upstream's device answers only for
+    what that device cannot have caused. Nothing is demanded of upstream alone."""
+    unexplained = [period for period in split_brain(record) if period.case == UNEXPLAINED]
+    if record.device == "ours":
+        return not (unexplained or record.exits or record.not_healed)
+    return record.core != "ours" or not (any(only_lan_failed(record, period.start_ns) for period in unexplained)
+                                         or any(daemon != "device" for _, daemon, _ in record.exits))

@@ -1,0 +1,128 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The soak's accounting on made-up rounds: each column can be non-zero, and each excuse has its limits. Times are in seconds."""
+
+import math
+import pathlib
+import sys
+import tempfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path[:1] = [str(HERE.parent), str(HERE.parent.parent)]
+sys.dont_write_bytecode = True
+
+# pylint: disable=wrong-import-position
+import tap  # noqa: E402
+from lab.conf import ClusterConfig  # noqa: E402
+from lab.stalls import Stall  # noqa: E402
+from lab.wait import check_equal  # noqa: E402
+from lab.watch import Watch  # noqa: E402
+from soak import accounting, plan  # noqa: E402
+from soak.plan import ARBITER  # noqa: E402
+
+UPSTREAM = "packaged"
+
+
+def ns(seconds):
+    return seconds if seconds == math.inf else round(seconds * accounting.SECOND)
+
+
+def outage(kind, subject, start, end=math.inf):
+    return [accounting.Outage(kind, subject, ns(start), ns(end))]
+
+
+def apart(one, other, start, end=math.inf):
+    return outage("loss", (one, other), start, end) + outage("loss", (other, one), start, end)
+
+
+def ring(at, members):
+    return [f"{ns(at)} ring id=1.1 nodes={members}\n"]
+
+
+def answer(at, members, quorate):
+    return [f"{ns(at)} quorum quorate={int(quorate)} members={members}\n"]
+
+
+def alone(node, at, quorate, answer_at=None):
+    """The node forms a ring by itself, and tells its clients then or later."""
+    return ring(at, node) + answer(answer_at or at, node, quorate)
+
+
+def record(outages, *logs, core="ours", device="ours", **more):
+    """100 s of a two-node cluster that starts healthy; token + consensus is 6.6 s. `logs` are those of the nodes' watchers."""
+    watches = []
+    for node, lines in enumerate(logs, 1):
+        with tempfile.NamedTemporaryFile("w") as log:
+            log.writelines(ring(1, "1,2") + answer(1, "1,2", True) + lines)
+            log.flush()
+            watches.append(Watch(node, log.name).update())
+    return accounting.Record(ClusterConfig(token_ms=0, timeout_ms=0), core, device, ns(2), ns(100), watches, outages, **more)
+
+
+def examples():
+    """(what it shows, record, whether it passes, the columns that are not zero)."""
+    partition, winner, loser = apart(1, 2, 10), alone(1, 16.6, True), alone(2, 16.6, False)
+    frozen = alone(2, 16.6, False, answer_at=36.6)
+    yield "a clean partition", record(partition, winner, loser), True, {}
+    yield "a node may notice within the detection time", record(partition, winner, alone(2, 17.5, False)), True, {}
+    yield "but no later", record(partition, winner, alone(2, 20.6, False)), False, {"split_brain_s": 3}
+    yield "unless the machine was busy", record(partition, winner, alone(2, 20.6, False), stalls=[Stall(ns(15), "programs", 3000)]), True, {}
+    yield ("a new ring ends the detection time", record(partition, winner, alone(2, 16.6, False, answer_at=17.6)), False,
+           {"split_brain_s": 1})
+    yield ("our core answers for a frozen answer beside a healthy upstream device", record(partition, winner, frozen, device=UPSTREAM), False,
+           {"split_brain_s": 20})
+    yield ("but not if that device has lost the arbiter", record(partition + apart(2, ARBITER, 9), winner, frozen, device=UPSTREAM), True,
+           {"split_brain_s": 20})
+    yield "upstream alone is only measured", record(partition, winner, frozen, core=UPSTREAM, device=UPSTREAM), True, {"split_brain_s": 20}
+
+    paused = outage("paused", (2, "core"), 10, 40)
+    back = ring(51, "1,2") + answer(51, "1,2", True)
+    paused += apart(1, 2, 10, 50)
+    yield "a paused core serves nobody", record(paused, winner + back, answer(40.1, "1,2", False) + back), True, {}
+    yield "its old answer counts when it wakes", record(paused, winner + back, alone(2, 43.6, False) + back), False, {"split_brain_s": 3.6}
+    yield ("for upstream's core that is a named case, for one consensus timeout",
+           record(paused, winner + back, alone(2, 50.6, False) + back, core=UPSTREAM), False, {"an upstream core that wakes from a pause": 4.6, "split_brain_s": 6})
+    yield "a short pause delays detection", record(partition + outage("paused", (2, "core"), 12, 14), winner, alone(2, 18.6, False)), True, {}
+
+    yield ("our core may be kept gathering until its ring is overdue", record(outage("loss", (1, 2), 10), winner, alone(2, 50.6, False)), False,
+           {"a node that is kept gathering": 30, "split_brain_s": 3})
+    yield ("one-way loss excuses a frozen upstream core", record(outage("loss", (2, 1), 10), winner, frozen, core=UPSTREAM), True,
+           {"an upstream core in a half-deaf network": 20})
+    killed = partition + outage("killed", (2, "device"), 12)
+    yield ("a killed upstream device", record(killed, winner, frozen, device=UPSTREAM), True,
+           {"an upstream device killed before a membership change": 20})
+    yield "ours has no such excuse", record(killed, winner, frozen), False, {"split_brain_s": 20}
+    yield ("a restarted upstream device", record(partition + outage("stopped", (2, "device"), 15, 16), winner, frozen, device=UPSTREAM), True,
+           {"an upstream device that waits for its first verdict": 20})
+    yield ("a relapse", record(partition, winner, ring(16.5, 2) + answer(16.6, 2, False) + answer(16.6, 2, True) + answer(20.6, 2, False),
+                               core=UPSTREAM), True, {"relapse of upstream's votequorum": 4})
+
+    off, late = outage("off", (2, "core"), 10), alone(1, 16.6, False) + answer(30, 1, True)
+    yield "quorum is owed after token + consensus + 3 s", record(off, late, answer(10, "", False)), True, {"owed_s": 10.4}
+    yield ("counted from when the arbiter can be reached", record(off + outage("loss", (ARBITER, 1), 5, 15), late, answer(10, "", False)), True,
+           {"owed_s": 5.4})
+    yield "two partitions are owed one vote", record(partition, late, loser), True, {"owed_s": 10.4}
+    yield ("a majority is owed quorum without the arbiter", record(outage("off", (ARBITER, "arbiter"), 3), [], answer(90, "1,2", False)), True,
+           {"owed_s": 10})
+
+    yield "an exit", record([], [], [], exits=[(1, "device", 1)]), False, {"exits": 1}
+    yield "of upstream's device, beside our core", record([], [], [], device=UPSTREAM, exits=[(1, "device", 1)]), True, {"exits": 1}
+    yield "of our core, beside upstream's device", record([], [], [], device=UPSTREAM, exits=[(1, "core", -11)]), False, {"exits": 1}
+    yield "a round that does not heal", record([], [], [], not_healed="why"), False, {"not_healed": 1}
+
+
+def main():
+    with tap.Tap() as t:
+        for name, example, passes, columns in examples():
+            with t.test(name):
+                row = accounting.Row()
+                row.add(example)
+                found = {column: round(value, 2) for column, value in (vars(row) | row.named_s).items() if value and column != "named_s"}
+                check_equal(found, columns | {"rounds": 1}, "columns")
+                check_equal(accounting.passes(example), passes, "passes")
+        with t.test("a seed always gives the same plan"):
+            check_equal([plan.draw(seed) for seed in range(200)], [plan.draw(seed) for seed in range(200)], "plans")
+
+
+if __name__ == "__main__":
+    main()
