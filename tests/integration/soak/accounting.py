@@ -154,7 +154,7 @@ def _is_detecting(record, node, began_ns, at_ns):
                                                          for break_ns in _ring_breaks(record, node, at_ns) if break_ns <= began_ns)
 
 
-# ---- the cases that docs/safety.md names; each tests one of the two nodes ----
+# ---- the cases that docs/safety.md names; each tests the node whose answer is outdated ----
 
 def _one_way_loss_on_lan(record, at_ns):
     lost = {outage.subject for outage in record.outages if outage.kind == "loss" and outage.covers(at_ns) and ARBITER not in outage.subject}
@@ -168,9 +168,9 @@ def _is_frozen(record, node, at_ns):
 
 def _kept_gathering(record, node, began_ns, at_ns):
     """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members changed again
-    within the last token + consensus. Our core must give up its quorum once the ring is overdue."""
+    within the last token + consensus. Our core must give up its quorum once the ring is overdue, or after a long pause."""
     breaks = _ring_breaks(record, node, at_ns)
-    if not breaks or _long_pauses(record, node, at_ns) or record.core == "ours" and not _within(record, node, began_ns, _OVERDUE, at_ns):
+    if not breaks or record.core == "ours" and (_long_pauses(record, node, at_ns) or not _within(record, node, began_ns, _OVERDUE, at_ns)):
         return False
     changes = [change_ns for outage in record.outages if _affects_rings(outage)
                for change_ns in (outage.start_ns, outage.end_ns) if min(breaks) < change_ns <= at_ns]
@@ -187,8 +187,8 @@ def _upstream_core_half_deaf(record, node, _, at_ns):
 
 
 def _upstream_core_woke(record, node, _, at_ns):
-    """Upstream's core shows its old quorum for one consensus timeout when it wakes from a long pause."""
-    return record.core != "ours" and any(_within(record, node, pause.end_ns, record.config.consensus_ms * MS, at_ns)
+    """Upstream's core shows its old quorum when it wakes from a long pause: for one consensus timeout, or two if a node is missing."""
+    return record.core != "ours" and any(_within(record, node, pause.end_ns, 2 * record.config.consensus_ms * MS, at_ns)
                                          for pause in _long_pauses(record, node, at_ns))
 
 
@@ -238,11 +238,21 @@ def split_brain(record):
     return periods
 
 
+def _outdated(record, pair, at_ns):
+    """Which of two contradicting nodes has the outdated answer: one in a relapse, one that still counts the other as a member, or else
+    the one whose answer is older. Only this node's circumstances can explain the split brain."""
+    def rank(node):
+        belief = record.belief(node, at_ns)
+        return not belief.relapse, not belief.members.issuperset(pair), belief.since_ns
+    return min(pair, key=rank)
+
+
 def _case(record, pair, began_ns, at_ns):
     """What this instant of split brain counts as; None if it does not count."""
-    if any(record.is_paused(node, at_ns) or _is_detecting(record, node, began_ns, at_ns) for node in pair):
+    node = _outdated(record, pair, at_ns)
+    if any(record.is_paused(one, at_ns) for one in pair) or _is_detecting(record, node, began_ns, at_ns):
         return None
-    return next((name for name, applies in NAMED_CASES.items() if any(applies(record, node, began_ns, at_ns) for node in pair)), UNEXPLAINED)
+    return next((name for name, applies in NAMED_CASES.items() if applies(record, node, began_ns, at_ns)), UNEXPLAINED)
 
 
 def only_lan_failed(record, until_ns):

@@ -74,14 +74,15 @@ def examples():
     yield ("but not if that device has lost the arbiter", record(partition + apart(2, ARBITER, 9), winner, frozen, device=UPSTREAM), True,
            {"split_brain_s": 20})
     yield "upstream alone is only measured", record(partition, winner, frozen, core=UPSTREAM, device=UPSTREAM), True, {"split_brain_s": 20}
+    yield ("only the outdated node's accidents explain a split brain",
+           record(partition + outage("paused", (1, "core"), 20, 30), winner, frozen, core=UPSTREAM), False, {"split_brain_s": 10})
 
     paused = outage("paused", (2, "core"), 10, 40)
-    back = ring(51, "1,2") + answer(51, "1,2", True)
-    paused += apart(1, 2, 10, 50)
-    yield "a paused core serves nobody", record(paused, winner + back, answer(40.1, "1,2", False) + back), True, {}
-    yield "its old answer counts when it wakes", record(paused, winner + back, alone(2, 43.6, False) + back), False, {"split_brain_s": 3.6}
-    yield ("for upstream's core that is a named case, for one consensus timeout",
-           record(paused, winner + back, alone(2, 50.6, False) + back, core=UPSTREAM), False, {"an upstream core that wakes from a pause": 4.6, "split_brain_s": 6})
+    paused += apart(1, 2, 10)
+    yield "a paused core serves nobody", record(paused, winner, answer(40.1, "1,2", False)), True, {}
+    yield "its old answer counts when it wakes", record(paused, winner, alone(2, 43.6, False)), False, {"split_brain_s": 3.6}
+    yield ("for upstream's core that is a named case, for two consensus timeouts",
+           record(paused, winner, alone(2, 50.6, False), core=UPSTREAM), False, {"an upstream core that wakes from a pause": 8.2, "split_brain_s": 2.4})
     yield "a short pause delays detection", record(partition + outage("paused", (2, "core"), 12, 14), winner, alone(2, 18.6, False)), True, {}
 
     yield ("our core may be kept gathering until its ring is overdue", record(outage("loss", (1, 2), 10), winner, alone(2, 50.6, False)), False,
