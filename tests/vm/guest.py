@@ -214,9 +214,9 @@ def quiet(unit, journal):
     check("-- No entries --" in bad or not bad, f"no warnings about {unit}", bad)
 
 
-def stays_down(name, deadline_s=DEADLINE_S):
+def stays_down(name):
     """The core has failed, until the administrator starts it. A unit that systemd is about to restart is "activating" instead."""
-    holds(name, lambda: active("corosync") == "failed", deadline_s)
+    holds(name, lambda: active("corosync") == "failed")
     does("systemctl start corosync")
 
 
@@ -246,14 +246,7 @@ def core_alone():
     check("sample" in journal.text("corosync", "-p warning"), "a warning would be found", journal.text())
     check(show("corosync", "CanReload") == "no", "there is no systemctl reload, as with the packaged unit")
     does("corosync-cfgtool -R", "corosync-cfgtool -R reloads")
-
-    section("a long token timeout")
-    configure(token=60000)
-    does("corosync-cfgtool -R")
-    holds("the watchdog's limit has grown to minutes", lambda: "min" in show("corosync", "WatchdogUSec"))
-    configure()
-    does("corosync-cfgtool -R")
-    holds("and shrinks again", lambda: "min" not in show("corosync", "WatchdogUSec"))
+    check(show("corosync", "WatchdogUSec") == "0", "systemd has no watchdog that would kill a paused core")
 
     section("the core is killed")
     journal = Journal()
@@ -268,10 +261,6 @@ def core_alone():
     does("systemctl restart corosync")
     holds("quorate", quorate)
     scheduling(journal, expect_root=True)
-    before = pid("corosync")
-    if WHOLE:
-        is_heard("corosync")
-        check(pid("corosync") == before, "and leaves it alone", journal.text("corosync"))
     does("systemctl kill -s KILL corosync")
     stays_down("systemd sees its death there too")
     journal = Journal()
@@ -300,7 +289,7 @@ def is_heard(unit):
 
 
 def watchdog(unit, back):
-    """A paused daemon is killed and, unless it is the core, restarted; that takes WatchdogSec and a little."""
+    """A paused daemon is killed and restarted; that takes WatchdogSec and a little."""
     limit = show(unit, "WatchdogUSec")
     section(f"watchdog of {unit}: {limit}")
     is_heard(unit)
@@ -308,11 +297,8 @@ def watchdog(unit, back):
     journal = Journal()
     start = time.monotonic()
     os.kill(before, 19)
-    if unit == "corosync":
-        stays_down("the core was stopped by SIGSTOP: systemd has killed it", 160 + DEADLINE_S)
-    else:
-        holds(f"{unit} was stopped by SIGSTOP: systemd has another one",
-              lambda: active(unit) == "active" and pid(unit) not in (0, before), 160 + DEADLINE_S)
+    holds(f"{unit} was stopped by SIGSTOP: systemd has another one",
+          lambda: active(unit) == "active" and pid(unit) not in (0, before), 160 + DEADLINE_S)
     note(f"after {time.monotonic() - start:.0f} s")
     holds("and all is well", back)
     note(journal.text(unit))
@@ -443,7 +429,7 @@ def page():
 
 
 def watchdogs():
-    for unit in ("corosync-qdevice", "corosync", "corosync-qnetd"):
+    for unit in ("corosync-qdevice", "corosync-qnetd"):
         watchdog(unit, device_votes)
 
 
