@@ -28,7 +28,6 @@ def install(readme, machines):
     check(len(codes) == len(nodes), "a code for each node", codes)
     for node, code in zip(nodes, codes):
         follow(node, readme["sh", "join"].replace("sudo corosync-", f"echo {code} | sudo corosync-"))
-        node.play("systemctl start corosync pacemaker")
     for node in nodes:
         path = node.tree / "etc/corosync/corosync.conf"
         path.write_text(re.sub(r"^quorum \{.*?^\}\n", lambda _: readme["conf", ""], path.read_text(), flags=re.M | re.S))
