@@ -16,6 +16,7 @@
 #include "common/log.h"
 #include "common/notify.h"
 #include "common/qb_listener.h"
+#include "qdevice/ring_barrier.h"
 
 #define RETRY_NS UINT64_C(1000000000)
 
@@ -436,9 +437,12 @@ static void unregister_nameless_device(void)
 static enum q_err register_once(struct core *core, struct q_failure *why)
 {
     const char *name = core->config.device_name;
-    cs_error_t result = votequorum_qdevice_register(core->votequorum, name);
+    cs_error_t result = ring_barrier_wait(core->votequorum);
     struct votequorum_info info;
 
+    if (result != CS_OK)
+        return core_fail(why, "waiting for the ring", result);
+    result = votequorum_qdevice_register(core->votequorum, name);
     if (result == CS_OK)
         result = votequorum_qdevice_master_wins(core->votequorum, name, (unsigned)core->config.master_wins);
     if (result == CS_OK)

@@ -45,6 +45,8 @@ libqdevice_a_SOURCES = \
 	qdevice/heuristics_worker.c \
 	qdevice/resolver.c \
 	qdevice/resolver.h \
+	qdevice/ring_barrier.c \
+	qdevice/ring_barrier.h \
 	qdevice/settings.c \
 	qdevice/settings.h \
 	qdevice/status.h \

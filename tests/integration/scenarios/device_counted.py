@@ -4,6 +4,7 @@
 import re
 
 from lab.cluster import program
+from lab.cpg import Groups
 from lab.our_device import our_cluster, reload, split, wait_cast
 from lab.wait import check, check_equal, wait_for
 
@@ -51,6 +52,33 @@ for _algorithm in ("ffsplit", "lms"):
              "Four nodes with upstream corosync, which delivers the old device's unregistration after the new device's "
              f"registration. The vote counts again, and the node survives the next failure. Algorithm: {_algorithm}.",
              _restarted_among_four(_algorithm), ours_only=True)
+
+
+@scenario(ours_only=True)
+def device_restarted_behind_full_queue(lab):
+    """The old device's last messages wait behind those of a busy application while the new device starts. Upstream corosync would
+    never answer a registration that it delivers after them."""
+    lab.core_flavour = "packaged"
+    _, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, transport="udpu", real_time=False, totem={"max_messages": 1})
+    node, peer = cluster.nodes[1], cluster.nodes[2]
+    groups = Groups(cluster)
+    client = groups.add(1, "load", 65536, 200)
+    groups.settle()
+    wait_cast(node, "yes")
+    cluster.cut([1, 2, 3], [4])
+    client.talk()
+    wait_for("the queue to be full", lambda: "flow_control (u32) = 2" in
+             node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out, 5)
+    client.be_quiet()
+    check_equal(node.device.stop(), 0, "exit status")
+    wait_for("the new ring", lambda: node.watch.update().members == {1, 2, 3}, 20)
+    peer.hang_corosync()  # keeps the queue from draining
+    node.start_device_alone()
+    cluster.hold("the device starts", [1, 3], 0.5)
+    peer.wake_corosync()
+    wait_for("the device to register", lambda: "Connected to the core" in node.device.text(), 20)
+    wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
+    lab.safety_demanded = False  # upstream's core does not read the device's polls while its queue is full
 
 
 @scenario(ours_only=True)
