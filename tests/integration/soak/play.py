@@ -13,7 +13,7 @@ import time
 from lab import stalls
 from lab.cluster import STALLS
 from lab.cpg import Groups
-from lab.wait import Failure, now_ns, poll_pause, wait_for
+from lab.wait import now_ns, poll_pause
 
 from .accounting import SECOND, Outage, Record
 from .plan import ARBITER, host_name
@@ -281,20 +281,14 @@ class _Round:
         """Wait until all nodes are quorate together, each counts its device's vote, and each application hears all others.
         Returns what is still wrong after HEAL_S; empty if nothing."""
         read = {i: len(application.lines()) for i, application in self.applications.items()}
-        problem, next_check_ns = "", 0
-
-        def healthy():
-            nonlocal problem, next_check_ns
-            self.step()
-            if now_ns() < next_check_ns:
-                return False
-            problem = self._problem(read)
-            next_check_ns = now_ns() + SECOND // 2
-            return not problem
-        try:
-            wait_for("a healthy cluster", healthy, HEAL_S)
-        except Failure as failure:
-            return f"{failure}: {problem}"
+        start_ns = now_ns()
+        while problem := self._problem(read):
+            late_ms = stalls.late_ms(stalls.read(self.lab.scratch / STALLS), start_ns)
+            if now_ns() - start_ns > (HEAL_S + late_ms / 1000) * SECOND:
+                return f"after {HEAL_S} s, {problem}"
+            for _ in _sleep(0.5):
+                self.step()
+                poll_pause()
         self.lab.note("healthy")
         return ""
 
@@ -311,7 +305,7 @@ class _Round:
             if heard != set(nodes):
                 return f"the application on n{i} hears only nodes {sorted(heard)}"
         for i, node in nodes.items():
-            status = node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
+            status = node.host.run(["/usr/bin/timeout", "10", "/usr/sbin/corosync-quorumtool", "-s"]).out
             if not re.search(rf"Total votes: +{config.nodes + config.device_votes}\b", status):
                 return f"n{i} does not count its device's vote:\n{status}"
         return ""
