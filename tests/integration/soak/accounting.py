@@ -239,11 +239,11 @@ def split_brain(record):
 
 
 def _outdated(record, pair, at_ns):
-    """Which of two contradicting nodes has the outdated answer: one in a relapse, one that still counts the other as a member, or else
+    """Which of two contradicting nodes has the outdated answer: one that still counts the other as a member, one in a relapse, or else
     the one whose answer is older. Only this node's circumstances can explain the split brain."""
     def rank(node):
         belief = record.belief(node, at_ns)
-        return not belief.relapse, not belief.members.issuperset(pair), belief.since_ns
+        return not belief.members.issuperset(pair), not belief.relapse, belief.since_ns
     return min(pair, key=rank)
 
 
