@@ -41,9 +41,9 @@ def wait_first(node, name, words, **options):
     node.lab.note(f"doctor: {seen[0]['what']}")
 
 
-def healthy_cluster(lab, totem=None, **options):
-    """Two networks, encrypted."""
-    cluster = lab.cluster(start=False, links=2, totem={**_CRYPTO, **(totem or {})}, **options)
+def healthy_cluster(lab, totem=None, links=2, **options):
+    """Encrypted, and by default with two networks."""
+    cluster = lab.cluster(start=False, links=links, totem={**_CRYPTO, **(totem or {})}, **options)
     for node in cluster.nodes.values():
         key = node.host.path("etc", "authkey")
         key.write_bytes(b"k" * 256)

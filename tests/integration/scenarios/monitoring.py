@@ -219,7 +219,7 @@ def report_without_secrets(lab):
     What the arbiter saw can be played against the logic that votes, and the same is decided."""
     lab.arbiter(lab.flavour)
     heuristics = {"mode": "on", "interval": 5000, "exec_ask": "/usr/bin/true --password Open-Sesame-9"}
-    cluster = healthy_cluster(lab, heuristics=heuristics)
+    cluster = healthy_cluster(lab, links=1, heuristics=heuristics)
     with open(cluster.nodes[1].host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
         file.write("# key: Open-Sesame-7\n  #exec_former: /usr/bin/true --password Open-Sesame-8\n")
     invited = lab.the_arbiter.host.run([program("corosync-qnetd-certutil", "ours"), "--invite", "beta", "--node", "x"])
