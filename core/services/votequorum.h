@@ -129,8 +129,8 @@ bool votequorum_ring_has_votes(const struct votequorum *vq);
 /* Whether these members would be quorate as a partition of their own, with or without the device's vote. */
 bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_set *partition,
                                      bool with_device);
-/* Whether the last synchronised ring had other members, and this node needs them for its quorum. */
-bool votequorum_needs_others(struct votequorum *vq);
+/* Whether the last synchronised ring had members besides these, and its quorum depends on them. */
+bool votequorum_needs_others(struct votequorum *vq, const struct node_set *present);
 /* quorum.device.sync_timeout while the device's last word is YES, for whichever ring; otherwise 0. */
 uint32_t votequorum_device_patience_ms(const struct votequorum *vq);
 /* A member has announced a clean stop. */

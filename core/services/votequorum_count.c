@@ -111,11 +111,9 @@ bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_se
            (2 * votes == votequorum_own(vq)->expected_votes && votequorum_wins_tie(&view));
 }
 
-bool votequorum_needs_others(struct votequorum *vq)
+bool votequorum_needs_others(struct votequorum *vq, const struct node_set *present)
 {
-    const struct node_set alone = {&vq->own_id, 1};
-
-    return vq->settled.count > 1 && !votequorum_partition_has_quorum(vq, &alone, false);
+    return !node_set_is_subset(&vq->settled, present) && !votequorum_partition_has_quorum(vq, present, false);
 }
 
 static void set_flag(uint32_t *flags, uint32_t flag, bool on)

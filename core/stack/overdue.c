@@ -76,15 +76,24 @@ uint64_t overdue_deadline_ms(const struct stack *stack)
  * Steps follow each other within a fraction of the token timeout, so a longer gap was a pause, and it has
  * broken the ring. The other members drop this node token + consensus after the pause began. Its own
  * consensus timeout only starts now, and until that ends it would show its old quorum beside theirs.
+ *
+ * After a shorter pause there is time to hear the others again. Those that answer have not dropped this node.
  */
 static void check_pause(struct stack *stack, uint64_t now_ms)
 {
-    if (now_ms - stack->now_ms > stack->settings.token_ms && stack->dropped_ms == STACK_NEVER)
+    bool has_just_woken = now_ms - stack->now_ms > stack->settings.token_ms;
+    struct node_set present = {&stack->me, 1};
+    struct totem_status ring;
+
+    if (has_just_woken && stack->dropped_ms == STACK_NEVER)
         stack->dropped_ms = stack->now_ms + stack->settings.token_ms + stack->settings.consensus_ms;
     if (now_ms < stack->dropped_ms)
         return;
     stack->dropped_ms = STACK_NEVER;
-    if (votequorum_needs_others(stack->votequorum) &&
+    totem_get_status(stack->totem, &ring);
+    if (!has_just_woken && ring.state != TOTEM_OPERATIONAL)
+        present = (struct node_set){(uint32_t *)(uintptr_t)ring.answered->ids, ring.answered->count};
+    if (votequorum_needs_others(stack->votequorum, &present) &&
         votequorum_suspend(stack->votequorum, &stack->out->services))
         outbox_note(&stack->out->services, SERVICE_VOTEQUORUM, LOG_WARNING,
                     "This node was paused for so long that the others may have dropped it. It is not quorate "

@@ -414,6 +414,7 @@ void totem_get_status(const struct totem *m, struct totem_status *status)
         .state = m->state,
         .ring = m->ring,
         .members = &m->members,
+        .answered = &m->blame.answered,
         .synchronising = m->waiting,
         .aru = m->aru,
         .high_seq = m->high_seq,

@@ -177,7 +177,9 @@ struct totem_status {
     enum totem_state state;
     struct totem_ring_id ring;
     const struct totem_nodes *members; /* of the last complete ring; empty before the first */
-    bool synchronising;                /* between a transitional change and TOTEM_EV_SYNCED */
+    const struct totem_nodes
+        *answered;      /* unless OPERATIONAL: members heard since that ring broke, and this node */
+    bool synchronising; /* between a transitional change and TOTEM_EV_SYNCED */
     uint32_t aru;
     uint32_t high_seq;
     uint32_t high_delivered;

@@ -529,6 +529,20 @@ static void a_shorter_pause_costs_nothing_if_the_others_answer(void **state)
     assert_int_equal(stack_cluster_event_count(&cluster, 2, quorum_conn, EVENT_QUORUM), told + 1);
 }
 
+/* Their next ring forms only after the consensus timeout for node 3. */
+static void a_majority_that_was_paused_together_keeps_its_quorum(void **state)
+{
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    stack_cluster_kill(&cluster, 3);
+    pause_ms(1500);
+    for (int i = 0; i < 3000; i++) {
+        assert_true(stack_is_quorate(cluster.hosts[2].stack));
+        stack_cluster_run_ms(&cluster, 1);
+    }
+    assert_int_equal(ring_of(2).members->count, 2);
+}
+
 static void a_shorter_pause_does_not_delay_the_detection_of_a_partition(void **state)
 {
     (void)state;
@@ -583,6 +597,7 @@ int main(void)
         cmocka_unit_test_teardown(a_slow_synchronisation_counts_only_without_a_majority, tear_down),
         cmocka_unit_test_teardown(a_long_pause_ends_the_quorum_before_any_answer, tear_down),
         cmocka_unit_test_teardown(a_shorter_pause_costs_nothing_if_the_others_answer, tear_down),
+        cmocka_unit_test_teardown(a_majority_that_was_paused_together_keeps_its_quorum, tear_down),
         cmocka_unit_test_teardown(a_shorter_pause_does_not_delay_the_detection_of_a_partition, tear_down),
         cmocka_unit_test_teardown(a_node_that_needs_no_other_keeps_its_quorum_after_a_pause, tear_down),
     };
