@@ -246,7 +246,7 @@ static void add_link(struct round *round, struct knet_host *host, size_t link,
     if (result != 0 && may_leave_out(round, host, link, wanted_host, errno)) {
         logging_line(LOGGING_TOTEM, LOG_ERR,
                      "Link %zu to node %u is not used, because this host cannot open %s port %u on %s: %s. "
-                     "Fix that or change the link, then run corosync-cfgtool -R",
+                     "Fix that or remove the link, then run corosync-cfgtool -R",
                      link, id, wanted->is_sctp ? "SCTP" : "UDP", wanted->port, wanted->source.text,
                      strerror(errno));
         host->links[link].is_left_out = true;
@@ -264,7 +264,6 @@ static void set_host(struct round *round, struct knet_host *host, const struct k
 {
     knet_handle_t handle = round->links->handle;
     knet_node_id_t id = (knet_node_id_t)host->node_id;
-    bool was_linked = count_links(host, host) > 0;
 
     if (!host->exists) {
         if (!succeeds(round, knet_host_add(handle, id), "add", id, 0))
@@ -282,10 +281,9 @@ static void set_host(struct round *round, struct knet_host *host, const struct k
         else
             add_link(round, host, link, wanted);
     }
-    if (was_linked && count_links(wanted, wanted) > 0 && count_links(host, wanted) == 0 &&
-        !round->has_failed) {
+    if (count_links(wanted, wanted) > 0 && count_links(host, wanted) == 0 && !round->has_failed) {
         (void)q_fail(round->why, Q_ERR_IO,
-                     "This host can use none of the new links to node %u. Keep a link that works", id);
+                     "This host can use none of the links to node %u. Configure a link that works", id);
         round->has_failed = true;
     }
 }

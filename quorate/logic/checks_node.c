@@ -24,16 +24,30 @@ bool check_loopback(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* A link that corosync could not set up is configured, but has no statistics, unlike the other links. */
+static bool is_left_out(const struct node_facts *node, int link)
+{
+    bool has_statistics = false;
+
+    for (int i = 0; i < FACTS_LINKS_MAX; i++)
+        has_statistics |= node->links[i].known;
+    return has_statistics && !node->links[link].known && node->links[link].address[0] != '\0';
+}
+
 bool check_link_down(const struct facts *facts, struct finding *f)
 {
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *node = &facts->core.nodes[i];
 
         for (int link = 0; node->is_member && link < FACTS_LINKS_MAX; link++) {
-            if (!node->links[link].known || node->links[link].up)
-                continue;
-            SAY(f->evidence, "%sLink %d to %s (%s) is down.", f->evidence[0] == '\0' ? "" : " ", link,
-                node->name, node->links[link].address);
+            const char *space = f->evidence[0] == '\0' ? "" : " ";
+
+            if (is_left_out(node, link))
+                SAY(f->evidence, "%sLink %d to %s (%s) could not be set up; corosync's log says why.", space,
+                    link, node->name, node->links[link].address);
+            else if (node->links[link].known && !node->links[link].up)
+                SAY(f->evidence, "%sLink %d to %s (%s) is down.", space, link, node->name,
+                    node->links[link].address);
         }
     }
     if (f->evidence[0] == '\0')
@@ -55,7 +69,7 @@ bool check_one_link(const struct facts *facts, struct finding *f)
         if (node->id == facts->core.own_id || !node->is_configured)
             continue;
         others++;
-        if (!node->links[0].known || node->links[1].known)
+        if (!node->links[0].known || node->links[1].known || is_left_out(node, 1))
             return false;
     }
     if (others == 0)

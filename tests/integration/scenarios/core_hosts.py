@@ -4,6 +4,7 @@
 import socket
 
 from lab.cluster import ARBITER_NUMBER, program
+from lab.doctor import findings
 from lab.net import Wires
 from lab.our_device import our_cluster, reload
 from lab.wait import check, check_equal, wait_for
@@ -75,7 +76,7 @@ def _stop(cluster):
 @scenario(no_device=True)
 def core_unusable_link(lab):
     """One of two links uses SCTP, which the host may lack, or its port is taken. Like upstream's core, ours runs on the other link, from
-    its start and after a reload, and -t agrees. It refuses a reload that would leave no link."""
+    its start and after a reload, and -t agrees. It refuses to start or reload without any link."""
     cluster = lab.cluster(device=False, start=False, cores={1: "ours", 2: "packaged"})
     ours = cluster.nodes[1]
     for sctp_link in (1, 0):
@@ -106,6 +107,14 @@ def core_unusable_link(lab):
     cluster.start()
     cluster.wait_all(15)
     ours.host.run([program("corosync-cfgtool", "ours"), "-R"], ok=True)
+    check("link_down" in [finding["name"] for finding in findings(ours)], "quorate doctor misses the link that is left out")
+    _stop(cluster)
+
+    if not _has_sctp():
+        _configure(cluster, 1, 0)
+        ours.start_corosync()
+        check(ours.corosync.wait(10) != 0 and "none of the links" in ours.corosync.text(), "the core starts without any link")
+
 
 # ---- the arbiter's addresses ----
 
