@@ -317,10 +317,12 @@ static void take_config(struct device *device, struct device_config *config)
 static void on_keys(void *context, const struct keys *keys)
 {
     struct device *device = context;
+    struct device_limits limits = device->settings->limits;
     struct device_config config;
     struct q_failure why;
 
-    if (device_config_parse(keys, &device->settings->limits, &config, &why) != Q_OK)
+    limits.is_running = device->configured;
+    if (device_config_parse(keys, &limits, &config, &why) != Q_OK)
         refuse_config(device, why.text[0] != '\0' ? why.text : "out of memory");
     else
         take_config(device, &config);

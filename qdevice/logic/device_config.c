@@ -252,6 +252,7 @@ static void check_votes(struct device_reading *r)
     uint64_t votes = 0;
     bool has_votes = keys_number(r->keys, "quorum.device.votes", KEY_U32, &votes);
     struct node_votes node;
+    char text[DEVICE_CONFIG_ERR_SIZE];
 
     if (!device_algorithm_table[r->config->agent.algorithm].single_vote) {
         if (has_votes && votes == 0)
@@ -260,12 +261,18 @@ static void check_votes(struct device_reading *r)
     }
     if (!has_votes || votes != 1)
         refuse(r, "quorum.device.votes must be set to 1 for the algorithm %s", algorithm);
-    if (node_keys_find_unequal_votes(r->keys, &node))
-        refuse(r,
-               "node %u (%.64s) has %llu votes, but the algorithm %s works only if every node has exactly 1: "
-               "a network partition could stop all nodes. Remove quorum_votes from the nodelist",
-               node.node_id, node.name != NULL ? node.name : "no name", (unsigned long long)node.votes,
-               algorithm);
+    if (!node_keys_find_unequal_votes(r->keys, &node))
+        return;
+    snprintf(text, sizeof(text),
+             "node %u (%.64s) has %llu votes, but the algorithm %s works only if every node has exactly 1: "
+             "a network partition could stop all nodes. Remove quorum_votes from the nodelist",
+             node.node_id, node.name != NULL ? node.name : "no name", (unsigned long long)node.votes,
+             algorithm);
+    /* A running device has to follow the node list that corosync has accepted. */
+    if (r->limits->is_running)
+        warn(r, "%s", text);
+    else
+        refuse(r, "%s", text);
 }
 
 /* ---- identity, times, nodes ---- */

@@ -57,6 +57,7 @@ struct device_limits {
     uint32_t heuristics_interval_ms_min, heuristics_interval_ms_max;
     uint32_t heuristics_execs_max;
     bool test_algorithm_enabled;
+    bool is_running; /* not set by -S: an earlier configuration is in force */
 };
 
 /* What differs by algorithm on the device's side. */

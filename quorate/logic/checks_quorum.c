@@ -228,11 +228,20 @@ bool check_even(const struct facts *facts, struct finding *f)
     return true;
 }
 
+/* ffsplit is also the default. */
+static bool uses_ffsplit(const struct core_facts *core)
+{
+    const char *algorithm = core->running.value[CONF_DEVICE_ALGORITHM];
+
+    return algorithm[0] == '\0' ? core->running.value[CONF_DEVICE_MODEL][0] != '\0'
+                                : strcmp(algorithm, "ffsplit") == 0;
+}
+
 bool check_odd(const struct facts *facts, struct finding *f)
 {
     uint32_t count = count_configured(&facts->core);
 
-    if (strcmp(facts->core.running.value[CONF_DEVICE_ALGORITHM], "ffsplit") != 0 || count % 2 == 0)
+    if (!uses_ffsplit(&facts->core) || count % 2 == 0)
         return false;
     SAY(f->what,
         "The arbiter's algorithm ffsplit is for an even number of nodes, and there are %" PRIu32
@@ -250,7 +259,7 @@ bool check_unequal_votes(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
 
-    if (strcmp(core->running.value[CONF_DEVICE_ALGORITHM], "ffsplit") != 0)
+    if (!uses_ffsplit(core))
         return false;
     for (uint32_t i = 0; i < core->node_count; i++) {
         const struct node_facts *node = &core->nodes[i];

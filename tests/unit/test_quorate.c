@@ -279,6 +279,8 @@ static void odd_with_ffsplit(void)
 
 static void unequal_votes(void)
 {
+    facts.core.running.value[CONF_DEVICE_ALGORITHM][0] = '\0'; /* ffsplit by default */
+    facts.file = facts.core.running;
     facts.core.nodes[1].votes = 2;
 }
 

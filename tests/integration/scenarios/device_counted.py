@@ -138,6 +138,7 @@ def _unequal_votes(core):
         cluster.config.votes = {2: 2}
         reload(cluster, 1)
         wait_for("an error after a reload", lambda: "node 2 (n2) has 2 votes" in node.device.text(), 10)
+        check("keeping the previous one" not in node.device.text(), "the device ignores the rest of the new configuration")
         check_equal(node.device.stop(), 0, "exit status of the device that kept running")
         node.start_device()
         check_equal(node.device.wait(10), 1, "exit status at the start")
