@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -198,14 +199,21 @@ static void read_again_later(struct core *core)
                           &core->reread_timer);
 }
 
-/* A call to the core blocks while the core hangs. If the ring tolerates that hang, so must our watchdog. */
+/* Our core exits after it has hung for 30 s, or for token + consensus if that is longer. */
+#define CORE_HANG_MS 30000
+#define CORE_HANG_MARGIN_MS 5000
+
+/*
+ * A call to the core blocks while the core hangs, so our watchdog must outlast the core's. Otherwise systemd
+ * would restart the device, and with it the core that it requires, which has to stay down.
+ */
 static void adapt_watchdog(struct core *core)
 {
     uint32_t token_ms, consensus_ms;
 
     if (cmap_get_uint32(core->cmap, "runtime.config.totem.token", &token_ms) == CS_OK &&
         cmap_get_uint32(core->cmap, "runtime.config.totem.consensus", &consensus_ms) == CS_OK)
-        notify_watchdog_tolerate((uint64_t)token_ms + consensus_ms);
+        notify_watchdog_tolerate(MAX((uint64_t)token_ms + consensus_ms, CORE_HANG_MS) + CORE_HANG_MARGIN_MS);
 }
 
 /*

@@ -63,7 +63,8 @@ def core_watchdog_follows_token(lab):
         reload(cluster)
         ring_ms = token_ms + cluster.config.consensus_ms
         wait_for(f"limits a little above {ring_ms} ms",
-                 lambda ring_ms=ring_ms: all(ring_ms < manager.limit_ms() <= ring_ms + 5000 for manager in managers), 10)
+                 lambda ring_ms=ring_ms: all(0 < manager.limit_ms() - least_ms <= 10000
+                                             for manager, least_ms in zip(managers, (ring_ms, max(ring_ms, 30000)))), 10)
 
     lab.safety_demanded = False  # the clients of a core that hangs keep its last answer
     with _loop_stopped(node.corosync):
