@@ -21,7 +21,8 @@ void terminal_draw(struct terminal *terminal, const struct q_buf *text);
 
 /*
  * Prints a line of advice on standard error, but only if that is a terminal. Programs such as pcs compare
- * all that a tool prints with upstream's text, so our tools add to that text only through this function.
+ * all that a tool prints with upstream's text, so our tools add to that text through this function. The
+ * exception is what a script must know too: why a reload was refused, or which nodes it did not reach.
  */
 void terminal_hint(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

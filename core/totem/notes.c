@@ -38,7 +38,7 @@ void notes_on_ring(struct totem *m, const struct totem_nodes *left, const struct
         return;
     act_note(m, LOG_WARNING, "Failed to receive the leave message. failed: %s", list(&failed, text));
     act_note(m, LOG_WARNING,
-             "%s %s did not shut down cleanly. Look for a crash, a pause or a network outage.",
+             "%s %s left without a clean shutdown. Look for a crash, a pause or a network outage.",
              failed.count == 1 ? "Node" : "Nodes", text);
 }
 
