@@ -4,7 +4,7 @@
 import re
 
 from lab.cpg import Groups
-from lab.wait import check, check_equal, wait_for
+from lab.wait import check, check_equal, now_ns, wait_for
 
 from . import register
 
@@ -40,6 +40,16 @@ class _Log:
         self.start = len(self.node.corosync.text())
 
 
+def _check_rate_limit(log, since_ns):
+    """Our core writes ten retransmit lists at once, then one in 5 s, and explains them once a minute."""
+    def retransmitted():
+        return int(log.node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.srp.mcast_retx"], ok=True).out.split()[-1])
+    wait_for("many retransmissions", lambda: retransmitted() > 200, 20)
+    text, seconds = log.text(), (now_ns() - since_ns) / 1e9
+    check(text.count("Retransmit List") <= 11 + seconds / 5, f"too many lines:\n{text}")
+    check(1 <= text.count("are being lost") <= 1 + seconds / 60, f"the explanation:\n{text}")
+
+
 def _phrases(core):
     def run(lab):
         lab.core_flavour = core
@@ -59,10 +69,13 @@ def _phrases(core):
         groups = Groups(cluster)
         groups.add(1, "group", 1000, 10000)
         groups.settle()
+        lossy_ns = now_ns()
         third.host.run("/usr/sbin/iptables -A INPUT -i lan -m length --length 500:1500 -m statistic --mode random --probability 0.7 -j DROP".split(),
                        ok=True)
         groups.talk(1)
         wait_for("retransmissions in the log", lambda: re.search(r"\[TOTEM \] Retransmit List: [0-9a-f]+", log.text()), 20)
+        if core == "ours":
+            _check_rate_limit(log, lossy_ns)
         third.host.run(["/usr/sbin/iptables", "-F"], ok=True)
         groups.settle()
         log.skip()

@@ -6,7 +6,7 @@ import re
 from lab.cluster import program
 from lab.cpg import Groups
 from lab.our_device import our_cluster, reload, split, wait_cast
-from lab.wait import check, check_equal, wait_for
+from lab.wait import check, check_equal, pause_ms, wait_for
 
 from . import register, scenario
 
@@ -74,7 +74,7 @@ def device_restarted_behind_full_queue(lab):
     wait_for("the new ring", lambda: node.watch.update().members == {1, 2, 3}, 20)
     peer.hang_corosync()  # keeps the queue from draining
     node.start_device_alone()
-    cluster.hold("the device starts", [1, 3], 0.5)
+    pause_ms(500)  # nothing shows when its first request is queued
     peer.wake_corosync()
     wait_for("the device to register", lambda: "Connected to the core" in node.device.text(), 20)
     wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
