@@ -6,7 +6,7 @@ import re
 from lab.cluster import program
 from lab.cpg import Groups
 from lab.our_device import our_cluster, reload, split, wait_cast
-from lab.wait import check, check_equal, pause_ms, wait_for
+from lab.wait import check, check_equal, wait_for
 
 from . import register, scenario
 
@@ -59,8 +59,9 @@ def device_restarted_behind_full_queue(lab):
     """The old device's last messages wait behind those of a busy application while the new device starts. Upstream corosync would
     never answer a registration that it delivers after them."""
     lab.core_flavour = "packaged"
-    _, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, transport="udpu", real_time=False, totem={"max_messages": 1})
-    node, peer = cluster.nodes[1], cluster.nodes[2]
+    _, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, real_time=False, totem={"netmtu": 1400})
+    lab.bad_line("lan", "n3", delay_ms=10)  # with a slow token and small frames, the queue takes seconds to drain
+    node = cluster.nodes[1]
     groups = Groups(cluster)
     client = groups.add(1, "load", 65536, 200)
     groups.settle()
@@ -72,10 +73,7 @@ def device_restarted_behind_full_queue(lab):
     client.be_quiet()
     check_equal(node.device.stop(), 0, "exit status")
     wait_for("the new ring", lambda: node.watch.update().members == {1, 2, 3}, 20)
-    peer.hang_corosync()  # keeps the queue from draining
     node.start_device_alone()
-    pause_ms(500)  # nothing shows when its first request is queued
-    peer.wake_corosync()
     wait_for("the device to register", lambda: "Connected to the core" in node.device.text(), 20)
     wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
     lab.safety_demanded = False  # upstream's core does not read the device's polls while its queue is full
