@@ -256,9 +256,14 @@ static void link_down(void)
     facts.core.nodes[1].links[1].up = false;
 }
 
+static void link_left_out(void)
+{
+    facts.core.nodes[1].links[0].known = false;
+}
+
 static void one_link(void)
 {
-    facts.core.nodes[1].links[1].known = false;
+    facts.core.nodes[1].links[1] = (struct link_facts){.known = false};
 }
 
 static void two_without_device(void)
@@ -422,6 +427,7 @@ static const struct trouble {
     {certificate_ended, "certificate_ended", SEVERITY_TROUBLE, "3 days ago"},
     {certificate_ends, "certificate_ends", SEVERITY_WARNING, "in 9 days"},
     {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "is not running on n2"},
+    {link_left_out, "link_down", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) could not be set up"},
     {link_down, "link_down", SEVERITY_WARNING, "Link 1 to n2 (10.0.0.9) is down"},
     {one_link, "one_link", SEVERITY_WARNING, "ring1_addr"},
     {two_without_device, "even_without_device", SEVERITY_WARNING, "neither has quorum"},
