@@ -41,6 +41,9 @@ def _send(pid, number):
 
 def _start(lab, flavour):
     """An arbiter and two nodes; (cluster, {row of _TABLE: process})."""
+    # A background job or nohup ignores some signals, and the daemons would inherit that. (subprocess restores Python's two.)
+    for number in _signals(os.getpid(), "SigIgn") - {signal.SIGPIPE, signal.SIGXFSZ}:
+        signal.signal(number, signal.SIG_DFL)
     lab.device_flavour = lab.core_flavour = flavour
     arbiter = lab.arbiter(flavour)
     cluster = lab.cluster(heuristics={"mode": "sync", "exec_true": "/bin/true"})
