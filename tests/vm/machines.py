@@ -4,6 +4,8 @@
 A script with a play calls run_play(). run.py starts it twice: first with --trees, to make what needs the real network. Answers are lines as
 in guest.py.
 """
+import contextlib
+import os
 import pathlib
 import re
 import shutil
@@ -89,6 +91,9 @@ class Machine:
         self.tree = self.folder / "root"
         self.console = FOLDER / f"console-{play}-{name}.log"
         self.process = None
+        # Without control groups of their own, the machines would share those of their units, and remove each other's.
+        mounts = [pathlib.Path("/sys/fs/cgroup", part) for part in ("", "systemd", "unified")]
+        self.cgroups = [mount / f"qr-{play}-{name}" for mount in mounts if (mount / "cgroup.procs").exists()]
         shutil.rmtree(self.folder, ignore_errors=True)
         for part in ("root", "changes", "work"):
             (self.folder / part).mkdir(parents=True)
@@ -107,13 +112,18 @@ class Machine:
     def at_boot(self, verb, *units):
         call("systemctl", f"--root={self.tree}", verb, *units)
 
+    def _enter_cgroups(self):
+        for cgroup in self.cgroups:
+            cgroup.mkdir(exist_ok=True)
+            (cgroup / "cgroup.procs").write_text("0", encoding="ascii")
+
     def boot(self):
         with open(self.console, "ab") as out:
             self.process = subprocess.Popen(
                 ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--network-bridge=br0", "--capability=all",
                  "--console=pipe", f"--machine={self.port[3:]}", f"--directory={self.tree}", "--boot",
                  "SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"],  # Debian 13's systemd otherwise refuses older control groups of the host
-                stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT)
+                stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT, preexec_fn=self._enter_cgroups)
 
     def wait_booted(self):
         holds(f"{self.name} is up", lambda: self.run("systemctl is-system-running --wait")[1].strip() in ("running", "degraded"),
@@ -176,6 +186,10 @@ class Machine:
             except subprocess.TimeoutExpired:
                 self.process.kill()
                 self.process.wait()
+        for cgroup in self.cgroups:
+            for directory, _, _ in os.walk(cgroup, topdown=False):
+                with contextlib.suppress(OSError):  # a machine that had to be killed may still have processes
+                    os.rmdir(directory)
 
 
 def copy_packages(folder, machines):
