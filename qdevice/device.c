@@ -15,7 +15,6 @@
 #include "common/notify.h"
 #include "common/real_time.h"
 #include "qdevice/credentials.h"
-#include "qdevice/status.h"
 
 #define VOTER_END_MS 1000
 
@@ -330,18 +329,6 @@ static void on_keys(void *context, const struct keys *keys)
 
 /* ---- the control socket (docs/spec/tools.md sections 3 and 4) ---- */
 
-static void on_status(void *context, const struct control_request *request, struct control_reply *reply)
-{
-    const struct device *device = context;
-
-    if (!device->configured)
-        reply->error = "The core is not running, so nothing is known yet";
-    else if (control_request_is(request, 1, "json"))
-        status_json(device, &reply->body);
-    else
-        status_text(device, control_request_is(request, 1, "verbose"), &reply->body);
-}
-
 /* The orderly end: withdraws the vote first, then device_run returns. */
 static void shut_down(void *context)
 {
@@ -356,15 +343,11 @@ static void shut_down(void *context)
 
 static enum q_err open_control(struct device *device, struct q_failure *why)
 {
-    static const struct control_command commands[] = {
-        {"status", on_status, "Can't get QDevice status"},
-        {"shutdown", control_on_shutdown, "Can't shut down"},
-    };
     struct control_server_config config = {
         .loop = device->loop,
         .options = &device->settings->daemon,
-        .commands = commands,
-        .command_count = sizeof(commands) / sizeof(commands[0]),
+        .commands = device->commands,
+        .command_count = device->command_count,
         .context = device,
         .on_stop = shut_down,
     };
@@ -506,12 +489,16 @@ static void stop(struct device *device)
         qb_loop_destroy(device->loop);
 }
 
-int device_run(const struct qdevice_settings *settings)
+int device_run(const struct qdevice_settings *settings, const struct control_command *commands,
+               size_t command_count)
 {
     static struct device device; /* holds a decoded message: too large for the stack */
     struct q_failure why;
-    bool started = start(&device, settings, &why) == Q_OK;
+    bool started;
 
+    device.commands = commands;
+    device.command_count = command_count;
+    started = start(&device, settings, &why) == Q_OK;
     if (started)
         log_line(LOG_NOTICE, "Device %s started", PACKAGE_VERSION);
     else

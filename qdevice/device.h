@@ -41,6 +41,8 @@ struct device {
     const struct qdevice_settings *settings;
     qb_loop_t *loop;
     struct pid_lock lock;
+    const struct control_command *commands;
+    size_t command_count;
     struct control_server *control;
     struct core *core;
     struct arbiter_link link;
@@ -72,7 +74,11 @@ enum agent_cast device_carried_out(const struct device *device, const struct age
 /* The agent's status, except that `why` says "Yes" only if votequorum counts the vote. */
 void device_get_status(const struct device *device, struct agent_status *status);
 
-/* Runs the device until it is stopped or fails. Returns the exit status. */
-int device_run(const struct qdevice_settings *settings);
+/*
+ * Runs the device until it is stopped or fails. Returns the exit status. `commands` are those of the control
+ * socket; their context is the struct device.
+ */
+int device_run(const struct qdevice_settings *settings, const struct control_command *commands,
+               size_t command_count);
 
 #endif

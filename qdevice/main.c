@@ -6,14 +6,33 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/array.h"
 #include "qdevice/device.h"
 #include "qdevice/settings.h"
+#include "qdevice/status.h"
 
 static struct qdevice_settings command_line;
 
+static void on_status(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    const struct device *device = context;
+
+    if (!device->configured)
+        reply->error = "The core is not running, so nothing is known yet";
+    else if (control_request_is(request, 1, "json"))
+        status_json(device, &reply->body);
+    else
+        status_text(device, control_request_is(request, 1, "verbose"), &reply->body);
+}
+
 static int run(void)
 {
-    return device_run(&command_line);
+    static const struct control_command commands[] = {
+        {"status", on_status, "Can't get QDevice status"},
+        {"shutdown", control_on_shutdown, "Can't shut down"},
+    };
+
+    return device_run(&command_line, commands, ARRAY_COUNT(commands));
 }
 
 static void show_version(void)
