@@ -6,9 +6,11 @@ itself uses no other component, is a library to all of them.
 Pure files (common/wire, all of common but libshell.a, every logic folder) see each other and a short list
 of C's headers; the time, descriptors, and the libraries that do I/O are out of their sight.
 
-There are no circles, neither between folders nor between modules (X.c with X.h). What the files of one machine share is
-in a header X_internal.h, X_machine.h or machine.h, which only their folder may include, and which may include what they define.
+The entries of a directory, its subdirectories and its modules (X.c with X.h), do not include each other in a cycle. What the files
+of one machine share is in a header X_internal.h, X_machine.h or machine.h. Only files in or below its directory may include that
+header, and it may include what they define.
 """
+import os
 import re
 
 import tree
@@ -67,7 +69,7 @@ def check(path, text, shell, known):
                 wrong = "depends on common, not the other way round"
             elif own != "tests" and other == "tests":
                 wrong = "belongs to the tests"
-            elif own != "tests" and INSIDES.search(header) and folder(header) != folder(path):
+            elif own != "tests" and INSIDES.search(header) and not path.startswith(folder(header) + "/"):
                 wrong = "is for the files of its folder"
             elif mine in ("wire", "pure") and layer(header, shell) not in ("wire", "pure"):
                 wrong = "is not pure"
@@ -78,8 +80,8 @@ def check(path, text, shell, known):
     return findings
 
 
-def find_circle(graph):
-    """One circle of a graph {node: {other node: the file that includes it}}, as findings."""
+def find_cycle(graph):
+    """One cycle of a graph {node: {other node: the file that includes it}}, as findings."""
     graph = dict(graph)
     while True:
         ends = [node for node in graph if not graph[node].keys() & graph.keys()]
@@ -93,24 +95,27 @@ def find_circle(graph):
     while path[-1] not in path[:-1]:
         path.append(min(graph[path[-1]].keys() & graph.keys()))
     path = path[path.index(path[-1]):]
-    return ["a circle: " + ", ".join("%s needs %s" % (graph[node][other], other) for node, other in zip(path, path[1:]))]
+    return ["a cycle: " + ", ".join("%s needs %s" % (graph[node][other], other) for node, other in zip(path, path[1:]))]
 
 
-def check_circles(texts):
+def siblings(path, other):
+    """The two entries of the closest common directory that contain these files. Directories end with /."""
+    ours, theirs = (re.findall(r"[^/]+/?", name.rsplit(".", 1)[0]) for name in (path, other))
+    depth = len(os.path.commonprefix([ours, theirs])) + 1
+    return "".join(ours[:depth]), "".join(theirs[:depth])
+
+
+def check_cycles(texts):
     """texts: {path: text} of all files."""
-    modules, folders = {}, {}
+    graph = {}
     for path, text in texts.items():
         for kind, header in INCLUDE.findall(text):
-            if kind == "<" or path.startswith("tests/"):
+            if kind == "<" or path.startswith("tests/") or INSIDES.search(path) and folder(path) == folder(header):
                 continue
-            module, other = path.rsplit(".", 1)[0], header.rsplit(".", 1)[0]
-            if folder(path) != folder(header):
-                folders.setdefault(folder(path), {})[folder(header)] = path
-            elif INSIDES.search(path):
-                continue
-            if module != other:
-                modules.setdefault(module, {})[other] = path
-    return find_circle(modules) + find_circle(folders)
+            entry, other = siblings(path, header)
+            if entry != other:
+                graph.setdefault(entry, {})[other] = path
+    return find_cycle(graph)
 
 
 def main():
@@ -122,7 +127,7 @@ def main():
         for path, text in sources.items():
             findings += check(path, text, shell, known)
         tree.tell(tap, "includes point from main to shell to logic to common/wire", findings)
-        tree.tell(tap, "neither modules nor folders include one another in a circle", check_circles(sources))
+        tree.tell(tap, "neither modules nor folders include one another in a cycle", check_cycles(sources))
 
         samples = [
             ("the time in logic", "qnetd/logic/a.c", "#include <time.h>"),
@@ -150,16 +155,16 @@ def main():
         tree.tell(tap, "accepts logic that includes what it may",
                   check("qnetd/logic/a.c", good, samples_shell, known))
 
-        circles = [
+        cycles = [
             ("two modules that need each other", {"a/b.h": '#include "a/c.h"', "a/c.c": '#include "a/b.h"'}),
-            ("three modules in a circle", {"a/b.c": '#include "a/c.h"', "a/c.c": '#include "a/d.h"', "a/d.h": '#include "a/b.h"'}),
+            ("three modules in a cycle", {"a/b.c": '#include "a/c.h"', "a/c.c": '#include "a/d.h"', "a/d.h": '#include "a/b.h"'}),
             ("two folders that need each other", {"a/b.c": '#include "c/d.h"', "c/e.c": '#include "a/f.h"'}),
-            ("a folder that needs the one above", {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/f.h"'}),
+            ("a module and a folder that need each other", {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/b.h"'}),
         ]
-        for name, texts in circles:
-            tree.tell_sample(tap, name, check_circles(texts))
+        for name, texts in cycles:
+            tree.tell_sample(tap, name, check_cycles(texts))
         tree.tell(tap, "accepts a machine whose files share its insides",
-                  check_circles({"a/b.c": '#include "a/b_machine.h"', "a/b_machine.h": '#include "a/b.h"',
+                  check_cycles({"a/b.c": '#include "a/b_machine.h"', "a/b_machine.h": '#include "a/b.h"',
                                  "a/c.c": '#include "a/b_machine.h"', "a/d.c": '#include "a/b.h"'}))
 
 
