@@ -119,8 +119,6 @@ libcore_logic_a_SOURCES += \
 	core/totem/assembly.h \
 	core/totem/backoff.c \
 	core/totem/blame.c \
-	core/totem/checksum.c \
-	core/totem/checksum.h \
 	core/totem/commit.c \
 	core/totem/datagram.c \
 	core/totem/datagram.h \

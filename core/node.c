@@ -377,7 +377,7 @@ static void node_carry_out(struct node *node)
 
 /* ---- steps ---- */
 
-/* xorshift64: it must differ from node to node, and be unknown outside the encrypted ring. */
+/* xorshift64. The values only have to differ from node to node. */
 static uint32_t next_random(struct node *node)
 {
     node->random ^= node->random << 13;

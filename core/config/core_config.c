@@ -168,7 +168,6 @@ static void read_crypto(struct config_reading *r)
     config->crypto_model = model != NULL ? model : "nss";
     config->crypto_cipher = cipher != NULL ? cipher : secauth ? "aes256" : "none";
     config->crypto_hash = hash != NULL ? hash : secauth ? "sha256" : "none";
-    config->totem.checksums = strcmp(config->crypto_hash, "none") != 0;
     if (strcmp(config->crypto_hash, "none") != 0)
         read_key(r);
     else if (strcmp(config->crypto_cipher, "none") != 0)

@@ -77,7 +77,7 @@ static void read_compression(struct totem_settings *settings, const struct cmap_
 
 void totem_config_read(struct totem_settings *settings, const struct cmap_store *keys, size_t node_count)
 {
-    struct totem_settings s = {.netmtu = settings->netmtu, .checksums = settings->checksums};
+    struct totem_settings s = {.netmtu = settings->netmtu};
     uint32_t derived;
 
     s.token_ms = effective_token(keys, node_count);
@@ -250,7 +250,7 @@ bool totem_config_equal(const struct totem_settings *a, const struct totem_setti
     for (size_t i = 0; i < ARRAY_COUNT(flags); i++)
         if (member_flag(a, &flags[i]) != member_flag(b, &flags[i]))
             return false;
-    return a->checksums == b->checksums && a->knet_compression_level == b->knet_compression_level &&
+    return a->knet_compression_level == b->knet_compression_level &&
            strcmp(a->knet_compression_model, b->knet_compression_model) == 0;
 }
 

@@ -19,8 +19,8 @@
 struct conf_map;
 
 /*
- * All but netmtu and checksums, which stay. node_count: members of link 0 in the node list. Keys of the
- * wrong type count as not set.
+ * All but netmtu, which stays. node_count: members of link 0 in the node list. Keys of the wrong type count
+ * as not set.
  */
 void totem_config_read(struct totem_settings *settings, const struct cmap_store *keys, size_t node_count);
 

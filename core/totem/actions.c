@@ -2,7 +2,6 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "core/totem/checksum.h"
 #include "core/totem/machine.h"
 
 void totem_actions_init(struct totem_actions *actions)
@@ -59,21 +58,18 @@ void act_send(struct totem *m, uint32_t target, struct datagram *datagram)
 
 struct datagram *act_encode(struct totem *m, uint32_t node_id, uint32_t target)
 {
-    bool has_trailer = m->settings.checksums && checksum_type_has_trailer(m->sending.header.type);
     struct datagram *datagram;
 
     m->sending.header.order = TOTEM_ORDER_OURS;
     m->sending.header.encapsulated = TOTEM_NOT_MCAST;
     m->sending.header.node_id = node_id;
     m->sending.header.target_id = target;
-    datagram = datagram_new(totem_encoded_size(&m->sending) + (has_trailer ? CHECKSUM_TRAILER_SIZE : 0));
+    datagram = datagram_new(totem_encoded_size(&m->sending));
     if (datagram == NULL) {
         m->out->list.failed = true;
         return NULL;
     }
     totem_encode(datagram->bytes, &m->sending);
-    if (has_trailer)
-        checksum_set_trailer(datagram->bytes, datagram->size);
     return datagram;
 }
 

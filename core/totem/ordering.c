@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/mutation.h"
-#include "core/totem/checksum.h"
 #include "core/totem/machine.h"
 
 /* Never happens: delivery waits for missing messages. */
@@ -92,15 +91,9 @@ void ordering_send(struct totem *m, struct datagram *datagram, enum totem_encaps
                    uint32_t seq)
 {
     const struct totem_header header = {TOTEM_ORDER_OURS, TOTEM_MCAST, encapsulated, m->me, 0};
-    struct totem_mcast mcast = {.system_from = m->me,
-                                .seq = seq,
-                                .this_seqno = m->this_seqno,
-                                .ring = m->ring,
-                                .payload = datagram->bytes + TOTEM_MCAST_SIZE,
-                                .payload_size = datagram->size - TOTEM_MCAST_SIZE};
+    const struct totem_mcast mcast = {
+        .system_from = m->me, .seq = seq, .this_seqno = m->this_seqno, .ring = m->ring};
 
-    if (m->settings.checksums)
-        checksum_set(&mcast, m->random);
     /* Never checked by any receiver; wraps around. */
     m->this_seqno = (int32_t)((uint32_t)m->this_seqno + 1);
     totem_encode_mcast_header(datagram->bytes, &header, &mcast);

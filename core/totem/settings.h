@@ -44,7 +44,6 @@ struct totem_settings {
     uint32_t max_messages;               /* messages per visit */
     uint32_t heartbeat_failures_allowed; /* 0: off */
     bool cancel_token_hold_on_retransmit;
-    bool checksums;  /* of what this node sends; see checksum.h */
     uint32_t netmtu; /* largest datagram; fixed while the daemon runs */
 
     /* Of the transport alone. */

@@ -295,12 +295,10 @@ static void on_synced(struct totem *m)
 static void on_settings(struct totem *m, const struct totem_settings *settings)
 {
     uint32_t netmtu = m->settings.netmtu;
-    bool had_checksums = m->settings.checksums;
     bool is_awake = m->started && m->now_ms - m->awake_ms <= m->settings.token_ms / 2;
 
     m->settings = *settings;
     m->settings.netmtu = netmtu;
-    m->settings.checksums |= had_checksums; /* a key stays in use after the reload that removes it */
     if (is_awake)
         stay_awake(m);
 }

@@ -77,7 +77,7 @@ enum totem_event_type {
 struct totem_event {
     enum totem_event_type type;
     uint64_t now_ms;    /* monotonic */
-    uint32_t random;    /* unknown to others: spreads JOINs over send_join, and salts checksums */
+    uint32_t random;    /* any value: spreads JOINs over send_join */
     const char *source; /* DATAGRAM: the sender's address, for the log; NULL: the transport does not say */
     union {
         uint64_t ring_seq;

@@ -50,7 +50,7 @@ enum totem_type {
     TOTEM_HOLD_CANCEL = 5
 };
 
-/* Values of totem_header.encapsulated in an MCAST; 0 in all others, but see checksum.h. */
+/* Values of totem_header.encapsulated in an MCAST; 0 in all others. */
 enum totem_encapsulation {
     TOTEM_NOT_MCAST = 0,
     TOTEM_OLD_RING = 1, /* the payload is a whole MCAST of an old ring, sent again during recovery */
@@ -130,7 +130,7 @@ struct totem_mcast {
     int32_t this_seqno;
     struct totem_ring_id ring;
     uint32_t node_id;   /* 0 */
-    uint32_t guarantee; /* 0 or 1, which mean nothing to receivers; but see checksum.h */
+    uint32_t guarantee; /* 0 or 1, which mean nothing to receivers */
     const uint8_t *payload;
     size_t payload_size;
 };
@@ -214,8 +214,7 @@ enum totem_wire_error {
     TOTEM_WIRE_VERSION,
     TOTEM_WIRE_TYPE,
     TOTEM_WIRE_COUNT, /* a list is longer than it may be */
-    TOTEM_WIRE_VALUE, /* a field has a value that no sender uses */
-    TOTEM_WIRE_CHECKSUM
+    TOTEM_WIRE_VALUE  /* a field has a value that no sender uses */
 };
 
 /* A few lower-case words for the log. */

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "core/totem/wire.h"
 
-#include "core/totem/checksum.h"
-
 /* Reads from `at` in the sender's byte order; the caller has checked that the bytes are there. */
 struct totem_reader {
     const uint8_t *at;
@@ -64,8 +62,6 @@ static enum totem_wire_error decode_header(const uint8_t *bytes, size_t size, st
         return TOTEM_WIRE_TYPE;
     header->type = totem_type_of(bytes);
     header->encapsulated = totem_encapsulation_of(bytes);
-    if (checksum_type_has_trailer(header->type) && (header->encapsulated & CHECKSUM_MARK) != 0)
-        header->encapsulated = TOTEM_NOT_MCAST;
     if (header->type == TOTEM_MCAST
             ? header->encapsulated != TOTEM_OLD_RING && header->encapsulated != TOTEM_PLAIN
             : header->encapsulated != TOTEM_NOT_MCAST)
@@ -116,8 +112,6 @@ static enum totem_wire_error decode_mcast(struct totem_reader reader, size_t siz
     mcast->guarantee = read_u32(&reader);
     mcast->payload = reader.at;
     mcast->payload_size = size - TOTEM_MCAST_SIZE;
-    if (checksum_is_wrong(mcast))
-        return TOTEM_WIRE_CHECKSUM;
     return mcast->system_from != 0 ? TOTEM_WIRE_OK : TOTEM_WIRE_VALUE;
 }
 
@@ -215,7 +209,7 @@ static enum totem_wire_error decode_hold_cancel(struct totem_reader reader, size
     return TOTEM_WIRE_OK;
 }
 
-static enum totem_wire_error decode_message(const uint8_t *bytes, size_t size, struct totem_message *message)
+enum totem_wire_error totem_decode(const uint8_t *bytes, size_t size, struct totem_message *message)
 {
     enum totem_wire_error error = decode_header(bytes, size, &message->header);
     struct totem_reader reader;
@@ -259,18 +253,6 @@ const char *totem_wire_error_text(enum totem_wire_error error)
         return "a list in it is too long";
     case TOTEM_WIRE_VALUE:
         return "a field in it has an impossible value";
-    case TOTEM_WIRE_CHECKSUM:
-        return "its checksum is wrong (is someone replaying fragments?)";
     }
     return "unknown error";
-}
-
-enum totem_wire_error totem_decode(const uint8_t *bytes, size_t size, struct totem_message *message)
-{
-    enum totem_wire_error error = decode_message(bytes, size, message);
-
-    if (error == TOTEM_WIRE_OK && checksum_type_has_trailer(message->header.type) &&
-        checksum_trailer_is_wrong(bytes, size, message->header.order))
-        return TOTEM_WIRE_CHECKSUM;
-    return error;
 }

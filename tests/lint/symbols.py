@@ -18,7 +18,6 @@ ALLOWED = set("""
     __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc tolower toupper
     malloc calloc realloc reallocarray strdup strndup free qsort bsearch tsearch tfind tdelete twalk tdestroy
     snprintf vsnprintf sscanf __isoc99_sscanf __isoc23_sscanf bcmp __popcountdi2 __popcountsi2
-    SHA256_Init SHA256_Update SHA256_Final
     __assert_fail __stack_chk_fail __errno_location _GLOBAL_OFFSET_TABLE_
 """.split())
 FORTIFIED = {"__%s_chk" % name for name in ALLOWED}

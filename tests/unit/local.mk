@@ -247,14 +247,11 @@ tests_unit_test_totem_wire_SOURCES = tests/unit/test_totem_wire.c tests/unit/tot
 tests_unit_test_totem_wire_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 TOTEM_DRIVER = tests/unit/ring_settings.h tests/unit/totem_driver.c tests/unit/totem_driver.h
 UNIT_TESTS += \
-	tests/unit/test_totem_checksum \
 	tests/unit/test_totem_delay \
 	tests/unit/test_totem_packing \
 	tests/unit/test_totem_recovery \
 	tests/unit/test_totem_ring \
 	tests/unit/test_totem_settings
-tests_unit_test_totem_checksum_SOURCES = tests/unit/test_totem_checksum.c $(TOTEM_DRIVER)
-tests_unit_test_totem_checksum_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_totem_delay_SOURCES = tests/unit/test_totem_delay.c $(TOTEM_DRIVER)
 tests_unit_test_totem_delay_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 tests_unit_test_totem_packing_SOURCES = tests/unit/test_totem_packing.c

@@ -163,7 +163,6 @@ static void test_a_checked_value_names_its_place(void **state)
              "parse error in config: The token timeout parameter (5 ms) may not be less than (30 ms). "
              "[/etc/conf:3: totem.token: set it to 30 or more, or leave it out]");
     load_good("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key128\n}\n" NODES);
-    assert_true(loaded.config.totem.checksums);
     load_bad("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key100\n}\n" NODES,
              "Could only read 800 bits of minimum 1024 bits from /key100. [/etc/conf:4: totem.keyfile:");
     load_bad("totem {\nversion: 2\n}\nlogging {\nlogger_subsys {\nsubsys: CPG\ndebug: x\n}\n}\n" NODES,
@@ -249,7 +248,6 @@ static void test_defaults(void **state)
     assert_int_equal(c->transport, CORE_TRANSPORT_KNET);
     assert_int_equal(c->ip_version, CORE_IPV6_4);
     assert_string_equal(c->crypto_hash, "none");
-    assert_false(t->checksums);
     assert_null(c->key_file);
     assert_int_equal(c->link_mode, CORE_LINK_PASSIVE);
     assert_int_equal(t->token_ms, 3000);
