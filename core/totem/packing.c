@@ -8,8 +8,6 @@
 #include "core/totem/frame.h"
 
 #define QUEUE_BYTES (4 * TOTEM_MESSAGE_MAX)
-/* libknet never fragments a frame of this size, not even with an MTU of 576, the least it discovers. */
-#define SHORT_FRAME_SIZE 256
 
 static size_t smaller(size_t a, size_t b)
 {
@@ -34,35 +32,13 @@ void packing_fini(struct packing *packing)
     *packing = (struct packing){0};
 }
 
-/* The size of this frame with one more item, which is empty. */
-static size_t used(const struct packing *packing)
-{
-    return TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE * (size_t)(packing->item_count + 1) + packing->items_size;
-}
-
 /* Bytes that one more item may have in this frame. */
 static size_t room(const struct packing *packing)
 {
-    return packing->frame_size_max - smaller(used(packing), packing->frame_size_max);
-}
+    size_t used =
+        TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE * (size_t)(packing->item_count + 1) + packing->items_size;
 
-/*
- * If these bytes contain the beginning of a datagram (see packing.h): how many of them may follow `used_size`
- * bytes in a frame, which must then end. Otherwise SIZE_MAX.
- */
-static size_t safe_size(const uint8_t *bytes, size_t size, size_t used_size)
-{
-    for (size_t at = TOTEM_AT_VERSION; at < size; at++) {
-        const uint8_t *version = memchr(bytes + at, TOTEM_VERSION, size - at);
-
-        if (version == NULL)
-            break;
-        at = (size_t)(version - bytes);
-        if (totem_get_u16(version - TOTEM_AT_VERSION, TOTEM_LITTLE_ENDIAN) == TOTEM_MAGIC ||
-            totem_get_u16(version - TOTEM_AT_VERSION, TOTEM_BIG_ENDIAN) == TOTEM_MAGIC)
-            return used_size + at < SHORT_FRAME_SIZE ? SHORT_FRAME_SIZE - used_size : at;
-    }
-    return SIZE_MAX;
+    return packing->frame_size_max - smaller(used, packing->frame_size_max);
 }
 
 static bool finish_frame(struct packing *packing, struct datagram_queue *queue, uint8_t fragmented)
@@ -116,19 +92,16 @@ bool packing_add(struct packing *packing, struct datagram_queue *queue, const st
     for (size_t i = 0; i < count; i++)
         size += parts[i].size;
     for (size_t at = 0; at < size;) {
-        uint8_t *item = packing->items + packing->items_size;
-        size_t piece = smaller(room(packing), size - at), safe;
+        size_t piece = smaller(room(packing), size - at);
 
         if (piece == 0)
             return false; /* an earlier call had no memory to finish the frame */
-        copy_parts(item, parts, at, piece);
-        safe = safe_size(item, piece, used(packing));
-        piece = smaller(piece, safe);
+        copy_parts(packing->items + packing->items_size, parts, at, piece);
         packing->sizes[packing->item_count++] = (uint16_t)piece;
         packing->items_size += (uint32_t)piece;
         at += piece;
         fragment = at == size ? 0 : fragment == UINT8_MAX ? 1 : (uint8_t)(fragment + 1);
-        if ((at < size || safe != SIZE_MAX || room(packing) == 0) && !finish_frame(packing, queue, fragment))
+        if (room(packing) == 0 && !finish_frame(packing, queue, fragment))
             return false;
     }
     return true;
@@ -246,7 +219,7 @@ static void add_item(struct whole *whole, const struct totem_frame *frame, uint1
 static bool push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
                        const struct datagram_queue *sent, const struct datagram_queue *rest, size_t end)
 {
-    const size_t header_size = TOTEM_FRAME_SIZE + TOTEM_FRAME_ITEM_SIZE;
+    const size_t piece_max = frame_size_max - TOTEM_FRAME_SIZE - TOTEM_FRAME_ITEM_SIZE;
     struct whole whole = {malloc((sent->count + end + 1) * frame_size_max), 0};
     uint8_t number = 0;
     bool done = whole.bytes != NULL;
@@ -261,13 +234,10 @@ static bool push_whole(struct datagram_queue *queue, uint32_t frame_size_max,
 
         add_item(&whole, &frame, 0);
     }
-    for (size_t at = 0, piece; at < whole.size && done; at += piece) {
-        size_t fits = smaller(whole.size - at, frame_size_max - header_size);
-        size_t safe = safe_size(whole.bytes + at, fits, header_size);
-        uint8_t next;
+    for (size_t at = 0; at < whole.size && done; at += piece_max) {
+        size_t piece = smaller(whole.size - at, piece_max);
+        uint8_t next = at + piece == whole.size ? 0 : number == UINT8_MAX ? 1 : (uint8_t)(number + 1);
 
-        piece = smaller(fits, safe);
-        next = at + piece == whole.size ? 0 : number == UINT8_MAX ? 1 : (uint8_t)(number + 1);
         done = push_piece(queue, whole.bytes + at, (uint16_t)piece, number, next);
         number = next;
     }

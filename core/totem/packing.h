@@ -4,11 +4,6 @@
  * section 6). What is not yet full waits for the token's next visit or for more. Pure, but for memory.
  * Embedded in the machine, which owns the queue that the frames go to; each is a datagram with room for the
  * MCAST header in front.
- *
- * Someone without the key can make libknet deliver the last fragment of a datagram as if it were a whole one
- * (docs/observed.md). So data that an application was given must never pass for a datagram. Wherever a
- * message contains Totem's magic number and version, its frame either ends between them, or is too short to
- * be fragmented.
  */
 #ifndef QUORATE_CORE_TOTEM_PACKING_H
 #define QUORATE_CORE_TOTEM_PACKING_H
@@ -30,10 +25,7 @@ struct packing {
 bool packing_init(struct packing *packing, uint32_t netmtu);
 void packing_fini(struct packing *packing);
 
-/*
- * Whether a message of this size fits into the queue; what is in the frame already is provided for. A message
- * that needs short frames may exceed the limit; further messages then wait until the queue has drained.
- */
+/* Whether a message of this size fits into the queue, after what is already in the frame. */
 bool packing_has_room(const struct packing *packing, const struct datagram_queue *queue, size_t size);
 
 /* Appends the message made up of these parts; full frames go to the queue. False without memory. */

@@ -18,7 +18,6 @@ static uint8_t message[TOTEM_MESSAGE_MAX];
 static size_t delivered_sizes[MESSAGES_MAX];
 static size_t delivered_count;
 static bool delivered_right;
-static size_t lookalike_distance; /* messages have the beginning of a datagram at this distance; 0: nowhere */
 
 static int set_up(void **state)
 {
@@ -26,7 +25,6 @@ static int set_up(void **state)
     assert_true(packing_init(&packing, TOTEM_NETMTU_UDP));
     delivered_count = 0;
     delivered_right = true;
-    lookalike_distance = 0;
     return 0;
 }
 
@@ -39,13 +37,9 @@ static int tear_down(void **state)
     return 0;
 }
 
-static const uint8_t lookalikes[2][3] = {{0x70, 0xc0, 3}, {0xc0, 0x70, 3}};
-
-/* It encodes the message's size and its position. */
+/* Every byte encodes the message's size and its position. */
 static uint8_t byte_at(size_t size, size_t i)
 {
-    if (lookalike_distance > 0 && i >= lookalike_distance && i % lookalike_distance < 3)
-        return lookalikes[i / lookalike_distance % 2][i % lookalike_distance];
     return (uint8_t)(size * 7 + i + (i >> 8));
 }
 
@@ -327,16 +321,6 @@ static void packaged_receive(struct packaged_receiver *receiver, const struct to
     }
 }
 
-/* libknet's smallest fragment has 469 bytes. SHA-512 takes 32 of them, and recovery a header. */
-static void assert_no_fragment_passes_for_a_datagram(const struct datagram *datagram)
-{
-    if (datagram->size <= 469 - 32 - TOTEM_MCAST_SIZE)
-        return;
-    for (size_t i = 0; i < 2; i++)
-        assert_null(
-            memmem(datagram->bytes + TOTEM_MCAST_SIZE, datagram->size - TOTEM_MCAST_SIZE, lookalikes[i], 3));
-}
-
 /*
  * A message of `first_size` bytes and those of `sizes`. When `frames` frames are on their way, the ring
  * changes twice, and nodes join. All must receive every message once: present members and newcomers, ours
@@ -357,7 +341,6 @@ static void pass_a_newcomer(size_t first_size, const size_t *sizes, size_t count
         struct totem_frame frame = frame_of(datagram);
 
         assert_true(datagram->size <= TOTEM_NETMTU_UDP - TOTEM_MCAST_SIZE);
-        assert_no_fragment_passes_for_a_datagram(datagram);
         assert_true(packing_keep(&sent, datagram));
         assert_true(assembly_add(&table, 7, &frame, datagram, on_message, NULL));
         packaged_receive(&packaged[0], &frame);
@@ -393,35 +376,6 @@ static void a_message_under_way_reaches_newcomers_too(void **state)
                 pass_a_newcomer(size, followers, n, frames);
 }
 
-/* Also when a message is sent again. */
-static void data_never_passes_for_a_datagram(void **state)
-{
-    static const size_t followers[] = {100, 100, 100, 100, 2000, 50, 700};
-
-    (void)state;
-    for (lookalike_distance = 3; lookalike_distance < 3000; lookalike_distance++)
-        pass_a_newcomer(5000, followers, sizeof(followers) / sizeof(followers[0]),
-                        1 + lookalike_distance % 3);
-}
-
-static void nothing_follows_a_lookalike_in_its_frame(void **state)
-{
-    (void)state;
-    lookalike_distance = 50;
-    add(100);
-    lookalike_distance = 0;
-    add(3000);
-    assert_no_fragment_passes_for_a_datagram(datagram_queue_at(&queue, 0));
-}
-
-static void lookalikes_do_not_make_frames_tiny(void **state)
-{
-    (void)state;
-    lookalike_distance = 3;
-    add(TOTEM_MESSAGE_MAX);
-    assert_in_range(queue.count, 1, TOTEM_MESSAGE_MAX / 240);
-}
-
 /* The numbers of a message's frames restart with 1 after 255. */
 static void numbers_that_wrap_confuse_nobody(void **state)
 {
@@ -453,9 +407,6 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(a_message_under_way_reaches_newcomers_too, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(data_never_passes_for_a_datagram, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(nothing_follows_a_lookalike_in_its_frame, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(lookalikes_do_not_make_frames_tiny, set_up, tear_down),
         cmocka_unit_test_setup_teardown(numbers_that_wrap_confuse_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_begins_with_a_message_is_left_as_it_is, set_up, tear_down),
         cmocka_unit_test_setup_teardown(small_messages_share_a_frame, set_up, tear_down),
