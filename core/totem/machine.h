@@ -154,7 +154,6 @@ struct totem {
     struct datagram *last_token; /* as it was sent or is held: token or commit token */
     uint32_t my_token_seq;
     uint32_t last_seq;
-    uint32_t idle_since; /* token_seq of the visit that brought last_seq */
     uint32_t last_aru;
     uint32_t seq_passed; /* when this node passed the token on */
     struct token_delay delay;

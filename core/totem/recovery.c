@@ -100,7 +100,6 @@ void recovery_enter(struct totem *m, struct totem_commit *commit)
     m->aru_unchanged = 0;
     m->seq_unchanged = 0;
     m->last_seq = 0;
-    m->idle_since = 0;
     m->token_held = false;
     m->install_seq = 0;
     m->quiet_visits = 0;

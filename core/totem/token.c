@@ -49,8 +49,6 @@ static void notice_idleness(struct totem *m, const struct totem_token *token)
         timer_stop(m, TIMER_HOLD);
         m->seq_unchanged = 0;
     }
-    if (token->seq != m->last_seq)
-        m->idle_since = token->token_seq;
     m->last_seq = token->seq;
     m->token_held = i_am_representative(m) ? m->seq_unchanged > idle_visits : m->seq_unchanged >= idle_visits;
 }
@@ -259,11 +257,9 @@ uint32_t token_visit_on(struct totem *m, struct totem_token *token, uint32_t all
     return sent;
 }
 
-#define IDLE_VISITS_MAX (UINT32_C(1) << 30) /* years, unless someone replays HOLD cancels */
-
 /*
- * After 2^31 visits, which take a busy ring days, the number of a recorded token looks new again. Its count
- * of messages still gives it away, because no ring may stay idle for that long.
+ * token_seq wraps around every few days on a busy ring. Just after that, a duplicate that was delayed for
+ * some seconds looks new by its token_seq, but its message number shows that it is old.
  */
 static bool is_new(const struct totem *m, const struct totem_token *token)
 {
@@ -278,9 +274,7 @@ void token_on_receive(struct totem *m, struct totem_token *token)
         token_delay_on_end(m);
     if ((m->state != TOTEM_OPERATIONAL && m->state != TOTEM_RECOVERY) || !is_new(m, token))
         return;
-    if (token->seq == m->last_seq && token->token_seq - m->idle_since > IDLE_VISITS_MAX)
-        membership_gather(m, "the token has gone round for too long without a message");
-    else if (!token_delay_before_visit(m, token))
+    if (!token_delay_before_visit(m, token))
         token_take(m, token);
 }
 

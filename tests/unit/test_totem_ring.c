@@ -746,31 +746,21 @@ static void a_token_that_lay_in_the_socket_for_too_long_is_none(void **state)
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
 }
 
-static void a_token_from_days_ago_is_ignored(void **state)
+static void the_token_number_wraps_around(void **state)
 {
-    (void)state;
-    be_the_captured_node();
-    join_node_2();
-    synced();
-    for (uint32_t quarter = 1; quarter <= 3; quarter++)
-        receive_token(quarter << 30, quarter, 0, 0);
-    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
-    receive_token(9, 0, 0, 0); /* its number has come round again */
-    assert_int_equal(sent_count, 0);
-}
+    static const uint32_t numbers[] = {0x40000000, 0xc0000000, UINT32_MAX, 1, 0x20000};
 
-/* Otherwise nothing would tell its recorded tokens from new ones. */
-static void a_ring_without_messages_ends_before_its_token_comes_round(void **state)
-{
     (void)state;
     be_the_captured_node();
     join_node_2();
     synced();
-    receive_token(100, 1, 1, 0);
-    receive_token(100 + (1u << 30), 1, 1, 0);
-    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
-    receive_token(102 + (1u << 30), 1, 1, 0);
-    assert_int_equal(state_of_ring(), TOTEM_GATHER);
+    for (uint32_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+        receive_token(numbers[i], i + 1, 0, 0);
+        decode_sent(sent_count - 1, TOTEM_TOKEN);
+        assert_int_equal(message.u.token.token_seq, numbers[i] + 1);
+    }
+    receive_token(UINT32_MAX, 3, 0, 0); /* a late duplicate */
+    assert_int_equal(sent_count, 0);
 }
 
 static void frames_of_strangers_are_not_assembled(void **state)
@@ -818,8 +808,7 @@ int main(void)
         TEST(a_full_queue_and_impossible_messages_are_refused),
         TEST(a_join_after_a_pause_drains_what_arrived),
         TEST(a_token_that_lay_in_the_socket_for_too_long_is_none),
-        TEST(a_token_from_days_ago_is_ignored),
-        TEST(a_ring_without_messages_ends_before_its_token_comes_round),
+        TEST(the_token_number_wraps_around),
         TEST(frames_of_strangers_are_not_assembled),
     };
 
