@@ -217,8 +217,6 @@ libcore_a_SOURCES += \
 	core/transport/receive_batch.h \
 	core/transport/send_batch.c \
 	core/transport/send_batch.h \
-	core/transport/source_filter.c \
-	core/transport/source_filter.h \
 	core/transport/transport.c \
 	core/transport/transport.h \
 	core/transport/transport_internal.h \

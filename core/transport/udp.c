@@ -22,7 +22,6 @@
 #include "core/totem/wire.h"
 #include "core/transport/interface_watch.h"
 #include "core/transport/ip_address.h"
-#include "core/transport/source_filter.h"
 #include "core/transport/transport_internal.h"
 #include "core/transport/udp_socket.h"
 
@@ -92,15 +91,6 @@ static void set_endpoint(const struct udp *u, struct udp_peer *peer)
         ip_address_to_sockaddr(&peer->address, u->place.port, u->place.interface_index, &peer->endpoint);
 }
 
-/* Datagrams that the kernel drops use no buffer space. on_datagram checks again, in case this fails. */
-static void set_filter(const struct udp *u)
-{
-    if (u->fd >= 0 && u->block_unlisted)
-        source_filter_set(u->fd, u->listed, u->peer_count);
-    else if (u->fd >= 0)
-        source_filter_clear(u->fd);
-}
-
 static enum q_err apply(struct transport *transport, const struct totem_settings *totem,
                         struct q_failure *why)
 {
@@ -108,7 +98,6 @@ static enum q_err apply(struct transport *transport, const struct totem_settings
 
     (void)why;
     u->block_unlisted = totem->block_unlisted_ips && !u->has_group;
-    set_filter(u);
     return Q_OK;
 }
 
@@ -263,7 +252,6 @@ static int open_sockets(struct udp *u)
         return error;
     }
     u->transport.batch.fd = u->has_group ? u->sender_fd : u->fd;
-    set_filter(u);
     return 0;
 }
 
