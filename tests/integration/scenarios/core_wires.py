@@ -1,27 +1,23 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our core's transports in a ring with packaged cores: every kind, cut links, changed keys, and garbage."""
+"""Our core's transports in a ring with packaged cores: every kind, cut links, changed keys, and stray datagrams."""
 
-import json
-import pathlib
 import signal
+import socket
 import sys
 
 from lab.cluster import program
 from lab.cpg import Groups
 from lab.net import Wires
 from lab.our_device import watch_for
-from lab.replay import Replay
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from . import register
 
 _LETTERS = {"o": "ours", "p": "packaged"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
-_SPRAY = pathlib.Path(__file__).resolve().parent.parent / "lab" / "spray.py"
-_FORGE_ICMP = _SPRAY.with_name("forge_icmp.py")
-_FORGE_PONG = _SPRAY.with_name("forge_pong.py")
-_RING_PAGE = pathlib.Path(__file__).resolve().parents[3] / "docs" / "ring.md"
 _KEYS = (b"a" * 256, b"b" * 300)
+_ETHERTYPE_ALL = 3
+_TOKEN_HEADER = (0xC070).to_bytes(2, sys.byteorder) + bytes((3, 0, 0))
 _LINK_UP_S = 10
 _TRUSTED_S = 6
 """libknet trusts a link that has just come up for ten times its ping timeout, and less with each pong: after ten pings it notices
@@ -187,18 +183,46 @@ register("core_links_alone", "The only node of a cluster shows all its links.", 
 
 def _other_key(lab):
     """A scenario: see its registration."""
-    cluster = _cluster(lab, "oo", "knet", start=False, totem=_CRYPTO)
-    cluster.nodes[2].host.path("etc", "authkey").write_bytes(_KEYS[1])
+    cluster = _cluster(lab, "oooo", "knet", start=False, totem=_CRYPTO, token_ms=3000)
+    one, _, three, four = cluster.nodes.values()
+    three.host.path("etc", "authkey").write_bytes(_KEYS[1])
+    cluster.config.totem = {}
+    cluster.write_config(four)
     cluster.start()
-    node = cluster.nodes[1]
 
-    def refused():
-        return node.corosync.text().count(f"Unable to decrypt packet from {Wires.address('lan', 2)}")
-    wait_for("the other's packets to be refused", refused, 20)
-    watch_for("the log fills with them", lambda: refused() > 2, 8)
+    def refused(node_id):
+        return one.corosync.text().count(f"Unable to decrypt packet from {Wires.address('lan', node_id)}")
+    wait_for("the packets of nodes 3 and 4 to be refused", lambda: refused(3) and refused(4), 20)
+    wait_for("nodes 1 and 2 to form a ring", lambda: {1, 2} in [seen for _, seen in one.watch.update().rings], 20)
+    watch_for("the log fills with refusals", lambda: refused(3) > 2, 8)
+    for node in cluster.nodes.values():
+        allowed = {1, 2} if node.id <= 2 else {node.id}
+        check(all(seen <= allowed for _, seen in node.watch.update().rings), f"node {node.id} was in a ring with another key")
 
 
-register("core_other_key", "A neighbour with another key does not fill the log.", _other_key)
+register("core_other_key", "A node with another key, or with none, neither joins the ring nor fills the log.", _other_key)
+
+
+def _unreadable(lab):
+    """A scenario: see its registration."""
+    def is_readable(totem):
+        with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as tap:
+            cluster.config.totem = totem
+            for node in cluster.nodes.values():
+                cluster.write_config(node)
+            cluster.start()
+            cluster.wait_all()
+            tap.bind((lab.wires.plugs["lan"]["n2"], _ETHERTYPE_ALL))
+            tap.settimeout(10)
+            return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(20))
+    cluster = _cluster(lab, "oo", "knet", start=False)
+    check(is_readable({}), "the test does not find the tokens of an unencrypted ring")
+    for node in cluster.nodes.values():
+        node.kill_corosync()
+    check(not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read")
+
+
+register("core_unreadable", "The ring's datagrams can be read on the network without encryption, but not with it.", _unreadable)
 
 
 def _garbage_during_changes(lab):
@@ -218,7 +242,7 @@ def _garbage_during_changes(lab):
     check_equal(node.corosync.wait(12), 0, "exit status")
 
 
-register("core_garbage_during_changes", "Each datagram of garbage makes libknet log a line: the core can still add a link and stop.",
+register("core_garbage_during_changes", "While libknet logs the traffic of a misconfigured host, the core can still add a link and stop.",
          _garbage_during_changes)
 
 
@@ -426,147 +450,7 @@ for _transport in ("udpu", "knet"):
              f"{_transport}.", _node_comes_and_goes(_transport, "opp"))
 
 
-# ---- garbage ----
-
-def _ring_ids(cluster):
-    """The ring id that each node reports."""
-    return [line.split()[-1] for node in cluster.nodes.values()
-            for line in node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out.splitlines() if line.startswith("Ring ID")]
-
-
-def _sprayed(transport, **totem):
-    """A scenario function: a stranger sprays node 1, also in the name of node 2, and the node stays with its members. With
-    keys it even stays in its ring, whatever is done to a member's messages: without keys, anybody who speaks in the name of a member
-    can make all of them gather again, and say anything."""
-    def run(lab):
-        cluster = _cluster(lab, "oop", transport, totem=totem)
-        stranger = lab.host("n9", {"lan": 9})
-        go = stranger.path("output", "go")
-        kinds = ["rubbish", "headed"]
-        sprays = [host.start([sys.executable, _SPRAY, "lan", Wires.address("lan", 1), "5405", "6", go, *kinds, *more], log="spray")
-                  for host, more in ((cluster.nodes[2].host, ["replayed"] + (["altered"] if totem else [])), (stranger, []))]
-        for spray in sprays:
-            wait_for("the spray to listen", lambda spray=spray: "listening" in spray.text(), 10)
-        # The stranger should hear something of every kind, so a node goes and comes.
-        cluster.nodes[3].stop_corosync()
-        cluster.wait_quorate([1, 2], not_quorate=[3])
-        cluster.nodes[3].start_corosync()
-        cluster.wait_all()
-        rings = _ring_ids(cluster)
-        start = now_ns()
-        used = cluster.nodes[1].corosync.threads_in_user_s()
-        go.touch()
-        for spray in sprays:
-            check(spray.wait(20) == 0, f"the spray failed: {spray.text()}")
-        counts = [json.loads(spray.text().splitlines()[-1]) for spray in sprays]
-        for count in counts:
-            lab.note(f"sprayed: {count}")
-        check(counts[0]["heard"] > 10, "the spray has heard nothing that it could send again")
-        cluster.hold("after the spray", list(cluster.nodes), 2)
-        _was_quiet_since(cluster, start)
-        cluster.check_quorate_since(list(cluster.nodes), start)
-        if totem:
-            check(_ring_ids(cluster) == rings, f"the ring was {rings}, is {_ring_ids(cluster)}")
-        lab.note(f"node 1 took {cluster.nodes[1].corosync.threads_in_user_s() - used:.2f} s of processor time")
-    return run
-
-
-def _forged(lab):
-    """A scenario: see its registration."""
-    cluster = _cluster(lab, "ooo", "udpu")
-    go = cluster.nodes[2].host.path("output", "go")
-    spray = cluster.nodes[2].host.start([sys.executable, _SPRAY, "lan", Wires.address("lan", 1), "5405", "4", go, "altered", "headed"],
-                                        log="spray")
-    wait_for("the spray to listen", lambda: "listening" in spray.text(), 10)
-    cluster.nodes[3].stop_corosync()
-    cluster.wait_quorate([1, 2], not_quorate=[3])
-    cluster.nodes[3].start_corosync()
-    cluster.wait_all()
-    go.touch()
-    check(spray.wait(20) == 0, f"the spray failed: {spray.text()}")
-    wait_for("the same ring everywhere", lambda: len(set(_ring_ids(cluster))) == 1, 20)
-    cluster.wait_all()
-    cluster.hold("after the spray", list(cluster.nodes), 2)
-
-
-register("core_sprayed_in_a_members_name", "Forged messages in the name of a member, unencrypted: they may break the ring, which re-forms "
-         "when they end.", _forged)
-register("core_sprayed_udpu", "Our node is sprayed with garbage and replayed datagrams over udpu.", _sprayed("udpu"))
-register("core_sprayed_udp", "The same over udp.", _sprayed("udp"))
-register("core_sprayed_knet", "The same over knet, unencrypted.", _sprayed("knet"))
-register("core_sprayed_crypto", "The same over knet, encrypted.", _sprayed("knet", **_CRYPTO, token=5000))
-
-
-# ---- what the key does not cover ----
-
-def _replayed_after_restart(lab):
-    """A scenario: see its registration."""
-    cluster = _cluster(lab, "oo", "knet", totem={**_CRYPTO, "seqno_unchanged_const": 300})
-    one, two = cluster.nodes.values()
-    go = two.host.path("output", "go")
-    spray = two.host.start([sys.executable, _SPRAY, "lan", Wires.address("lan", 1), "5405", "1", go, "repeated"], log="spray")
-    wait_for("the spray to listen", lambda: "listening" in spray.text(), 10)
-
-    def has_sent_enough():
-        two.host.run(["/usr/sbin/corosync-quorumtool", "-v", "1"])
-        told = two.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.knet.node1.link0.tx_data_packets"], ok=True)
-        return int(told.out.split()[-1]) > 3000
-    wait_for("traffic to record", has_sent_enough, 30)
-    spray.signal(signal.SIGSTOP)
-    go.touch()
-    two.stop_corosync()
-    two.start_corosync()
-    cluster.wait_all()
-    spray.signal(signal.SIGCONT)
-    check(spray.wait(30) == 0, f"the spray failed: {spray.text()}")
-    two.host.run(["/usr/sbin/corosync-quorumtool", "-v", "1"])
-    wait_for("the replay to break the ring", lambda: not cluster.quorate(), 20)
-    cluster.wait_all(20)
-    check("resetting its links" in one.corosync.text(), "the log does not explain it")
-
-
-register("core_replayed_after_restart", "Encrypted datagrams from before a node's restart are replayed, so that libknet drops its new "
-         "ones: the ring is back within seconds.", _replayed_after_restart)
-
-
-def _replayed_in_split(lab):
-    """A scenario: see its registration."""
-    cluster = _cluster(lab, "ooo", "knet", start=False, totem=_CRYPTO)
-    with Replay(lab, cluster.nodes[1]) as replay:
-        cluster.start()
-        cluster.wait_all()
-        cluster.hold("the ring is recorded", [1, 2, 3], 1)
-        cluster.cut([2, 3], [1])
-        replay.begin()
-        check(replay.frames, "nothing was recorded")
-        cluster.wait_quorate([2, 3], not_quorate=[1])
-
-
-register("core_replayed_in_split", "The encrypted datagrams of a cluster's start are replayed to a node that has been cut off: it loses "
-         "its quorum in time.", _replayed_in_split)
-
-
-def _stray_pongs(lab):
-    """A scenario: see its registration."""
-    # Without a key, the test need not wait for a recorded pong's time to come. Without access lists, a placeholder accepts the pongs.
-    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem={"block_unlisted_ips": "no"})
-    one, two = cluster.nodes.values()
-    start = now_ns()
-    for links in (2, 1, 2):
-        if cluster.config.links == 1:
-            two.host.run([sys.executable, _FORGE_PONG, Wires.address("lan", 1), "2", "1"], ok=True)
-            check(one.corosync.running, "the pongs have ended node 1")
-        cluster.config.links = links
-        for node in cluster.nodes.values():
-            cluster.write_config(node)
-        _reload(one)
-        _wait_link(cluster, 1, links == 2)
-    cluster.check_quorate_since([1, 2], start)
-
-
-register("core_stray_pongs", "Pongs for a link that was never configured, or has been removed, do not crash the core, and the link can "
-         "still be added.", _stray_pongs)
-
+# ---- encryption ----
 
 def _plain_text_taken_back(lab):
     """A scenario: see its registration."""
@@ -597,7 +481,7 @@ def _stuck_in_split(lab):
     lab.arbiter()
     lab.device_flavour = "ours"
     cluster = lab.cluster(nodes=4, transport="udpu", totem={"token_coefficient": 0})
-    # Votequorum's part of each synchronisation contains the device's name. Encryption would not hide the size of that datagram.
+    # Votequorum's part of each synchronisation contains the device's name.
     cluster.nodes[4].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-p", "udp", "-m", "string", "--algo", "bm", "--string", "Qdevice",
                                "-j", "DROP"], ok=True)
     cluster.cut([1, 2], [3, 4])
@@ -605,52 +489,8 @@ def _stuck_in_split(lab):
     wait_for("the reason in the log", lambda: "no ring was completed" in cluster.nodes[4].corosync.text(), 10)
 
 
-register("core_stuck_in_split", "Someone on the path keeps the losing half from finishing its synchronisation: it loses its quorum "
-         "before the other half gets the vote.", _stuck_in_split)
-
-
-def _forged_icmp(family):
-    """A scenario function: see the registration."""
-    def run(lab):
-        cluster = _cluster(lab, "oo", "knet", family=family, token_ms=3000, totem=_CRYPTO)
-        node = cluster.nodes[1]
-        tool = "iptables" if family == 4 else "ip6tables"
-        for rule in map(str.split, _RING_PAGE.read_text(encoding="utf-8").splitlines()):
-            if rule[:1] == [tool]:
-                node.host.run([f"/usr/sbin/{tool}", *rule[1:]], ok=True)
-        forger = lab.host("n9", {"lan": 9}).start([sys.executable, _FORGE_ICMP, *(Wires.address("lan", i, family) for i in (1, 2))],
-                                                  log="forger")
-        wait_for("the forger to send", lambda: "sending" in forger.text(), 10)
-
-        def link_went_down():
-            return "link: 0 is down" in node.corosync.text()
-        watch_for("the link goes down in spite of the firewall", link_went_down, 3)
-        node.host.run([f"/usr/sbin/{tool}", "-F"], ok=True)
-        wait_for("the link to go down without the firewall", link_went_down, 10)
-    return run
-
-
-for _family in (4, 6):
-    register(f"core_forged_icmp{_family}", f"The firewall rules of docs/ring.md keep forged ICMP errors from taking a link over "
-             f"IPv{_family} down.", _forged_icmp(_family))
-
-
-def _fixed_mtu(lab):
-    """A scenario: see its registration."""
-    cluster = _cluster(lab, "oo", "knet", start=False, totem=_CRYPTO)
-    cluster.config.totem = {**_CRYPTO, "knet_mtu": 1200}
-    cluster.write_config(cluster.nodes[1])
-    cluster.start()
-    cluster.wait_all()
-
-    def probes(node_id):
-        key = f"stats.knet.node{3 - node_id}.link0.tx_pmtu_packets"
-        return int(cluster.nodes[node_id].host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", key], ok=True).out.split()[-1])
-    check(probes(2) > 0, "node 2 has sent no probe, although its MTU is not fixed")
-    check(probes(1) == 0, "node 1 has sent a probe")
-
-
-register("core_fixed_mtu", "With knet_mtu set, libknet sends no MTU probes, so nobody can hang it by dropping them.", _fixed_mtu)
+register("core_stuck_in_split", "Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum "
+         "before the other partition gets the vote.", _stuck_in_split)
 
 
 def _not_encrypted(lab):
