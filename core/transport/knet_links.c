@@ -105,26 +105,6 @@ static bool succeeds(struct round *round, int result, const char *what, uint32_t
     return false;
 }
 
-/* ---- placeholders ---- */
-
-/*
- * libknet divides by zero when a pong names a link that is not configured, and someone without the key can
- * replay such a pong (docs/observed.md). So every unused link is configured, but disabled and leads nowhere.
- */
-static void add_placeholder(knet_handle_t handle, knet_node_id_t id, size_t link)
-{
-    static const struct conf_address loopback = {.family = 4, .bytes = {127, 0, 0, 1}},
-                                     nowhere = {.family = 4};
-    struct sockaddr_storage source, destination;
-
-    ip_address_to_sockaddr(&loopback, 0, 0, &source);
-    ip_address_to_sockaddr(&nowhere, 0, 0, &destination);
-    if (knet_link_set_config(handle, id, (uint8_t)link, KNET_TRANSPORT_UDP, &source, &destination, 0) != 0)
-        logging_line(LOGGING_TOTEM, LOG_WARNING,
-                     "knet: unused links cannot be protected against replayed packets (%s). Is 127.0.0.1 up?",
-                     strerror(errno));
-}
-
 /* ---- taking down ---- */
 
 static void remove_link(struct round *round, struct knet_host *host, size_t link)
@@ -135,18 +115,14 @@ static void remove_link(struct round *round, struct knet_host *host, size_t link
     if (!host->links[link].exists)
         return;
     if (succeeds(round, knet_link_set_enable(handle, id, (uint8_t)link, 0), "disable", id, link) &&
-        succeeds(round, knet_link_clear_config(handle, id, (uint8_t)link), "clear", id, link)) {
+        succeeds(round, knet_link_clear_config(handle, id, (uint8_t)link), "clear", id, link))
         host->links[link].exists = false;
-        add_placeholder(handle, id, link);
-    }
 }
 
 static void remove_host(struct round *round, struct knet_host *host)
 {
     for (size_t link = 0; link < CORE_LINKS_MAX; link++)
         remove_link(round, host, link);
-    for (uint8_t link = 0; host->exists && link < CORE_LINKS_MAX; link++)
-        (void)knet_link_clear_config(round->links->handle, (knet_node_id_t)host->node_id, link);
     if (host->exists && succeeds(round, knet_host_remove(round->links->handle, (knet_node_id_t)host->node_id),
                                  "remove", host->node_id, 0))
         host->exists = false;
@@ -240,7 +216,6 @@ static void add_link(struct round *round, struct knet_host *host, size_t link,
 
     ip_address_to_sockaddr(&wanted->source, wanted->port, interface_index, &source);
     ip_address_to_sockaddr(&wanted->destination, wanted->port, interface_index, &destination);
-    (void)knet_link_clear_config(handle, id, (uint8_t)link); /* the placeholder */
     result = knet_link_set_config(handle, id, (uint8_t)link, kind, &source, &destination,
                                   KNET_LINK_FLAG_TRAFFICHIPRIO);
     if (result != 0 && may_leave_out(round, host, link, wanted_host, errno)) {
@@ -257,7 +232,6 @@ static void add_link(struct round *round, struct knet_host *host, size_t link,
         return;
     }
     (void)knet_link_clear_config(handle, id, (uint8_t)link);
-    add_placeholder(handle, id, link);
 }
 
 static void set_host(struct round *round, struct knet_host *host, const struct knet_host *wanted)
@@ -269,8 +243,6 @@ static void set_host(struct round *round, struct knet_host *host, const struct k
         if (!succeeds(round, knet_host_add(handle, id), "add", id, 0))
             return;
         host->exists = true;
-        for (size_t link = 0; link < CORE_LINKS_MAX; link++)
-            add_placeholder(handle, id, link);
         succeeds(round, knet_host_set_policy(handle, id, round->policy), "set the policy of", id, 0);
     }
     for (size_t link = 0; link < CORE_LINKS_MAX; link++) {
