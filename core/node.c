@@ -443,22 +443,6 @@ static void on_reachable(void *context)
     node_step(context, &event);
 }
 
-static bool is_overdue(void *context)
-{
-    const struct node *node = context;
-
-    return stack_ring_is_overdue(node->stack);
-}
-
-static bool is_member(void *context, uint32_t node_id)
-{
-    const struct node *node = context;
-    struct totem_status ring;
-
-    stack_get_ring(node->stack, &ring);
-    return totem_nodes_has(ring.members, node_id);
-}
-
 /* ---- clients ---- */
 
 static void on_client(void *context, struct stack_event *event)
@@ -485,12 +469,8 @@ const struct config_plugins *node_plugins(void)
 
 static enum q_err start_transport(struct node *node, struct q_failure *why)
 {
-    const struct transport_handlers handlers = {.context = node,
-                                                .on_datagram = on_datagram,
-                                                .on_link_up = on_link_up,
-                                                .on_reachable = on_reachable,
-                                                .is_member = is_member,
-                                                .is_overdue = is_overdue};
+    const struct transport_handlers handlers = {
+        .context = node, .on_datagram = on_datagram, .on_link_up = on_link_up, .on_reachable = on_reachable};
 
     node->exit_status = NODE_EXIT_FATAL;
     return transport_new(&node->transport, node->loop, &node->config->config, node->id, &handlers, why);

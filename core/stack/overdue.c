@@ -56,11 +56,6 @@ bool stack_ring_is_forming(const struct stack *stack)
     return stack->votequorum != NULL && is_forming(stack);
 }
 
-bool stack_ring_is_overdue(const struct stack *stack)
-{
-    return stack->votequorum != NULL && ring_is_gone(stack) && stack->forming_ms >= limit_ms(stack);
-}
-
 uint64_t overdue_deadline_ms(const struct stack *stack)
 {
     uint64_t limit, overdue_ms;

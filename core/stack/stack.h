@@ -154,7 +154,5 @@ void stack_get_ring(const struct stack *stack, struct totem_status *status);
 bool stack_is_quorate(const struct stack *stack);
 /* The next ring has not formed yet, or synchronises and may lack the votes for a quorum. */
 bool stack_ring_is_forming(const struct stack *stack);
-/* The ring is broken, and has been for so long that clients no longer see its quorum. */
-bool stack_ring_is_overdue(const struct stack *stack);
 
 #endif

@@ -111,12 +111,6 @@ static void on_datagram(void *context, const uint8_t *bytes, size_t size,
     const struct transport_handlers *handlers = &k->transport.handlers;
 
     (void)source;
-    if (size >= TOTEM_HEADER_SIZE) {
-        uint32_t sender = totem_node_of(bytes); /* of 16 bits, in the sender's byte order */
-
-        knet_rescue_heard(&k->rescue,
-                          (knet_node_id_t)(sender <= UINT16_MAX ? sender : __builtin_bswap32(sender)));
-    }
     handlers->on_datagram(handlers->context, bytes, size, NULL);
 }
 
@@ -454,8 +448,7 @@ static enum q_err knet_open(struct transport *transport, const struct core_confi
         err = knet_links_extend(&k->links, config, why);
     if (err == Q_OK) {
         knet_links_settle(&k->links, true);
-        knet_rescue_start(&k->rescue, transport->loop, &k->links, &transport->handlers,
-                          config->totem.knet_mtu);
+        knet_rescue_start(&k->rescue, transport->loop, &k->links, config->totem.knet_mtu);
     }
     return err;
 }

@@ -36,9 +36,6 @@ struct knet_host {
     uint32_t node_id;
     bool exists; /* in libknet */
     struct knet_link links[CORE_LINKS_MAX];
-    uint64_t packet_count; /* for knet_rescue.h: data packets that had arrived by the last tick */
-    uint32_t deaf_ticks;   /* ticks with new packets since libknet last delivered a datagram */
-    bool is_switched_off;  /* until the next tick */
 };
 
 struct knet_links {

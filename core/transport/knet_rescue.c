@@ -11,7 +11,6 @@
 #define TICK_MS 1000
 #define FIRST_TICK 1 /* a successful measurement takes less than a second */
 #define INTERVAL_TICKS_MAX 16
-#define DEAF_TICKS_MIN 4 /* before the first reset; further ones follow at each power of two */
 #define DROPS_QUIET_MS 60000
 
 static atomic_uint dropped_count; /* since it was last logged */
@@ -64,48 +63,6 @@ static void check_hosts(struct knet_rescue *rescue)
                      strerror(errno));
 }
 
-static void switch_links(knet_handle_t handle, struct knet_host *host, bool on)
-{
-    host->is_switched_off = !on;
-    for (uint8_t link = 0; link < CORE_LINKS_MAX; link++)
-        if (host->links[link].exists &&
-            knet_link_set_enable(handle, (knet_node_id_t)host->node_id, link, on) != 0)
-            host->is_switched_off = true; /* the next tick switches them on */
-}
-
-static void check_delivery(const struct knet_rescue *rescue, struct knet_host *host)
-{
-    const struct transport_handlers *handlers = rescue->handlers;
-    bool is_overdue = handlers->is_overdue != NULL && handlers->is_overdue(handlers->context);
-    struct knet_link_status status;
-    uint64_t count = 0;
-
-    if (!is_overdue && (rescue->heard[(knet_node_id_t)host->node_id / 32] >> host->node_id % 32 & 1) != 0)
-        host->deaf_ticks = 0;
-    if (host->is_switched_off)
-        switch_links(rescue->links->handle, host, true);
-    if (!is_overdue && (handlers->is_member == NULL || handlers->is_member(handlers->context, host->node_id)))
-        return;
-    for (uint8_t link = 0; link < CORE_LINKS_MAX; link++)
-        if (knet_links_status(rescue->links, host, link, &status))
-            count += status.stats.rx_data_packets;
-    if (count > host->packet_count && ++host->deaf_ticks >= DEAF_TICKS_MIN &&
-        (host->deaf_ticks & (host->deaf_ticks - 1)) == 0) {
-        logging_line(
-            LOGGING_TOTEM, LOG_WARNING,
-            "knet: libknet seems to drop datagrams of node %u: resetting its links. If this happens again, "
-            "check whether somebody replays the ring's traffic",
-            host->node_id);
-        switch_links(rescue->links->handle, host, false);
-    }
-    host->packet_count = count;
-}
-
-void knet_rescue_heard(struct knet_rescue *rescue, knet_node_id_t node_id)
-{
-    rescue->heard[node_id / 32] |= 1u << node_id % 32;
-}
-
 void knet_rescue_dropped(void)
 {
     dropped_count++;
@@ -130,17 +87,13 @@ static void on_tick(void *data)
 
     log_drops(rescue);
     check_hosts(rescue);
-    for (size_t i = 0; i < rescue->links->host_count; i++)
-        check_delivery(rescue, &rescue->links->hosts[i]);
-    memset(rescue->heard, 0, sizeof(rescue->heard));
     loop_timer_set(&rescue->timer, clock_monotonic_ms() + TICK_MS);
 }
 
-void knet_rescue_start(struct knet_rescue *rescue, qb_loop_t *loop, struct knet_links *links,
-                       const struct transport_handlers *handlers, uint32_t mtu)
+void knet_rescue_start(struct knet_rescue *rescue, qb_loop_t *loop, const struct knet_links *links,
+                       uint32_t mtu)
 {
-    *rescue =
-        (struct knet_rescue){.links = links, .handlers = handlers, .mtu = mtu, .due_tick = FIRST_TICK + 1};
+    *rescue = (struct knet_rescue){.links = links, .mtu = mtu, .due_tick = FIRST_TICK + 1};
     rescue->is_ticking = loop_timer_open(&rescue->timer, loop, QB_LOOP_MED, on_tick, rescue) == Q_OK;
     if (rescue->is_ticking)
         loop_timer_set(&rescue->timer, clock_monotonic_ms() + TICK_MS);

@@ -37,8 +37,6 @@ struct transport_handlers {
     void (*on_datagram)(void *context, const uint8_t *bytes, size_t size, const char *source);
     void (*on_link_up)(void *context); /* udp, udpu: the interface has come back; never from transport_new */
     void (*on_reachable)(void *context); /* knet: some node has become reachable; may be NULL */
-    bool (*is_member)(void *context, uint32_t node_id); /* knet: of the last ring; NULL: all nodes are */
-    bool (*is_overdue)(void *context); /* knet: no ring has formed for a long time; may be NULL */
 };
 
 /*

@@ -137,24 +137,6 @@ static bool is_linked(uint32_t id, uint32_t peer, size_t link)
     return false;
 }
 
-/* After a partial replay, libknet passes some of a node's datagrams, but too few for a ring. */
-static void test_links_are_reset_when_the_ring_is_overdue(void **state)
-{
-    uint32_t number = 1;
-
-    (void)state;
-    lab_start_all(2);
-    assert_true(lab_wait_connected(1, 2));
-    lab_nodes[1].is_overdue = true;
-    while (is_linked(1, 2, 0) && number < 300) {
-        lab_send(2, 0, number++, 100);
-        lab_run_ms(100);
-    }
-    assert_true(number < 300);
-    lab_nodes[1].is_overdue = false;
-    assert_true(lab_wait_connected(1, 2));
-}
-
 static bool has_both_links(void *context)
 {
     (void)context;
@@ -506,7 +488,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_links, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_nodes_come_and_go, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_links_come_and_go, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(test_links_are_reset_when_the_ring_is_overdue, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_keys, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_key_change, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_hash_without_cipher, set_up, tear_down),

@@ -173,16 +173,11 @@ static void on_link_up(void *context)
     ((struct lab_node *)context)->link_up_count++;
 }
 
-static bool is_overdue(void *context)
-{
-    return ((const struct lab_node *)context)->is_overdue;
-}
-
 void lab_start(uint32_t id)
 {
     struct lab_node *node = &lab_nodes[id];
     const struct transport_handlers handlers = {
-        .context = node, .on_datagram = on_datagram, .on_link_up = on_link_up, .is_overdue = is_overdue};
+        .context = node, .on_datagram = on_datagram, .on_link_up = on_link_up};
     struct q_failure why;
 
     assert(node->transport == NULL);

@@ -30,8 +30,7 @@ struct lab_node {
     } heard[LAB_DATAGRAMS_MAX];
     size_t heard_count;
     size_t link_up_count;
-    bool is_overdue; /* its ring */
-    bool drains;     /* in on_datagram */
+    bool drains; /* in on_datagram */
     void (*on_heard)(struct lab_node *node);
 };
 
