@@ -226,21 +226,6 @@ static size_t count_for_token(const struct core_config *config)
     return count;
 }
 
-#define REPLAY_DANGER "replayed fragments can crash libknet 1.25, even on an encrypted ring"
-#define REPLAY_REMEDY "remove the option and restart the daemon, then change the encryption key, if any"
-
-static void warn_of_replays(struct config_reading *r)
-{
-    if (cmap_store_text(r->keys, "totem.knet_compression_model") != NULL)
-        config_warn(r, "totem.knet_compression_model", REPLAY_REMEDY, "with compression, " REPLAY_DANGER);
-    if (r->config->totem.netmtu > TOTEM_NETMTU_KNET)
-        config_warn(r, "totem.netmtu", REPLAY_REMEDY, "with a netmtu above %d, " REPLAY_DANGER,
-                    TOTEM_NETMTU_KNET);
-    if (r->config->node_count > TOTEM_NODES_KNET)
-        config_warn(r, "nodelist", "give the ring a private network",
-                    "with more than %d nodes, " REPLAY_DANGER, TOTEM_NODES_KNET);
-}
-
 static void read_rest_of_totem(struct config_reading *r)
 {
     struct core_config *config = r->config;
@@ -251,8 +236,6 @@ static void read_rest_of_totem(struct config_reading *r)
     config->totem.netmtu = config->transport == CORE_TRANSPORT_KNET ? TOTEM_NETMTU_KNET : TOTEM_NETMTU_UDP;
     if (cmap_store_number(r->keys, "totem.netmtu", CMAP_U32, &number) && number != 0)
         config->totem.netmtu = (uint32_t)number;
-    if (config->transport == CORE_TRANSPORT_KNET)
-        warn_of_replays(r);
     config->token_node_count = count_for_token(config);
     totem_config_read(&config->totem, r->keys, config->token_node_count);
 }

@@ -13,12 +13,8 @@
 #include "common/err.h"
 
 #define TOTEM_NETMTU_MAX 65536
-/*
- * libknet 1.25 overflows its buffer if it reassembles many small fragments with one large one, which anybody
- * can replay. A datagram of this size has too few fragments for that.
- */
+/* Upstream's default is the maximum. Smaller datagrams have few fragments, which is safer with libknet 1.25. */
 #define TOTEM_NETMTU_KNET 4096
-#define TOTEM_NODES_KNET 144 /* their commit token is no larger than that */
 #define TOTEM_NETMTU_UDP 1500
 #define TOTEM_NETMTU_MIN                                                                                     \
     512 /* our own limit: below it, headers and group lists would leave no room for data */

@@ -334,13 +334,9 @@ def work(t, scratch):
         write(text, files)
         status, errors, _, _ = ours(CONF)
         t.ok(status == 8 and errors, "refuses " + name, "%s %s" % (status, errors))
-    more_nodes = [("ring0_addr: 10.4.1.%d" % i, "nodeid: %d" % i, "name: n%d" % i) for i in range(3, 146)]
-    for word, text in (("sctp", cases.conf("interface {\nknet_transport: sctp\n}")),
-                       ("compression", cases.conf("knet_compression_model: zstd")), ("a netmtu", cases.conf("netmtu: 4097")),
-                       ("more than 144 nodes", cases.conf(nodes=(cases.A, cases.B, *more_nodes)))):
-        write(text, files)
-        status, _, warnings, _ = ours(CONF)
-        t.ok(status == 0 and any(one.startswith("with " + word) for one in warnings), "warns about " + word, "%s %s" % (status, warnings))
+    write(cases.conf("interface {\nknet_transport: sctp\n}"), files)
+    status, _, warnings, _ = ours(CONF)
+    t.ok(status == 0 and any(one.startswith("with sctp") for one in warnings), "warns about sctp", "%s %s" % (status, warnings))
     with t.test("files of uidgid.d"):
         check_uidgid_dir(files)
     with t.test("a file that cannot be read"):

@@ -333,15 +333,11 @@ static void test_quorum(void **state)
     assert_int_equal(quorum.device_sync_timeout_ms, 30000);
 }
 
-/* libknet's fragments carry at least 400 bytes, and it reassembles them in 64 KiB. */
-static void test_replayed_fragments_fit_into_libknets_buffer(void **state)
+static void test_default_netmtu_of_knet(void **state)
 {
-    uint32_t size;
-
     (void)state;
     load_good("totem {\nversion: 2\ncrypto_hash: sha256\nkeyfile: /key256\n}\n" NODES);
-    size = loaded.config.totem.netmtu;
-    assert_in_range((uint64_t)(size / 400 + 1) * size, 1, 65536);
+    assert_int_equal(loaded.config.totem.netmtu, 4096);
 }
 
 static void test_keys_that_are_derived(void **state)
@@ -579,7 +575,7 @@ int main(void)
         TEST(test_subsystems_take_over_what_they_do_not_set),
         TEST(test_quorum),
         TEST(test_keys_that_are_derived),
-        TEST(test_replayed_fragments_fit_into_libknets_buffer),
+        TEST(test_default_netmtu_of_knet),
         TEST(test_more_nodes_than_a_message_can_name),
         TEST(test_derived_timers),
         TEST(test_values_below_their_minimum),
