@@ -209,8 +209,6 @@ libcore_a_SOURCES += \
 	core/transport/knet_links.h \
 	core/transport/knet_log.c \
 	core/transport/knet_log.h \
-	core/transport/knet_rescue.c \
-	core/transport/knet_rescue.h \
 	core/transport/knet_statistics.c \
 	core/transport/knet_statistics.h \
 	core/transport/receive_batch.c \
@@ -224,7 +222,9 @@ libcore_a_SOURCES += \
 	core/transport/udp_socket.c \
 	core/transport/udp_socket.h
 
+# This file replaces functions of libc, so it is not in a library that other programs link.
+KNET_QUIRKS = core/transport/knet_quirks.c core/transport/knet_quirks.h
+
 sbin_PROGRAMS += corosync-core
-# knet_send.c replaces functions of libc, so it is not in a library that other programs link.
-corosync_core_SOURCES = core/main.c core/transport/knet_send.c
+corosync_core_SOURCES = core/main.c $(KNET_QUIRKS)
 corosync_core_LDADD = $(CORE_LIBS)

@@ -19,7 +19,7 @@
 #include "core/transport/knet_crypto.h"
 #include "core/transport/knet_links.h"
 #include "core/transport/knet_log.h"
-#include "core/transport/knet_rescue.h"
+#include "core/transport/knet_quirks.h"
 #include "core/transport/knet_statistics.h"
 
 #define CHANNEL 0
@@ -33,7 +33,7 @@ struct knet {
     int reachable_fd; /* an eventfd from libknet's threads to the loop; -1: none */
     struct knet_log log;
     struct knet_links links;
-    struct knet_rescue rescue;
+    struct knet_quirks quirks;
     struct knet_crypto crypto;
     struct conf_address local[CORE_LINKS_MAX]; /* for status; family 0: no such link */
     bool access_lists;                         /* this and the next: as set in libknet */
@@ -241,7 +241,7 @@ static enum q_err set_settings(struct knet *k, const struct totem_settings *tote
         return fail("use knet_pmtud_interval", why);
     if (totem->knet_mtu != k->mtu && knet_handle_pmtud_set(k->handle, totem->knet_mtu) != 0)
         return fail("use knet_mtu", why);
-    k->mtu = k->rescue.mtu = totem->knet_mtu;
+    k->mtu = k->quirks.mtu = totem->knet_mtu;
     return Q_OK;
 }
 
@@ -330,7 +330,7 @@ static void knet_close(struct transport *transport)
 
     if (k->is_listening)
         qb_loop_poll_del(transport->loop, k->data_fd);
-    knet_rescue_stop(&k->rescue);
+    knet_quirks_stop(&k->quirks);
     knet_crypto_fini(&k->crypto);
     if (k->handle != NULL) {
         knet_handle_setfwd(k->handle, 0);
@@ -448,7 +448,7 @@ static enum q_err knet_open(struct transport *transport, const struct core_confi
         err = knet_links_extend(&k->links, config, why);
     if (err == Q_OK) {
         knet_links_settle(&k->links, true);
-        knet_rescue_start(&k->rescue, transport->loop, &k->links, config->totem.knet_mtu);
+        knet_quirks_start(&k->quirks, transport->loop, &k->links, config->totem.knet_mtu);
     }
     return err;
 }

@@ -3,15 +3,14 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include <openssl/evp.h>
 #include <qb/qbutil.h>
 
-#include "common/array.h"
 #include "common/log.h"
 #include "core/transport/key_file.h"
+#include "core/transport/knet_quirks.h"
 
 #define FORGET_MS 5000
 
@@ -87,25 +86,6 @@ static enum q_err set_slot(struct knet_crypto *crypto, uint8_t slot, struct knet
                   result == -1 ? strerror(errno) : "its plug-in is missing or does not support them");
 }
 
-/*
- * Without a cipher, libknet 1.25 takes the size of its header from memory that it has allocated but not
- * initialised. Unless that happens to be zero, no link ever comes up. The C library reuses the small blocks
- * that were freed last, so this makes them zero.
- */
-static void zero_free_blocks(void)
-{
-    for (size_t size = 3 * sizeof(size_t); size <= 256; size += 2 * sizeof(size_t)) { /* its size classes */
-        void *blocks[8];
-
-        for (size_t i = 0; i < ARRAY_COUNT(blocks); i++) {
-            if ((blocks[i] = malloc(size)) != NULL)
-                explicit_bzero(blocks[i], size);
-        }
-        for (size_t i = 0; i < ARRAY_COUNT(blocks); i++)
-            free(blocks[i]);
-    }
-}
-
 static bool allow_clear(struct knet_crypto *crypto, bool on)
 {
     return knet_handle_crypto_rx_clear_traffic(crypto->handle, on ? KNET_CRYPTO_RX_ALLOW_CLEAR_TRAFFIC
@@ -123,7 +103,7 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
     enum q_err err = is_on(config) || has_unused ? set_slot(crypto, slot, settings, why) : Q_OK;
 
     if (err == Q_OK && is_on(config) && strcmp(config->crypto_cipher, "none") == 0) {
-        zero_free_blocks(); /* only now, since loading the plug-in has used them */
+        knet_quirks_zero_free_blocks(); /* after the first call, which loads the plug-in and uses them */
         err = set_slot(crypto, slot, settings, why);
     }
     if (err != Q_OK)

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Forwards libknet's messages from its threads through a pipe to our log. Embedded in the transport. Garbage
- * from the network can cause a line per datagram, so there is a budget: lines beyond it are counted and left
- * out.
+ * Forwards libknet's messages from its threads through a pipe to our log. Embedded in the transport. A
+ * misconfigured node can cause a line per datagram, so there is a budget: lines beyond it are counted and
+ * left out.
  *
- * libknet waits for room in its pipe, even with O_NONBLOCK, and holds a lock that the loop may need next.
- * So a thread keeps that pipe empty, and drops what does not fit into the loop's queue.
+ * libknet waits for room in its pipe, so a thread keeps the pipe empty and drops what does not fit into the
+ * loop's queue.
  */
 #ifndef QUORATE_CORE_TRANSPORT_KNET_LOG_H
 #define QUORATE_CORE_TRANSPORT_KNET_LOG_H

@@ -329,7 +329,7 @@ UNIT_TESTS += tests/unit/test_ring_store
 tests_unit_test_ring_store_SOURCES = tests/unit/test_ring_store.c
 tests_unit_test_ring_store_LDADD = libcore.a $(SHELL_LIBS) $(CMOCKA_LIBS)
 # The transports; the lab puts some nodes into one process.
-TRANSPORT_LAB = tests/unit/transport_lab.c tests/unit/transport_lab.h
+TRANSPORT_LAB = tests/unit/transport_lab.c tests/unit/transport_lab.h $(KNET_QUIRKS)
 UNIT_TESTS += tests/unit/test_transport_knet tests/unit/test_transport_udpu
 tests_unit_test_transport_knet_SOURCES = tests/unit/test_transport_knet.c $(TRANSPORT_LAB)
 tests_unit_test_transport_knet_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)

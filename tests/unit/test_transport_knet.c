@@ -340,7 +340,7 @@ static void test_key_change(void **state)
     assert_false(is_linked(1, 3, 0) || is_linked(3, 1, 0));
 }
 
-/* libknet 1.25 reads memory that it has not initialised; here, new blocks are full of garbage. */
+/* See knet_quirks.c. M_PERTURB makes sure that new blocks are not zero by chance. */
 static void test_hash_without_cipher(void **state)
 {
     (void)state;
