@@ -20,7 +20,6 @@
 #define RELOAD_SIZE 32
 #define CRYPTO_PHASE 16
 #define CRYPTO_SIZE 24
-#define CRYPTO_FORGET_MS 120000 /* longer than a ring waits for a member */
 #define CRYPTO_REPEAT_MS 1000
 #define CRYPTO_PATIENCE 5 /* repetitions before a late member is named */
 
@@ -199,7 +198,6 @@ static enum q_err on_crypto(struct cfg *cfg, const struct service_event *event, 
         cfg->crypto_waits = false;
         outbox_task(out, OUTBOX_CRYPTO_USE, 0, NULL);
         cfg->crypto_second_count++;
-        cfg->crypto_deadline_ms = event->now_ms + CRYPTO_FORGET_MS;
         send_phase(out, CFG_CRYPTO_FORGET);
     } else if (phase == CFG_CRYPTO_FORGET && is_own && cfg->crypto_second_count > 0 &&
                --cfg->crypto_second_count == 0 && !cfg->crypto_waits) {
@@ -225,15 +223,6 @@ static void repeat_loaded(struct cfg *cfg, uint64_t now_ms, struct outbox *out)
                         late);
     }
     cfg->crypto_deadline_ms = now_ms + CRYPTO_REPEAT_MS;
-}
-
-/* The holder of the former key can make this node's second message disappear. */
-static void forget_anyway(struct cfg *cfg, uint64_t now_ms, struct outbox *out)
-{
-    if (cfg->crypto_waits || cfg->crypto_second_count == 0 || cfg->crypto_deadline_ms > now_ms)
-        return;
-    cfg->crypto_second_count = 0;
-    outbox_task(out, OUTBOX_CRYPTO_FORGET, 0, NULL);
 }
 
 /* ---- killing a node ---- */
@@ -310,7 +299,6 @@ static enum q_err apply(struct cfg *cfg, const struct service_event *event, stru
     case SERVICE_EV_TIME:
         cfg_shutdown_time(cfg, event->now_ms, out);
         repeat_loaded(cfg, event->now_ms, out);
-        forget_anyway(cfg, event->now_ms, out);
         return Q_OK;
     case SERVICE_EV_SYNC_INIT: /* cfg needs no synchronisation */
     case SERVICE_EV_SYNC_PROCESS:
@@ -326,9 +314,7 @@ uint64_t cfg_deadline_ms(const struct cfg *cfg)
 {
     uint64_t at_ms = cfg_shutdown_deadline_ms(cfg);
 
-    return (cfg->crypto_waits || cfg->crypto_second_count > 0) && cfg->crypto_deadline_ms < at_ms
-               ? cfg->crypto_deadline_ms
-               : at_ms;
+    return cfg->crypto_waits && cfg->crypto_deadline_ms < at_ms ? cfg->crypto_deadline_ms : at_ms;
 }
 
 enum q_err cfg_step(struct cfg *cfg, const struct service_event *event, struct outbox *out)

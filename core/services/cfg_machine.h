@@ -78,7 +78,7 @@ struct cfg {
     struct node_set crypto_loaded; /* nodes that have loaded the newest key */
     bool crypto_waits;             /* this node has loaded it and does not use it yet */
     uint32_t crypto_announcements;
-    /* when to announce again, or else to forget the former key; 0: to be set when the time is known */
+    /* when to announce again; 0: to be set when the time is known */
     uint64_t crypto_deadline_ms;
 };
 

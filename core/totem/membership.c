@@ -90,49 +90,17 @@ static uint32_t lowest_candidate(const struct totem *m)
     return 0;
 }
 
-/* The node that was heard longest ago, or never; members of the ring are kept. NULL: all are members. */
-static struct heard *least_of_heard(struct totem *m)
-{
-    struct heard *least = NULL;
-
-    for (uint32_t i = 0; i < m->heard_count; i++) {
-        struct heard *heard = &m->heard[i];
-
-        if (!totem_nodes_has(&m->members, heard->node_id) && (least == NULL || heard->at_ms < least->at_ms))
-            least = heard;
-    }
-    return least;
-}
-
-/*
- * One forged JOIN may fill the whole list, so a new node replaces one of the candidates that were never
- * heard. NULL: there is none to replace.
- */
+/* Finds or adds the record of a node. NULL: the table is full. */
 static struct heard *heard_of(struct totem *m, uint32_t node_id)
 {
-    struct heard *heard;
-
     for (uint32_t i = 0; i < m->heard_count; i++) {
         if (m->heard[i].node_id == node_id)
             return &m->heard[i];
     }
-    heard = m->heard_count < TOTEM_NODES_MAX ? &m->heard[m->heard_count++] : least_of_heard(m);
-    if (heard != NULL)
-        *heard = (struct heard){.node_id = node_id};
-    return heard;
-}
-
-/* One forged JOIN may fill the list with ids of nodes that do not exist. Only candidates count in it, and all
- * of them have room. */
-static void add_failed(struct totem *m, uint32_t node_id)
-{
-    struct totem_nodes others;
-
-    if (totem_nodes_add(&m->failed, node_id) || !totem_nodes_has(&m->proc, node_id))
-        return;
-    totem_nodes_subtract(&others, &m->failed, &m->proc);
-    totem_nodes_subtract(&m->failed, &m->failed, &others);
-    totem_nodes_add(&m->failed, node_id);
+    if (m->heard_count == TOTEM_NODES_MAX)
+        return NULL;
+    m->heard[m->heard_count] = (struct heard){.node_id = node_id};
+    return &m->heard[m->heard_count++];
 }
 
 static void give_up(struct totem *m, uint32_t node_id)
@@ -141,7 +109,7 @@ static void give_up(struct totem *m, uint32_t node_id)
 
     if (totem_nodes_has(&m->failed, node_id))
         return;
-    add_failed(m, node_id);
+    totem_nodes_add(&m->failed, node_id);
     if (heard != NULL)
         heard->given_up_seq = heard->ring_seq;
 }
@@ -529,7 +497,7 @@ void membership_fail_to_receive(struct totem *m)
              "FAILED TO RECEIVE: this node does not receive the ring's messages (%u token visits without "
              "progress), so it forms a ring alone",
              m->aru_unchanged);
-    add_failed(m, m->me);
+    totem_nodes_add(&m->failed, m->me);
     m->failed_to_receive = true;
     membership_gather(m, "failure to receive");
 }

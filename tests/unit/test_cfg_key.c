@@ -121,12 +121,6 @@ static void a_new_key_waits_for_all_members(void **state)
     }
     deliver(1, first);
     (void)out_task(&driver, 0, OUTBOX_CRYPTO_USE);
-    /* The second message never returns: the former key is forgotten all the same. */
-    assert_int_equal(cfg_deadline_ms(cfg), 135000);
-    driver_time(&driver, 134999);
-    assert_int_equal(driver.out.list.count, 0);
-    driver_time(&driver, 135000);
-    (void)out_task(&driver, 0, OUTBOX_CRYPTO_FORGET);
     assert_int_equal(cfg_deadline_ms(cfg), SERVICE_NEVER);
 }
 

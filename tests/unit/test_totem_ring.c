@@ -367,54 +367,6 @@ static void receive_lists(uint32_t from, uint64_t ring_seq, const struct totem_n
     receive_bytes(bytes, totem_encoded_size(&message));
 }
 
-/* One forged JOIN can name as many nodes as a list has room for. Nodes that come afterwards are still
- * remembered. */
-static void names_that_nobody_bears_leave_room_for_others(void **state)
-{
-    struct totem_nodes nodes = {0};
-    struct totem_nodes none = {0};
-
-    (void)state;
-    be_the_captured_node();
-    while (nodes.count < TOTEM_NODES_MAX)
-        totem_nodes_add(&nodes, 1000 + nodes.count);
-    receive_lists(1000, 40, &nodes, &none);
-    assert_int_equal(state_of_ring(), TOTEM_GATHER);
-    for (int i = 0; i < 200 && state_of_ring() == TOTEM_GATHER; i++)
-        wait_for_deadline();
-    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
-    synced();
-    /* As in who_was_given_up_already_is_not_waited_for_again. */
-    give_up_2_and_3();
-    receive_join(2, 60, true);
-    decode_sent(sent_count - 1, TOTEM_COMMIT);
-    assert_int_equal(message.u.commit.member_count, 2);
-}
-
-/* However many strangers there are, and however recently they were heard. */
-static void a_member_of_the_ring_is_not_forgotten_for_strangers(void **state)
-{
-    struct totem_nodes nodes = {1, {1}};
-    struct totem_nodes none = {0};
-    struct totem_nodes failed = {1, {3}};
-
-    (void)state;
-    be_the_captured_node();
-    join_node_2();
-    synced();
-    for (uint32_t i = 0; i < TOTEM_NODES_MAX + 16; i++) {
-        if (i % 16 == 0)
-            now_ms++;
-        receive_lists(1000 + i, 40, &nodes, &none);
-    }
-    assert_int_equal(state_of_ring(), TOTEM_GATHER);
-    receive_lists(2, 1, &nodes, &failed);
-    assert_int_equal(sent_count, 0);
-    receive_lists(2, 9, &nodes, &failed);
-    decode_sent(0, TOTEM_JOIN);
-    assert_int_equal(message.u.join.failed_count, 1);
-}
-
 /* ---- forged numbers: an unencrypted network, or one broken peer ---- */
 
 static uint64_t persisted_seq(uint64_t before)
@@ -561,28 +513,6 @@ static void an_old_join_sent_again_gives_nobody_up(void **state)
         wait_for_deadline();
     receive_lists(2, 5, &nodes, &none);
     assert_int_equal(state_of_ring(), TOTEM_GATHER);
-}
-
-/* One datagram in the name of a member can fill a list: nodes that are silent after that must still be given
- * up. */
-static void forged_lists_leave_room_for_the_silent(void **state)
-{
-    struct totem_nodes nodes = {2, {1, 2}};
-    struct totem_nodes strangers = {0};
-    struct totem_nodes none = {0};
-
-    (void)state;
-    for (uint32_t id = 1000; strangers.count < TOTEM_NODES_MAX; id++)
-        totem_nodes_add(&strangers, id);
-    for (int list = 0; list < 3; list++) {
-        be_the_captured_node();
-        join_node_2();
-        now_ms += 10;
-        receive_lists(2, 1000, list == 0 ? &nodes : &strangers, list == 1 ? &none : &strangers);
-        (void)form_a_ring_alone(0);
-        assert_int_equal(tear_down(NULL), 0);
-        assert_int_equal(set_up(NULL), 0);
-    }
 }
 
 static void an_idle_ring_is_held_and_woken(void **state)
@@ -791,14 +721,11 @@ int main(void)
         TEST(a_forged_merge_keeps_nobody_out),
         TEST(a_forged_join_keeps_nobody_out),
         TEST(an_old_join_sent_again_gives_nobody_up),
-        TEST(forged_lists_leave_room_for_the_silent),
         TEST(who_was_given_up_already_is_not_waited_for_again),
         TEST(a_node_that_was_left_out_synchronises_before_it_answers),
         TEST(who_was_heard_since_is_waited_for),
         TEST(an_attempt_without_one_who_is_back_ends_soon),
         TEST(an_attempt_without_one_who_is_late_is_waited_for),
-        TEST(names_that_nobody_bears_leave_room_for_others),
-        TEST(a_member_of_the_ring_is_not_forgotten_for_strangers),
         cmocka_unit_test_setup_teardown(who_is_in_the_ring_is_not_given_up_again, set_up_as_2, tear_down),
         cmocka_unit_test_setup_teardown(failure_to_receive_ends_a_recovery, set_up_as_2, tear_down),
         TEST(a_lost_token_costs_token_and_consensus_timeout),
