@@ -105,7 +105,7 @@ tests_sim_shrinksim_SOURCES = \
 tests_sim_shrinksim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_shrinksim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
-# Whole cores against an attacker on the path.
+# Whole cores on a network that fails while a ring forms.
 if HAVE_CMOCKA
 SIM_BINARIES += tests/sim/pathsim
 SIM_TESTS += tests/sim/path/check.sh

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whole cores against an attacker on the path who has no key (docs/security.md). It splits the network, drops
- * datagrams by type and direction, and replays what it has recorded; meanwhile nodes restart. Unlike the
- * random loss of qsim, it strikes at a chosen message, typically while a new ring synchronises.
+ * Whole cores on a network that fails at the worst moment. It partitions, or loses datagrams by type and
+ * direction, as an MTU problem does; meanwhile nodes restart. Unlike the random loss of qsim, a fault begins
+ * at a chosen message, typically while a new ring synchronises.
  *
  *   pathsim FIRST_SEED COUNT [--story]
  */
@@ -18,7 +18,6 @@
 #include "tests/unit/stack_cluster.h"
 
 #define TYPES 6 /* of Totem's messages */
-#define RECORDINGS_MAX 60000
 #define ACTS 8
 #define SCENES 5 /* of an act */
 #define TICK_MS 20
@@ -36,26 +35,18 @@ static const struct setup {
               {4, "auto_tie_breaker: 1\nauto_tie_breaker_node: highest\n"},
               {4, "auto_tie_breaker: 1\nauto_tie_breaker_node: 3 1\n"}};
 
-struct tactic {
+struct fault {
     uint32_t drop_permille[STACK_NODES_MAX + 1][STACK_NODES_MAX + 1][TYPES]; /* from, to */
-    uint32_t replay_permille[TYPES];                                         /* in each tick */
-    uint32_t replay_depth;                                                   /* of the newest recordings */
-    uint32_t replay_victims;                                                 /* a set: bit id - 1 */
 };
 
 static struct stack_cluster cluster;
 static struct {
-    struct recording {
-        uint32_t to, size;
-        uint8_t *bytes;
-    } recordings[TYPES][RECORDINGS_MAX];
-    uint32_t recording_count[TYPES];
     struct prng prng;
     uint32_t nodes;
     char config[4096];
     uint32_t side; /* the set of nodes that are split off */
-    struct tactic tactic, next_tactic;
-    uint32_t countdown, countdown_type; /* the next tactic begins after so many messages of this type */
+    struct fault fault, next_fault;
+    uint32_t countdown, countdown_type; /* the next fault begins after so many messages of this type */
     struct {
         bool was_quorate, had_rival;
         uint32_t overlap_ms;
@@ -77,42 +68,25 @@ static bool in(uint32_t set, uint32_t id)
     return (set >> (id - 1) & 1) != 0;
 }
 
-/* ---- the attacker ---- */
+/* ---- the network ---- */
 
 static bool intercept(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
     static struct totem_message message;
-    struct recording *recording;
-    uint32_t type, *count;
+    uint32_t type;
 
     if (to > run.nodes)
         return true;
     totem_decode(bytes, size, &message);
     type = message.header.type;
-    count = &run.recording_count[type];
-    recording = &run.recordings[type][*count < RECORDINGS_MAX ? (*count)++ : below(RECORDINGS_MAX)];
-    free(recording->bytes);
-    *recording = (struct recording){to, (uint32_t)size, memcpy(malloc(size), bytes, size)};
     if (run.countdown > 0 && type == run.countdown_type && --run.countdown == 0)
-        run.tactic = run.next_tactic;
+        run.fault = run.next_fault;
     return in(run.side, from) != in(run.side, to) ||
-           prng_chance(&run.prng, run.tactic.drop_permille[from][to][type]);
-}
-
-static void replay(uint32_t type)
-{
-    static uint8_t copy[UINT16_MAX + 1];
-    uint32_t count = run.recording_count[type], depth = run.tactic.replay_depth;
-    struct recording one = run.recordings[type][count - 1 - below(count < depth ? count : depth)];
-
-    memcpy(copy, one.bytes, one.size); /* the step may replace the recording */
-    if (in(run.tactic.replay_victims, one.to))
-        stack_cluster_step(&cluster, one.to,
-                           &(struct stack_event){.type = STACK_EV_DATAGRAM, .u.datagram = {copy, one.size}});
+           prng_chance(&run.prng, run.fault.drop_permille[from][to][type]);
 }
 
 /* Either a split, or the loss of some types of messages from some senders to some receivers. */
-static void add_loss(struct tactic *tactic)
+static void add_loss(struct fault *fault)
 {
     uint32_t receivers = below(1u << run.nodes), senders = below(2) ? UINT32_MAX : below(1u << run.nodes);
     uint32_t types = below(2) ? 1u << below(TYPES) : below(1u << TYPES);
@@ -123,32 +97,27 @@ static void add_loss(struct tactic *tactic)
         EACH_NODE (to) {
             for (uint32_t type = 0; type < TYPES; type++) {
                 if (is_split && in(receivers, from) != in(receivers, to))
-                    tactic->drop_permille[from][to][type] = 1000;
+                    fault->drop_permille[from][to][type] = 1000;
                 else if (!is_split && in(receivers, to) && in(senders, from) && in(types, type + 1))
-                    tactic->drop_permille[from][to][type] = permille;
+                    fault->drop_permille[from][to][type] = permille;
             }
         }
     }
 }
 
-static void draw_tactic(struct tactic *tactic)
+static void draw_fault(struct fault *fault)
 {
-    bool replays = below(2);
-
-    *tactic = (struct tactic){.replay_depth = (uint32_t[]){5, 30, 300, RECORDINGS_MAX}[below(4)]};
-    tactic->replay_victims = below(2) ? UINT32_MAX : below(1u << run.nodes);
+    *fault = (struct fault){0};
     for (uint32_t losses = below(4); losses > 0; losses--)
-        add_loss(tactic);
-    for (uint32_t type = 0; replays && type < TYPES; type++)
-        tactic->replay_permille[type] = below(2) ? below(1000) : 0;
+        add_loss(fault);
 }
 
-static void deafen_one(struct tactic *tactic, uint32_t type)
+static void deafen_one(struct fault *fault, uint32_t type)
 {
     uint32_t victim = 1 + below(run.nodes);
 
     EACH_NODE (from)
-        tactic->drop_permille[from][victim][type] = 1000;
+        fault->drop_permille[from][victim][type] = 1000;
 }
 
 /* ---- the checks ---- */
@@ -221,10 +190,6 @@ static void pass_ms(uint32_t ms)
 
 static void tick(void)
 {
-    for (uint32_t type = 0; type < TYPES; type++) {
-        if (run.recording_count[type] > 0 && prng_chance(&run.prng, run.tactic.replay_permille[type]))
-            replay(type);
-    }
     pass_ms(TICK_MS);
     EACH_NODE (id) {
         bool quorate = stack_is_quorate(cluster.hosts[id].stack), rival = has_rival(id);
@@ -241,15 +206,15 @@ static void tick(void)
 
 /* ---- a run ---- */
 
-/* Lets a ring of all nodes form, and strikes while it does. Returns how many ticks that may take. */
+/* Lets a ring of all nodes form, and starts a fault meanwhile. Returns how many ticks that may take. */
 static uint32_t open_act(void)
 {
     run.side = run.countdown = 0;
-    run.tactic = (struct tactic){0};
+    run.fault = (struct fault){0};
     pass_ms(below(2) ? 4000 : 0);
     stack_cluster_step(&cluster, 1 + below(run.nodes), &(struct stack_event){.type = STACK_EV_LINK_UP});
-    draw_tactic(&run.next_tactic);
-    deafen_one(&run.next_tactic, TOTEM_MCAST);
+    draw_fault(&run.next_fault);
+    deafen_one(&run.next_fault, TOTEM_MCAST);
     run.countdown_type = TOTEM_MCAST;
     run.countdown = 1 + below(run.nodes * (run.nodes - 1) * 8);
     memset(run.seen, 0, sizeof(run.seen));
@@ -259,12 +224,12 @@ static uint32_t open_act(void)
 static uint32_t change_scene(void)
 {
     if (below(2))
-        draw_tactic(&run.tactic);
+        draw_fault(&run.fault);
     else if (below(2))
-        run.tactic = (struct tactic){0};
+        run.fault = (struct fault){0};
     if (below(2))
-        deafen_one(&run.tactic, below(2) ? TOTEM_TOKEN : TOTEM_MCAST);
-    draw_tactic(&run.next_tactic);
+        deafen_one(&run.fault, below(2) ? TOTEM_TOKEN : TOTEM_MCAST);
+    draw_fault(&run.next_fault);
     run.countdown_type = below(3) ? TOTEM_MCAST : below(TYPES);
     run.countdown = below(3) ? 1 + below(70) : 0;
     return (uint32_t[]){5, 60, 150, 300, 2000}[below(5)];
@@ -305,13 +270,9 @@ static const char *play(uint64_t seed)
     for (uint32_t ms = 0; ms < RECOVERY_MS_MAX + CALM_MS && run.failure == NULL; ms += 100) {
         pass_ms(100);
         if (ms >= RECOVERY_MS_MAX && !is_whole())
-            run.failure = "the cluster does not recover after the attack";
+            run.failure = "the cluster does not recover after the faults";
     }
     stack_cluster_fini(&cluster);
-    for (uint32_t type = 0; type < TYPES; type++) {
-        for (uint32_t i = 0; i < run.recording_count[type]; i++)
-            free(run.recordings[type][i].bytes);
-    }
     return run.failure;
 }
 
@@ -345,7 +306,7 @@ int main(int argc, char **argv)
             printf("# seed %" PRIu64 ": %s\n", seed, failure);
         failures += failure != NULL;
     }
-    printf("1..2\n%sok 1 - %" PRIu64 " attacks on the path\n", failures == 0 ? "" : "not ", count);
+    printf("1..2\n%sok 1 - %" PRIu64 " runs with faults on the path\n", failures == 0 ? "" : "not ", count);
     story = false;
     found = finds_mutation();
     printf("%sok 2 - the mutation overdue_sync is found\n", found ? "" : "not ");
