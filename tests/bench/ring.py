@@ -6,6 +6,8 @@ root. Prints a Markdown table.
 Each case is measured on a fresh cluster in separate namespaces (tests/integration/lab), token 1000 ms, without a quorum
 device, with Debian's libcpg in the clients (cpg_load.c). The cores take turns, so that other load on the machine affects both alike;
 both run at real-time priority, their default, and the clients at the lowest one, so that other programs do not count.
+
+To compare versions, name further builds of our core with --build. They take turns with the other two in the same run.
 """
 
 import argparse
@@ -34,11 +36,13 @@ TICKS = os.sysconf("SC_CLK_TCK")
 LOAD = pathlib.Path(os.environ.get("Q_BUILD", "build")).resolve() / "tests/bench/cpg_load"
 
 
-def start(lab, nodes, transport, crypto):
+def start(lab, nodes, transport, crypto, netmtu=None):
     """A quorate cluster without a device."""
     totem = {"crypto_cipher": "aes256", "crypto_hash": "sha256"} if crypto else {}
     if transport == "knet" and not crypto:
         totem = {"crypto_cipher": "none", "crypto_hash": "none"}
+    if netmtu:
+        totem["netmtu"] = netmtu
     cluster = lab.cluster(start=False, device=False, real_time=True, nodes=nodes, transport=transport, totem=totem)
     for node in cluster.nodes.values():
         key = node.host.path("etc", "authkey")
@@ -61,9 +65,9 @@ def loads(cluster, modes, size):
     return {i: json.loads(process.text().splitlines()[-1]) for i, process in processes.items()}
 
 
-def throughput(size, transport="knet", crypto=False, nodes=2, megabytes=False):
+def throughput(size, transport="knet", crypto=False, nodes=2, megabytes=False, netmtu=None):
     def case(lab):
-        cluster = start(lab, nodes, transport, crypto)
+        cluster = start(lab, nodes, transport, crypto, netmtu)
         found = loads(cluster, {i: "flood" for i in cluster.nodes}, size)
         if megabytes:
             return min(one["bytes_per_s"] for one in found.values()) / 1e6
@@ -138,6 +142,7 @@ CASES = {
     "60 KB, knet": (throughput(60000, megabytes=True), "MB/s", True, 1.2),
     "64 B, knet aes256/sha256": (throughput(64, crypto=True), "/s", True, 1.2),
     "1 KB, knet aes256/sha256": (throughput(1024, crypto=True), "/s", True, 1.2),
+    "1 KB, knet aes256/sha256, netmtu 65536": (throughput(1024, crypto=True, netmtu=65536), "/s", True, 1.2),
     "60 KB, knet aes256/sha256": (throughput(60000, crypto=True, megabytes=True), "MB/s", True, 1.2),
     "64 B, udpu": (throughput(64, "udpu"), "/s", True, 1.2),
     "1 KB, udpu": (throughput(1024, "udpu"), "/s", True, 1.2),
@@ -155,7 +160,9 @@ CASES = {
 
 
 def measure_inside(index, flavour, scratch):
-    """In the sandbox: one case, once; prints its number."""
+    """In the sandbox: one case, once; prints its number. `flavour` may also be the directory of another build."""
+    if flavour not in side_by_side.FLAVOURS:
+        os.environ["Q_BUILD"], flavour = flavour, "ours"
     isolate.enter()
     with Lab(scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}", runner.certificates_path(scratch),
              core_flavour=flavour, watcher=runner.watcher_path(scratch)) as lab:
@@ -169,16 +176,17 @@ def cell(values, unit):
     return (f"{statistics.median(values):,.{digits}f} {unit} ({min(values):,.{digits}f} to {max(values):,.{digits}f})")
 
 
-def table(results, runs, only):
-    print(f"| figure (median, least to most of {runs} runs) | ours | packaged | ratio | asked for |")
-    print("|---|---|---|---|---|")
+def table(results, runs, only, builds):
+    print(f"| figure (median, least to most of {runs} runs) | ours | packaged | ratio | asked for |" + "".join(f" {one} |" for one in builds))
+    print("|---" * (5 + len(builds)) + "|")
     for index, (name, (_, unit, more, bar)) in enumerate(CASES.items()):
         if only not in name:
             continue
-        ours, packaged = ([numbers[0] for numbers in results.get((index, flavour), [])] for flavour in side_by_side.FLAVOURS)
+        ours, packaged, *others = ([numbers[0] for numbers in results.get((index, flavour), [])]
+                                   for flavour in (*side_by_side.FLAVOURS, *builds))
         ratio = f"{statistics.median(ours) / statistics.median(packaged):.2f}" if ours and packaged else "-"
         asked = "-" if bar is None else f"at {'least' if more else 'most'} {bar}"
-        print(f"| {name} | {cell(ours, unit)} | {cell(packaged, unit)} | {ratio} | {asked} |")
+        print(f"| {name} | {cell(ours, unit)} | {cell(packaged, unit)} | {ratio} | {asked} |" + "".join(f" {cell(one, unit)} |" for one in others))
 
 
 def main():
@@ -186,6 +194,8 @@ def main():
     parser.add_argument("--runs", type=int, default=3, help="of each case and core (default %(default)s)")
     parser.add_argument("--only", default="", help="only cases containing this text")
     parser.add_argument("--flavour", choices=("ours", "packaged"), help="only this core")
+    parser.add_argument("--build", action="append", default=[], type=os.path.abspath, metavar="DIRECTORY",
+                        help="also measure the corosync-core in this directory; may be repeated")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if arguments.inside:
@@ -194,10 +204,10 @@ def main():
 
     def measure_one(index, flavour, scratch, _run):
         return side_by_side.measure([__file__, "--inside", str(index), flavour, str(scratch)], RUN_TIMEOUT_S)
-    results = side_by_side.play(CASES, arguments, measure_one)
+    results = side_by_side.play(CASES, arguments, measure_one, (*side_by_side.FLAVOURS, *arguments.build))
     if results is None:
         return 1
-    table(results, arguments.runs, arguments.only)
+    table(results, arguments.runs, arguments.only, arguments.build)
     return 0
 
 

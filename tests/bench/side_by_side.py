@@ -40,7 +40,7 @@ def _prepare(scratch):
     runner.prepare(scratch)
 
 
-def play(cases, arguments, measure_one):
+def play(cases, arguments, measure_one, flavours=FLAVOURS):
     """
     Each of the cases whose name contains `arguments.only`, `arguments.runs` times, for each flavour (or `arguments.flavour`):
     `measure_one(index, flavour, scratch, run)` returns its numbers or None. Returns {(index, flavour): [numbers]}; None if the
@@ -62,7 +62,7 @@ def play(cases, arguments, measure_one):
             for index, name in enumerate(cases):
                 if arguments.only not in name:
                     continue
-                for flavour in (arguments.flavour,) if arguments.flavour else FLAVOURS:
+                for flavour in (arguments.flavour,) if arguments.flavour else flavours:
                     numbers = measure_one(index, flavour, scratch, run)
                     print(f"run {run + 1} of {arguments.runs}: {name}: {flavour}: {numbers}", file=sys.stderr)
                     if numbers is not None:
