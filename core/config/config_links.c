@@ -122,8 +122,7 @@ static void read_section(struct config_reading *r, size_t link)
     l->is_sctp = text != NULL && strcmp(text, "sctp") == 0;
     if (l->is_sctp && r->config->transport == CORE_TRANSPORT_KNET)
         config_warn(r, name, "replace this link with one that uses udp",
-                    "with sctp, anyone who can connect can overwrite the memory of libknet 1.25, even on an "
-                    "encrypted ring");
+                    "with sctp, the ring is not secure, even if it is encrypted");
     if (text != NULL && !l->is_sctp && strcmp(text, "udp") != 0)
         config_fail(r, CONF_STAGE_READ, name, NULL, "Unrecognised knet_transport. expected 'udp' or 'sctp'");
 }

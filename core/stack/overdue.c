@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * While a ring forms and synchronises, clients see the former ring's quorum. Replayed or lost datagrams and
+ * While a ring forms and synchronises, clients see the former ring's quorum. Lost datagrams and
  * flapping links can prolong that without end, while the other nodes go on. So the quorum is suspended when
  * the new ring is overdue (docs/safety.md), and sooner if this process was paused.
  */
@@ -116,7 +116,7 @@ void overdue_check(struct stack *stack, uint64_t now_ms)
         return;
     outbox_note(&stack->out->services, SERVICE_VOTEQUORUM, LOG_WARNING,
                 "no ring was completed in %" PRIu64 " s: this node is not quorate until one is. "
-                "Check the network for flapping links, lost datagrams or replayed traffic",
+                "Check the network for flapping links or packet loss",
                 stack->forming_ms / 1000);
 }
 

@@ -78,7 +78,7 @@ void delivery_frame(struct totem *m, struct datagram *mcast)
 {
     struct delivery *added;
 
-    /* Unfinished messages are freed when their sender leaves the ring, which a forged one never does. */
+    /* Unfinished messages are freed when their sender leaves the ring, so it must be a member. */
     if (!totem_nodes_has(&m->members, totem_node_of(mcast->bytes)))
         return;
     if (m->deliveries == NULL && !m->delivery_paused) {

@@ -20,10 +20,10 @@
 #define RING_SEQ_INCREMENT 4
 
 /*
- * Every ring has a higher number than those before it, so a forged or damaged number must leave room above
+ * Every ring has a higher number than those before it, so a damaged number must leave room above
  * it. Any number up to RING_SEQ_FREE is believed: a packaged node in the ring believes it as well, and this
- * node has to follow. Beyond that, one message raises the number by at most RING_SEQ_STEP, so an attacker
- * would need 2^40 messages to use up the rest.
+ * node has to follow. Beyond that, one message raises the number by at most RING_SEQ_STEP, so it would
+ * take 2^40 messages to use up the rest.
  */
 #define RING_SEQ_FREE (UINT64_MAX - (UINT64_C(1) << 56))
 #define RING_SEQ_STEP (UINT64_C(1) << 16)

@@ -291,10 +291,10 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
 
 /*
  * Did the node send this before the last ring that we recently formed together? Then it is out of date, above
- * all its list of failed nodes. Only a ring that was really formed counts, not what a datagram claims: with a
- * forged high number, the node's own JOINs would look old. A node may lose its count of rings, so this node
+ * all its list of failed nodes. Only a ring that was really formed counts, not what a datagram claims: after
+ * a wrong high number, the node's own JOINs would look old. A node may lose its count of rings, so this node
  * forgets the ring a token timeout after it has completed the next one. By then its services have left the
- * ring too. Any sooner, replayed JOINs could keep it gathering, and quorate, while the others go on.
+ * ring too. Any sooner, delayed JOINs could keep it gathering, and quorate, while the others go on.
  */
 static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
 {
@@ -458,7 +458,7 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
 }
 
 /* A ring that this node has left ends when its token is missed, and a member of the present ring cannot be in
- * an older one. So this datagram was delayed for long, or is being replayed. */
+ * an older one. So this datagram was delayed for a long time. */
 static bool is_of_the_past(const struct totem *m, uint32_t node_id, const struct totem_ring_id *ring)
 {
     for (size_t i = 0; i < PAST_RINGS; i++) {

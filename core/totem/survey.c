@@ -127,7 +127,7 @@ void survey_on_report(struct totem *m, const struct totem_report *report, uint64
     struct survey_node *sender;
     uint8_t flags = 0;
 
-    /* A member cannot be in an older ring: this report was delayed, or somebody is replaying it. */
+    /* A member cannot be in an older ring: this report was delayed. */
     if (m->state == TOTEM_OPERATIONAL && ring_seq < m->ring.seq &&
         totem_nodes_has(&m->members, report->rows[0].node_id))
         return;

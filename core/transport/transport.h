@@ -6,8 +6,8 @@
  * may call it. It copies what it needs from a configuration.
  *
  * A node's datagrams to all do not come back to it: the ring handles its own messages internally
- * (core/totem/totem.h). Datagrams may be lost, duplicated, reordered, or forged by anyone who can send to the
- * node; the receiver must expect that.
+ * (core/totem/totem.h). Datagrams may be lost, duplicated, reordered or malformed; the
+ * receiver must expect that.
  */
 #ifndef QUORATE_CORE_TRANSPORT_TRANSPORT_H
 #define QUORATE_CORE_TRANSPORT_TRANSPORT_H

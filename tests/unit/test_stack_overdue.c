@@ -74,8 +74,8 @@ static void expect_quorate(bool expected)
     assert_int_equal((stack_message_u32(info, 52) & VOTEQUORUM_INFO_IS_QUORATE) != 0, expected);
 }
 
-/* Cuts node 2 off from node 1, and repeats the JOIN that node 1 sent as the ring broke. */
-static void replay(uint64_t duration_ms)
+/* Node 2 keeps receiving node 1's JOIN, but nothing else passes between them. */
+static void keep_gathering(uint64_t duration_ms)
 {
     static struct totem_message join = {
         .header = {.order = TOTEM_ORDER_OURS, .type = TOTEM_JOIN, .node_id = 1},
@@ -95,13 +95,13 @@ static void replay(uint64_t duration_ms)
 
 static void expect_limit(uint64_t limit_ms)
 {
-    replay(limit_ms - 100);
+    keep_gathering(limit_ms - 100);
     expect_quorate(true);
-    replay(100);
+    keep_gathering(100);
     expect_quorate(false);
 }
 
-static void a_replay_suspends_the_quorum_until_the_next_ring(void **state)
+static void endless_gathering_suspends_the_quorum_until_the_next_ring(void **state)
 {
     (void)state;
     start(2, "token: 1000\n", "");
@@ -110,7 +110,7 @@ static void a_replay_suspends_the_quorum_until_the_next_ring(void **state)
 
         cluster.hosts[2].notes[0] = '\0';
         expect_limit(30000);
-        replay(30000);
+        keep_gathering(30000);
         expect_quorate(false);
         warning = strstr(cluster.hosts[2].notes, WARNING);
         assert_non_null(warning);
@@ -368,7 +368,7 @@ static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **stat
     (void)state;
     start(2, "token: 1000\n", DEVICE);
     add_device(2, false);
-    replay(5000);
+    keep_gathering(5000);
     messages_to_pass = 0;
     cluster.loses = loses_later_messages;
     stack_cluster_cut(&cluster, 0);
@@ -376,7 +376,7 @@ static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **stat
     assert_int_equal(ring_of(2).members->count, 2);
     assert_true(ring_of(2).synchronising);
     expect_quorate(true);
-    replay(5100);
+    keep_gathering(5100);
     expect_quorate(false);
 }
 
@@ -461,11 +461,11 @@ static void a_ring_that_does_not_synchronise_does_not_reset_the_clock(void **sta
     (void)state;
     start(2, "token: 1000\n", DEVICE);
     add_device(2, false);
-    replay(5000);
+    keep_gathering(5000);
     stack_cluster_run_ms(&cluster, 5000);
     assert_int_equal(ring_of(2).state, TOTEM_OPERATIONAL);
     expect_quorate(true);
-    replay(20000);
+    keep_gathering(20000);
     expect_quorate(false);
 }
 
@@ -579,7 +579,7 @@ static void a_node_that_needs_no_other_keeps_its_quorum_after_a_pause(void **sta
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_teardown(a_replay_suspends_the_quorum_until_the_next_ring, tear_down),
+        cmocka_unit_test_teardown(endless_gathering_suspends_the_quorum_until_the_next_ring, tear_down),
         cmocka_unit_test_teardown(the_limit_grows_with_the_timeouts, tear_down),
         cmocka_unit_test_teardown(a_suspension_does_not_restart_wait_for_all, tear_down),
         cmocka_unit_test_teardown(a_node_may_wait_for_its_own_device, tear_down),

@@ -160,7 +160,7 @@ static bool heeds_report(uint64_t ring_seq)
     return sent_count > 0;
 }
 
-static void replayed_reports_are_ignored(void **state)
+static void late_reports_are_ignored(void **state)
 {
     (void)state;
     be_the_captured_node();
@@ -367,7 +367,7 @@ static void receive_lists(uint32_t from, uint64_t ring_seq, const struct totem_n
     receive_bytes(bytes, totem_encoded_size(&message));
 }
 
-/* ---- forged numbers: an unencrypted network, or one broken peer ---- */
+/* ---- wrong ring numbers: a broken peer, or a stray node of another cluster ---- */
 
 static uint64_t persisted_seq(uint64_t before)
 {
@@ -394,23 +394,23 @@ static void start_again(uint64_t stored)
     assert_int_equal(step((struct totem_event){.type = TOTEM_EV_START, .u.ring_seq = stored}), Q_OK);
 }
 
-static void a_forged_ring_number_leaves_room_for_the_next_ring(void **state)
+static void a_huge_ring_number_leaves_room_for_the_next_ring(void **state)
 {
-    static const uint64_t forged[] = {(UINT64_C(1) << 62) - 1, (UINT64_C(1) << 62) + 1,
-                                      (UINT64_C(1) << 63) - 5, (UINT64_C(1) << 63) - 2,
-                                      (UINT64_C(1) << 63) + 1, UINT64_MAX - (UINT64_C(1) << 56),
-                                      UINT64_MAX - 4,          UINT64_MAX};
+    static const uint64_t stray[] = {(UINT64_C(1) << 62) - 1, (UINT64_C(1) << 62) + 1,
+                                     (UINT64_C(1) << 63) - 5, (UINT64_C(1) << 63) - 2,
+                                     (UINT64_C(1) << 63) + 1, UINT64_MAX - (UINT64_C(1) << 56),
+                                     UINT64_MAX - 4,          UINT64_MAX};
     const struct totem_nodes nodes = {2, {1, 2}};
     const struct totem_nodes none = {0};
 
     (void)state;
-    for (size_t i = 0; i < sizeof(forged) / sizeof(forged[0]); i++) {
+    for (size_t i = 0; i < sizeof(stray) / sizeof(stray[0]); i++) {
         uint64_t stored;
 
         start_again(0);
         stored = persisted_seq(0);
         for (int round = 0; round < 3; round++) {
-            receive_lists(2, forged[i], &nodes, &none);
+            receive_lists(2, stray[i], &nodes, &none);
             stored = form_a_ring_alone(persisted_seq(stored));
         }
         start_again(stored);
@@ -437,7 +437,7 @@ static void a_damaged_ring_number_is_reported_and_replaced(void **state)
 }
 
 /* Foreign traffic in the name of a node, every 0.9 s, is no reason to ignore that node. */
-static void a_forged_merge_keeps_nobody_out(void **state)
+static void a_stray_merge_keeps_nobody_out(void **state)
 {
     uint8_t bytes[TOTEM_MERGE_SIZE];
     const struct totem_nodes nodes = {2, {1, 2}};
@@ -456,23 +456,22 @@ static void a_forged_merge_keeps_nobody_out(void **state)
     assert_int_equal(message.u.commit.member_count, 2);
 }
 
-/* A JOIN can be forged like a MERGE. */
-static void a_forged_join_keeps_nobody_out(void **state)
+static void a_stray_join_keeps_nobody_out(void **state)
 {
-    const struct totem_nodes forged = {3, {1, 2, 9}};
+    const struct totem_nodes stray = {3, {1, 2, 9}};
     const struct totem_nodes nodes = {3, {1, 2, 3}};
     const struct totem_nodes none = {0};
 
     (void)state;
     be_the_captured_node();
-    receive_lists(2, 1000, &forged, &none);
+    receive_lists(2, 1000, &stray, &none);
     now_ms += 10;
     receive_lists(2, 5, &nodes, &none);
     decode_sent(0, TOTEM_JOIN);
     assert_int_equal(message.u.join.proc_count, 4);
 }
 
-/* Replaying a member's old JOIN, however long the ring has lasted, does not separate the others. */
+/* A late duplicate of a member's old JOIN, however long the ring has lasted, does not separate the others. */
 static void an_old_join_sent_again_gives_nobody_up(void **state)
 {
     const struct totem_nodes nodes = {3, {1, 2, 3}};
@@ -582,9 +581,9 @@ static void leaving_names_oneself_last_and_ends_everything(void **state)
     assert_int_equal(sent_count, 0);
 }
 
-static void replayed_and_random_datagrams_do_not_disturb_a_ring(void **state)
+static void late_and_random_datagrams_do_not_disturb_a_ring(void **state)
 {
-    static const char *const replayed[] = {
+    static const char *const late[] = {
         "70c00303000200000000000000020000000100000000000000010000000000000002000000",
         "70c0030300010000000000000001000000020000000000000005000000000000000100000002000000",
         "70c00302000200000000000000020000000200000005000000"
@@ -603,8 +602,8 @@ static void replayed_and_random_datagrams_do_not_disturb_a_ring(void **state)
     be_the_captured_node();
     join_node_2();
     synced();
-    for (size_t i = 0; i < sizeof(replayed) / sizeof(replayed[0]); i++) {
-        receive(replayed[i]);
+    for (size_t i = 0; i < sizeof(late) / sizeof(late[0]); i++) {
+        receive(late[i]);
         assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
         assert_string_equal(happened, "");
         assert_int_equal(sent_count, 0);
@@ -699,7 +698,7 @@ static void frames_of_strangers_are_not_assembled(void **state)
     be_the_captured_node();
     join_node_2();
     synced();
-    receive_text_from(99, 1, "forged");
+    receive_text_from(99, 1, "stray");
     assert_string_equal(happened, "");
     receive_text(2, "two");
     assert_string_equal(happened, "2 says two; ");
@@ -711,15 +710,15 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_lone_node_is_a_ring_at_once),
-        TEST(replayed_reports_are_ignored),
+        TEST(late_reports_are_ignored),
         TEST(a_packaged_node_gets_what_a_packaged_node_would_send),
         TEST(messages_are_delivered_in_order_and_missing_ones_asked_for),
         TEST(own_messages_go_with_the_token_and_come_back_in_order),
         TEST(an_idle_ring_is_held_and_woken),
-        TEST(a_forged_ring_number_leaves_room_for_the_next_ring),
+        TEST(a_huge_ring_number_leaves_room_for_the_next_ring),
         TEST(a_damaged_ring_number_is_reported_and_replaced),
-        TEST(a_forged_merge_keeps_nobody_out),
-        TEST(a_forged_join_keeps_nobody_out),
+        TEST(a_stray_merge_keeps_nobody_out),
+        TEST(a_stray_join_keeps_nobody_out),
         TEST(an_old_join_sent_again_gives_nobody_up),
         TEST(who_was_given_up_already_is_not_waited_for_again),
         TEST(a_node_that_was_left_out_synchronises_before_it_answers),
@@ -731,7 +730,7 @@ int main(void)
         TEST(a_lost_token_costs_token_and_consensus_timeout),
         TEST(a_leave_costs_nothing),
         TEST(leaving_names_oneself_last_and_ends_everything),
-        TEST(replayed_and_random_datagrams_do_not_disturb_a_ring),
+        TEST(late_and_random_datagrams_do_not_disturb_a_ring),
         TEST(a_full_queue_and_impossible_messages_are_refused),
         TEST(a_join_after_a_pause_drains_what_arrived),
         TEST(a_token_that_lay_in_the_socket_for_too_long_is_none),

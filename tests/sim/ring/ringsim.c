@@ -28,7 +28,7 @@
 #define EXTRA_US (6 * SECOND_US)
 #define IDLE_VISITS 8
 #define QUIET_US (2 * SECOND_US)
-/* A forger that wants to keep a node out speaks this often, in parts of the token timeout. */
+/* A stray node speaks this often, in parts of the token timeout. */
 #define FORGERY_PERCENT 90
 /* --compare: the cost for a mixed cluster, relative to that for packaged nodes only. */
 #define OUTAGE_PERCENT_MAX 115
@@ -350,7 +350,7 @@ static void end_of_faults(struct ring_world *world)
     }
 }
 
-/* A node starts while an attacker, in its name, keeps sending all others a MERGE of a ring that does not
+/* A node starts while a stray node with its ID keeps sending all others a MERGE of a ring that does not
  * exist. */
 static void start_beside_a_forger(struct ring_world *world, uint64_t bound_us)
 {
