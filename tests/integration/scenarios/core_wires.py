@@ -214,7 +214,7 @@ def _unreadable(lab):
             cluster.wait_all()
             tap.bind((lab.wires.plugs["lan"]["n2"], _ETHERTYPE_ALL))
             tap.settimeout(10)
-            return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(20))
+            return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(50))
     cluster = _cluster(lab, "oo", "knet", start=False)
     check(is_readable({}), "the test does not find the tokens of an unencrypted ring")
     for node in cluster.nodes.values():
