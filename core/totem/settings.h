@@ -13,7 +13,7 @@
 #include "common/err.h"
 
 #define TOTEM_NETMTU_MAX 65536
-/* Upstream's default is the maximum. Smaller datagrams have few fragments, which is safer with libknet 1.25. */
+/* Upstream's default is the maximum. Fewer fragments per datagram are safer with libknet 1.25. */
 #define TOTEM_NETMTU_KNET 4096
 #define TOTEM_NETMTU_UDP 1500
 #define TOTEM_NETMTU_MIN                                                                                     \
