@@ -59,6 +59,8 @@ static enum q_err read_settings(const struct core_config *config, struct knet_ha
         memcpy(out, &no_crypto, sizeof(*out));
         return Q_OK;
     }
+    if (knet_quirks_check_crypto(config, why) != Q_OK)
+        return Q_ERR_INVALID;
     if (!copy_name(out->crypto_model, sizeof(out->crypto_model), config->crypto_model) ||
         !copy_name(out->crypto_cipher_type, sizeof(out->crypto_cipher_type), config->crypto_cipher) ||
         !copy_name(out->crypto_hash_type, sizeof(out->crypto_hash_type), config->crypto_hash))
@@ -102,10 +104,6 @@ static enum q_err load(struct knet_crypto *crypto, const struct core_config *con
     bool has_unused = crypto->phase == KNET_CRYPTO_LOADED && crypto->other_slot != 0;
     enum q_err err = is_on(config) || has_unused ? set_slot(crypto, slot, settings, why) : Q_OK;
 
-    if (err == Q_OK && is_on(config) && strcmp(config->crypto_cipher, "none") == 0) {
-        knet_quirks_zero_free_blocks(); /* after the first call, which loads the plug-in and uses them */
-        err = set_slot(crypto, slot, settings, why);
-    }
     if (err != Q_OK)
         return err;
     /* An earlier load, which this one replaces, may have allowed it. */

@@ -5,11 +5,9 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdatomic.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include "common/array.h"
 #include "common/clock.h"
 #include "common/log.h"
 
@@ -165,22 +163,17 @@ static void check_hosts(struct knet_quirks *quirks)
 /*
  * Needed with libknet 1.25 and 1.31. Test: test_hash_without_cipher.
  *
- * With a hash but no cipher, libknet only works if a small block that it allocates happens to contain zeros;
- * otherwise no ring forms. Upstream's corosync gets such a block, so clusters with this configuration exist.
- * glibc reuses the blocks that were freed last, so this function frees zeroed blocks of each small size.
+ * With a hash but no cipher, libknet uses a value that it has not initialised, and whether a ring forms is a
+ * matter of luck. Upstream's corosync happens to be lucky and our core mostly is not. A clear error is better
+ * than links that never come up.
  */
-void knet_quirks_zero_free_blocks(void)
+enum q_err knet_quirks_check_crypto(const struct core_config *config, struct q_failure *why)
 {
-    for (size_t size = 3 * sizeof(size_t); size <= 256; size += 2 * sizeof(size_t)) { /* its size classes */
-        void *blocks[8];
-
-        for (size_t i = 0; i < ARRAY_COUNT(blocks); i++) {
-            if ((blocks[i] = malloc(size)) != NULL)
-                explicit_bzero(blocks[i], size);
-        }
-        for (size_t i = 0; i < ARRAY_COUNT(blocks); i++)
-            free(blocks[i]);
-    }
+    if (strcmp(config->crypto_hash, "none") == 0 || strcmp(config->crypto_cipher, "none") != 0)
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID,
+                  "crypto_hash without crypto_cipher does not work reliably with libknet. Set crypto_cipher "
+                  "to aes256 on all nodes");
 }
 
 /* ---- the timer ---- */

@@ -33,7 +33,7 @@ void knet_quirks_start(struct knet_quirks *quirks, qb_loop_t *loop, const struct
                        uint32_t mtu);
 void knet_quirks_stop(struct knet_quirks *quirks);
 
-/* Call this right before libknet is given a hash without a cipher. */
-void knet_quirks_zero_free_blocks(void);
+/* Q_ERR_INVALID: libknet would accept these crypto settings and then fail to use them. */
+enum q_err knet_quirks_check_crypto(const struct core_config *config, struct q_failure *why);
 
 #endif

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <cmocka.h>
-#include <malloc.h>
 
 #include "tests/unit/transport_lab.h"
 
@@ -340,18 +339,18 @@ static void test_key_change(void **state)
     assert_false(is_linked(1, 3, 0) || is_linked(3, 1, 0));
 }
 
-/* See knet_quirks.c. M_PERTURB makes sure that new blocks are not zero by chance. */
+/* See knet_quirks.c. */
 static void test_hash_without_cipher(void **state)
 {
+    const struct transport_handlers handlers = {0};
+    struct transport *transport = NULL;
+    struct q_failure why;
+
     (void)state;
-    if (mallopt(M_PERTURB, 1) != 1)
-        skip(); /* a sanitizer's allocator, on which the workaround has no effect */
     encrypt(1, "nss", "none", "sha256");
-    encrypt(2, "openssl", "none", "sha256");
-    lab_start_all(2);
-    mallopt(M_PERTURB, 0);
-    assert_true(lab_wait_connected(1, 2));
-    talk(1);
+    assert_int_equal(transport_new(&transport, lab_loop, &lab_nodes[1].config, 1, &handlers, &why),
+                     Q_ERR_INVALID);
+    assert_non_null(strstr(why.text, "Set crypto_cipher"));
 }
 
 static void test_key_text(void **state)
