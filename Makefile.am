@@ -40,9 +40,9 @@ EXTRA_DIST = autogen.sh GNUmakefile .ci/run .ci/packages .ci/debian .ci/mirror .
 man_MANS =
 
 # What to link: the libraries from the top of the dependency order to its bottom.
-PURE_LIBS = libwire.a libcommon.a $(OPENSSL_LIBS)
+PURE_LIBS = libwire.a libcommon.a
 SHELL_LIBS = libshell.a $(PURE_LIBS) \
-	$(LIBQB_LIBS) $(NSS_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS)
+	$(LIBQB_LIBS) $(OPENSSL_LIBS) $(NSS_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS)
 CORE_LIBS = libcore.a libcore_logic.a $(SHELL_LIBS) $(KNET_LIBS)
 
 # Test programs and scripts by suite, filled by the fragments; tests/run.py runs them.

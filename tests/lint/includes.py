@@ -20,7 +20,6 @@ LOGIC = ("qnetd/logic", "qdevice/logic", "core/totem", "core/services", "core/co
 C_HEADERS = {"assert.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "search.h", "stdalign.h", "stdarg.h",
              "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h", "string.h", "strings.h",
              "sys/queue.h",  # only macros
-             "openssl/sha.h",  # symbols.py allows only the functions that just calculate
              "syslog.h"}  # for its priorities; symbols.py finds the calls
 INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)
