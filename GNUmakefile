@@ -81,7 +81,7 @@ help:
 	@echo 'make soak-sim             100,000 seeds of the whole stack (SEEDS=...)'
 	@echo 'make soak-ring            10,000 seeds of each of the 11 plots of the ring alone (RING_SEEDS=...)'
 	@echo 'make soak-several         as many with several arbiters that share a store'
-	@echo 'make soak-path            5,000 attacks on the path of the ring'
+	@echo 'make soak-path            5,000 seeds of partitions and losses during synchronisation'
 	@echo 'make soak-fuzz            each fuzz target for ten minutes (MINUTES=...)'
 	@echo 'sudo make soak-mixes      every scenario with every mix of our programs and Debian'\''s'
 	@echo 'sudo make soak-accidents  an hour of random accidents, with upstream'\''s daemons beside ours (MINUTES=...,'
