@@ -551,7 +551,6 @@ void ipc_server_free(struct ipc_server *server)
     if (server == NULL)
         return;
     server->closing = true;
-    qb_keep_directories();
     watchdog_enter_shm();
     for (size_t i = 0; i < ARRAY_COUNT(closing_order); i++) {
         if (server->services[closing_order[i]].qb != NULL)

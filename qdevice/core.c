@@ -79,10 +79,12 @@ static const char *core_cmap_conflict(void)
                                         "allow_downscale"};
     const char *found = NULL;
     cmap_handle_t cmap;
+    bool is_root;
 
     if (cmap_initialize(&cmap) != CS_OK)
         return NULL;
-    for (size_t i = 0; i < ARRAY_COUNT(names) && found == NULL; i++) {
+    is_root = qb_connections_check("cmap", NULL, NULL) == Q_OK;
+    for (size_t i = 0; is_root && i < ARRAY_COUNT(names) && found == NULL; i++) {
         char key[CMAP_KEYNAME_MAXLEN + 1];
         uint8_t value = 0;
 
@@ -436,8 +438,11 @@ static void unregister_nameless_device(void)
 
     if (connection == NULL)
         return;
-    log_line(LOG_NOTICE, "Corosync has lost the name of the quorum device: removing the old registration");
-    (void)qb_ipcc_sendv_recv(connection, &part, 1, &response, sizeof(response), REQUEST_TIMEOUT_MS);
+    if (qb_connections_check("votequorum", NULL, NULL) == Q_OK) {
+        log_line(LOG_NOTICE,
+                 "Corosync has lost the name of the quorum device: removing the old registration");
+        (void)qb_ipcc_sendv_recv(connection, &part, 1, &response, sizeof(response), REQUEST_TIMEOUT_MS);
+    }
     qb_ipcc_disconnect(connection);
 }
 
@@ -570,12 +575,12 @@ static void detach(struct core *core, bool unregister)
 
 static enum q_err attach(struct core *core, struct q_failure *why)
 {
-    enum q_err err = core_votequorum_attach(core, why);
+    enum q_err err = qb_listener_check("votequorum", why);
 
     if (err == Q_OK)
+        err = core_votequorum_attach(core, why);
+    if (err == Q_OK)
         err = core_cmap_attach(core, why);
-    if (err != Q_OK && qb_listener_take_refusal(why))
-        err = Q_ERR_BUSY;
     if (err != Q_OK)
         detach(core, false);
     return err;

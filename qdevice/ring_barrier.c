@@ -7,6 +7,8 @@
 
 #include <corosync/cpg.h>
 
+#include "common/qb_listener.h"
+
 #define POLL_MS 20
 #define JOIN_ATTEMPTS (1000 / POLL_MS)
 
@@ -57,7 +59,8 @@ cs_error_t ring_barrier_wait(votequorum_handle_t votequorum)
 
     if (result != CS_OK)
         return result;
-    result = join_and_wait(cpg, votequorum);
+    result =
+        qb_connections_check("cpg", NULL, NULL) == Q_OK ? join_and_wait(cpg, votequorum) : CS_ERR_LIBRARY;
     cpg_finalize(cpg);
     return result;
 }

@@ -18,6 +18,7 @@
 #include <corosync/votequorum.h>
 
 #include "common/clock.h"
+#include "common/qb_listener.h"
 #include "common/real_time.h"
 #include "qdevice/logic/voting.h"
 
@@ -61,12 +62,17 @@ static cs_error_t attach(struct process *process)
 
     if (process->attached)
         return CS_OK;
+    if (qb_listener_check("votequorum", NULL) != Q_OK)
+        return CS_ERR_LIBRARY;
     result = votequorum_initialize(&process->handle, &callbacks);
     if (result != CS_OK)
         return result;
     process->attached = true;
     votequorum_context_set(process->handle, process);
-    result = votequorum_trackstart(process->handle, 0, CS_TRACK_CHANGES);
+    if (qb_connections_check("votequorum", NULL, NULL) == Q_OK)
+        result = votequorum_trackstart(process->handle, 0, CS_TRACK_CHANGES);
+    else
+        result = CS_ERR_LIBRARY;
     if (result != CS_OK)
         detach(process);
     return result;

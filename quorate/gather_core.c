@@ -304,20 +304,22 @@ static enum source connect_all(void)
             disconnect();
     }
     if (!corosync.has_cmap) {
-        cs_error_t error = cmap_initialize(&corosync.cmap);
+        cs_error_t error =
+            qb_listener_check("cmap", NULL) == Q_OK ? cmap_initialize(&corosync.cmap) : CS_ERR_LIBRARY;
 
         corosync.has_cmap = error == CS_OK;
-        if (!corosync.has_cmap && geteuid() == 0)
-            return SOURCE_ABSENT;
-        if (!corosync.has_cmap) /* if somebody poses as corosync, it does not run */
-            return error == CS_ERR_ACCESS || qb_listener_check("cmap", NULL) == Q_OK ? SOURCE_DENIED
-                                                                                     : SOURCE_ABSENT;
+        if (!corosync.has_cmap)
+            return error == CS_ERR_ACCESS && geteuid() != 0 ? SOURCE_DENIED : SOURCE_ABSENT;
     }
     if (!corosync.has_statistics)
         corosync.has_statistics = cmap_initialize_map(&corosync.statistics, CMAP_MAP_STATS) == CS_OK;
     if (!corosync.has_votequorum)
         corosync.has_votequorum = votequorum_initialize(&corosync.votequorum, &callbacks) == CS_OK;
-    return SOURCE_ANSWERS;
+    if (qb_connections_check("cmap", NULL, NULL) == Q_OK &&
+        (!corosync.has_votequorum || qb_connections_check("votequorum", NULL, NULL) == Q_OK))
+        return SOURCE_ANSWERS;
+    disconnect(); /* another user's process is in corosync's place, so corosync is not running */
+    return SOURCE_ABSENT;
 }
 
 /* ---- all ---- */

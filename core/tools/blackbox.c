@@ -35,7 +35,7 @@ static cs_error_t request_dump(void)
 {
     char now[24];
     cmap_handle_t map;
-    cs_error_t error = cmap_initialize(&map);
+    cs_error_t error = core_tool_connected("cmap", cmap_initialize(&map));
 
     snprintf(now, sizeof(now), "%" PRId64, clock_wall_ms());
     if (error == CS_OK)

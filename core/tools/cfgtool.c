@@ -266,7 +266,7 @@ static int show(struct cfgtool *connection, const struct cfgtool_options *option
     cs_error_t error = corosync_cfg_local_get(connection->cfg, &connection->own_id);
 
     if (error == CS_OK)
-        error = cmap_initialize(&connection->cmap);
+        error = core_tool_connected("cmap", cmap_initialize(&connection->cmap));
     if (error != CS_OK)
         return core_tool_fail(error, "Unable to get node status");
     if (cmap_get_string(connection->cmap, "totem.transport", &connection->transport) != CS_OK)
@@ -328,7 +328,7 @@ static void warn_of_absent_nodes(cmap_handle_t cmap)
 /* The core puts the reason for a failure in a key; Debian 12's only logs it. */
 static int reload(struct cfgtool *connection)
 {
-    bool has_cmap = cmap_initialize(&connection->cmap) == CS_OK;
+    bool has_cmap = core_tool_connected("cmap", cmap_initialize(&connection->cmap)) == CS_OK;
     char *why = NULL;
     cs_error_t error;
 
@@ -423,7 +423,7 @@ int main(int argc, char **argv)
         printf("Reloading corosync.conf...\n");
     if (options.operation == KILL)
         printf("Killing node %" PRIu64 "\n", options.node_id);
-    error = corosync_cfg_initialize(&connection.cfg, NULL);
+    error = core_tool_connected("cfg", corosync_cfg_initialize(&connection.cfg, NULL));
     /* Upstream prints the error's name for two operations, and its number for the others. */
     if (error != CS_OK && (options.operation == RELOAD || options.operation == REOPEN))
         return core_tool_fail(error, "Could not initialize corosync configuration API error %s",

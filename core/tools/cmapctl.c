@@ -568,8 +568,10 @@ int main(int argc, char **argv)
     if (!has_words(options.operation, argv + optind))
         return CORE_TOOL_FAILED;
     options.keys = json_array();
-    error = cmap_initialize_map(
-        &map, options.map == CMAP_MAP_STATS || options.operation == CLEAR ? CMAP_MAP_STATS : CMAP_MAP_ICMAP);
+    error = core_tool_connected(
+        "cmap", cmap_initialize_map(&map, options.map == CMAP_MAP_STATS || options.operation == CLEAR
+                                              ? CMAP_MAP_STATS
+                                              : CMAP_MAP_ICMAP));
     if (error != CS_OK)
         return core_tool_fail(error, "Failed to initialize the cmap API. Error %s", cs_strerror(error));
     return run(map, &options, argv + optind);

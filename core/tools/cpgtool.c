@@ -157,9 +157,9 @@ int main(int argc, char **argv)
     };
 
     options_read(&program, rows, argc, argv);
-    if ((error = cpg_initialize(&connection.cpg, NULL)) != CS_OK)
+    if ((error = core_tool_connected("cpg", cpg_initialize(&connection.cpg, NULL))) != CS_OK)
         return core_tool_fail(error, "Could not initialize corosync cpg API error %d", error);
-    if ((error = corosync_cfg_initialize(&connection.cfg, NULL)) != CS_OK)
+    if ((error = core_tool_connected("cfg", corosync_cfg_initialize(&connection.cfg, NULL))) != CS_OK)
         return core_tool_fail(error, "Could not initialize corosync configuration API error %d", error);
     connection.groups = json_array();
     return show(&connection, &options);

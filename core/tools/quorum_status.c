@@ -38,17 +38,19 @@ bool quorum_connect(struct quorum_connection *connection)
     uint32_t type;
     cs_error_t error;
 
-    if ((error = cmap_initialize(&connection->cmap)) != CS_OK)
+    if ((error = core_tool_connected("cmap", cmap_initialize(&connection->cmap))) != CS_OK)
         core_tool_fail(error, "Cannot initialize CMAP service");
-    else if ((error = corosync_cfg_initialize(&connection->cfg, NULL)) != CS_OK ||
+    else if ((error = core_tool_connected("cfg", corosync_cfg_initialize(&connection->cfg, NULL))) != CS_OK ||
              (error = corosync_cfg_local_get(connection->cfg, &connection->own_id)) != CS_OK)
         core_tool_fail(error, "Cannot initialize CFG service");
-    else if ((error = quorum_model_initialize(&connection->quorum, QUORUM_MODEL_V1,
-                                              (quorum_model_data_t *)&model, &type, NULL)) != CS_OK)
+    else if ((error = core_tool_connected(
+                  "quorum", quorum_model_initialize(&connection->quorum, QUORUM_MODEL_V1,
+                                                    (quorum_model_data_t *)&model, &type, NULL))) != CS_OK)
         core_tool_fail(error, "Cannot initialize QUORUM service");
     else if (cmap_get_string(connection->cmap, "quorum.provider", &connection->provider) != CS_OK)
         fprintf(stderr, "This cluster counts no votes: the configuration has no quorum.provider\n");
-    else if ((error = votequorum_initialize(&connection->votes, NULL)) != CS_OK)
+    else if ((error = core_tool_connected("votequorum", votequorum_initialize(&connection->votes, NULL))) !=
+             CS_OK)
         core_tool_fail(error, "Cannot initialize VOTEQUORUM service");
     else
         return true;

@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/control/json.h"
 #include "common/qb_listener.h"
@@ -38,7 +39,6 @@ static const char *meaning(cs_error_t error)
 
 int core_tool_fail(cs_error_t error, const char *format_, ...)
 {
-    struct q_failure refusal;
     va_list arguments;
 
     fflush(stdout);
@@ -46,11 +46,19 @@ int core_tool_fail(cs_error_t error, const char *format_, ...)
     vfprintf(stderr, format_, arguments);
     va_end(arguments);
     fputc('\n', stderr);
-    if (qb_listener_take_refusal(&refusal))
-        fprintf(stderr, "%s\n", refusal.text); /* upstream's tool would not have failed */
-    else
-        terminal_hint("%s", meaning(error));
+    terminal_hint("%s", meaning(error));
     return CORE_TOOL_FAILED;
+}
+
+cs_error_t core_tool_connected(const char *service, cs_error_t result)
+{
+    struct q_failure why;
+
+    if (result != CS_OK || qb_connections_check(service, NULL, &why) == Q_OK)
+        return result;
+    fflush(stdout);
+    fprintf(stderr, "Not connected to corosync: %s\n", why.text);
+    exit(CORE_TOOL_FAILED);
 }
 
 int core_tool_print_json(json_t *root, size_t flags)

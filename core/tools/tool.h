@@ -23,6 +23,12 @@ enum { CORE_TOOL_OK = 0, CORE_TOOL_FAILED = 1 };
  */
 int core_tool_fail(cs_error_t error, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/*
+ * Wrap this around each call that connects to a service. It returns the call's `result`, or exits with an
+ * error message if the server that answered does not run as root.
+ */
+cs_error_t core_tool_connected(const char *service, cs_error_t result);
+
 /* Prints bytes: a backslash doubled, what is not printable ASCII as \x0A. */
 void core_tool_print_bytes(const void *bytes, size_t size);
 

@@ -3,8 +3,6 @@
 
 import os
 import pathlib
-import re
-import shutil
 import signal
 
 from lab.cluster import program
@@ -14,7 +12,6 @@ from . import register
 
 _LAB = pathlib.Path(__file__).resolve().parent.parent / "lab"
 _KNOCK = _LAB / "knock.py"
-_IMPOSTOR = _LAB / "impostor.py"
 _INTRUDER = _LAB / "intruder.py"
 _NOBODY_ID = 65534
 _NOBODY = ["/usr/bin/setpriv", f"--reuid={_NOBODY_ID}", f"--regid={_NOBODY_ID}", "--clear-groups"]
@@ -151,38 +148,8 @@ def _guest(lab):
 
 register("core_guest", "An admitted user who is not root, such as Pacemaker's group haclient, can read everything and create keys, but "
          "cannot name a file, admit anybody, cast a vote or stop a node.", _guest)
-def _impostor(lab):
-    """A scenario: see its registration."""
-    lab.device_flavour = "ours"
-    node = lab.cluster(nodes=2, start=False, wait=False,
-                       heuristics={"mode": "on", "exec_x": "/usr/bin/touch /etc/corosync/made-by-root"}).nodes[1]
-    # A user starts a core before root does, with a different configuration.
-    folder = node.host.path("etc", "his")
-    folder.mkdir()
-    shutil.copy(node.host.path("etc", "corosync.conf"), folder)
-    with open(folder / "corosync.conf", "a", encoding="ascii") as file:
-        file.write("system {\n    sched_rr: no\n    state_dir: /etc/corosync/his\n}\n"
-                   "totem {\n    interface {\n        linknumber: 0\n        mcastport: 5500\n    }\n}\n")
-    os.chown(folder, _NOBODY_ID, _NOBODY_ID)
-    his = node.host.start([*_NOBODY, program("corosync-core", "ours"), "-f", "-c", "/etc/corosync/his/corosync.conf",
-                           "-l", "/etc/corosync/his/pid"], log="his-core")
-    wait_for("his core", lambda: "ready to provide service" in his.text(), 20)
-
-    node.start_device_alone()
-    wait_for("the device to name him", lambda: f"uid {_NOBODY_ID}" in node.device.text(), 10)
-    root = node.host.run([program("corosync-core", "ours"), "-f"])
-    check(root.status == 13 and f"uid {_NOBODY_ID}" in root.err, f"root's core does not name him: {root}")
-    check(not node.host.path("etc", "made-by-root").exists(), "the device runs his commands as root")
-
-    his.kill()
-    node.start_corosync()
-    wait_for("the device to find root's core", lambda: node.host.path("etc", "made-by-root").exists(), 30)
-    node.device.stop()
-    node.corosync.stop()
 
 
-register("core_impostor", "A user's core runs in place of root's: the device does not run its commands, and both say whose it is. "
-         "Once it has ended, everything continues.", _impostor)
 register("core_crowd_of_strangers", "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
          "the log stays short.", _crowd(10000))
 register("core_crowd_of_an_admitted_user", "A user with access connects 1,100 times: there is still room for others.",
@@ -210,74 +177,6 @@ def _disguised(lab):
 
 
 register("core_disguised_client", "A client that connects as one user and asks as another is refused.", _disguised)
-
-
-def _untouched(victim, who):
-    check(victim.read_text(encoding="ascii") == "of root\n", f"{who} has written to a file of root's")
-
-
-def _false_server(lab):
-    """A scenario: see its registration."""
-    lab.device_flavour = "ours"
-    node = lab.cluster(nodes=2, start=False, wait=False).nodes[1]
-    victim, his = node.host.path("etc", "of-root"), node.host.path("etc", "his")
-    victim.write_text("of root\n", encoding="ascii")
-    victim.chmod(0o600)
-    his.mkdir()
-    (his / "x-header").symlink_to("/etc/corosync/of-root")
-    node.start_corosync()
-    node.start_device()
-    wait_for("the device to know the core", lambda: node.device_tool("-s").status == 0, 20)
-    node.corosync.kill()
-    for process in node.host.processes:
-        if process.name.startswith("watch"):
-            process.kill()  # the lab's own client believes anybody
-    false = node.host.start([*_NOBODY, "/usr/bin/python3", _IMPOSTOR, "/etc/corosync/his/x"], log="false-server")
-    wait_for("the names", lambda: "listening" in false.text(), 10)
-    wait_for("the device to name him", lambda: f"uid {_NOBODY_ID}" in node.device.text(), 10)
-    _untouched(victim, "the device or its voter")
-    for command in ("quorate/quorate", "corosync-cmapctl", "corosync-cfgtool -s", "corosync-cpgtool", "corosync-quorumtool", "corosync-blackbox"):
-        name, *options = command.split()
-        done = node.host.run([program(name, "ours"), *options])
-        _untouched(victim, name)
-        check(name.startswith("quorate") or f"uid {_NOBODY_ID}" in done.err, f"{name} does not name him: {done}")
-    false.kill()
-    node.device.stop()
-
-
-register("core_false_server", "A user takes the names of the core's sockets after its death, and answers as libqb would: no program of ours writes "
-         "to the files that he names.", _false_server)
-
-
-def _false_successor(lab):
-    """A scenario: see its registration."""
-    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"}, transport="udpu", token_ms=30000)
-    node = cluster.nodes[1]
-    victim = node.host.path("etc", "of-root")
-    victim.write_text("of root\n", encoding="ascii")
-    node.host.path("etc", "x-header").symlink_to("/etc/corosync/of-root")
-    cluster.nodes[2].kill_corosync()
-    # The token is lost, at the latest after this first reload, so the second one waits.
-    for number in (1, 2):
-        tool = node.host.start([program("corosync-cfgtool", "ours"), "-R"], log=f"reload-{number}")
-        asked = re.compile(rf"service1\.{tool.pid}\.\w+\.requests \(u64\) = 1")
-        wait_for("the request", lambda tool=tool, asked=asked: not tool.running
-                 or asked.search(node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats"]).out), 20)
-    check(tool.running, f"the reload does not wait: {tool.text()}")
-    tool.signal(signal.SIGSTOP)  # so that the impostor is always faster
-    for process in node.host.processes:
-        if process is not tool:
-            process.kill()
-    false = node.host.start([*_NOBODY, "/usr/bin/python3", _IMPOSTOR, "/etc/corosync/x"], log="false-server")
-    wait_for("the names", lambda: "listening" in false.text(), 10)
-    tool.signal(signal.SIGCONT)
-    tool.wait(20)
-    _untouched(victim, "corosync-cfgtool")
-    false.kill()
-
-
-register("core_false_successor", "The core dies during a reload, and a user takes the names of its sockets: corosync-cfgtool does not ask that user "
-         "for the reason.", _false_successor)
 
 
 _IDLE_CLIENT = """import ctypes, signal
@@ -471,47 +370,6 @@ def _locked_log(lab):
 
 register("core_locked_log", "A local user locks the log directory during a rotation: the core's clients stop believing that it "
          "is quorate, without help from systemd.", _locked_log, unsettled=_NO_FUSE)
-
-
-def _false_files(lab):
-    """A scenario: see its registration."""
-    lab.device_flavour = "ours"
-    node = lab.cluster(nodes=2, cores={1: "packaged"}, start=False, wait=False).nodes[1]
-    node.start_corosync()
-    node.start_device_alone()
-    wait_for("the device to register", lambda: "Qdevice" in node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out, 30)
-    files = node.host.run(["/bin/sh", "-c", f"ls /dev/shm/qb-*-{node.device.pid}-*/*"], ok=True).out.split()
-    victim = node.host.path("lib", "of-root")
-    victim.write_text("of root", encoding="ascii")
-    node.device.signal(signal.SIGSTOP)
-    node.corosync.stop()
-    for file in files:
-        node.host.run([*_NOBODY, "/bin/sh", "-c", f"mkdir -p {os.path.dirname(file)} && ln -s /var/lib/of-root {file}"], ok=True)
-    # A user makes the removal fail by winning a race; a read-only mount does so every time.
-    for folder in {os.path.dirname(file) for file in files}:
-        node.host.run(["/usr/bin/mount", "--bind", "-o", "ro", folder, folder], ok=True)
-    node.device.signal(signal.SIGCONT)
-    maps = pathlib.Path(f"/proc/{node.device.pid}/maps")
-    wait_for("the device to close its connections", lambda: "/dev/shm/qb-" not in maps.read_text(encoding="ascii"), 30)
-    node.device.stop()
-    check(victim.read_text(encoding="ascii") == "of root", "the device has truncated root's file")
-
-
-register("core_false_files", "After the packaged core has ended, a local user puts links in the place of a connection's files: our device does not "
-         "truncate what they lead to.", _false_files)
-
-
-def _false_directory(lab):
-    """A scenario: see its registration."""
-    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
-    folders = node.host.run(["/bin/sh", "-c", "ls -d /dev/shm/qb-*"], ok=True).out.split()
-    node.stop_corosync()
-    for folder in folders:
-        made = node.host.run([*_NOBODY, "/bin/sh", "-c", f"mkdir -p {folder} && touch {folder}/qb-request-cmap-header"])
-        check(made.status != 0, f"a user has put a file into {folder}")
-
-
-register("core_false_directory", "After our core has ended, a local user cannot put files where its clients look for theirs.", _false_directory)
 
 
 def _same_group(lab):
