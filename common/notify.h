@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Notifications to the service manager: ready, reloading, stopping, still alive. Without libsystemd, or when
- * not started by systemd, all of it does nothing. A thread sends them, because any local user can fill
- * systemd's socket, and the sender then waits. Call these from the main thread only.
+ * not started by systemd, all of it does nothing.
  */
 #ifndef QUORATE_COMMON_NOTIFY_H
 #define QUORATE_COMMON_NOTIFY_H

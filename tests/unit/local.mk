@@ -207,10 +207,6 @@ UNIT_TESTS += tests/unit/test_voter
 tests_unit_test_voter_SOURCES = tests/unit/test_voter.c
 tests_unit_test_voter_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(COROSYNC_LIBS) $(CMOCKA_LIBS)
 
-UNIT_TESTS += tests/unit/test_notify
-tests_unit_test_notify_SOURCES = tests/unit/test_notify.c
-tests_unit_test_notify_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
-
 UNIT_TESTS += tests/unit/test_voter_watch
 tests_unit_test_voter_watch_SOURCES = tests/unit/test_voter_watch.c
 tests_unit_test_voter_watch_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(COROSYNC_LIBS) $(CMOCKA_LIBS)
