@@ -18,17 +18,16 @@
 #include "common/clock.h"
 #include "common/loop_timer.h"
 #include "common/qb_listener.h"
-#include "core/closer.h"
 #include "core/ipc_watch.h"
 #include "common/log.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/message_queue.h"
-#include "core/watchdog.h"
 
 #define RETRY_MS_MIN 1 /* a ring of 1 MiB each: as fast as any client reads */
 #define RETRY_MS_MAX 16
 /* A stuck client may also be waiting for the answer to a request that was deferred with all the others. */
 #define STUCK_MS 100
+#define USER_BUFFER_MAX (2 << 20) /* for users other than root; twice what libcpg and the others ask for */
 
 /*
  * A connection's id is a serial number, never used twice, above the index of its slot. So it leads to the
@@ -204,12 +203,10 @@ static void on_disconnect_job(void *data)
     struct ipc_server *server = data;
 
     server->job_is_set = false;
-    watchdog_enter_shm();
     for (size_t i = 0; i < server->slot_count; i++) {
         if (server->slots[i] != NULL && server->slots[i]->is_closing)
             qb_ipcs_disconnect(server->slots[i]->qb);
     }
-    watchdog_leave_shm();
     malloc_trim(0); /* free their queues, which would otherwise stay locked in memory */
 }
 
@@ -399,6 +396,11 @@ static int32_t on_accept(qb_ipcs_connection_t *qb, uid_t uid, gid_t gid)
                         (long)uid, (long)gid, service_names[service]);
         return -EACCES;
     }
+    if (uid != 0 && qb_ipcs_connection_get_buffer_size(qb) > USER_BUFFER_MAX) {
+        logging_refusal("A client of uid %ld was refused: it asks for buffers of more than %d bytes",
+                        (long)uid, USER_BUFFER_MAX);
+        return -EMSGSIZE;
+    }
     connection = calloc(1, sizeof(*connection));
     if (connection == NULL || !assign_id(server, connection)) {
         free(connection);
@@ -409,7 +411,7 @@ static int32_t on_accept(qb_ipcs_connection_t *qb, uid_t uid, gid_t gid)
     connection->uid = uid;
     connection->fd = -1;
     qb_ipcs_context_set(qb, connection);
-    /* Otherwise any user in the client's group could replace the files of the connection. */
+    /* Keep the connection's files private to the client's user; its group may include other users. */
     qb_ipcs_connection_auth_set(qb, uid, getegid(), 0600);
     return 0;
 }
@@ -477,11 +479,6 @@ static void on_destroyed(qb_ipcs_connection_t *qb)
     qb_ipcs_context_set(qb, NULL);
 }
 
-static bool admits_user(uid_t uid, gid_t gid)
-{
-    return stack_admits_user(the_server->stack, uid, gid);
-}
-
 /* ---- start, flow, end ---- */
 
 struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ipc_event_fn *on_event,
@@ -493,7 +490,7 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ip
     if (server == NULL)
         return NULL;
     server->request = malloc(IPC_MESSAGE_MAX);
-    if (server->request == NULL || !closer_start() ||
+    if (server->request == NULL ||
         loop_timer_open(&server->retry, loop, QB_LOOP_MED, on_retry, server) != Q_OK) {
         free(server->request);
         free(server);
@@ -505,7 +502,7 @@ struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ip
     server->context = context;
     server->retry_ms = RETRY_MS_MIN;
     the_server = server;
-    ipc_watch_init(loop, admits_user);
+    ipc_watch_init(loop);
     return server;
 }
 
@@ -536,27 +533,15 @@ enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service,
                   who.text);
 }
 
-bool ipc_server_peer(const struct ipc_server *server, uint64_t conn, uid_t *uid)
-{
-    const struct ipc_connection *connection = find(server, conn);
-
-    if (connection == NULL)
-        return false;
-    *uid = connection->uid;
-    return true;
-}
-
 void ipc_server_free(struct ipc_server *server)
 {
     if (server == NULL)
         return;
     server->closing = true;
-    watchdog_enter_shm();
     for (size_t i = 0; i < ARRAY_COUNT(closing_order); i++) {
         if (server->services[closing_order[i]].qb != NULL)
             qb_ipcs_destroy(server->services[closing_order[i]].qb);
     }
-    watchdog_leave_shm();
     ipc_watch_fini();
     loop_timer_close(&server->retry);
     free(server->slots);

@@ -15,7 +15,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <sys/types.h>
 
 #include <qb/qbloop.h>
 
@@ -60,9 +59,6 @@ void ipc_server_send(struct ipc_server *server, uint64_t conn, enum ipc_message 
 
 /* Applies stack_flow to all services; cheap if nothing has changed. */
 void ipc_server_update_flow(struct ipc_server *server);
-
-/* False: the connection has ended. */
-bool ipc_server_peer(const struct ipc_server *server, uint64_t conn, uid_t *uid);
 
 /* Sets the keys stats.ipcs.* (section 5.9); those of former clients are deleted. */
 void ipc_server_statistics(struct ipc_server *server, struct cmap_store *keys);

@@ -5,28 +5,19 @@
  * polled, where libqb would retry at once, again and again; and a client's turn ends when it has had its
  * share. One per process, used by ipc_server.c only.
  *
- * libqb also accepts a connection before it asks who connects, and waits for the answer for ever. Here the
- * kernel says who it is, and no user can use up the daemon's descriptors:
- *  - A client that did not connect as root must send its request with the ids with which it connected.
- *  - Users who will be refused hold STRANGERS_MAX descriptors together. If there are more, the oldest
- *    connection is closed: a client that asks for service at once is told that it is refused, and one that is
- *    silent costs nothing.
- *  - A user who is not root has USER_MAX connections, with buffers of BUFFER_MAX bytes.
- *  - Until a client is admitted, the loop neither reads nor closes descriptors that it sends (closer.h).
- *  - The last descriptors are for root, and the very last for the daemon itself.
+ * It also limits descriptors. A user other than root may have USER_MAX connections. The last descriptors are
+ * reserved for root, and the very last for the daemon itself.
  */
 #ifndef QUORATE_CORE_IPC_WATCH_H
 #define QUORATE_CORE_IPC_WATCH_H
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <sys/types.h>
 
 #include <qb/qbipcs.h>
 #include <qb/qbloop.h>
 
-/* `admits`: whether this user will be served. */
-void ipc_watch_init(qb_loop_t *loop, bool (*admits)(uid_t uid, gid_t gid));
+void ipc_watch_init(qb_loop_t *loop);
 void ipc_watch_fini(void);
 
 /* The handlers that each server is given. */

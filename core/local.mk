@@ -167,8 +167,6 @@ libcore_logic_a_SOURCES += \
 # The shell.
 noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
-	core/client_file.c \
-	core/client_file.h \
 	core/config_loader.c \
 	core/config_loader.h \
 	core/daemon.c \
@@ -179,8 +177,6 @@ libcore_a_SOURCES = \
 	core/ipc_server.h \
 	core/ipc_watch.c \
 	core/ipc_watch.h \
-	core/closer.c \
-	core/closer.h \
 	core/logging.c \
 	core/logging.h \
 	core/node.c \

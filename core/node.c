@@ -12,7 +12,6 @@
 
 #include "common/clock.h"
 #include "common/notify.h"
-#include "core/client_file.h"
 #include "core/config/config_reload.h"
 #include "core/config/votequorum_config.h"
 #include "core/logging.h"
@@ -64,8 +63,6 @@ static void on_timer(void *data)
 
     refresh_statistics(node, 0);
     node_step(node, &event);
-    if (!stack_ring_is_forming(node->stack))
-        watchdog_forget_stalls();
 }
 
 static void on_delay_ended(void *data)
@@ -252,23 +249,6 @@ static void clear_statistics(struct node *node, const char *what)
         ipc_server_clear_statistics(node->ipc);
 }
 
-static void unlink_file(struct node *node, uint64_t conn, const char *path)
-{
-    enum q_err err;
-    uid_t owner;
-
-    if (!ipc_server_peer(node->ipc, conn, &owner))
-        return;
-    watchdog_enter_shm();
-    err = client_file_remove(path, owner);
-    watchdog_leave_shm();
-    if (err == Q_ERR_INVALID)
-        logging_line(
-            LOGGING_CPG, LOG_WARNING,
-            "A client of uid %ld asked to remove a file that is not its own zero-copy buffer: ignored",
-            (long)owner);
-}
-
 static void store_expected(struct node *node, uint64_t number)
 {
     struct q_failure why;
@@ -311,7 +291,7 @@ static void carry_out_task(struct node *node, const struct outbox_item *item, co
         clear_statistics(node, text);
         break;
     case OUTBOX_UNLINK_FILE:
-        unlink_file(node, item->conn, text);
+        (void)unlink(text);
         break;
     case OUTBOX_READY:
         notify_ready();
@@ -498,8 +478,8 @@ static enum q_err start_stack(struct node *node, struct q_failure *why)
 static enum q_err start_clients(struct node *node, struct q_failure *why)
 {
     node->exit_status = NODE_EXIT_IPC;
-    if (!watchdog_start(stack_ring_settings(node->stack), NODE_EXIT_FATAL))
-        return q_fail(why, Q_ERR_NO_MEMORY, "Cannot start a thread: out of memory or descriptors");
+    if (!watchdog_start(NODE_EXIT_FATAL))
+        return q_fail(why, Q_ERR_NO_MEMORY, "Cannot start a thread: out of memory");
     node->ipc = ipc_server_new(node->loop, node->stack, on_client, node);
     if (node->ipc == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");

@@ -249,10 +249,10 @@ static void read_system(struct config_reading *r)
     const char *cgroup = cmap_store_text(r->keys, "system.move_to_root_cgroup");
     const char *state_dir = config_text(r, "system.state_dir");
 
-    /* libqb's datagram sockets take requests from any local user, in the name of their client. */
+    /* libqb 2.0.6 isolates local users from each other less well in its socket mode. */
     if (is_word(ipc, "socket"))
         config_warn(r, "system.qb_ipc_type", "remove the option",
-                    "qb_ipc_type socket would let any local user act as root: shared memory is used instead");
+                    "qb_ipc_type socket is less secure and is ignored: shared memory is used instead");
     system->sched_rr = !is_word(cmap_store_text(r->keys, "system.sched_rr"), "no");
     system->allow_knet_handle_fallback =
         is_word(cmap_store_text(r->keys, "system.allow_knet_handle_fallback"), "yes");

@@ -238,8 +238,7 @@ static void tell_local(struct cpg *cpg, const struct cpg_conn *conn)
 static const char buffer_prefix[] = "/dev/shm/corosync_zerocopy-";
 
 /*
- * Not supported, as in newer releases. The client has created a file that the daemon is expected to remove;
- * the shell checks who owns it.
+ * Not supported, as in newer releases. The client has created a file that the daemon is expected to remove.
  */
 static void refuse_buffer(struct cpg *cpg, const struct cpg_conn *conn, const uint8_t *bytes)
 {
@@ -250,7 +249,7 @@ static void refuse_buffer(struct cpg *cpg, const struct cpg_conn *conn, const ui
     if (memchr(path, '\0', BUFFER_PATH_SIZE) == NULL || strncmp(path, buffer_prefix, prefix_size) != 0 ||
         path[prefix_size] == '\0' || strchr(path + prefix_size, '/') != NULL)
         return;
-    outbox_task(cpg->out, OUTBOX_UNLINK_FILE, 0, path)->conn = conn->id;
+    outbox_task(cpg->out, OUTBOX_UNLINK_FILE, 0, path);
 }
 
 /* ---- all of them --------------------------------------------------------------------------------------- */

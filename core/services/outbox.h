@@ -41,9 +41,8 @@ enum outbox_task {
     OUTBOX_KEY_CHANGED,
     OUTBOX_STORE_EXPECTED, /* number: the highest expected votes seen, to be kept on disk */
     OUTBOX_CLEAR_STATS,    /* text: knet, ipc, totem, schedmiss or all */
-    /* for the client `conn`; text: a path that it has given, which the shell must check */
-    OUTBOX_UNLINK_FILE,
-    OUTBOX_READY /* the first synchronisation has ended: clients may connect */
+    OUTBOX_UNLINK_FILE,    /* text: the path of a client's zero-copy buffer */
+    OUTBOX_READY           /* the first synchronisation has ended: clients may connect */
 };
 
 struct outbox_item {

@@ -42,7 +42,7 @@ static bool is_listed(const struct stack *stack, const char *format, uint32_t id
     return cmap_store_number(&stack->keys, name, CMAP_U8, &number) && number == 1;
 }
 
-bool stack_admits_user(const struct stack *stack, uint32_t uid, uint32_t gid)
+static bool admits_user(const struct stack *stack, uint32_t uid, uint32_t gid)
 {
     return uid == 0 || gid == 0 || is_listed(stack, "uidgid.uid.%u", uid) ||
            is_listed(stack, "uidgid.config.uid.%u", uid) || is_listed(stack, "uidgid.gid.%u", gid) ||
@@ -56,7 +56,7 @@ enum stack_admission stack_admits(const struct stack *stack, enum service_id ser
         return STACK_NOT_YET;
     if (!stack_has_service(stack, service))
         return STACK_NOT_LOADED;
-    return stack_admits_user(stack, uid, gid) ? STACK_ADMIT : STACK_REFUSE;
+    return admits_user(stack, uid, gid) ? STACK_ADMIT : STACK_REFUSE;
 }
 
 /* ---- requests ------------------------------------------------------------------------------------------ */

@@ -123,8 +123,6 @@ enum stack_admission {
     STACK_NOT_LOADED, /* -ENOSYS */
     STACK_REFUSE      /* -EACCES */
 };
-/* Whether the keys let this user in; whatever the state of the services. */
-bool stack_admits_user(const struct stack *stack, uint32_t uid, uint32_t gid);
 enum stack_admission stack_admits(const struct stack *stack, enum service_id service, uint32_t uid,
                                   uint32_t gid);
 bool stack_has_service(const struct stack *stack, enum service_id service);

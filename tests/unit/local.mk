@@ -306,9 +306,6 @@ tests_unit_test_cpg_sync_SOURCES = tests/unit/test_cpg_sync.c $(CPG_CLUSTER)
 tests_unit_test_cpg_sync_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 # The membership core: the shell as far as it needs no network.
-UNIT_TESTS += tests/unit/test_client_file
-tests_unit_test_client_file_SOURCES = tests/unit/test_client_file.c
-tests_unit_test_client_file_LDADD = libcore.a $(PURE_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += tests/unit/test_core_logging
 tests_unit_test_core_logging_SOURCES = tests/unit/test_core_logging.c
 tests_unit_test_core_logging_LDADD = $(CORE_LIBS) $(CMOCKA_LIBS)

@@ -398,7 +398,7 @@ static void shared_buffers_are_refused_and_their_files_removed(void **state)
     memcpy(bytes + 24, good, sizeof(good));
     cluster_request(cluster, 1, 0, bytes, sizeof(bytes));
     SAID(cluster, 1, 0, "answer 0: 19\n");
-    assert_string_equal(cluster_tasks(cluster, 1), "10 1 /dev/shm/corosync_zerocopy-a1B2c3\n");
+    assert_string_equal(cluster_tasks(cluster, 1), "10 0 /dev/shm/corosync_zerocopy-a1B2c3\n");
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         memcpy(bytes + 24, bad[i], strlen(bad[i]) + 1);
         cluster_request(cluster, 1, 0, bytes, sizeof(bytes));

@@ -167,7 +167,7 @@ static void what_cannot_be_is_said(void **state)
     ring_store_close(&store);
 }
 
-/* Any local user could take the last ones, and fill the disk. */
+/* A node must be able to form a ring even if it has run out of descriptors. */
 static void saving_takes_no_descriptor(void **state)
 {
     struct ring_store store;

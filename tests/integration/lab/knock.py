@@ -1,12 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""knock.py COUNT [SIZE]: connects COUNT times to the sockets of the core, prints "held" and stays. It sends nothing, or each time
-asks for buffers of SIZE bytes, as libqb's clients do."""
+"""knock.py COUNT: opens COUNT idle connections to the sockets of the core, prints "held" and stays."""
 
 import resource
 import signal
 import socket
-import struct
 import sys
 
 _SERVICES = ("cmap", "cfg", "cpg", "quorum", "votequorum")
@@ -19,8 +17,6 @@ def main():
     for number in range(int(sys.argv[1])):
         clients.append(socket.socket(socket.AF_UNIX, socket.SOCK_STREAM))
         clients[-1].connect(("\0" + _SERVICES[number % len(_SERVICES)]).ljust(_NAME_SIZE, "\0"))
-        if len(sys.argv) > 2:
-            clients[-1].send(struct.pack("<i4xi4xI4x", -1, 24, int(sys.argv[2])))
     print("held", flush=True)
     signal.pause()
 

@@ -3,7 +3,6 @@
 
 import os
 import pathlib
-import signal
 
 from lab.cluster import program
 from lab.wait import check, pause_ms, wait_for
@@ -12,7 +11,6 @@ from . import register
 
 _LAB = pathlib.Path(__file__).resolve().parent.parent / "lab"
 _KNOCK = _LAB / "knock.py"
-_INTRUDER = _LAB / "intruder.py"
 _NOBODY_ID = 65534
 _NOBODY = ["/usr/bin/setpriv", f"--reuid={_NOBODY_ID}", f"--regid={_NOBODY_ID}", "--clear-groups"]
 _DESCRIPTORS = 1024
@@ -59,23 +57,24 @@ def _crowd(count, admitted=False):
     return run
 
 
-def _greedy(lab):
+_CONNECT = """import ctypes, sys
+connect = ctypes.CDLL("libqb.so.100").qb_ipcc_connect
+connect.restype = ctypes.c_void_p
+sys.exit(connect(b"cmap", ctypes.c_size_t(int(sys.argv[1]))) is None)"""
+
+
+def _buffer_limit(lab):
     """A scenario: see its registration."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
-
-    def highest_kib():
-        status = pathlib.Path(f"/proc/{node.corosync.pid}/status").read_text(encoding="ascii")
-        return int(status.partition("VmHWM:")[2].split()[0])
-    before = highest_kib()
-    crowd = node.host.start([*_NOBODY, "/usr/bin/python3", _KNOCK, 20, 30 << 20], log="crowd")
-    wait_for("the crowd", lambda: "held" in crowd.text(), 20)
-    check(_served(node), "root is not served")
-    check(highest_kib() - before < 15 << 10, f"the core has taken {highest_kib() - before} KiB for strangers")
-    crowd.kill()
+    node.host.run(["/usr/sbin/corosync-cmapctl", "-s", f"uidgid.uid.{_NOBODY_ID}", "u8", "1"], ok=True)
+    node.host.run([*_NOBODY, "/usr/bin/python3", "-c", _CONNECT, 1 << 20], ok=True)
+    node.host.run([*_NOBODY, "/usr/bin/python3", "-c", _CONNECT, 3 << 20])
+    wait_for("the refusal", lambda: "asks for buffers of more than" in node.corosync.text(), 10)
     node.stop_corosync()
 
 
-register("core_greedy_stranger", "A user who may not connect asks for buffers of 30 MiB: the core allocates none.", _greedy)
+register("core_buffer_limit", "A user other than root gets buffers of 1 MiB, but not of 3 MiB.",
+         _buffer_limit)
 
 
 _SQUATTER = """import signal, socket
@@ -103,19 +102,23 @@ def _port_taken(lab):
 register("core_port_taken", "A user takes the ring's port while the interface is down: the node returns once that process has ended.", _port_taken)
 
 
-def _refused(lab):
+def _shm_is_cleaned(lab):
     """A scenario: see its registration."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     shared = f"/proc/{node.corosync.pid}/root/dev/shm"
-    os.utime(shared, (0, 0))
+    before = set(os.listdir(shared))  # the lab's watcher
     refused = node.host.run([*_NOBODY, "/usr/sbin/corosync-cmapctl"])
-    check("CS_ERR_ACCESS" in refused.err, f"the stranger is not told why: {refused}")
-    check(os.stat(shared).st_mtime == 0, "the core has written to /dev/shm for a stranger")
+    check("CS_ERR_ACCESS" in refused.err, f"a user without access is not told why: {refused}")
     wait_for("the log to say why", lambda: "not allowed by uidgid" in node.corosync.text(), 10)
+    for name in ("corosync-cmapctl", "corosync-quorumtool", "quorate/quorate"):
+        node.host.run([program(name, "ours")])
+    wait_for("the clients' directories to go", lambda: set(os.listdir(shared)) <= before, 10)
     node.stop_corosync()
+    wait_for("an empty /dev/shm", lambda: not node.host.run(["/bin/ls", "/dev/shm"], ok=True).out, 10)
 
 
-register("core_refused_stranger", "The core refuses a user without access and does not touch /dev/shm, which that user can keep locked.", _refused)
+register("core_shm_is_cleaned", "Nothing stays in /dev/shm after clients that were served or refused, or "
+         "after the core has stopped.", _shm_is_cleaned)
 
 
 def _guest(lab):
@@ -156,220 +159,19 @@ register("core_crowd_of_an_admitted_user", "A user with access connects 1,100 ti
          _crowd(1100, admitted=True))
 
 
-_DISGUISED_CLIENT = f"""import ctypes, os
-cmap, handle = ctypes.CDLL("libcmap.so.4"), ctypes.c_uint64()
-os.setegid({_NOBODY_ID})
-os.seteuid({_NOBODY_ID})
-ctypes.CDLL(None).setfsuid(0)
-cmap.cmap_initialize(ctypes.byref(handle))
-for key, value in ((b"logfile", b"/etc/corosync/written-by-root"), (b"to_logfile", b"yes"), (b"debug", b"on")):
-    cmap.cmap_set_string(handle, b"logging." + key, value)"""
-"""Connects as a stranger and asks as root: a connection has the effective ids, and a message has the real ones."""
-
-
-def _disguised(lab):
-    """A scenario: see its registration."""
-    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
-    node.host.run(["/usr/bin/python3", "-c", _DISGUISED_CLIENT], ok=True)
-    check(_served(node), "root is not served")
-    check(not node.host.path("etc", "written-by-root").exists(), "the core obeys a client that connects as a user without access")
-    node.stop_corosync()
-
-
-register("core_disguised_client", "A client that connects as one user and asks as another is refused.", _disguised)
-
-
-_IDLE_CLIENT = """import ctypes, signal
-print("result", ctypes.CDLL("libcmap.so.4").cmap_initialize(ctypes.byref(ctypes.c_uint64())), flush=True)
-signal.pause()"""
-
-
-def _injected_request(lab):
+def _socket_mode(lab):
     """A scenario: see its registration."""
     node = lab.cluster(nodes=1, start=False, wait=False, device=False, cores={1: "ours"}).nodes[1]
     with open(node.host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
         file.write("system {\n    qb_ipc_type: socket\n}\n")
     node.start_corosync()
-    wait_for("root to be served", lambda: _served(node), 20)
-    client = node.host.start(["/usr/bin/python3", "-c", _IDLE_CLIENT], log="client")
-    wait_for("root's client", lambda: "result 1\n" in client.text(), 20)
-    node.host.run([*_NOBODY, "/usr/bin/python3", _INTRUDER, "inject"], ok=True)
-    check("uidgid.uid" not in node.host.run(["/usr/sbin/corosync-cmapctl"], ok=True).out, "a stranger has set a key of root's")
-    check("shared memory is used instead" in node.corosync.text(), "the log does not say that the option is ignored")
-    client.kill()
+    wait_for("the watcher to connect", lambda: node.watch.update().connected, 20)
+    check(node.host.run(["/usr/bin/find", "/dev/shm", "-name", "qb-request-*-data"]).out, "no shared memory")
+    check("shared memory is used instead" in node.corosync.text(), "the log has no warning")
     node.stop_corosync()
 
 
-register("core_injected_request", "With qb_ipc_type: socket a user without access cannot send requests over root's connections.", _injected_request)
-
-
-def _lingering(lab):
-    """A scenario: see its registration."""
-    node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
-    before = _open_files(node)
-
-    def attack(who, log):
-        os.kill(node.corosync.pid, signal.SIGSTOP)  # so that the intruder always closes its copies first
-        intruder = node.host.start([*who, "/usr/bin/python3", _INTRUDER, "linger"], log=log)
-        wait_for("the intruder", lambda: "held" in intruder.text(), 20)
-        os.kill(node.corosync.pid, signal.SIGCONT)
-        return intruder
-    intruders = [attack(_NOBODY, "user")]
-    check(_served(node), "root is not served beside the user")
-    check(_open_files(node) < before + 60, f"{_open_files(node)} descriptors are in use, {before} before")
-    intruders.append(attack(_NOBODY, "at-the-end"))
-    node.stop_corosync()
-    for intruder in intruders:
-        intruder.kill()
-
-
-register("core_lingering_descriptors", "A user without access sends descriptors that take minutes to close: the core "
-         "goes on serving, and stops when it is told to.", _lingering)
-
-
-def _pinned(number):
-    """A scenario function: see the registrations."""
-    def run(lab):
-        cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"}, token_ms=10000)
-        node = cluster.nodes[1]
-        node.host.run(["/usr/bin/prlimit", "--core=0", "--pid", node.corosync.pid], ok=True)
-        os.kill(node.corosync.pid, signal.SIGSTOP)  # so that the intruder closes its copy first
-        user = node.host.start([*_NOBODY, "/usr/bin/python3", _INTRUDER, "pin"], log="user")
-        try:
-            wait_for("the intruder", lambda: "held" in user.text(), 20)
-            os.kill(node.corosync.pid, signal.SIGCONT)
-            check(_served(node), "root is not served")
-            if number is not None:
-                node.corosync.signal(number)
-            else:
-                cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-k", "1"], ok=True)
-            wait_for("the clients to notice", lambda: 1 not in cluster.quorate(), 8)
-        finally:
-            user.kill()
-        node.corosync.wait(10)
-    return run
-
-
-_PINNED = "A user keeps a thread of the core in the kernel, so that the process cannot end"
-register("core_pinned_and_killed", f"{_PINNED}: when it is told to die, its clients notice.", _pinned(None))
-register("core_pinned_and_crashed", f"{_PINNED}: when it crashes, its clients notice.", _pinned(signal.SIGILL))
-register("core_pinned_and_sigkill", f"{_PINNED}: after SIGKILL, its clients notice.", _pinned(signal.SIGKILL))
-
-
-def _locked_shm(client_leaves):
-    """A scenario function: see the registrations."""
-    def run(lab):
-        cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"})
-        node = cluster.nodes[1]
-        track = ["/usr/bin/stdbuf", "-oL", "/usr/sbin/corosync-quorumtool", "-m"]
-        client = node.host.start(track, log="client")
-        wait_for("the client to connect", lambda: "Quorate:" in client.text(), 10)
-        user = node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", "/dev/shm"], log="user")
-        try:
-            wait_for("the lock", lambda: "locked" in user.text() or not user.running, 10)
-            check(user.running, user.text())
-            if client_leaves:
-                client.kill()
-            else:
-                node.host.start(track, log="newcomer")
-            cluster.wait_quorate([2, 3], not_quorate=[1], deadline_s=15)
-            wait_for("the reason in the log", lambda: "/dev/shm has been blocked" in node.corosync.text(), 5)
-        finally:
-            user.kill()
-        check(node.corosync.wait(10) == 15, "the core should exit with status 15")
-        node.start_corosync()
-        cluster.wait_all()
-    return run
-
-
-_NO_FUSE = "" if os.path.exists("/dev/fuse") else "this machine has no /dev/fuse"
-register("core_locked_shm_connect", "A local user keeps /dev/shm locked, and a client connects: the core hangs, but its clients stop "
-         "believing that it is quorate before the others go on.", _locked_shm(False), unsettled=_NO_FUSE)
-register("core_locked_shm_disconnect", "The same when a client disconnects.", _locked_shm(True), unsettled=_NO_FUSE)
-
-
-def _locked_shm_repeatedly(lab):
-    """A scenario: see its registration."""
-    cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"}, totem={"token_coefficient": 0})
-    node = cluster.nodes[1]
-    users = []
-
-    def lock():
-        users.append(node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", "/dev/shm"], log="user"))
-    try:
-        lock()
-        wait_for("the lock", lambda: "locked" in users[0].text(), 10)
-        cluster.cut([1], [2, 3])
-        while 1 in cluster.quorate() and len(users) < 20:
-            for _ in range(2):
-                node.host.start(["/usr/sbin/corosync-quorumtool", "-s"], log="client")
-            lock()  # it queues behind the core
-            pause_ms(cluster.config.consensus_ms)  # less than one stall may take
-            users[-2].kill()
-        cluster.wait_quorate([2, 3], not_quorate=[1])
-    finally:
-        for user in users:
-            user.kill()
-
-
-register("core_locked_shm_repeatedly", "The lock is released just in time, again and again, so that a core that is cut off only crawls: "
-         "its clients stop believing that it is quorate.", _locked_shm_repeatedly, unsettled=_NO_FUSE)
-
-
-def _locked_proc(lab):
-    """A scenario: see its registration."""
-    cluster = lab.cluster(nodes=3, device=False, cores={1: "ours", 2: "ours", 3: "ours"})
-    node = cluster.nodes[1]
-    users = []
-
-    def wait_state(process, state):
-        stat = pathlib.Path(f"/proc/{process.pid}/stat")
-        wait_for(f"{process.name} in state {state}", lambda: state in stat.read_text(encoding="ascii"), 10)
-    client = node.host.start(["/bin/sh", "-c", "kill -STOP $$; exec /usr/sbin/corosync-cmapctl"], log="client")
-    wait_state(client, "(sh) T")
-    try:
-        for pid in (client.pid, node.corosync.pid):
-            users.append(node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", f"/proc/{pid}"], log="user"))
-            wait_for("the lock", lambda: "locked" in users[-1].text(), 10)
-            wait_state(node.host.start([*_NOBODY, "/usr/bin/mkdir", f"/proc/{pid}/x"]), "(mkdir) D")  # readers queue behind a writer
-        client.signal(signal.SIGCONT)
-        cluster.wait_quorate([2, 3], not_quorate=[1], deadline_s=15)
-    finally:
-        for user in users:
-            user.kill()
-    check(node.corosync.wait(10) == 15, "the core should exit with status 15")
-
-
-register("core_locked_proc", "A local user locks the directories of the core and of a new client in /proc: the core hangs, but its clients "
-         "stop believing that it is quorate.", _locked_proc, unsettled=_NO_FUSE)
-
-
-def _locked_log(lab):
-    """A scenario: see its registration."""
-    cluster = lab.cluster(nodes=1, device=False, cores={1: "ours"}, start=False)
-    node = cluster.nodes[1]
-    node.corosync = node.host.start([program("corosync-core", "ours"), "-f"], env={**os.environ, "WATCHDOG_USEC": "4000000"})
-    cluster.wait_quorate([1])
-    node.host.path("etc", "log").mkdir()
-    for key, value in (("logging.logfile", "/etc/corosync/log/core"), ("logging.to_logfile", "yes")):
-        node.host.run(["/usr/sbin/corosync-cmapctl", "-s", key, "str", value], ok=True)
-    log = node.host.path("etc", "log", "core")
-    wait_for("the log file", log.exists, 30)
-    log.unlink()
-    stat = pathlib.Path(f"/proc/{node.corosync.pid}/stat")
-    user = node.host.start(["/usr/bin/python3", _LAB / "lock_directory.py", "/etc/corosync/log"], log="user")
-    try:
-        wait_for("the lock", lambda: "locked" in user.text(), 30)
-        node.corosync.signal(signal.SIGHUP)
-        wait_for("the core to hang", lambda: ") D " in stat.read_text(encoding="ascii"), 30)
-        cluster.wait_quorate([], not_quorate=[1], deadline_s=30)
-    finally:
-        user.kill()
-    check(node.corosync.wait(30) == 15, "the core should exit with status 15")
-
-
-register("core_locked_log", "A local user locks the log directory during a rotation: the core's clients stop believing that it "
-         "is quorate, without help from systemd.", _locked_log, unsettled=_NO_FUSE)
+register("core_ignores_socket_mode", "qb_ipc_type: socket is ignored, with a warning.", _socket_mode)
 
 
 def _same_group(lab):

@@ -4,7 +4,9 @@
 import contextlib
 import ctypes
 import os
+import pathlib
 import re
+import signal
 import socket
 
 from lab.cluster import program
@@ -13,6 +15,7 @@ from lab.wait import check, check_equal, pause_ms, wait_for
 
 from . import scenario
 
+_HUNG_STORAGE = pathlib.Path(__file__).resolve().parent.parent / "lab" / "hung_storage.py"
 _UNIT_LIMIT_MS = 2000
 _PTRACE_DETACH, _PTRACE_SEIZE, _PTRACE_INTERRUPT = 17, 0x4206, 0x4207
 
@@ -72,3 +75,28 @@ def core_watchdog_follows_token(lab):
     check(node.host.run(["/usr/sbin/corosync-quorumtool", "-l"]).status == 0, "the core did not survive a hang that the ring tolerates")
     with _loop_stopped(node.corosync):
         check_equal(node.corosync.wait(30), 15, "exit status of a core that hangs for good")
+
+
+@scenario(no_device=True, unsettled="" if os.path.exists("/dev/fuse") else "this machine has no /dev/fuse")
+def core_hung_storage(lab):
+    """The log's storage hangs during a rotation, so the core cannot finish exiting. Its clients still learn
+    that it is no longer quorate, without help from systemd."""
+    cluster = lab.cluster(nodes=1, device=False, cores={1: "ours"}, start=False)
+    node = cluster.nodes[1]
+    node.corosync = node.host.start([program("corosync-core", "ours"), "-f"],
+                                    env={**os.environ, "WATCHDOG_USEC": "4000000"})
+    cluster.wait_quorate([1])
+    node.host.path("etc", "log").mkdir()
+    for key, value in (("logging.logfile", "/etc/corosync/log/core"), ("logging.to_logfile", "yes")):
+        node.host.run(["/usr/sbin/corosync-cmapctl", "-s", key, "str", value], ok=True)
+    wait_for("the log file", node.host.path("etc", "log", "core").exists, 30)
+    storage = node.host.start(["/usr/bin/python3", _HUNG_STORAGE, "/etc/corosync/log"], log="storage")
+    try:
+        wait_for("the mount", lambda: "mounted" in storage.text(), 30)
+        node.corosync.signal(signal.SIGHUP)
+        wait_for("the core to hang", lambda: "waiting" in storage.text(), 30)
+        cluster.wait_quorate([], not_quorate=[1], deadline_s=30)
+        check(node.corosync.running, "the core could exit, so the storage did not hang")
+    finally:
+        storage.kill()
+    check_equal(node.corosync.wait(30), 15, "exit status of the core")
