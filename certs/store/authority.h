@@ -2,7 +2,7 @@
 /*
  * The arbiter's store of certificates: its authority (certificate and key), its own server certificate, and a
  * copy of every certificate it has issued. In one of two forms with the same operations: the NSS database
- * that the packaged programs know, or PEM files. Changes are made under a lock beside it; every file is
+ * that the packaged programs know, or PEM files. Changes are made under a lock on its parent; every file is
  * complete, and has its owner and mode, before it gets its name; the one that makes the store exist comes
  * last.
  *

@@ -10,7 +10,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/fsuid.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -21,7 +20,6 @@
 #include "common/printable.h"
 
 #define PARENT_MODE 0755
-#define LOCK_FILE "lock"
 #define LOCK_RETRY_MS 50
 #define HOLDER_SIZE 64
 
@@ -88,25 +86,6 @@ static void choose_owner(struct certs_folder *folder, int parent, const char *re
         folder->gid = group->gr_gid;
 }
 
-/*
- * Any user who can open a file can lock it, so only the owner of the parent can open this one. Root creates
- * it with that owner's rights, so it has the right owner from the start, and a planted link gives the owner
- * no additional access.
- */
-static int open_lock(const struct certs_folder *folder, int parent)
-{
-    const int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK;
-    int fd;
-
-    if (folder->give)
-        (void)setfsuid(folder->uid);
-    fd = openat(parent, LOCK_FILE, flags | O_CREAT, 0600);
-    if (folder->give)
-        (void)setfsuid(geteuid());
-    /* Made before the directory got this owner. */
-    return fd < 0 && errno == EACCES ? openat(parent, LOCK_FILE, flags) : fd;
-}
-
 /* Names the holder of the lock on a file, "NAME (process PID)", as far as the kernel tells. */
 static void find_holder(int fd, char text[HOLDER_SIZE])
 {
@@ -136,18 +115,15 @@ static void find_holder(int fd, char text[HOLDER_SIZE])
         fclose(locks);
 }
 
-/* Times out, because the owner of the parent directory could hold the lock indefinitely. */
-static enum q_err take_lock(struct certs_folder *folder, int parent, struct q_failure *why)
+/* Times out, in case the holder hangs. */
+static enum q_err take_lock(const struct certs_folder *folder, struct q_failure *why)
 {
     const struct timespec pause = {.tv_nsec = LOCK_RETRY_MS * 1000000L};
     char holder[HOLDER_SIZE];
 
-    folder->lock = open_lock(folder, parent);
-    if (folder->lock < 0)
-        return certs_fail_errno(why, "Cannot open the file \"" LOCK_FILE "\" beside", folder->path);
     for (unsigned waited_ms = 0; flock(folder->lock, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_RETRY_MS) {
         if (errno != EWOULDBLOCK && errno != EINTR)
-            return certs_fail_errno(why, "Cannot lock the file \"" LOCK_FILE "\" beside", folder->path);
+            return certs_fail_errno(why, "Cannot lock the directory above", folder->path);
         find_holder(folder->lock, holder);
         if (waited_ms >= certs_folder_patience_ms)
             return q_fail(
@@ -248,10 +224,10 @@ static enum q_err prepare_change(struct certs_folder *folder, const char *parent
     if (fd < 0)
         return certs_fail_errno(why, "Cannot open the directory", parent);
     choose_owner(folder, fd, reader_group);
-    err = take_lock(folder, fd, why);
+    folder->lock = fd;
+    err = take_lock(folder, why);
     if (err == Q_OK && access == CERTS_CREATE)
         err = make_directory(folder, fd, leaf(folder->path), why);
-    close(fd);
     return err;
 }
 

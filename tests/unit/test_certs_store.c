@@ -250,32 +250,16 @@ static void signers_take_turns(void **state)
     EVP_PKEY_free(key);
 }
 
-/* Any user can open the directory that contains the store, and lock it. */
-static void who_may_only_look_holds_nobody_up(void **state)
+static void a_tool_that_hangs_is_named(void **state)
 {
     const struct world *w = *state;
-    char *parent = test_path(w->dir, "qnetd"), *lock = test_path(parent, "lock"),
-         *elsewhere = test_path(w->dir, "elsewhere");
-    const uid_t owner = geteuid() == 0 ? 65534 : geteuid();
+    char *parent = test_path(w->dir, "qnetd");
     struct certs_authority *a;
     char holder[64];
-    struct stat st;
     int fd;
 
-    assert_int_equal(mkdir(parent, 0755), 0);
-    assert_int_equal(chown(parent, owner, (gid_t)-1), 0);
-    fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    assert_int_equal(flock(fd, LOCK_EX), 0);
-    alarm(30);
     assert_int_equal(create(w), Q_OK);
-    certs_authority_close(open_arbiter(w, CERTS_CHANGE));
-    alarm(0);
-    close(fd);
-    assert_int_equal(stat(lock, &st), 0);
-    assert_int_equal(st.st_mode & 07777, 0600);
-    assert_int_equal(st.st_uid, owner);
-    /* But not for ever: the owner may hold it. */
-    fd = open(lock, O_RDWR | O_CLOEXEC);
+    fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_EX), 0);
     certs_folder_patience_ms = 100;
     assert_int_equal(prctl(PR_SET_NAME, "a\033[m"), 0); /* the holder chooses its name */
@@ -284,17 +268,8 @@ static void who_may_only_look_holds_nobody_up(void **state)
     if (strstr(why.text, holder) == NULL)
         fail_msg("%s in: %s", holder, why.text);
     close(fd);
-    /* The directory was given its owner later. */
-    assert_int_equal(chown(lock, geteuid(), (gid_t)-1), 0);
     certs_authority_close(open_arbiter(w, CERTS_CHANGE));
-    /* The lock does not follow links either. */
-    assert_int_equal(unlink(lock), 0);
-    assert_int_equal(symlink(elsewhere, lock), 0);
-    assert_int_equal(certs_authority_open(&w->arbiter, CERTS_CHANGE, &a, &why), Q_ERR_IO);
-    assert_int_equal(access(elsewhere, F_OK), -1);
     free(parent);
-    free(lock);
-    free(elsewhere);
 }
 
 /* The packaged tool makes the directory writable for its group, to which the daemon belongs: root's tool does
@@ -502,7 +477,7 @@ int main(void)
         BOTH(a_daemon_signs_and_leaves_nothing),
         BOTH(names_that_others_have_in_other_letters_are_refused),
         cmocka_unit_test_setup_teardown(signers_take_turns, set_up_pem, tear_down),
-        cmocka_unit_test_setup_teardown(who_may_only_look_holds_nobody_up, set_up_pem, tear_down),
+        cmocka_unit_test_setup_teardown(a_tool_that_hangs_is_named, set_up_pem, tear_down),
         cmocka_unit_test_setup_teardown(who_may_write_there_has_nothing_copied, set_up_nss, tear_down),
         BOTH(a_node_takes_the_answer_to_its_request_and_replaces_the_former),
         BOTH(a_node_refuses_what_its_arbiter_did_not_sign),

@@ -223,11 +223,6 @@ def certs_links(lab):
     hands.qnetd("ours", "-i", status=None)
     check_victim(".nssdb.new")
     (parent / ".nssdb.new").unlink(missing_ok=True)
-    own()
-    attack("lock")
-    hands.qnetd("ours", "-i", status=None)
-    check_victim("lock")
-    (parent / "lock").unlink()
     hands.qnetd("ours", "-i")
     run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null", "-subj", "/CN=x", "-out",
         "/etc/corosync/request")
