@@ -6,11 +6,16 @@
 
 #include <openssl/err.h>
 
+bool certs_dropped_root;
+
 static const char *remedy(int reason)
 {
     switch (reason) {
     case EACCES:
     case EPERM:
+        if (certs_dropped_root)
+            return " Another user can change the certificate database, so this tool runs as that user. Give "
+                   "that user access, or let only root change the database.";
         return " Run this as root, or as the owner of that directory.";
     case EROFS:
         return " The file system is mounted read-only.";

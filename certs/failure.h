@@ -4,7 +4,12 @@
 #ifndef QUORATE_CERTS_FAILURE_H
 #define QUORATE_CERTS_FAILURE_H
 
+#include <stdbool.h>
+
 #include "common/err.h"
+
+/* The process was root and has become another user, so messages must not advise running it as root. */
+extern bool certs_dropped_root;
 
 /* Describes a call that has just failed with errno: "WHAT PATH: REASON." and what to do about the usual
  * reasons. */

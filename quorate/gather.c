@@ -90,7 +90,7 @@ static bool is_worth_a_probe(const struct facts *facts)
 
 #define GATHERERS_MAX 3
 
-/* In memory that only the children of fork_sharing share: others may run as another user (nss_job.h). */
+/* In memory that only the children of fork_sharing share: others may run as another user (gather_files.c). */
 static struct facts *share_facts(void)
 {
     void *memory =

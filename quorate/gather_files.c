@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/timex.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "certs/logic/conf_value.h"
@@ -16,6 +17,7 @@
 #include "quorate/gather.h"
 
 #define LINE_SIZE 1024
+#define CHILD_LIFE_S 30
 
 _Static_assert(CONF_VALUE_SIZE >= FACTS_TEXT_SIZE, "a value is cut off, if at all");
 
@@ -124,8 +126,8 @@ static void gather_node_certificate(struct facts *facts)
     tls_credentials_unref(credentials);
 }
 
-/* Reads the store as the certificate tool does, because the arbiter's user may control it. */
-static void gather_arbiter_certificate(struct facts *facts)
+/* Writes the expiry time of the arbiter's certificate to standard output, if there is a certificate. */
+static _Noreturn void write_arbiter_expiry(void)
 {
     struct certs_authority *authority;
     struct certs_place place;
@@ -136,9 +138,37 @@ static void gather_arbiter_certificate(struct facts *facts)
         const X509 *cert = certs_authority_identity(authority)->cert;
 
         if (cert != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1)
-            facts->arbiter_certificate = (struct certificate_facts){.known = true, .not_after = timegm(&end)};
+            (void)!write(STDOUT_FILENO, &(int64_t){timegm(&end)}, sizeof(int64_t));
     }
-    certs_authority_close(authority);
+    _exit(0);
+}
+
+/*
+ * Opening the store may turn the process into the arbiter's user, who must get neither root's descriptors
+ * nor the memory that holds the facts. So a child opens it.
+ */
+static void gather_arbiter_certificate(struct facts *facts)
+{
+    int64_t not_after;
+    int ends[2];
+    pid_t child;
+
+    if (pipe(ends) != 0)
+        return;
+    child = fork();
+    if (child == 0) {
+        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+            dup2(ends[1], fd);
+        closefrom(STDERR_FILENO + 1);
+        alarm(CHILD_LIFE_S); /* in case it hangs and outlives its parent */
+        write_arbiter_expiry();
+    }
+    close(ends[1]);
+    if (read(ends[0], &not_after, sizeof(not_after)) == (ssize_t)sizeof(not_after))
+        facts->arbiter_certificate = (struct certificate_facts){.known = true, .not_after = not_after};
+    close(ends[0]);
+    if (child > 0)
+        waitpid(child, NULL, 0);
 }
 
 void gather_certificate(struct facts *facts)

@@ -31,7 +31,7 @@ struct revocation_subject invitation_subject(const struct invitation *one)
 }
 
 /* Under another name until it has its owner. The parent above is root's. */
-static enum q_err make_parent(struct q_failure *why)
+enum q_err invitations_make_parent(struct q_failure *why)
 {
     static const char early[] = INVITATIONS_PARENT ".new";
     const struct passwd *user = getpwnam(INVITATIONS_USER);
@@ -47,7 +47,7 @@ static enum q_err make_parent(struct q_failure *why)
 
 enum q_err invitations_open(struct certs_folder *folder, struct q_failure *why)
 {
-    enum q_err err = make_parent(why);
+    enum q_err err = invitations_make_parent(why);
 
     return err == Q_OK ? certs_folder_open(folder, INVITATIONS_DIR, CERTS_CREATE, NULL, why) : err;
 }

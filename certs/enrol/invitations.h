@@ -45,6 +45,9 @@ struct revocation_subject invitation_subject(const struct invitation *invitation
 /* Opens the folder for change; makes it, for the arbiter's user, if it is missing. */
 enum q_err invitations_open(struct certs_folder *folder, struct q_failure *why);
 
+/* The part of invitations_open that needs root. Call it before opening a store, which may give up root. */
+enum q_err invitations_make_parent(struct q_failure *why);
+
 /* Q_ERR_NOT_FOUND: none with this id. Q_ERR_INVALID: the file is damaged. */
 enum q_err invitation_read(const struct certs_folder *folder, const char *id, struct invitation *out,
                            struct q_failure *why);

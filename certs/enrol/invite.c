@@ -64,6 +64,7 @@ enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_s
     enum q_err err;
 
     *stores = (struct arbiter_stores){.invitations = CERTS_FOLDER_CLOSED};
+    (void)invitations_make_parent(NULL); /* invitations_open reports a failure */
     err = certs_authority_open(place, CERTS_CHANGE, &stores->authority, why);
     if (err == Q_OK)
         err = invitations_open(&stores->invitations, why);

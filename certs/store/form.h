@@ -64,6 +64,9 @@ enum q_err store_exists(const struct certs_place *place, const struct store_owne
  * Open the folder of a store, which must exist unless CERTS_CREATE is said. Q_ERR_BUSY, with the way out, if
  * there is nothing but an NSS database of the old format (cert8.db), which only the daemons read. Close the
  * store after a failure, too.
+ *
+ * If root opens an NSS database that another user can change, the process becomes that user for the rest of
+ * its life. Do anything that needs root first.
  */
 enum q_err store_open(struct certs_store *store, const struct certs_place *place,
                       const struct store_owner *owner, enum certs_access access, struct q_failure *why);

@@ -5,15 +5,15 @@
  * by which the database counts as being there. Keys that nothing refers to any more go last, by themselves.
  */
 #include "certs/logic/name.h"
-#include "certs/store/nss_job.h"
+#include "certs/store/form.h"
+#include "certs/store/nss_db.h"
 #include "certs/x509/encode.h"
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
-static enum q_err load_all(struct nss_db *db, const void *input, struct store_material *out,
+static enum q_err load_all(struct nss_db *db, const struct store_owner *owner, struct store_material *out,
                            struct q_failure *why)
 {
-    const struct store_owner *owner = input;
     X509 *authority = NULL;
     enum q_err err = nss_db_find_own(db, owner->nickname, &out->own.cert, &out->own.key, why);
 
@@ -28,30 +28,37 @@ static enum q_err load_all(struct nss_db *db, const void *input, struct store_ma
 static enum q_err load(const struct certs_folder *folder, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why)
 {
-    enum q_err err = nss_job_read(folder, load_all, owner, out, why);
+    struct nss_db *db;
+    enum q_err err = nss_db_open(folder->path, NSS_DB_READ, &db, why);
 
+    if (err == Q_OK)
+        err = nss_db_close(db, load_all(db, owner, out, why), why);
     return err == Q_ERR_NOT_FOUND ? Q_OK : err;
-}
-
-static enum q_err load_key(struct nss_db *db, const void *cert, struct store_material *out,
-                           struct q_failure *why)
-{
-    return nss_db_find_key(db, cert, &out->own.key, why);
 }
 
 static enum q_err find_key(const struct certs_folder *folder, X509 *cert, EVP_PKEY **key,
                            struct q_failure *why)
 {
-    struct store_material found = {0};
-    enum q_err err = nss_job_read(folder, load_key, cert, &found, why);
+    struct nss_db *db;
+    enum q_err err = nss_db_open(folder->path, NSS_DB_READ, &db, why);
 
-    *key = found.own.key;
-    found.own.key = NULL;
-    store_material_fini(&found);
-    return err;
+    *key = NULL;
+    return err == Q_OK ? nss_db_close(db, nss_db_find_key(db, cert, key, why), why) : err;
 }
 
 /* ---- writing ------------------------------------------------------------------------------------------- */
+
+/* Opens a copy of the database in ".new", or a new database there if there is none. */
+static enum q_err open_copy(const struct certs_folder *folder, struct nss_db **db, struct q_failure *why)
+{
+    enum q_err err = Q_OK;
+    char stage[CERTS_PATH_SIZE];
+
+    for (size_t i = 0; err == Q_OK && i < NSS_DB_FILE_COUNT; i++)
+        err = certs_folder_stage_copy(folder, nss_db_files[i], why);
+    return err == Q_OK ? nss_db_open(certs_path(folder->path, CERTS_STAGE, stage), NSS_DB_CHANGE, db, why)
+                       : err;
+}
 
 static enum q_err publish(struct certs_folder *folder, enum q_err err, struct q_failure *why)
 {
@@ -91,20 +98,12 @@ static enum q_err put_authorities(struct nss_db *db, const struct store_material
                : err;
 }
 
-struct contents {
-    const struct store_owner *owner;
-    const struct store_material *material;
-};
-
-static enum q_err put_all(struct nss_db *db, const void *contents, struct store_material *out,
+static enum q_err put_all(struct nss_db *db, const struct store_owner *owner, const struct store_material *m,
                           struct q_failure *why)
 {
-    const struct store_owner *owner = ((const struct contents *)contents)->owner;
-    const struct store_material *m = ((const struct contents *)contents)->material;
     STACK_OF(X509) *keep = sk_X509_dup(m->own.authorities);
     enum q_err err = Q_OK;
 
-    (void)out;
     if (keep == NULL || (m->own.cert != NULL && sk_X509_push(keep, m->own.cert) <= 0))
         err = certs_fail_memory(why);
     if (err == Q_OK)
@@ -115,25 +114,17 @@ static enum q_err put_all(struct nss_db *db, const void *contents, struct store_
     return err == Q_OK && m->own.cert != NULL ? put_own(db, &m->own, owner->nickname, why) : err;
 }
 
-/* Q_ERR_AGAIN, which no other step returns: there are none, so the copy is not needed. */
-static enum q_err remove_idle_keys(struct nss_db *db, const void *input, struct store_material *out,
-                                   struct q_failure *why)
-{
-    unsigned count = 0;
-    enum q_err err = nss_db_drop_idle_keys(db, &count, why);
-
-    (void)input;
-    (void)out;
-    return err == Q_OK && count == 0 ? Q_ERR_AGAIN : err;
-}
-
 /* After the change that made them idle, never with it: no certificate is ever there without its key. */
 static enum q_err drop_idle_keys(struct certs_folder *folder, struct q_failure *why)
 {
-    enum q_err err = nss_job_change(folder, remove_idle_keys, NULL, why);
+    struct nss_db *db;
+    unsigned count = 0;
+    enum q_err err = open_copy(folder, &db, why);
 
-    if (err != Q_OK)
-        return err == Q_ERR_AGAIN ? Q_OK : err;
+    if (err == Q_OK)
+        err = nss_db_close(db, nss_db_drop_idle_keys(db, &count, why), why);
+    if (err != Q_OK || count == 0)
+        return err;
     return certs_folder_publish(folder, "key4.db", CERTS_MODE_SHARED, why);
 }
 
@@ -162,24 +153,24 @@ static enum q_err save_texts(struct certs_folder *folder, const struct store_own
 static enum q_err save(struct certs_folder *folder, const struct store_owner *owner,
                        const struct store_material *material, struct q_failure *why)
 {
-    const struct contents contents = {owner, material};
+    struct nss_db *db;
     enum q_err err = save_texts(folder, owner, material, why);
 
     if (err == Q_OK)
-        err = publish(folder, nss_job_change(folder, put_all, &contents, why), why);
+        err = open_copy(folder, &db, why);
+    if (err == Q_OK)
+        err = publish(folder, nss_db_close(db, put_all(db, owner, material, why), why), why);
     return err == Q_OK && material->own.cert != NULL ? drop_idle_keys(folder, why) : err;
-}
-
-static enum q_err put_key(struct nss_db *db, const void *key, struct store_material *out,
-                          struct q_failure *why)
-{
-    (void)out;
-    return nss_db_put_key(db, key, CERTS_NICK_CLUSTER, why);
 }
 
 static enum q_err add_key(struct certs_folder *folder, EVP_PKEY *key, struct q_failure *why)
 {
-    return publish(folder, nss_job_change(folder, put_key, key, why), why);
+    struct nss_db *db;
+    enum q_err err = open_copy(folder, &db, why);
+
+    if (err == Q_OK)
+        err = nss_db_close(db, nss_db_put_key(db, key, CERTS_NICK_CLUSTER, why), why);
+    return publish(folder, err, why);
 }
 
 const struct store_form store_form_nss = {load, save, find_key, add_key};

@@ -18,8 +18,6 @@ libcerts_a_SOURCES += \
 	certs/store/node_store.h \
 	certs/store/nss_db.c \
 	certs/store/nss_db.h \
-	certs/store/nss_job.c \
-	certs/store/nss_job.h \
 	certs/store/place.c \
 	certs/store/place.h \
 	certs/store/revoked.c \

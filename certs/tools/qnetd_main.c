@@ -154,6 +154,7 @@ static int initialize(struct qnetd_certutil *call)
     add_host_name(call);
     if (!certs_place_exists(&place))
         puts("Creating new key and cert db\nCreating new CA");
+    (void)invitations_make_parent(NULL); /* withdraw_codes reports a failure */
     err = certs_authority_create(&place, &params, &why);
     if (err == Q_OK)
         err = withdraw_codes(&why);

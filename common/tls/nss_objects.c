@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "common/tls/nss_objects.h"
 
+#include <grp.h>
 #include <libgen.h>
 #include <limits.h>
 #include <pwd.h>
@@ -24,19 +25,35 @@
 #define TRANSPORT_PASSWORD_RANDOM_SIZE 32
 #define TRANSPORT_ROUNDS 1
 
-/* Unlike "nobody", it is not shared with other services. */
-#define UNASSIGNED_UID 65533
+#define NOBODY 65534
+
+/* The user with the same name as the group, such as coroqnetd; NULL if there is none. */
+static const struct passwd *user_of_group(gid_t gid)
+{
+    const struct group *group = getgrgid(gid);
+    const struct passwd *user = group != NULL ? getpwnam(group->gr_name) : NULL;
+
+    return user != NULL && user->pw_uid != 0 ? user : NULL;
+}
 
 static bool find_writer(const char *path, struct nss_user *user)
 {
-    const struct passwd *owner;
+    const struct passwd *entry;
     struct stat st;
 
     if (stat(path, &st) != 0 || (st.st_uid == 0 && (st.st_gid == 0 || (st.st_mode & S_IWGRP) == 0)))
         return false;
-    owner = st.st_uid != 0 ? getpwuid(st.st_uid) : NULL;
-    user->uid = st.st_uid != 0 ? st.st_uid : UNASSIGNED_UID;
-    user->gid = owner != NULL ? owner->pw_gid : st.st_gid != 0 ? st.st_gid : UNASSIGNED_UID;
+    if (st.st_uid != 0) {
+        entry = getpwuid(st.st_uid);
+        *user = (struct nss_user){.uid = st.st_uid,
+                                  .gid = entry != NULL    ? entry->pw_gid
+                                         : st.st_gid != 0 ? st.st_gid
+                                                          : NOBODY};
+    } else {
+        entry = user_of_group(st.st_gid);
+        *user = (struct nss_user){
+            .uid = entry != NULL ? entry->pw_uid : NOBODY, .gid = st.st_gid, .is_nobody = entry == NULL};
+    }
     return true;
 }
 

@@ -24,12 +24,13 @@
 struct nss_user {
     uid_t uid;
     gid_t gid;
+    bool is_nobody; /* only the group is known, and `uid` stands in for its members */
 };
 
 /*
- * Who, other than root, can change the database in this directory, or replace it? Root must use that user's
- * rights: SQLite follows links and creates files even when it only reads. False: there is no such user, or
- * the caller is not root.
+ * Finds the user, other than root, who can change or replace the database in this directory. NSS trusts its
+ * files, so root must open them with that user's rights. False: there is no such user, or the caller is not
+ * root.
  */
 bool nss_find_user(const char *dir, struct nss_user *user);
 

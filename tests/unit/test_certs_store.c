@@ -272,39 +272,20 @@ static void a_tool_that_hangs_is_named(void **state)
     free(parent);
 }
 
-/* The packaged tool makes the directory writable for its group, to which the daemon belongs: root's tool does
- * not copy what a link there leads to into a file that the daemon can read. */
-static void who_may_write_there_has_nothing_copied(void **state)
+/* The process would give up root if another user could change the database. */
+static void files_that_only_root_can_reach_are_opened_as_root(void **state)
 {
     const struct world *w = *state;
-    const struct certs_place pem = {.form = CERTS_PEM, .dir = w->node_dir};
-    char *secret = test_path(w->dir, "secret"), *link = test_path(w->arbiter_dir, CERTS_REVOKED);
-    int fd = open(secret, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    char *certs;
 
-    assert_int_equal(write(fd, "of root", 7), 7);
-    close(fd);
+    if (geteuid() != 0)
+        skip();
+    certs = test_path(w->arbiter_dir, "cert9.db");
     assert_int_equal(create(w), Q_OK);
-    assert_int_equal(symlink(secret, link), 0);
-    if (geteuid() == 0) {
-        char *certs = test_path(w->arbiter_dir, "cert9.db"), *keys = test_path(w->arbiter_dir, "key4.db");
-        struct certs_authority *authority;
-
-        /* Only root can reach the files, whoever owns them. */
-        assert_int_equal(chown(w->arbiter_dir, 0, 0) | chown(certs, 65534, 0), 0);
-        assert_int_equal(certs_authority_open(&w->arbiter, CERTS_READ, &authority, &why), Q_OK);
-        certs_authority_close(authority);
-        assert_int_equal(chown(certs, 0, 0) | chown(w->arbiter_dir, 0, 65534), 0);
-        assert_int_equal(chmod(w->arbiter_dir, 0770), 0);
-        assert_int_not_equal(certs_authority_convert(&w->arbiter, &pem, &why), Q_OK);
-        assert_non_null(strstr(why.text, "they must be able to read it too"));
-        assert_int_equal(chmod(w->dir, 0755) | chown(certs, 0, 65534) | chown(keys, 0, 65534), 0);
-        free(certs);
-        free(keys);
-        assert_int_equal(certs_authority_convert(&w->arbiter, &pem, &why), Q_OK);
-        assert_int_equal(mode_of(w->node_dir, CERTS_REVOKED), 0);
-    }
-    free(secret);
-    free(link);
+    assert_int_equal(chown(w->arbiter_dir, 0, 0) | chown(certs, 65534, 0), 0);
+    certs_authority_close(open_arbiter(w, CERTS_READ));
+    assert_int_equal(geteuid(), 0);
+    free(certs);
 }
 
 /* --- The node's -------------------------------------------------------------------------------------- */
@@ -478,7 +459,8 @@ int main(void)
         BOTH(names_that_others_have_in_other_letters_are_refused),
         cmocka_unit_test_setup_teardown(signers_take_turns, set_up_pem, tear_down),
         cmocka_unit_test_setup_teardown(a_tool_that_hangs_is_named, set_up_pem, tear_down),
-        cmocka_unit_test_setup_teardown(who_may_write_there_has_nothing_copied, set_up_nss, tear_down),
+        cmocka_unit_test_setup_teardown(files_that_only_root_can_reach_are_opened_as_root, set_up_nss,
+                                        tear_down),
         BOTH(a_node_takes_the_answer_to_its_request_and_replaces_the_former),
         BOTH(a_node_refuses_what_its_arbiter_did_not_sign),
         BOTH(a_whole_identity_makes_its_store),

@@ -3,19 +3,15 @@
 
 import json
 import os
-import pathlib
 import re
 import shutil
 import stat
-import struct
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.cluster import program
 from lab.wait import check, check_equal, wait_for
 
 from . import scenario
-
-_LAB = pathlib.Path(__file__).resolve().parent.parent / "lab"
 
 
 def _refused(result, status, *words):
@@ -260,67 +256,49 @@ def certs_links_for_reading(lab):
 
 
 @scenario(ours_only=True, no_device=True)
-def certs_planted_journal(lab):
-    """The arbiter's user owns the database, and makes SQLite create a file in root's directory while root only reads: it fails."""
-    hands = Hands(lab)
-    arbiter = hands.arbiter.host
-    victim = arbiter.path("etc", "victim")
-    victim.mkdir()
-    victim.chmod(0o770)
-    for command in (("corosync-qnetd-certutil", "--list"), ("corosync-qnetd-certutil", "--check"), ("quorate/quorate",)):
-        run(arbiter, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd && install -d -o coroqnetd -g coroqnetd /etc/corosync/qnetd")
-        hands.qnetd("ours", "-i")
-        user = arbiter.start(["/usr/bin/setpriv", "--reuid=coroqnetd", "--regid=coroqnetd", "--clear-groups", "/usr/bin/python3", "-c",
-                              (_LAB / "plant_journal.py").read_text(encoding="ascii"), "/etc/corosync/victim"], log=f"user{command[-1][-4:]}")
-        wait_for("the trap", lambda user=user: "ready" in user.text(), 30)
-        run(arbiter, "/usr/bin/setpriv", "--groups=0", program(command[0], "ours"), *command[1:], status=None)
-        check_equal(user.wait(10), 0, "the status of the trap")
-        check_equal(list(victim.iterdir()), [], f"files in root's directory after {command}")
-
-
-@scenario(ours_only=True, no_device=True)
-def certs_journal_out_of_reach(lab):
-    """Root's tool opens no SQLite journal below a directory of the arbiter's user: a forged journal can delete any file."""
-    host = lab.arbiter(start=False).host
-    run(host, "/usr/bin/chown", "-R", "65534:65534", "/etc/corosync/qnetd")
-    calls = host.run(["/usr/bin/strace", "-fe", "trace=openat", "-E", "ASAN_OPTIONS=detect_leaks=0",
-                      program("corosync-qnetd-certutil", "ours"), "--renew"], ok=True).err
-    folders = set(re.findall(r'"([^"]*)/\w+\.db-journal", O_RDWR', calls))
-    check(folders and not any(one.startswith("/etc/corosync/qnetd") for one in folders), f"journals were opened in {folders}")
-    for one in folders:
-        check(host.run(["/usr/bin/test", "-e", one]).status == 1, f"{one} was left behind")
-    lab.the_arbiter.start()
-
-
-@scenario(ours_only=True, no_device=True)
 def certs_database_of_another_user(lab):
-    """However the arbiter's user comes to control the database, root's tools work, and no process that loads NSS's database code has root's
-    rights or terminal. A database that crashes NSS's reader of the old format costs an error message."""
+    """However the arbiter's user comes to control the database, root's tools work, and every process gives up
+    root and root's terminal before it loads NSS's database code."""
     hands = Hands(lab)
     host = hands.arbiter.host
-    for number, layout in enumerate(("chown -R coroqnetd: .", "chown -R coroqnetd: nssdb", "chmod g+w nssdb", "chmod g+w nssdb/cert9.db")):
+    run(host, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null",
+        "-subj", "/CN=x", "-out", "/etc/corosync/request")
+    run(host, "/usr/bin/chmod", "600", "/etc/corosync/request")
+
+    def check_unprivileged(layout, name, options):
+        trace = "/etc/corosync/trace"
+        command = (f"strace -fo {trace} -e trace=openat,setuid,ioctl -E ASAN_OPTIONS=detect_leaks=0 "
+                   f"{program(name, 'ours')} {options}")
+        done = host.run(["/usr/bin/script", "-qec", command, "/dev/null"])
+        good = 'of="arbiter"' in done.out if options == "metrics" else done.status == 0
+        check(good, f"{layout}, {options}: {done}")
+        calls = seen_from_outside(host, trace).read_text()
+        readers = list(re.finditer(r"^(\d+) +openat\(.*libsoftokn", calls, re.M))
+        check(readers, f"{layout}, {options}: no process loads NSS")
+        for reader in readers:
+            for call in (r"setuid\([1-9]", r"ioctl\(\d+, TIOCNOTTY"):
+                check(re.search(rf"^{reader[1]} +{call}", calls[:reader.start()], re.M),
+                      f"{layout}, {options}: NSS is loaded without {call}")
+
+    def prepare(layout):
         run(host, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd")
         hands.qnetd("ours", "-i")
-        run(host, "/bin/sh", "-c", f"cd /etc/corosync/qnetd && {layout}")
-        for name, *options in (("quorate/quorate", "metrics"), ("corosync-qnetd-certutil", "--list"), ("corosync-qnetd-certutil", "--renew")):
-            if options == ["--renew"] and layout.endswith(".db"):
-                continue  # this would replace the file with one that only root can change
-            trace = f"/etc/corosync/trace{number}"
-            done = host.run(["/usr/bin/strace", "-fo", trace, "-e", "trace=openat,setuid,setsid", "-E", "ASAN_OPTIONS=detect_leaks=0",
-                             program(name, "ours"), *options])
-            check('of="arbiter"' in done.out if options == ["metrics"] else done.status == 0, f"{layout}: {done}")
-            calls = seen_from_outside(host, trace).read_text()
-            readers, others, detached = (set(re.findall(rf"^(\d+) +{call}", calls, re.M))
-                                         for call in (r"openat\(.*libsoftokn", r"setuid\([1-9]", "setsid"))
-            check(readers and readers <= others & detached, f"{layout}, {options}: {readers} load NSS, {others} are not root")
-    run(host, "/bin/sh", "-c", "cd /etc/corosync/qnetd && rm nssdb/* && certutil -N --empty-password -d dbm:nssdb && "
-        "touch nssdb/cert9.db nssdb/key4.db && chown -R coroqnetd: .", status=None)
-    old = host.path("etc", "qnetd", "nssdb", "cert8.db")
-    if old.exists():  # NSS may have been built without that format
-        data = bytearray(old.read_bytes())
-        struct.pack_into(">i", data, 68 + 4 * struct.unpack_from(">i", data, 32)[0], 0x7f000000)
-        old.write_bytes(data)
-        _refused(hands.qnetd("ours", "--list", status=None), 1, "damaged")
+        run(host, "/bin/sh", "-c", f"rm -r /var/lib/corosync-qnetd && cd /etc/corosync/qnetd && {layout}")
+        check_unprivileged(layout, "quorate/quorate", "metrics")
+        check_unprivileged(layout, tool, "--list")
+
+    tool = "corosync-qnetd-certutil"
+    for layout in ("chmod -R g+w nssdb", "chown -R coroqnetd: nssdb", "chown -R coroqnetd: ."):
+        prepare(layout)
+        for options in ("--invite alpha", "-s -c /etc/corosync/request -n beta", "--revoke beta", "--renew"):
+            check_unprivileged(layout, tool, options)
+    check_unprivileged("the RPM layout", tool, "--convert pem")
+    run(host, "/bin/sh", "-c", "rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd")
+    check_unprivileged("the empty RPM layout", tool, "-i")
+    prepare("chmod g+w nssdb/cert9.db")
+    _refused(hands.qnetd("ours", "--renew", status=None), 1, "this tool runs as that user")
+    prepare("chgrp -R nogroup nssdb && chmod -R g+w nssdb")
+    _refused(hands.qnetd("ours", "--renew", status=None), 1, "chmod -R g-w")
 
 
 @scenario(ours_only=True, no_device=True)
