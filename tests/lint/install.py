@@ -1,6 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`make install` puts everything where the packaged programs are, and the programs are hardened."""
+"""`make install` puts everything where the packaged programs are, and the programs are hardened.
+
+No installed program replaces a function of libc.
+"""
 import os
 import re
 import subprocess
@@ -24,6 +27,8 @@ CORE_TOOLS = {"corosync-" + name: "/usr/sbin/corosync-" + name for name in ("bla
 FILES = (r"(/usr)?/lib/systemd/system/corosync-(qnetd|qdevice|core)\.service", r"/usr/lib/sysusers\.d/corosync-qnetd\.conf",
          r"(/usr)?/lib/systemd/system/quorate\.service", r"/usr/lib/sysusers\.d/quorate\.conf", r"/usr/libexec/quorate-http",
          r"/usr/share/doc/quorate/examples/(corosync-(qnetd|qdevice|core)\.default|alerts\.yml|grafana-arbiter\.json)")
+# Keeps libknet from retrying a failed send for ever.
+LIBC_OVERRIDES = {"corosync-core": {"sendmsg", "sendto"}}
 
 
 def output(*command):
@@ -46,6 +51,21 @@ def check_hardened(path):
         (not re.search(r"RPATH|RUNPATH", dynamic), "has a run path"),
     )
     return ["%s %s" % (os.path.basename(path), fault) for good, fault in facts if not good]
+
+
+def functions(path, *options):
+    """The global functions that a file defines. Variables are left out: the linker copies libc's."""
+    lines = output("nm", "--format=posix", "--defined-only", "--extern-only", *options, path).splitlines()
+    return {name.partition("@")[0] for name, kind, *_ in map(str.split, lines) if kind in "TWi"}
+
+
+def check_overrides(paths):
+    """No program defines or exports a function of libc. Files that are not programs have no symbols."""
+    libc = functions(output("cc", "-print-file-name=libc.so.6").strip(), "--dynamic")
+    return ["%s defines %s" % (os.path.basename(path), name)
+            for path in paths
+            for name in sorted((functions(path) | functions(path, "--dynamic")) & libc)
+            if name not in LIBC_OVERRIDES.get(os.path.basename(os.path.realpath(path)), ())]
 
 
 def installed(top):
@@ -78,14 +98,18 @@ def main():
                       [wanted for wanted in FILES if not any(re.fullmatch(wanted, path) for path in paths)])
         for path in programs:
             tree.tell(tap, "%s is hardened" % os.path.basename(path), check_hardened(top + path))
+        tree.tell(tap, "no program replaces a function of libc",
+                  check_overrides(top + path for path in sorted(paths) if os.access(top + path, os.X_OK)))
         done = subprocess.run(["make", "-C", build, "uninstall", "uninstall-core-tools", "DESTDIR=" + top], env=env, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8")
         tree.tell(tap, "make uninstall leaves nothing", sorted(installed(top)))
 
         weak = os.path.join(top, "weak")
         subprocess.run(["cc", "-no-pie", "-fno-stack-protector", "-U_FORTIFY_SOURCE", "-Wl,-z,lazy", "-o", weak, "-x", "c",
-                        "-"], input="int main(void) { return 0; }", check=True, encoding="utf-8")
+                        "-"], input="int rmdir(const char *p) { return !p; } int main(void) { return 0; }",
+                       check=True, encoding="utf-8")
         tree.tell_sample(tap, "a program that is not hardened", check_hardened(weak))
+        tree.tell_sample(tap, "a program with its own rmdir", check_overrides([weak]))
 
 
 main()
