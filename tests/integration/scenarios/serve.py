@@ -10,7 +10,6 @@ import random
 import re
 import signal
 import socket
-import statistics
 import threading
 import time
 import urllib.error
@@ -34,7 +33,6 @@ _CLIENT_LIFE_S = 20
 _CLUSTERS = 9000
 _GUEST = 99
 _FOLLOWED_MS = 1000
-_FILTERED_MS = 100
 
 
 class Serve:
@@ -327,24 +325,27 @@ def watch_terminal(lab):
             _keep_screenshot(browser, "watch.png")
 
 
-@scenario(ours_only=True)
-def page_arbiter(lab):
-    """The page of an arbiter with 9,000 clusters in Chromium: found by typing, without waiting; a change appears by itself."""
+@contextlib.contextmanager
+def crowded_page(lab):
+    """The loaded page of an arbiter with 9,000 clusters: (arbiter, browser). Also for tests/bench/page.py."""
     host = lab.host("arbiter", {"arb": 254})
     arbiter = CrowdedArbiter(host, _CLUSTERS)
     start(host)
     wait_for("the port", lambda: host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
     with Browser(host, f"http://127.0.0.1:{_PORT}/") as browser:
         browser.wait_text(f"This arbiter serves {_CLUSTERS} clusters.")
+        yield arbiter, browser
+
+
+@scenario(ours_only=True)
+def page_arbiter(lab):
+    """The page of an arbiter with 9,000 clusters in Chromium: typing finds a cluster, and a change appears
+    without a reload."""
+    with crowded_page(lab) as (arbiter, browser):
         browser.type("/")
         check_equal(browser.value("document.activeElement.id"), "filter", "what has the focus after the key /")
-        browser.value("""times = [],
-            document.addEventListener("input", () => times.push(-performance.now()), true),
-            document.addEventListener("input", () => { document.body.offsetHeight; times.push(times.pop() + performance.now()); })""")
-        start_ns = now_ns()
         browser.type("cluster-8999")
         check_equal(browser.value("document.querySelectorAll('#rows tbody tr').length"), 1, "clusters that the filter finds")
-        lab.check_took("most keys", statistics.median(browser.value("times")), _FILTERED_MS, start_ns)
         arbiter.lose_node(8999)
         browser.wait_text("partly")
         browser.wait_text("cluster-8999: ffsplit: 1 of 2 nodes")
