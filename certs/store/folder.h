@@ -3,8 +3,9 @@
  * A directory of certificates whose files are replaced as wholes. Everything is written into the folder's own
  * subdirectory ".new" (mode 0700, without subdirectories), gets owner and mode there, reaches the disk, and
  * is then renamed to its name; a reader sees the old file or the new one. A lock keeps programs from working
- * at the same time: it is on the parent directory, which outlives replacement of the folder itself. Opening the folder for change removes anything that an interrupted run left in ".new". Used by the stores; a value that is initialised by
- * certs_folder_open and freed by certs_folder_close.
+ * at the same time: it is on the parent directory, which outlives replacement of the folder itself. Opening
+ * the folder for change removes anything that an interrupted run left in ".new". Used by the stores; a value
+ * that is initialised by certs_folder_open and freed by certs_folder_close.
  */
 #ifndef QUORATE_CERTS_FOLDER_H
 #define QUORATE_CERTS_FOLDER_H
