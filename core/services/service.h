@@ -15,7 +15,7 @@
  *    least a header's; the rest is for the service to check. Every request, valid or not, gets exactly one
  *    answer (except cpg 2, which gets none).
  *  - A guest is a client of an admitted user other than root. Guests may read and track keys and use process
- *    groups, but change nothing that a program of the cluster relies on (docs/security.md).
+ *    groups, but change nothing that a program of the cluster relies on (SECURITY.md).
  *  - Time is monotonic milliseconds and never goes back.
  */
 #ifndef QUORATE_CORE_SERVICES_SERVICE_H

@@ -53,11 +53,11 @@ def scenario_names():
 
 
 def check_scenarios(path, text, names):
-    """Names in code in a table of faults, and names device_... in docs/, with or without wildcards."""
-    table = text[text.find("| fault |"):] if "| fault |" in text else ""
+    """Names in code in a table of faults or promises, and names device_... and hostile_... in docs/, with or without wildcards."""
+    table = "".join(re.findall(r"\| (?:fault|promise) \|.*", text, re.DOTALL))
     named = re.findall(r"`([a-z0-9_]*[*a-z0-9_]*_[*a-z0-9_]*)`", table)
     if path.startswith("docs/"):
-        named += re.findall(r"`(device_[a-z0-9_]*\*?)`", text)
+        named += re.findall(r"`((?:device|hostile)_[a-z0-9_]*\*?)`", text)
     return ["%s: there is no scenario %s" % (path, name)
             for name in sorted(set(named)) if not fnmatch.filter(names, name)]
 

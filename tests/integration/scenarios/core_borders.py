@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What local users can and cannot do to our core (docs/security.md)."""
+"""What local users can and cannot do to our core (SECURITY.md)."""
 
 import os
 import pathlib
