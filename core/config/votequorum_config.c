@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
 #include "core/config/votequorum_config.h"
 
 #define LMS_WINDOW_MS_DEFAULT 10000
@@ -125,7 +124,7 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
         /* As many as all nodes but one, so that the device can keep the last node quorate. */
         device_votes = sum->votes > 0 ? sum->votes - 1 : 0;
         expected += device_votes;
-    } else if (device_votes == 1 && expected % 2 == 1 && !MUTATION(odd_device)) {
+    } else if (device_votes == 1 && expected % 2 == 1) {
         /*
          * The packaged daemon expects this vote only after it has seen all nodes. Until then a bare majority
          * is quorate without it, even beside a half of the previous, even node list that still holds it.

@@ -2,7 +2,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "common/mutation.h"
 #include "core/services/sync.h"
 
 void sync_init(struct sync *sync, enum totem_order order, uint64_t services)
@@ -122,7 +121,7 @@ static void on_barrier(struct sync *sync, uint32_t sender, struct actions *out)
 {
     if (sync->state != SYNC_PROCESS && sync->state != SYNC_BARRIER_WAIT)
         return;
-    if ((mark_received(sync, sender, out) || MUTATION(sync_barrier)) && sync->state == SYNC_BARRIER_WAIT) {
+    if (mark_received(sync, sender, out) && sync->state == SYNC_BARRIER_WAIT) {
         call(sync, out, SYNC_ACT_ACTIVATE, sync->current);
         enter_process(sync, out, sync->current + 1);
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
-#include "common/mutation.h"
 #include "common/printable.h"
 #include "core/services/votequorum_machine.h"
 
@@ -94,10 +93,6 @@ void votequorum_on_device_time(struct votequorum *vq)
 
     if (vq->now_ms < vq->device_deadline_ms)
         return;
-    if (MUTATION(device_gone) && !vq->device_is_awaited) {
-        vq->device_deadline_ms = vq->now_ms + vq->settings.device_timeout_ms;
-        return;
-    }
     vq->device_deadline_ms = SERVICE_NEVER;
     printable_text(vq->device_name, strlen(vq->device_name), name, sizeof(name));
     outbox_note(vq->out, SERVICE_VOTEQUORUM, LOG_WARNING,
@@ -183,7 +178,7 @@ enum cs_error votequorum_poll(struct votequorum *vq, const char *name, struct to
      * A vote for an earlier ring does not count, and ends no wait. But a NO withdraws the vote: a packaged
      * device confirms it to the arbiter in any case.
      */
-    if (!totem_ring_equal(&ring_id, &vq->ring_id) && !MUTATION(stale_poll)) {
+    if (!totem_ring_equal(&ring_id, &vq->ring_id)) {
         if (!vote && check_registered(vq, name) == CS_ERROR_OK)
             set_flags(vq, device_flags(vq) & ~(uint32_t)VOTEQUORUM_FLAG_DEVICE_CAST_VOTE);
         return CS_ERROR_MESSAGE_ERROR;

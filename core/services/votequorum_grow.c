@@ -8,7 +8,6 @@
  * whether or not they were members at the same time. A majority of n votes and a majority of these n plus one
  * always overlap. The packaged daemon counts only the present members (docs/spec/votequorum.md section 3.1).
  */
-#include "common/mutation.h"
 #include "core/services/votequorum_machine.h"
 
 /* A newcomer has not reported its votes yet. */
@@ -78,7 +77,7 @@ void votequorum_expect_newcomers(struct votequorum *vq)
         vq->out->list.failed = true;
     /* If no node is missing, the ordinary count raises them when the newcomer reports. */
     if (!has_newcomer || node_set_equal(&vq->counted, &vq->members) ||
-        own->expected_votes >= counted_votes(vq) || MUTATION(newcomers))
+        own->expected_votes >= counted_votes(vq))
         return;
     own->expected_votes = counted_votes(vq);
     votequorum_tell_expected(vq);

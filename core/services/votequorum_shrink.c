@@ -16,7 +16,6 @@
  */
 #include <stdlib.h>
 
-#include "common/mutation.h"
 #include "core/services/votequorum_machine.h"
 
 static uint64_t votes_of(const struct votequorum *vq, bool members)
@@ -70,7 +69,7 @@ void votequorum_on_list(struct votequorum *vq, const struct votequorum_config *c
     if (node_set_copy(&vq->informed, &vq->members) != Q_OK)
         vq->out->list.failed = true;
     node_set_intersect(&vq->informed, &vq->listed);
-    if (own->expected_votes >= former_votes || vq->settings.has_device || MUTATION(shrink_wait))
+    if (own->expected_votes >= former_votes || vq->settings.has_device)
         vq->former_votes = 0;
     else if (is_shorter || vq->former_votes > 0) {
         vq->former_votes = former_votes;

@@ -6,7 +6,6 @@
  */
 #include <inttypes.h>
 
-#include "common/mutation.h"
 #include "core/stack/stack_internal.h"
 
 /* The arbiter waits this long for a loser, and starts at least two heartbeats later. */
@@ -41,8 +40,7 @@ static bool ring_is_gone(const struct stack *stack)
 /* A slow synchronisation does not cost the quorum if the ring has enough votes anyway. */
 static bool is_forming(const struct stack *stack)
 {
-    return ring_is_gone(stack) ||
-           (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum) && !MUTATION(overdue_sync));
+    return ring_is_gone(stack) || (stack->synchronising && !votequorum_ring_has_votes(stack->votequorum));
 }
 
 /* The arbiter may be waiting for this node to lose its quorum, and its wait does not stand still. */

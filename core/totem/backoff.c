@@ -32,7 +32,7 @@ static bool is_surveyed(const struct survey *s, uint32_t node_id)
 /* One attempt of a node can cause many JOINs and many short-lived rings. They count once. */
 static bool is_same_attempt(const struct totem *m, uint64_t counted_ms)
 {
-    return m->now_ms - counted_ms < m->settings.consensus_ms / 2 && !MUTATION(same_attempt);
+    return m->now_ms - counted_ms < m->settings.consensus_ms / 2;
 }
 
 /* An attempt has failed for the `count`th time. */
@@ -40,8 +40,7 @@ static void put_off(struct totem *m, uint32_t count, bool withdraws)
 {
     uint32_t doublings;
 
-    if (count < FUTILE_MIN || MUTATION(packaged) || (withdraws && MUTATION(withdrawal)) ||
-        (!withdraws && MUTATION(backoff)))
+    if (count < FUTILE_MIN)
         return;
     doublings = count - FUTILE_MIN < DOUBLINGS_MAX ? count - FUTILE_MIN : DOUBLINGS_MAX;
     m->backoff.until_ms = m->now_ms + ((uint64_t)m->settings.consensus_ms * DELAY_TIMEOUTS << doublings);
@@ -141,7 +140,7 @@ bool backoff_is_silent(const struct totem *m)
  */
 static bool is_telling_clients(const struct totem *m)
 {
-    return m->backoff.exclusions > 0 && m->state == TOTEM_OPERATIONAL && m->waiting && !MUTATION(packaged) &&
+    return m->backoff.exclusions > 0 && m->state == TOTEM_OPERATIONAL && m->waiting &&
            m->now_ms - m->backoff.excluded_ms < 3 * (uint64_t)m->settings.consensus_ms;
 }
 

@@ -22,8 +22,7 @@ uint32_t blame_punctual_ms(const struct totem *m)
 
 static bool is_late_by_now(const struct totem *m)
 {
-    return m->state != TOTEM_OPERATIONAL && m->now_ms - m->blame.since_ms > blame_punctual_ms(m) &&
-           !MUTATION(packaged);
+    return m->state != TOTEM_OPERATIONAL && m->now_ms - m->blame.since_ms > blame_punctual_ms(m);
 }
 
 static bool was_isolated(const struct totem *m)
@@ -51,7 +50,7 @@ void blame_on_answer(struct totem *m, uint32_t sender)
     if (!totem_nodes_has(&m->members, sender) || totem_nodes_has(&b->answered, sender))
         return;
     /* The first link is back: the others get a whole timeout to follow. */
-    if (was_isolated(m) && b->answered.count == 1 && timer_armed(m, TIMER_CONSENSUS) && !MUTATION(late_wait))
+    if (was_isolated(m) && b->answered.count == 1 && timer_armed(m, TIMER_CONSENSUS))
         timer_arm(m, TIMER_CONSENSUS, m->settings.consensus_ms);
     totem_nodes_add(&b->answered, sender);
     if (!is_late_by_now(m))
@@ -119,7 +118,7 @@ static bool is_in_the_way(const struct totem *m)
     totem_nodes_subtract(&missing, &m->proc, &m->failed);
     totem_nodes_subtract(&missing, &missing, &m->consensus);
     return missing.count == 1 && blame_misses_member(m) && !reports(m, missing.ids[0]) &&
-           has_packaged_witness(m) && !MUTATION(make_way);
+           has_packaged_witness(m);
 }
 
 /* Packaged nodes speak first, with time for one repetition. Ours follow, from the highest id down. */
@@ -129,9 +128,7 @@ static uint32_t turn_ms(const struct totem *m)
 
     for (uint32_t i = 0; i < m->members.count; i++)
         turn += m->members.ids[i] > m->me;
-    return MUTATION(take_turns)
-               ? 0
-               : 2 * m->settings.join_ms + turn * (m->settings.consensus_ms / TURNS_PER_TIMEOUT);
+    return 2 * m->settings.join_ms + turn * (m->settings.consensus_ms / TURNS_PER_TIMEOUT);
 }
 
 static bool is_packaged_stranger(const struct totem *m, uint32_t node_id)
@@ -145,7 +142,7 @@ static bool is_packaged_stranger(const struct totem *m, uint32_t node_id)
  */
 static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
-    if (!is_late_by_now(m) || !is_mixed(m) || !is_packaged_stranger(m, sender) || MUTATION(feud))
+    if (!is_late_by_now(m) || !is_mixed(m) || !is_packaged_stranger(m, sender))
         return false;
     for (uint32_t i = 0; i < m->heard_count; i++) {
         const uint32_t id = m->heard[i].node_id;
@@ -164,7 +161,7 @@ static bool has_third_packaged(const struct totem *m)
 
     for (uint32_t i = 0; i < m->blame.punctual.count; i++)
         count += !reports(m, m->blame.punctual.ids[i]);
-    return count > 2 && !MUTATION(third_packaged);
+    return count > 2;
 }
 
 /* ---- who goes ---- */
@@ -178,15 +175,14 @@ enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct t
         return BLAME_SENDER;
     if (!is_late_by_now(m) || !totem_nodes_has(&m->members, sender))
         return accuses_me ? BLAME_SENDER : BLAME_ACCUSED;
-    if (!totem_nodes_has(&m->blame.punctual, sender) && !was_isolated(m) && accuses_punctual(m, failed) &&
-        !MUTATION(late_accuser))
+    if (!totem_nodes_has(&m->blame.punctual, sender) && !was_isolated(m) && accuses_punctual(m, failed))
         return BLAME_SENDER;
     if (!accuses_me)
         return BLAME_ACCUSED;
     /* If most members follow the sender, an accusation in return could only split them. */
     totem_nodes_subtract(&believers, &m->members, failed);
     totem_nodes_subtract(&believers, &believers, &m->failed);
-    return 2 * believers.count > m->members.count && !MUTATION(retreat) ? BLAME_ME : BLAME_SENDER;
+    return 2 * believers.count > m->members.count ? BLAME_ME : BLAME_SENDER;
 }
 
 /* A dead node is given up as early as ever, because a packaged member does not wait. */
@@ -221,7 +217,7 @@ bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *fa
     struct blame *b = &m->blame;
 
     if (!is_late_by_now(m) || !is_mixed(m) || reports(m, sender) || !totem_nodes_has(&b->punctual, sender) ||
-        totem_nodes_has(failed, sender) || totem_nodes_has(failed, m->me) || MUTATION(doubt))
+        totem_nodes_has(failed, sender) || totem_nodes_has(failed, m->me))
         return false;
     for (uint32_t i = 0; i < failed->count; i++) {
         const uint32_t accused = failed->ids[i];

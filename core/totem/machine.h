@@ -7,7 +7,6 @@
 #define QUORATE_CORE_TOTEM_MACHINE_H
 
 #include "common/log_budget.h"
-#include "common/mutation.h"
 #include "core/totem/assembly.h"
 #include "core/totem/frame.h"
 #include "core/totem/packing.h"

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
-#include "common/mutation.h"
 #include "core/totem/machine.h"
 
 #define HURRY_JOINS 2 /* in JOIN intervals: a node that is about to agree does so within this time */
@@ -55,7 +54,7 @@ void membership_gather(struct totem *m, const char *why)
     else if (!timer_armed(m, TIMER_SEND_JOIN))
         timer_arm(m, TIMER_SEND_JOIN, m->random % (m->settings.send_join_ms + 1));
     timer_arm(m, TIMER_JOIN, m->settings.join_ms);
-    timer_arm(m, TIMER_CONSENSUS, MUTATION(consensus_wait) ? m->settings.join_ms : m->settings.consensus_ms);
+    timer_arm(m, TIMER_CONSENSUS, m->settings.consensus_ms);
 }
 
 void membership_on_join_timer(struct totem *m)
@@ -283,7 +282,7 @@ static void learn(struct totem *m, uint32_t sender, const struct totem_nodes *pr
         give_up(m, sender);
     else if (totem_nodes_has(&m->members, sender))
         give_up_all(m, failed);
-    else if (!MUTATION(packaged))
+    else
         give_up_again(m, failed);
     if (m->state != TOTEM_GATHER || m->proc.count != candidates || m->failed.count != given_up)
         membership_gather(m, "a node reports other members");
@@ -300,7 +299,7 @@ static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
 {
     struct heard *heard = heard_of(m, node_id);
 
-    if (heard == NULL || MUTATION(packaged))
+    if (heard == NULL)
         return false;
     heard->given_up = false;
     heard->at_ms = m->now_ms;
@@ -310,10 +309,6 @@ static bool was_overtaken(struct totem *m, uint32_t node_id, uint64_t ring_seq)
     if (ring_seq >= heard->shared_seq)
         heard->shared_ms = m->now_ms;
     heard->ring_seq = ring_seq;
-    if (MUTATION(ring_claims)) {
-        heard->shared_seq = ring_seq;
-        heard->shared_ms = m->now_ms;
-    }
     return false;
 }
 
@@ -323,7 +318,7 @@ static bool awaits_member(const struct totem *m)
     struct totem_nodes awaited;
 
     totem_nodes_subtract(&awaited, &m->members, &m->failed);
-    return !totem_nodes_is_subset(&awaited, &m->consensus) && !MUTATION(hurry_members);
+    return !totem_nodes_is_subset(&awaited, &m->consensus);
 }
 
 /*
@@ -358,8 +353,7 @@ static bool dooms_commit(const struct totem *m, uint32_t sender, const struct to
 
     totem_nodes_subtract(&wanted, proc, failed);
     return m->state == TOTEM_COMMITTING && sender > m->me && totem_nodes_is_subset(&m->proc, proc) &&
-           totem_nodes_is_subset(&m->failed, failed) && !totem_nodes_equal(&wanted, &m->new_members) &&
-           !MUTATION(packaged) && !MUTATION(doomed_commit);
+           totem_nodes_is_subset(&m->failed, failed) && !totem_nodes_equal(&wanted, &m->new_members);
 }
 
 /*
@@ -369,7 +363,7 @@ static bool dooms_commit(const struct totem *m, uint32_t sender, const struct to
  */
 static bool is_hostile_stranger(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
-    return totem_nodes_has(failed, m->me) && !totem_nodes_has(&m->members, sender) && !MUTATION(packaged);
+    return totem_nodes_has(failed, m->me) && !totem_nodes_has(&m->members, sender);
 }
 
 /* Is this JOIN relevant in the present state? (docs/spec/totem-protocol.md section 7.1) */
@@ -418,7 +412,6 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
 {
     bool is_leave = header->node_id == 0;
     enum totem_state before = m->state;
-    uint64_t gathers = m->counters.entered[TOTEM_GATHER];
     struct totem_nodes proc;
     struct totem_nodes failed;
 
@@ -441,9 +434,9 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
     }
     if (is_leave)
         act_note(m, LOG_NOTICE, "node %u leaves", join->system_from);
-    else if (!MUTATION(packaged))
+    else
         hurry_if_useless(m, join, &proc, &failed);
-    if ((!is_hostile_stranger(m, join->system_from, &failed) || MUTATION(hostile_commit)) &&
+    if (!is_hostile_stranger(m, join->system_from, &failed) &&
         !(totem_nodes_is_subset(&proc, &m->proc) && totem_nodes_is_subset(&failed, &m->failed)) &&
         !totem_nodes_has(&m->failed, join->system_from))
         learn(m, join->system_from, &proc, &failed);
@@ -451,8 +444,6 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
         membership_gather(m, before == TOTEM_OPERATIONAL ? "a node gathers"
                                                          : "a member of the new ring is gathering again");
     blame_on_answer(m, join->system_from);
-    if (MUTATION(packaged) && gathers != m->counters.entered[TOTEM_GATHER])
-        return;
     if (totem_nodes_equal(&proc, &m->proc) && totem_nodes_equal(&failed, &m->failed))
         agree(m, is_leave, join->system_from);
 }

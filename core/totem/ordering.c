@@ -2,25 +2,14 @@
 #include <assert.h>
 #include <string.h>
 
-#include "common/mutation.h"
 #include "core/totem/machine.h"
-
-/* Never happens: delivery waits for missing messages. */
-static bool may_be_passed_over(const struct totem *m, uint32_t seq)
-{
-    return MUTATION(order_gap) && m->state == TOTEM_OPERATIONAL && !m->waiting &&
-           store_get(m->regular, seq + 2) != NULL;
-}
 
 void ordering_deliver(struct totem *m)
 {
     struct datagram *mcast;
 
-    while ((mcast = store_get(m->regular, m->high_delivered + 1)) != NULL ||
-           may_be_passed_over(m, m->high_delivered)) {
+    while ((mcast = store_get(m->regular, m->high_delivered + 1)) != NULL) {
         m->high_delivered++;
-        if (mcast == NULL)
-            continue;
         /* Messages that were resent to recover an old ring have been delivered as part of that ring. */
         if (totem_encapsulation_of(mcast->bytes) == TOTEM_PLAIN)
             delivery_frame(m, mcast);
@@ -31,7 +20,7 @@ void ordering_advance_aru(struct totem *m)
 {
     const struct store *store = ordering_store(m);
 
-    while (store_get(store, m->aru + 1) != NULL || may_be_passed_over(m, m->aru))
+    while (store_get(store, m->aru + 1) != NULL)
         m->aru++;
 }
 

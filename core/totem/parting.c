@@ -75,7 +75,7 @@ static bool is_better(const struct survey *s, survey_set group, survey_set than)
 {
     int lead = size_of(group) - size_of(than);
 
-    if (lead == 0 && !MUTATION(cohesion))
+    if (lead == 0)
         lead = cohesion(s, group) - cohesion(s, than);
     return lead != 0 ? lead > 0 : (group & SURVEY_BIT(lowest_of(s, group ^ than))) != 0;
 }
@@ -189,10 +189,10 @@ static survey_set unreachable(const struct totem *m)
 
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->nodes[i].active_until_ms > m->now_ms &&
-            (s->nodes[i].called_without_row || (s->ignored & SURVEY_BIT(i)) || MUTATION(gone_silent)))
+            (s->nodes[i].called_without_row || (s->ignored & SURVEY_BIT(i))))
             calling |= SURVEY_BIT(i);
     }
-    return MUTATION(unreachable) ? 0 : calling & ~s->live;
+    return calling & ~s->live;
 }
 
 void parting_on_tick(struct totem *m)
@@ -206,9 +206,8 @@ void parting_on_tick(struct totem *m)
     s->others = others;
     if (others != 0 && s->stable_ticks < STABLE_TICKS)
         return;
-    if (!MUTATION(reunion))
-        s->ignored &= others;
-    if (s->deaf_ticks >= PATIENCE_TICKS || MUTATION(patience))
+    s->ignored &= others;
+    if (s->deaf_ticks >= PATIENCE_TICKS)
         part(m);
 }
 
@@ -219,13 +218,12 @@ void parting_on_giving_up(struct totem *m)
     const bool has_waited =
         m->state != TOTEM_OPERATIONAL && m->now_ms - m->gather_ms >= m->settings.consensus_ms / 2;
     /* The links of a latecomer may still be coming up, so blame.c decides, not the survey. */
-    const bool has_latecomer =
-        m->now_ms - s->grown_ms < m->settings.consensus_ms - blame_punctual_ms(m) && !MUTATION(late_survey);
+    const bool has_latecomer = m->now_ms - s->grown_ms < m->settings.consensus_ms - blame_punctual_ms(m);
     /* Packaged members that wait for a commit token send too few JOINs for the survey to recognise them. */
-    const bool has_packaged = (s->others & ~s->live & s->nodes[0].members) != 0 && !MUTATION(quiet_packaged);
+    const bool has_packaged = (s->others & ~s->live & s->nodes[0].members) != 0;
 
     if (has_waited && !has_packaged && !has_latecomer && s->stable_ticks >= STABLE_TICKS &&
-        is_a_ring_broken(s) && !MUTATION(part_in_time))
+        is_a_ring_broken(s))
         part(m);
 }
 
@@ -244,6 +242,5 @@ void parting_on_join(struct totem *m, const struct totem_join *join)
 
 bool parting_ignores(const struct totem *m, uint32_t node_id)
 {
-    return m->survey.ignored != 0 && (m->survey.ignored & survey_find(&m->survey, node_id)) != 0 &&
-           !MUTATION(parting);
+    return m->survey.ignored != 0 && (m->survey.ignored & survey_find(&m->survey, node_id)) != 0;
 }

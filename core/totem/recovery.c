@@ -7,7 +7,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "common/mutation.h"
 #include "core/totem/machine.h"
 
 static const struct totem_commit_entry *entry_of(const struct totem_commit *commit, uint32_t id)
@@ -129,8 +128,7 @@ static void unwrap(struct totem *m, const struct datagram *outer)
     if (totem_decode(outer->bytes + TOTEM_MCAST_SIZE, size, inner) != TOTEM_WIRE_OK ||
         inner->header.type != TOTEM_MCAST || inner->header.encapsulated != TOTEM_PLAIN ||
         inner->header.order != TOTEM_ORDER_OURS || !totem_ring_equal(&inner->u.mcast.ring, &m->old_ring) ||
-        !store_in_window(m->regular, inner->u.mcast.seq) ||
-        store_get(m->regular, inner->u.mcast.seq) != NULL || MUTATION(recovered))
+        !store_in_window(m->regular, inner->u.mcast.seq) || store_get(m->regular, inner->u.mcast.seq) != NULL)
         return;
     datagram = datagram_new(size);
     if (datagram == NULL) {
@@ -208,9 +206,8 @@ static void change_configuration(struct totem *m)
     totem_nodes_copy(&m->members, &m->new_members);
     delivery_change(m, TOTEM_TRANSITIONAL, &m->trans_members, &left);
     begin_waiting(m);
-    if (joined.count > 0 && !MUTATION(begin_again) &&
-        !(packing_begin_again(&m->packing, &m->queue, &m->sent) &&
-          packing_begin_again(&m->packing, &m->sync_queue, &m->sync_sent)))
+    if (joined.count > 0 && !(packing_begin_again(&m->packing, &m->queue, &m->sent) &&
+                              packing_begin_again(&m->packing, &m->sync_queue, &m->sync_sent)))
         m->out->list.failed = true;
     deliver_rest(m);
     delivery_change(m, TOTEM_REGULAR, &m->members, &joined);

@@ -75,7 +75,7 @@ static bool start(struct totem *m)
 {
     if (m->survey.count > 0)
         return true;
-    if (m->members.count > TOTEM_REPORT_ROWS_MAX || MUTATION(packaged))
+    if (m->members.count > TOTEM_REPORT_ROWS_MAX)
         return false;
     (void)node_of(&m->survey, m->me);
     timer_arm(m, TIMER_SURVEY, 0);
@@ -90,7 +90,7 @@ void survey_on_gather(struct totem *m)
 
 void survey_on_stall(struct totem *m)
 {
-    if (!MUTATION(padded_reports) && start(m))
+    if (start(m))
         m->survey.stalled_until_ms = m->now_ms + ticks_ms(m, SURVEY_TICKS);
 }
 
@@ -170,7 +170,7 @@ static bool find_unreported(struct totem *m)
             node->unreported++;
         found = found || node->unreported >= UNREPORTED_TICKS;
     }
-    return found && !MUTATION(unreported);
+    return found;
 }
 
 static void update_own_row(struct totem *m)

@@ -84,7 +84,7 @@ static uint32_t serve_requests(struct totem *m, struct totem_token *token, uint3
         if (mcast != NULL && sent < allowed) {
             act_send(m, 0, mcast);
             sent++;
-            if (store_miss(store, wanted->seq) <= REPEATS_ALONE || MUTATION(other_repeats))
+            if (store_miss(store, wanted->seq) <= REPEATS_ALONE)
                 continue;
         }
         token->retransmits[kept++] = *wanted;
@@ -163,8 +163,7 @@ static bool check_aru(struct totem *m, const struct totem_token *token, uint32_t
     stalled_ms = m->now_ms - m->aru_unchanged_ms;
     if (stalled_ms >= STALL_MS)
         survey_on_stall(m);
-    if (stalled_ms < STALL_MS + FAIL_RECV_TIMEOUTS * (uint64_t)m->settings.consensus_ms &&
-        !MUTATION(receive_time))
+    if (stalled_ms < STALL_MS + FAIL_RECV_TIMEOUTS * (uint64_t)m->settings.consensus_ms)
         return true;
     return m->aru_unchanged <= m->settings.fail_recv_const || token->aru_node != m->me;
 }
@@ -334,7 +333,7 @@ void token_on_hold_cancel(struct totem *m)
  */
 void token_on_reachable(struct totem *m)
 {
-    if (!timer_armed(m, TIMER_TOKEN_RETRANSMIT) || MUTATION(reminder))
+    if (!timer_armed(m, TIMER_TOKEN_RETRANSMIT))
         return;
     m->sending.header.type = TOTEM_HOLD_CANCEL;
     m->sending.u.hold_cancel = (struct totem_hold_cancel){.ring = {0, m->ring.seq}};

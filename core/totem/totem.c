@@ -137,8 +137,6 @@ static void drop(struct totem *m, const uint8_t *bytes, size_t size, const char 
 
 uint64_t ring_seq_limit(const struct totem *m)
 {
-    if (MUTATION(ring_room))
-        return UINT64_MAX;
     return (m->ring_seq_max > RING_SEQ_FREE ? m->ring_seq_max : RING_SEQ_FREE) + RING_SEQ_STEP;
 }
 
@@ -215,7 +213,7 @@ static void hear_oneself(struct totem *m)
  * ring. */
 static uint64_t first_ring_seq(struct totem *m, uint64_t stored)
 {
-    if (stored <= RING_SEQ_STORED_MAX || MUTATION(ring_room))
+    if (stored <= RING_SEQ_STORED_MAX)
         return stored + 1;
     act_note(m, LOG_ERR,
              "ringid_%u in the state directory is damaged: it holds %llu, and no cluster ever forms so many "

@@ -59,6 +59,12 @@ def check_finished(path, text):
     return []
 
 
+def check_mutations(path, text):
+    if path.startswith("core/") and path.endswith((".c", ".h")) and re.search(r"MUTATION|mutation\.h", text):
+        return ["%s: the core's mutations belong in tests/sim/mutations" % path]
+    return []
+
+
 def main():
     with tree.Tap() as tap:
         texts = {path: tree.read(path) for path in tree.files()}
@@ -69,6 +75,7 @@ def main():
             ("no line of C is over %d columns" % COLUMNS_MAX, check_columns),
             ("no path exists only on one machine", check_paths),
             ("nothing is marked as unfinished", check_finished),
+            ("the core contains no mutations", check_mutations),
         )
         for name, check in checks:
             tree.tell(tap, name, [finding for path in texts for finding in check(path, texts[path])])
@@ -86,6 +93,7 @@ def main():
             ("a home directory", check_paths, "a.py", 'open("/ho' 'me/me/x")'),
             ("a working directory", check_paths, "a.md", "cd /wo" "rk/tree"),
             ("an unfinished place", check_finished, "a.c", "/* TO" "DO: later */"),
+            ("a mutation in the core", check_mutations, "core/a.c", "if (!MUTATION(rule))"),
         )
         for name, check, path, text in samples:
             tree.tell_sample(tap, name, check(path, text))

@@ -9,17 +9,17 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/mutation.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/scenario.h"
 
 #define TAIL_LINES 120
 #define START_MS 1000000
 
-enum mutation mutation_active = MUTATION_none;
+int mutation_active = MUTATION_none;
 
 static const struct {
     const char *name;
-    enum mutation mutation;
+    int mutation;
 } mutations[] = {
     {"losers_first", MUTATION_losers_first},
     {"lease_wait", MUTATION_lease_wait},

@@ -1,15 +1,23 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The simulators (README.md here). For them the files of the logic that have hooks to break a rule (common/mutation.h)
-# are compiled a second time.
+# The simulators (README.md here). They link a variant of the logic in which single rules can be switched off at run
+# time. Files of the arbiter and the device that use MUTATION() are compiled a second time for it. Files of the core
+# get their switches from tests/sim/mutations/*.patch, in copies under .patched/ in the build directory.
 
 LOGIC_FILES = $(filter %.c,$(libcore_logic_a_SOURCES) $(libqdevice_logic_a_SOURCES) $(libqnetd_logic_a_SOURCES))
 MUTABLE_FILES = $(shell cd $(srcdir) && grep -lw MUTATION $(LOGIC_FILES))
+MUTATION_PATCHES = $(wildcard $(srcdir)/tests/sim/mutations/*.patch)
+PATCHED_FILES = $(sort $(shell sed -n 's/^--- //p' $(MUTATION_PATCHES)))
+PATCHED_COPIES = $(addprefix .patched/,$(PATCHED_FILES))
 EXTRA_LIBRARIES = libmutable_logic.a
 libmutable_logic_a_SOURCES =
-libmutable_logic_a_LIBADD = $(patsubst %.c,%.mutable.o,$(MUTABLE_FILES)) $(patsubst %.c,%.o,$(filter-out $(MUTABLE_FILES),$(LOGIC_FILES)))
+libmutable_logic_a_LIBADD = $(patsubst %.c,%.mutable.o,$(MUTABLE_FILES) $(PATCHED_COPIES)) \
+	$(patsubst %.c,%.o,$(filter-out $(MUTABLE_FILES) $(PATCHED_FILES),$(LOGIC_FILES)))
 libmutable_logic_a_DEPENDENCIES = $(libmutable_logic_a_LIBADD)
 %.mutable.o: %.c
 	$(AM_V_CC)$(MKDIR_P) $(@D) && $(COMPILE) -DQUORATE_MUTATIONS -c -o $@ $<
+$(PATCHED_COPIES): .patched/%: % tests/sim/mutations/apply.py $(MUTATION_PATCHES)
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(PYTHON3) $(srcdir)/tests/sim/mutations/apply.py $(srcdir) $* > $@.tmp && mv $@.tmp $@
+CLEANFILES += libmutable_logic.a $(PATCHED_COPIES) $(PATCHED_COPIES:.c=.mutable.o)
 
 SIM_BINARIES = tests/sim/qsim
 SIM_TESTS += tests/sim/check.sh
@@ -40,6 +48,7 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/model_totem.h \
 	tests/sim/model_votequorum.c \
 	tests/sim/model_votequorum.h \
+	tests/sim/mutations/mutations.h \
 	tests/sim/network.c \
 	tests/sim/network.h \
 	tests/sim/node.c \

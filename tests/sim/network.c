@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
 #include "tests/sim/arbiter_host.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/node.h"
 #include "tests/sim/owner_host.h"
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "common/mutation.h"
 #include "tests/sim/node.h"
 
 #include <string.h>
 
 #include "tests/sim/core.h"
 #include "tests/sim/core_stack.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/network.h"
 #include "tests/sim/voter.h"
 

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
 #include "tests/sim/arbiter_host.h"
 #include "tests/sim/check.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/network.h"
 
 /* ---- answers that wait for their proof ----------------------------------------------------------------- */

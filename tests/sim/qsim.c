@@ -11,9 +11,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/mutation.h"
 #include "tests/sim/campaign.h"
 #include "tests/sim/canon.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/ride.h"
 #include "tests/sim/tap.h"
 

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "common/mutation.h"
 #include "tests/sim/core_stack.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/node.h"
 #include "tests/sim/scenario.h"
 #include "tests/sim/stack_host.h"

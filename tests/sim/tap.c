@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/mutation.h"
 #include "tests/sim/campaign.h"
 #include "tests/sim/canon.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/ride.h"
 #include "tests/sim/scenario.h"
 

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "common/array.h"
-#include "common/mutation.h"
 #include "core/totem/wire.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/prng.h"
 #include "tests/unit/stack_cluster.h"
 
@@ -54,7 +54,7 @@ static struct {
     const char *failure;
 } run;
 static bool story;
-enum mutation mutation_active = MUTATION_none;
+int mutation_active = MUTATION_none;
 
 #define EACH_NODE(id) for (uint32_t id = 1; id <= run.nodes; id++)
 

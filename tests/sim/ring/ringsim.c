@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/sim/ring/repair.h"
 #include "tests/sim/ring/world.h"
 
@@ -80,11 +80,11 @@ static const struct {
     {"mixed-any", repair_mixed_any, TAP_SEEDS / 5},
 };
 
-enum mutation mutation_active = MUTATION_none;
+int mutation_active = MUTATION_none;
 
 static const struct {
     const char *name;
-    enum mutation mutation;
+    int mutation;
     enum plot plot;      /* where it shows */
     uint64_t first_seed; /* of the search: the last one known to show it, if few do */
 } mutations[] = {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/unit/ring_settings.h"
 
 #define ANSWERS_PERMILLE 800 /* clients that answer their own messages at once */
@@ -252,14 +252,14 @@ static void reschedule(struct ring_world *world, struct ring_node *node)
 
 static enum q_err step(struct ring_world *world, struct ring_node *node, struct totem_event *event)
 {
-    const enum mutation mutation = mutation_active;
+    const int mutation = mutation_active;
     enum q_err result;
 
     event->now_ms = world->now_us / 1000;
     event->random = (uint32_t)prng_next(&world->prng);
     totem_actions_reset(&world->actions);
     if ((world->packaged >> node->id & 1) != 0)
-        mutation_active = MUTATION_packaged;
+        mutation_active = MODEL_OF_UPSTREAM;
     result = totem_step(node->totem, event, &world->actions);
     mutation_active = mutation;
     assert(result != Q_ERR_NO_MEMORY);

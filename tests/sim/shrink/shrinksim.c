@@ -3,7 +3,7 @@
  * `shrinksim`: a reload removes nodes from the node list while they are running. It tries every shorter list
  * of two to five nodes, with the network cut in every way at every step, and cut once more: nodes of two
  * rings are never quorate at once. And where nothing is cut, the remaining nodes are quorate as soon as the
- * others cannot be. With that rule switched off (common/mutation.h) two rings are.
+ * others cannot be. With that rule switched off (shrink_wait) two rings are.
  *
  * As in reality, a node that has read the new list talks only to listed nodes, and a node that is not in the
  * list refuses it.
@@ -18,7 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/mutation.h"
+#include "tests/sim/mutations/mutations.h"
 #include "tests/unit/votequorum_cluster.h"
 
 enum step {
@@ -29,7 +29,7 @@ enum step {
     STEP_COUNT
 };
 
-enum mutation mutation_active = MUTATION_none;
+int mutation_active = MUTATION_none;
 
 static struct vq_cluster cluster; /* too large for the stack */
 static struct votequorum_config_node shorter[VQ_NODES_MAX];
@@ -296,7 +296,7 @@ static void grow(uint32_t count, enum device device, enum growth growth, bool is
     vq_cluster_fini(&cluster);
 }
 
-static unsigned grow_in_every_way(enum mutation mutation)
+static unsigned grow_in_every_way(int mutation)
 {
     split_brains = 0;
     mutation_active = mutation;

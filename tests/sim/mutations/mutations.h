@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The mutations that exist only in the simulators, in addition to those of common/mutation.h. The patches in
+ * this directory describe the ones that they add. apply.py includes this header in every file that it patches.
+ */
+#ifndef QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
+#define QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
+
+#include "common/mutation.h"
+
+enum {
+    /* Not a defect: see upstream.patch. */
+    MODEL_OF_UPSTREAM = MUTATIONS_IN_PRODUCT,
+
+    /* In qsim's models of the daemons' I/O and of etcd. */
+    MUTATION_proof,         /* answers are sent without proof that the arbiter has not been evicted */
+    MUTATION_overtaking,    /* a NACK overtakes an ACK that is waiting for that proof */
+    MUTATION_compare,       /* a record is written even if it has changed since it was read */
+    MUTATION_unanswered,    /* a write without an answer is assumed to have failed */
+    MUTATION_bare_forget,   /* a cluster is released by deleting its record unconditionally */
+    MUTATION_former_stream, /* the device still reads from its previous connection */
+
+    /* ring.patch */
+    MUTATION_backoff,
+    MUTATION_begin_again,
+    MUTATION_cohesion,
+    MUTATION_consensus_wait,
+    MUTATION_doomed_commit,
+    MUTATION_doubt,
+    MUTATION_feud,
+    MUTATION_gone_silent,
+    MUTATION_hostile_commit,
+    MUTATION_hurry_members,
+    MUTATION_late_accuser,
+    MUTATION_late_survey,
+    MUTATION_late_wait,
+    MUTATION_make_way,
+    MUTATION_order_gap,
+    MUTATION_other_repeats,
+    MUTATION_padded_reports,
+    MUTATION_part_in_time,
+    MUTATION_parting,
+    MUTATION_patience,
+    MUTATION_quiet_packaged,
+    MUTATION_receive_time,
+    MUTATION_recovered,
+    MUTATION_reminder,
+    MUTATION_retreat,
+    MUTATION_reunion,
+    MUTATION_ring_claims,
+    MUTATION_ring_room,
+    MUTATION_same_attempt,
+    MUTATION_take_turns,
+    MUTATION_third_packaged,
+    MUTATION_unreachable,
+    MUTATION_unreported,
+    MUTATION_withdrawal,
+
+    /* quorum.patch */
+    MUTATION_device_gone,
+    MUTATION_newcomers,
+    MUTATION_odd_device,
+    MUTATION_overdue_sync,
+    MUTATION_shrink_wait,
+    MUTATION_stale_poll,
+    MUTATION_sync_barrier,
+};
+
+#define AS_UPSTREAM (mutation_active == MODEL_OF_UPSTREAM)
+
+/* For order_gap: the message after `seq` is missing, but the one after that has arrived. */
+#define MAY_SKIP_GAP(m, seq) \
+    (MUTATION(order_gap) && (m)->state == TOTEM_OPERATIONAL && !(m)->waiting && \
+     store_get((m)->regular, (seq) + 2) != NULL)
+
+#endif
