@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The mutations that exist only in the simulators, in addition to those of common/mutation.h. The patches in
- * this directory describe the ones that they add. apply.py includes this header in every file that it patches.
+ * this directory describe the ones that they add. apply.py includes this header in every patched file.
  */
 #ifndef QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
 #define QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
