@@ -25,11 +25,6 @@ uint64_t clock_boot_ms(void)
     return (uint64_t)read_ms(CLOCK_BOOTTIME);
 }
 
-uint64_t clock_thread_cpu_ms(void)
-{
-    return (uint64_t)read_ms(CLOCK_THREAD_CPUTIME_ID);
-}
-
 int64_t clock_wall_ms(void)
 {
     return read_ms(CLOCK_REALTIME);

@@ -14,9 +14,6 @@ uint64_t clock_monotonic_ms(void);
 /* CLOCK_BOOTTIME in milliseconds: comparable between processes of one boot, keeps running during suspend. */
 uint64_t clock_boot_ms(void);
 
-/* The processor time that this thread has used. Unlike the other clocks, it costs a system call. */
-uint64_t clock_thread_cpu_ms(void);
-
 /* CLOCK_REALTIME in milliseconds since 1970: only for people to read. */
 int64_t clock_wall_ms(void);
 

@@ -32,7 +32,6 @@ struct connection {
     bool member;                         /* INIT has been accepted */
     bool begun;                          /* its first byte has been looked at */
     bool can_wait;                       /* its PREINIT lets other handshakes go first */
-    bool is_costly;                      /* its cluster was, at its last turn (accounts.h) */
     bool passed_on;                      /* its socket was handed to another process */
     uint64_t since_ms;                   /* accepted, or in the handshake */
     struct connection *closed_next;      /* the server's list of those to be freed */

@@ -8,8 +8,6 @@
 noinst_LIBRARIES += libqnetd_logic.a
 
 libqnetd_logic_a_SOURCES = \
-	qnetd/logic/accounts.c \
-	qnetd/logic/accounts.h \
 	qnetd/logic/arbiter.c \
 	qnetd/logic/arbiter.h \
 	qnetd/logic/cluster.h \

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/ioctl.h>
-#include <sys/param.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -17,13 +16,11 @@
 #include "common/log.h"
 #include "common/tls/peer_names.h"
 #include "qnetd/identity.h"
-#include "qnetd/logic/cluster.h"
 
 #define NEWCOMERS_ID 0 /* in an epoll instance, instead of a connection's, which is never 0 */
 #define STEPS_PER_TURN 64
-#define TALK_SHARE_MS 20          /* then handshakes have their share */
-#define HANDSHAKE_SHARE_MS 5      /* then votes come first again */
-#define OTHERS_SHARE_MS 5         /* of newcomers, and of costly clusters */
+#define MEMBERS_SHARE_MS 20
+#define UNAUTHENTICATED_SHARE_MS 5
 #define NEWCOMER_STEPS_PER_TURN 4 /* they have one short message to send at a time */
 #define STALLED_MS 700
 #define LINE_LOOK_MAX 256
@@ -114,42 +111,10 @@ static void on_timer(void *data)
     server_free_closed(server);
 }
 
-/* ---- fairness between clusters ------------------------------------------------------------------------- */
-
-/* The hash of the name of the cluster that it has joined, or else that its certificate names; 0: none. */
-static uint64_t account_of(const struct server *server, const struct connection *connection)
-{
-    const struct tls_peer_names *peer = tls_channel_peer(&connection->stream.channel);
-    const struct cluster *cluster;
-
-    if (arbiter_member(server->arbiter, connection->id, &cluster) != NULL)
-        return cluster_name_hash(cluster->name);
-    if (peer == NULL || peer->count == 0)
-        return 0;
-    return cluster_name_hash((struct wire_bytes){(const uint8_t *)peer->names[0], strlen(peer->names[0])});
-}
-
-/*
- * Charges a cluster for a turn. Most take microseconds, so those in which the clock ticks pay for all. The
- * processor time, which is slow to read, caps the charge: no cluster is blamed for a busy machine.
- */
-static void charge(struct server *server, uint64_t account, uint64_t start_ms, uint64_t end_ms)
-{
-    uint64_t before_ms = server->worked_ms;
-
-    if (end_ms == start_ms)
-        return;
-    server->worked_ms = clock_thread_cpu_ms();
-    accounts_charge(&server->accounts, account, MIN(end_ms - start_ms, server->worked_ms - before_ms),
-                    end_ms);
-}
-
 /* Where a connection that exchanges messages waits for its turn. */
 static int epoll_for(const struct server *server, const struct connection *connection)
 {
-    if (connection->is_costly)
-        return server->costly_epoll;
-    return connection->member ? server->talk_epoll : server->newcomer_epoll;
+    return connection->member ? server->members_epoll : server->unauthenticated_epoll;
 }
 
 /* ---- what connections do ------------------------------------------------------------------------------- */
@@ -240,6 +205,7 @@ static void on_input(struct server *server, struct connection *connection)
 {
     struct message_stream_turn turn = {.steps_left =
                                            connection->member ? STEPS_PER_TURN : NEWCOMER_STEPS_PER_TURN};
+    uint64_t start_ms = clock_monotonic_ms();
 
     if (is_open(connection) && begins_with_tls(server, connection)) {
         pass_on(server, connection);
@@ -260,7 +226,8 @@ static void on_input(struct server *server, struct connection *connection)
             return;
         }
         on_frame(server, connection, frame, &message);
-        if (clock_monotonic_ms() >= server->turn_until_ms)
+        /* Messages can be expensive, so a turn also ends after a millisecond at most. */
+        if (clock_monotonic_ms() != start_ms)
             turn.steps_left = 0;
     }
 }
@@ -322,7 +289,7 @@ static void on_handshake(struct server *server, struct connection *connection)
 
     if (err == Q_OK)
         on_secured(server, connection);
-    else if (err != Q_ERR_AGAIN || connection_watch(connection, server->handshake_epoll) != Q_OK)
+    else if (err != Q_ERR_AGAIN || connection_watch(connection, server->unauthenticated_epoll) != Q_OK)
         disconnect(server, connection);
 }
 
@@ -346,8 +313,8 @@ static void begin_handshake(struct server *server, struct connection *connection
 {
     bool full = server->handshake_count >= server->settings->max_handshakes;
 
-    if (full && connection->epoll_fd != server->line_epoll) {
-        if (connection_watch(connection, server->line_epoll) != Q_OK)
+    if (full && connection->epoll_fd != server->queue_epoll) {
+        if (connection_watch(connection, server->queue_epoll) != Q_OK)
             disconnect(server, connection);
         return;
     }
@@ -418,8 +385,8 @@ static void on_pause_over(void *data)
 {
     struct server *server = data;
 
-    watch_newcomers(server->talk_epoll, server->listener_fd, true);
-    watch_newcomers(server->handshake_epoll, server->line_epoll, true);
+    watch_newcomers(server->members_epoll, server->listener_fd, true);
+    watch_newcomers(server->unauthenticated_epoll, server->queue_epoll, true);
 }
 
 /* There is no room. Looks again in a moment: epoll would report the same newcomers over and over. */
@@ -443,11 +410,11 @@ static void on_line(struct server *server)
     int count;
 
     if (server->handshake_count > server->settings->max_handshakes / 2 && !end_stalled_handshake(server)) {
-        pause_newcomers(server, server->handshake_epoll, server->line_epoll);
+        pause_newcomers(server, server->unauthenticated_epoll, server->queue_epoll);
         return;
     }
     /* epoll moves those that it reports to the end of its queue: soon it has reported all. */
-    count = epoll_wait(server->line_epoll, ready, LINE_LOOK_MAX, 0);
+    count = epoll_wait(server->queue_epoll, ready, LINE_LOOK_MAX, 0);
     for (int i = 0; i < count; i++) {
         struct connection *one = connection_table_get(&server->connections, ready[i].data.u64);
 
@@ -507,7 +474,7 @@ static void on_listener(struct server *server)
         enum q_err err;
 
         if (server->connections.count >= server->connections_max && server->hangup_count > 0) {
-            pause_newcomers(server, server->talk_epoll, server->listener_fd); /* there will soon be room */
+            pause_newcomers(server, server->members_epoll, server->listener_fd); /* there will soon be room */
             return;
         }
         err = listener_accept(server->listener_fd, &fd, &peer);
@@ -517,7 +484,7 @@ static void on_listener(struct server *server)
             on_accepted(server, fd, &peer);
         } else if (err == Q_ERR_LIMIT && !evict_newcomer(server)) {
             refuse(server, strerror(errno));
-            pause_newcomers(server, server->talk_epoll, server->listener_fd);
+            pause_newcomers(server, server->members_epoll, server->listener_fd);
             return;
         }
     }
@@ -526,30 +493,18 @@ static void on_listener(struct server *server)
 /* ---- the loop's callbacks ------------------------------------------------------------------------------ */
 
 /*
- * Closing thousands of connections takes seconds, and votes must not wait behind them. So when the arbiter
- * falls behind, a client that has hung up waits among the handshakes, ahead of its own next connection.
- * Its last messages, which may be a goodbye, are read first.
+ * When thousands of clients hang up at once, closing their connections takes seconds, and the remaining
+ * members would lose their leases if they had to wait that long. So while the arbiter is behind, a member
+ * that has hung up is moved among the unauthenticated clients, where it is still ahead of its own next
+ * connection. Its last messages, which may announce a clean shutdown, are read first.
  */
 static bool postpone_hangup(struct server *server, struct connection *connection, uint32_t events)
 {
-    if ((events & EPOLLRDHUP) == 0 || !server->is_behind || connection->phase != CONNECTION_TALKING ||
+    if ((events & EPOLLRDHUP) == 0 || !server->is_behind || connection->epoll_fd != server->members_epoll ||
         !is_drained(connection))
         return false;
     server_set_phase(server, connection, CONNECTION_HUNG_UP);
-    return connection_watch(connection, server->handshake_epoll) == Q_OK;
-}
-
-/* If its cluster has become costly while the connection waited, it waits again, among the costly ones. */
-static void take_turn(struct server *server, struct connection *connection, uint64_t now_ms)
-{
-    uint64_t account = account_of(server, connection);
-
-    connection->is_costly = accounts_is_costly(&server->accounts, account, now_ms);
-    if (!connection->is_costly || connection->epoll_fd == server->costly_epoll)
-        on_readiness(server, connection);
-    else if (connection_watch(connection, server->costly_epoll) != Q_OK)
-        disconnect(server, connection);
-    charge(server, account, now_ms, clock_monotonic_ms());
+    return connection_watch(connection, server->unauthenticated_epoll) == Q_OK;
 }
 
 /*
@@ -569,33 +524,26 @@ static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
         if (event.data.u64 == NEWCOMERS_ID)
             on_newcomers(server);
         else if (connection != NULL && !postpone_hangup(server, connection, event.events))
-            take_turn(server, connection, now_ms);
+            on_readiness(server, connection);
         now_ms = clock_monotonic_ms();
     }
     server_free_closed(server);
 }
 
-static int32_t on_talk(int32_t fd, int32_t revents, void *data)
+static int32_t on_members(int32_t fd, int32_t revents, void *data)
 {
     struct server *server = data;
 
     (void)revents;
-    serve(server, fd, TALK_SHARE_MS, on_listener);
+    serve(server, fd, MEMBERS_SHARE_MS, on_listener);
     server->is_behind = clock_monotonic_ms() >= server->turn_until_ms;
     return 0;
 }
 
-static int32_t on_others(int32_t fd, int32_t revents, void *data)
+static int32_t on_unauthenticated(int32_t fd, int32_t revents, void *data)
 {
     (void)revents;
-    serve(data, fd, OTHERS_SHARE_MS, on_listener);
-    return 0;
-}
-
-static int32_t on_handshakes(int32_t fd, int32_t revents, void *data)
-{
-    (void)revents;
-    serve(data, fd, HANDSHAKE_SHARE_MS, on_line);
+    serve(data, fd, UNAUTHENTICATED_SHARE_MS, on_line);
     return 0;
 }
 
@@ -624,8 +572,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
     const struct settings *settings = server->settings;
     struct epoll_event event = {.events = EPOLLIN, .data.u64 = NEWCOMERS_ID};
 
-    server->talk_epoll = server->handshake_epoll = server->line_epoll = server->timer.fd = -1;
-    server->newcomer_epoll = server->costly_epoll = -1;
+    server->members_epoll = server->unauthenticated_epoll = server->queue_epoll = server->timer.fd = -1;
     server->timer_at_ms = ARBITER_NEVER;
     server->connections_max = raise_descriptor_limit();
     server->limits = (struct message_stream_limits){
@@ -639,23 +586,18 @@ enum q_err server_init(struct server *server, struct q_failure *why)
 
     if (listener_open(settings, &server->listener_fd, why) != Q_OK)
         return Q_ERR_IO;
-    server->talk_epoll = epoll_create1(EPOLL_CLOEXEC);
-    server->handshake_epoll = epoll_create1(EPOLL_CLOEXEC);
-    server->line_epoll = epoll_create1(EPOLL_CLOEXEC);
-    server->newcomer_epoll = epoll_create1(EPOLL_CLOEXEC);
-    server->costly_epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (server->talk_epoll < 0 || server->newcomer_epoll < 0 || server->costly_epoll < 0 ||
-        server->handshake_epoll < 0 || server->line_epoll < 0 ||
+    server->members_epoll = epoll_create1(EPOLL_CLOEXEC);
+    server->unauthenticated_epoll = epoll_create1(EPOLL_CLOEXEC);
+    server->queue_epoll = epoll_create1(EPOLL_CLOEXEC);
+    if (server->members_epoll < 0 || server->unauthenticated_epoll < 0 || server->queue_epoll < 0 ||
         loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK ||
-        epoll_ctl(server->talk_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
-        epoll_ctl(server->handshake_epoll, EPOLL_CTL_ADD, server->line_epoll, &event) != 0)
+        epoll_ctl(server->members_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
+        epoll_ctl(server->unauthenticated_epoll, EPOLL_CTL_ADD, server->queue_epoll, &event) != 0)
         return q_fail(why, Q_ERR_IO, "Can't create epoll instances and a timer: %s", strerror(errno));
-    if (qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->talk_epoll, EPOLLIN, server, on_talk) != 0 ||
-        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->newcomer_epoll, EPOLLIN, server, on_others) !=
+    if (qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->members_epoll, EPOLLIN, server, on_members) !=
             0 ||
-        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->costly_epoll, EPOLLIN, server, on_others) != 0 ||
-        qb_loop_poll_add(server->loop, QB_LOOP_LOW, server->handshake_epoll, EPOLLIN, server,
-                         on_handshakes) != 0)
+        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->unauthenticated_epoll, EPOLLIN, server,
+                         on_unauthenticated) != 0)
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't register with the event loop");
     return settings->etcd != NULL ? group_open(server, why) : Q_OK;
 }
@@ -675,8 +617,8 @@ void server_tidy(struct server *server)
 
 void server_fini(struct server *server)
 {
-    const int fds[] = {server->talk_epoll,      server->newcomer_epoll, server->costly_epoll,
-                       server->handshake_epoll, server->line_epoll,     server->listener_fd};
+    const int fds[] = {server->members_epoll, server->unauthenticated_epoll, server->queue_epoll,
+                       server->listener_fd};
 
     server_drop_all(server);
     group_close(server->group);

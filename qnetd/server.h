@@ -5,9 +5,8 @@
  *
  * libqb's loop looks for a descriptor in a list of all registered ones, so only a few epoll instances are
  * registered, and each gets a share of the time. The work per event is constant. One has the listener and the
- * members. Whoever could keep them waiting until their leases end has another: clients that have not joined a
- * cluster yet; the clients of clusters that have used too much processor time lately; and, with lower
- * priority, those in the TLS handshake, which costs fifty times a vote.
+ * members. Another has the unauthenticated clients, which could otherwise keep members waiting until their
+ * leases expire: a TLS handshake costs fifty times as much as a vote.
  *
  * So that a flood of handshakes delays only its sender, clients from an address with many newcomers wait in
  * line: in one more epoll instance, which takes turns with the handshakes as if it were one of them. So do
@@ -30,7 +29,6 @@
 #include "qnetd/group_view.h"
 #include "qnetd/history.h"
 #include "qnetd/identity.h"
-#include "qnetd/logic/accounts.h"
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/note_log.h"
 #include "qnetd/refusals.h"
@@ -53,11 +51,9 @@ struct server {
     struct server_group *group; /* owned; NULL: a single arbiter, whose records go to `state` */
 
     int listener_fd;
-    int talk_epoll;      /* listener and members */
-    int newcomer_epoll;  /* connections without INIT */
-    int costly_epoll;    /* connections of clusters whose account is overdrawn */
-    int handshake_epoll; /* connections in the TLS handshake, postponed hang-ups, and line_epoll */
-    int line_epoll;      /* connections that may not begin it yet */
+    int members_epoll;         /* listener and members */
+    int unauthenticated_epoll; /* connections before INIT, and queue_epoll */
+    int queue_epoll;           /* connections that may not begin the TLS handshake yet */
     uint64_t handshake_count;
     uint32_t hangup_count;                      /* connections in CONNECTION_HUNG_UP */
     TAILQ_HEAD(, connection) handshakes;        /* oldest first */
@@ -66,11 +62,9 @@ struct server {
     struct connection_table connections;
     uint32_t connections_max; /* by descriptors */
     struct message_stream_limits limits;
-    struct accounts accounts;
-    uint64_t worked_ms; /* the processor time of this thread when it was last read */
 
     uint64_t turn_until_ms;    /* when other connections come first again */
-    bool is_behind;            /* the last turn of talk_epoll used all its time */
+    bool is_behind;            /* the last turn of members_epoll used all its time */
     struct connection *closed; /* to be freed when no caller uses them any more */
     uint32_t closed_count;     /* since memory was last given back */
     uint32_t closed_before;    /* closed_count at the last server_tidy */

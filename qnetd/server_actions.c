@@ -152,7 +152,7 @@ static void carry_out_start_tls(struct server *server, uint64_t conn)
     }
     server_set_phase(server, connection, CONNECTION_GREETING);
     in_line = connection->can_wait || *server_newcomers(server, connection) > ADDRESS_NEWCOMERS_MAX;
-    if (connection_watch(connection, in_line ? server->line_epoll : server->handshake_epoll) != Q_OK)
+    if (connection_watch(connection, in_line ? server->queue_epoll : server->unauthenticated_epoll) != Q_OK)
         lose(server, connection);
 }
 

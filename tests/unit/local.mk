@@ -98,10 +98,6 @@ tests_unit_test_defects_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += tests/unit/test_identity
 tests_unit_test_identity_SOURCES = tests/unit/test_identity.c $(ARBITER_DRIVER)
 tests_unit_test_identity_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
-UNIT_TESTS += tests/unit/test_accounts
-tests_unit_test_accounts_SOURCES = tests/unit/test_accounts.c
-tests_unit_test_accounts_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
-
 UNIT_TESTS += tests/unit/test_owner
 tests_unit_test_owner_SOURCES = tests/unit/test_owner.c $(ARBITER_DRIVER)
 tests_unit_test_owner_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

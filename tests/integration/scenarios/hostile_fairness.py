@@ -45,16 +45,3 @@ def hostile_fairness_newcomers(lab):
     siege = Siege(lab)
     with siege.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
         _check_overtakes(siege, crowd, qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
-
-
-@scenario(ours_only=True)
-def hostile_fairness_clusters(lab):
-    """A member does not wait behind all nodes of a cluster whose reports are expensive to compare."""
-    siege = Siege(lab)
-    crowd = []
-    for node_id in range(1001, 1129):
-        crowd.append(siege.member(node_id, heartbeat_ms=120000))
-        crowd[-1].send(qnet.lists([*range(1, 128), node_id], ring=(node_id, 1)))
-    for probe in crowd * 2:
-        probe.echo()
-    _check_overtakes(siege, crowd, qnet.every_request()[Type.HEURISTICS_CHANGE] * 4)
