@@ -16,9 +16,9 @@
 #include "common/tcp.h"
 
 /*
- * Kernel memory that one client can fill by sending without reading (the kernel doubles it, and would by
- * itself allow megabytes). Connections inherit it from the listening socket, those of strangers too. A
- * handshake with long chains of certificates still fits.
+ * Limits the kernel memory that a client can fill by sending without reading. The kernel doubles this value,
+ * and by default allows megabytes. Every accepted connection inherits it from the listening socket. A
+ * handshake with long certificate chains still fits.
  */
 #define SOCKET_BUFFER_SIZE 16384
 

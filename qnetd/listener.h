@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The listening TCP socket: one wildcard socket for both address families, or the one that -4, -6 and -l ask
- * for (docs/spec/qnet-protocol.md section 1). Opened once at start by main.
+ * for (docs/spec/qnet-protocol.md section 1). Opened once at start by the server.
  */
 #ifndef QUORATE_QNETD_LISTENER_H
 #define QUORATE_QNETD_LISTENER_H

@@ -66,8 +66,9 @@ libqnetd_a_SOURCES = \
 	qnetd/server.c \
 	qnetd/server.h \
 	qnetd/server_actions.c \
+	qnetd/server_actions.h \
 	qnetd/server_group.c \
-	qnetd/server_internal.h \
+	qnetd/server_group.h \
 	qnetd/settings.c \
 	qnetd/settings.h \
 	qnetd/state_dir.c \

@@ -176,7 +176,8 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
     err = start_server(daemon, why);
     if (err != Q_OK)
         return err;
-    daemon->status.group = server_group_view(&daemon->server);
+    if (daemon->server.group != NULL)
+        daemon->status.group = group_get_view(daemon->server.group);
     err = control_open(daemon->loop, &daemon->status, &daemon->control, why);
     if (err != Q_OK)
         return err;

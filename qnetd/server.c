@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qnetd/server_internal.h"
+#include "qnetd/server.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -15,18 +15,22 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/tls/peer_names.h"
-#include "qnetd/identity.h"
 
-#define NEWCOMERS_ID 0 /* in an epoll instance, instead of a connection's, which is never 0 */
-#define STEPS_PER_TURN 64
+/* The epoll data of the listening socket and of the queue. No connection has this ID. */
+#define NEW_CONNECTIONS_ID 0
+
+/* How long each epoll set is served before the event loop moves on. */
 #define MEMBERS_SHARE_MS 20
 #define UNAUTHENTICATED_SHARE_MS 5
-#define NEWCOMER_STEPS_PER_TURN 4 /* they have one short message to send at a time */
-#define STALLED_MS 700
-#define LINE_LOOK_MAX 256
+
+/* Reads and messages in one turn of a connection. Before INIT, a client sends one short message at a time. */
+#define MEMBER_STEPS_PER_TURN 64
+#define UNAUTHENTICATED_STEPS_PER_TURN 4
+
+#define STALLED_MS 700     /* a handshake that takes longer may have to make room for a queued one */
+#define QUEUE_LOOK_MAX 256 /* how many queued clients are compared to find the newest */
 #define PAUSE_MS UINT64_C(250)
 #define TIDY_CONNECTIONS 50
-#define STRANGER_MESSAGE_SIZE 4096 /* until INIT is accepted; PREINIT and INIT take a few hundred bytes */
 #define TIMER_STEP_MS 10
 #define TIMER_LATE_MS 500
 
@@ -36,8 +40,8 @@
 /* ---- steps and the timer ------------------------------------------------------------------------------- */
 
 /*
- * Only ever moved to an earlier time: a timer that fires too early finds nothing to do and is set again.
- * Deadlines of thousands of clients are met in steps.
+ * The timer is only ever moved to an earlier time. If it fires too early, it finds nothing to do and is set
+ * again. Deadlines are rounded up, so that thousands of clients do not cause a wake-up each.
  */
 static void arm_timer(struct server *server)
 {
@@ -53,7 +57,7 @@ static void arm_timer(struct server *server)
     }
 }
 
-/* Stamps the event with the current time: events must not go back in time, whenever they were created. */
+/* Stamps the event with the current time, because the arbiter requires that time never goes backwards. */
 static void one_step(struct server *server, struct arbiter_event *event)
 {
     assert(!server->stepping);
@@ -61,34 +65,34 @@ static void one_step(struct server *server, struct arbiter_event *event)
     event->now_ms = clock_monotonic_ms();
     history_before_step(&server->history, server->arbiter, event);
     /*
-     * Some actions are missing, and there is no telling which. Grants are on record, and the service manager
-     * restarts the daemon.
+     * If memory has run out, some actions are missing and we cannot tell which. Aborting is safe: the grants
+     * are on record, and the service manager restarts the daemon.
      */
-    if (arbiter_step(server->arbiter, event, &server->actions) == Q_ERR_NO_MEMORY) {
+    if (arbiter_step(server->arbiter, event, &server->action_list) == Q_ERR_NO_MEMORY) {
         log_line(LOG_CRIT, "Out of memory: stopping so that systemd can start the arbiter again. Votes that "
                            "were granted stay valid");
         abort();
     }
-    history_after_step(&server->history, server->arbiter, event, &server->actions);
-    server_carry_out(server);
+    history_after_step(&server->history, server->arbiter, event, &server->action_list);
+    server_actions_carry_out(&server->actions, &server->action_list);
+    actions_reset(&server->action_list);
     server->stepping = false;
+}
+
+/* Tells the arbiter the outcomes of its actions. These steps may queue further outcomes. */
+static void follow_up(struct server *server)
+{
+    struct arbiter_event event;
+
+    while (server_actions_take_event(&server->actions, &event))
+        one_step(server, &event);
+    arm_timer(server);
 }
 
 void server_step(struct server *server, struct arbiter_event *event)
 {
     one_step(server, event);
-    server_follow_up(server);
-}
-
-void server_follow_up(struct server *server)
-{
-    for (size_t i = 0; i < server->follow_up_count; i++) {
-        struct arbiter_event event = server->follow_ups[i]; /* a copy: the step may queue more */
-
-        one_step(server, &event);
-    }
-    server->follow_up_count = 0;
-    arm_timer(server);
+    follow_up(server);
 }
 
 static void on_timer(void *data)
@@ -98,8 +102,8 @@ static void on_timer(void *data)
     uint64_t now_ms = clock_monotonic_ms();
 
     /*
-     * Being this late means that this process was stopped: the messages of clients that seem silent are
-     * waiting in their sockets.
+     * A timer this late means that the process was stopped. Clients may seem silent although their messages
+     * are waiting in the sockets, so read those before any deadline is enforced.
      */
     server->timer_postponed = now_ms >= server->timer_at_ms + TIMER_LATE_MS && !server->timer_postponed;
     if (server->timer_postponed) {
@@ -108,23 +112,17 @@ static void on_timer(void *data)
     }
     server->timer_at_ms = ARBITER_NEVER;
     server_step(server, &event);
-    server_free_closed(server);
+    connection_table_free_closed(&server->connections);
 }
 
-/* Where a connection that exchanges messages waits for its turn. */
-static int epoll_for(const struct server *server, const struct connection *connection)
-{
-    return connection->member ? server->members_epoll : server->unauthenticated_epoll;
-}
-
-/* ---- what connections do ------------------------------------------------------------------------------- */
+/* ---- input and handshakes ------------------------------------------------------------------------------ */
 
 static bool is_open(const struct connection *connection)
 {
     return connection->stream.fd >= 0;
 }
 
-/* No input waits in its socket. */
+/* Whether the socket has no unread input. */
 static bool is_drained(const struct connection *connection)
 {
     int size;
@@ -132,7 +130,7 @@ static bool is_drained(const struct connection *connection)
     return ioctl(connection->stream.fd, FIONREAD, &size) == 0 && size == 0;
 }
 
-/* Closes the connection and tells the arbiter: the peer disconnected, broke a rule, or must make room. */
+/* Closes the connection and tells the arbiter. */
 static void disconnect(struct server *server, struct connection *connection)
 {
     struct arbiter_event event = {.type = ARBITER_EV_DISCONNECTED, .conn = connection->id};
@@ -149,7 +147,7 @@ static void disconnect(struct server *server, struct connection *connection)
         if (tls_channel_disputed(&connection->stream.channel))
             refusals_add(&server->refusals, connection->peer, why, clock_monotonic_ms());
     }
-    server_drop(server, connection);
+    connection_close(&server->connections, connection);
     server_step(server, &event);
 }
 
@@ -169,7 +167,7 @@ static void on_frame(struct server *server, struct connection *connection, enum 
         connection->can_wait |= (server->message.present & WIRE_HAS_CAN_WAIT) != 0;
     }
     server_step(server, &event);
-    server_note_member(server, connection);
+    server_actions_note_member(&server->actions, connection);
 }
 
 /*
@@ -192,7 +190,7 @@ static void pass_on(struct server *server, struct connection *connection)
     disconnect(server, connection);
 }
 
-/* At the first input of a connection: whether it was handed over. */
+/* Examines the first input of a connection, if enrolment is offered. */
 static bool begins_with_tls(struct server *server, struct connection *connection)
 {
     if (connection->begun || !enrolment_offered(server->enrolment))
@@ -203,8 +201,8 @@ static bool begins_with_tls(struct server *server, struct connection *connection
 
 static void on_input(struct server *server, struct connection *connection)
 {
-    struct message_stream_turn turn = {.steps_left =
-                                           connection->member ? STEPS_PER_TURN : NEWCOMER_STEPS_PER_TURN};
+    struct message_stream_turn turn = {.steps_left = connection->member ? MEMBER_STEPS_PER_TURN
+                                                                        : UNAUTHENTICATED_STEPS_PER_TURN};
     uint64_t start_ms = clock_monotonic_ms();
 
     if (is_open(connection) && begins_with_tls(server, connection)) {
@@ -215,25 +213,25 @@ static void on_input(struct server *server, struct connection *connection)
         struct wire_frame_message message;
         enum wire_frame frame;
         enum q_err err = connection_is_behind(connection)
-                             ? Q_ERR_AGAIN /* read again when it has taken what it was sent */
+                             ? Q_ERR_AGAIN /* resume when it has read our output */
                              : message_stream_receive(&connection->stream, &turn, &frame, &message);
 
         if (err != Q_OK) {
             connection->has_input = err == Q_ERR_BUSY || connection_is_behind(connection);
             if ((err != Q_ERR_BUSY && err != Q_ERR_AGAIN) ||
-                connection_watch(connection, epoll_for(server, connection)) != Q_OK)
+                connection_watch(&server->connections, connection) != Q_OK)
                 disconnect(server, connection);
             return;
         }
         on_frame(server, connection, frame, &message);
-        /* Messages can be expensive, so a turn also ends after a millisecond at most. */
+        /* A message can be expensive, so the turn also ends as soon as the clock has advanced. */
         if (clock_monotonic_ms() != start_ms)
             turn.steps_left = 0;
     }
 }
 
-/* Logs that the client's certificate has been revoked, or may have been, and disconnects it. */
-static bool turn_away(struct server *server, struct connection *connection)
+/* Disconnects the client, and returns true, if its certificate has been revoked or may have been. */
+static bool disconnect_if_revoked(struct server *server, struct connection *connection)
 {
     const char *reason = revocation_reason(server->revoked, tls_channel_peer(&connection->stream.channel));
 
@@ -249,9 +247,9 @@ void server_drop_revoked(struct server *server)
 {
     for (size_t i = 0; i < server->connections.size; i++) {
         if (server->connections.by_fd[i] != NULL)
-            (void)turn_away(server, server->connections.by_fd[i]);
+            (void)disconnect_if_revoked(server, server->connections.by_fd[i]);
     }
-    server_free_closed(server);
+    connection_table_free_closed(&server->connections);
 }
 
 static void on_secured(struct server *server, struct connection *connection)
@@ -259,10 +257,10 @@ static void on_secured(struct server *server, struct connection *connection)
     const struct tls_peer_names *peer = tls_channel_peer(&connection->stream.channel);
     struct arbiter_event event = {.type = ARBITER_EV_TLS_ESTABLISHED, .conn = connection->id};
 
-    if (turn_away(server, connection))
+    if (disconnect_if_revoked(server, connection))
         return;
-    server_set_phase(server, connection, CONNECTION_TALKING);
-    if (connection_watch(connection, epoll_for(server, connection)) != Q_OK) {
+    connection_set_phase(&server->connections, connection, CONNECTION_TALKING);
+    if (connection_watch(&server->connections, connection) != Q_OK) {
         disconnect(server, connection);
         return;
     }
@@ -289,32 +287,33 @@ static void on_handshake(struct server *server, struct connection *connection)
 
     if (err == Q_OK)
         on_secured(server, connection);
-    else if (err != Q_ERR_AGAIN || connection_watch(connection, server->unauthenticated_epoll) != Q_OK)
+    else if (err != Q_ERR_AGAIN || connection_watch(&server->connections, connection) != Q_OK)
         disconnect(server, connection);
 }
 
 /*
- * Lets the oldest handshake go on out of turn. Otherwise, when many nodes arrive at once, none would finish
- * before all had begun, and all would be late.
+ * Advances the oldest handshake out of turn. Otherwise, when many nodes arrive at once, no handshake would
+ * finish before all had begun, and all of them would be late.
  */
 static void advance_oldest_handshake(struct server *server)
 {
-    struct connection *oldest = TAILQ_FIRST(&server->handshakes);
+    struct connection *oldest = TAILQ_FIRST(&server->connections.handshakes);
 
     if (oldest != NULL && !is_drained(oldest))
         on_handshake(server, oldest);
 }
 
 /*
- * The client has begun to send its part of the handshake; only now does the handshake take memory. A client
- * that is not in line goes first, but joins the line if too many handshakes are under way.
+ * Called when the ClientHello arrives; only from then on does the handshake use memory. A client that is not
+ * in the queue starts at once, unless max_handshakes are under way. In that case it joins the queue.
  */
 static void begin_handshake(struct server *server, struct connection *connection)
 {
-    bool full = server->handshake_count >= server->settings->max_handshakes;
+    bool full = server->connections.handshake_count >= server->settings->max_handshakes;
 
-    if (full && connection->epoll_fd != server->queue_epoll) {
-        if (connection_watch(connection, server->queue_epoll) != Q_OK)
+    if (full && !connection->queued) {
+        connection->queued = true;
+        if (connection_watch(&server->connections, connection) != Q_OK)
             disconnect(server, connection);
         return;
     }
@@ -322,7 +321,7 @@ static void begin_handshake(struct server *server, struct connection *connection
         disconnect(server, connection);
         return;
     }
-    server_set_phase(server, connection, CONNECTION_HANDSHAKING);
+    connection_set_phase(&server->connections, connection, CONNECTION_HANDSHAKING);
     on_handshake(server, connection);
     advance_oldest_handshake(server);
 }
@@ -340,14 +339,14 @@ static void on_readiness(struct server *server, struct connection *connection)
         on_input(server, connection);
     else if (!had_output)
         begin_handshake(server, connection);
-    else if (connection_watch(connection, connection->epoll_fd) != Q_OK)
+    else if (connection_watch(&server->connections, connection) != Q_OK)
         disconnect(server, connection);
 }
 
-/* ---- newcomers ----------------------------------------------------------------------------------------- */
+/* ---- new connections ----------------------------------------------------------------------------------- */
 
-/* Makes room: closes the connection that has gone without INIT for longest. False: there is none. */
-static bool evict_newcomer(struct server *server)
+/* Makes room by closing the oldest connection without INIT. Returns false if there is none. */
+static bool evict_unauthenticated(struct server *server)
 {
     struct connection *victim =
         connection_table_get(&server->connections, arbiter_oldest_uninitialised(server->arbiter));
@@ -359,12 +358,12 @@ static bool evict_newcomer(struct server *server)
 }
 
 /*
- * Ends the handshake that has been under way for longest, if its client has stalled: if input is waiting, the
- * delay is ours.
+ * Closes the oldest handshake if its client has stalled. If input from the client is waiting, the delay is
+ * ours and the handshake stays.
  */
 static bool end_stalled_handshake(struct server *server)
 {
-    struct connection *oldest = TAILQ_FIRST(&server->handshakes);
+    struct connection *oldest = TAILQ_FIRST(&server->connections.handshakes);
 
     if (oldest == NULL || clock_monotonic_ms() - oldest->since_ms < STALLED_MS || !is_drained(oldest))
         return false;
@@ -372,10 +371,10 @@ static bool end_stalled_handshake(struct server *server)
     return true;
 }
 
-/* While epoll does not report them, newcomers wait in the listener's queue or in line. */
-static void watch_newcomers(int epoll_fd, int fd, bool on)
+/* Switches events from the listening socket or the queue on or off. New connections wait meanwhile. */
+static void watch_new_connections(int epoll_fd, int fd, bool on)
 {
-    struct epoll_event event = {.events = on ? EPOLLIN : 0, .data.u64 = NEWCOMERS_ID};
+    struct epoll_event event = {.events = on ? EPOLLIN : 0, .data.u64 = NEW_CONNECTIONS_ID};
 
     if (epoll_ctl(epoll_fd, EPOLL_CTL_MOD, fd, &event) != 0)
         log_line(LOG_ERR, "Cannot wait for clients: %s", strerror(errno));
@@ -385,36 +384,38 @@ static void on_pause_over(void *data)
 {
     struct server *server = data;
 
-    watch_newcomers(server->members_epoll, server->listener_fd, true);
-    watch_newcomers(server->unauthenticated_epoll, server->queue_epoll, true);
+    watch_new_connections(server->connections.members_epoll, server->listener_fd, true);
+    watch_new_connections(server->connections.unauthenticated_epoll, server->connections.queue_epoll, true);
 }
 
-/* There is no room. Looks again in a moment: epoll would report the same newcomers over and over. */
-static void pause_newcomers(struct server *server, int epoll_fd, int fd)
+/* Ignores new connections for a moment when there is no room, because epoll would keep reporting them. */
+static void pause_new_connections(struct server *server, int epoll_fd, int fd)
 {
     if (qb_loop_timer_is_running(server->loop, server->pause_timer) ||
         qb_loop_timer_add(server->loop, QB_LOOP_LOW, PAUSE_MS * 1000000, server, on_pause_over,
                           &server->pause_timer) == 0)
-        watch_newcomers(epoll_fd, fd, false);
+        watch_new_connections(epoll_fd, fd, false);
 }
 
 /*
- * Begins a handshake of those in line. They may fill half of the room, so that others find some; then they
- * take the places of those that have stalled. The newest comes first: a crowd that waits from the same
- * address as a node, however large, does not delay the node.
+ * Starts one queued handshake. Queued clients may use half of max_handshakes, which leaves room for other
+ * clients; beyond that, they only replace stalled handshakes. The newest client goes first, so that a backlog
+ * from the same address as a node, however large, does not delay that node.
  */
-static void on_line(struct server *server)
+static void on_queue(struct server *server)
 {
-    struct epoll_event ready[LINE_LOOK_MAX];
+    struct epoll_event ready[QUEUE_LOOK_MAX];
     struct connection *newest = NULL;
     int count;
 
-    if (server->handshake_count > server->settings->max_handshakes / 2 && !end_stalled_handshake(server)) {
-        pause_newcomers(server, server->unauthenticated_epoll, server->queue_epoll);
+    if (server->connections.handshake_count > server->settings->max_handshakes / 2 &&
+        !end_stalled_handshake(server)) {
+        pause_new_connections(server, server->connections.unauthenticated_epoll,
+                              server->connections.queue_epoll);
         return;
     }
-    /* epoll moves those that it reports to the end of its queue: soon it has reported all. */
-    count = epoll_wait(server->queue_epoll, ready, LINE_LOOK_MAX, 0);
+    /* epoll moves what it reports to the end of its ready list, so repeated calls see every client. */
+    count = epoll_wait(server->connections.queue_epoll, ready, QUEUE_LOOK_MAX, 0);
     for (int i = 0; i < count; i++) {
         struct connection *one = connection_table_get(&server->connections, ready[i].data.u64);
 
@@ -441,23 +442,20 @@ static void on_accepted(struct server *server, int fd, const struct listener_pee
         close(fd);
         return;
     }
-    if (server->connections.count >= server->connections_max && !evict_newcomer(server)) {
+    if (server->connections.count >= server->connections_max && !evict_unauthenticated(server)) {
         refuse(server, "no free file descriptor");
         close(fd);
         return;
     }
-    connection = connection_new(&server->connections, fd, peer, &server->limits);
+    connection = connection_new(&server->connections, fd, peer);
     if (connection == NULL) {
         refuse(server, "out of memory");
         close(fd);
         return;
     }
     server->accept_refused = false;
-    if (server->settings->logic.maximum_request_size > STRANGER_MESSAGE_SIZE)
-        wire_framer_set_size_max(&connection->stream.framer, STRANGER_MESSAGE_SIZE);
-    ++*server_newcomers(server, connection);
-    if (connection_watch(connection, epoll_for(server, connection)) != Q_OK) {
-        server_drop(server, connection);
+    if (connection_watch(&server->connections, connection) != Q_OK) {
+        connection_close(&server->connections, connection);
         return;
     }
     event.conn = connection->id;
@@ -473,8 +471,9 @@ static void on_listener(struct server *server)
         int fd;
         enum q_err err;
 
-        if (server->connections.count >= server->connections_max && server->hangup_count > 0) {
-            pause_newcomers(server, server->members_epoll, server->listener_fd); /* there will soon be room */
+        /* Do not evict anybody if postponed hang-ups are about to make room. */
+        if (server->connections.count >= server->connections_max && server->connections.hangup_count > 0) {
+            pause_new_connections(server, server->connections.members_epoll, server->listener_fd);
             return;
         }
         err = listener_accept(server->listener_fd, &fd, &peer);
@@ -482,9 +481,9 @@ static void on_listener(struct server *server)
             return;
         if (err == Q_OK) {
             on_accepted(server, fd, &peer);
-        } else if (err == Q_ERR_LIMIT && !evict_newcomer(server)) {
+        } else if (err == Q_ERR_LIMIT && !evict_unauthenticated(server)) {
             refuse(server, strerror(errno));
-            pause_newcomers(server, server->members_epoll, server->listener_fd);
+            pause_new_connections(server, server->connections.members_epoll, server->listener_fd);
             return;
         }
     }
@@ -500,19 +499,20 @@ static void on_listener(struct server *server)
  */
 static bool postpone_hangup(struct server *server, struct connection *connection, uint32_t events)
 {
-    if ((events & EPOLLRDHUP) == 0 || !server->is_behind || connection->epoll_fd != server->members_epoll ||
-        !is_drained(connection))
+    if ((events & EPOLLRDHUP) == 0 || !server->is_behind ||
+        connection->epoll_fd != server->connections.members_epoll || !is_drained(connection))
         return false;
-    server_set_phase(server, connection, CONNECTION_HUNG_UP);
-    return connection_watch(connection, server->unauthenticated_epoll) == Q_OK;
+    connection_set_phase(&server->connections, connection, CONNECTION_HUNG_UP);
+    return connection_watch(&server->connections, connection) == Q_OK;
 }
 
 /*
- * Serves the ready connections of an epoll instance in turn until its share of the time is used up. They are
- * fetched one by one, because epoll moves whatever it reports to the end of its queue.
+ * Gives the ready connections of an epoll set one turn each, until the set has used its share of the time.
+ * They are fetched one by one: epoll moves whatever it reports to the end of its ready list, so a connection
+ * that was fetched but not served would lose its turn.
  */
 static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
-                  void (*on_newcomers)(struct server *server))
+                  void (*on_new_connections)(struct server *server))
 {
     uint64_t now_ms = clock_monotonic_ms();
     struct epoll_event event;
@@ -521,13 +521,13 @@ static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
     while (now_ms < server->turn_until_ms && epoll_wait(epoll_fd, &event, 1, 0) == 1) {
         struct connection *connection = connection_table_get(&server->connections, event.data.u64);
 
-        if (event.data.u64 == NEWCOMERS_ID)
-            on_newcomers(server);
+        if (event.data.u64 == NEW_CONNECTIONS_ID)
+            on_new_connections(server);
         else if (connection != NULL && !postpone_hangup(server, connection, event.events))
             on_readiness(server, connection);
         now_ms = clock_monotonic_ms();
     }
-    server_free_closed(server);
+    connection_table_free_closed(&server->connections);
 }
 
 static int32_t on_members(int32_t fd, int32_t revents, void *data)
@@ -543,11 +543,42 @@ static int32_t on_members(int32_t fd, int32_t revents, void *data)
 static int32_t on_unauthenticated(int32_t fd, int32_t revents, void *data)
 {
     (void)revents;
-    serve(data, fd, UNAUTHENTICATED_SHARE_MS, on_line);
+    serve(data, fd, UNAUTHENTICATED_SHARE_MS, on_queue);
     return 0;
 }
 
-/* ---- start and end ------------------------------------------------------------------------------------- */
+/* ---- the group's callbacks ----------------------------------------------------------------------------- */
+
+static void on_group_event(void *data, struct arbiter_event *event)
+{
+    server_step(data, event);
+}
+
+static void on_group_proven(void *data, uint64_t keepalive)
+{
+    struct server *server = data;
+
+    server_actions_release(&server->actions, keepalive);
+    follow_up(server);
+}
+
+static void on_group_evicted(void *data)
+{
+    struct server *server = data;
+
+    connection_table_close_all(&server->connections);
+    arbiter_reset(server->arbiter);
+}
+
+static char *describe_for_group(void *data)
+{
+    const struct server *server = data;
+
+    return group_view_describe(server->arbiter, tls_credentials_facts(server->identity->credentials),
+                               &server->revoked->list);
+}
+
+/* ---- start and shutdown -------------------------------------------------------------------------------- */
 
 static uint32_t raise_descriptor_limit(void)
 {
@@ -567,72 +598,94 @@ static uint32_t raise_descriptor_limit(void)
                                                      : DESCRIPTORS_RESERVED;
 }
 
+static enum q_err open_group(struct server *server, struct q_failure *why)
+{
+    const struct group_callbacks callbacks = {
+        .on_event = on_group_event,
+        .on_proven = on_group_proven,
+        .on_evicted = on_group_evicted,
+        .describe = describe_for_group,
+        .data = server,
+    };
+    enum q_err err = group_open(server->loop, server->settings, &callbacks, &server->group, why);
+
+    server->actions.group = server->group;
+    return err;
+}
+
 enum q_err server_init(struct server *server, struct q_failure *why)
 {
     const struct settings *settings = server->settings;
-    struct epoll_event event = {.events = EPOLLIN, .data.u64 = NEWCOMERS_ID};
-
-    server->members_epoll = server->unauthenticated_epoll = server->queue_epoll = server->timer.fd = -1;
-    server->timer_at_ms = ARBITER_NEVER;
-    server->connections_max = raise_descriptor_limit();
-    server->limits = (struct message_stream_limits){
+    const struct message_stream_limits limits = {
         .receive_size = settings->logic.maximum_request_size,
         .queued_messages = (uint32_t)settings->max_client_send_buffers,
         .queued_bytes = settings->max_client_send_buffers * settings->logic.maximum_reply_size,
     };
-    TAILQ_INIT(&server->handshakes);
-    actions_init(&server->actions, sizeof(struct arbiter_action));
+    struct connection_table *table = &server->connections;
+    struct epoll_event event = {.events = EPOLLIN, .data.u64 = NEW_CONNECTIONS_ID};
+
+    server->listener_fd = server->timer.fd = -1;
+    server->timer_at_ms = ARBITER_NEVER;
+    server->connections_max = raise_descriptor_limit();
+    server->actions = (struct server_actions){
+        .arbiter = server->arbiter,
+        .identity = server->identity,
+        .connections = table,
+        .note_log = &server->note_log,
+        .decisions = &server->decisions,
+        .state = server->state,
+    };
+    actions_init(&server->action_list, sizeof(struct arbiter_action));
     note_log_init(&server->note_log);
 
+    if (connection_table_init(table, &limits) != Q_OK ||
+        loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK)
+        return q_fail(why, Q_ERR_IO, "Can't create epoll instances and a timer: %s", strerror(errno));
     if (listener_open(settings, &server->listener_fd, why) != Q_OK)
         return Q_ERR_IO;
-    server->members_epoll = epoll_create1(EPOLL_CLOEXEC);
-    server->unauthenticated_epoll = epoll_create1(EPOLL_CLOEXEC);
-    server->queue_epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (server->members_epoll < 0 || server->unauthenticated_epoll < 0 || server->queue_epoll < 0 ||
-        loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK ||
-        epoll_ctl(server->members_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
-        epoll_ctl(server->unauthenticated_epoll, EPOLL_CTL_ADD, server->queue_epoll, &event) != 0)
-        return q_fail(why, Q_ERR_IO, "Can't create epoll instances and a timer: %s", strerror(errno));
-    if (qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->members_epoll, EPOLLIN, server, on_members) !=
+    if (epoll_ctl(table->members_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
+        epoll_ctl(table->unauthenticated_epoll, EPOLL_CTL_ADD, table->queue_epoll, &event) != 0 ||
+        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, table->members_epoll, EPOLLIN, server, on_members) !=
             0 ||
-        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, server->unauthenticated_epoll, EPOLLIN, server,
+        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, table->unauthenticated_epoll, EPOLLIN, server,
                          on_unauthenticated) != 0)
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't register with the event loop");
-    return settings->etcd != NULL ? group_open(server, why) : Q_OK;
+    return settings->etcd != NULL ? open_group(server, why) : Q_OK;
 }
 
 void server_tidy(struct server *server)
 {
-    /* After thousands of connections this takes a second, in which nobody gets a vote. Clients that have lost
-     * their connections come back at once, and use the memory again: wait until that is over. */
-    bool is_calm = server->closed_count == server->closed_before && server->handshake_count == 0;
+    struct connection_table *table = &server->connections;
+    bool is_calm;
 
-    if (is_calm && server->closed_count >= TIDY_CONNECTIONS) {
+    connection_table_free_closed(table); /* those that the group's callbacks have closed */
+    /*
+     * After thousands of connections, malloc_trim() takes a second, during which nobody gets a vote. Clients
+     * that have lost their connections return at once and need the memory again, so wait until that is over.
+     */
+    is_calm = table->freed_count == server->freed_before && table->handshake_count == 0;
+    if (is_calm && table->freed_count >= TIDY_CONNECTIONS) {
         malloc_trim(0);
-        server->closed_count = 0;
+        table->freed_count = 0;
     }
-    server->closed_before = server->closed_count;
+    server->freed_before = table->freed_count;
 }
 
 void server_fini(struct server *server)
 {
-    const int fds[] = {server->members_epoll, server->unauthenticated_epoll, server->queue_epoll,
-                       server->listener_fd};
+    struct connection_table *table = &server->connections;
 
-    server_drop_all(server);
+    if (table->members_epoll >= 0)
+        qb_loop_poll_del(server->loop, table->members_epoll);
+    if (table->unauthenticated_epoll >= 0)
+        qb_loop_poll_del(server->loop, table->unauthenticated_epoll);
+    connection_table_fini(table);
     group_close(server->group);
-    server_free_closed(server);
-    free(server->connections.by_fd);
     loop_timer_close(&server->timer);
-    for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++) {
-        if (fds[i] < 0)
-            continue;
-        qb_loop_poll_del(server->loop, fds[i]); /* those that are registered */
-        close(fds[i]);
-    }
-    free(server->follow_ups);
-    actions_fini(&server->actions);
+    if (server->listener_fd >= 0)
+        close(server->listener_fd);
+    server_actions_fini(&server->actions);
+    actions_fini(&server->action_list);
     decisions_fini(&server->decisions);
     history_fini(&server->history);
 }

@@ -1,18 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's event loop: listening socket, connections and the one timer around the pure arbiter. It turns
- * readiness into events, hands them to arbiter_step and carries out the actions in their order.
+ * The arbiter's network server. It turns activity on sockets and its timer into events, passes them to
+ * arbiter_step(), and has the resulting actions carried out (server_actions.h).
  *
- * libqb's loop looks for a descriptor in a list of all registered ones, so only a few epoll instances are
- * registered, and each gets a share of the time. The work per event is constant. One has the listener and the
- * members. Another has the unauthenticated clients, which could otherwise keep members waiting until their
- * leases expire: a TLS handshake costs fifty times as much as a vote.
+ * libqb's loop searches a list of all its descriptors for every event. So that the work per event stays
+ * constant, client sockets are kept in three epoll sets instead:
  *
- * So that a flood of handshakes delays only its sender, clients from an address with many newcomers wait in
- * line: in one more epoll instance, which takes turns with the handshakes as if it were one of them. So do
- * nodes that say they can wait: when an arbiter of a group dies, those that depend on the vote come first.
+ *  - Members, and the listening socket.
+ *  - Unauthenticated clients: all that have not completed INIT. This set gets a smaller share of the time.
+ *    A TLS handshake costs fifty times as much as a vote, so these clients could otherwise keep members
+ *    waiting until their leases expire.
+ *  - The queue: new connections that may not start their handshake yet. The whole queue takes turns in the
+ *    second set as if it were one client. Clients from an address with many unauthenticated connections are
+ *    queued, so that a flood delays only its sender. So are nodes that say they can wait: when an arbiter of
+ *    a group fails, the nodes that depend on its vote are served first.
  *
- * Embedded in main's daemon. The arbiter, settings, identity and state directory are borrowed.
+ * Within a set, connections take short turns, so a busy client delays the others by one turn at most.
  */
 #ifndef QUORATE_QNETD_SERVER_H
 #define QUORATE_QNETD_SERVER_H
@@ -26,20 +29,19 @@
 #include "qnetd/connection.h"
 #include "qnetd/decisions.h"
 #include "qnetd/enrolment.h"
-#include "qnetd/group_view.h"
 #include "qnetd/history.h"
 #include "qnetd/identity.h"
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/note_log.h"
 #include "qnetd/refusals.h"
 #include "qnetd/revocation.h"
+#include "qnetd/server_actions.h"
+#include "qnetd/server_group.h"
 #include "qnetd/settings.h"
 #include "qnetd/state_dir.h"
 
-#define SERVER_ADDRESS_BUCKETS 1024
-
 struct server {
-    /* Set by the owner before server_init; the rest must be zero. */
+    /* Borrowed. The owner sets these before server_init(), and zeroes the rest. */
     qb_loop_t *loop;
     const struct settings *settings;
     struct arbiter *arbiter;
@@ -48,62 +50,44 @@ struct server {
     const struct revocation_watch *revoked;
     struct state_dir *state;
 
-    struct server_group *group; /* owned; NULL: a single arbiter, whose records go to `state` */
+    struct etcd_group *group; /* NULL for a single arbiter */
 
     int listener_fd;
-    int members_epoll;         /* listener and members */
-    int unauthenticated_epoll; /* connections before INIT, and queue_epoll */
-    int queue_epoll;           /* connections that may not begin the TLS handshake yet */
-    uint64_t handshake_count;
-    uint32_t hangup_count;                      /* connections in CONNECTION_HUNG_UP */
-    TAILQ_HEAD(, connection) handshakes;        /* oldest first */
-    uint32_t newcomers[SERVER_ADDRESS_BUCKETS]; /* connections without INIT, by hash of the address */
-    qb_loop_timer_handle pause_timer;           /* there was no room for newcomers: when to look again */
     struct connection_table connections;
-    uint32_t connections_max; /* by descriptors */
-    struct message_stream_limits limits;
+    uint32_t connections_max;         /* follows from the limit on open files */
+    qb_loop_timer_handle pause_timer; /* runs while there is no room for new connections or handshakes */
+    bool accept_refused;    /* the error has been logged, and no connection has been accepted since */
+    uint64_t turn_until_ms; /* the end of the share of the epoll set that is being served */
+    bool is_behind;         /* the members used up their last share */
+    uint32_t freed_before;  /* connections.freed_count at the last server_tidy() */
 
-    uint64_t turn_until_ms;    /* when other connections come first again */
-    bool is_behind;            /* the last turn of members_epoll used all its time */
-    struct connection *closed; /* to be freed when no caller uses them any more */
-    uint32_t closed_count;     /* since memory was last given back */
-    uint32_t closed_before;    /* closed_count at the last server_tidy */
-    bool accept_refused;       /* the error has been logged; logged again only after accepting has worked */
-
-    struct actions actions;
-    struct arbiter_event
-        *follow_ups; /* caused by actions; they wait until all actions of the step are done */
-    size_t follow_up_count;
-    size_t follow_up_capacity;
+    struct actions action_list; /* of the current step */
+    struct server_actions actions;
     bool stepping;
 
     struct loop_timer timer;
-    uint64_t timer_at_ms; /* UINT64_MAX: not armed */
-    bool timer_postponed; /* until everything that arrived while this process was stopped has been read */
+    uint64_t timer_at_ms; /* ARBITER_NEVER: not armed */
+    bool timer_postponed; /* to read first what arrived while this process was stopped */
     struct note_log note_log;
     struct decisions decisions;
     struct history history;
     struct refusals refusals;
-    struct wire_message message; /* decoded here; large */
+    struct wire_message message; /* the message being handled; too large for the stack */
 };
 
-/* Begins to listen. Q_ERR_IO, Q_ERR_NO_MEMORY: why says what failed. server_fini is needed in any case. */
+/* Starts listening. Q_ERR_IO, Q_ERR_NO_MEMORY. server_fini() is needed in any case. */
 enum q_err server_init(struct server *server, struct q_failure *why);
 
-/* Closes all connections without sending anything: clients keep their state. */
+/* Closes all connections without sending a message, so clients keep their state. */
 void server_fini(struct server *server);
 
-/* Hands one event (from outside: RESTORE, RESTORED) to the arbiter, at the present time, and acts on what
- * follows. */
+/* Passes an event to the arbiter and carries out all that follows. main uses it to restore the records. */
 void server_step(struct server *server, struct arbiter_event *event);
 
-/* The list of revoked certificates has changed: disconnects the clients that use one of them. */
+/* Disconnects the clients whose certificates are revoked. Call it when the list has changed. */
 void server_drop_revoked(struct server *server);
 
-/* To be called every few seconds: gives the memory of many closed connections back to the system. */
+/* Returns the memory of closed connections to the system. Call it every few seconds. */
 void server_tidy(struct server *server);
-
-/* For status; valid until server_fini. NULL: a single arbiter. */
-const struct group_view *server_group_view(const struct server *server);
 
 #endif

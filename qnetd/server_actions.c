@@ -1,229 +1,261 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Carries out the arbiter's actions. Never calls the arbiter: resulting events are queued. */
+#include "qnetd/server_actions.h"
+
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/array.h"
 #include "common/clock.h"
 #include "common/log.h"
-#include "qnetd/server_internal.h"
 
-/* Up to this many newcomers from one address are normal: several nodes may share a site's gateway. */
-#define ADDRESS_NEWCOMERS_MAX 16
+/* Precedes each message in connection->held. */
+struct held_header {
+    uint64_t keepalive; /* that must succeed before the message is sent */
+    size_t size;
+};
 
-uint32_t *server_newcomers(struct server *server, const struct connection *connection)
+/* A lost event or answer would break the contract with the arbiter, and a vote could be given twice. */
+static void require(bool has_memory)
 {
-    return &server->newcomers[connection->origin % SERVER_ADDRESS_BUCKETS];
-}
-
-void server_note_member(struct server *server, struct connection *connection)
-{
-    if (connection->member || arbiter_member(server->arbiter, connection->id, NULL) == NULL)
+    if (has_memory)
         return;
-    connection->member = true;
-    --*server_newcomers(server, connection);
-    wire_framer_set_size_max(&connection->stream.framer, server->settings->logic.maximum_request_size);
+    log_line(LOG_CRIT, "Out of memory; exiting. Votes that were granted stay valid");
+    abort();
 }
 
-void server_set_phase(struct server *server, struct connection *connection, enum connection_phase phase)
+/* ---- events for the arbiter ---------------------------------------------------------------------------- */
+
+static void queue_event(struct server_actions *actions, const struct arbiter_event *event)
 {
-    if (connection->phase == CONNECTION_HANDSHAKING) {
-        TAILQ_REMOVE(&server->handshakes, connection, handshaking);
-        server->handshake_count--;
-    }
-    server->hangup_count -= connection->phase == CONNECTION_HUNG_UP;
-    connection->phase = phase;
-    server->hangup_count += phase == CONNECTION_HUNG_UP;
-    if (phase == CONNECTION_HANDSHAKING) {
-        TAILQ_INSERT_TAIL(&server->handshakes, connection, handshaking);
-        server->handshake_count++;
-        connection->since_ms = clock_monotonic_ms();
-    }
+    require(ARRAY_HAS_ROOM(actions->events, actions->event_count, actions->event_capacity));
+    actions->events[actions->event_count++] = *event;
 }
 
-void server_drop(struct server *server, struct connection *connection)
+bool server_actions_take_event(struct server_actions *actions, struct arbiter_event *event)
 {
-    if (!connection->member)
-        --*server_newcomers(server, connection);
-    connection_close(&server->connections, connection);
-    server_set_phase(server, connection, CONNECTION_TALKING); /* no longer counted */
-    connection->closed_next = server->closed;
-    server->closed = connection;
-}
-
-void server_drop_all(struct server *server)
-{
-    for (size_t i = 0; i < server->connections.size; i++) {
-        if (server->connections.by_fd[i] != NULL)
-            server_drop(server, server->connections.by_fd[i]);
+    if (actions->events_taken == actions->event_count) {
+        actions->events_taken = actions->event_count = 0;
+        return false;
     }
-}
-
-void server_free_closed(struct server *server)
-{
-    while (server->closed != NULL) {
-        struct connection *connection = server->closed;
-
-        server->closed = connection->closed_next;
-        connection_free(connection);
-        server->closed_count++;
-    }
-}
-
-static void follow_up(struct server *server, const struct arbiter_event *event)
-{
-    /* Losing one would break the contract with the arbiter: a vote could be given twice. */
-    if (!ARRAY_HAS_ROOM(server->follow_ups, server->follow_up_count, server->follow_up_capacity)) {
-        log_line(LOG_CRIT, "Out of memory");
-        abort();
-    }
-    server->follow_ups[server->follow_up_count++] = *event;
+    *event = actions->events[actions->events_taken++];
+    return true;
 }
 
 /* A connection that fails while actions are carried out is closed at once and reported afterwards. */
-static void lose(struct server *server, struct connection *connection)
+static void lose(struct server_actions *actions, struct connection *connection)
 {
     struct arbiter_event event = {.type = ARBITER_EV_DISCONNECTED,
                                   .conn = connection->id,
                                   .u.disconnected.how = ARBITER_GONE_SEND_FAILED};
 
-    server_drop(server, connection);
-    follow_up(server, &event);
+    connection_close(actions->connections, connection);
+    queue_event(actions, &event);
 }
 
-bool server_send(struct server *server, struct connection *connection, const uint8_t *bytes, size_t size,
-                 bool more)
+/* ---- sending ------------------------------------------------------------------------------------------- */
+
+void server_actions_note_member(struct server_actions *actions, struct connection *connection)
 {
-    enum q_err err = message_stream_send(&connection->stream, &server->limits, bytes, size, more);
+    if (!connection->member && arbiter_member(actions->arbiter, connection->id, NULL) != NULL)
+        connection_set_member(actions->connections, connection);
+}
+
+/* Returns false if the connection was lost. */
+static bool send_now(struct server_actions *actions, struct connection *connection, const uint8_t *bytes,
+                     size_t size, bool more)
+{
+    enum q_err err =
+        message_stream_send(&connection->stream, &actions->connections->limits, bytes, size, more);
 
     if (err == Q_OK)
-        err = more ? Q_OK : connection_watch(connection, connection->epoll_fd);
+        err = more ? Q_OK : connection_watch(actions->connections, connection);
     if (err == Q_OK)
         return true;
     if (err == Q_ERR_LIMIT)
-        note_log_closed(&server->note_log, connection->peer,
+        note_log_closed(actions->note_log, connection->peer,
                         "it does not read its messages (max_client_send_buffers)", clock_monotonic_ms());
     else if (log_enabled(LOG_DEBUG))
         log_line(LOG_DEBUG, "client %s: cannot send: %s", connection->peer,
                  tls_channel_error(&connection->stream.channel));
-    lose(server, connection);
+    lose(actions, connection);
     return false;
 }
 
-static void carry_out_send(struct server *server, size_t index)
+static int message_type(const uint8_t *bytes)
 {
-    const struct actions *actions = &server->actions;
-    const struct arbiter_action *action = actions_at(actions, index);
-    struct connection *connection = connection_table_get(&server->connections, action->conn);
-    /* Two messages to the same peer leave in one segment. */
-    const struct arbiter_action *next = index + 1 < actions->count ? actions_at(actions, index + 1) : NULL;
-    bool more = next != NULL && next->type == ARBITER_ACT_SEND && next->conn == action->conn;
-    const uint8_t *bytes = actions_bytes(actions, action->data);
-
-    if (connection == NULL) /* it has just failed, and the arbiter will be told */
-        return;
-    /* INIT_REPLY is the first message that depends on the cluster. A stranger never gets one. */
-    if (server->group != NULL && (bytes[0] << 8 | bytes[1]) == WIRE_INIT_REPLY)
-        connection->needs_proof = true;
-    if (!connection->needs_proof) {
-        (void)server_send(server, connection, bytes, action->data.size, more);
-        return;
-    }
-    server_note_member(server, connection); /* its INIT may have waited for etcd */
-    if (group_hold(server->group, connection, bytes, action->data.size))
-        return;
-    note_log_closed(&server->note_log, connection->peer,
-                    "too many answers to it wait for etcd (max_client_send_buffers)", clock_monotonic_ms());
-    lose(server, connection);
+    return bytes[0] << 8 | bytes[1];
 }
 
-static void carry_out_start_tls(struct server *server, uint64_t conn)
+/* Holds a message back until the next keep-alive has succeeded. */
+static void hold(struct server_actions *actions, struct connection *connection, const uint8_t *bytes,
+                 size_t size)
 {
-    struct connection *connection = connection_table_get(&server->connections, conn);
-    bool in_line;
+    struct held_header header = {group_next_keepalive(actions->group), size};
+    /* One keep-alive releases all answers at once, and the number of unauthenticated clients is unlimited. */
+    uint32_t held_max = connection->member ? actions->connections->limits.queued_messages : 1;
+
+    if (connection->held_count >= held_max) {
+        note_log_closed(actions->note_log, connection->peer,
+                        "too many answers to it wait for etcd (max_client_send_buffers)",
+                        clock_monotonic_ms());
+        lose(actions, connection);
+        return;
+    }
+    q_buf_append(&connection->held, &header, sizeof(header));
+    q_buf_append(&connection->held, bytes, size);
+    require(!connection->held.failed);
+    if (connection->held_count++ == 0)
+        LIST_INSERT_HEAD(&actions->holding, connection, holding);
+    /* Echoes can wait for the regular keep-alive, and unauthenticated clients must not load etcd. */
+    if (connection->member && message_type(bytes) != WIRE_ECHO_REPLY)
+        group_hurry(actions->group);
+}
+
+static void release_connection(struct server_actions *actions, struct connection *connection,
+                               uint64_t keepalive)
+{
+    struct held_header header;
+
+    while (connection->held_count > 0) {
+        const uint8_t *first = q_buf_bytes(&connection->held);
+
+        memcpy(&header, first, sizeof(header));
+        if (header.keepalive > keepalive ||
+            !send_now(actions, connection, first + sizeof(header), header.size, false))
+            return;
+        q_buf_consume(&connection->held, sizeof(header) + header.size);
+        connection->held_count--;
+    }
+    LIST_REMOVE(connection, holding);
+    q_buf_release(&connection->held);
+}
+
+void server_actions_release(struct server_actions *actions, uint64_t keepalive)
+{
+    struct connection *next;
+
+    for (struct connection *one = LIST_FIRST(&actions->holding); one != NULL; one = next) {
+        next = LIST_NEXT(one, holding);
+        release_connection(actions, one, keepalive);
+    }
+}
+
+/* ---- the actions --------------------------------------------------------------------------------------- */
+
+static void carry_out_send(struct server_actions *actions, const struct actions *list, size_t index)
+{
+    const struct arbiter_action *action = actions_at(list, index);
+    struct connection *connection = connection_table_get(actions->connections, action->conn);
+    /* Consecutive messages to the same client are sent in one segment. */
+    const struct arbiter_action *next = index + 1 < list->count ? actions_at(list, index + 1) : NULL;
+    bool more = next != NULL && next->type == ARBITER_ACT_SEND && next->conn == action->conn;
+    const uint8_t *bytes = actions_bytes(list, action->data);
+
+    if (connection == NULL) /* it was just lost, and the event for the arbiter is queued */
+        return;
+    /* INIT_REPLY is the first message that depends on the state of the cluster. */
+    if (actions->group != NULL && message_type(bytes) == WIRE_INIT_REPLY)
+        connection->needs_proof = true;
+    if (!connection->needs_proof) {
+        (void)send_now(actions, connection, bytes, action->data.size, more);
+        return;
+    }
+    server_actions_note_member(actions, connection); /* its INIT may have waited for etcd */
+    hold(actions, connection, bytes, action->data.size);
+}
+
+static void carry_out_start_tls(struct server_actions *actions, uint64_t conn)
+{
+    struct connection *connection = connection_table_get(actions->connections, conn);
 
     if (connection == NULL)
         return;
     if (wire_framer_buffered(&connection->stream.framer) > 0 || connection->held_count > 0 ||
-        server->identity->credentials == NULL) {
-        note_log_closed(&server->note_log, connection->peer, "plain text after STARTTLS",
+        actions->identity->credentials == NULL) {
+        note_log_closed(actions->note_log, connection->peer, "plain text after STARTTLS",
                         clock_monotonic_ms());
-        lose(server, connection);
+        lose(actions, connection);
         return;
     }
-    server_set_phase(server, connection, CONNECTION_GREETING);
-    in_line = connection->can_wait || *server_newcomers(server, connection) > ADDRESS_NEWCOMERS_MAX;
-    if (connection_watch(connection, in_line ? server->queue_epoll : server->unauthenticated_epoll) != Q_OK)
-        lose(server, connection);
+    connection_set_phase(actions->connections, connection, CONNECTION_GREETING);
+    connection->queued =
+        connection->can_wait || connection_origin_is_crowded(actions->connections, connection);
+    if (connection_watch(actions->connections, connection) != Q_OK)
+        lose(actions, connection);
 }
 
-static void carry_out_close(struct server *server, const struct arbiter_action *action)
+static void carry_out_close(struct server_actions *actions, const struct actions *list,
+                            const struct arbiter_action *action)
 {
-    struct connection *connection = connection_table_get(&server->connections, action->conn);
+    struct connection *connection = connection_table_get(actions->connections, action->conn);
 
-    note_log_write(&server->note_log, server->arbiter, &server->actions, action,
+    note_log_write(actions->note_log, actions->arbiter, list, action,
                    connection == NULL ? "(gone)" : connection->peer, clock_monotonic_ms());
     if (connection != NULL)
-        server_drop(server, connection);
+        connection_close(actions->connections, connection);
 }
 
-static void carry_out_persist(struct server *server, const struct arbiter_action *action)
+static void carry_out_persist(struct server_actions *actions, const struct actions *list,
+                              const struct arbiter_action *action)
 {
-    const struct actions *actions = &server->actions;
-    struct wire_bytes name = {actions_bytes(actions, action->name), action->name.size};
+    struct wire_bytes name = {actions_bytes(list, action->name), action->name.size};
     struct arbiter_event event = {
         .type = ARBITER_EV_PERSISTED,
         .u.persisted = {.cluster_id = action->cluster_id, .generation = action->generation}};
 
     event.u.persisted.result =
-        state_dir_persist(server->state, name, actions_bytes(actions, action->data), action->data.size);
-    follow_up(server, &event);
+        state_dir_persist(actions->state, name, actions_bytes(list, action->data), action->data.size);
+    queue_event(actions, &event);
 }
 
-static void carry_out_note(struct server *server, const struct arbiter_action *action)
+static void carry_out_note(struct server_actions *actions, const struct actions *list,
+                           const struct arbiter_action *action)
 {
-    const struct actions *actions = &server->actions;
-    struct connection *connection = connection_table_get(&server->connections, action->conn);
+    struct connection *connection = connection_table_get(actions->connections, action->conn);
+    struct wire_bytes name = {actions_bytes(list, action->name), action->name.size};
 
-    struct wire_bytes name = {actions_bytes(actions, action->name), action->name.size};
-
-    if (note_log_write(&server->note_log, server->arbiter, actions, action,
+    if (note_log_write(actions->note_log, actions->arbiter, list, action,
                        connection == NULL ? NULL : connection->peer, clock_monotonic_ms()) &&
         action->kind == ARBITER_NOTE_DECISION)
-        decisions_add(&server->decisions, clock_wall_ms(), action->priority, name, action->node_id,
-                      actions_text(actions, action->data));
+        decisions_add(actions->decisions, clock_wall_ms(), action->priority, name, action->node_id,
+                      actions_text(list, action->data));
 }
 
-void server_carry_out(struct server *server)
+void server_actions_carry_out(struct server_actions *actions, const struct actions *list)
 {
-    for (size_t i = 0; i < server->actions.count; i++) {
-        const struct arbiter_action *action = actions_at(&server->actions, i);
+    for (size_t i = 0; i < list->count; i++) {
+        const struct arbiter_action *action = actions_at(list, i);
         struct wire_bytes name;
 
         switch (action->type) {
         case ARBITER_ACT_SEND:
-            carry_out_send(server, i);
+            carry_out_send(actions, list, i);
             break;
         case ARBITER_ACT_START_TLS:
-            carry_out_start_tls(server, action->conn);
+            carry_out_start_tls(actions, action->conn);
             break;
         case ARBITER_ACT_CLOSE:
-            carry_out_close(server, action);
+            carry_out_close(actions, list, action);
             break;
         case ARBITER_ACT_PERSIST:
         case ARBITER_ACT_FORGET:
         case ARBITER_ACT_CLAIM:
-            name = (struct wire_bytes){actions_bytes(&server->actions, action->name), action->name.size};
-            if (server->group != NULL)
-                group_carry_out(server->group, action, &server->actions);
+            name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
+            if (actions->group != NULL)
+                group_carry_out(actions->group, action, list);
             else if (action->type == ARBITER_ACT_PERSIST)
-                carry_out_persist(server, action);
+                carry_out_persist(actions, list, action);
             else
-                state_dir_forget(server->state, name);
+                state_dir_forget(actions->state, name);
             break;
         case ARBITER_ACT_NOTE:
-            carry_out_note(server, action);
+            carry_out_note(actions, list, action);
             break;
         }
     }
-    actions_reset(&server->actions);
+}
+
+void server_actions_fini(struct server_actions *actions)
+{
+    free(actions->events);
 }

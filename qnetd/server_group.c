@@ -1,15 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * This arbiter as one of a group that shares etcd: the shell around qnetd/logic/owner.h. It takes the place
- * of the state directory, and holds back every answer until a later pulse has proved that the others have not
- * declared this arbiter dead. The server has one if the setting etcd is given. If memory runs out, the
- * process ends. (docs/several-arbiters.md)
- */
+#include "qnetd/server_group.h"
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <sys/queue.h>
 
 #include <openssl/rand.h>
 
@@ -19,13 +16,12 @@
 #include "common/printable.h"
 #include "common/rate_limit.h"
 #include "qnetd/etcd_client.h"
-#include "qnetd/server_internal.h"
 
 #define OUTAGE_MS 2500 /* etcd elects a leader in less time */
 #define VIEW_INTERVAL_MS 1000
 #define BATCH_BYTES (256u << 10) /* of records; etcd accepts requests of 1.5 MiB */
 
-/* A WRITE or BURY that waits for its batch, or for the answer. */
+/* An OWNER_ACT_WRITE or OWNER_ACT_BURY that waits to be sent in a batch, or for etcd's answer. */
 struct write {
     STAILQ_ENTRY(write) link;
     json_t *txn; /* NULL once it is sent */
@@ -35,32 +31,26 @@ struct write {
     uint8_t name[];
 };
 
-/* Precedes each message in connection->held. */
-struct held_header {
-    uint64_t pulse; /* that proves it */
-    size_t size;
-};
-
-struct server_group {
-    struct server *server;
+struct etcd_group {
+    const struct settings *settings;
+    struct group_callbacks callbacks;
     struct etcd_client *etcd;
     struct owner *owner;
-    uint64_t group_id; /* 0: not known in this life */
+    uint64_t group_id; /* 0: not yet known since this registration */
     struct loop_timer timer;
-    LIST_HEAD(, connection) holding; /* connections with messages that wait for a pulse */
-    STAILQ_HEAD(, write) writes;     /* oldest first */
-    size_t writes_sent;              /* the first so many are the batch in flight */
-    bool writes_paused;              /* one failed: they go on after the next successful pulse */
+    STAILQ_HEAD(, write) writes; /* oldest first */
+    size_t writes_sent;          /* how many of `writes` are in the batch in flight */
+    bool writes_paused;          /* a write has failed; resume after the next successful keep-alive */
     struct rate_limit batches;
 
     uint64_t failing_since_ms[ETCD_LANE_COUNT]; /* 0: the newest request of that lane was answered */
     uint64_t pulse_sent_ms;
     uint64_t next_view_ms;
-    char *description; /* the value of the pulses */
+    char *description; /* the value that each keep-alive writes */
     struct group_view view;
 };
 
-static void step(struct server_group *group, struct owner_event *event);
+static void step(struct etcd_group *group, struct owner_event *event);
 
 static void require(bool has_memory)
 {
@@ -70,70 +60,21 @@ static void require(bool has_memory)
     abort();
 }
 
-/* ---- answers that wait for a pulse --------------------------------------------------------------------- */
-
-bool group_hold(struct server_group *group, struct connection *connection, const uint8_t *bytes, size_t size)
-{
-    struct held_header header = {owner_next_pulse(group->owner), size};
-    bool is_echo = (bytes[0] << 8 | bytes[1]) == WIRE_ECHO_REPLY;
-
-    /* A pulse releases all answers at once, and only the number of members is limited. */
-    if (connection->held_count >= (connection->member ? group->server->limits.queued_messages : 1))
-        return false;
-    q_buf_append(&connection->held, &header, sizeof(header));
-    q_buf_append(&connection->held, bytes, size);
-    require(!connection->held.failed);
-    if (connection->held_count++ == 0)
-        LIST_INSERT_HEAD(&group->holding, connection, holding);
-    if (connection->member && !is_echo) /* a stranger cannot make etcd work */
-        step(group, &(struct owner_event){.type = OWNER_EV_URGENT});
-    return true;
-}
-
-static void release_connection(struct server_group *group, struct connection *connection, uint64_t pulse)
-{
-    struct held_header header;
-
-    while (connection->held_count > 0) {
-        const uint8_t *first = q_buf_bytes(&connection->held);
-
-        memcpy(&header, first, sizeof(header));
-        if (header.pulse > pulse ||
-            !server_send(group->server, connection, first + sizeof(header), header.size, false))
-            return;
-        q_buf_consume(&connection->held, sizeof(header) + header.size);
-        connection->held_count--;
-    }
-    LIST_REMOVE(connection, holding);
-    q_buf_release(&connection->held);
-}
-
-static void release(struct server_group *group, uint64_t pulse)
-{
-    struct connection *next;
-
-    for (struct connection *one = LIST_FIRST(&group->holding); one != NULL; one = next) {
-        next = LIST_NEXT(one, holding);
-        release_connection(group, one, pulse);
-    }
-    server_follow_up(group->server);
-}
-
 /* ---- etcd's health ------------------------------------------------------------------------------------- */
 
-static bool keeps_failing(const struct server_group *group, enum etcd_lane lane)
+static bool keeps_failing(const struct etcd_group *group, enum etcd_lane lane)
 {
     uint64_t since_ms = group->failing_since_ms[lane];
 
     return since_ms != 0 && clock_monotonic_ms() - since_ms >= OUTAGE_MS;
 }
 
-bool group_is_cut_off(const struct server_group *group)
+bool group_is_cut_off(const struct etcd_group *group)
 {
     return keeps_failing(group, ETCD_LANE_PULSE);
 }
 
-static void note_success(struct server_group *group, enum etcd_lane lane)
+static void note_success(struct etcd_group *group, enum etcd_lane lane)
 {
     group->failing_since_ms[lane] = 0;
     if (group->view.trouble[0] == '\0' || group_is_cut_off(group) || keeps_failing(group, ETCD_LANE_WRITE))
@@ -142,7 +83,7 @@ static void note_success(struct server_group *group, enum etcd_lane lane)
     log_line(LOG_NOTICE, "etcd works again");
 }
 
-static void note_failure(struct server_group *group, enum etcd_lane lane, const char *error)
+static void note_failure(struct etcd_group *group, enum etcd_lane lane, const char *error)
 {
     struct group_view *view = &group->view;
     bool is_known = view->trouble[0] != '\0';
@@ -162,21 +103,18 @@ static void note_failure(struct server_group *group, enum etcd_lane lane, const 
         log_line(LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster", view->trouble);
 }
 
-/* ---- pulses and writes --------------------------------------------------------------------------------- */
+/* ---- keep-alives and writes ---------------------------------------------------------------------------- */
 
-static void describe(struct server_group *group)
+static void describe(struct etcd_group *group)
 {
-    const struct server *server = group->server;
-
     free(group->description);
-    group->description = group_view_describe(
-        server->arbiter, tls_credentials_facts(server->identity->credentials), &server->revoked->list);
+    group->description = group->callbacks.describe(group->callbacks.data);
     require(group->description != NULL);
 }
 
 static void on_pulsed(void *data, const json_t *answer, const char *error)
 {
-    struct server_group *group = data;
+    struct etcd_group *group = data;
     struct owner_peer peers[ETCD_TXN_ARBITERS_MAX];
     struct owner_event event = etcd_txn_pulsed(answer, peers);
     uint64_t now_ms = clock_monotonic_ms();
@@ -196,13 +134,12 @@ static void on_pulsed(void *data, const json_t *answer, const char *error)
         describe(group);
     }
     step(group, &event);
-    server_free_closed(group->server);
 }
 
-static void queue_write(struct server_group *group, const struct owner_action *action,
+static void queue_write(struct etcd_group *group, const struct owner_action *action,
                         const struct actions *list)
 {
-    const char *prefix = group->server->settings->etcd_prefix;
+    const char *prefix = group->settings->etcd_prefix;
     struct write *write = malloc(sizeof(*write) + action->name.size);
 
     require(write != NULL);
@@ -216,7 +153,7 @@ static void queue_write(struct server_group *group, const struct owner_action *a
     STAILQ_INSERT_TAIL(&group->writes, write, link);
 }
 
-static struct write *take_write(struct server_group *group)
+static struct write *take_write(struct etcd_group *group)
 {
     struct write *write = STAILQ_FIRST(&group->writes);
 
@@ -227,12 +164,15 @@ static struct write *take_write(struct server_group *group)
 
 static void on_written(void *data, const json_t *answer, const char *error)
 {
-    struct server_group *group = data;
+    struct etcd_group *group = data;
     char unreadable[160] = "this cluster's key has an unknown format: ";
     size_t used = strlen(unreadable);
     struct q_buf value = {0};
 
-    /* A step may begin a new life, which sets writes_sent to 0. Otherwise it stays, so new writes gather. */
+    /*
+     * A step may register the arbiter again, which resets writes_sent to 0 and ends this loop. Otherwise
+     * writes_sent keeps its value until the loop is done, so that new writes collect for the next batch.
+     */
     for (size_t i = 0; i < group->writes_sent; i++) {
         struct write *write = take_write(group);
         struct owner_event event = etcd_txn_written(answer, i, &value);
@@ -253,18 +193,17 @@ static void on_written(void *data, const json_t *answer, const char *error)
         note_success(group, ETCD_LANE_WRITE);
     group->writes_sent = 0;
     step(group, &(struct owner_event){.type = OWNER_EV_TIME});
-    server_free_closed(group->server);
 }
 
-/* When the next batch may leave; UINT64_MAX: there is none, or it waits for an answer. */
-static uint64_t batch_due_ms(const struct server_group *group)
+/* When the next batch may be sent. UINT64_MAX if there is nothing to send, or if it has to wait. */
+static uint64_t batch_due_ms(const struct etcd_group *group)
 {
     if (STAILQ_EMPTY(&group->writes) || group->writes_sent > 0 || group->writes_paused)
         return UINT64_MAX;
     return rate_limit_due_ms(&group->batches, OWNER_BURST_MS);
 }
 
-static void send_batch(struct server_group *group, uint64_t now_ms)
+static void send_batch(struct etcd_group *group, uint64_t now_ms)
 {
     struct write *write = STAILQ_FIRST(&group->writes);
     json_t *txns[ETCD_TXN_BATCH_MAX];
@@ -276,15 +215,15 @@ static void send_batch(struct server_group *group, uint64_t now_ms)
         bytes += write->record_size;
         write = STAILQ_NEXT(write, link);
     }
-    if (write == NULL) /* after a full batch there is nothing to wait for */
+    if (write == NULL) /* a full batch is followed by the next one without a pause */
         rate_limit_charge(&group->batches, OWNER_PACE_MS, now_ms);
     require(etcd_client_send(group->etcd, ETCD_LANE_WRITE, etcd_txn_batch(txns, group->writes_sent),
                              on_written, group));
 }
 
-/* ---- a life: the time under one ID --------------------------------------------------------------------- */
+/* ---- registration, each time under a new ID ------------------------------------------------------------ */
 
-static void begin_life(struct server_group *group, uint64_t first_pulse_ms)
+static void begin_registration(struct etcd_group *group, uint64_t first_pulse_ms)
 {
     do
         require(RAND_bytes((unsigned char *)&group->view.id, sizeof(group->view.id)) == 1);
@@ -298,7 +237,7 @@ static void begin_life(struct server_group *group, uint64_t first_pulse_ms)
     log_line(LOG_INFO, "Registering in etcd as arbiter %016" PRIx64, group->view.id);
 }
 
-static void end_life(struct server_group *group)
+static void end_registration(struct etcd_group *group)
 {
     struct write *write;
 
@@ -313,21 +252,20 @@ static void end_life(struct server_group *group)
     owner_free(group->owner);
 }
 
-static void start_anew(struct server_group *group)
+static void register_again(struct etcd_group *group)
 {
     log_line(LOG_WARNING,
              "This arbiter is no longer registered in etcd: it stood still or did not reach etcd, or "
              "etcd lost its data. It closes all connections and registers again");
     group->view.rejoined++;
-    server_drop_all(group->server);
-    arbiter_reset(group->server->arbiter);
-    end_life(group);
-    begin_life(group, clock_monotonic_ms() + OWNER_PULSE_MS);
+    group->callbacks.on_evicted(group->callbacks.data);
+    end_registration(group);
+    begin_registration(group, clock_monotonic_ms() + OWNER_PULSE_MS);
 }
 
 /* ---- the owner's steps --------------------------------------------------------------------------------- */
 
-static void report_claimed(struct server_group *group, const struct owner_action *action,
+static void report_claimed(struct etcd_group *group, const struct owner_action *action,
                            const struct actions *list)
 {
     struct arbiter_event event = {.type = ARBITER_EV_CLAIMED};
@@ -342,12 +280,11 @@ static void report_claimed(struct server_group *group, const struct owner_action
     event.u.claimed.ours = action->owner != 0;
     event.u.claimed.group = group->group_id;
     event.u.claimed.record = err == Q_OK ? &record : NULL;
-    server_step(group->server, &event);
+    group->callbacks.on_event(group->callbacks.data, &event);
     grant_record_fini(&record);
 }
 
-static void carry_out(struct server_group *group, const struct owner_action *action,
-                      const struct actions *list)
+static void carry_out(struct etcd_group *group, const struct owner_action *action, const struct actions *list)
 {
     struct arbiter_event persisted = {
         .type = ARBITER_EV_PERSISTED,
@@ -356,8 +293,7 @@ static void carry_out(struct server_group *group, const struct owner_action *act
 
     switch (action->type) {
     case OWNER_ACT_PULSE:
-        txn = etcd_txn_pulse(group->server->settings->etcd_prefix, group->view.id, action->made,
-                             group->description);
+        txn = etcd_txn_pulse(group->settings->etcd_prefix, group->view.id, action->made, group->description);
         group->pulse_sent_ms = clock_monotonic_ms();
         require(etcd_client_send(group->etcd, ETCD_LANE_PULSE, txn, on_pulsed, group));
         break;
@@ -371,25 +307,25 @@ static void carry_out(struct server_group *group, const struct owner_action *act
         queue_write(group, action, list);
         break;
     case OWNER_ACT_PROVEN:
-        release(group, action->pulse);
+        group->callbacks.on_proven(group->callbacks.data, action->pulse);
         break;
     case OWNER_ACT_CLAIMED:
         report_claimed(group, action, list);
         break;
     case OWNER_ACT_PERSISTED:
-        server_step(group->server, &persisted);
+        group->callbacks.on_event(group->callbacks.data, &persisted);
         break;
     case OWNER_ACT_END: /* the only action of its step */
-        start_anew(group);
+        register_again(group);
         break;
     }
 }
 
 /*
- * An answer from etcd makes the arbiter take a step, whose actions come back here. Those lead only to
- * requests, so the nesting ends there.
+ * This function is reentered: an answer from etcd makes the arbiter take a step, whose actions come back
+ * here. Those actions only start requests to etcd, so the recursion goes no deeper.
  */
-static void step(struct server_group *group, struct owner_event *event)
+static void step(struct etcd_group *group, struct owner_event *event)
 {
     struct actions list;
 
@@ -404,7 +340,7 @@ static void step(struct server_group *group, struct owner_event *event)
     loop_timer_set(&group->timer, MIN(owner_deadline_ms(group->owner), batch_due_ms(group)));
 }
 
-void group_carry_out(struct server_group *group, const struct arbiter_action *action,
+void group_carry_out(struct etcd_group *group, const struct arbiter_action *action,
                      const struct actions *list)
 {
     struct owner_event event = {
@@ -420,40 +356,51 @@ void group_carry_out(struct server_group *group, const struct arbiter_action *ac
     step(group, &event);
 }
 
+uint64_t group_next_keepalive(const struct etcd_group *group)
+{
+    return owner_next_pulse(group->owner);
+}
+
+void group_hurry(struct etcd_group *group)
+{
+    step(group, &(struct owner_event){.type = OWNER_EV_URGENT});
+}
+
 static void on_timer(void *data)
 {
     step(data, &(struct owner_event){.type = OWNER_EV_TIME});
 }
 
-/* ---- start and end ------------------------------------------------------------------------------------- */
+/* ---- opening and closing ------------------------------------------------------------------------------- */
 
-enum q_err group_open(struct server *server, struct q_failure *why)
+enum q_err group_open(qb_loop_t *loop, const struct settings *settings,
+                      const struct group_callbacks *callbacks, struct etcd_group **out, struct q_failure *why)
 {
-    struct server_group *group = server->group = calloc(1, sizeof(*group));
+    struct etcd_group *group = *out = calloc(1, sizeof(*group));
     enum q_err err;
 
     if (group == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
-    group->server = server;
+    group->settings = settings;
+    group->callbacks = *callbacks;
     STAILQ_INIT(&group->writes);
-    if (loop_timer_open(&group->timer, server->loop, QB_LOOP_HIGH, on_timer, group) != Q_OK)
+    if (loop_timer_open(&group->timer, loop, QB_LOOP_HIGH, on_timer, group) != Q_OK)
         return q_fail(why, Q_ERR_IO, "Can't create a timer: %s", strerror(errno));
-    err = etcd_client_new(server->loop, server->settings, &group->etcd, why);
+    err = etcd_client_new(loop, settings, &group->etcd, why);
     if (err != Q_OK)
         return err;
     group->view.member = etcd_client_member(group->etcd);
-    begin_life(group, clock_monotonic_ms());
+    begin_registration(group, clock_monotonic_ms());
     return Q_OK;
 }
 
-void group_close(struct server_group *group)
+void group_close(struct etcd_group *group)
 {
     if (group == NULL)
         return;
     if (group->owner != NULL) {
-        end_life(group);
-        etcd_client_send_last(group->etcd,
-                              etcd_txn_bury(group->server->settings->etcd_prefix, group->view.id, 0));
+        end_registration(group);
+        etcd_client_send_last(group->etcd, etcd_txn_bury(group->settings->etcd_prefix, group->view.id, 0));
     }
     etcd_client_free(group->etcd);
     loop_timer_close(&group->timer);
@@ -461,7 +408,7 @@ void group_close(struct server_group *group)
     free(group);
 }
 
-const struct group_view *server_group_view(const struct server *server)
+const struct group_view *group_get_view(const struct etcd_group *group)
 {
-    return server->group != NULL ? &server->group->view : NULL;
+    return &group->view;
 }

@@ -14,8 +14,7 @@ static struct connection_table table;
 static uint64_t add(void)
 {
     struct connection *connection = connection_new(&table, socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0),
-                                                   &(struct listener_peer){.text = "peer"},
-                                                   &(struct message_stream_limits){.receive_size = 4096});
+                                                   &(struct listener_peer){.text = "peer"});
 
     assert_ptr_equal(connection_table_get(&table, connection->id), connection);
     return connection->id;
@@ -27,7 +26,7 @@ static void drop(uint64_t id)
 
     assert_true(connection->id == id);
     connection_close(&table, connection);
-    connection_free(connection);
+    connection_table_free_closed(&table);
     assert_null(connection_table_get(&table, id));
 }
 
@@ -62,6 +61,19 @@ static void it_grows_and_keeps_slots_small(void **state)
     assert_int_equal(table.count, 0);
 }
 
+static int set_up(void **state)
+{
+    (void)state;
+    return connection_table_init(&table, &(struct message_stream_limits){.receive_size = 4096}) != Q_OK;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    connection_table_fini(&table);
+    return 0;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -69,5 +81,5 @@ int main(void)
         cmocka_unit_test(it_grows_and_keeps_slots_small),
     };
 
-    return cmocka_run_group_tests_name("connection_table", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("connection_table", tests, set_up, tear_down);
 }
