@@ -233,7 +233,7 @@ static enum q_err sort_others(STACK_OF(X509) * others, struct certs_identity *ou
 
 #define KEY_BITS_MAX 8192
 
-/* Otherwise the private half of an RSA key may hold numbers with which each signature takes hours. */
+/* The private half of a key must match its public half. */
 static bool is_consistent(EVP_PKEY *key)
 {
     EVP_PKEY_CTX *context = EVP_PKEY_CTX_new(key, NULL);

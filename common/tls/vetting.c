@@ -13,10 +13,7 @@
 /* Bytes of certificates a peer may send; a leaf and two intermediates of 4096 bits take 5 KiB. */
 #define CERT_LIST_SIZE_MAX 16384
 
-/*
- * Attributes of names and extensions in all of them; a certificate has about 20. Each takes some hundred
- * bytes for as long as the connection lasts, even in a certificate that is not needed.
- */
+/* Name attributes and extensions in all certificates together; an ordinary certificate has about 20. */
 #define CERT_PARTS_MAX 200
 
 /* Bytes of a ClientHello. Clients send up to 700, and up to 1,700 more for each post-quantum key share. */

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Checks what a peer sends in the handshake before OpenSSL works on it. OpenSSL decodes all keys and
- * extensions before it verifies any signature, so a stranger could choose ones that take a minute, or
- * gigabytes. Refused are:
- *  - a long ClientHello: the work grows with the square of its size, and decoded it can be 45 times as large;
- *  - key shares of finite-field groups, which cost a hundred times as much as those of a curve;
- *  - keys that bring their own curve or group (RFC 5480 forbids such curves);
- *  - CRL distribution points that are relative to the issuer (RFC 5280 advises against them): each gets a
- *    copy of the issuer's name;
- *  - more than 10 certificates or 16 KiB of them, and compressed ones.
+ * Limits what an unauthenticated peer may send in a TLS handshake, so that the time and memory which OpenSSL
+ * spends on it stay small. This is needed with OpenSSL 3.0 (checked with 3.0.19); no later version is known
+ * to make it unnecessary. The following are refused:
+ *  - a ClientHello much longer than real clients send;
+ *  - key shares of finite-field groups;
+ *  - keys with explicit curve or group parameters (RFC 5480 forbids such curves);
+ *  - CRL distribution points that are relative to the issuer (RFC 5280 advises against them);
+ *  - more than 10 certificates, more than 16 KiB of them, or more than 200 name attributes and extensions;
+ *  - compressed certificates.
  */
 #ifndef QUORATE_COMMON_TLS_VETTING_H
 #define QUORATE_COMMON_TLS_VETTING_H

@@ -290,7 +290,6 @@ static void u13_p08_a_client_that_reports_nothing_holds_nobody_up(void **state)
     driver_fini(&d);
 }
 
-/* This crashes the packaged arbiter: a client leaves while another has sent only INIT, or a little more. */
 static void p01_p11_who_has_not_reported_survives_and_hears_nothing_when_others_leave(void **state)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, TWO, LMS};

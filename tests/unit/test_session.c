@@ -270,7 +270,6 @@ static const struct member *only_member(void)
     return cluster->members;
 }
 
-/* The packaged arbiter accepts what the refused INIT says, and crashes at the next node list. */
 static void p02_a_second_init_changes_nothing(void **state)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_TEST, FF, WIRE_ALGORITHM_2NODELMS,

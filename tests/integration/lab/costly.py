@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Certificates and ClientHellos that keep OpenSSL busy. Nobody has signed them."""
+"""Certificates and ClientHellos that exceed the limits of common/tls/vetting.h. The certificates are not signed."""
 
 import struct
 
@@ -10,7 +10,10 @@ _X = 4
 
 def _der(tag, *parts):
     body = b"".join(parts)
-    return bytes([tag]) + (bytes([len(body)]) if len(body) < 128 else b"\x82" + struct.pack(">H", len(body))) + body
+    if len(body) < 128:
+        return bytes([tag, len(body)]) + body
+    width = 1 if len(body) < 256 else 2
+    return bytes([tag, 0x80 + width]) + len(body).to_bytes(width, "big") + body
 
 
 def _sequence(*parts):
@@ -34,28 +37,27 @@ def _certificate(curve, point, issuer=b"", extensions=b""):
 
 
 def own_curve():
-    """The key brings its own curve, with compressed points. Decoding one needs a square root modulo the prime p, and the time for that grows
-    with the square of the number of zero bits at the end of p - 1."""
+    """A key with explicit curve parameters."""
     point = b"\2" + _X.to_bytes((_PRIME.bit_length() + 7) // 8, "big")
     field = _sequence(_x962(1, 1), _integer(_PRIME))
     return _certificate(_sequence(_integer(1), field, _sequence(_der(4, b"\1") * 2), _der(4, point), _integer(_PRIME)), point)
 
 
 def named_curve(**parts):
-    """A key on P-256: only many of these are costly."""
+    """A key on P-256, which is within the limits."""
     return _certificate(_x962(3, 1, 7), b"\2" + bytes(32), **parts)
 
 
 def relative_points():
-    """Each of many CRL distribution points gets a copy of the issuer's long name."""
-    issuer = _der(0x31, _sequence(_der(6, b"\x55\4\3"), _der(12, b"x"))) * 600
-    points = _sequence(_sequence(_der(0xa0, _der(0xa1))) * 1200)
+    """A CRL distribution point that is relative to the issuer."""
+    issuer = _der(0x31, _sequence(_der(6, b"\x55\4\3"), _der(12, b"x")))
+    points = _sequence(_sequence(_der(0xa0, _der(0xa1))))
     return named_curve(issuer=issuer, extensions=_der(0xa3, _sequence(_sequence(_der(6, b"\x55\x1d\x1f"), _der(4, points)))))
 
 
 def long_name():
-    """It takes 25 times its size once it is decoded."""
-    return named_curve(issuer=_der(0x31, _sequence(_der(6, b"\x01"), _der(12, b""))) * 1500)
+    """One name attribute more than the limit."""
+    return named_curve(issuer=_der(0x31, _sequence(_der(6, b"\x01"), _der(12, b""))) * 201)
 
 
 def _sized(data):

@@ -273,7 +273,7 @@ def certs_renewal_with_explicit_curve(lab):
 
 @scenario(ours_only=True)
 def certs_costly_authority(lab):
-    """An authority that would make the device hang and grow by gigabytes is not installed. The answers to --join and --renew take the same
+    """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to --join and --renew take the same
     way as this file."""
     door = Door(lab)
     host = door.nodes[0]

@@ -302,9 +302,8 @@ def hostile_expensive_decisions(lab):
 
 
 @scenario(ours_only=True)
-def hostile_crashes_of_the_packaged(lab):
-    """What kills the packaged arbiter: P1, two ffsplit clients that sent only INIT, of which one disconnects; P2, a
-    second INIT with another algorithm, then a node list."""
+def hostile_incomplete_sessions(lab):
+    """Clients that have not reported yet, or that repeat INIT, do not disturb the arbiter."""
     siege = Siege(lab)
     for tie_breaker in ((1, 0), (2, 0), (3, 1)):
         for leaver_has_lists in (False, True):

@@ -77,7 +77,7 @@ def hostile_certificates(lab):
 
 @scenario(ours_only=True)
 def hostile_costly_certificates(lab):
-    """A stranger's certificates that take OpenSSL seconds to decode are refused before that: with TLS 1.2, with 1.3, and at enrolment."""
+    """Certificates outside the limits are refused before OpenSSL decodes them: with TLS 1.2, with 1.3, and at enrolment."""
     siege = Siege(lab)
     used_s = siege.arbiter.process.threads_in_user_s
     for words, certificates in (("explicit parameters", [costly.own_curve()] * 10), ("relative name", [costly.relative_points()]),
@@ -106,11 +106,11 @@ def hostile_costly_certificates(lab):
 
 @scenario(ours_only=True)
 def hostile_costly_hellos(lab):
-    """A ClientHello that would keep OpenSSL busy gets an alert; one of the size that post-quantum keys need gets an answer."""
+    """A ClientHello outside the limits gets an alert; one of the size that post-quantum keys need gets an answer."""
     siege = Siege(lab)
     x25519, ffdhe8192, unknown = (29, b"\x09" + bytes(31)), (260, bytes(1023) + b"\4"), (0x7778, b"x")
     for words, hello in (("", costly.hello([0x7778, 29], [(0x7778, bytes(4500)), x25519])),
-                         ("ClientHello is too long", costly.hello([0x7777] * 16000 + [0x7778, 29], [unknown] * 6400 + [x25519])),
+                         ("ClientHello is too long", costly.hello([0x7777] * 800 + [29], [x25519])),
                          ("ClientHello is too long", costly.hello([29], [x25519], authorities=1000)),
                          ("ClientHello is too long", costly.hello([0x7778, 29], [(0x7778, bytes(6200)), x25519])),
                          ("finite-field", costly.hello([0x7778, 260, 23], [unknown, ffdhe8192]))):
