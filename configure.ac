@@ -2,7 +2,7 @@
 # The version is said here and nowhere else; code has it as PACKAGE_VERSION.
 AC_PREREQ([2.71])
 AC_INIT([quorate], [0.1.0])
-AC_CONFIG_SRCDIR([common/err.h])
+AC_CONFIG_SRCDIR([common/base/err.h])
 
 # configure removes what a crash of a test program could have left, by the name "core"; here that is a folder, about which rm complains.
 rm ()

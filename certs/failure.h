@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sentences for the failures that certs/ meets everywhere (common/err.h): what is wrong (file, field, reason)
- * and what to do. */
+/*
+ * Sentences for the failures that certs/ meets everywhere (common/base/err.h): what is wrong (file, field,
+ * reason) and what to do.
+ */
 #ifndef QUORATE_CERTS_FAILURE_H
 #define QUORATE_CERTS_FAILURE_H
 
 #include <stdbool.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 /* The process was root and has become another user, so messages must not advise running it as root. */
 extern bool certs_dropped_root;

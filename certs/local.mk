@@ -15,10 +15,10 @@ libcerts_logic_a_SOURCES = \
 	certs/logic/serial.h
 
 libcerts_a_SOURCES = \
+	certs/enrol/reach.c \
+	certs/enrol/reach.h \
 	certs/failure.c \
-	certs/failure.h \
-	certs/reach.c \
-	certs/reach.h
+	certs/failure.h
 
 # What to link a program of certificates with.
 CERTS_LIBS = libcerts.a libcerts_logic.a $(SHELL_LIBS)

@@ -19,78 +19,78 @@ libwire_a_SOURCES = \
 	common/wire/wire.h
 
 libcommon_a_SOURCES = \
-	common/actions.c \
-	common/actions.h \
-	common/array.c \
-	common/array.h \
-	common/buf.c \
-	common/buf.h \
-	common/cluster_identity.c \
-	common/cluster_identity.h \
-	common/conf_reader.c \
-	common/conf_reader.h \
-	common/deadline_heap.c \
-	common/deadline_heap.h \
-	common/err.c \
-	common/err.h \
-	common/cert_names.c \
-	common/cert_names.h \
-	common/hash.h \
-	common/log_budget.c \
-	common/log_budget.h \
-	common/rate_limit.h \
-	common/mutation.h \
-	common/node_set.c \
-	common/node_set.h \
-	common/printable.c \
-	common/printable.h \
-	common/text.c \
-	common/text.h
+	common/base/actions.c \
+	common/base/actions.h \
+	common/base/array.c \
+	common/base/array.h \
+	common/base/buf.c \
+	common/base/buf.h \
+	common/base/cert_names.c \
+	common/base/cert_names.h \
+	common/base/cluster_identity.c \
+	common/base/cluster_identity.h \
+	common/base/conf_reader.c \
+	common/base/conf_reader.h \
+	common/base/deadline_heap.c \
+	common/base/deadline_heap.h \
+	common/base/err.c \
+	common/base/err.h \
+	common/base/hash.h \
+	common/base/log_budget.c \
+	common/base/log_budget.h \
+	common/base/mutation.h \
+	common/base/node_set.c \
+	common/base/node_set.h \
+	common/base/printable.c \
+	common/base/printable.h \
+	common/base/rate_limit.h \
+	common/base/text.c \
+	common/base/text.h
 
 libshell_a_SOURCES = \
-	common/clock.c \
-	common/clock.h \
 	common/control/answer.c \
 	common/control/client.c \
 	common/control/client.h \
-	common/control/tool.c \
-	common/control/tool.h \
 	common/control/json.c \
 	common/control/json.h \
 	common/control/request.c \
 	common/control/request.h \
 	common/control/server.c \
 	common/control/server.h \
-	common/daemon.c \
-	common/daemon.h \
-	common/daemonize.c \
-	common/daemonize.h \
-	common/file.c \
-	common/file.h \
-	common/log.c \
-	common/log.h \
-	common/log_writer.c \
-	common/log_writer.h \
-	common/loop_timer.c \
-	common/loop_timer.h \
-	common/notify.c \
-	common/notify.h \
-	common/options.c \
-	common/options.h \
-	common/pid_lock.c \
-	common/pid_lock.h \
-	common/real_time.c \
-	common/real_time.h \
-	common/syslog_socket.c \
-	common/syslog_socket.h \
-	common/qb_listener.c \
-	common/qb_listener.h \
-	common/thread.c \
-	common/thread.h \
-	common/tcp.c \
-	common/terminal.c \
-	common/terminal.h \
-	common/tcp.h \
+	common/control/tool.c \
+	common/control/tool.h \
+	common/daemon/daemon.c \
+	common/daemon/daemon.h \
+	common/daemon/daemonize.c \
+	common/daemon/daemonize.h \
+	common/daemon/notify.c \
+	common/daemon/notify.h \
+	common/daemon/pid_lock.c \
+	common/daemon/pid_lock.h \
+	common/daemon/real_time.c \
+	common/daemon/real_time.h \
+	common/log/log.c \
+	common/log/log.h \
+	common/log/syslog_socket.c \
+	common/log/syslog_socket.h \
+	common/log/writer.c \
+	common/log/writer.h \
+	common/os/clock.c \
+	common/os/clock.h \
+	common/os/file.c \
+	common/os/file.h \
+	common/os/loop_timer.c \
+	common/os/loop_timer.h \
+	common/os/options.c \
+	common/os/options.h \
+	common/os/qb_listener.c \
+	common/os/qb_listener.h \
+	common/os/tcp.c \
+	common/os/tcp.h \
+	common/os/terminal.c \
+	common/os/terminal.h \
+	common/os/thread.c \
+	common/os/thread.h \
 	common/tls/channel.c \
 	common/tls/channel.h \
 	common/tls/channel_bio.c \
@@ -102,6 +102,8 @@ libshell_a_SOURCES = \
 	common/tls/credentials_pem.c \
 	common/tls/expiry.c \
 	common/tls/expiry.h \
+	common/tls/file_watch.c \
+	common/tls/file_watch.h \
 	common/tls/material.c \
 	common/tls/message_stream.c \
 	common/tls/message_stream.h \
@@ -109,8 +111,6 @@ libshell_a_SOURCES = \
 	common/tls/nss_objects.h \
 	common/tls/peer_names.c \
 	common/tls/peer_names.h \
-	common/tls/file_watch.c \
-	common/tls/file_watch.h \
 	common/tls/verify.c \
 	common/tls/vetting.c \
 	common/tls/vetting.h

@@ -8,7 +8,7 @@
 #ifndef QUORATE_CORE_CONFIG_LOADER_H
 #define QUORATE_CORE_CONFIG_LOADER_H
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/core_config.h"
 
 #define CONFIG_FILE_SIZE_MAX (4u << 20)

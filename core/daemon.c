@@ -10,9 +10,9 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/node_set.h"
-#include "common/notify.h"
+#include "common/base/node_set.h"
+#include "common/daemon/notify.h"
+#include "common/log/log.h"
 #include "core/config/config_start.h"
 #include "core/logging.h"
 #include "core/scheduling.h"

@@ -6,7 +6,7 @@
 #ifndef QUORATE_CORE_DAEMON_H
 #define QUORATE_CORE_DAEMON_H
 
-#include "common/pid_lock.h"
+#include "common/daemon/pid_lock.h"
 #include "core/node.h"
 #include "core/settings.h"
 

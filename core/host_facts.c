@@ -15,9 +15,9 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/text.h"
-#include "common/thread.h"
+#include "common/base/text.h"
+#include "common/os/clock.h"
+#include "common/os/thread.h"
 #include "core/config/core_config.h"
 #include "core/transport/ip_address.h"
 #include "core/transport/key_file.h"

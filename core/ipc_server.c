@@ -14,12 +14,12 @@
 
 #include <qb/qbdefs.h>
 
-#include "common/array.h"
-#include "common/clock.h"
-#include "common/loop_timer.h"
-#include "common/qb_listener.h"
+#include "common/base/array.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
+#include "common/os/loop_timer.h"
+#include "common/os/qb_listener.h"
 #include "core/ipc_watch.h"
-#include "common/log.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/message_queue.h"
 

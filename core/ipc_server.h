@@ -18,7 +18,7 @@
 
 #include <qb/qbloop.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/cmap_store.h"
 #include "core/services/service.h"
 #include "core/stack/stack.h"

@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#include "common/log.h"
+#include "common/log/log.h"
 
 #define PRIORITY QB_LOOP_MED
 

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/log_writer.h"
+#include "common/log/writer.h"
 
 struct log_setup {
     struct log_routes routes;

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Applies the logging section of corosync.conf (docs/spec/corosync-conf.md section 7.1) to common/log.h, at
- * the start and at every reload, and owns the log files. One per process, opened by main.
+ * Applies the logging section of corosync.conf (docs/spec/corosync-conf.md section 7.1) to common/log/log.h,
+ * at the start and at every reload, and owns the log files. One per process, opened by main.
  */
 #ifndef QUORATE_CORE_LOGGING_H
 #define QUORATE_CORE_LOGGING_H
 
-#include "common/err.h"
-#include "common/log.h"
+#include "common/base/err.h"
+#include "common/log/log.h"
 #include "core/config/core_config.h"
 
 /* Until it is configured, lines of warning and above go to stderr and to syslog. Call it after forking, and

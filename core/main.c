@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
-#include "common/daemonize.h"
+#include "common/daemon/daemonize.h"
 #include "core/daemon.h"
 #include "core/logging.h"
 #include "core/settings.h"

@@ -10,8 +10,8 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/notify.h"
+#include "common/daemon/notify.h"
+#include "common/os/clock.h"
 #include "core/config/config_reload.h"
 #include "core/config/votequorum_config.h"
 #include "core/logging.h"

@@ -16,8 +16,8 @@
 
 #include <qb/qbloop.h>
 
-#include "common/err.h"
-#include "common/loop_timer.h"
+#include "common/base/err.h"
+#include "common/os/loop_timer.h"
 #include "core/config_loader.h"
 #include "core/ipc_server.h"
 #include "core/ring_store.h"

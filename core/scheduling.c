@@ -12,9 +12,9 @@
 
 #include <linux/capability.h>
 
-#include "common/real_time.h"
+#include "common/daemon/real_time.h"
+#include "common/log/log.h"
 #include "core/config/config_start.h"
-#include "common/log.h"
 
 static void set_nice(const char *priority)
 {

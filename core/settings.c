@@ -4,7 +4,7 @@
 #include <limits.h>
 #include <unistd.h>
 
-#include "common/options.h"
+#include "common/os/options.h"
 
 /* The daemon leaves the directory that it is started in. */
 static const char *absolute_path(const char *path)

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 /* The release of Corosync that the core and its tools stand in for; programs ask for it. */
 #define COROSYNC_VERSION "3.1.7"

@@ -8,9 +8,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/log_writer.h"
-#include "common/thread.h"
+#include "common/log/log.h"
+#include "common/log/writer.h"
+#include "common/os/thread.h"
 
 #define SECOND_MS 1000
 

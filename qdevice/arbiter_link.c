@@ -10,8 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/tcp.h"
+#include "common/log/log.h"
+#include "common/os/tcp.h"
 #include "common/tls/peer_names.h"
 
 #define STEPS_PER_TURN 64

@@ -13,10 +13,10 @@
 #include <corosync/votequorum.h>
 #include <qb/qbipcc.h>
 
-#include "common/array.h"
-#include "common/log.h"
-#include "common/notify.h"
-#include "common/qb_listener.h"
+#include "common/base/array.h"
+#include "common/daemon/notify.h"
+#include "common/log/log.h"
+#include "common/os/qb_listener.h"
 #include "qdevice/ring_barrier.h"
 
 #define RETRY_NS UINT64_C(1000000000)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "certs/store/place.h"
-#include "common/log.h"
+#include "common/log/log.h"
 
 static void find_source(const struct qdevice_settings *settings, struct tls_credentials_source *source)
 {

@@ -10,10 +10,10 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/notify.h"
-#include "common/real_time.h"
+#include "common/daemon/notify.h"
+#include "common/daemon/real_time.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "qdevice/credentials.h"
 
 #define VOTER_END_MS 1000

@@ -13,8 +13,8 @@
 #include <qb/qbloop.h>
 
 #include "common/control/server.h"
-#include "common/loop_timer.h"
-#include "common/pid_lock.h"
+#include "common/daemon/pid_lock.h"
+#include "common/os/loop_timer.h"
 #include "common/tls/credentials.h"
 #include "common/tls/file_watch.h"
 #include "qdevice/arbiter_link.h"

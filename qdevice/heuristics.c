@@ -2,7 +2,7 @@
 /*
  * The daemon's side of heuristics: keeps the worker running and up to date, and schedules the regular runs.
  */
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "qdevice/helper.h"
 #include "qdevice/heuristics.h"
 
@@ -17,8 +17,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/log.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "qdevice/heuristics_protocol.h"
 
 #define NS_PER_MS UINT64_C(1000000)

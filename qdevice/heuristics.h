@@ -16,7 +16,7 @@
 
 #include <qb/qbloop.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "qdevice/logic/agent.h"
 #include "qdevice/logic/device_config.h"
 

@@ -19,8 +19,8 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
 #include "qdevice/heuristics_protocol.h"
 #include "qdevice/logic/command_line.h"
 

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "qdevice/device.h"
 #include "qdevice/settings.h"
 #include "qdevice/status.h"

@@ -14,7 +14,7 @@
 
 #include <qb/qbloop.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 #define RESOLVER_ADDRESSES_MAX 16
 #define RESOLVER_TEXT_SIZE 128

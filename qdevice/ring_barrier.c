@@ -7,7 +7,7 @@
 
 #include <corosync/cpg.h>
 
-#include "common/qb_listener.h"
+#include "common/os/qb_listener.h"
 
 #define POLL_MS 20
 #define JOIN_ATTEMPTS (1000 / POLL_MS)

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/text.h"
+#include "common/base/text.h"
 #include "qdevice/voter_process.h"
 
 static void set_defaults(struct qdevice_settings *settings)

@@ -3,8 +3,8 @@
 
 #include <jansson.h>
 
-#include "common/clock.h"
 #include "common/control/json.h"
+#include "common/os/clock.h"
 #include "qdevice/device.h"
 #include "qdevice/status.h"
 

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/clock.h"
-#include "common/printable.h"
-#include "common/text.h"
+#include "common/base/printable.h"
+#include "common/base/text.h"
+#include "common/os/clock.h"
 #include "common/wire/protocol_text.h"
 #include "qdevice/device.h"
 #include "qdevice/status.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/clock.h"
 #include "common/control/tool.h"
+#include "common/os/clock.h"
 
 #define PROGRAM "corosync-qdevice-tool"
 #define USAGE "usage: " PROGRAM " [-Hhsv] [-p qdevice_ipc_socket_path]\n"

@@ -17,9 +17,9 @@
 #include <corosync/corotypes.h>
 #include <corosync/votequorum.h>
 
-#include "common/clock.h"
-#include "common/qb_listener.h"
-#include "common/real_time.h"
+#include "common/daemon/real_time.h"
+#include "common/os/clock.h"
+#include "common/os/qb_listener.h"
 #include "qdevice/logic/voting.h"
 
 #define ORPHAN_LOOK_MS 200 /* for another daemon */

@@ -5,8 +5,8 @@
 #include <poll.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/log.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "qdevice/helper.h"
 
 #define NS_PER_MS UINT64_C(1000000)

@@ -11,7 +11,7 @@
 
 #include <qb/qbloop.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "qdevice/logic/supervisor.h"
 #include "qdevice/voter.h"
 

@@ -7,8 +7,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "common/array.h"
-#include "common/clock.h"
+#include "common/base/array.h"
+#include "common/os/clock.h"
 
 /* The largest message before INIT is accepted. PREINIT and INIT take a few hundred bytes. */
 #define UNAUTHENTICATED_MESSAGE_SIZE 4096

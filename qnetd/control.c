@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/text.h"
+#include "common/base/text.h"
+#include "common/os/clock.h"
 
 static const struct status_source *status_now(void *context)
 {

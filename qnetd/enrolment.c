@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "certs/enrol/handover.h"
-#include "common/clock.h"
-#include "common/log.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "common/wire/wire.h"
 #include "qnetd/identity.h"
 

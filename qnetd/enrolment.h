@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "qnetd/settings.h"
 
 /* A program that does not come up, or dies, is tried again no sooner than this. */

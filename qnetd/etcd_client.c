@@ -11,10 +11,10 @@
 
 #include <curl/curl.h>
 
-#include "common/clock.h"
-#include "common/file.h"
-#include "common/loop_timer.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
+#include "common/os/file.h"
+#include "common/os/loop_timer.h"
 #include "qnetd/logic/owner.h"
 
 #define LIBCURL "libcurl.so.4"

@@ -8,7 +8,7 @@
 
 #include <openssl/evp.h>
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 #define ID_DIGITS 16
 #define OWNER_WORD "owner "

@@ -8,9 +8,9 @@
 
 #include <openssl/sha.h>
 
-#include "common/log.h"
-#include "common/printable.h"
-#include "common/text.h"
+#include "common/base/printable.h"
+#include "common/base/text.h"
+#include "common/log/log.h"
 
 /* Frees `text`. Four bytes are enough to notice a mistake. */
 static json_t *digest(struct q_buf *text)

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/text.h"
+#include "common/base/text.h"
+#include "common/os/clock.h"
 #include "qnetd/logic/cluster.h"
 
 #define PAUSE_MS_MAX 30000 /* a story begins when all is well, which may last for months */

@@ -10,7 +10,7 @@
 #ifndef QUORATE_QNETD_HISTORY_H
 #define QUORATE_QNETD_HISTORY_H
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "qnetd/logic/arbiter.h"
 
 /* Of all clusters. */

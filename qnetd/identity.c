@@ -7,9 +7,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/log_budget.h"
+#include "common/base/log_budget.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "common/tls/expiry.h"
 
 /* A wrong clock affects every client, and a few lines say enough. */

@@ -11,7 +11,7 @@
 #include <stddef.h>
 
 #include "certs/store/place.h"
-#include "common/err.h"
+#include "common/base/err.h"
 #include "common/tls/credentials.h"
 #include "common/tls/file_watch.h"
 #include "common/tls/peer_names.h"

@@ -12,8 +12,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/hash.h"
-#include "common/tcp.h"
+#include "common/base/hash.h"
+#include "common/os/tcp.h"
 
 /*
  * Limits the kernel memory that a client can fill by sending without reading. The kernel doubles this value,

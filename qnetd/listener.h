@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "qnetd/settings.h"
 
 /* "::ffff:10.77.0.1:33390": address and port as the tools show them. */

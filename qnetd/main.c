@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/notify.h"
+#include "common/daemon/notify.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "common/wire/protocol_text.h"
 #include "qnetd/control.h"
 #include "qnetd/logic/lease.h"

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/log/log.h"
 #include "qnetd/logic/cluster.h"
 
 #define PREFIX_SIZE 256

@@ -9,7 +9,7 @@
 
 #include "certs/store/place.h"
 #include "certs/store/revoked.h"
-#include "common/log.h"
+#include "common/log/log.h"
 #include "qnetd/identity.h"
 
 static bool read_list(struct revocation_watch *watch)

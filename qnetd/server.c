@@ -12,8 +12,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/log.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "common/tls/peer_names.h"
 
 /* The epoll data of the listening socket and of the queue. No connection has this ID. */

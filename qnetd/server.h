@@ -25,7 +25,7 @@
 
 #include <qb/qbloop.h>
 
-#include "common/loop_timer.h"
+#include "common/os/loop_timer.h"
 #include "qnetd/connection.h"
 #include "qnetd/decisions.h"
 #include "qnetd/enrolment.h"

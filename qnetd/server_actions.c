@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/array.h"
-#include "common/clock.h"
-#include "common/log.h"
+#include "common/base/array.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 
 /* Precedes each message in connection->held. */
 struct held_header {

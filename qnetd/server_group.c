@@ -10,11 +10,11 @@
 
 #include <openssl/rand.h>
 
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/loop_timer.h"
-#include "common/printable.h"
-#include "common/rate_limit.h"
+#include "common/base/printable.h"
+#include "common/base/rate_limit.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
+#include "common/os/loop_timer.h"
 #include "qnetd/etcd_client.h"
 
 #define OUTAGE_MS 2500 /* etcd elects a leader in less time */

@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/daemon.h"
-#include "common/err.h"
+#include "common/base/err.h"
+#include "common/daemon/daemon.h"
 #include "common/tls/credentials.h"
 #include "qnetd/logic/arbiter.h"
 

@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/file.h"
-#include "common/log.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
+#include "common/os/file.h"
 #include "qnetd/state_marker.h"
 
 #define MARKER_NAME "marker"

@@ -20,7 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/pid_lock.h"
+#include "common/daemon/pid_lock.h"
 #include "qnetd/logic/arbiter.h"
 
 /*

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/pid_lock.h"
+#include "common/daemon/pid_lock.h"
 
 #define STATE_MARKER_SIZE_MAX 512
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "common/tls/expiry.h"
 #include "qnetd/logic/cluster.h"
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "qnetd/decisions.h"
 #include "qnetd/group_view.h"
 #include "qnetd/history.h"

@@ -8,9 +8,9 @@
 
 #include <jansson.h>
 
-#include "common/clock.h"
+#include "common/base/printable.h"
 #include "common/control/json.h"
-#include "common/printable.h"
+#include "common/os/clock.h"
 #include "common/tls/expiry.h"
 #include "common/wire/protocol_text.h"
 #include "common/wire/wire.h"

@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/printable.h"
-#include "common/text.h"
+#include "common/base/printable.h"
+#include "common/base/text.h"
+#include "common/os/clock.h"
 #include "common/tls/expiry.h"
-#include "qnetd/logic/cluster.h"
 #include "common/wire/protocol_text.h"
+#include "qnetd/logic/cluster.h"
 #include "qnetd/status.h"
 
 /* ---- status -------------------------------------------------------------------------------------------- */

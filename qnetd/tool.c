@@ -8,8 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/printable.h"
-#include "common/terminal.h"
+#include "common/base/printable.h"
+#include "common/os/terminal.h"
 #include "qnetd/what_if.h"
 
 #define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"

@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "common/control/json.h"
 #include "common/control/tool.h"
 

@@ -9,8 +9,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/terminal.h"
-#include "common/text.h"
+#include "common/base/text.h"
+#include "common/os/terminal.h"
 #include "qnetd/tool.h"
 
 /*

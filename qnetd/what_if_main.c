@@ -10,9 +10,9 @@
 
 #include <jansson.h>
 
+#include "common/base/text.h"
 #include "common/control/json.h"
-#include "common/options.h"
-#include "common/text.h"
+#include "common/os/options.h"
 #include "qnetd/what_if.h"
 
 #define CELL_SIZE 256

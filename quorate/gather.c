@@ -14,10 +14,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "certs/reach.h"
+#include "certs/enrol/reach.h"
 #include "certs/tools/probe.h"
-#include "common/clock.h"
 #include "common/control/client.h"
+#include "common/os/clock.h"
 #include "quorate/logic/words.h"
 
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"

@@ -13,8 +13,8 @@
 #include <jansson.h>
 
 #include "certs/store/place.h"
+#include "common/base/printable.h"
 #include "common/control/json.h"
-#include "common/printable.h"
 #include "quorate/gather.h"
 
 #define ARBITER_SOCKET Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"

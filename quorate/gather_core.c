@@ -9,8 +9,8 @@
 #include <corosync/cmap.h>
 #include <corosync/votequorum.h>
 
-#include "common/printable.h"
-#include "common/qb_listener.h"
+#include "common/base/printable.h"
+#include "common/os/qb_listener.h"
 #include "quorate/gather.h"
 
 #define CMAP_TEXT_SIZE 4096 /* longer values are not shown */

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 #include "quorate/logic/screen.h"
 
 /* null for "". Names come from the configuration and may be any bytes. */

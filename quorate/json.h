@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "common/control/json.h"
 #include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"

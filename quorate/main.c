@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/options.h"
-#include "common/text.h"
+#include "common/base/text.h"
+#include "common/os/options.h"
 #include "quorate/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/findings.h"

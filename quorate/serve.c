@@ -14,8 +14,8 @@
 
 #include <jansson.h>
 
-#include "common/clock.h"
-#include "common/text.h"
+#include "common/base/text.h"
+#include "common/os/clock.h"
 #include "quorate/gather.h"
 #include "quorate/hooks.h"
 #include "quorate/json.h"

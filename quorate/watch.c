@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/terminal.h"
+#include "common/os/terminal.h"
 #include "quorate/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/events.h"

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "certs/reach.h"
+#include "certs/enrol/reach.h"
 #include "certs/x509/decode.h"
-#include "common/clock.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
 
 #define PATIENCE_MS 20000
 /* A packaged arbiter takes the beginning of TLS for part of a message, and waits for the rest. */

@@ -10,9 +10,9 @@
 
 #include <openssl/err.h>
 
-#include "certs/reach.h"
+#include "certs/enrol/reach.h"
 #include "certs/x509/chain.h"
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "common/tls/vetting.h"
 
 #define READ_SIZE 4096

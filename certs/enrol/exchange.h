@@ -16,7 +16,7 @@
 #include "certs/enrol/code.h"
 #include "certs/failure.h"
 #include "certs/x509/identity.h"
-#include "common/buf.h"
+#include "common/base/buf.h"
 
 /* Our side of the exchange; all fields are borrowed. */
 struct exchange_side {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Which clusters an arbiter has invited nodes of, told apart by their identities (common/cluster_identity.h):
- * a file IDENTITY.cluster with the name in the folder of invitations, for ever, since certificates with that
- * identity may be out; and, should that be lost, what the certificates on record say. Used by
- * corosync-qnetd-certutil. A value; identities_fini frees it.
+ * Which clusters an arbiter has invited nodes of, told apart by their identities
+ * (common/base/cluster_identity.h): a file IDENTITY.cluster with the name in the folder of invitations, for
+ * ever, since certificates with that identity may be out; and, should that be lost, what the certificates on
+ * record say. Used by corosync-qnetd-certutil. A value; identities_fini frees it.
  */
 #ifndef QUORATE_CERTS_ENROL_IDENTITIES_H
 #define QUORATE_CERTS_ENROL_IDENTITIES_H
@@ -16,7 +16,7 @@
 #include "certs/failure.h"
 #include "certs/logic/name.h"
 #include "certs/store/folder.h"
-#include "common/cluster_identity.h"
+#include "common/base/cluster_identity.h"
 
 struct identities_entry {
     struct cluster_identity identity;

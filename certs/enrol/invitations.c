@@ -13,7 +13,7 @@
 
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
 
 #define ENDING ".invitation"
 #define FILE_SIZE (CODE_ID_SIZE + sizeof(ENDING))

@@ -11,7 +11,7 @@
 
 #include "certs/enrol/identities.h"
 #include "certs/enrol/invitations.h"
-#include "common/clock.h"
+#include "common/os/clock.h"
 
 /* Invitations are kept this long after their end, so that an expired code is told from an unknown one. */
 #define REMEMBERED_S ((int64_t)30 * 86400)

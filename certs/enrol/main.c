@@ -18,10 +18,10 @@
 #include "certs/enrol/handover.h"
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/serve.h"
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/log_budget.h"
-#include "common/options.h"
+#include "common/base/log_budget.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
+#include "common/os/options.h"
 
 #define PROGRAM "corosync-qnetd-enrol"
 #define CHANNEL 3

@@ -16,9 +16,9 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/text.h"
+#include "common/base/text.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 #include "common/tls/peer_names.h"
 
 #define REQUEST_SIZE_MAX 8192

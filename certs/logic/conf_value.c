@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/conf_reader.h"
+#include "common/base/conf_reader.h"
 
 struct position {
     char path[CONF_VALUE_SIZE]; /* of the section that we are in, with a dot after each name */

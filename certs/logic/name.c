@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 
 /* The rules for both kinds of name. */
 static const char *text_fault(const char *name)

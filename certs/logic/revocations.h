@@ -14,9 +14,9 @@
 #include <stdint.h>
 
 #include "certs/logic/name.h"
-#include "common/buf.h"
-#include "common/cluster_identity.h"
-#include "common/err.h"
+#include "common/base/buf.h"
+#include "common/base/cluster_identity.h"
+#include "common/base/err.h"
 
 #define REVOCATIONS_MAX 4096
 

@@ -10,13 +10,13 @@
 #include <openssl/err.h>
 #include <openssl/rand.h>
 
-#include "certs/store/authority_internal.h"
-#include "certs/x509/encode.h"
-#include "certs/store/issued.h"
-#include "certs/store/revoked.h"
 #include "certs/logic/name.h"
 #include "certs/logic/serial.h"
-#include "common/clock.h"
+#include "certs/store/authority_internal.h"
+#include "certs/store/issued.h"
+#include "certs/store/revoked.h"
+#include "certs/x509/encode.h"
+#include "common/os/clock.h"
 
 const struct store_owner authority_owner = {
     .nickname = CERTS_NICK_SERVER,

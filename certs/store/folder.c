@@ -16,8 +16,8 @@
 
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
-#include "common/file.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/file.h"
 
 #define PARENT_MODE 0755
 #define LOCK_RETRY_MS 50

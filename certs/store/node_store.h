@@ -15,9 +15,9 @@
 #include <openssl/x509.h>
 
 #include "certs/failure.h"
-#include "certs/x509/identity.h"
 #include "certs/store/place.h"
-#include "common/buf.h"
+#include "certs/x509/identity.h"
+#include "common/base/buf.h"
 
 /* Q_ERR_NOT_FOUND: there is no store. Q_ERR_ACCESS: the caller may not look. */
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why);

@@ -11,8 +11,8 @@
 
 #include "certs/tools/tool.h"
 #include "certs/x509/identity.h"
+#include "common/base/printable.h"
 #include "common/control/json.h"
-#include "common/printable.h"
 #include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 

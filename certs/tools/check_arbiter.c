@@ -10,15 +10,15 @@
 
 #include <jansson.h>
 
-#include "certs/store/authority.h"
-#include "certs/x509/chain.h"
-#include "certs/tools/check.h"
-#include "certs/tools/check_host.h"
 #include "certs/enrol/ask.h"
 #include "certs/enrol/invitations.h"
+#include "certs/enrol/reach.h"
+#include "certs/store/authority.h"
 #include "certs/store/revoked.h"
-#include "certs/reach.h"
+#include "certs/tools/check.h"
+#include "certs/tools/check_host.h"
 #include "certs/tools/roll_tool.h"
+#include "certs/x509/chain.h"
 #include "common/control/json.h"
 #include "common/tls/expiry.h"
 

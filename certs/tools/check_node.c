@@ -5,15 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "certs/x509/chain.h"
+#include "certs/enrol/ask.h"
+#include "certs/logic/conf_value.h"
+#include "certs/store/folder.h"
+#include "certs/store/node_store.h"
 #include "certs/tools/check.h"
 #include "certs/tools/check_host.h"
-#include "certs/enrol/ask.h"
-#include "certs/store/folder.h"
-#include "certs/logic/conf_value.h"
-#include "certs/store/node_store.h"
 #include "certs/tools/probe.h"
-#include "common/text.h"
+#include "certs/x509/chain.h"
+#include "common/base/text.h"
 #include "common/tls/expiry.h"
 
 #define PORT_DEFAULT 5403

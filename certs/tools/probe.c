@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "certs/enrol/reach.h"
 #include "certs/logic/name.h"
-#include "certs/reach.h"
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "common/tls/credentials.h"
 #include "common/tls/message_stream.h"
 #include "common/tls/peer_names.h"

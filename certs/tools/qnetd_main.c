@@ -9,21 +9,21 @@
 
 #include <openssl/x509v3.h>
 
-#include "certs/store/authority.h"
-#include "certs/tools/check.h"
-#include "certs/x509/decode.h"
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/invite.h"
 #include "certs/enrol/revoke.h"
-#include "certs/x509/identity.h"
-#include "certs/tools/listing.h"
 #include "certs/logic/name.h"
+#include "certs/store/authority.h"
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
+#include "certs/tools/check.h"
+#include "certs/tools/listing.h"
 #include "certs/tools/roll_tool.h"
 #include "certs/tools/tool.h"
 #include "certs/tools/transfer.h"
-#include "common/text.h"
+#include "certs/x509/decode.h"
+#include "certs/x509/identity.h"
+#include "common/base/text.h"
 
 #define PORT_DEFAULT 5403
 #define SERVER_NAMES_MAX 16

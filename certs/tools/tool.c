@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "certs/store/folder.h"
 #include "certs/logic/name.h"
-#include "common/text.h"
+#include "certs/store/folder.h"
+#include "common/base/text.h"
 
 static void take_port(void *port, const char *argument)
 {

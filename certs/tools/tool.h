@@ -12,7 +12,7 @@
 
 #include "certs/failure.h"
 #include "certs/x509/decode.h"
-#include "common/options.h"
+#include "common/os/options.h"
 
 /* Exit statuses. The first three are the packaged scripts'; so are the last two, which come from the tools
  * they run. */

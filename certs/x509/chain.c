@@ -7,9 +7,9 @@
 #include <openssl/x509_vfy.h>
 #include <openssl/x509v3.h>
 
-#include "certs/x509/issue.h"
 #include "certs/logic/name.h"
-#include "common/cert_names.h"
+#include "certs/x509/issue.h"
+#include "common/base/cert_names.h"
 #include "common/tls/peer_names.h"
 
 #define SUBJECT_SIZE 256

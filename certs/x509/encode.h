@@ -10,7 +10,7 @@
 
 #include "certs/failure.h"
 #include "certs/x509/identity.h"
-#include "common/buf.h"
+#include "common/base/buf.h"
 
 enum q_err certs_encode_der(const X509 *cert, struct q_buf *out, struct q_failure *why);
 enum q_err certs_encode_pem(const X509 *cert, struct q_buf *out, struct q_failure *why);

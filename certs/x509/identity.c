@@ -5,7 +5,7 @@
 
 #include <openssl/err.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 
 void certs_identity_fini(struct certs_identity *identity)
 {

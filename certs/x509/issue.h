@@ -15,7 +15,7 @@
 
 #include "certs/failure.h"
 #include "certs/logic/profile.h"
-#include "common/cluster_identity.h"
+#include "common/base/cluster_identity.h"
 
 /* The contents of a new certificate. */
 struct certs_order {

@@ -3,8 +3,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/text.h"
 #include "common/control/server.h"
-#include "common/text.h"
 
 static void put_error(struct q_buf *out, const char *text)
 {

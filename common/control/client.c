@@ -10,8 +10,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
 
 #define READ_SIZE 16384
 

@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 
 #define CONTROL_REQUEST_SIZE_MAX 4096
 #define CONTROL_ANSWER_SIZE_MAX (32u << 20) /* three times what an arbiter sends at most by default */

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
 
 #define ANSWER_COST 262144 /* so that empty pages come to an end too */
 #define CONTAINER_COST 256

@@ -6,8 +6,8 @@
 #include <jansson.h>
 #include <time.h>
 
+#include "common/base/node_set.h"
 #include "common/control/client.h"
-#include "common/node_set.h"
 #include "common/wire/wire.h"
 
 /* Bytes of memory for all pages of one list, by a generous estimate: enough for some 50,000 nodes. */

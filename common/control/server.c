@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "common/log/log.h"
 
 #define READ_SIZE 256
 #define ACCEPTS_PER_TURN 16

@@ -14,10 +14,10 @@
 
 #include <qb/qbloop.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
+#include "common/base/err.h"
 #include "common/control/request.h"
-#include "common/daemon.h"
-#include "common/err.h"
+#include "common/daemon/daemon.h"
 
 /* A command's reply. Either the body, or an error text. */
 struct control_reply {

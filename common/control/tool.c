@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/text.h"
 #include "common/control/request.h"
-#include "common/text.h"
 
 void control_tool_init(struct control_tool *tool, const struct option_row *own, int argc, char **argv)
 {

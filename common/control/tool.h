@@ -7,7 +7,7 @@
 #define QUORATE_COMMON_CONTROL_TOOL_H
 
 #include "common/control/client.h"
-#include "common/options.h"
+#include "common/os/options.h"
 
 enum tool_exit {
     TOOL_EXIT_OK = 0,

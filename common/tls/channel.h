@@ -20,7 +20,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 /* alert_in and alert_out when there was none; no alert has this number. */
 #define TLS_ALERT_NONE 255

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <time.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "common/tls/expiry.h"
 
 enum tls_role {

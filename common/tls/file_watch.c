@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "common/hash.h"
+#include "common/base/hash.h"
 
 static void mix(uint64_t *hash, uint64_t number)
 {

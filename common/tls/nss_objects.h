@@ -19,7 +19,7 @@
 #include <keythi.h>
 #include <secmodt.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 struct nss_user {
     uid_t uid;

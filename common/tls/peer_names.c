@@ -8,7 +8,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 
 #define NODE_SIZE 65 /* the limit of X.520, and a terminator */
 

@@ -12,8 +12,8 @@
 #include <stdint.h>
 #include <time.h>
 
-#include "common/cluster_identity.h"
-#include "common/err.h"
+#include "common/base/cluster_identity.h"
+#include "common/base/err.h"
 
 #define TLS_PEER_NAME_LENGTH_MAX 255
 #define TLS_PEER_NAME_COUNT_MAX 64

@@ -5,7 +5,7 @@
 #include <openssl/x509.h>
 #include <openssl/x509_vfy.h>
 
-#include "common/cert_names.h"
+#include "common/base/cert_names.h"
 #include "common/tls/credentials_internal.h"
 #include "common/tls/peer_names.h"
 #include "common/tls/vetting.h"

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 
 #define WIRE_HEADER_SIZE 6        /* u16 type, u32 body length */
 #define WIRE_TLV_HEADER_SIZE 4    /* u16 type, u16 value length */

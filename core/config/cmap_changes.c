@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/config/cmap_store_internal.h"
 
 void cmap_changes_init(struct cmap_changes *changes)

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/name_tree.h"
 
 #define CONF_ADDRESS_TEXT_SIZE 64

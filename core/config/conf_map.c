@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/conf_reader.h"
+#include "common/base/conf_reader.h"
 #include "core/config/conf_values.h"
 
 #define DEPTH_MAX (CONF_PATH_MAX / 2 + 2)

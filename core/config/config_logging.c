@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/config/config_internal.h"
 
 #define SUBSYSTEM_PREFIX "logging.logger_subsys."

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/config/config_start.h"
 
 #define ERROR_MESSAGE "config.reload_error_message" /* as corosync 3.1.9 and later have it */

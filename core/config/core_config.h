@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/conf_facts.h"
 #include "core/config/conf_map.h"
 #include "core/config/conf_report.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/config/conf_map.h"
 
 #define RUNTIME "runtime.config.totem."

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/cfg_machine.h"
 #include "core/services/ipc_wire.h"
 

@@ -19,7 +19,7 @@
 
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/cmap_store.h"
 #include "core/config/core_config.h"
 #include "core/services/link_status.h"

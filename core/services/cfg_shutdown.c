@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/cfg_machine.h"
 #include "core/services/ipc_wire.h"
 

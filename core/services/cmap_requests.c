@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/cmap_machine.h"
 #include "core/services/ipc_wire.h"
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/cmap_machine.h"
 #include "core/services/cmap_wire.h"
 #include "core/services/ipc_wire.h"

@@ -23,7 +23,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/cmap_store.h"
 #include "core/config/core_config.h"
 #include "core/services/outbox.h"

@@ -29,7 +29,7 @@
 
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/services/outbox.h"
 #include "core/services/service.h"
 

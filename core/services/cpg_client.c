@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/cpg_machine.h"
 #include "core/services/ipc_wire.h"
 

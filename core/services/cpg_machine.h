@@ -12,8 +12,8 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-#include "common/log_budget.h"
-#include "common/node_set.h"
+#include "common/base/log_budget.h"
+#include "common/base/node_set.h"
 #include "core/config/name_tree.h"
 #include "core/services/cpg.h"
 #include "core/services/cpg_wire.h"

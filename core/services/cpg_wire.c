@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/service.h"
 

@@ -16,7 +16,7 @@
 #include <stdint.h>
 #include <syslog.h>
 
-#include "common/actions.h"
+#include "common/base/actions.h"
 #include "core/config/cs_error.h"
 
 enum outbox_type {

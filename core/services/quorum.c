@@ -6,7 +6,7 @@
 #include <string.h>
 #include <syslog.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 
 #define MODELS 2

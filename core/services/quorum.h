@@ -18,7 +18,7 @@
 
 #include <stdbool.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/services/outbox.h"
 #include "core/services/service.h"
 

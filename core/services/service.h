@@ -25,7 +25,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/node_set.h"
+#include "common/base/node_set.h"
 #include "core/totem/octets.h"
 #include "core/totem/wire.h"
 

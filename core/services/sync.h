@@ -28,9 +28,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/actions.h"
-#include "common/err.h"
-#include "common/node_set.h"
+#include "common/base/actions.h"
+#include "common/base/err.h"
+#include "common/base/node_set.h"
 #include "core/services/sync_wire.h"
 
 enum sync_state { SYNC_IDLE, SYNC_BUILD, SYNC_PROCESS, SYNC_BARRIER_WAIT };

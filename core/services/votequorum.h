@@ -32,7 +32,7 @@
 #include <stdint.h>
 #include <syslog.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/cmap_store.h"
 #include "core/config/votequorum_config.h"
 #include "core/services/outbox.h"

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/ipc_wire.h"
 #include "core/services/votequorum_machine.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/votequorum_machine.h"
 
 #define WAIT_FOR_ALL_STATUS "runtime.votequorum.wait_for_all_status"

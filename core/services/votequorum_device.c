@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 #include "core/services/votequorum_machine.h"
 
 bool votequorum_device_has(const struct votequorum *vq, uint32_t flags)

@@ -36,7 +36,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/node_set.h"
+#include "common/base/node_set.h"
 #include "core/config/votequorum_config.h"
 
 /* A member that has reported its votes. */

@@ -4,7 +4,7 @@
 
 #include "core/services/votequorum_wire.h"
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/services/service.h"
 
 /* Offsets and sizes of docs/spec/totem-wire.md section 8.3; each layout ends at a multiple of eight. */

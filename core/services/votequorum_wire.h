@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/totem/octets.h"
 
 #define VOTEQUORUM_NAME_SIZE 255 /* of a device, with the terminator */

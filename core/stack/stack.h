@@ -28,7 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/cmap_store.h"
 #include "core/config/conf_map.h"
 #include "core/config/core_config.h"

@@ -6,7 +6,7 @@
  */
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/stack/stack_internal.h"
 
 struct statistic {

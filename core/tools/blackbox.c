@@ -12,7 +12,7 @@
 
 #include <corosync/cmap.h>
 
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "core/tools/tool.h"
 
 #define PROGRAM "corosync-blackbox"

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "core/tools/nodes.h"
 #include "core/tools/tool.h"
 

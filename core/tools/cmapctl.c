@@ -13,9 +13,9 @@
 
 #include <corosync/cmap.h>
 
-#include "common/clock.h"
-#include "common/file.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
+#include "common/os/file.h"
 #include "core/config/cmap_value.h"
 #include "core/config/conf_values.h"
 #include "core/tools/tool.h"

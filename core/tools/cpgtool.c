@@ -7,8 +7,8 @@
 
 #include <corosync/cpg.h>
 
-#include "common/clock.h"
-#include "common/printable.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
 #include "core/tools/nodes.h"
 #include "core/tools/tool.h"
 

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/file.h"
+#include "common/os/file.h"
 #include "core/tools/tool.h"
 
 #define PROGRAM "corosync-keygen"

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "core/tools/nodes.h"
 #include "core/tools/tool.h"
 

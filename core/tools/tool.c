@@ -6,8 +6,8 @@
 #include <stdlib.h>
 
 #include "common/control/json.h"
-#include "common/qb_listener.h"
-#include "common/terminal.h"
+#include "common/os/qb_listener.h"
+#include "common/os/terminal.h"
 
 static const char *meaning(cs_error_t error)
 {

@@ -13,7 +13,7 @@
 #include <corosync/corotypes.h>
 #include <jansson.h>
 
-#include "common/options.h"
+#include "common/os/options.h"
 
 enum { CORE_TOOL_OK = 0, CORE_TOOL_FAILED = 1 };
 

@@ -6,7 +6,7 @@
 #ifndef QUORATE_CORE_TOTEM_MACHINE_H
 #define QUORATE_CORE_TOTEM_MACHINE_H
 
-#include "common/log_budget.h"
+#include "common/base/log_budget.h"
 #include "core/totem/assembly.h"
 #include "core/totem/frame.h"
 #include "core/totem/packing.h"

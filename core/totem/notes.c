@@ -6,7 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "common/node_set.h"
+#include "common/base/node_set.h"
 #include "core/totem/machine.h"
 
 #define LIST_SIZE 400

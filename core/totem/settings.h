@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 #define TOTEM_NETMTU_MAX 65536
 /* Upstream's default is the maximum. Fewer fragments per datagram are safer with libknet 1.25. */

@@ -43,8 +43,8 @@
 
 #include <syslog.h>
 
-#include "common/actions.h"
-#include "common/err.h"
+#include "common/base/actions.h"
+#include "common/base/err.h"
 #include "core/totem/datagram.h"
 #include "core/totem/frame.h"
 #include "core/totem/nodes.h"

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "common/log/log.h"
 #include "core/transport/ip_address.h"
 
 #define READS_MAX 64 /* of one wake-up */

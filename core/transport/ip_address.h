@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/conf_facts.h"
 
 /* "address:port", with brackets around IPv6. */

@@ -13,14 +13,14 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "common/log/log.h"
 #include "core/totem/wire.h"
-#include "core/transport/transport_internal.h"
 #include "core/transport/knet_crypto.h"
 #include "core/transport/knet_links.h"
 #include "core/transport/knet_log.h"
 #include "core/transport/knet_quirks.h"
 #include "core/transport/knet_statistics.h"
+#include "core/transport/transport_internal.h"
 
 #define CHANNEL 0
 #define MODELS_MAX 32

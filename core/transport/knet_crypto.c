@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 #include <qb/qbutil.h>
 
-#include "common/log.h"
+#include "common/log/log.h"
 #include "core/transport/key_file.h"
 #include "core/transport/knet_quirks.h"
 

@@ -19,7 +19,7 @@
 
 #include <qb/qbloop.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/core_config.h"
 
 #define KNET_CRYPTO_DIGEST_SIZE 32

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
+#include "common/log/log.h"
 #include "core/transport/ip_address.h"
 
 #ifndef KNET_TRANSPORT_SCTP /* removed from later versions, which refuse this number */

@@ -17,7 +17,7 @@
 #include <stdint.h>
 #include <libknet.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "core/config/core_config.h"
 
 #define KNET_LINKS_LOCAL_MTU 65535 /* of this node's link to itself, as the packaged daemon reports it */

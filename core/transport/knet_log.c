@@ -11,9 +11,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/clock.h"
-#include "common/log.h"
-#include "common/thread.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
+#include "common/os/thread.h"
 
 #define LINES_AT_ONCE 5000 /* a few for each link when a large cluster starts */
 #define LINE_INTERVAL_MS 50

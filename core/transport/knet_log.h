@@ -17,8 +17,8 @@
 
 #include <qb/qbloop.h>
 
-#include "common/err.h"
-#include "common/log_budget.h"
+#include "common/base/err.h"
+#include "common/base/log_budget.h"
 
 #define KNET_LOG_REPEATS 16
 #define KNET_LOG_KEY_SIZE 128

@@ -14,8 +14,8 @@
 
 #include <qb/qbloop.h>
 
-#include "common/log_budget.h"
-#include "common/loop_timer.h"
+#include "common/base/log_budget.h"
+#include "common/os/loop_timer.h"
 #include "core/transport/knet_links.h"
 
 struct knet_quirks {

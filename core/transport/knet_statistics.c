@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 
 #define NODES "stats.knet.node"
 

@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/clock.h"
-#include "common/log.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
 
 #define QUIET_MS 10000 /* between log lines about datagrams that could not be sent */
 

@@ -10,7 +10,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "common/log_budget.h"
+#include "common/base/log_budget.h"
 
 #define SEND_BATCH_MAX 64
 

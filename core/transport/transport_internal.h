@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <poll.h>
 
-#include "common/node_set.h"
+#include "common/base/node_set.h"
 #include "core/transport/receive_batch.h"
 #include "core/transport/send_batch.h"
 #include "core/transport/transport.h"

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "common/log/log.h"
 #include "core/totem/wire.h"
 #include "core/transport/interface_watch.h"
 #include "core/transport/ip_address.h"

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
+#include "common/base/mutation.h"
 #include "qdevice/logic/agent_machine.h"
 
 struct agent *agent_new(void)

@@ -50,9 +50,9 @@
 #include <stdint.h>
 #include <syslog.h>
 
-#include "common/actions.h"
-#include "common/err.h"
-#include "common/node_set.h"
+#include "common/base/actions.h"
+#include "common/base/err.h"
+#include "common/base/node_set.h"
 #include "common/wire/wire.h"
 #include "qdevice/logic/timing.h"
 

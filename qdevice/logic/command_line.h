@@ -11,7 +11,7 @@
 
 #include <stddef.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 #define COMMAND_LINE_ARGUMENTS_MAX 1024
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
+#include "common/base/mutation.h"
 #include "qdevice/logic/agent_machine.h"
 
 static const struct wire_bytes all_we_know = {NULL, 1};

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/printable.h"
-#include "common/text.h"
+#include "common/base/printable.h"
+#include "common/base/text.h"
 #include "qdevice/logic/command_line.h"
 #include "qdevice/logic/node_keys.h"
 

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "qdevice/logic/agent.h"
 #include "qdevice/logic/keys.h"
 

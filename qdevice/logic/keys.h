@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 #define KEYS_MAX 8192       /* more are refused */
 #define KEYS_TEXT_MAX 65536 /* bytes of one value */

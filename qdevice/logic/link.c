@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/hash.h"
+#include "common/base/hash.h"
 #include "qdevice/logic/agent_machine.h"
 
 static uint64_t earliest(uint64_t a, uint64_t b)

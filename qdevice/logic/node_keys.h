@@ -5,7 +5,7 @@
 #ifndef QUORATE_QDEVICE_LOGIC_NODE_KEYS_H
 #define QUORATE_QDEVICE_LOGIC_NODE_KEYS_H
 
-#include "common/err.h"
+#include "common/base/err.h"
 #include "common/wire/wire.h"
 #include "qdevice/logic/keys.h"
 

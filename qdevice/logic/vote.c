@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/mutation.h"
-#include "common/printable.h"
+#include "common/base/mutation.h"
+#include "common/base/printable.h"
 #include "qdevice/logic/agent_machine.h"
 
 /* A voter that has not carried out a withdrawal within this time never will. */

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/mutation.h"
+#include "common/base/mutation.h"
 
 #define TRY_AGAIN_MS 20
 /* The voter's own NO was not accepted, and no newer ring is known: votequorum is about to report one. */

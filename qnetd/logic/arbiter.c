@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mutation.h"
+#include "common/base/mutation.h"
 #include "qnetd/logic/machine.h"
 
 void arbiter_settings_default(struct arbiter_settings *settings)

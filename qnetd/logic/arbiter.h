@@ -38,9 +38,9 @@
 #include <stdint.h>
 #include <syslog.h>
 
-#include "common/actions.h"
-#include "common/cluster_identity.h"
-#include "common/err.h"
+#include "common/base/actions.h"
+#include "common/base/cluster_identity.h"
+#include "common/base/err.h"
 #include "common/wire/wire.h"
 #include "qnetd/logic/grant_record.h"
 

@@ -12,9 +12,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/cluster_identity.h"
-#include "common/deadline_heap.h"
-#include "common/node_set.h"
+#include "common/base/cluster_identity.h"
+#include "common/base/deadline_heap.h"
+#include "common/base/node_set.h"
 #include "common/wire/wire.h"
 #include "qnetd/logic/verdict.h"
 

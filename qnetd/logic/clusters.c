@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/hash.h"
+#include "common/base/hash.h"
 #include "qnetd/logic/machine.h"
 
 static int compare_names(const void *a, const void *b)

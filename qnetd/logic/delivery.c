@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/mutation.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
-#include "common/mutation.h"
 
 #define PERSIST_RETRY_MS 1000
 

@@ -12,10 +12,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/buf.h"
-#include "common/cluster_identity.h"
-#include "common/err.h"
-#include "common/node_set.h"
+#include "common/base/buf.h"
+#include "common/base/cluster_identity.h"
+#include "common/base/err.h"
+#include "common/base/node_set.h"
 #include "common/wire/wire.h"
 
 #define GRANT_RECORD_HOLDERS_MAX 4096    /* more than WIRE_NODES_MAX; also of each set's ids */

@@ -7,9 +7,9 @@
 #include <string.h>
 #include <sys/queue.h>
 
-#include "common/buf.h"
-#include "common/mutation.h"
-#include "common/rate_limit.h"
+#include "common/base/buf.h"
+#include "common/base/mutation.h"
+#include "common/base/rate_limit.h"
 
 /* Another arbiter counts as dead when it has been silent for this many regular pulses of ours. */
 #define SILENT_PULSES 6

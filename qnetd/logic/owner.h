@@ -32,8 +32,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/actions.h"
-#include "common/err.h"
+#include "common/base/actions.h"
+#include "common/base/err.h"
 #include "common/wire/wire.h"
 
 struct owner;

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/cert_names.h"
+#include "common/base/cert_names.h"
 #include "qnetd/logic/lease.h"
 #include "qnetd/logic/machine.h"
 

@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/node_set.h"
+#include "common/base/node_set.h"
 #include "common/wire/wire.h"
 
 #define VERDICT_REASON_SIZE 256

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
+#include "common/base/mutation.h"
 #include "qnetd/logic/machine.h"
-#include "common/array.h"
-#include "common/mutation.h"
 
 static struct view_partition *partition_of(struct view_storage *storage, const struct member *member)
 {

@@ -11,9 +11,9 @@
 
 #include <microhttpd.h>
 
-#include "common/clock.h"
-#include "quorate/logic/site.h"
+#include "common/os/clock.h"
 #include "quorate/http/page.h"
+#include "quorate/logic/site.h"
 
 #define CLIENTS_MAX 400      /* beyond this, the longest idle client is dropped */
 #define CLIENT_LIFE_MS 20000 /* after its latest request; also the time to read the answer */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/findings.h"
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 const char *const severity_names[] = {"good", "warning", "trouble"};
 

@@ -6,7 +6,7 @@
 #ifndef QUORATE_QUORATE_FINDINGS_H
 #define QUORATE_QUORATE_FINDINGS_H
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "quorate/logic/checks.h"
 
 extern const char *const severity_names[]; /* for programs: "warning" */

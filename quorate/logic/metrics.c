@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 static void head(struct q_buf *out, const char *name, const char *type, const char *help)
 {

@@ -7,7 +7,7 @@
 #ifndef QUORATE_QUORATE_METRICS_H
 #define QUORATE_QUORATE_METRICS_H
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "quorate/logic/findings.h"
 
 /* Metrics have no `colour`; it makes this a command like the others. */

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/text.h"
+#include "common/base/text.h"
 
 /*
  * The length of the name in "# TYPE NAME counter", without the "_total" that only its samples have here; 0:

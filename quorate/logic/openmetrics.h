@@ -3,7 +3,7 @@
 #ifndef QUORATE_QUORATE_OPENMETRICS_H
 #define QUORATE_QUORATE_OPENMETRICS_H
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 
 void openmetrics_put(const struct q_buf *metrics, struct q_buf *out);
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/text.h"
+#include "common/base/text.h"
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/words.h"
 

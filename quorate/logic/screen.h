@@ -6,7 +6,7 @@
 #ifndef QUORATE_QUORATE_SCREEN_H
 #define QUORATE_QUORATE_SCREEN_H
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "quorate/logic/findings.h"
 
 /* "Cluster alpha is quorate: n1, n2 and the arbiter have 3 of 3 votes; 2 are needed." Whatever is known, one

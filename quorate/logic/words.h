@@ -8,7 +8,7 @@
 
 #include <stddef.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "quorate/logic/facts.h"
 
 /* Appends to a terminated text in a buffer of `size` bytes. */

@@ -19,7 +19,7 @@
 
 #include <openssl/ssl.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "common/wire/framer.h"
 #include "common/wire/wire.h"
 #include "tests/bench/names.h"

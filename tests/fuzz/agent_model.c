@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 
 #define ACTIONS_MAX 32 /* of one step */
 #define BYTES_MAX 65536

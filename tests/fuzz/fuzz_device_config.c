@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 #include "qdevice/logic/agent.h"
 #include "qdevice/settings.h"
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "qdevice/logic/command_line.h"
 #include "qdevice/logic/device_config.h"
 

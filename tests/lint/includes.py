@@ -3,7 +3,7 @@
 """Includes point one way: main -> shell -> logic -> common/wire, and components never at one another; but certs/, which
 itself uses no other component, is a library to all of them.
 
-Pure files (common/wire, all of common but libshell.a, every logic folder) see each other and a short list
+Pure files (common/wire, common/base, every logic folder) see each other and a short list
 of C's headers; the time, descriptors, and the libraries that do I/O are out of their sight.
 
 The entries of a directory, its subdirectories and its modules (X.c with X.h), do not include each other in a cycle. What the files
@@ -25,32 +25,25 @@ INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)
 
 
-def shell_common():
-    """The files of libshell.a, from the fragment that lists them, each with its header."""
-    text = tree.read("common/local.mk").replace("\\\n", " ")
-    listed = re.findall(r"common/\S+\.[ch]\b", " ".join(re.findall(r"^libshell_a_SOURCES.*$", text, re.M)))
-    return set(listed) | {path[:-1] + "h" for path in listed}
-
-
 def folder(path):
     return path.rsplit("/", 1)[0] if "/" in path else ""
 
 
-def layer(path, shell):
-    """wire, pure (what else of common is not in libshell.a), logic (of one component), or shell."""
+def layer(path):
+    """wire, pure (common/base), logic (of one component), or shell."""
     if folder(path) == "common/wire":
         return "wire"
-    if folder(path) == "common" and path not in shell:
+    if folder(path) == "common/base":
         return "pure"
     if folder(path) in LOGIC:
         return "logic"
     return "shell"
 
 
-def check(path, text, shell, known):
+def check(path, text, known):
     findings = []
     own = path.split("/")[0]
-    mine = layer(path, shell)
+    mine = layer(path)
     for kind, header in INCLUDE.findall(text):
         wrong = None
         if kind == "<":
@@ -70,9 +63,9 @@ def check(path, text, shell, known):
                 wrong = "belongs to the tests"
             elif own != "tests" and INSIDES.search(header) and not path.startswith(folder(header) + "/"):
                 wrong = "is for the files of its folder"
-            elif mine in ("wire", "pure") and layer(header, shell) not in ("wire", "pure"):
+            elif mine in ("wire", "pure") and layer(header) not in ("wire", "pure"):
                 wrong = "is not pure"
-            elif mine == "logic" and layer(header, shell) == "shell":
+            elif mine == "logic" and layer(header) == "shell":
                 wrong = "is shell"
         if wrong:
             findings.append("%s: %s %s" % (path, header, wrong))
@@ -119,12 +112,11 @@ def check_cycles(texts):
 
 def main():
     with tree.Tap() as tap:
-        shell = shell_common()
         sources = {path: tree.read(path) for path in tree.files(".c", ".h")}
         known = set(sources)
         findings = []
         for path, text in sources.items():
-            findings += check(path, text, shell, known)
+            findings += check(path, text, known)
         tree.tell(tap, "includes point from main to shell to logic to common/wire", findings)
         tree.tell(tap, "neither modules nor folders include one another in a cycle", check_cycles(sources))
 
@@ -134,10 +126,10 @@ def main():
             ("OpenSSL in logic", "qnetd/logic/a.h", "# include <openssl/ssl.h>"),
             ("NSS in logic", "qnetd/logic/a.c", "#include <nss/nss.h>"),
             ("system calls on the wire", "common/wire/a.c", "#include <unistd.h>"),
-            ("sockets in pure common code", "common/err.c", "#include <sys/socket.h>"),
+            ("sockets in pure common code", "common/base/err.c", "#include <sys/socket.h>"),
             ("shell in logic", "qnetd/logic/a.c", '#include "qnetd/shell.h"'),
             ("shell of common in logic", "qnetd/logic/a.c", '#include "common/shell.h"'),
-            ("shell of common in pure common code", "common/err.c", '#include "common/shell.h"'),
+            ("shell of common in pure common code", "common/base/err.c", '#include "common/shell.h"'),
             ("logic on the wire", "common/wire/a.c", '#include "qnetd/logic/a.h"'),
             ("a component in common", "common/shell.c", '#include "qnetd/shell.h"'),
             ("a component in another", "qdevice/main.c", '#include "qnetd/shell.h"'),
@@ -146,13 +138,12 @@ def main():
             ("a path from the folder", "qnetd/main.c", '#include "shell.h"'),
             ("the insides of another folder's machine", "qnetd/main.c", '#include "qnetd/logic/a_machine.h"'),
         ]
-        known = {"qnetd/logic/a_machine.h", "common/err.h", "common/shell.h", "qnetd/shell.h", "qnetd/logic/a.h", "tests/a.h"}
-        samples_shell = {"common/shell.c", "common/shell.h"}
+        known = {"qnetd/logic/a_machine.h", "common/base/err.h", "common/shell.h", "qnetd/shell.h", "qnetd/logic/a.h", "tests/a.h"}
         for name, path, text in samples:
-            tree.tell_sample(tap, name, check(path, text + "\n", samples_shell, known))
-        good = '#include <stdint.h>\n#include "common/err.h"\n#include "qnetd/logic/a.h"\n'
+            tree.tell_sample(tap, name, check(path, text + "\n", known))
+        good = '#include <stdint.h>\n#include "common/base/err.h"\n#include "qnetd/logic/a.h"\n'
         tree.tell(tap, "accepts logic that includes what it may",
-                  check("qnetd/logic/a.c", good, samples_shell, known))
+                  check("qnetd/logic/a.c", good, known))
 
         cycles = [
             ("two modules that need each other", {"a/b.h": '#include "a/c.h"', "a/c.c": '#include "a/b.h"'}),

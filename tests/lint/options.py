@@ -8,10 +8,10 @@ import subprocess
 
 import tree
 
-CERTS = ("certs/tools/tool.c", "common/options.c")
-DAEMON = ("common/daemon.c", "common/daemon.h")
-TOOL = ("common/control/tool.c", "common/control/tool.h", "common/options.c")
-CORE_TOOL = ("common/options.c",)
+CERTS = ("certs/tools/tool.c", "common/os/options.c")
+DAEMON = ("common/daemon/daemon.c", "common/daemon/daemon.h")
+TOOL = ("common/control/tool.c", "common/control/tool.h", "common/os/options.c")
+CORE_TOOL = ("common/os/options.c",)
 # program: (where its tables are, the words that make it show all options)
 PROGRAMS = {
     "corosync-qnetd": (("qnetd/settings.c",) + DAEMON, ["-h"]),
@@ -27,7 +27,7 @@ PROGRAMS = {
     "corosync-quorumtool": (("core/tools/quorumtool.c",) + CORE_TOOL, ["--help"]),
     "corosync-qnetd-certutil": (("certs/tools/qnetd_main.c",) + CERTS, ["--help"]),
     "corosync-qdevice-net-certutil": (("certs/tools/device_main.c",) + CERTS, ["--help"]),
-    "quorate": (("quorate/main.c", "common/options.c"), ["--help"]),
+    "quorate": (("quorate/main.c", "common/os/options.c"), ["--help"]),
 }
 
 
@@ -114,7 +114,7 @@ def main():
             tree.tell(tap, "%s: options, manual page%s agree" % (program, "" if shown is None else " and --help"),
                       compare(program, in_tables(source), in_page(page), shown))
             names = settings(source)
-            if "common/daemon.c" in " ".join(sources):
+            if "common/daemon/daemon.c" in " ".join(sources):
                 tree.tell(tap, "%s: each setting of -S is in the manual page" % program,
                           sorted(name for name in names if not re.search(r"\b%s\b" % name, page)) if names else ["no settings found"])
         taken = {program: in_tables("\n".join(tree.read(path) for path in sources)) for program, (sources, *_) in PROGRAMS.items()}

@@ -11,7 +11,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "common/wire/wire.h"
 #include "qnetd/history.h"
 #include "qnetd/logic/arbiter.h"

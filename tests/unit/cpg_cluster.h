@@ -22,7 +22,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "common/buf.h"
+#include "common/base/buf.h"
 #include "core/services/cpg.h"
 
 #define CLUSTER_NODES_MAX 5

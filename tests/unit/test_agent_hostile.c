@@ -10,7 +10,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 #include "tests/unit/agent_driver.h"
 
 static struct agent_driver d; /* large */

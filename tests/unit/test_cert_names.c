@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "common/cert_names.h"
+#include "common/base/cert_names.h"
 
 static enum cert_names_match match(const char *cluster)
 {

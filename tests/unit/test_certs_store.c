@@ -20,7 +20,7 @@
 #include "certs/store/authority.h"
 #include "certs/store/folder.h"
 #include "certs/store/node_store.h"
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "tests/unit/test_certs.h"
 
 struct world {

@@ -14,8 +14,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/clock.h"
 #include "common/control/client.h"
+#include "common/os/clock.h"
 
 #define PATIENCE_MS 20000
 #define SHORT_MS 100

@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/control/request.h"
 #include "common/control/server.h"
-#include "common/text.h"
 
 /* The words, each in angle brackets. */
 static const char *words(const char *bytes, size_t size, bool quoting)

@@ -10,7 +10,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "common/conf_reader.h"
+#include "common/base/conf_reader.h"
 #include "core/config/config_start.h"
 #include "tests/unit/config_host.h"
 

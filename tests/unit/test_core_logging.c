@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log_writer.h"
+#include "common/log/writer.h"
 #include "core/logging.h"
 
 static char directory[64];

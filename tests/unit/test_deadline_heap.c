@@ -8,7 +8,7 @@
 #include <setjmp.h>
 #include <cmocka.h>
 
-#include "common/deadline_heap.h"
+#include "common/base/deadline_heap.h"
 
 #define ENTRIES 200
 

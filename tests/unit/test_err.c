@@ -6,7 +6,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "common/err.h"
+#include "common/base/err.h"
 
 static void every_value_has_a_text_of_its_own(void **state)
 {

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "qdevice/heuristics.h"
 
 #define NS_PER_MS UINT64_C(1000000)

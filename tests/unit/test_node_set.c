@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/node_set.h"
+#include "common/base/node_set.h"
 
 #define IDS 6
 #define MASKS (1u << IDS)

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/options.h"
-#include "common/text.h"
+#include "common/base/text.h"
+#include "common/os/options.h"
 
 struct sample {
     bool flag;

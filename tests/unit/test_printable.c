@@ -6,7 +6,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "common/printable.h"
+#include "common/base/printable.h"
 
 static const char *shown(const void *bytes, size_t size)
 {

@@ -19,7 +19,7 @@
 #include <cmocka.h>
 #include <stdlib.h>
 
-#include "common/qb_listener.h"
+#include "common/os/qb_listener.h"
 
 #define NOBODY 65534
 

@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "qnetd/what_if.h"
-#include "common/array.h"
 #include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"
 #include "quorate/logic/outlook.h"

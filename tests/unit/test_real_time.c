@@ -18,7 +18,7 @@
 
 #include <cmocka.h>
 
-#include "common/real_time.h"
+#include "common/daemon/real_time.h"
 #include "core/scheduling.h"
 
 static bool limit_rights(rlim_t nice_limit)

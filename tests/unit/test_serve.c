@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "common/array.h"
-#include "common/text.h"
+#include "common/base/array.h"
+#include "common/base/text.h"
 #include "quorate/logic/openmetrics.h"
 #include "quorate/logic/site.h"
 #include "quorate/logic/snapshot.h"

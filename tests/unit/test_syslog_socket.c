@@ -12,7 +12,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "common/syslog_socket.h"
+#include "common/log/syslog_socket.h"
 
 static char top[64], path[80];
 static struct syslog_socket log_socket;

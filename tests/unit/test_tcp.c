@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/tcp.h"
+#include "common/os/tcp.h"
 
 static int option(int fd, int name)
 {

@@ -18,8 +18,8 @@
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 
-#include "common/array.h"
-#include "common/clock.h"
+#include "common/base/array.h"
+#include "common/os/clock.h"
 #include "qdevice/voter.h"
 
 #define DEADLINE_MS 20000

@@ -13,7 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "qdevice/voter_watch.h"
 
 #define NS_PER_MS UINT64_C(1000000)

@@ -11,7 +11,7 @@
 #include <qb/qbloop.h>
 #include <qb/qbutil.h>
 
-#include "common/clock.h"
+#include "common/os/clock.h"
 #include "core/transport/ip_address.h"
 
 #define DEADLINE_MS 20000

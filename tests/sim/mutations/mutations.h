@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The mutations that exist only in the simulators, in addition to those of common/mutation.h. The patches in
- * this directory describe the ones that they add. apply.py includes this header in every patched file.
+ * The mutations that exist only in the simulators, in addition to those of common/base/mutation.h. The
+ * patches in this directory describe the ones that they add. apply.py includes this header in every patched
+ * file.
  */
 #ifndef QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
 #define QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
 
-#include "common/mutation.h"
+#include "common/base/mutation.h"
 
 enum {
     /* Not a defect: see upstream.patch. */
@@ -69,8 +70,8 @@ enum {
 #define AS_UPSTREAM (mutation_active == MODEL_OF_UPSTREAM)
 
 /* For order_gap: the message after `seq` is missing, but the one after that has arrived. */
-#define MAY_SKIP_GAP(m, seq) \
-    (MUTATION(order_gap) && (m)->state == TOTEM_OPERATIONAL && !(m)->waiting && \
+#define MAY_SKIP_GAP(m, seq)                                                                                 \
+    (MUTATION(order_gap) && (m)->state == TOTEM_OPERATIONAL && !(m)->waiting &&                              \
      store_get((m)->regular, (seq) + 2) != NULL)
 
 #endif

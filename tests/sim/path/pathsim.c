@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/array.h"
+#include "common/base/array.h"
 #include "core/totem/wire.h"
 #include "tests/sim/mutations/mutations.h"
 #include "tests/sim/prng.h"

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The output of a pure machine's step: a list of actions, each of the machine's own type, and behind them the
+ * bytes and texts that they name by spans. The shell owns the list, hands it to the step, carries the actions
+ * out in their order, and resets it.
+ *
+ * Appending never fails for the caller: without memory `failed` is set, the step reports Q_ERR_NO_MEMORY, and
+ * the shell carries out nothing of it. Pure.
+ */
+#ifndef QUORATE_COMMON_BASE_ACTIONS_H
+#define QUORATE_COMMON_BASE_ACTIONS_H
+
+#include <stdarg.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/base/buf.h"
+#include "common/base/err.h"
+
+/* A piece of `data`; texts are terminated (size excludes the terminator). */
+struct span {
+    size_t offset;
+    size_t size;
+};
+
+struct actions {
+    void *items;
+    size_t item_size;
+    size_t count;
+    size_t capacity;
+    struct q_buf data;
+    bool failed; /* out of memory; the step may also set it when another allocation fails */
+};
+
+void actions_init(struct actions *actions, size_t item_size);
+void actions_fini(struct actions *actions);
+void actions_reset(struct actions *actions);
+
+/* A new zeroed action, valid until the next one. */
+void *actions_add(struct actions *actions);
+
+/* The step's result: Q_OK, or Q_ERR_NO_MEMORY if anything is missing. */
+enum q_err actions_result(const struct actions *actions);
+
+/* The bytes appended to `data` since it had the size `offset`. */
+struct span actions_since(const struct actions *actions, size_t offset);
+struct span actions_put(struct actions *actions, const void *bytes, size_t size);
+/* At most 1023 bytes. */
+struct span actions_put_text(struct actions *actions, const char *format, va_list arguments)
+    __attribute__((format(printf, 2, 0)));
+
+const void *actions_at(const struct actions *actions, size_t index);
+/* NULL if the span is empty; "" for a text. */
+const uint8_t *actions_bytes(const struct actions *actions, struct span span);
+const char *actions_text(const struct actions *actions, struct span span);
+
+#endif

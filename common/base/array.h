@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Arrays that grow as items are appended: a pointer to the items, their count, and a capacity, in the
+ * structure that owns and frees them. Pure, but for memory.
+ */
+#ifndef QUORATE_COMMON_BASE_ARRAY_H
+#define QUORATE_COMMON_BASE_ARRAY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/*
+ * Makes room for one more item behind `count` others, if there is none. False without memory: the array is as
+ * it was. `items` is the pointer to the first item, `capacity` a size_t; both may change.
+ */
+#define ARRAY_HAS_ROOM(items, count, capacity)                                                               \
+    ((count) < (capacity) || array_grow(&(items), &(capacity), sizeof(*(items))))
+
+/* Doubles the capacity of the array that *items, a pointer to objects of that size, points to. */
+bool array_grow(void *items, size_t *capacity, size_t item_size);
+
+/* The number of items in an array of fixed size. */
+#define ARRAY_COUNT(array) (sizeof(array) / sizeof((array)[0]))
+
+/* Inserts a zeroed item at `index` (at most `count`) and counts it. False without memory, as above. */
+#define ARRAY_INSERT(items, count, capacity, index)                                                          \
+    (ARRAY_HAS_ROOM(items, count, capacity) && (array_insert(items, &(count), sizeof(*(items)), index), true))
+void array_insert(void *items, size_t *count, size_t item_size, size_t index);
+
+/* Removes the item at `index`; the others keep their order. */
+#define ARRAY_REMOVE(items, count, index) array_remove(items, &(count), sizeof(*(items)), index)
+void array_remove(void *items, size_t *count, size_t item_size, size_t index);
+
+/*
+ * Binary search in a sorted array: sets the size_t variable `index` to the first index for which the
+ * expression `is_before` is false, or to `count`.
+ */
+#define ARRAY_BISECT(index, count, is_before)                                                                \
+    for (size_t low_ = 0, high_ = (count); (index) = low_ + (high_ - low_) / 2, low_ < high_;)               \
+    (is_before) ? (low_ = (index) + 1) : (high_ = (index))
+
+#endif

@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/base/text.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <strings.h>
+
+#define GUESS 128 /* most pieces fit, and need formatting only once */
+
+void text_append(struct q_buf *buf, const char *format, ...)
+{
+    size_t room = GUESS;
+
+    for (int i = 0; i < 2; i++) {
+        uint8_t *into = q_buf_reserve(buf, room);
+        va_list args;
+        int length;
+
+        if (into == NULL)
+            return;
+        va_start(args, format);
+        length = vsnprintf((char *)into, room, format, args);
+        va_end(args);
+        if (length < 0) {
+            buf->failed = true;
+            return;
+        }
+        if ((size_t)length < room) {
+            q_buf_commit(buf, (size_t)length);
+            return;
+        }
+        room = (size_t)length + 1;
+    }
+}
+
+bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value)
+{
+    uint64_t number = 0;
+
+    if (*text == '\0')
+        return false;
+    for (; *text != '\0'; text++) {
+        if (*text < '0' || *text > '9')
+            return false;
+        if (__builtin_mul_overflow(number, 10, &number) ||
+            __builtin_add_overflow(number, (uint64_t)(*text - '0'), &number))
+            return false;
+    }
+    if (number < minimum || number > maximum)
+        return false;
+    *value = number;
+    return true;
+}
+
+bool text_parse_choice(const char *text, const char *const *choices, int *value)
+{
+    for (int i = 0; choices[i] != NULL; i++) {
+        if (strcasecmp(text, choices[i]) == 0) {
+            *value = i;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool text_parse_bool(const char *text, bool *value)
+{
+    static const char *const words[] = {"off", "on", "no", "yes", "0", "1", NULL};
+    int index;
+
+    if (!text_parse_choice(text, words, &index))
+        return false;
+    *value = index % 2 == 1;
+    return true;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Formats text into the caller's buffer, for status output, and parses the values of options, configuration
+ * keys and requests. Pure.
+ */
+#ifndef QUORATE_COMMON_BASE_TEXT_H
+#define QUORATE_COMMON_BASE_TEXT_H
+
+#include "common/base/buf.h"
+
+/* Appends, without a terminator. Without memory the buffer is marked as failed: check once at the end. */
+void text_append(struct q_buf *buf, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* These parse the whole text, ignoring case. False: it is not valid, and *value is unchanged. */
+bool text_parse_number(const char *text, uint64_t minimum, uint64_t maximum, uint64_t *value); /* digits */
+bool text_parse_bool(const char *text, bool *value); /* on, yes, 1; off, no, 0 */
+/* *value becomes the index into `choices`, which ends with NULL. */
+bool text_parse_choice(const char *text, const char *const *choices, int *value);
+
+#endif

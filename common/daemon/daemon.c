@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/daemon/daemon.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/daemon/daemonize.h"
+#include "common/daemon/notify.h"
+#include "common/log/log.h"
+
+/* ---- command line ---- */
+
+enum q_err daemon_parse(struct daemon_options *options, const struct option_row *own,
+                        const struct option_row *own_advanced, int argc, char **argv, struct q_failure *why)
+{
+    const struct option_row advanced[] = {
+        {0, "lock_file", .text = &options->lock_file},
+        {0, "local_socket_file", .text = &options->local_socket_file},
+        {0, "local_socket_umask", .umask = &options->local_socket_umask},
+        {0, "local_socket_gid", .group = &options->local_socket_gid},
+        {0, "local_socket_backlog", .number = &options->local_socket_backlog, .min = 1, .max = INT32_MAX},
+        {0, "ipc_max_clients", .number = &options->ipc_max_clients},
+        {0, "ipc_max_receive_size", .number = &options->ipc_max_receive_size, .min = 1024},
+        {0, "ipc_max_send_size", .number = &options->ipc_max_send_size, .min = 1024},
+        {0, "ipc_timeout", .number = &options->ipc_timeout, .min = 100, .max = 3600000},
+        {.more = own_advanced},
+    };
+    const struct option_row rows[] = {
+        {'d', .count = &options->debug_count},
+        {'f', .flag = &options->foreground},
+        {'h', "help", .select = &options->command, .ends = true},
+        {'v', "version", .select = &options->command, .ends = true},
+        {'S', .settings = advanced},
+        {.more = own},
+    };
+
+    options->local_socket_umask = -1;
+    options->local_socket_gid = -1;
+    options->local_socket_backlog = 10;
+    options->ipc_max_clients = 10;
+    options->ipc_max_receive_size = 4096;
+    options->ipc_timeout = 10000;
+    return options_parse(rows, argc, argv, why);
+}
+
+enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const char *key_file,
+                            const char *ca_file, struct q_failure *why)
+{
+    int count = (cert_file != NULL) + (key_file != NULL) + (ca_file != NULL);
+
+    if (count == 0 || count == 3)
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID,
+                  "%stls_cert_file, %stls_key_file and %stls_ca_file must be set together", prefix, prefix,
+                  prefix);
+}
+
+static int run_logged(const struct daemon_program *program, const struct daemon_options *options,
+                      const char *warning)
+{
+    struct log_config log = {
+        .ident = program->name, .foreground = options->foreground, .debug_count = options->debug_count};
+    int status;
+
+    if (!options->foreground && daemonize_begin() != Q_OK) {
+        fprintf(stderr, "%s: can't fork: %s\n", program->name, strerror(errno));
+        return EXIT_FAILURE;
+    }
+    /* Helpers inherit this. SIGUSR2 is meant for the core, but `pkill -USR2 corosync` finds us too. */
+    signal(SIGPIPE, SIG_IGN);
+    signal(SIGUSR2, SIG_IGN);
+    log_open(&log);
+    if (warning[0] != '\0')
+        log_line(LOG_WARNING, "%s", warning);
+    status = program->run();
+    log_close();
+    return status;
+}
+
+int daemon_main(const struct daemon_program *program, const struct daemon_options *options, enum q_err parsed,
+                const char *text)
+{
+    if (parsed != Q_OK) {
+        if (text[0] != '\0')
+            fprintf(stderr, "%s: %s\n", program->name, text);
+        fputs(program->usage, stderr);
+        return EXIT_FAILURE;
+    }
+    switch ((enum settings_command)options->command) {
+    case SETTINGS_SHOW_HELP:
+        fputs(program->usage, stdout);
+        break;
+    case SETTINGS_SHOW_VERSION:
+        program->show_version();
+        break;
+    case SETTINGS_RUN:
+        return run_logged(program, options, text);
+    }
+    return EXIT_SUCCESS;
+}
+
+/* ---- the loop ---- */
+
+static qb_loop_t *loop;
+static struct daemon_handlers installed;
+
+static void call_in(uint64_t delay_ms, qb_loop_timer_dispatch_fn on_due, void *context)
+{
+    qb_loop_timer_handle handle;
+
+    if (qb_loop_timer_add(loop, QB_LOOP_HIGH, delay_ms * 1000000, context, on_due, &handle) != 0)
+        log_line(LOG_ERR, "Cannot set a timer: out of memory");
+}
+
+static void on_second(void *context)
+{
+    log_flush();
+    installed.tick(context);
+    call_in(1000, on_second, context);
+}
+
+static void on_watchdog(void *context)
+{
+    notify_watchdog();
+    call_in(notify_watchdog_interval_ms(), on_watchdog, context);
+}
+
+static int32_t on_signal(int32_t number, void *context)
+{
+    if (number == SIGHUP) {
+        notify_reloading();
+        installed.reload(context);
+        notify_ready();
+        return 0;
+    }
+    log_line(LOG_NOTICE, "Stopping: received signal %d (%s)", (int)number, strsignal(number));
+    if (installed.stop != NULL)
+        installed.stop(context);
+    else
+        qb_loop_stop(loop);
+    return 0;
+}
+
+qb_loop_t *daemon_loop_new(struct daemon_handlers handlers)
+{
+    qb_loop_signal_handle handle;
+
+    installed = handlers;
+    loop = qb_loop_create();
+    if (loop == NULL ||
+        qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGTERM, handlers.context, on_signal, &handle) != 0 ||
+        qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGINT, handlers.context, on_signal, &handle) != 0 ||
+        qb_loop_signal_add(loop, QB_LOOP_HIGH, SIGHUP, handlers.context, on_signal, &handle) != 0)
+        return NULL;
+    return loop;
+}
+
+void daemon_loop_run(void)
+{
+    daemonize_completed();
+    log_start_completed();
+    on_second(installed.context);
+    if (notify_watchdog_interval_ms() > 0)
+        on_watchdog(NULL);
+    qb_loop_run(loop);
+    notify_stopping();
+}

@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What arbiter and device have in common as processes: the options -d, -f, -h, -v and the settings of -S for
+ * lock file and control socket (docs/spec/tools.md section 7, docs/spec/qdevice-daemon.md section 2), the
+ * start into the background, and an event loop with signals and the service manager's watchdog.
+ */
+#ifndef QUORATE_COMMON_DAEMON_DAEMON_H
+#define QUORATE_COMMON_DAEMON_DAEMON_H
+
+#include <qb/qbloop.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/base/err.h"
+#include "common/os/options.h"
+
+/* The action for main: the key of the option that selects it. */
+enum settings_command { SETTINGS_RUN = 0, SETTINGS_SHOW_HELP = 'h', SETTINGS_SHOW_VERSION = 'v' };
+
+struct daemon_options {
+    int command;     /* enum settings_command */
+    int debug_count; /* -d */
+    bool foreground; /* -f */
+
+    /* -S */
+    const char *lock_file;
+    const char *local_socket_file;
+    int64_t local_socket_umask; /* -1: untouched */
+    int64_t local_socket_gid;   /* -1: untouched */
+    uint64_t local_socket_backlog;
+    uint64_t ipc_max_clients; /* 0: no limit */
+    uint64_t ipc_max_receive_size;
+    uint64_t ipc_max_send_size;
+    uint64_t ipc_timeout; /* ms; ours */
+};
+
+/*
+ * options_parse with the shared options and their defaults, plus the daemon's `own` options (may be NULL) and
+ * settings of -S. The caller presets the two paths and ipc_max_send_size, and zeroes the rest. With a command
+ * other than SETTINGS_RUN the rest of the line has not been read.
+ */
+enum q_err daemon_parse(struct daemon_options *options, const struct option_row *own,
+                        const struct option_row *own_advanced, int argc, char **argv, struct q_failure *why);
+
+/* Q_ERR_INVALID unless all three files are set, or none. `prefix` begins the names of their settings. */
+enum q_err daemon_check_pem(const char *prefix, const char *cert_file, const char *key_file,
+                            const char *ca_file, struct q_failure *why);
+
+struct daemon_program {
+    const char *name; /* for the log and for messages */
+    const char *usage;
+    void (*show_version)(void);
+    int (*run)(void); /* called with the log open; returns the exit status */
+};
+
+/*
+ * Carries out the command line: usage, version, or the daemon, in the background unless -f is given. `parsed`
+ * and `text` are the outcome of reading the options. The daemon ignores SIGPIPE and SIGUSR2.
+ * Returns the exit status.
+ */
+int daemon_main(const struct daemon_program *program, const struct daemon_options *options, enum q_err parsed,
+                const char *text);
+
+struct daemon_handlers {
+    void (*stop)(void *context);   /* SIGTERM or SIGINT; NULL: the loop ends */
+    void (*reload)(void *context); /* SIGHUP */
+    void (*tick)(void *context);   /* about once a second */
+    void *context;
+};
+
+/* The one event loop of the process. NULL: out of memory. */
+qb_loop_t *daemon_loop_new(struct daemon_handlers handlers);
+
+/* The start has succeeded: lets the parent process exit, and runs the loop until it is stopped. */
+void daemon_loop_run(void);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Notifications to the service manager: ready, reloading, stopping, still alive. Without libsystemd, or when
+ * not started by systemd, all of it does nothing.
+ */
+#ifndef QUORATE_COMMON_DAEMON_NOTIFY_H
+#define QUORATE_COMMON_DAEMON_NOTIFY_H
+
+#include <stdint.h>
+
+void notify_ready(void);
+void notify_reloading(void); /* to be followed by notify_ready */
+void notify_stopping(void);
+/* Asks for more time to start or stop: `s` seconds from now, unless this is called again. */
+void notify_extend(unsigned s);
+void notify_watchdog(void);
+
+/*
+ * Tells the manager that the loop may be blocked for `stall_ms`. This raises the limit of the unit's
+ * WatchdogSec where necessary, but never lowers it. The latest call counts.
+ */
+void notify_watchdog_tolerate(uint64_t stall_ms);
+
+/* How often notify_watchdog must be called, in milliseconds (half of what the manager allows); 0: not
+ * wanted. */
+uint64_t notify_watchdog_interval_ms(void);
+
+#endif

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The file that keeps a second instance out and tells the process id: an fcntl record lock on the whole file,
+ * as the packaged daemons use it, so that ours and theirs exclude each other. Held by the process that took
+ * it (a lock does not survive fork) until released or its end. The previous content is kept, because it tells
+ * whether another daemon has run in the meantime (qnetd/state_dir.h).
+ */
+#ifndef QUORATE_COMMON_DAEMON_PID_LOCK_H
+#define QUORATE_COMMON_DAEMON_PID_LOCK_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/base/err.h"
+
+/* Identifies a lock file's content: any write, and any re-creation, changes it. */
+struct pid_lock_trace {
+    bool exists;
+    uint64_t device;
+    uint64_t inode;
+    int64_t modified_ns;
+    int64_t pid; /* as written in the file; -1: none */
+};
+
+struct pid_lock {
+    int fd;
+    char *path;
+    struct pid_lock_trace before;           /* what was found */
+    struct pid_lock_trace directory_before; /* its directory (pid -1), before anything was done */
+    struct pid_lock_trace own;              /* what we left */
+};
+
+/*
+ * Creates the file (mode 0640) and, one level, its directory (0770) if missing, locks it and writes our
+ * process id. Q_ERR_BUSY: another instance holds it; Q_ERR_IO, Q_ERR_NO_MEMORY. why is a sentence for the
+ * log.
+ */
+enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failure *why);
+
+/* Removes the file, still locked. *directory gets the state of its directory afterwards. */
+void pid_lock_remove(struct pid_lock *lock, struct pid_lock_trace *directory);
+
+/* Lets the lock go. */
+void pid_lock_release(struct pid_lock *lock);
+
+bool pid_lock_trace_equal(const struct pid_lock_trace *a, const struct pid_lock_trace *b);
+
+#endif

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/daemon/real_time.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "common/log/log.h"
+
+#define NICE_HIGHEST (-20)
+
+/*
+ * Version 1 with the cpu controller, and version 2. Trying shows which one exists and whether real time needs
+ * it.
+ */
+static const char *const root_groups[] = {"/sys/fs/cgroup/cpu/tasks", "/sys/fs/cgroup/cgroup.procs"};
+
+/* 0, or errno. */
+static int move_to_root_group(void)
+{
+    int error = 0;
+
+    for (size_t i = 0; i < sizeof(root_groups) / sizeof(root_groups[0]); i++) {
+        int fd = open(root_groups[i], O_WRONLY | O_CLOEXEC);
+
+        error = fd >= 0 && write(fd, "0", 1) == 1 ? 0 : errno; /* 0: this process */
+        if (fd >= 0)
+            close(fd);
+        if (error == 0) {
+            log_line(LOG_INFO, "Moved into the root control group");
+            return 0;
+        }
+    }
+    return error;
+}
+
+void real_time_move_to_root_group(void)
+{
+    int error = move_to_root_group();
+
+    if (error != 0)
+        log_line(LOG_WARNING, "Cannot move into the root control group: %s", strerror(error));
+}
+
+static int set_policy(int policy, int priority, bool is_inherited)
+{
+    struct sched_param parameters = {.sched_priority = priority};
+
+    return sched_setscheduler(0, policy | (is_inherited ? 0 : SCHED_RESET_ON_FORK), &parameters) == 0 ? 0
+                                                                                                      : errno;
+}
+
+int real_time_set(int priority, bool is_inherited)
+{
+    return set_policy(SCHED_RR, priority, is_inherited);
+}
+
+/* The flag is set first: it also keeps children from inheriting the nice value. */
+static int set_highest_ordinary(bool is_inherited)
+{
+    int error = set_policy(SCHED_OTHER, 0, is_inherited);
+
+    if (error != 0)
+        return error;
+    return setpriority(PRIO_PROCESS, 0, NICE_HIGHEST) == 0 ? 0 : errno;
+}
+
+void real_time_request(const struct real_time_wish *wish)
+{
+    int error = real_time_set(wish->priority, wish->is_inherited);
+    int ordinary_error;
+
+    if (error != 0 && wish->may_change_group && move_to_root_group() == 0)
+        error = real_time_set(wish->priority, wish->is_inherited);
+    if (error == 0)
+        return;
+    ordinary_error = set_highest_ordinary(wish->is_inherited);
+    if (ordinary_error == 0)
+        log_line(
+            LOG_WARNING,
+            "Could not set SCHED_RR at priority %d: %s. Running at the highest ordinary priority instead; %s",
+            wish->priority, strerror(error), wish->consequence);
+    else
+        log_line(
+            LOG_WARNING,
+            "Could not set SCHED_RR at priority %d: %s, nor the highest ordinary priority: %s. Running at "
+            "ordinary priority; %s",
+            wish->priority, strerror(error), strerror(ordinary_error), wish->consequence);
+}

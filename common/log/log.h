@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The log of every daemon. Opened once by main, closed at the end of the program; called from shell code
+ * only. A line has a subsystem and a priority of syslog(3). The subsystem's route decides where the line
+ * goes:
+ *
+ *   stderr   Nov 22 14:53:48 notice  [TOTEM ] text
+ *   file     Nov 22 14:53:48 [9] n1 corosync notice  [TOTEM ] text
+ *   syslog   corosync[9]:   [TOTEM ] text
+ *
+ * Only the core shows the subsystem and sets routes. The log never waits for syslog (syslog_socket.h), and
+ * the core's never waits for a disk or a pipe (writer.h). Lines that peers or clients can cause at will
+ * must pass a log_budget.h. libqb's own lines end up here too.
+ *
+ * Until the log is opened, and in a daemonising start until log_start_completed, warnings and errors also go
+ * to stderr, so that the administrator sees why it fails. Texts are one line, without a newline.
+ */
+#ifndef QUORATE_COMMON_LOG_LOG_H
+#define QUORATE_COMMON_LOG_LOG_H
+
+#include <stdbool.h>
+#include <syslog.h>
+
+#define LOG_PRIORITY_TRACE (LOG_DEBUG + 1)
+
+/* The names are the packaged core's, which logger_subsys in corosync.conf uses. */
+enum logging_subsystem {
+    LOGGING_MAIN,
+    LOGGING_SERV,
+    LOGGING_CMAP,
+    LOGGING_CFG,
+    LOGGING_CPG,
+    LOGGING_QUORUM,
+    LOGGING_VOTEQ,
+    LOGGING_TOTEM,
+    LOGGING_KNET,
+    LOGGING_SYNC,
+    LOGGING_QB,
+    LOGGING_SUBSYSTEM_COUNT
+};
+extern const char *const log_subsystem_names[LOGGING_SUBSYSTEM_COUNT];
+
+struct log_route {
+    int stderr_priority, syslog_priority, file_priority; /* the least urgent that goes there; -1: none */
+    int facility;                                        /* such as LOG_DAEMON */
+    int fd;                                              /* of the file; borrowed */
+};
+
+struct log_routes {
+    struct log_route of[LOGGING_SUBSYSTEM_COUNT];
+    bool with_time, with_milliseconds; /* on stderr and in files */
+};
+
+struct log_config {
+    const char *ident; /* of syslog; must outlive the log */
+    bool foreground;   /* to stderr too, unless that is the journal, which already has the line from syslog */
+    int debug_count;   /* 0: from info up; 1: debug lines too; 2: syslog gets them as info */
+    /*
+     * Shows subsystems, starts with warnings and errors only, and writes from a thread, so the process must
+     * not fork. Unprintable bytes are replaced; other daemons pass printable texts.
+     */
+    bool is_core;
+};
+
+void log_open(const struct log_config *config);
+void log_close(void);
+
+/*
+ * To be called about once a second: sends the lines that the log daemon did not accept when they were
+ * written.
+ */
+void log_flush(void);
+
+/* The caller of a daemonising start is about to exit: stop writing to its stderr. */
+void log_start_completed(void);
+
+/* Switches debug lines on, or off unless -d was given: for a setting that changes at run time. */
+void log_set_debug(bool on);
+
+/* Replaces all routes with a copy of these. */
+void log_set_routes(const struct log_routes *routes);
+
+/* Whether a line of this priority would go anywhere; lets hot paths skip the formatting. */
+bool logging_wants(enum logging_subsystem subsystem, int priority);
+void logging_line(enum logging_subsystem subsystem, int priority, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+#define log_enabled(priority) logging_wants(LOGGING_MAIN, priority)
+#define log_line(...) logging_line(LOGGING_MAIN, __VA_ARGS__)
+
+/* Warns that a client was refused. Only a few such lines are written, with a count of those left out. */
+void logging_refusal(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+#endif

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Whole files, read and written at once. All functions block, and return false with errno set. */
+#ifndef QUORATE_COMMON_OS_FILE_H
+#define QUORATE_COMMON_OS_FILE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "common/base/buf.h"
+
+/* Appends what an open file holds, and closes it. EFBIG: more than `limit` bytes. */
+bool file_read(int fd, size_t limit, struct q_buf *bytes);
+
+/* Makes a new file of mode 0600. It never writes to an existing one, which another user may own. */
+bool file_write(int directory_fd, const char *name, const void *bytes, size_t size);
+
+/* The same by way of another name in that directory and rename(2): readers never see a partial file. */
+bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
+
+#endif

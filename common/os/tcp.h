@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The TCP settings for both ends of a device's connection. Called once per socket, by the arbiter for the
+ * listening one, whose connections inherit it. Holds nothing.
+ */
+#ifndef QUORATE_COMMON_OS_TCP_H
+#define QUORATE_COMMON_OS_TCP_H
+
+/*
+ * Makes TCP send small, rare, urgent messages at once, and repeat them at an even pace until they are
+ * acknowledged: about four times a second, where TCP would double the interval each time and be silent for 1,
+ * then 2 seconds of a lease of 2.5 (docs/safety.md). Settings that the kernel refuses are skipped: that only
+ * costs time.
+ */
+void tcp_be_prompt(int fd);
+
+#endif

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Output for people.
+ *
+ * For tools that watch: a block of text that stays at the bottom of the terminal and is kept current, while
+ * lines scroll by above it. Erase it, print the lines, draw it again, flush standard output.
+ */
+#ifndef QUORATE_COMMON_OS_TERMINAL_H
+#define QUORATE_COMMON_OS_TERMINAL_H
+
+#include "common/base/buf.h"
+
+struct terminal {
+    int drawn; /* lines of the block; 0 at first */
+};
+
+void terminal_erase(struct terminal *terminal);
+
+/* Draws whole lines, as many as fit, each as far as it fits. They may have colours. */
+void terminal_draw(struct terminal *terminal, const struct q_buf *text);
+
+/*
+ * Prints a line of advice on standard error, but only if that is a terminal. Programs such as pcs compare
+ * all that a tool prints with upstream's text, so our tools add to that text through this function. The
+ * exception is what a script must know too: why a reload was refused, or which nodes it did not reach.
+ */
+void terminal_hint(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+#endif
