@@ -2,7 +2,7 @@
 # The arbiter. qnetd/logic is pure and goes into libqnetd_logic.a (tests/lint checks it); the rest is
 # shell and belongs to the programs. A program is listed with its sources like this:
 #   bin_PROGRAMS += corosync-qnetd
-#   corosync_qnetd_SOURCES = qnetd/main.c qnetd/server.c qnetd/server.h
+#   corosync_qnetd_SOURCES = qnetd/main.c qnetd/server/server.c qnetd/server/server.h
 #   corosync_qnetd_LDADD = libqnetd_logic.a $(SHELL_LIBS)
 
 noinst_LIBRARIES += libqnetd_logic.a
@@ -37,48 +37,48 @@ libqnetd_logic_a_SOURCES = \
 noinst_LIBRARIES += libqnetd.a
 
 libqnetd_a_SOURCES = \
-	qnetd/connection.c \
-	qnetd/connection.h \
-	qnetd/control.c \
-	qnetd/control.h \
-	qnetd/decisions.c \
-	qnetd/decisions.h \
-	qnetd/enrolment.c \
-	qnetd/enrolment.h \
-	qnetd/etcd_client.c \
-	qnetd/etcd_client.h \
-	qnetd/etcd_txn.c \
-	qnetd/etcd_txn.h \
-	qnetd/group_view.c \
-	qnetd/group_view.h \
-	qnetd/history.c \
-	qnetd/history.h \
-	qnetd/identity.c \
-	qnetd/identity.h \
-	qnetd/listener.c \
-	qnetd/listener.h \
-	qnetd/note_log.c \
-	qnetd/note_log.h \
-	qnetd/refusals.c \
-	qnetd/refusals.h \
-	qnetd/revocation.c \
-	qnetd/revocation.h \
-	qnetd/server.c \
-	qnetd/server.h \
-	qnetd/server_actions.c \
-	qnetd/server_actions.h \
-	qnetd/server_group.c \
-	qnetd/server_group.h \
+	qnetd/etcd/client.c \
+	qnetd/etcd/client.h \
+	qnetd/etcd/group.c \
+	qnetd/etcd/group.h \
+	qnetd/etcd/txn.c \
+	qnetd/etcd/txn.h \
+	qnetd/etcd/view.c \
+	qnetd/etcd/view.h \
+	qnetd/server/actions.c \
+	qnetd/server/actions.h \
+	qnetd/server/connection.c \
+	qnetd/server/connection.h \
+	qnetd/server/decisions.c \
+	qnetd/server/decisions.h \
+	qnetd/server/enrolment.c \
+	qnetd/server/enrolment.h \
+	qnetd/server/history.c \
+	qnetd/server/history.h \
+	qnetd/server/identity.c \
+	qnetd/server/identity.h \
+	qnetd/server/listener.c \
+	qnetd/server/listener.h \
+	qnetd/server/note_log.c \
+	qnetd/server/note_log.h \
+	qnetd/server/refusals.c \
+	qnetd/server/refusals.h \
+	qnetd/server/revocation.c \
+	qnetd/server/revocation.h \
+	qnetd/server/server.c \
+	qnetd/server/server.h \
 	qnetd/settings.c \
 	qnetd/settings.h \
-	qnetd/state_dir.c \
-	qnetd/state_dir.h \
-	qnetd/state_marker.c \
-	qnetd/state_marker.h \
-	qnetd/status.c \
-	qnetd/status.h \
-	qnetd/status_json.c \
-	qnetd/status_text.c
+	qnetd/state/state_dir.c \
+	qnetd/state/state_dir.h \
+	qnetd/state/state_marker.c \
+	qnetd/state/state_marker.h \
+	qnetd/status/control.c \
+	qnetd/status/control.h \
+	qnetd/status/json.c \
+	qnetd/status/status.c \
+	qnetd/status/status.h \
+	qnetd/status/text.c
 
 bin_PROGRAMS += corosync-qnetd
 corosync_qnetd_SOURCES = qnetd/main.c
@@ -86,11 +86,11 @@ corosync_qnetd_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS)
 
 bin_PROGRAMS += corosync-qnetd-tool
 corosync_qnetd_tool_SOURCES = \
-	qnetd/tool.c \
-	qnetd/tool.h \
-	qnetd/tool_json.c \
-	qnetd/tool_watch.c \
-	qnetd/what_if.c \
-	qnetd/what_if.h \
-	qnetd/what_if_main.c
+	qnetd/tool/json.c \
+	qnetd/tool/tool.c \
+	qnetd/tool/tool.h \
+	qnetd/tool/watch.c \
+	qnetd/tool/what_if.c \
+	qnetd/tool/what_if.h \
+	qnetd/tool/what_if_main.c
 corosync_qnetd_tool_LDADD = libqnetd_logic.a $(SHELL_LIBS)

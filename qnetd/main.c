@@ -11,9 +11,9 @@
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/wire/protocol_text.h"
-#include "qnetd/control.h"
 #include "qnetd/logic/lease.h"
-#include "qnetd/server.h"
+#include "qnetd/server/server.h"
+#include "qnetd/status/control.h"
 
 #define DAY_S 86400
 

@@ -3,7 +3,7 @@
  * The file that keeps a second instance out and tells the process id: an fcntl record lock on the whole file,
  * as the packaged daemons use it, so that ours and theirs exclude each other. Held by the process that took
  * it (a lock does not survive fork) until released or its end. The previous content is kept, because it tells
- * whether another daemon has run in the meantime (qnetd/state_dir.h).
+ * whether another daemon has run in the meantime (qnetd/state/state_dir.h).
  */
 #ifndef QUORATE_COMMON_DAEMON_PID_LOCK_H
 #define QUORATE_COMMON_DAEMON_PID_LOCK_H

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "qnetd/etcd_txn.h"
+#include "qnetd/etcd/txn.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -245,7 +245,7 @@ static bool run_holders(struct world *world, struct script_line *line)
     return false;
 }
 
-/* recorded: what follows is what a running arbiter saw (qnetd/history.h) */
+/* recorded: what follows is what a running arbiter saw (qnetd/server/history.h) */
 static bool run_recorded(struct world *world, struct script_line *line)
 {
     (void)line;

@@ -11,8 +11,8 @@ TRACE_BINARIES =
 TRACE_BINARIES += tests/trace/run_trace
 TRACE_TESTS += tests/trace/run_trace
 tests_trace_run_trace_SOURCES = \
-	qnetd/history.c \
-	qnetd/history.h \
+	qnetd/server/history.c \
+	qnetd/server/history.h \
 	tests/trace/commands.c \
 	tests/trace/commands.h \
 	tests/trace/devices.c \
@@ -30,8 +30,8 @@ tests_trace_run_trace_LDADD = libqnetd_logic.a $(SHELL_LIBS)
 TRACE_BINARIES += tests/trace/no_memory
 TRACE_TESTS += tests/trace/no_memory
 tests_trace_no_memory_SOURCES = \
-	qnetd/history.c \
-	qnetd/history.h \
+	qnetd/server/history.c \
+	qnetd/server/history.h \
 	tests/trace/commands.c \
 	tests/trace/commands.h \
 	tests/trace/devices.c \

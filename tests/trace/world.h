@@ -13,9 +13,9 @@
 
 #include "common/base/buf.h"
 #include "common/wire/wire.h"
-#include "qnetd/history.h"
 #include "qnetd/logic/arbiter.h"
 #include "qnetd/logic/cluster.h"
+#include "qnetd/server/history.h"
 
 #define WORLD_CONNS_MAX 64
 #define WORLD_CLUSTERS_MAX 8

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 #include <sys/socket.h>
 
-#include "qnetd/connection.h"
+#include "qnetd/server/connection.h"
 
 /* Shared by the tests, which leave it empty. */
 static struct connection_table table;

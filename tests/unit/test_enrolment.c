@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "qnetd/enrolment.h"
+#include "qnetd/server/enrolment.h"
 
 static char dir[] = "/tmp/test_enrolment.XXXXXX", program[sizeof(dir) + 16], word[] = "none";
 static struct settings settings = {.enrol_program = program, .nss.dir = word, .nss.nickname = word};

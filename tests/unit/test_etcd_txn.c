@@ -10,7 +10,7 @@
 
 #include <openssl/evp.h>
 
-#include "qnetd/etcd_txn.h"
+#include "qnetd/etcd/txn.h"
 
 #define HEADER "'header':{'revision':'7'},"
 #define BATCH(txn) "{" HEADER "'succeeded':true,'responses':[{'response_txn':{" txn "}}]}"

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "qnetd/what_if.h"
+#include "qnetd/tool/what_if.h"
 #include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"
 #include "quorate/logic/outlook.h"

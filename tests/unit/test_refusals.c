@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "qnetd/refusals.h"
+#include "qnetd/server/refusals.h"
 
 static struct refusals refusals;
 

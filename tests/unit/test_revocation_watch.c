@@ -15,7 +15,7 @@
 #include <qb/qbutil.h>
 
 #include "certs/logic/serial.h"
-#include "qnetd/revocation.h"
+#include "qnetd/server/revocation.h"
 #include "qnetd/settings.h"
 
 static char dir[] = "/tmp/quorate-revocation-XXXXXX";

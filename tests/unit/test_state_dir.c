@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "common/os/file.h"
-#include "qnetd/state_dir.h"
+#include "qnetd/state/state_dir.h"
 
 #define LONGEST_MS 300000
 

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "qnetd/state_marker.h"
+#include "qnetd/state/state_marker.h"
 
 #define BOOT "93b05ff5-167a-442c-9cf0-c203082ee37b"
 

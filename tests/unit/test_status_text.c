@@ -13,7 +13,7 @@
 #include <jansson.h>
 
 #include "qnetd/settings.h"
-#include "qnetd/status.h"
+#include "qnetd/status/status.h"
 #include "tests/unit/arbiter_driver.h"
 
 static struct driver driver;

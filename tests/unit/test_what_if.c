@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "qnetd/what_if.h"
+#include "qnetd/tool/what_if.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define LMS WIRE_ALGORITHM_LMS

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * This arbiter as one of a group that shares etcd (docs/several-arbiters.md). This module performs the I/O
+ * for qnetd/logic/owner.h, and stores the grant records in place of the state directory. The server opens a
+ * group if the option etcd is set. If memory runs out, the process aborts.
+ *
+ * The arbiter writes keep-alives to etcd, and the others evict it when those stop. An answer may be sent to
+ * a client only after a later keep-alive has succeeded, which proves that the arbiter had not been evicted
+ * when it decided. The caller holds its answers back until then.
+ */
+#ifndef QUORATE_QNETD_ETCD_GROUP_H
+#define QUORATE_QNETD_ETCD_GROUP_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <qb/qbloop.h>
+
+#include "qnetd/etcd/view.h"
+#include "qnetd/logic/arbiter.h"
+#include "qnetd/settings.h"
+
+struct etcd_group;
+
+/*
+ * The first three are called only from the event loop, never from within a function of this header. They
+ * may call group_carry_out(), group_next_keepalive() and group_hurry().
+ */
+struct group_callbacks {
+    /* Delivers ARBITER_EV_CLAIMED or ARBITER_EV_PERSISTED. */
+    void (*on_event)(void *data, struct arbiter_event *event);
+    /* The keep-alive with this number has succeeded. */
+    void (*on_proven)(void *data, uint64_t keepalive);
+    /* This arbiter has been evicted. It must close all connections and forget all clusters. */
+    void (*on_evicted)(void *data);
+    /* Returns the result of group_view_describe(). */
+    char *(*describe)(void *data);
+    void *data;
+};
+
+/* etcd need not be reachable yet. The settings are borrowed. group_close() is needed in any case. */
+enum q_err group_open(qb_loop_t *loop, const struct settings *settings,
+                      const struct group_callbacks *callbacks, struct etcd_group **out,
+                      struct q_failure *why);
+
+/* Deletes this arbiter's key, so others take over at once. Close all connections first. Accepts NULL. */
+void group_close(struct etcd_group *group);
+
+/* Starts ARBITER_ACT_CLAIM, PERSIST or FORGET. The outcome arrives later, through on_event. */
+void group_carry_out(struct etcd_group *group, const struct arbiter_action *action,
+                     const struct actions *list);
+
+/* The number of the keep-alive for which an answer that is decided now must wait. */
+uint64_t group_next_keepalive(const struct etcd_group *group);
+
+/* Sends the next keep-alive early, because an urgent answer is waiting for it. */
+void group_hurry(struct etcd_group *group);
+
+/* Whether keep-alives have failed for so long that new clients should try another arbiter. */
+bool group_is_cut_off(const struct etcd_group *group);
+
+/* For status output; valid until group_close(). */
+const struct group_view *group_get_view(const struct etcd_group *group);
+
+#endif

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The actions of qnetd/logic/owner.h as etcd transactions in JSON, and etcd's answers as its events. No I/O.
+ *
+ *   PREFIX/arbiters/ID     what the arbiter says about itself (view.h); ID is 16 hexadecimal digits
+ *   PREFIX/clusters/NAME   a line "owner ID", then the grant record
+ *   PREFIX/group           the ID of the first arbiter ever, by which devices recognise the group
+ *
+ * Functions that return JSON return NULL without memory. An answer that is NULL, or not understood in every
+ * part that matters, is OWNER_UNANSWERED, which is always safe.
+ */
+#ifndef QUORATE_QNETD_ETCD_TXN_H
+#define QUORATE_QNETD_ETCD_TXN_H
+
+#include <jansson.h>
+
+#include "qnetd/logic/owner.h"
+
+/* etcd allows 128 operations in a transaction by default, nested ones included. */
+#define ETCD_TXN_BATCH_MAX 64
+#define ETCD_TXN_ARBITERS_MAX 1024
+
+/* OWNER_ACT_PULSE of the arbiter `id`. */
+json_t *etcd_txn_pulse(const char *prefix, uint64_t id, uint64_t made, const char *value);
+/* OWNER_ACT_WRITE of the arbiter `id`; `list` holds the bytes of the action. */
+json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_action *action,
+                       const struct actions *list);
+/* OWNER_ACT_BURY; with revision 0, unconditionally. */
+json_t *etcd_txn_bury(const char *prefix, uint64_t id, uint64_t revision);
+/* One transaction of `count` others, which it takes over. Each succeeds or is refused on its own. */
+json_t *etcd_txn_batch(json_t *const *txns, size_t count);
+
+/* OWNER_EV_PULSED, without the time. The event points into `peers`. */
+struct owner_event etcd_txn_pulsed(const json_t *answer, struct owner_peer peers[ETCD_TXN_ARBITERS_MAX]);
+/* Replaces `value` by the value of peers[index] in that answer. False: it cannot be read. */
+bool etcd_txn_peer_value(const json_t *answer, size_t index, struct q_buf *value);
+/* The group's ID, from the answer to the first pulse of the arbiter `id`. 0: the answer has none. */
+uint64_t etcd_txn_group(const json_t *answer, uint64_t id);
+/* OWNER_EV_WRITTEN for one write of a batch, without time and name. The event points into `value`. */
+struct owner_event etcd_txn_written(const json_t *answer, size_t index, struct q_buf *value);
+
+#endif

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "qnetd/server/actions.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/log/log.h"
+#include "common/os/clock.h"
+
+/* Precedes each message in connection->held. */
+struct held_header {
+    uint64_t keepalive; /* that must succeed before the message is sent */
+    size_t size;
+};
+
+/* A lost event or answer would break the contract with the arbiter, and a vote could be given twice. */
+static void require(bool has_memory)
+{
+    if (has_memory)
+        return;
+    log_line(LOG_CRIT, "Out of memory; exiting. Votes that were granted stay valid");
+    abort();
+}
+
+/* ---- events for the arbiter ---------------------------------------------------------------------------- */
+
+static void queue_event(struct server_actions *actions, const struct arbiter_event *event)
+{
+    require(ARRAY_HAS_ROOM(actions->events, actions->event_count, actions->event_capacity));
+    actions->events[actions->event_count++] = *event;
+}
+
+bool server_actions_take_event(struct server_actions *actions, struct arbiter_event *event)
+{
+    if (actions->events_taken == actions->event_count) {
+        actions->events_taken = actions->event_count = 0;
+        return false;
+    }
+    *event = actions->events[actions->events_taken++];
+    return true;
+}
+
+/* A connection that fails while actions are carried out is closed at once and reported afterwards. */
+static void lose(struct server_actions *actions, struct connection *connection)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_DISCONNECTED,
+                                  .conn = connection->id,
+                                  .u.disconnected.how = ARBITER_GONE_SEND_FAILED};
+
+    connection_close(actions->connections, connection);
+    queue_event(actions, &event);
+}
+
+/* ---- sending ------------------------------------------------------------------------------------------- */
+
+void server_actions_note_member(struct server_actions *actions, struct connection *connection)
+{
+    if (!connection->member && arbiter_member(actions->arbiter, connection->id, NULL) != NULL)
+        connection_set_member(actions->connections, connection);
+}
+
+/* Returns false if the connection was lost. */
+static bool send_now(struct server_actions *actions, struct connection *connection, const uint8_t *bytes,
+                     size_t size, bool more)
+{
+    enum q_err err =
+        message_stream_send(&connection->stream, &actions->connections->limits, bytes, size, more);
+
+    if (err == Q_OK)
+        err = more ? Q_OK : connection_watch(actions->connections, connection);
+    if (err == Q_OK)
+        return true;
+    if (err == Q_ERR_LIMIT)
+        note_log_closed(actions->note_log, connection->peer,
+                        "it does not read its messages (max_client_send_buffers)", clock_monotonic_ms());
+    else if (log_enabled(LOG_DEBUG))
+        log_line(LOG_DEBUG, "client %s: cannot send: %s", connection->peer,
+                 tls_channel_error(&connection->stream.channel));
+    lose(actions, connection);
+    return false;
+}
+
+static int message_type(const uint8_t *bytes)
+{
+    return bytes[0] << 8 | bytes[1];
+}
+
+/* Holds a message back until the next keep-alive has succeeded. */
+static void hold(struct server_actions *actions, struct connection *connection, const uint8_t *bytes,
+                 size_t size)
+{
+    struct held_header header = {group_next_keepalive(actions->group), size};
+    /* One keep-alive releases all answers at once, and the number of unauthenticated clients is unlimited. */
+    uint32_t held_max = connection->member ? actions->connections->limits.queued_messages : 1;
+
+    if (connection->held_count >= held_max) {
+        note_log_closed(actions->note_log, connection->peer,
+                        "too many answers to it wait for etcd (max_client_send_buffers)",
+                        clock_monotonic_ms());
+        lose(actions, connection);
+        return;
+    }
+    q_buf_append(&connection->held, &header, sizeof(header));
+    q_buf_append(&connection->held, bytes, size);
+    require(!connection->held.failed);
+    if (connection->held_count++ == 0)
+        LIST_INSERT_HEAD(&actions->holding, connection, holding);
+    /* Echoes can wait for the regular keep-alive, and unauthenticated clients must not load etcd. */
+    if (connection->member && message_type(bytes) != WIRE_ECHO_REPLY)
+        group_hurry(actions->group);
+}
+
+static void release_connection(struct server_actions *actions, struct connection *connection,
+                               uint64_t keepalive)
+{
+    struct held_header header;
+
+    while (connection->held_count > 0) {
+        const uint8_t *first = q_buf_bytes(&connection->held);
+
+        memcpy(&header, first, sizeof(header));
+        if (header.keepalive > keepalive ||
+            !send_now(actions, connection, first + sizeof(header), header.size, false))
+            return;
+        q_buf_consume(&connection->held, sizeof(header) + header.size);
+        connection->held_count--;
+    }
+    LIST_REMOVE(connection, holding);
+    q_buf_release(&connection->held);
+}
+
+void server_actions_release(struct server_actions *actions, uint64_t keepalive)
+{
+    struct connection *next;
+
+    for (struct connection *one = LIST_FIRST(&actions->holding); one != NULL; one = next) {
+        next = LIST_NEXT(one, holding);
+        release_connection(actions, one, keepalive);
+    }
+}
+
+/* ---- the actions --------------------------------------------------------------------------------------- */
+
+static void carry_out_send(struct server_actions *actions, const struct actions *list, size_t index)
+{
+    const struct arbiter_action *action = actions_at(list, index);
+    struct connection *connection = connection_table_get(actions->connections, action->conn);
+    /* Consecutive messages to the same client are sent in one segment. */
+    const struct arbiter_action *next = index + 1 < list->count ? actions_at(list, index + 1) : NULL;
+    bool more = next != NULL && next->type == ARBITER_ACT_SEND && next->conn == action->conn;
+    const uint8_t *bytes = actions_bytes(list, action->data);
+
+    if (connection == NULL) /* it was just lost, and the event for the arbiter is queued */
+        return;
+    /* INIT_REPLY is the first message that depends on the state of the cluster. */
+    if (actions->group != NULL && message_type(bytes) == WIRE_INIT_REPLY)
+        connection->needs_proof = true;
+    if (!connection->needs_proof) {
+        (void)send_now(actions, connection, bytes, action->data.size, more);
+        return;
+    }
+    server_actions_note_member(actions, connection); /* its INIT may have waited for etcd */
+    hold(actions, connection, bytes, action->data.size);
+}
+
+static void carry_out_start_tls(struct server_actions *actions, uint64_t conn)
+{
+    struct connection *connection = connection_table_get(actions->connections, conn);
+
+    if (connection == NULL)
+        return;
+    if (wire_framer_buffered(&connection->stream.framer) > 0 || connection->held_count > 0 ||
+        actions->identity->credentials == NULL) {
+        note_log_closed(actions->note_log, connection->peer, "plain text after STARTTLS",
+                        clock_monotonic_ms());
+        lose(actions, connection);
+        return;
+    }
+    connection_set_phase(actions->connections, connection, CONNECTION_GREETING);
+    connection->queued =
+        connection->can_wait || connection_origin_is_crowded(actions->connections, connection);
+    if (connection_watch(actions->connections, connection) != Q_OK)
+        lose(actions, connection);
+}
+
+static void carry_out_close(struct server_actions *actions, const struct actions *list,
+                            const struct arbiter_action *action)
+{
+    struct connection *connection = connection_table_get(actions->connections, action->conn);
+
+    note_log_write(actions->note_log, actions->arbiter, list, action,
+                   connection == NULL ? "(gone)" : connection->peer, clock_monotonic_ms());
+    if (connection != NULL)
+        connection_close(actions->connections, connection);
+}
+
+static void carry_out_persist(struct server_actions *actions, const struct actions *list,
+                              const struct arbiter_action *action)
+{
+    struct wire_bytes name = {actions_bytes(list, action->name), action->name.size};
+    struct arbiter_event event = {
+        .type = ARBITER_EV_PERSISTED,
+        .u.persisted = {.cluster_id = action->cluster_id, .generation = action->generation}};
+
+    event.u.persisted.result =
+        state_dir_persist(actions->state, name, actions_bytes(list, action->data), action->data.size);
+    queue_event(actions, &event);
+}
+
+static void carry_out_note(struct server_actions *actions, const struct actions *list,
+                           const struct arbiter_action *action)
+{
+    struct connection *connection = connection_table_get(actions->connections, action->conn);
+    struct wire_bytes name = {actions_bytes(list, action->name), action->name.size};
+
+    if (note_log_write(actions->note_log, actions->arbiter, list, action,
+                       connection == NULL ? NULL : connection->peer, clock_monotonic_ms()) &&
+        action->kind == ARBITER_NOTE_DECISION)
+        decisions_add(actions->decisions, clock_wall_ms(), action->priority, name, action->node_id,
+                      actions_text(list, action->data));
+}
+
+void server_actions_carry_out(struct server_actions *actions, const struct actions *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const struct arbiter_action *action = actions_at(list, i);
+        struct wire_bytes name;
+
+        switch (action->type) {
+        case ARBITER_ACT_SEND:
+            carry_out_send(actions, list, i);
+            break;
+        case ARBITER_ACT_START_TLS:
+            carry_out_start_tls(actions, action->conn);
+            break;
+        case ARBITER_ACT_CLOSE:
+            carry_out_close(actions, list, action);
+            break;
+        case ARBITER_ACT_PERSIST:
+        case ARBITER_ACT_FORGET:
+        case ARBITER_ACT_CLAIM:
+            name = (struct wire_bytes){actions_bytes(list, action->name), action->name.size};
+            if (actions->group != NULL)
+                group_carry_out(actions->group, action, list);
+            else if (action->type == ARBITER_ACT_PERSIST)
+                carry_out_persist(actions, list, action);
+            else
+                state_dir_forget(actions->state, name);
+            break;
+        case ARBITER_ACT_NOTE:
+            carry_out_note(actions, list, action);
+            break;
+        }
+    }
+}
+
+void server_actions_fini(struct server_actions *actions)
+{
+    free(actions->events);
+}

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Carries out the actions of an arbiter's step: sends messages, closes connections, stores records and
+ * writes the log. It never steps the arbiter. When an action has an outcome that the arbiter must learn of,
+ * such as a stored record or a failed send, an event is queued, which the server fetches afterwards.
+ *
+ * In a group of arbiters, answers to members are held back here until a later keep-alive has succeeded
+ * (etcd/group.h).
+ */
+#ifndef QUORATE_QNETD_SERVER_ACTIONS_H
+#define QUORATE_QNETD_SERVER_ACTIONS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "qnetd/etcd/group.h"
+#include "qnetd/logic/arbiter.h"
+#include "qnetd/server/connection.h"
+#include "qnetd/server/decisions.h"
+#include "qnetd/server/identity.h"
+#include "qnetd/server/note_log.h"
+#include "qnetd/state/state_dir.h"
+
+struct server_actions {
+    /* Borrowed. The owner sets these, and zeroes the rest. */
+    const struct arbiter *arbiter;
+    const struct identity *identity;
+    struct connection_table *connections;
+    struct note_log *note_log;
+    struct decisions *decisions;
+    struct state_dir *state;
+    struct etcd_group *group; /* NULL for a single arbiter, whose records go to `state` */
+
+    struct arbiter_event *events; /* outcomes, oldest first */
+    size_t event_count, event_capacity;
+    size_t events_taken;
+    LIST_HEAD(, connection) holding; /* connections with answers that are held back */
+};
+
+/* Close all connections first. */
+void server_actions_fini(struct server_actions *actions);
+
+/* Carries out a list of struct arbiter_action, in order. */
+void server_actions_carry_out(struct server_actions *actions, const struct actions *list);
+
+/* Sends the answers that were waiting for this keep-alive or an earlier one. May queue events. */
+void server_actions_release(struct server_actions *actions, uint64_t keepalive);
+
+/* Takes the oldest queued event. Returns false if there is none. */
+bool server_actions_take_event(struct server_actions *actions, struct arbiter_event *event);
+
+/* Marks the connection as a member's if the arbiter has accepted its INIT. */
+void server_actions_note_member(struct server_actions *actions, struct connection *connection);
+
+#endif

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The latest decisions, for the tools: a ring of fixed length, numbered from 1 since the start of the daemon.
+ * The server adds, the control socket reads. Nothing here outlives the daemon; the log is the archive.
+ */
+#ifndef QUORATE_QNETD_SERVER_DECISIONS_H
+#define QUORATE_QNETD_SERVER_DECISIONS_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/wire/wire.h"
+
+#define DECISIONS_KEPT 1024
+
+/* Longer cluster names, which no certificate can carry, are truncated. */
+#define DECISION_NAME_MAX 256
+
+struct decision {
+    uint64_t seq;
+    int64_t wall_ms;
+    int priority;     /* of syslog(3) */
+    uint32_t node_id; /* 0: the whole cluster */
+    struct wire_bytes cluster_name;
+    const char *text; /* behind the name, in the same allocation */
+};
+
+/* Initially zero. */
+struct decisions {
+    struct decision *entries[DECISIONS_KEPT]; /* entry of seq n at n % DECISIONS_KEPT */
+    uint64_t newest_seq;                      /* 0: none yet */
+};
+
+void decisions_fini(struct decisions *decisions);
+
+/* Without memory the entry is left out and its number is not used. */
+void decisions_add(struct decisions *decisions, int64_t wall_ms, int priority, struct wire_bytes cluster_name,
+                   uint32_t node_id, const char *text);
+
+/* The oldest decision that is kept and has a number above `seq`; NULL: none. */
+const struct decision *decisions_after(const struct decisions *decisions, uint64_t seq);
+
+#endif

@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The arbiter's own certificate and the authorities it trusts: loaded at start, loaded again on SIGHUP (the
+ * old ones stay in use if that fails), and watched for expiry. Embedded in main's daemon; without TLS (-s
+ * off) it stays empty.
+ */
+#ifndef QUORATE_QNETD_SERVER_IDENTITY_H
+#define QUORATE_QNETD_SERVER_IDENTITY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "certs/store/place.h"
+#include "common/base/err.h"
+#include "common/tls/credentials.h"
+#include "common/tls/file_watch.h"
+#include "common/tls/peer_names.h"
+#include "qnetd/settings.h"
+
+struct identity {
+    struct tls_credentials *credentials; /* NULL without TLS */
+    struct tls_file_watch files;         /* of the files they are from */
+    char *reload_error;                  /* why the newest reload failed; NULL if it did not */
+};
+
+/* The directory and form of the certificates; borrows from settings or from `buffer`. */
+struct certs_place identity_place(const struct settings *settings, char buffer[CERTS_PATH_SIZE]);
+
+/*
+ * Loads the credentials at start and logs what an administrator should know. Any error but Q_OK: why
+ * says what is wrong and what to do.
+ */
+enum q_err identity_open(struct identity *identity, const struct settings *settings, struct q_failure *why);
+void identity_close(struct identity *identity);
+
+/* SIGHUP: new connections use the new credentials; on an error, which is logged, the old ones. */
+void identity_reload(struct identity *identity, const struct settings *settings);
+
+/* Every few seconds: whether the files have changed, so that identity_reload is due. */
+bool identity_is_old(struct identity *identity, const struct settings *settings);
+
+/* Warns in the log of everything that has expired or will within 30 days. At start and once a day. */
+void identity_warn_of_expiry(const struct identity *identity);
+
+/* After a handshake: warns if the client's certificate is not yet valid by this machine's clock. */
+void identity_warn_of_peer(const struct tls_peer_names *peer, const char *address);
+
+#endif

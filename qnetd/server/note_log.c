@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "qnetd/server/note_log.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/printable.h"
+#include "common/log/log.h"
+#include "qnetd/logic/cluster.h"
+
+#define PREFIX_SIZE 256
+
+void note_log_init(struct note_log *log)
+{
+    memset(log, 0, sizeof(*log));
+}
+
+static bool strangers_may(struct note_log *log, uint64_t now_ms)
+{
+    uint64_t left_out = 0;
+    bool may = log_budget_take(&log->strangers, NOTE_LOG_BURST, NOTE_LOG_REFILL_MS, now_ms, &left_out);
+
+    if (left_out > 0)
+        log_line(LOG_WARNING, "%" PRIu64 " lines about clients outside any cluster were left out", left_out);
+    return may;
+}
+
+static bool cluster_may(struct note_log *log, uint64_t name_hash, const char *prefix, uint64_t now_ms)
+{
+    struct note_log_cluster *place = &log->clusters[name_hash % NOTE_LOG_CLUSTERS];
+    uint64_t left_out = 0;
+    bool may;
+
+    if (place->name_hash != name_hash)
+        *place = (struct note_log_cluster){.name_hash = name_hash};
+    may = log_budget_take(&place->budget, NOTE_LOG_CLUSTER_BURST, NOTE_LOG_CLUSTER_REFILL_MS, now_ms,
+                          &left_out);
+    if (left_out > 0)
+        log_line(LOG_WARNING, "%s%" PRIu64 " lines were left out: it caused too many", prefix, left_out);
+    return may;
+}
+
+static void write_prefix(const struct arbiter *arbiter, const struct actions *actions,
+                         const struct arbiter_action *action, const char *peer, char prefix[PREFIX_SIZE])
+{
+    struct wire_bytes name = {actions_bytes(actions, action->name), action->name.size};
+    const struct cluster *cluster;
+    const struct member *member;
+    char label[128];
+    int used;
+
+    if (action->cluster_id == 0) {
+        snprintf(prefix, PREFIX_SIZE, "%s%s%s", peer == NULL ? "" : "client ", peer == NULL ? "" : peer,
+                 peer == NULL ? "" : ": ");
+        return;
+    }
+    printable_text(name.data, name.size, label, sizeof(label));
+    if (action->node_id == 0) {
+        snprintf(prefix, PREFIX_SIZE, "cluster \"%s\": ", label);
+        return;
+    }
+    cluster = arbiter_find_cluster(arbiter, name);
+    member = cluster == NULL ? NULL : cluster_find_member(cluster, action->node_id);
+    used = snprintf(prefix, PREFIX_SIZE, "cluster \"%s\" node %" PRIu32, label, action->node_id);
+    if (member != NULL && used > 0 && used < PREFIX_SIZE)
+        used += snprintf(prefix + used, (size_t)(PREFIX_SIZE - used), " ring %" PRIx32 ".%" PRIx64,
+                         member->reported.ring.node_id, member->reported.ring.seq);
+    if (used > 0 && used < PREFIX_SIZE)
+        snprintf(prefix + used, (size_t)(PREFIX_SIZE - used), ": ");
+}
+
+bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const struct actions *actions,
+                    const struct arbiter_action *action, const char *peer, uint64_t now_ms)
+{
+    struct wire_bytes name = {actions_bytes(actions, action->name), action->name.size};
+    bool shown = log_enabled(action->priority);
+    char prefix[PREFIX_SIZE];
+
+    if (!shown && action->kind != ARBITER_NOTE_DECISION)
+        return true;
+    write_prefix(arbiter, actions, action, peer, prefix);
+    if (action->cluster_id != 0 && !cluster_may(log, cluster_name_hash(name), prefix, now_ms))
+        return false;
+    if (action->cluster_id == 0 && action->conn != 0 && !strangers_may(log, now_ms))
+        return false;
+    if (shown)
+        log_line(action->priority, "%s%s%s", prefix,
+                 action->type == ARBITER_ACT_CLOSE ? "connection closed: " : "",
+                 actions_text(actions, action->data));
+    return true;
+}
+
+void note_log_closed(struct note_log *log, const char *peer, const char *why, uint64_t now_ms)
+{
+    if (strangers_may(log, now_ms))
+        log_line(LOG_WARNING, "client %s: connection closed: %s", peer, why);
+}

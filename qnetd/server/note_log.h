@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The arbiter's notes as log lines: who (cluster, node, ring, or the peer's address) before what. The number
+ * of lines is limited for each cluster, and for all strangers together, so that none can fill the log or
+ * drown out the others. Used by the server while it carries actions out.
+ */
+#ifndef QUORATE_QNETD_SERVER_NOTE_LOG_H
+#define QUORATE_QNETD_SERVER_NOTE_LOG_H
+
+#include <stdint.h>
+
+#include "common/base/log_budget.h"
+#include "qnetd/logic/arbiter.h"
+
+/* Lines about strangers: this many at once, then one more per so many milliseconds. */
+#define NOTE_LOG_BURST 100
+#define NOTE_LOG_REFILL_MS 100
+
+/* Lines about one cluster. Enough for all nodes of a large cluster to connect, decide and leave a few
+ * times. */
+#define NOTE_LOG_CLUSTER_BURST 500
+#define NOTE_LOG_CLUSTER_REFILL_MS 500
+#define NOTE_LOG_CLUSTERS 1024
+
+struct note_log_cluster {
+    uint64_t name_hash;
+    struct log_budget budget;
+};
+
+struct note_log {
+    struct log_budget strangers;
+    struct note_log_cluster clusters[NOTE_LOG_CLUSTERS]; /* by hash, modulo; the most recent one */
+};
+
+void note_log_init(struct note_log *log);
+
+/*
+ * An ARBITER_ACT_NOTE or ARBITER_ACT_CLOSE. `peer`: address of the connection concerned, NULL if there is
+ * none. False if it is over the limit: then it should not be kept elsewhere either. A line that the log's
+ * level leaves out counts only if it is a decision.
+ */
+bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const struct actions *actions,
+                    const struct arbiter_action *action, const char *peer, uint64_t now_ms);
+
+/* Logs why the shell closes a connection, for which no cluster is named. */
+void note_log_closed(struct note_log *log, const char *peer, const char *why, uint64_t now_ms);
+
+#endif

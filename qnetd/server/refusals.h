@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Clients that were recently refused because of a certificate, theirs or ours. After an administrator has
+ * replaced the arbiter's certificates, this may be the only sign that nodes cannot connect. One entry per
+ * address, which is removed when the client is accepted, or after a while. Pure but for the shape of
+ * addresses; part of the server.
+ */
+#ifndef QUORATE_QNETD_SERVER_REFUSALS_H
+#define QUORATE_QNETD_SERVER_REFUSALS_H
+
+#include <stdint.h>
+
+/* Devices retry within a minute at the latest: one that has not for this long is gone, or has been
+ * repaired. */
+#define REFUSALS_KEPT_MS 600000
+#define REFUSALS_MAX 16
+
+struct refusal {
+    char host[64]; /* without the port; "": free */
+    char why[192];
+    uint64_t at_ms;
+};
+
+/* All zero: none. */
+struct refusals {
+    struct refusal items[REFUSALS_MAX];
+};
+
+/* `peer` is "ADDRESS:PORT". The oldest entry makes room. */
+void refusals_add(struct refusals *refusals, const char *peer, const char *why, uint64_t now_ms);
+
+void refusals_forget(struct refusals *refusals, const char *peer);
+
+/* The newest of *count; NULL: there was none lately. */
+const struct refusal *refusals_newest(const struct refusals *refusals, uint64_t now_ms, unsigned *count);
+
+#endif

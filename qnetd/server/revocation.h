@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The certificates that the arbiter does not accept any more: the file "revoked" beside its own ones
+ * (certs/store/revoked.h), read at the start and whenever it is replaced, so that corosync-qnetd-certutil
+ * --revoke need not talk to the daemon. No file means an empty list. If the list cannot be read, the previous
+ * one stays in force; at the start there is no previous one, so every certificate is refused until the file
+ * is repaired. Embedded in main's daemon.
+ */
+#ifndef QUORATE_QNETD_SERVER_REVOCATION_H
+#define QUORATE_QNETD_SERVER_REVOCATION_H
+
+#include <stdbool.h>
+
+#include <qb/qbloop.h>
+
+#include "certs/logic/revocations.h"
+#include "common/tls/peer_names.h"
+#include "qnetd/settings.h"
+
+struct revocation_watch {
+    qb_loop_t *loop;
+    const struct settings *settings;
+    struct revocations list;
+    bool unknown;                  /* it could not be read since the start */
+    int fd;                        /* inotify; -1: not watched */
+    void (*on_change)(void *data); /* the list has changed */
+    void *data;
+};
+
+/* Reads the list. What fails is logged. */
+void revocation_open(struct revocation_watch *watch, qb_loop_t *loop, const struct settings *settings,
+                     void (*on_change)(void *data), void *data);
+void revocation_close(struct revocation_watch *watch);
+
+/* Reads the list again; calls on_change if that succeeds. */
+void revocation_reload(struct revocation_watch *watch);
+
+/*
+ * Why a client with this certificate (NULL: without one) must be disconnected, as a clause; NULL: it need not
+ * be.
+ */
+const char *revocation_reason(const struct revocation_watch *watch, const struct tls_peer_names *peer);
+
+#endif

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The arbiter's network server. It turns activity on sockets and its timer into events, passes them to
+ * arbiter_step(), and has the resulting actions carried out (actions.h).
+ *
+ * libqb's loop searches a list of all its descriptors for every event. So that the work per event stays
+ * constant, client sockets are kept in three epoll sets instead:
+ *
+ *  - Members, and the listening socket.
+ *  - Unauthenticated clients: all that have not completed INIT. This set gets a smaller share of the time.
+ *    A TLS handshake costs fifty times as much as a vote, so these clients could otherwise keep members
+ *    waiting until their leases expire.
+ *  - The queue: new connections that may not start their handshake yet. The whole queue takes turns in the
+ *    second set as if it were one client. Clients from an address with many unauthenticated connections are
+ *    queued, so that a flood delays only its sender. So are nodes that say they can wait: when an arbiter of
+ *    a group fails, the nodes that depend on its vote are served first.
+ *
+ * Within a set, connections take short turns, so a busy client delays the others by one turn at most.
+ */
+#ifndef QUORATE_QNETD_SERVER_SERVER_H
+#define QUORATE_QNETD_SERVER_SERVER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include <qb/qbloop.h>
+
+#include "common/os/loop_timer.h"
+#include "qnetd/etcd/group.h"
+#include "qnetd/logic/arbiter.h"
+#include "qnetd/server/actions.h"
+#include "qnetd/server/connection.h"
+#include "qnetd/server/decisions.h"
+#include "qnetd/server/enrolment.h"
+#include "qnetd/server/history.h"
+#include "qnetd/server/identity.h"
+#include "qnetd/server/note_log.h"
+#include "qnetd/server/refusals.h"
+#include "qnetd/server/revocation.h"
+#include "qnetd/settings.h"
+#include "qnetd/state/state_dir.h"
+
+struct server {
+    /* Borrowed. The owner sets these before server_init(), and zeroes the rest. */
+    qb_loop_t *loop;
+    const struct settings *settings;
+    struct arbiter *arbiter;
+    struct identity *identity;
+    struct enrolment *enrolment;
+    const struct revocation_watch *revoked;
+    struct state_dir *state;
+
+    struct etcd_group *group; /* NULL for a single arbiter */
+
+    int listener_fd;
+    struct connection_table connections;
+    uint32_t connections_max;         /* follows from the limit on open files */
+    qb_loop_timer_handle pause_timer; /* runs while there is no room for new connections or handshakes */
+    bool accept_refused;    /* the error has been logged, and no connection has been accepted since */
+    uint64_t turn_until_ms; /* the end of the share of the epoll set that is being served */
+    bool is_behind;         /* the members used up their last share */
+    uint32_t freed_before;  /* connections.freed_count at the last server_tidy() */
+
+    struct actions action_list; /* of the current step */
+    struct server_actions actions;
+    bool stepping;
+
+    struct loop_timer timer;
+    uint64_t timer_at_ms; /* ARBITER_NEVER: not armed */
+    bool timer_postponed; /* to read first what arrived while this process was stopped */
+    struct note_log note_log;
+    struct decisions decisions;
+    struct history history;
+    struct refusals refusals;
+    struct wire_message message; /* the message being handled; too large for the stack */
+};
+
+/* Starts listening. Q_ERR_IO, Q_ERR_NO_MEMORY. server_fini() is needed in any case. */
+enum q_err server_init(struct server *server, struct q_failure *why);
+
+/* Closes all connections without sending a message, so clients keep their state. */
+void server_fini(struct server *server);
+
+/* Passes an event to the arbiter and carries out all that follows. main uses it to restore the records. */
+void server_step(struct server *server, struct arbiter_event *event);
+
+/* Disconnects the clients whose certificates are revoked. Call it when the list has changed. */
+void server_drop_revoked(struct server *server);
+
+/* Returns the memory of closed connections to the system. Call it every few seconds. */
+void server_tidy(struct server *server);
+
+#endif

@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "qnetd/state/state_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/log/log.h"
+#include "common/os/clock.h"
+#include "common/os/file.h"
+#include "qnetd/state/state_marker.h"
+
+#define MARKER_NAME "marker"
+#define RECORD_PREFIX "cluster-"
+#define TEMPORARY_NAME "writing"
+
+/* An instance that is just stopping may still hold the directory. */
+#define TAKEOVER_TRIES 40
+#define TAKEOVER_PAUSE_US 50000
+
+static void read_boot_id(char boot_id[40])
+{
+    int fd = open("/proc/sys/kernel/random/boot_id", O_RDONLY | O_CLOEXEC);
+    ssize_t count = fd < 0 ? -1 : read(fd, boot_id, 36);
+
+    boot_id[count == 36 ? 36 : 0] = '\0';
+    if (fd >= 0)
+        close(fd);
+}
+
+/* Why the open directory cannot be used; NULL: it is locked now. */
+static const char *check_and_lock(int fd)
+{
+    struct stat status;
+
+    /* Whoever can remove a record can make the next arbiter give the vote away too early. */
+    if (fstat(fd, &status) != 0 || status.st_uid != geteuid() || (status.st_mode & (S_IWGRP | S_IWOTH)) != 0)
+        return "it belongs to another user, or others can write to it";
+    for (int i = 0; i < TAKEOVER_TRIES; i++) {
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+            return NULL;
+        usleep(TAKEOVER_PAUSE_US);
+    }
+    return "another instance uses it";
+}
+
+/* -1: it cannot be used, and the log says why. */
+static int take_directory(const char *path)
+{
+    bool exists = mkdir(path, 0700) == 0 || errno == EEXIST;
+    int fd = exists ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW) : -1;
+    const char *fault = fd < 0 ? strerror(errno) : check_and_lock(fd);
+
+    if (fault == NULL)
+        return fd;
+    log_line(LOG_WARNING,
+             "State directory %s cannot be used (%s): every restart will make clusters wait. Make it "
+             "writable for this daemon's user only, or set state_dir",
+             path, fault);
+    if (fd >= 0)
+        close(fd);
+    return -1;
+}
+
+static bool read_file(int directory_fd, const char *name, size_t limit, struct q_buf *bytes)
+{
+    int fd = openat(directory_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+
+    q_buf_reset(bytes);
+    return fd >= 0 && file_read(fd, limit, bytes);
+}
+
+/* Decodes the record in a file. The caller frees it in any case. */
+static bool read_record(const struct state_dir *state, const char *file_name, struct q_buf *bytes,
+                        struct grant_record *record)
+{
+    return read_file(state->fd, file_name, GRANT_RECORD_SIZE_MAX, bytes) &&
+           grant_record_decode(record, q_buf_bytes(bytes), bytes->size) == Q_OK;
+}
+
+/* Called for each record file; `record` is NULL if the file is damaged. */
+typedef void (*visit_fn)(struct state_dir *state, const char *file_name, const struct grant_record *record,
+                         void *context);
+
+static bool visit_records(struct state_dir *state, visit_fn visit, void *context)
+{
+    int fd = openat(state->fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    DIR *stream = fd < 0 ? NULL : fdopendir(fd);
+    const struct dirent *entry;
+    struct q_buf bytes;
+
+    q_buf_init(&bytes);
+    while (stream != NULL && (entry = readdir(stream)) != NULL) {
+        struct grant_record record;
+
+        if (strncmp(entry->d_name, RECORD_PREFIX, strlen(RECORD_PREFIX)) != 0)
+            continue;
+        grant_record_init(&record);
+        visit(state, entry->d_name, read_record(state, entry->d_name, &bytes, &record) ? &record : NULL,
+              context);
+        grant_record_fini(&record);
+    }
+    q_buf_fini(&bytes);
+    if (stream != NULL)
+        closedir(stream);
+    else if (fd >= 0)
+        close(fd);
+    return stream != NULL;
+}
+
+struct record_summary {
+    uint64_t longest_lease_ms;
+    unsigned damaged_count;
+};
+
+static void summarise_record(struct state_dir *state, const char *file_name,
+                             const struct grant_record *record, void *context)
+{
+    struct record_summary *summary = context;
+
+    if (record == NULL) {
+        log_line(LOG_WARNING, "State file %s/%s is damaged", state->path, file_name);
+        summary->damaged_count++;
+        return;
+    }
+    for (uint32_t i = 0; i < record->holder_count; i++) {
+        if (record->holders[i].lease_ms > summary->longest_lease_ms)
+            summary->longest_lease_ms = record->holders[i].lease_ms;
+    }
+}
+
+/* Why the records are incomplete; NULL: they are all that the previous arbiter knew. */
+static const char *why_incomplete(struct state_dir *state, const struct pid_lock *lock,
+                                  struct state_marker *marker)
+{
+    struct record_summary summary = {0};
+    struct q_buf text;
+    bool known;
+
+    if (state->fd < 0)
+        return "the state directory cannot be used";
+    q_buf_init(&text);
+    known = read_file(state->fd, MARKER_NAME, STATE_MARKER_SIZE_MAX, &text) &&
+            state_marker_decode((const char *)q_buf_bytes(&text), text.size, marker);
+    q_buf_fini(&text);
+    if (!known)
+        return "this arbiter has not run here since the machine booted";
+    state->known_marker = strcmp(marker->boot_id, state->boot_id) == 0;
+    if (!visit_records(state, summarise_record, &summary))
+        return "the state directory cannot be read";
+    if (summary.damaged_count > 0 && state->known_marker)
+        return "a state file was damaged";
+    return state_marker_doubt(marker, state->boot_id, clock_boot_ms(), summary.longest_lease_ms, lock);
+}
+
+static bool knows_everything(const struct state_dir *state)
+{
+    return state->unknown_since_ms == 0 ||
+           clock_monotonic_ms() - state->unknown_since_ms > state->unknown_ms_max;
+}
+
+void state_dir_open(struct state_dir *state, const char *path, const struct pid_lock *lock,
+                    uint64_t unknown_ms_max, bool records_grants)
+{
+    struct state_marker marker = {0};
+
+    *state = (struct state_dir){.fd = -1,
+                                .marker_fd = -1,
+                                .lock = lock->own,
+                                .records_grants = records_grants,
+                                .unknown_ms_max = unknown_ms_max};
+    read_boot_id(state->boot_id);
+    state->path = strdup(path);
+    state->fd = state->path == NULL ? -1 : take_directory(path);
+    state->start_reason = why_incomplete(state, lock, &marker);
+    if (state->start_reason != NULL) {
+        state->unknown_since_ms = clock_monotonic_ms();
+        return;
+    }
+    state->unknown_since_ms = marker.unknown_since_ms;
+    if (knows_everything(state))
+        state->unknown_since_ms = 0;
+    else
+        state->start_reason = "the previous arbiter did not know them either";
+}
+
+/* Overwrites the marker. False: what it says now is not known. */
+static bool write_marker(const struct state_dir *state, bool trusted, const struct pid_lock_trace *clean)
+{
+    struct state_marker marker = {
+        .trusted = trusted,
+        .unknown_since_ms = knows_everything(state) ? 0 : state->unknown_since_ms,
+        .clean = clean != NULL,
+        .alive_ms = clock_boot_ms(),
+        .lock = state->lock,
+        .directory = clean != NULL ? *clean : (struct pid_lock_trace){.pid = -1},
+    };
+    char text[STATE_MARKER_SIZE_MAX];
+    size_t size;
+
+    memcpy(marker.boot_id, state->boot_id, sizeof(marker.boot_id));
+    size = state_marker_encode(&marker, text);
+    /* One page, one call: a kill leaves the old text or the new one. */
+    return pwrite(state->marker_fd, text, size, 0) == (ssize_t)size;
+}
+
+static void create_marker(struct state_dir *state)
+{
+    int fd;
+
+    if (state->boot_id[0] == '\0')
+        return;
+    fd = openat(state->fd, MARKER_NAME, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fd < 0) {
+        log_line(LOG_WARNING, "Can't create %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
+        return;
+    }
+    state->marker_fd = fd;
+    if (!write_marker(state, false, NULL)) {
+        log_line(LOG_WARNING, "Can't write %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
+        unlinkat(state->fd, MARKER_NAME, 0);
+        close(fd);
+        state->marker_fd = -1;
+    }
+}
+
+struct restore {
+    state_dir_record_fn on_record;
+    void *context;
+};
+
+static void restore_record(struct state_dir *state, const char *file_name, const struct grant_record *record,
+                           void *context)
+{
+    const struct restore *restore = context;
+
+    /* Records from an earlier boot mean nothing any more. */
+    if (record == NULL || !state->known_marker)
+        unlinkat(state->fd, file_name, 0);
+    else
+        restore->on_record(restore->context, record);
+}
+
+void state_dir_restore(struct state_dir *state, state_dir_record_fn on_record, void *context)
+{
+    struct restore restore = {.on_record = on_record, .context = context};
+
+    if (state->fd < 0)
+        return;
+    visit_records(state, restore_record, &restore);
+    create_marker(state);
+}
+
+static void record_file_name(struct wire_bytes cluster_name, char name[STATE_DIR_NAME_SIZE])
+{
+    char encoded[GRANT_RECORD_FILE_NAME_SIZE];
+
+    grant_record_file_name(cluster_name, encoded);
+    snprintf(name, STATE_DIR_NAME_SIZE, "%s%s", RECORD_PREFIX, encoded);
+}
+
+static size_t find_failed(const struct state_dir *state, const char name[STATE_DIR_NAME_SIZE])
+{
+    size_t i = 0;
+
+    while (i < state->failed_count && strcmp(state->failed_names[i], name) != 0)
+        i++;
+    return i;
+}
+
+static void add_failed(struct state_dir *state, const char name[STATE_DIR_NAME_SIZE])
+{
+    void *names;
+
+    if (find_failed(state, name) < state->failed_count)
+        return;
+    names = realloc(state->failed_names, (state->failed_count + 1) * sizeof(*state->failed_names));
+    if (names == NULL) {
+        state->failed_list_lost = true;
+        return;
+    }
+    state->failed_names = names;
+    memcpy(state->failed_names[state->failed_count++], name, sizeof(*state->failed_names));
+}
+
+static void remove_failed(struct state_dir *state, const char name[STATE_DIR_NAME_SIZE])
+{
+    size_t i = find_failed(state, name);
+
+    if (i == state->failed_count)
+        return;
+    state->failed_count--;
+    memmove(state->failed_names[i], state->failed_names[state->failed_count], sizeof(*state->failed_names));
+    if (state->failed_count == 0 && !state->failed_list_lost) {
+        log_line(LOG_NOTICE, "State directory %s is up to date again", state->path);
+        state_dir_touch(state);
+    }
+}
+
+enum state_dir_status state_dir_status(const struct state_dir *state)
+{
+    if (state->fd < 0)
+        return STATE_DIR_OFF;
+    if (state->failed_count > 0 || state->failed_list_lost || state->marker_fd < 0)
+        return STATE_DIR_FAILING;
+    return STATE_DIR_WORKING;
+}
+
+/* Whether a later start will know from the records whatever we have granted. */
+static bool records_are_complete(const struct state_dir *state)
+{
+    return state->records_grants && state_dir_status(state) == STATE_DIR_WORKING;
+}
+
+/* Makes sure that no later start trusts the records. */
+static enum arbiter_persist_result revoke_trust(struct state_dir *state)
+{
+    if (state->marker_fd < 0 || write_marker(state, false, NULL) ||
+        unlinkat(state->fd, MARKER_NAME, 0) == 0 || errno == ENOENT)
+        return ARBITER_PERSIST_VOLATILE;
+    log_line(LOG_ERR,
+             "State directory %s holds outdated grants that can be neither replaced nor removed (%s): "
+             "votes are withheld until this is repaired",
+             state->path, strerror(errno));
+    return ARBITER_PERSIST_FAILED;
+}
+
+enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wire_bytes cluster_name,
+                                              const uint8_t *bytes, size_t size)
+{
+    char name[STATE_DIR_NAME_SIZE];
+    bool was_working = state_dir_status(state) == STATE_DIR_WORKING;
+
+    if (state->fd < 0)
+        return ARBITER_PERSIST_VOLATILE;
+    record_file_name(cluster_name, name);
+    if (file_replace(state->fd, name, TEMPORARY_NAME, bytes, size)) {
+        remove_failed(state, name);
+        return ARBITER_PERSIST_DONE;
+    }
+    if (was_working)
+        log_line(LOG_WARNING, "Can't write %s/%s (%s): a restart will make clusters wait", state->path, name,
+                 strerror(errno));
+    add_failed(state, name);
+    return revoke_trust(state);
+}
+
+void state_dir_forget(struct state_dir *state, struct wire_bytes cluster_name)
+{
+    char name[STATE_DIR_NAME_SIZE];
+
+    if (state->fd < 0)
+        return;
+    record_file_name(cluster_name, name);
+    if (unlinkat(state->fd, name, 0) == 0 || errno == ENOENT)
+        remove_failed(state, name);
+}
+
+void state_dir_touch(struct state_dir *state)
+{
+    if (state->marker_fd >= 0)
+        (void)write_marker(state, records_are_complete(state), NULL);
+}
+
+void state_dir_close(struct state_dir *state, const struct pid_lock_trace *lock_directory)
+{
+    if (state->marker_fd >= 0) {
+        (void)write_marker(state, records_are_complete(state), lock_directory);
+        close(state->marker_fd);
+    }
+    if (state->fd >= 0)
+        close(state->fd);
+    free(state->failed_names);
+    free(state->path);
+    *state = (struct state_dir){.fd = -1, .marker_fd = -1};
+}

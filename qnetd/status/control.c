@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "qnetd/status/control.h"
+
+#include <string.h>
+
+#include "common/base/text.h"
+#include "common/os/clock.h"
+
+static const struct status_source *status_now(void *context)
+{
+    struct status_source *source = context;
+
+    source->now_ms = clock_monotonic_ms();
+    source->now_wall_ms = clock_wall_ms();
+    return source;
+}
+
+/* What the words after list and decisions ask for; parsing stops at the first unknown one. */
+struct filter {
+    bool verbose;
+    bool json;
+    uint64_t since;  /* decisions */
+    uint64_t offset; /* list in JSON */
+    uint64_t limit;
+    struct wire_bytes cluster_name;
+};
+
+/* The field that is set by a word followed by a number; NULL: not such a word. */
+static uint64_t *find_number(struct filter *filter, const struct control_request *request, size_t index)
+{
+    if (control_request_is(request, index, "since"))
+        return &filter->since;
+    if (control_request_is(request, index, "offset"))
+        return &filter->offset;
+    if (control_request_is(request, index, "limit"))
+        return &filter->limit;
+    return NULL;
+}
+
+static struct filter read_filter(const struct control_request *request)
+{
+    struct filter filter = {.limit = UINT64_MAX};
+    size_t i = 1;
+
+    while (i < request->word_count) {
+        if (control_request_is(request, i, "verbose")) {
+            filter.verbose = true;
+        } else if (control_request_is(request, i, "json")) {
+            filter.json = true;
+        } else if (control_request_is(request, i, "cluster") && i + 1 < request->word_count) {
+            const char *name = request->words[++i];
+
+            filter.cluster_name = (struct wire_bytes){(const uint8_t *)name, strlen(name)};
+            if (name[0] == '\0')
+                filter.cluster_name.data = NULL;
+        } else {
+            uint64_t *number = find_number(&filter, request, i);
+
+            if (number == NULL || i + 1 >= request->word_count ||
+                !text_parse_number(request->words[++i], 0, UINT64_MAX, number))
+                break;
+        }
+        i++;
+    }
+    return filter;
+}
+
+static void on_status(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    const struct status_source *source = status_now(context);
+
+    /* As in the packaged daemon, only the first word counts. */
+    if (control_request_is(request, 1, "json"))
+        status_json(source, &reply->body);
+    else
+        status_text(source, control_request_is(request, 1, "verbose"), &reply->body);
+}
+
+static void on_list(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    const struct status_source *source = status_now(context);
+    struct filter filter = read_filter(request);
+
+    if (filter.json)
+        status_list_json(source, filter.cluster_name, filter.offset, filter.limit, &reply->body);
+    else
+        status_list_text(source, filter.verbose, filter.cluster_name, &reply->body);
+}
+
+static void on_overview(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    const struct status_source *source = status_now(context);
+    struct filter filter = read_filter(request);
+
+    status_overview_json(source, filter.offset, filter.limit, &reply->body);
+}
+
+static void on_decisions(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    const struct status_source *source = status_now(context);
+    struct filter filter = read_filter(request);
+
+    if (filter.json)
+        status_decisions_json(source, filter.since, filter.cluster_name, &reply->body);
+    else
+        reply->error = "Decisions are available only as json";
+}
+
+static void on_history(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    const struct status_source *source = status_now(context);
+
+    (void)request;
+    history_write(source->history, source->now_ms, source->now_wall_ms, &reply->body);
+}
+
+enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct control_server **out,
+                        struct q_failure *why)
+{
+    static const struct control_command commands[] = {
+        {"status", on_status, "Can't get QNetd status"},
+        {"list", on_list, "Can't get QNetd cluster list"},
+        {"overview", on_overview, "Can't get the clusters"},
+        {"decisions", on_decisions, "Can't get QNetd decisions"},
+        {"history", on_history, "Can't get what the nodes reported"},
+        {"shutdown", control_on_shutdown, "Can't shut down"},
+    };
+    struct control_server_config config = {
+        .loop = loop,
+        .options = &source->settings->daemon,
+        .quoting = true,
+        .commands = commands,
+        .command_count = sizeof(commands) / sizeof(commands[0]),
+        .context = source,
+    };
+
+    return control_server_new(&config, out, why);
+}

@@ -1,0 +1,424 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The schema is documented in docs/json.md: fields may be added, never changed or removed. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include <jansson.h>
+
+#include "common/base/printable.h"
+#include "common/control/json.h"
+#include "common/os/clock.h"
+#include "common/tls/expiry.h"
+#include "common/wire/protocol_text.h"
+#include "common/wire/wire.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/status/status.h"
+
+#define SCHEMA_VERSION 1
+
+/* Adds the members. Without memory the object becomes NULL, as with json_pack. */
+static json_t *with(json_t *object, json_t *members)
+{
+    if (json_object_update_new(object, members) == 0)
+        return object;
+    json_decref(object);
+    return NULL;
+}
+
+static json_t *number(uint64_t value)
+{
+    return json_integer((json_int_t)value);
+}
+
+static json_t *text_value(const char *text)
+{
+    char safe[2048];
+
+    printable_text(text, strlen(text), safe, sizeof(safe));
+    return json_string(safe);
+}
+
+static json_t *text_or_null(const char *text)
+{
+    return text == NULL || text[0] == '\0' ? json_null() : text_value(text);
+}
+
+/* A moment of the arbiter's clock; 0 and "never" become null. */
+static json_t *moment_value(const struct status_source *source, uint64_t at_ms)
+{
+    return at_ms == 0 || at_ms == ARBITER_NEVER ? json_null() : q_json_time(status_wall_ms(source, at_ms));
+}
+
+static json_t *new_root(const struct status_source *source)
+{
+    return json_pack("{s:o, s:o, s:o}", "schema", number(SCHEMA_VERSION), "time",
+                     q_json_time(source->now_wall_ms), "started", q_json_time(source->started_wall_ms));
+}
+
+/* ---- status -------------------------------------------------------------------------------------------- */
+
+static json_t *certificate_value(const struct tls_cert_facts *facts)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "subject", text_value(facts->subject), "issuer",
+                     text_value(facts->issuer), "not_before", q_json_time_s(facts->not_before), "not_after",
+                     q_json_time_s(facts->not_after), "days_left",
+                     json_integer(expiry_days_left(facts->not_after, time(NULL))));
+}
+
+static json_t *tls_value(const struct status_source *source)
+{
+    static const char *const modes[] = {"off", "on", "required"};
+    const struct settings *settings = source->settings;
+    const struct identity *identity = source->identity;
+    bool required = settings->logic.tls != WIRE_TLS_UNSUPPORTED && settings->logic.client_cert_required;
+    json_t *object =
+        json_pack("{s:s, s:b}", "mode", modes[settings->logic.tls], "client_certificate_required", required);
+    json_t *authorities = json_array();
+    const struct tls_facts *facts;
+
+    if (identity == NULL || identity->credentials == NULL)
+        return with(object, json_pack("{s:o, s:o}", "certificate", json_null(), "authorities", authorities));
+    facts = tls_credentials_facts(identity->credentials);
+    for (size_t i = 0; i < facts->ca_count; i++)
+        q_json_append(&authorities, certificate_value(&facts->ca[i]));
+    return with(object, json_pack("{s:o, s:o, s:o}", "source", text_value(facts->source), "certificate",
+                                  certificate_value(&facts->own), "authorities", authorities));
+}
+
+static json_t *state_value(const struct state_dir *state)
+{
+    static const char *const texts[] = {"off", "failing", "working"};
+
+    return json_pack("{s:o, s:s, s:b, s:o}", "directory", text_or_null(state->path), "status",
+                     texts[state_dir_status(state)], "complete_at_start", state->start_reason == NULL,
+                     "incomplete_because", text_or_null(state->start_reason));
+}
+
+static json_t *limits_value(const struct settings *settings)
+{
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "clients",
+                     settings->clients_max == 0 ? json_null() : number(settings->clients_max), "send_size",
+                     number(settings->logic.maximum_reply_size), "receive_size",
+                     number(settings->logic.maximum_request_size), "heartbeat_ms_min",
+                     number(settings->logic.heartbeat_ms_min), "heartbeat_ms_max",
+                     number(settings->logic.heartbeat_ms_max));
+}
+
+static json_t *quarantine_value(const struct status_source *source, uint64_t end_ms)
+{
+    return end_ms > source->now_ms ? moment_value(source, end_ms) : json_null();
+}
+
+static json_t *group_value(const struct group_view *group)
+{
+    json_t *arbiters = json_array();
+
+    for (size_t i = 0; i < group->arbiter_count; i++) {
+        const struct group_arbiter *one = &group->arbiters[i];
+
+        q_json_append(&arbiters,
+                      json_pack("{s:o, s:s, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, one->id),
+                                "host", one->host, "clusters", number(one->clusters), "clients",
+                                number(one->clients), "differs", text_or_null(one->differs)));
+    }
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, group->id),
+                     "etcd_member", text_value(group->member), "pulse_ms", number(group->pulse_ms),
+                     "rejoined", number(group->rejoined), "trouble", text_or_null(group->trouble), "warning",
+                     text_or_null(group->warning), "arbiters", arbiters);
+}
+
+void status_json(const struct status_source *source, struct q_buf *out)
+{
+    const struct settings *settings = source->settings;
+    json_t *root, *warnings = json_array();
+    char text[STATUS_WARNING_SIZE];
+    struct status_warnings found;
+
+    status_warnings(source, &found);
+    for (unsigned i = 0; i < found.count; i++)
+        q_json_append(&warnings, text_value(found.texts[i]));
+    root =
+        with(new_root(source),
+             json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "version", PACKAGE_VERSION, "address",
+                       text_or_null(settings->listen_address), "port", number(settings->listen_port),
+                       "clients", number(arbiter_client_count(source->arbiter)), "clusters",
+                       number(arbiter_cluster_count(source->arbiter)), "tls", tls_value(source), "vote_lease",
+                       settings->logic.strict ? "strict" : "packaged", "limits", limits_value(settings)));
+    if (source->group != NULL)
+        root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
+    if (source->state != NULL)
+        root = with(root, json_pack("{s:o}", "state", state_value(source->state)));
+    root =
+        with(root, json_pack("{s:o, s:o, s:o, s:o}", "quarantine_until",
+                             quarantine_value(source, arbiter_quarantine_end_ms(source->arbiter)),
+                             "newest_decision",
+                             number(source->decisions == NULL ? 0 : source->decisions->newest_seq), "refused",
+                             text_or_null(status_refusals(source, text)), "warnings", warnings));
+    q_json_write(root, JSON_COMPACT, out);
+}
+
+/* ---- list ---------------------------------------------------------------------------------------------- */
+
+/* Names as in the log: "ACK", "pass"; nothing yet is null. */
+static json_t *vote_value(enum wire_vote vote)
+{
+    return vote == WIRE_VOTE_UNDEFINED ? json_null() : json_string(wire_vote_name(vote));
+}
+
+static json_t *config_value(const struct member *member)
+{
+    json_t *nodes = json_array();
+
+    for (uint32_t i = 0; i < member->reported.config_node_count; i++) {
+        const struct wire_node_info *info = &member->reported.config_nodes[i];
+
+        q_json_append(&nodes,
+                      json_pack("{s:o, s:o}", "node_id", number(info->node_id), "data_center_id",
+                                info->data_center_id == 0 ? json_null() : number(info->data_center_id)));
+    }
+    return json_pack("{s:o, s:o}", "version",
+                     member->reported.has_config_version ? number(member->reported.config_version)
+                                                         : json_null(),
+                     "nodes", nodes);
+}
+
+static json_t *heuristics_value(const struct member *member)
+{
+    return json_pack("{s:s, s:s, s:s}", "latest", wire_heuristics_name(member->reported.heuristics),
+                     "membership", wire_heuristics_name(member->reported.heuristics_membership), "regular",
+                     wire_heuristics_name(member->reported.heuristics_regular));
+}
+
+static json_t *lease_value(const struct member *member)
+{
+    if (!member->has_lease)
+        return json_null();
+    return json_pack("{s:o, s:o}", "lease_ms", number(member->lease.lease_ms), "hold_ms",
+                     number(member->lease.hold_ms));
+}
+
+static json_t *with_connection(json_t *object, const struct status_source *source,
+                               const struct member *member)
+{
+    object = with(object,
+                  json_pack("{s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:b}", "address", text_value(member->peer),
+                            "connected_since", moment_value(source, member->joined_ms), "last_heard",
+                            moment_value(source, member->heard_ms), "tls", member->tls_active,
+                            "certificate_verified", member->tls_active && member->tls_cert_verified,
+                            "heartbeat_ms", number(member->heartbeat_ms), "lease", lease_value(member),
+                            "keep_active_partition", member->reported.keep_active_partition));
+    return with(
+        object,
+        json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "configuration",
+                  member->reported.has_config ? config_value(member) : json_null(), "membership",
+                  member->reported.has_membership ? q_json_nodes(&member->reported.membership) : json_null(),
+                  "ring", q_json_ring(member->reported.ring), "heuristics", heuristics_value(member),
+                  "quorate",
+                  member->reported.has_quorum ? json_boolean(member->reported.quorate) : json_null(),
+                  "last_message_vote", vote_value(member->vote.latest), "last_verdict",
+                  vote_value(member->vote.verdict), "vote_confirmed", !member->vote.unconfirmed));
+}
+
+static json_t *member_value(const struct status_source *source, const struct cluster *cluster,
+                            const struct member *member)
+{
+    bool is_ghost = member->grant.state == GRANT_GHOST;
+    json_t *object =
+        json_pack("{s:o, s:b, s:b, s:s, s:s, s:o, s:b}", "node_id", number(member->node_id), "connected",
+                  member->conn != 0, "reporting", member_is_reporting(cluster, member), "effective_vote",
+                  member->grant.state == GRANT_NONE ? "NACK" : "ACK", "grant",
+                  status_grant_text((int)member->grant.state), "ghost_until",
+                  is_ghost ? moment_value(source, member->grant.until_ms) : json_null(),
+                  "from_before_restart", member->grant.restored);
+
+    return member->conn != 0 ? with_connection(object, source, member) : object;
+}
+
+static bool is_in_partition_of(const struct cluster *cluster, const struct member *member,
+                               const struct member *other)
+{
+    return member_is_reporting(cluster, other) &&
+           wire_ring_id_equal(other->reported.ring, member->reported.ring) &&
+           node_set_equal(&other->reported.membership, &member->reported.membership);
+}
+
+/* The memberships that the reporting clients have, each once, and whether it is the winner. */
+static json_t *partitions_value(const struct cluster *cluster)
+{
+    json_t *array = json_array();
+
+    for (const struct member *member = cluster->members; member != NULL; member = member->next) {
+        const struct member *first = cluster->members;
+        json_t *reporting;
+        bool wins;
+
+        if (!member_is_reporting(cluster, member))
+            continue;
+        while (!is_in_partition_of(cluster, member, first))
+            first = first->next;
+        if (first != member)
+            continue;
+        reporting = json_array();
+        for (const struct member *later = member; later != NULL; later = later->next) {
+            if (is_in_partition_of(cluster, member, later))
+                q_json_append(&reporting, number(later->node_id));
+        }
+        wins = cluster->winner.count > 0 && node_set_equal(&cluster->winner, &member->reported.membership);
+        q_json_append(&array,
+                      json_pack("{s:o, s:o, s:o, s:b}", "nodes", q_json_nodes(&member->reported.membership),
+                                "ring", q_json_ring(member->reported.ring), "reporting", reporting, "winner",
+                                wins));
+    }
+    return array;
+}
+
+static json_t *name_value(struct wire_bytes name)
+{
+    char label[1024];
+
+    printable_text(name.data, name.size, label, sizeof(label));
+    return json_string(label);
+}
+
+static json_t *tie_breaker_value(struct wire_tie_breaker tie_breaker)
+{
+    static const char *const modes[] = {"", "lowest", "highest", "node"};
+    bool by_node = tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID;
+
+    return json_pack("{s:s, s:o}", "mode", (unsigned)tie_breaker.mode < 4 ? modes[tie_breaker.mode] : "",
+                     "node_id", by_node ? number(tie_breaker.node_id) : json_null());
+}
+
+/* Until when the present phase lasts at most. */
+static uint64_t phase_until_ms(const struct cluster *cluster)
+{
+    switch (cluster->phase) {
+    case CLUSTER_UNSTABLE:
+        return cluster->unstable_until_ms;
+    case CLUSTER_WAITING:
+        return cluster->waiting_until_ms;
+    case CLUSTER_EMPTY:
+    case CLUSTER_PERSISTING:
+    case CLUSTER_SETTLED:
+        return 0;
+    }
+    return 0;
+}
+
+static json_t *cluster_value(const struct status_source *source, const struct cluster *cluster)
+{
+    char identity[CLUSTER_IDENTITY_TEXT_SIZE];
+    json_t *object, *nodes = json_array();
+
+    cluster_identity_text(&cluster->identity, identity);
+    for (const struct member *member = cluster->members; member != NULL; member = member->next)
+        q_json_append(&nodes, member_value(source, cluster, member));
+    object = json_pack("{s:o, s:o, s:s, s:o, s:o}", "name", name_value(cluster->name), "identity",
+                       text_or_null(identity), "algorithm", wire_algorithm_name(cluster->algorithm),
+                       "tie_breaker", tie_breaker_value(cluster->tie_breaker), "connected_nodes",
+                       number(cluster->connected_count));
+    object =
+        with(object,
+             json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:o}", "phase", status_phase_text((int)cluster->phase),
+                       "phase_until", moment_value(source, phase_until_ms(cluster)), "waiting_for",
+                       text_or_null(cluster->waiting_for), "warning", text_or_null(cluster->warning),
+                       "quarantine_until",
+                       quarantine_value(source, arbiter_cautious_until_ms(source->arbiter, cluster)),
+                       "reason", text_or_null(cluster->verdict.reason), "decided",
+                       moment_value(source, cluster->decided_ms)));
+    return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", q_json_nodes(&cluster->winner),
+                                  "last_granted", q_json_nodes(&cluster->granted.nodes), "partitions",
+                                  partitions_value(cluster), "nodes", nodes));
+}
+
+typedef json_t *value_function(const struct status_source *source, const struct cluster *cluster);
+
+static void write_page(const struct status_source *source, uint64_t offset, uint64_t limit,
+                       value_function *value, struct q_buf *out)
+{
+    const struct cluster *cluster = arbiter_first_cluster(source->arbiter);
+    json_t *clusters = json_array();
+    uint64_t index = 0;
+
+    for (; cluster != NULL && index < offset; index++)
+        cluster = arbiter_next_cluster(cluster);
+    for (; cluster != NULL && index - offset < limit; index++) {
+        q_json_append(&clusters, value(source, cluster));
+        cluster = arbiter_next_cluster(cluster);
+    }
+    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next",
+                                                  cluster == NULL ? json_null() : number(index))),
+                 JSON_COMPACT, out);
+}
+
+void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
+                      uint64_t limit, struct q_buf *out)
+{
+    const struct cluster *cluster;
+    json_t *clusters;
+
+    if (cluster_name.data == NULL) {
+        write_page(source, offset, limit, cluster_value, out);
+        return;
+    }
+    clusters = json_array();
+    cluster = arbiter_find_cluster(source->arbiter, cluster_name);
+    if (cluster != NULL)
+        q_json_append(&clusters, cluster_value(source, cluster));
+    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next", json_null())),
+                 JSON_COMPACT, out);
+}
+
+static json_t *overview_value(const struct status_source *source, const struct cluster *cluster)
+{
+    uint32_t configured = 0, voting = 0;
+
+    (void)source;
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        voting += m->conn != 0 && m->grant.state != GRANT_NONE;
+        if (m->reported.config_node_count > configured)
+            configured = m->reported.config_node_count;
+    }
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:o}", "name", name_value(cluster->name), "configured_nodes",
+        number(configured), "connected_nodes", number(cluster->connected_count), "nodes_with_vote",
+        number(voting), "decision",
+        text_or_null(cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason));
+}
+
+void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
+                          struct q_buf *out)
+{
+    write_page(source, offset, limit, overview_value, out);
+}
+
+/* ---- decisions ----------------------------------------------------------------------------------------- */
+
+static bool is_wanted(const struct decision *decision, struct wire_bytes cluster_name)
+{
+    return cluster_name.data == NULL ||
+           (decision->cluster_name.size == cluster_name.size &&
+            memcmp(decision->cluster_name.data, cluster_name.data, cluster_name.size) == 0);
+}
+
+void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,
+                           struct q_buf *out)
+{
+    const struct decision *decision = decisions_after(source->decisions, since);
+    json_t *array = json_array();
+
+    for (; decision != NULL; decision = decisions_after(source->decisions, decision->seq)) {
+        if (is_wanted(decision, cluster_name))
+            q_json_append(&array, json_pack("{s:o, s:o, s:o, s:o, s:o}", "seq", number(decision->seq), "time",
+                                            q_json_time(decision->wall_ms), "cluster",
+                                            name_value(decision->cluster_name), "node_id",
+                                            decision->node_id == 0 ? json_null() : number(decision->node_id),
+                                            "text", text_value(decision->text)));
+    }
+    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "newest",
+                                                  number(source->decisions->newest_seq), "decisions", array)),
+                 JSON_COMPACT, out);
+}

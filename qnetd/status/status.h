@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the tools show of the arbiter, as text (docs/spec/tools.md section 5, byte for byte, with lines of our
+ * own only at the end of verbose blocks) and as JSON (docs/json.md). Reads the daemon's state, changes
+ * nothing; called by the control socket's commands and by tests.
+ */
+#ifndef QUORATE_QNETD_STATUS_STATUS_H
+#define QUORATE_QNETD_STATUS_STATUS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/base/buf.h"
+#include "qnetd/etcd/view.h"
+#include "qnetd/logic/arbiter.h"
+#include "qnetd/server/decisions.h"
+#include "qnetd/server/history.h"
+#include "qnetd/server/identity.h"
+#include "qnetd/server/refusals.h"
+#include "qnetd/settings.h"
+#include "qnetd/state/state_dir.h"
+
+/* Everything is borrowed. `identity` and `state` may be NULL in tests: then they are left out. */
+struct status_source {
+    const struct arbiter *arbiter;
+    const struct settings *settings;
+    const struct identity *identity;
+    const struct state_dir *state;
+    const struct decisions *decisions;
+    const struct refusals *refusals; /* NULL in tests */
+    const struct history *history;   /* NULL in tests */
+    const struct group_view *group;  /* NULL: a single arbiter */
+    int64_t started_wall_ms;
+    uint64_t now_ms;     /* of the arbiter's clock */
+    int64_t now_wall_ms; /* the same moment for people */
+};
+
+/* Only the cluster of that name; data == NULL: all. */
+void status_text(const struct status_source *source, bool verbose, struct q_buf *out);
+void status_list_text(const struct status_source *source, bool verbose, struct wire_bytes cluster_name,
+                      struct q_buf *out);
+
+/* out->failed without memory. */
+void status_json(const struct status_source *source, struct q_buf *out);
+/* A page of at most `limit` clusters from the one of index `offset` on; "next" tells where the following
+ * begins. */
+void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
+                      uint64_t limit, struct q_buf *out);
+/* The same with only a summary of each cluster, for arbiters that serve thousands. */
+void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
+                          struct q_buf *out);
+void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,
+                           struct q_buf *out);
+
+/* The warnings that apply now, for verbose status and JSON. Any beyond STATUS_WARNINGS_MAX are left out. */
+#define STATUS_WARNING_SIZE 512
+#define STATUS_WARNINGS_MAX 24
+struct status_warnings {
+    unsigned count;
+    char texts[STATUS_WARNINGS_MAX][STATUS_WARNING_SIZE];
+};
+void status_warnings(const struct status_source *source, struct status_warnings *warnings);
+
+/*
+ * The clients that were refused recently, in a sentence that says what to do; NULL: none. Also shown in the
+ * plain status.
+ */
+const char *status_refusals(const struct status_source *source, char text[STATUS_WARNING_SIZE]);
+
+/* The wall clock time of a moment of the arbiter's clock. */
+int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms);
+
+/* ACK or NACK: what the node may be casting. "held" and "ghost" mean ACK. */
+const char *status_grant_text(int grant_state);
+const char *status_phase_text(int phase);
+
+#endif

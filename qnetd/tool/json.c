@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The tool's operations that speak JSON with the daemon (docs/json.md). */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/control/json.h"
+#include "qnetd/tool/tool.h"
+
+#define PAGE_SIZE 200 /* clusters per answer */
+
+static json_t *parse(const struct control_answer *answer, size_t *budget, bool quiet, enum tool_exit *status)
+{
+    json_t *value = control_json(answer, budget);
+
+    if (value != NULL && json_is_object(value))
+        return value;
+    json_decref(value);
+    if (*budget == 0) {
+        if (!quiet)
+            fprintf(stderr, TOOL_PROGRAM ": The answer is too large: ask for one cluster at a time\n");
+        *status = TOOL_EXIT_UNREACHABLE;
+        return NULL;
+    }
+    if (!quiet)
+        fprintf(stderr,
+                TOOL_PROGRAM ": This arbiter cannot answer in JSON (the packaged corosync-qnetd cannot); "
+                             "use --format=text with -s or -l\n");
+    *status = TOOL_EXIT_REFUSED;
+    return NULL;
+}
+
+static json_t *ask(const struct control_tool *options, const char *words, size_t *budget, bool quiet,
+                   enum tool_exit *status)
+{
+    struct control_answer answer;
+    json_t *value = NULL;
+
+    control_tool_ask(options, words, false, &answer);
+    *status = TOOL_EXIT_OK;
+    if (answer.outcome == CONTROL_OK || (answer.outcome == CONTROL_REFUSED && answer.body.size > 15 &&
+                                         memcmp(q_buf_bytes(&answer.body), "Unknown command", 15) == 0)) {
+        value = parse(&answer, budget, quiet, status);
+    } else if (quiet) {
+        *status = TOOL_EXIT_UNREACHABLE;
+    } else {
+        *status = control_tool_explain(options, &answer);
+    }
+    control_answer_fini(&answer);
+    return value;
+}
+
+json_t *tool_ask_json(const struct control_tool *options, const char *words, bool quiet,
+                      enum tool_exit *status)
+{
+    size_t budget = CONTROL_JSON_BUDGET;
+
+    return ask(options, words, &budget, quiet, status);
+}
+
+json_t *tool_ask_list(const struct control_tool *options, bool quiet, enum tool_exit *status)
+{
+    size_t budget = CONTROL_JSON_BUDGET;
+    json_t *whole = NULL;
+    json_int_t offset = 0;
+
+    for (;;) {
+        char words[80];
+        json_t *page, *next;
+
+        snprintf(words, sizeof(words), "list json offset %" JSON_INTEGER_FORMAT " limit %d", offset,
+                 PAGE_SIZE);
+        page = ask(options, words, &budget, quiet, status);
+        if (page == NULL) {
+            json_decref(whole);
+            return NULL;
+        }
+        next = json_object_get(page, "next");
+        offset = json_integer_value(next);
+        if (!json_is_integer(next))
+            offset = -1;
+        json_object_del(page, "next");
+        if (whole == NULL) {
+            whole = page;
+        } else {
+            json_array_extend(json_object_get(whole, "clusters"), json_object_get(page, "clusters"));
+            json_decref(page);
+        }
+        if (offset < 0)
+            return whole;
+    }
+}
+
+static enum tool_exit print_value(json_t *value, enum tool_exit status)
+{
+    (void)q_json_print(value, JSON_INDENT(2));
+    return status;
+}
+
+enum tool_exit tool_run_json(const struct control_tool *options)
+{
+    enum tool_exit status;
+    json_t *value = options->operation == TOOL_LIST ? tool_ask_list(options, false, &status)
+                                                    : tool_ask_json(options, "status json", false, &status);
+
+    return print_value(value, status);
+}
+
+void tool_print_decisions(const struct control_tool *options, json_t *answer, json_int_t *since)
+{
+    json_t *decision;
+    size_t index;
+
+    json_array_foreach(json_object_get(answer, "decisions"), index, decision)
+    {
+        json_t *node = json_object_get(decision, "node_id");
+
+        if (options->json) {
+            (void)q_json_print(json_incref(decision), JSON_COMPACT);
+            continue;
+        }
+        printf("%s cluster \"%s\"", q_json_string(decision, "time"), q_json_string(decision, "cluster"));
+        if (json_is_integer(node))
+            printf(" node %" JSON_INTEGER_FORMAT, json_integer_value(node));
+        printf(": %s\n", q_json_string(decision, "text"));
+    }
+    *since = json_integer_value(json_object_get(answer, "newest"));
+    fflush(stdout);
+}
+
+enum tool_exit tool_run_decisions(const struct control_tool *options)
+{
+    json_int_t since = 0;
+    enum tool_exit status;
+    json_t *answer = tool_ask_json(options, "decisions since 0 json", false, &status);
+
+    if (answer == NULL || options->json)
+        return print_value(answer, status);
+    tool_print_decisions(options, answer, &since);
+    json_decref(answer);
+    return TOOL_EXIT_OK;
+}

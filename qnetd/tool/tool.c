@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* corosync-qnetd-tool: command line, and the operations in the packaged tool's text (docs/spec/tools.md
+ * section 2). */
+#include "qnetd/tool/tool.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/base/printable.h"
+#include "common/os/terminal.h"
+#include "qnetd/tool/what_if.h"
+
+#define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
+
+static const char help[] = USAGE
+    "       " TOOL_PROGRAM
+    " --decisions | --history | --watch[=SECONDS] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
+    "       " TOOL_PROGRAM " --what-if --nodes N [...]     (no daemon needed; --what-if --help)\n"
+    "\n"
+    "Shows and controls the running arbiter, corosync-qnetd.\n"
+    "\n"
+    "  -s, --status            status of the arbiter\n"
+    "  -l, --list              clusters and their nodes\n"
+    "  -H, --shutdown          shut the arbiter down\n"
+    "      --decisions         recent decisions, and why\n"
+    "      --history           what the nodes reported recently, as a trace for debugging\n"
+    "      --watch[=SECONDS]   refresh the screen and print decisions as they are made (default: 1)\n"
+    "      --what-if           which half survives: prints a table for a change request\n"
+    "\n"
+    "  -v, --verbose           more detail\n"
+    "  -c, --cluster=NAME      only this cluster\n"
+    "  -p, --socket=PATH       control socket (default: " Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock)\n"
+    "      --format=text|json  json: see docs/json.md\n"
+    "      --timeout=SECONDS   how long to wait for the arbiter's answer (default: 10)\n"
+    "  -h                      usage\n"
+    "      --help              this text\n"
+    "      --version           the version\n"
+    "\n"
+    "Exit status: 0 done, 1 wrong usage, 2 internal error, 3 the arbiter cannot be reached or does not\n"
+    "answer, 4 the arbiter refused.\n";
+
+/* ---- text ---------------------------------------------------------------------------------------------- */
+
+static const char *operation_word(int operation)
+{
+    if (operation == TOOL_STATUS)
+        return "status";
+    if (operation == TOOL_HISTORY)
+        return "history";
+    return operation == TOOL_LIST ? "list" : "shutdown";
+}
+
+static enum tool_exit run_text(const struct control_tool *options)
+{
+    struct control_answer answer;
+    enum tool_exit status;
+
+    control_tool_ask(options, operation_word(options->operation), options->verbose, &answer);
+    status = control_tool_explain(options, &answer);
+    if (answer.outcome == CONTROL_OK) {
+        /* The packaged arbiter shows clusters' names as strangers send them. */
+        printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
+        fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
+        if (options->operation == TOOL_LIST && options->cluster != NULL && options->cluster[0] != '\0' &&
+            answer.body.size == 0)
+            terminal_hint("no node of cluster \"%s\" is connected", options->cluster);
+    }
+    control_answer_fini(&answer);
+    return status;
+}
+
+/* ---- command line -------------------------------------------------------------------------------------- */
+
+int main(int argc, char **argv)
+{
+    struct control_tool options = {.program = {TOOL_PROGRAM, help, USAGE, .usage_status = TOOL_EXIT_USAGE},
+                                   .cannot_connect = "Can't connect to qnetd socket (is QNetd running?)",
+                                   .socket_path = Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"};
+    const struct option_row rows[] = {
+        {TOOL_LIST, "list", .select = &options.operation},
+        {TOOL_DECISIONS, "decisions", .select = &options.operation},
+        {TOOL_HISTORY, "history", .select = &options.operation},
+        {TOOL_WHAT_IF, "what-if", .select = &options.operation, .ends = true},
+        {'c', "cluster", .text = &options.cluster},
+        {0},
+    };
+
+    if (argc > 1 && strcmp(argv[1], "--what-if") == 0)
+        return what_if_main(argc, argv);
+    control_tool_init(&options, rows, argc, argv);
+    switch (options.operation) {
+    case TOOL_WHAT_IF:
+        fprintf(stderr, TOOL_PROGRAM ": --what-if must be the first option\n");
+        return TOOL_EXIT_USAGE;
+    case TOOL_DECISIONS:
+        return (int)tool_run_decisions(&options);
+    case TOOL_WATCH:
+        return (int)tool_run_watch(&options);
+    case TOOL_SHUTDOWN:
+    case TOOL_HISTORY:
+        return (int)run_text(&options);
+    default: /* status, list */
+        return (int)(options.json ? tool_run_json(&options) : run_text(&options));
+    }
+}
