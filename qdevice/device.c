@@ -14,7 +14,7 @@
 #include "common/daemon/real_time.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
-#include "qdevice/credentials.h"
+#include "qdevice/link/credentials.h"
 
 #define VOTER_END_MS 1000
 

@@ -17,13 +17,13 @@
 #include "common/os/loop_timer.h"
 #include "common/tls/credentials.h"
 #include "common/tls/file_watch.h"
-#include "qdevice/arbiter_link.h"
-#include "qdevice/core.h"
-#include "qdevice/heuristics.h"
+#include "qdevice/core/core.h"
+#include "qdevice/heuristics/heuristics.h"
+#include "qdevice/link/arbiter_link.h"
 #include "qdevice/logic/agent.h"
 #include "qdevice/logic/device_config.h"
 #include "qdevice/settings.h"
-#include "qdevice/voter_watch.h"
+#include "qdevice/voter/watch.h"
 
 #define DEVICE_FOLLOW_UPS_MAX 8
 

@@ -29,40 +29,40 @@ libqdevice_logic_a_SOURCES = \
 # The shell. What ties the device to the node's core needs $(COROSYNC_LIBS).
 noinst_LIBRARIES += libqdevice.a
 libqdevice_a_SOURCES = \
-	qdevice/arbiter_link.c \
-	qdevice/arbiter_link.h \
-	qdevice/core.c \
-	qdevice/core.h \
-	qdevice/credentials.c \
-	qdevice/credentials.h \
+	qdevice/core/core.c \
+	qdevice/core/core.h \
+	qdevice/core/ring_barrier.c \
+	qdevice/core/ring_barrier.h \
 	qdevice/device.c \
 	qdevice/device.h \
 	qdevice/helper.c \
 	qdevice/helper.h \
-	qdevice/heuristics.c \
-	qdevice/heuristics.h \
-	qdevice/heuristics_protocol.h \
-	qdevice/heuristics_worker.c \
-	qdevice/resolver.c \
-	qdevice/resolver.h \
-	qdevice/ring_barrier.c \
-	qdevice/ring_barrier.h \
+	qdevice/heuristics/heuristics.c \
+	qdevice/heuristics/heuristics.h \
+	qdevice/heuristics/protocol.h \
+	qdevice/heuristics/worker.c \
+	qdevice/link/arbiter_link.c \
+	qdevice/link/arbiter_link.h \
+	qdevice/link/credentials.c \
+	qdevice/link/credentials.h \
+	qdevice/link/resolver.c \
+	qdevice/link/resolver.h \
 	qdevice/settings.c \
 	qdevice/settings.h \
-	qdevice/status.h \
-	qdevice/status_json.c \
-	qdevice/status_text.c \
-	qdevice/voter.c \
-	qdevice/voter.h \
-	qdevice/voter_process.c \
-	qdevice/voter_process.h \
-	qdevice/voter_watch.c \
-	qdevice/voter_watch.h
+	qdevice/status/json.c \
+	qdevice/status/status.h \
+	qdevice/status/text.c \
+	qdevice/voter/process.c \
+	qdevice/voter/process.h \
+	qdevice/voter/voter.c \
+	qdevice/voter/voter.h \
+	qdevice/voter/watch.c \
+	qdevice/voter/watch.h
 
 sbin_PROGRAMS += corosync-qdevice
 corosync_qdevice_SOURCES = qdevice/main.c
 corosync_qdevice_LDADD = libqdevice.a libqdevice_logic.a $(CERTS_LIBS) $(COROSYNC_LIBS)
 
 sbin_PROGRAMS += corosync-qdevice-tool
-corosync_qdevice_tool_SOURCES = qdevice/tool.c
+corosync_qdevice_tool_SOURCES = qdevice/tool/main.c
 corosync_qdevice_tool_LDADD = $(SHELL_LIBS)

@@ -9,7 +9,7 @@
 #include "common/base/array.h"
 #include "qdevice/device.h"
 #include "qdevice/settings.h"
-#include "qdevice/status.h"
+#include "qdevice/status/status.h"
 
 static struct qdevice_settings command_line;
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
-#include "qdevice/voter_process.h"
+#include "qdevice/voter/process.h"
 
 static void set_defaults(struct qdevice_settings *settings)
 {

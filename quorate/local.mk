@@ -37,12 +37,12 @@ bin_PROGRAMS += quorate/quorate
 quorate_quorate_SOURCES = \
 	certs/tools/probe.c \
 	certs/tools/probe.h \
-	quorate/gather.c \
-	quorate/gather.h \
-	quorate/gather_arbiter.c \
-	quorate/gather_core.c \
-	quorate/gather_files.c \
-	quorate/gather_network.c \
+	quorate/gather/arbiter.c \
+	quorate/gather/core.c \
+	quorate/gather/files.c \
+	quorate/gather/gather.c \
+	quorate/gather/gather.h \
+	quorate/gather/network.c \
 	quorate/hooks.c \
 	quorate/hooks.h \
 	quorate/json.c \

@@ -8,7 +8,7 @@
 
 #include "common/base/text.h"
 #include "common/os/options.h"
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/findings.h"
 #include "quorate/logic/metrics.h"

@@ -16,7 +16,7 @@
 
 #include "common/base/text.h"
 #include "common/os/clock.h"
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 #include "quorate/hooks.h"
 #include "quorate/json.h"
 #include "quorate/logic/events.h"

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/os/terminal.h"
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/events.h"
 #include "quorate/logic/screen.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Decides when the voter is replaced, and when the core counts as hung. Pure; qdevice/voter_watch.c is its
+ * Decides when the voter is replaced, and when the core counts as hung. Pure; qdevice/voter/watch.c is its
  * shell. A vote ends with its lease only as long as there is a process that can end it.
  *
  * The voter answers every command, and is asked several times a second, so that its silence shows before a NO

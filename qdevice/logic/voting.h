@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the voter polls, and when: the decisions of the voter process, pure. Its shell
- * (qdevice/voter_process.c) owns the handle to votequorum and the socket to the agent, reports commands,
+ * (qdevice/voter/process.c) owns the handle to votequorum and the socket to the agent, reports commands,
  * rings and results to this machine, and polls as it says; the simulator runs the same machine, so that what
  * is tested there is what is cast here.
  *

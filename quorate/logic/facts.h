@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is known about this host and its cluster at one moment. The shell gathers it (quorate/gather.h);
- * findings, sentences and metrics are made from it. Plain values without pointers (but for the arbiter's
- * clusters), because processes of their own fill parts of it in shared memory.
+ * What is known about this host and its cluster at one moment. The shell gathers it
+ * (quorate/gather/gather.h); findings, sentences and metrics are made from it. Plain values without pointers
+ * (but for the arbiter's clusters), because processes of their own fill parts of it in shared memory.
  * Everything that is not known is 0 or "".
  */
 #ifndef QUORATE_QUORATE_FACTS_H

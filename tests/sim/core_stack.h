@@ -3,7 +3,7 @@
  * The real core behind core.h: a whole node of core/stack per machine, its datagrams on the LAN (lan.h), and
  * its clients, which use the bytes of their libraries. There are three kinds of clients: one of votequorum
  * from the first synchronisation on, which sees what any client on the node can see and through which the
- * voter polls (the "keeper"); the device's, which registers and tracks as qdevice/core.c does; and
+ * voter polls (the "keeper"); the device's, which registers and tracks as qdevice/core/core.c does; and
  * one of process groups (cpg_client.h). The number of a machine's newest ring survives its crashes here, as
  * on disk.
  */

@@ -13,7 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "qdevice/arbiter_link.h"
+#include "qdevice/link/arbiter_link.h"
 
 static struct arbiter_link arbiter_link;
 static qb_loop_t *loop;

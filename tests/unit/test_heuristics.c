@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
-#include "qdevice/heuristics.h"
+#include "qdevice/heuristics/heuristics.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define DEADLINE_MS 20000

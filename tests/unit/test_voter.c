@@ -20,7 +20,7 @@
 
 #include "common/base/array.h"
 #include "common/os/clock.h"
-#include "qdevice/voter.h"
+#include "qdevice/voter/voter.h"
 
 #define DEADLINE_MS 20000
 #define NEVER_MS 3600000 /* between two polls: none but those that are asked for */

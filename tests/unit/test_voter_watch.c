@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "common/os/clock.h"
-#include "qdevice/voter_watch.h"
+#include "qdevice/voter/watch.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define DEADLINE_MS 20000

@@ -4,8 +4,8 @@
  * start TLS, send, close), and reports everything that happens as events for the agent. One connection at a
  * time, in a libqb loop; never blocks. Events of a connection that the agent has closed are not delivered.
  */
-#ifndef QUORATE_QDEVICE_ARBITER_LINK_H
-#define QUORATE_QDEVICE_ARBITER_LINK_H
+#ifndef QUORATE_QDEVICE_LINK_ARBITER_LINK_H
+#define QUORATE_QDEVICE_LINK_ARBITER_LINK_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,8 +14,8 @@
 
 #include "common/tls/credentials.h"
 #include "common/tls/message_stream.h"
+#include "qdevice/link/resolver.h"
 #include "qdevice/logic/agent.h"
-#include "qdevice/resolver.h"
 
 enum arbiter_link_state {
     ARBITER_LINK_NONE,

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The daemon's side of the voter: starts it, sends commands, receives reports. The process itself is
- * voter_process.c.
+ * process.c.
  */
 #include "qdevice/helper.h"
-#include "qdevice/voter.h"
+#include "qdevice/voter/voter.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -12,7 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "qdevice/voter_process.h"
+#include "qdevice/voter/process.h"
 
 #define REAP_MS 100 /* a killed process normally ends at once */
 

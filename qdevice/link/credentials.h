@@ -2,8 +2,8 @@
 /*
  * The device's certificates, from an NSS database or PEM files as its settings say.
  */
-#ifndef QUORATE_QDEVICE_CREDENTIALS_H
-#define QUORATE_QDEVICE_CREDENTIALS_H
+#ifndef QUORATE_QDEVICE_LINK_CREDENTIALS_H
+#define QUORATE_QDEVICE_LINK_CREDENTIALS_H
 
 #include <stdbool.h>
 #include <stddef.h>

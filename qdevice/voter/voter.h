@@ -10,8 +10,8 @@
  *
  * logic/supervisor.h supervises it. If the core goes away, the voter reconnects at the next poll.
  */
-#ifndef QUORATE_QDEVICE_VOTER_H
-#define QUORATE_QDEVICE_VOTER_H
+#ifndef QUORATE_QDEVICE_VOTER_VOTER_H
+#define QUORATE_QDEVICE_VOTER_VOTER_H
 
 #include <stdbool.h>
 #include <stdint.h>

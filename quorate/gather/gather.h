@@ -3,8 +3,8 @@
  * Gathers the facts about this host. Each source is asked by a process of its own, all at the same time, so
  * that a daemon or a disk that hangs costs no more than the time allowed, and is a fact itself. Only reads.
  */
-#ifndef QUORATE_QUORATE_GATHER_H
-#define QUORATE_QUORATE_GATHER_H
+#ifndef QUORATE_QUORATE_GATHER_GATHER_H
+#define QUORATE_QUORATE_GATHER_GATHER_H
 
 #include <jansson.h>
 

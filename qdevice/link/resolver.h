@@ -4,8 +4,8 @@
  * through a socket. An IP address needs no lookup and no process. One lookup at a time; a new one, or
  * resolver_cancel, ends the previous one. (docs/defects.md, device 9.)
  */
-#ifndef QUORATE_QDEVICE_RESOLVER_H
-#define QUORATE_QDEVICE_RESOLVER_H
+#ifndef QUORATE_QDEVICE_LINK_RESOLVER_H
+#define QUORATE_QDEVICE_LINK_RESOLVER_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -7,8 +7,8 @@
  * restarts during a ring change"). The queue keeps its order, so it is enough to send one harmless message
  * and wait for it to come back: we join a process group.
  */
-#ifndef QUORATE_QDEVICE_RING_BARRIER_H
-#define QUORATE_QDEVICE_RING_BARRIER_H
+#ifndef QUORATE_QDEVICE_CORE_RING_BARRIER_H
+#define QUORATE_QDEVICE_CORE_RING_BARRIER_H
 
 #include <corosync/corotypes.h>
 #include <corosync/votequorum.h>

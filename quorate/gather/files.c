@@ -14,7 +14,7 @@
 #include "certs/store/authority.h"
 #include "certs/store/folder.h"
 #include "certs/tools/probe.h"
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 
 #define LINE_SIZE 1024
 #define CHILD_LIFE_S 30

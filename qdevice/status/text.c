@@ -9,7 +9,7 @@
 #include "common/os/clock.h"
 #include "common/wire/protocol_text.h"
 #include "qdevice/device.h"
-#include "qdevice/status.h"
+#include "qdevice/status/status.h"
 
 #define TIME_SIZE 32
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the daemon and its heuristics worker say to each other over a SOCK_SEQPACKET pair: one struct a
- * message, followed by text where the kind has any. Private to heuristics.c and heuristics_worker.c, which
+ * message, followed by text where the kind has any. Private to heuristics.c and worker.c, which
  * are one program.
  */
 #ifndef QUORATE_QDEVICE_HEURISTICS_PROTOCOL_H

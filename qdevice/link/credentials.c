@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/credentials.h"
+#include "qdevice/link/credentials.h"
 
 #include <string.h>
 

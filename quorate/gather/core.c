@@ -11,7 +11,7 @@
 
 #include "common/base/printable.h"
 #include "common/os/qb_listener.h"
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 
 #define CMAP_TEXT_SIZE 4096 /* longer values are not shown */
 

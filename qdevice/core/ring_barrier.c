@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/ring_barrier.h"
+#include "qdevice/core/ring_barrier.h"
 
 #include <poll.h>
 #include <stdbool.h>

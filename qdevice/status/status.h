@@ -3,8 +3,8 @@
  * The device's state for people and programs: the packaged tool's text (docs/spec/tools.md section 4) and
  * JSON (docs/json.md). Preconditions: the device is configured.
  */
-#ifndef QUORATE_QDEVICE_STATUS_H
-#define QUORATE_QDEVICE_STATUS_H
+#ifndef QUORATE_QDEVICE_STATUS_STATUS_H
+#define QUORATE_QDEVICE_STATUS_STATUS_H
 
 #include <stdbool.h>
 

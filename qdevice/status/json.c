@@ -6,7 +6,7 @@
 #include "common/control/json.h"
 #include "common/os/clock.h"
 #include "qdevice/device.h"
-#include "qdevice/status.h"
+#include "qdevice/status/status.h"
 
 static json_t *wall_time(uint64_t at_ms)
 {

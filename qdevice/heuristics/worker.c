@@ -21,7 +21,7 @@
 
 #include "common/base/printable.h"
 #include "common/os/clock.h"
-#include "qdevice/heuristics_protocol.h"
+#include "qdevice/heuristics/protocol.h"
 #include "qdevice/logic/command_line.h"
 
 #define COMMANDS_MAX 256

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/core.h"
+#include "qdevice/core/core.h"
 
 #include <poll.h>
 #include <stdio.h>
@@ -17,7 +17,7 @@
 #include "common/daemon/notify.h"
 #include "common/log/log.h"
 #include "common/os/qb_listener.h"
-#include "qdevice/ring_barrier.h"
+#include "qdevice/core/ring_barrier.h"
 
 #define RETRY_NS UINT64_C(1000000000)
 

@@ -13,7 +13,7 @@
 
 #include "common/base/err.h"
 #include "qdevice/logic/supervisor.h"
-#include "qdevice/voter.h"
+#include "qdevice/voter/voter.h"
 
 struct voter_watch_handlers {
     void (*on_carried_out)(void *context, uint64_t sequence);

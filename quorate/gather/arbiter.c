@@ -15,7 +15,7 @@
 #include "certs/store/place.h"
 #include "common/base/printable.h"
 #include "common/control/json.h"
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 
 #define ARBITER_SOCKET Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"
 #define PAGE_SIZE 1000 /* clusters per answer */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -90,7 +90,7 @@ static bool is_worth_a_probe(const struct facts *facts)
 
 #define GATHERERS_MAX 3
 
-/* In memory that only the children of fork_sharing share: others may run as another user (gather_files.c). */
+/* In memory that only the children of fork_sharing share: others may run as another user (files.c). */
 static struct facts *share_facts(void)
 {
     void *memory =

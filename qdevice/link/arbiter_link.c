@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/arbiter_link.h"
+#include "qdevice/link/arbiter_link.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -7,8 +7,8 @@
  * stalls or ends the daemon: a dead worker is started again and a run under way counts as failed.
  * (docs/spec/qdevice-daemon.md sections 13, 14; docs/defects.md, device 20.)
  */
-#ifndef QUORATE_QDEVICE_HEURISTICS_H
-#define QUORATE_QDEVICE_HEURISTICS_H
+#ifndef QUORATE_QDEVICE_HEURISTICS_HEURISTICS_H
+#define QUORATE_QDEVICE_HEURISTICS_HEURISTICS_H
 
 #include <stdbool.h>
 #include <stdint.h>

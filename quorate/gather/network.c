@@ -13,7 +13,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "quorate/gather.h"
+#include "quorate/gather/gather.h"
 
 static uint32_t mtu_of(const char *interface)
 {

@@ -4,7 +4,7 @@
  */
 #include "common/base/buf.h"
 #include "qdevice/helper.h"
-#include "qdevice/heuristics.h"
+#include "qdevice/heuristics/heuristics.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -19,7 +19,7 @@
 
 #include "common/log/log.h"
 #include "common/os/clock.h"
-#include "qdevice/heuristics_protocol.h"
+#include "qdevice/heuristics/protocol.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define RESTART_MS 1000

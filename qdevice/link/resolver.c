@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/resolver.h"
+#include "qdevice/link/resolver.h"
 
 #include <errno.h>
 #include <netdb.h>

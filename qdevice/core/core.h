@@ -8,8 +8,8 @@
  * track). While votequorum says TRY_AGAIN, or there is no core, it is tried again every second (a timer, no
  * sleep). (docs/spec/qdevice-daemon.md sections 3, 5, 7, 8.)
  */
-#ifndef QUORATE_QDEVICE_CORE_H
-#define QUORATE_QDEVICE_CORE_H
+#ifndef QUORATE_QDEVICE_CORE_CORE_H
+#define QUORATE_QDEVICE_CORE_CORE_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/voter_watch.h"
+#include "qdevice/voter/watch.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "qdevice/voter_process.h"
+#include "qdevice/voter/process.h"
 
 #include <errno.h>
 #include <fcntl.h>
