@@ -14,9 +14,9 @@
 #include "common/daemon/notify.h"
 #include "common/log/log.h"
 #include "core/config/config_start.h"
-#include "core/logging.h"
-#include "core/scheduling.h"
-#include "core/watchdog.h"
+#include "core/host/logging.h"
+#include "core/host/scheduling.h"
+#include "core/host/watchdog.h"
 
 #define MS_TO_NS UINT64_C(1000000)
 #define WATCHDOG_TICK_MS 1000   /* short, so that a new token timeout soon takes effect */

@@ -26,64 +26,64 @@ libcore_logic_a_SOURCES += \
 libcore_logic_a_SOURCES += \
 	core/services/quorum.c \
 	core/services/quorum.h \
-	core/services/votequorum.c \
-	core/services/votequorum.h \
-	core/services/votequorum_client.c \
-	core/services/votequorum_count.c \
-	core/services/votequorum_delivered.c \
-	core/services/votequorum_device.c \
-	core/services/votequorum_machine.h \
-	core/services/votequorum_output.c \
-	core/services/votequorum_rules.c \
-	core/services/votequorum_rules.h \
-	core/services/votequorum_grow.c \
-	core/services/votequorum_shrink.c \
-	core/services/votequorum_wire.c \
-	core/services/votequorum_wire.h
+	core/services/votequorum/client.c \
+	core/services/votequorum/count.c \
+	core/services/votequorum/delivered.c \
+	core/services/votequorum/device.c \
+	core/services/votequorum/grow.c \
+	core/services/votequorum/machine.h \
+	core/services/votequorum/output.c \
+	core/services/votequorum/rules.c \
+	core/services/votequorum/rules.h \
+	core/services/votequorum/shrink.c \
+	core/services/votequorum/votequorum.c \
+	core/services/votequorum/votequorum.h \
+	core/services/votequorum/wire.c \
+	core/services/votequorum/wire.h
 
 # Process groups.
 libcore_logic_a_SOURCES += \
-	core/services/cpg.c \
-	core/services/cpg.h \
-	core/services/cpg_check.c \
-	core/services/cpg_client.c \
-	core/services/cpg_delivered.c \
-	core/services/cpg_event.c \
-	core/services/cpg_group.c \
-	core/services/cpg_iteration.c \
-	core/services/cpg_machine.h \
-	core/services/cpg_sync.c \
-	core/services/cpg_wire.c \
-	core/services/cpg_wire.h
+	core/services/cpg/check.c \
+	core/services/cpg/client.c \
+	core/services/cpg/cpg.c \
+	core/services/cpg/cpg.h \
+	core/services/cpg/delivered.c \
+	core/services/cpg/event.c \
+	core/services/cpg/group.c \
+	core/services/cpg/iteration.c \
+	core/services/cpg/machine.h \
+	core/services/cpg/sync.c \
+	core/services/cpg/wire.c \
+	core/services/cpg/wire.h
 
 # Keys and values.
 libcore_logic_a_SOURCES += \
-	core/config/cmap_changes.c \
-	core/config/cmap_handles.c \
-	core/config/cmap_store.c \
-	core/config/cmap_store.h \
-	core/config/cmap_store_internal.h \
-	core/config/cmap_value.c \
-	core/config/cmap_value.h \
-	core/config/cs_error.h \
-	core/config/name_tree.c \
-	core/config/name_tree.h
+	core/cmap/changes.c \
+	core/cmap/cs_error.h \
+	core/cmap/handles.c \
+	core/cmap/name_tree.c \
+	core/cmap/name_tree.h \
+	core/cmap/store.c \
+	core/cmap/store.h \
+	core/cmap/store_internal.h \
+	core/cmap/value.c \
+	core/cmap/value.h
 
 # The services of keys and of configuration.
 libcore_logic_a_SOURCES += \
-	core/services/cfg.c \
-	core/services/cfg.h \
-	core/services/cfg_machine.h \
-	core/services/cfg_requests.c \
-	core/services/cfg_shutdown.c \
-	core/services/cfg_status.c \
-	core/services/cmap_machine.h \
-	core/services/cmap_requests.c \
-	core/services/cmap_samples.c \
-	core/services/cmap_service.c \
-	core/services/cmap_service.h \
-	core/services/cmap_wire.c \
-	core/services/cmap_wire.h
+	core/services/cfg/cfg.c \
+	core/services/cfg/cfg.h \
+	core/services/cfg/machine.h \
+	core/services/cfg/requests.c \
+	core/services/cfg/shutdown.c \
+	core/services/cfg/status.c \
+	core/services/cmap/machine.h \
+	core/services/cmap/requests.c \
+	core/services/cmap/samples.c \
+	core/services/cmap/service.c \
+	core/services/cmap/service.h \
+	core/services/cmap/wire.c \
+	core/services/cmap/wire.h
 
 # Configuration.
 libcore_logic_a_SOURCES += \
@@ -167,46 +167,44 @@ libcore_logic_a_SOURCES += \
 # The shell.
 noinst_LIBRARIES += libcore.a
 libcore_a_SOURCES = \
-	core/config_loader.c \
-	core/config_loader.h \
 	core/daemon.c \
 	core/daemon.h \
-	core/host_facts.c \
-	core/host_facts.h \
-	core/ipc_server.c \
-	core/ipc_server.h \
-	core/ipc_watch.c \
-	core/ipc_watch.h \
-	core/logging.c \
-	core/logging.h \
+	core/host/config_loader.c \
+	core/host/config_loader.h \
+	core/host/host_facts.c \
+	core/host/host_facts.h \
+	core/host/logging.c \
+	core/host/logging.h \
+	core/host/ring_store.c \
+	core/host/ring_store.h \
+	core/host/scheduling.c \
+	core/host/scheduling.h \
+	core/host/watchdog.c \
+	core/host/watchdog.h \
+	core/ipc/server.c \
+	core/ipc/server.h \
+	core/ipc/watch.c \
+	core/ipc/watch.h \
 	core/node.c \
 	core/node.h \
-	core/ring_store.c \
-	core/ring_store.h \
-	core/scheduling.c \
-	core/scheduling.h \
 	core/settings.c \
-	core/settings.h \
-	core/watchdog.c \
-	core/watchdog.h
+	core/settings.h
 
 # How nodes reach each other.
 libcore_a_SOURCES += \
-	core/transport/interface_watch.c \
-	core/transport/interface_watch.h \
 	core/transport/ip_address.c \
 	core/transport/ip_address.h \
 	core/transport/key_file.c \
 	core/transport/key_file.h \
-	core/transport/knet.c \
-	core/transport/knet_crypto.c \
-	core/transport/knet_crypto.h \
-	core/transport/knet_links.c \
-	core/transport/knet_links.h \
-	core/transport/knet_log.c \
-	core/transport/knet_log.h \
-	core/transport/knet_statistics.c \
-	core/transport/knet_statistics.h \
+	core/transport/knet/crypto.c \
+	core/transport/knet/crypto.h \
+	core/transport/knet/knet.c \
+	core/transport/knet/links.c \
+	core/transport/knet/links.h \
+	core/transport/knet/log.c \
+	core/transport/knet/log.h \
+	core/transport/knet/statistics.c \
+	core/transport/knet/statistics.h \
 	core/transport/receive_batch.c \
 	core/transport/receive_batch.h \
 	core/transport/send_batch.c \
@@ -214,12 +212,14 @@ libcore_a_SOURCES += \
 	core/transport/transport.c \
 	core/transport/transport.h \
 	core/transport/transport_internal.h \
-	core/transport/udp.c \
-	core/transport/udp_socket.c \
-	core/transport/udp_socket.h
+	core/transport/udp/interface_watch.c \
+	core/transport/udp/interface_watch.h \
+	core/transport/udp/socket.c \
+	core/transport/udp/socket.h \
+	core/transport/udp/udp.c
 
 # This file replaces functions of libc, so it is not in a library that other programs link.
-KNET_QUIRKS = core/transport/knet_quirks.c core/transport/knet_quirks.h
+KNET_QUIRKS = core/transport/knet/quirks.c core/transport/knet/quirks.h
 
 sbin_PROGRAMS += corosync-core
 corosync_core_SOURCES = core/main.c $(KNET_QUIRKS)

@@ -11,7 +11,7 @@
 
 #include "common/daemon/daemonize.h"
 #include "core/daemon.h"
-#include "core/logging.h"
+#include "core/host/logging.h"
 #include "core/settings.h"
 
 #define PROGRAM "corosync-core"

@@ -14,8 +14,8 @@
 #include "common/os/clock.h"
 #include "core/config/config_reload.h"
 #include "core/config/votequorum_config.h"
-#include "core/logging.h"
-#include "core/watchdog.h"
+#include "core/host/logging.h"
+#include "core/host/watchdog.h"
 
 #define TIMER_REST_MS 20 /* the least interval between postponements of the timer */
 

@@ -18,9 +18,9 @@
 
 #include "common/base/err.h"
 #include "common/os/loop_timer.h"
-#include "core/config_loader.h"
-#include "core/ipc_server.h"
-#include "core/ring_store.h"
+#include "core/host/config_loader.h"
+#include "core/host/ring_store.h"
+#include "core/ipc/server.h"
 #include "core/stack/stack.h"
 #include "core/transport/transport.h"
 

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "common/base/err.h"
-#include "core/config/name_tree.h"
+#include "core/cmap/name_tree.h"
 
 #define CONF_ADDRESS_TEXT_SIZE 64
 

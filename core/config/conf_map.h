@@ -13,7 +13,7 @@
 #include <stdint.h>
 
 #include "common/base/err.h"
-#include "core/config/cmap_store.h"
+#include "core/cmap/store.h"
 #include "core/config/conf_facts.h"
 #include "core/config/conf_report.h"
 

@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "core/config/cmap_value.h"
+#include "core/cmap/value.h"
 #include "core/config/conf_facts.h"
 
 enum conf_section {

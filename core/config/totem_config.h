@@ -12,7 +12,7 @@
 #include <stddef.h>
 
 #include "common/base/err.h"
-#include "core/config/cmap_store.h"
+#include "core/cmap/store.h"
 #include "core/config/conf_report.h"
 #include "core/totem/settings.h"
 

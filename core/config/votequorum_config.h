@@ -31,7 +31,7 @@
 #include <stdint.h>
 
 #include "common/base/err.h"
-#include "core/config/cmap_store.h"
+#include "core/cmap/store.h"
 
 struct votequorum_config_node {
     uint32_t node_id;

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "core/config/cs_error.h"
+#include "core/cmap/cs_error.h"
 #include "core/totem/wire.h"
 
 #define IPC_REQUEST_SIZE 16 /* header of a request: id at 0, size at 8 */

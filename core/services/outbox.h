@@ -17,7 +17,7 @@
 #include <syslog.h>
 
 #include "common/base/actions.h"
-#include "core/config/cs_error.h"
+#include "core/cmap/cs_error.h"
 
 enum outbox_type {
     OUTBOX_ANSWER,    /* to conn: the one answer to its request, header first */

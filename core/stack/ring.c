@@ -3,7 +3,7 @@
  * back. */
 #include <string.h>
 
-#include "core/services/cpg_wire.h"
+#include "core/services/cpg/wire.h"
 #include "core/services/ipc_wire.h"
 #include "core/stack/stack_internal.h"
 #include "core/totem/frame.h"

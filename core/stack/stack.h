@@ -29,7 +29,7 @@
 #include <stdint.h>
 
 #include "common/base/err.h"
-#include "core/config/cmap_store.h"
+#include "core/cmap/store.h"
 #include "core/config/conf_map.h"
 #include "core/config/core_config.h"
 #include "core/services/link_status.h"

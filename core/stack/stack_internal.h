@@ -6,13 +6,13 @@
 #ifndef QUORATE_CORE_STACK_STACK_INTERNAL_H
 #define QUORATE_CORE_STACK_STACK_INTERNAL_H
 
-#include "core/services/cfg.h"
-#include "core/services/cmap_service.h"
-#include "core/services/cpg.h"
+#include "core/services/cfg/cfg.h"
+#include "core/services/cmap/service.h"
+#include "core/services/cpg/cpg.h"
+#include "core/services/message_queue.h"
 #include "core/services/quorum.h"
 #include "core/services/sync.h"
-#include "core/services/votequorum.h"
-#include "core/services/message_queue.h"
+#include "core/services/votequorum/votequorum.h"
 #include "core/stack/stack.h"
 
 #define STACK_FUNCTIONS_MAX 8 /* exec messages per service */

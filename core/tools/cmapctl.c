@@ -16,7 +16,7 @@
 #include "common/base/printable.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
-#include "core/config/cmap_value.h"
+#include "core/cmap/value.h"
 #include "core/config/conf_values.h"
 #include "core/tools/tool.h"
 

@@ -19,7 +19,7 @@
 #include <qb/qbloop.h>
 
 #include "common/base/err.h"
-#include "core/config/cmap_store.h"
+#include "core/cmap/store.h"
 #include "core/config/core_config.h"
 #include "core/services/link_status.h"
 

@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/services/cfg.h"
+#include "core/services/cfg/cfg.h"
 #include "core/services/ipc_wire.h"
 #include "tests/fuzz/service_world.h"
 

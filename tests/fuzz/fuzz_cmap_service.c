@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/services/cmap_service.h"
+#include "core/services/cmap/service.h"
 #include "core/services/ipc_wire.h"
 #include "tests/fuzz/service_world.h"
 

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/services/cpg.h"
-#include "core/services/cpg_wire.h"
+#include "core/services/cpg/cpg.h"
+#include "core/services/cpg/wire.h"
 #include "core/services/ipc_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

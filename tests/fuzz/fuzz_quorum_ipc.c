@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
-#include "core/services/votequorum.h"
+#include "core/services/votequorum/votequorum.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -11,7 +11,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "core/services/votequorum_wire.h"
+#include "core/services/votequorum/wire.h"
 #include "tests/unit/votequorum_request.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

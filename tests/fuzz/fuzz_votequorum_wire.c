@@ -8,7 +8,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "core/services/votequorum_wire.h"
+#include "core/services/votequorum/wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

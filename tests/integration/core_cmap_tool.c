@@ -12,7 +12,7 @@
 #include <corosync/cmap.h>
 #include <corosync/corotypes.h>
 
-#include "core/config/cmap_store.h"
+#include "core/cmap/store.h"
 
 #define STEPS 6000
 #define TRACKERS 24

@@ -13,7 +13,7 @@
 
 #include "core/config/config_reload.h"
 #include "core/config/config_start.h"
-#include "core/config_loader.h"
+#include "core/host/config_loader.h"
 
 /* Of Debian's libknet. */
 static const char *const crypto_models[] = {"nss", "openssl", NULL};

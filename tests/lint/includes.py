@@ -16,7 +16,8 @@ import re
 import tree
 
 COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate")
-LOGIC = ("qnetd/logic", "qdevice/logic", "core/totem", "core/services", "core/config", "core/stack", "certs/logic", "quorate/logic")
+LOGIC = ("qnetd/logic", "qdevice/logic", "core/totem", "core/cmap", "core/config", "core/services", "core/stack", "certs/logic",
+         "quorate/logic")
 C_HEADERS = {"assert.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "search.h", "stdalign.h", "stdarg.h",
              "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h", "string.h", "strings.h",
              "sys/queue.h",  # only macros
@@ -35,7 +36,7 @@ def layer(path):
         return "wire"
     if folder(path) == "common/base":
         return "pure"
-    if folder(path) in LOGIC:
+    if path.startswith(LOGIC):
         return "logic"
     return "shell"
 

@@ -8,7 +8,7 @@
 #ifndef QUORATE_TESTS_SIM_STACK_HOST_H
 #define QUORATE_TESTS_SIM_STACK_HOST_H
 
-#include "core/config/cs_error.h"
+#include "core/cmap/cs_error.h"
 #include "core/stack/stack.h"
 #include "tests/sim/cpg_client.h"
 #include "tests/sim/lan.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
-#include "core/services/votequorum.h"
+#include "core/services/votequorum/votequorum.h"
 #include "tests/sim/node.h"
 #include "tests/sim/stack_host.h"
 #include "tests/sim/voter.h"

@@ -6,7 +6,7 @@
 #ifndef QUORATE_TESTS_UNIT_CMAP_DRIVER_H
 #define QUORATE_TESTS_UNIT_CMAP_DRIVER_H
 
-#include "core/services/cmap_service.h"
+#include "core/services/cmap/service.h"
 #include "tests/unit/service_driver.h"
 
 #define ME 2

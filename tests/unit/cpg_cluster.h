@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A cluster of cpg machines on a bus that delivers in order, for tests of core/services/cpg.h. It plays the
- * stack, the ring and the clients: what a client is told is kept as text, a line each, so that tests can
+ * A cluster of cpg machines on a bus that delivers in order, for tests of core/services/cpg/cpg.h. It plays
+ * the stack, the ring and the clients: what a client is told is kept as text, a line each, so that tests can
  * compare it:
  *
  *   answer 0: 1                          the id and the error
@@ -23,7 +23,7 @@
 #include <cmocka.h>
 
 #include "common/base/buf.h"
-#include "core/services/cpg.h"
+#include "core/services/cpg/cpg.h"
 
 #define CLUSTER_NODES_MAX 5
 #define CLUSTER_CLIENTS_MAX 1024

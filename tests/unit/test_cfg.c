@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/services/cfg.h"
+#include "core/services/cfg/cfg.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/service_driver.h"
 

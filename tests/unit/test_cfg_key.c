@@ -8,7 +8,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "core/services/cfg.h"
+#include "core/services/cfg/cfg.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/service_driver.h"
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/services/cmap_wire.h"
+#include "core/services/cmap/wire.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/cmap_driver.h"
 

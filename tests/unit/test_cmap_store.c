@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/config/cmap_store.h"
+#include "core/cmap/store.h"
 
 static struct cmap_store store;
 static struct cmap_changes changes;

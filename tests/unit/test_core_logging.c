@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "common/log/writer.h"
-#include "core/logging.h"
+#include "core/host/logging.h"
 
 static char directory[64];
 

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/services/cpg_wire.h"
+#include "core/services/cpg/wire.h"
 #include "core/services/ipc_wire.h"
 
 #define MEMBERS(...) ((const uint32_t[]){__VA_ARGS__, 0})

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/config/name_tree.h"
+#include "core/cmap/name_tree.h"
 
 #define THINGS 512
 

@@ -19,7 +19,7 @@
 #include <cmocka.h>
 
 #include "common/daemon/real_time.h"
-#include "core/scheduling.h"
+#include "core/host/scheduling.h"
 
 static bool limit_rights(rlim_t nice_limit)
 {

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/ring_store.h"
+#include "core/host/ring_store.h"
 
 static char directory[64];
 static struct q_failure why;

@@ -17,7 +17,7 @@
 
 #include <cmocka.h>
 
-#include "core/scheduling.h"
+#include "core/host/scheduling.h"
 
 #define LIMIT ((rlim_t)1 << 30)
 

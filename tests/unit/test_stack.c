@@ -10,7 +10,7 @@
 
 #include "core/services/ipc_wire.h"
 #include "core/services/quorum.h"
-#include "core/services/votequorum.h"
+#include "core/services/votequorum/votequorum.h"
 #include "tests/unit/stack_cluster.h"
 
 #define TOTEM "token: 1000\n"

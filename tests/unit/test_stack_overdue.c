@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "core/services/ipc_wire.h"
-#include "core/services/votequorum.h"
+#include "core/services/votequorum/votequorum.h"
 #include "core/totem/wire.h"
 #include "tests/unit/stack_cluster.h"
 

@@ -339,7 +339,7 @@ static void test_key_change(void **state)
     assert_false(is_linked(1, 3, 0) || is_linked(3, 1, 0));
 }
 
-/* See knet_quirks.c. */
+/* See knet/quirks.c. */
 static void test_hash_without_cipher(void **state)
 {
     const struct transport_handlers handlers = {0};

@@ -31,8 +31,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/services/votequorum_rules.h"
-#include "core/services/votequorum_wire.h"
+#include "core/services/votequorum/rules.h"
+#include "core/services/votequorum/wire.h"
 
 #define NODES_MAX 5
 #define SETS (1u << NODES_MAX)

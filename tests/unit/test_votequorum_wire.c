@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "core/services/votequorum_wire.h"
+#include "core/services/votequorum/wire.h"
 
 static const char node_info[] = "000005000000000020000000000000000300000001000000030000000c000000";
 static const char device_info[] = "0000050000000000200000000000000000000000000000000000000000000000";

@@ -8,7 +8,7 @@
 #ifndef QUORATE_TESTS_UNIT_VOTEQUORUM_CLUSTER_H
 #define QUORATE_TESTS_UNIT_VOTEQUORUM_CLUSTER_H
 
-#include "core/services/votequorum_wire.h"
+#include "core/services/votequorum/wire.h"
 #include "tests/unit/votequorum_request.h"
 
 #define VQ_NODES_MAX 5

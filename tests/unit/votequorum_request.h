@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
-#include "core/services/votequorum.h"
+#include "core/services/votequorum/votequorum.h"
 
 #define VQ_REQUEST_SIZE_MAX 528
 #define VQ_NAME_SIZE 255

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the files of the key/value map share: store.c (values), handles.c (clients, iterators,
+ * trackers) and changes.c (notifications). No other file includes it.
+ */
+#ifndef QUORATE_CORE_CMAP_STORE_INTERNAL_H
+#define QUORATE_CORE_CMAP_STORE_INTERNAL_H
+
+#include <sys/queue.h>
+
+#include "core/cmap/store.h"
+
+enum cmap_handle_kind { CMAP_HANDLE_ITERATOR, CMAP_HANDLE_TRACKER };
+
+/* A tracked name with its trackers, oldest first. */
+struct cmap_tracked {
+    struct name_node node;
+    TAILQ_HEAD(, cmap_handle) trackers;
+    char name[];
+};
+
+struct cmap_handle {
+    enum cmap_handle_kind kind;
+    uint64_t number; /* identifies it to the client; never 0 */
+    struct cmap_client *client;
+    /* iterator */
+    char *prefix;
+    char last[CMAP_NAME_MAX + 1]; /* what was given out last; "": nothing yet */
+    /* tracker */
+    struct cmap_tracked *tracked;
+    TAILQ_ENTRY(cmap_handle) in_tracked;
+    uint32_t bits;
+    uint64_t cookie;
+};
+
+/*
+ * Appends the change and its notices if it has trackers. Values are copied. CS_ERROR_NO_MEMORY leaves
+ * everything as it was; the caller then does not make the change.
+ */
+enum cs_error cmap_changes_record(const struct cmap_store *store, struct cmap_changes *changes,
+                                  const char *name, enum cmap_track event, struct cmap_value new_value,
+                                  struct cmap_value old_value);
+
+#endif

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The rules for names and typed values in the key/value map (docs/spec/corosync-ipc.md section 5.1). Pure. A
+ * struct cmap_value is a view of bytes owned by others; numbers are in the host's byte order, text has one
+ * terminator, which its size counts.
+ */
+#ifndef QUORATE_CORE_CMAP_VALUE_H
+#define QUORATE_CORE_CMAP_VALUE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define CMAP_NAME_MIN 3
+#define CMAP_NAME_MAX 255
+#define CMAP_VALUE_MAX 16384 /* bytes, as submitted */
+
+/* The numbers are those of the library and of the wire. */
+enum cmap_type {
+    CMAP_NONE = 0, /* no value: before a key is created, and after it is deleted */
+    CMAP_I8 = 1,
+    CMAP_U8 = 2,
+    CMAP_I16 = 3,
+    CMAP_U16 = 4,
+    CMAP_I32 = 5,
+    CMAP_U32 = 6,
+    CMAP_I64 = 7,
+    CMAP_U64 = 8,
+    CMAP_FLOAT = 9,
+    CMAP_DOUBLE = 10,
+    CMAP_TEXT = 11,
+    CMAP_BINARY = 12
+};
+
+struct cmap_value {
+    enum cmap_type type;
+    size_t size;
+    const void *bytes; /* may be NULL if size is 0 */
+};
+
+/* 3 to 255 characters out of A-Z a-z 0-9 . _ - / : */
+bool cmap_name_is_valid(const char *name);
+
+/* Size of a value of that type; 0 for text, binary and unknown types. */
+size_t cmap_type_size(enum cmap_type type);
+bool cmap_type_is_integer(enum cmap_type type);
+bool cmap_type_is_signed(enum cmap_type type); /* and an integer */
+
+/*
+ * Whether a submitted value may be stored: a known type, the exact size for numbers, for text no terminator
+ * except at the end (where it is optional), and at most CMAP_VALUE_MAX bytes.
+ */
+bool cmap_value_is_valid(const struct cmap_value *value);
+bool cmap_value_equal(const struct cmap_value *a, const struct cmap_value *b);
+
+/* Room for a number of any type. */
+union cmap_number {
+    uint8_t u8;
+    uint16_t u16;
+    uint32_t u32;
+    uint64_t u64;
+    float flt;
+    double dbl;
+};
+
+/* The low bytes of `number` as a value of an integer type, stored in `room`. */
+struct cmap_value cmap_integer(union cmap_number *room, enum cmap_type type, uint64_t number);
+/* The same, valid until the end of the enclosing block. */
+#define CMAP_INTEGER(type, number) cmap_integer(&(union cmap_number){0}, type, number)
+/* A view of a text, without its terminator. */
+struct cmap_value cmap_text(const char *text);
+/* The number of a value of an integer type, with its sign for the types that have one. */
+int64_t cmap_value_signed(const struct cmap_value *value);
+uint64_t cmap_value_unsigned(const struct cmap_value *value);
+
+#endif

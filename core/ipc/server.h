@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The local clients: libqb's servers of all services under the packaged names (docs/spec/corosync-ipc.md
+ * section 1). One per process (libqb's handlers have no context), owned by the daemon, whose handler passes
+ * events on to the stack; it is called from the loop only, never from within a sending function of this file.
+ *
+ * Requests are copied out of the memory shared with the client before they are examined, and a client may
+ * only make so many at a time that datagrams, which have priority in the loop, need not wait. What a client
+ * does not read is queued for it and offered again from a timer; beyond IPC_QUEUE_MAX the client is
+ * disconnected.
+ */
+#ifndef QUORATE_CORE_IPC_SERVER_H
+#define QUORATE_CORE_IPC_SERVER_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <qb/qbloop.h>
+
+#include "common/base/err.h"
+#include "core/cmap/store.h"
+#include "core/services/service.h"
+#include "core/stack/stack.h"
+
+/*
+ * The most bytes that may wait for one client. The packaged daemon has no limit; a client this far behind
+ * would use up all memory, and none of it can be swapped.
+ */
+#define IPC_QUEUE_MAX (256u << 20)
+
+/*
+ * The number of bytes waiting for all clients of a service at which its requests are deferred, until half of
+ * them have been read. A client that sends more than it reads back is slowed down to the rate at which it
+ * reads; the packaged daemon's queues grow without limit. A client that has read nothing at all for a tenth
+ * of a second does not count, so it cannot slow down the others.
+ */
+#define IPC_BACKLOG_MAX (8u << 20)
+
+struct ipc_server;
+
+/* Receives STACK_EV_CONNECT, STACK_EV_REQUEST and STACK_EV_GONE, without their time. */
+typedef void ipc_event_fn(void *context, struct stack_event *event);
+
+/* The stack decides who may connect, and must outlive the server. NULL without memory. */
+struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ipc_event_fn *on_event,
+                                  void *context);
+/* Disconnects the remaining clients, in the packaged order of services; the handler is not called. */
+void ipc_server_free(struct ipc_server *server);
+
+/* Opens the listening socket of a service. Q_ERR_IO: `why` is a sentence. */
+enum q_err ipc_server_listen(struct ipc_server *server, enum service_id service, struct q_failure *why);
+
+enum ipc_message { IPC_ANSWER, IPC_EVENT };
+
+/* Sends or queues head and body (NULL: none) as one message; nothing if the connection has ended. */
+void ipc_server_send(struct ipc_server *server, uint64_t conn, enum ipc_message kind, const void *head,
+                     size_t head_size, const void *body, size_t body_size);
+
+/* Applies stack_flow to all services; cheap if nothing has changed. */
+void ipc_server_update_flow(struct ipc_server *server);
+
+/* Sets the keys stats.ipcs.* (section 5.9); those of former clients are deleted. */
+void ipc_server_statistics(struct ipc_server *server, struct cmap_store *keys);
+void ipc_server_clear_statistics(struct ipc_server *server);
+
+#endif

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Connects libqb's servers to libqb's loop, and adds what the two lack: clients' descriptors always have a
+ * lower priority than datagrams, whatever rate libqb is given; descriptors of clients that must wait are not
+ * polled, where libqb would retry at once, again and again; and a client's turn ends when it has had its
+ * share. One per process, used by server.c only.
+ *
+ * It also limits descriptors. A user other than root may have USER_MAX connections. The last descriptors are
+ * reserved for root, and the very last for the daemon itself.
+ */
+#ifndef QUORATE_CORE_IPC_WATCH_H
+#define QUORATE_CORE_IPC_WATCH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include <qb/qbipcs.h>
+#include <qb/qbloop.h>
+
+void ipc_watch_init(qb_loop_t *loop);
+void ipc_watch_fini(void);
+
+/* The handlers that each server is given. */
+struct qb_ipcs_poll_handlers *ipc_watch_handlers(void);
+
+/* The descriptor that libqb watches for this connection; -1: none. */
+int ipc_watch_find(const qb_ipcs_connection_t *connection);
+/* A paused descriptor only reports that the client hangs up. */
+void ipc_watch_pause(int fd, bool paused);
+
+/* Charges a request to the current turn; false: the turn is over. */
+bool ipc_watch_spend(size_t size);
+
+#endif

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The service cmap: lets clients read, change, walk and track the map of keys and the map of statistics
+ * (docs/spec/corosync-ipc.md sections 5 and 10, totem-wire.md section 8.5), records present and former
+ * members in the keys runtime.members.*, and tells all nodes the value of totem.config_version here. Pure.
+ * One per daemon, stepped by the stack under the contract of service.h; the map of keys is the stack's and
+ * must outlive the service.
+ *
+ *  - A client's change results, in this order, in events for all its trackers, the answer, and an
+ *    OUTBOX_KEY_CHANGED for each key, to which the stack reacts. Further changes by the stack come back
+ *    through cmap_service_tell. All notifications of one change are sent before the next change begins (the
+ *    packaged daemon crashes over that, spec section 11 no. 1).
+ *  - Statistics: the stack fills the map of cmap_service_statistics whenever cmap_service_wants_statistics of
+ *    the connection, right before its request, and before each SERVICE_EV_TIME. Trackers of statistics are
+ *    notified of new, deleted and changed keys by sampling: one every CMAP_SAMPLE_INTERVAL_MS, and one soon
+ *    after cmap_service_hasten.
+ *  - A node whose configuration is older than that of the cluster it joins gets OUTBOX_LEAVE, as in the
+ *    packaged daemon.
+ */
+#ifndef QUORATE_CORE_SERVICES_CMAP_SERVICE_H
+#define QUORATE_CORE_SERVICES_CMAP_SERVICE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/base/err.h"
+#include "core/cmap/store.h"
+#include "core/config/core_config.h"
+#include "core/services/outbox.h"
+#include "core/services/service.h"
+
+#define CMAP_SAMPLE_INTERVAL_MS 1500
+#define CMAP_SAMPLE_DISTANCE_MS 20 /* at least, between two samples */
+
+struct cmap_service;
+
+/* NULL: no memory. From here on changes of the map must be reported, see cmap_service_tell. */
+struct cmap_service *cmap_service_new(uint32_t node_id, struct cmap_store *keys);
+/* NULL is allowed. */
+void cmap_service_free(struct cmap_service *service);
+
+/*
+ * Supplies runtime.members.<node_id>.ip when a node is seen for the first time: "r(L) ip(ADDRESS) " for each
+ * of its links, or an empty text if it is not listed. The pointer is kept.
+ */
+void cmap_service_set_config(struct cmap_service *service, const struct core_config *config);
+
+/* Q_OK or Q_ERR_NO_MEMORY. */
+enum q_err cmap_service_step(struct cmap_service *service, const struct service_event *event,
+                             struct outbox *out);
+/* SERVICE_NEVER: none. */
+uint64_t cmap_service_deadline_ms(const struct cmap_service *service);
+
+/* The daemon itself has changed keys: notifies trackers, and other nodes if necessary; empties `changes`. */
+void cmap_service_tell(struct cmap_service *service, struct cmap_changes *changes, struct outbox *out);
+
+/* The map of statistics, to be filled by the stack, with NULL for changes. */
+struct cmap_store *cmap_service_statistics(struct cmap_service *service);
+/* Statistics keys are added or deleted, as when a client connects or disconnects: notify trackers soon. */
+void cmap_service_hasten(struct cmap_service *service);
+/* Whether the connection's next request concerns statistics; 0: whether SERVICE_EV_TIME does. */
+bool cmap_service_wants_statistics(const struct cmap_service *service, uint64_t conn);
+
+#endif

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Closed process groups (docs/spec/corosync-ipc.md section 6, totem-wire.md section 8.4, totem-protocol.md
+ * section 15.2): which processes of all nodes are in which group, and the messages between them, identical
+ * and in the same order on every node. Pure. One per daemon, owned and called by the stack as service.h says.
+ *
+ * A member of a group is a node and a process id. The table of members is only changed by ring messages and
+ * by synchronisations, never directly by a client, so that all nodes change it in the same way:
+ *
+ *   a connection | join    | its join, delivered | leave   | its leave, delivered | gone
+ *   UNJOINED     | JOINING | -                   | error   | -                    | freed
+ *   JOINING      | error   | JOINED              | busy    | -                    | LEAVING
+ *   JOINED       | error   | -                   | LEAVING | -                    | LEAVING
+ *   LEAVING      | busy    | -                   | error   | UNJOINED, or freed   | LEAVING
+ *
+ *  - A connection that ends while the ring carries a message from it is kept until its leave comes back: no
+ *    other connection can be the same member before that.
+ *  - JOINED and LEAVING connections receive the messages and changes of their group; after `finalize` or a
+ *    disconnect they receive nothing.
+ *  - Members belong to nodes of the last activated membership. Messages from other nodes change nothing.
+ *  - Nothing is allocated for a message that is delivered.
+ *
+ * Unlike in the packaged daemon (see section 11 there), a connection can join again after it has left;
+ * members of the group with the empty name leave like all others; lengths and fragments are checked, and
+ * unused parts of an answer are zero.
+ */
+#ifndef QUORATE_CORE_SERVICES_CPG_CPG_H
+#define QUORATE_CORE_SERVICES_CPG_CPG_H
+
+#include <stdint.h>
+
+#include "common/base/err.h"
+#include "core/services/outbox.h"
+#include "core/services/service.h"
+
+/* Members per node: as many as fit into one join list. */
+#define CPG_NODE_MEMBERS_MAX 7281
+/* Members on this node, including joining ones; beyond that, CS_ERROR_NO_RESOURCES. */
+#define CPG_LOCAL_MEMBERS_MAX 7168
+/* Per connection; beyond that, or if all iterations together are too large, CS_ERROR_NO_RESOURCES. */
+#define CPG_ITERATIONS_MAX 16
+#define CPG_ITERATION_BYTES_MAX (64u << 20)
+/* The payload of one message of a client; stock libraries cut larger ones. */
+#define CPG_PAYLOAD_MAX (1048576 - 1024)
+
+struct cpg;
+
+/* NULL without memory. */
+struct cpg *cpg_new(uint32_t node_id);
+void cpg_free(struct cpg *cpg);
+
+/* Applies one event; appends what must be done. Q_OK, or Q_ERR_NO_MEMORY: this node cannot follow the
+ * others. */
+enum q_err cpg_step(struct cpg *cpg, const struct service_event *event, struct outbox *out);
+
+/* Asserts the invariants (tests, simulator, fuzzers). */
+void cpg_check(const struct cpg *cpg);
+
+#endif

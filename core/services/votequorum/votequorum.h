@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The service votequorum: the votes of the cluster as this node knows them, whether the node is quorate, its
+ * quorum device, and the requests of libvotequorum's clients (docs/spec/votequorum.md, corosync-ipc.md
+ * section 8). Pure. One per daemon, stepped by the stack under the contract of service.h. The rules are in
+ * rules.h, the meaning of the configuration in votequorum_config.h.
+ *
+ *  - votequorum_configure comes before everything else; OUTBOX_DIE from it ends the daemon.
+ *  - SYNC_PROCESS is answered at once or, if the device is waited for, in a later step.
+ *  - Messages marked `for_this_ring` that are still waiting for the token when the ring changes should be
+ *    dropped: the synchronisation sends the same information again.
+ *
+ *   synchronising | event    | quorate or not may change  | and is told
+ *   no            | any      | at once                    | at once, if it changed
+ *   yes           | any      | unseen                     | no
+ *   yes           | ACTIVATE | at once; -> no             | always
+ *
+ * A node is the authority for its own vote. The packaged daemon takes its own flags, even that of a vote cast
+ * by the device, from its own broadcasts as they come back; one that waited for the token when the ring was
+ * cut comes back on the next ring and turns a withdrawn vote on again (docs/observed.md, "relapse"). Here
+ * only local events, a poll, a timeout or the end of the device, change this node's flags; its own broadcast
+ * coming back is merely an occasion to recount. If that broadcast is out of date, a new one follows, so that
+ * peers do not keep the old state either. A withdrawn vote stops counting at once, not when the ring has
+ * delivered the message: there may no longer be a ring. There is one exception: expected votes in an own
+ * broadcast that are higher than those announced by another node meanwhile are adopted, since the peers adopt
+ * them too, and reloading the configuration only announces changes.
+ */
+#ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_VOTEQUORUM_H
+#define QUORATE_CORE_SERVICES_VOTEQUORUM_VOTEQUORUM_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <syslog.h>
+
+#include "common/base/err.h"
+#include "core/cmap/store.h"
+#include "core/config/votequorum_config.h"
+#include "core/services/outbox.h"
+#include "core/services/quorum.h"
+#include "core/services/service.h"
+
+/* The values are those clients see. */
+enum votequorum_node_state { VOTEQUORUM_MEMBER = 1, VOTEQUORUM_DEAD = 2, VOTEQUORUM_LEAVING = 3 };
+
+/* The values are request ids. */
+enum votequorum_request_type {
+    VOTEQUORUM_GET_INFO,
+    VOTEQUORUM_SET_EXPECTED,
+    VOTEQUORUM_SET_VOTES,
+    VOTEQUORUM_TRACK_START,
+    VOTEQUORUM_TRACK_STOP,
+    VOTEQUORUM_REGISTER,
+    VOTEQUORUM_UNREGISTER,
+    VOTEQUORUM_RENAME,
+    VOTEQUORUM_POLL,
+    VOTEQUORUM_MASTER_WINS
+};
+
+enum votequorum_track {
+    VOTEQUORUM_TRACK_CURRENT = 1,
+    VOTEQUORUM_TRACK_CHANGES = 2,
+    VOTEQUORUM_TRACK_CHANGES_ONLY = 4
+};
+
+/* The flags in an answer to GET_INFO. */
+enum votequorum_info_flag {
+    VOTEQUORUM_INFO_TWO_NODE = 1,
+    VOTEQUORUM_INFO_IS_QUORATE = 2,
+    VOTEQUORUM_INFO_WAITS_FOR_ALL = 4,
+    VOTEQUORUM_INFO_LMS = 8,
+    VOTEQUORUM_INFO_ATB = 16,
+    VOTEQUORUM_INFO_DOWNSCALE = 32,
+    VOTEQUORUM_INFO_DEVICE_REGISTERED = 64,
+    VOTEQUORUM_INFO_DEVICE_ALIVE = 128,
+    VOTEQUORUM_INFO_DEVICE_CAST_VOTE = 256,
+    VOTEQUORUM_INFO_DEVICE_MASTER_WINS = 512
+};
+
+struct votequorum;
+
+/*
+ * The outside state that it changes, all owned by the caller: the stack reports the `changes` of `keys` after
+ * each call.
+ */
+struct votequorum_surroundings {
+    struct quorum *quorum;   /* is given each verdict */
+    struct cmap_store *keys; /* runtime.votequorum.* (spec section 7.1) */
+    struct cmap_changes *changes;
+};
+
+/* NULL without memory. `order` is this machine's. */
+struct votequorum *votequorum_new(enum totem_order order, const struct votequorum_surroundings *surroundings);
+/* NULL is allowed. */
+void votequorum_free(struct votequorum *vq);
+
+/* At the start, and whenever quorum.* or nodelist.* may have changed. `config->node_id` stays the same. */
+void votequorum_configure(struct votequorum *vq, const struct votequorum_config *config, struct outbox *out);
+
+/* Q_OK or Q_ERR_NO_MEMORY. */
+enum q_err votequorum_step(struct votequorum *vq, const struct service_event *event, struct outbox *out);
+/* SERVICE_NEVER: none. */
+uint64_t votequorum_deadline_ms(const struct votequorum *vq);
+
+/* quorum.cancel_wait_for_all has been set. */
+void votequorum_cancel_wait(struct votequorum *vq, struct outbox *out);
+/*
+ * The process has not run since `since_ms`. If that is the device's timeout or longer, a poll may have waited
+ * all that time, and a rival may hold the vote by now. So polls for the present ring count as NO until the
+ * device itself says NO, or for two timeouts. Returns whether the pause was that long.
+ */
+bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms);
+/*
+ * Clients see "not quorate" until votequorum_resume. The count and the messages to other nodes do not
+ * change, so wait_for_all does not start again. Returns whether clients saw "quorate" until now.
+ */
+bool votequorum_suspend(struct votequorum *vq, struct outbox *out);
+/*
+ * The ring has broken, and the next one has not formed yet. Until then last_man_standing lowers nothing. A
+ * node that is not quorate is suspended, so that the ring's late messages cannot make it quorate.
+ */
+void votequorum_on_ring_gone(struct votequorum *vq);
+/* Call it before SERVICE_EV_SYNC_ACTIVATE, which tells the clients. */
+void votequorum_resume(struct votequorum *vq);
+/*
+ * Whether the newest ring reaches the quorum without another message: with the nodes that remain in it, and
+ * the vote that this node's device has cast for it.
+ */
+bool votequorum_ring_has_votes(const struct votequorum *vq);
+/* Whether these members would be quorate as a partition of their own, with or without the device's vote. */
+bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_set *partition,
+                                     bool with_device);
+/* Whether the last synchronised ring had members besides these, and its quorum depends on them. */
+bool votequorum_needs_others(struct votequorum *vq, const struct node_set *present);
+/* quorum.device.sync_timeout while the device's last word is YES, for whichever ring; otherwise 0. */
+uint32_t votequorum_device_patience_ms(const struct votequorum *vq);
+/* A member has announced a clean stop. */
+void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id);
+/* This node is about to leave cleanly: flush what is sent. */
+void votequorum_shutdown(struct votequorum *vq, struct outbox *out);
+
+/* Asserts the invariants (tests, simulator, fuzzers). */
+void votequorum_check(const struct votequorum *vq);
+bool votequorum_is_quorate(const struct votequorum *vq);
+
+#endif
