@@ -106,7 +106,7 @@ packages-test:
 packages-test-all:
 	@.ci/packages build test test-all
 
-configure: configure.ac Makefile.am autogen.sh $(wildcard */local.mk */*/local.mk) | packages-build
+configure: configure.ac Makefile.am autogen.sh $(wildcard */local.mk */*/local.mk */*/*/local.mk) | packages-build
 	@./autogen.sh
 	@touch $@
 

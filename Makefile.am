@@ -24,7 +24,7 @@ clean-local:
 # Optimising the tests' own code takes far longer than running it.
 tests/unit/%.o tests/trace/%.o tests/fuzz/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE
 # Exhaustive tests call this millions of times.
-tests/unit/split.o: CFLAGS += -O1
+tests/unit/qnetd/split.o: CFLAGS += -O1
 # UBSan is for our programs' code; in the simulators' own it doubles the time to compile and to run.
 tests/sim/%.o: CFLAGS += -fno-sanitize=undefined
 

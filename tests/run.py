@@ -27,8 +27,8 @@ SETS = {                        # what make calls so; README.md says what else t
 }
 SERIAL = ("integration",)       # these have jobs of their own, which mostly wait
 # These start first; test_transport_knet mostly waits.
-LONGEST = ("tests/unit/test_transport_knet", "tests/sim/check.sh", "tests/sim/ring/check.sh",
-           "tests/unit/test_certs_roll", "tests/integration/certs_crash.py",
+LONGEST = ("tests/unit/core/test_transport_knet", "tests/sim/cluster/check.sh", "tests/sim/ring/check.sh",
+           "tests/unit/certs/test_certs_roll", "tests/integration/certs_crash.py",
            "tests/integration/core_config.py")
 ONCE = ("lint", "program")      # one build is enough: lint looks at the source tree, programs at the words and files of ours
 TIMEOUT_S = {"integration": 3600, "sim": 1800, "program": 1800}  # whatever runs for so long hangs

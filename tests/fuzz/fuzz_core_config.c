@@ -9,7 +9,7 @@
 #include <assert.h>
 
 #include "core/config/config_start.h"
-#include "tests/unit/config_host.h"
+#include "tests/unit/core/support/config_host.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

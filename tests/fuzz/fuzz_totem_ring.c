@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "core/totem/totem.h"
-#include "tests/unit/ring_settings.h"
+#include "tests/unit/core/support/ring_settings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "core/services/votequorum/wire.h"
-#include "tests/unit/votequorum_request.h"
+#include "tests/unit/core/support/votequorum_request.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

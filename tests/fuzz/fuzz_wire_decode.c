@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "common/wire/tables.h"
-#include "tests/unit/wire_text.h"
 #include "common/wire/wire.h"
+#include "tests/unit/support/wire_text.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -43,7 +43,7 @@ tests_fuzz_fuzz_control_LDADD = libshell.a $(PURE_LIBS)
 tests_fuzz_fuzz_control_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
 FUZZERS += tests/fuzz/fuzz_core_config
-tests_fuzz_fuzz_core_config_SOURCES = tests/fuzz/fuzz_core_config.c tests/unit/config_host.h $(fuzz_main)
+tests_fuzz_fuzz_core_config_SOURCES = tests/fuzz/fuzz_core_config.c tests/unit/core/support/config_host.h $(fuzz_main)
 tests_fuzz_fuzz_core_config_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_core_config_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
@@ -53,7 +53,7 @@ tests_fuzz_fuzz_totem_wire_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_totem_wire_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
 FUZZERS += tests/fuzz/fuzz_totem_ring
-tests_fuzz_fuzz_totem_ring_SOURCES = tests/fuzz/fuzz_totem_ring.c tests/unit/ring_settings.h $(fuzz_main)
+tests_fuzz_fuzz_totem_ring_SOURCES = tests/fuzz/fuzz_totem_ring.c tests/unit/core/support/ring_settings.h $(fuzz_main)
 tests_fuzz_fuzz_totem_ring_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_totem_ring_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
@@ -94,7 +94,7 @@ tests_fuzz_fuzz_heuristics_LDADD = libqdevice_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_heuristics_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
 FUZZERS += tests/fuzz/fuzz_votequorum
-tests_fuzz_fuzz_votequorum_SOURCES = tests/fuzz/fuzz_votequorum.c tests/unit/votequorum_request.h $(fuzz_main)
+tests_fuzz_fuzz_votequorum_SOURCES = tests/fuzz/fuzz_votequorum.c tests/unit/core/support/votequorum_request.h $(fuzz_main)
 tests_fuzz_fuzz_votequorum_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_votequorum_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 

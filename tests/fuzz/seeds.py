@@ -270,8 +270,8 @@ def heuristics():
 
 
 def totem_wire():
-    """The datagrams that the unit tests have (tests/unit/totem_vectors.h), and an MCAST with several items."""
-    header = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "unit", "totem_vectors.h")
+    """The datagrams that the unit tests have (tests/unit/core/support/totem_vectors.h), and an MCAST with several items."""
+    header = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "unit", "core", "support", "totem_vectors.h")
     with open(header, encoding="ascii") as file:
         entries = re.findall(r'\{"[^"]*", \w+,((?:\s*"[0-9a-f]+")+)\}', file.read())
     datagrams = [bytes.fromhex("".join(re.findall(r'"([0-9a-f]+)"', entry))) for entry in entries]

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Documents: their links into the tree, and the make targets and tests that they name, exist."""
 import fnmatch
+import glob
 import os
 import re
 import subprocess
@@ -37,8 +38,8 @@ def check_tests(path, text):
     """Tests named test_FILE.c:TEST, and traces."""
     findings = []
     for name, test in re.findall(r"`(test_\w+\.c):(\w+)`", text):
-        source = os.path.join("tests/unit", name)
-        if not os.path.exists(os.path.join(tree.SRC, source)) or not re.search(r"\b%s\b" % test, tree.read(source)):
+        sources = glob.glob(os.path.join(tree.SRC, "tests/unit/*", name))
+        if not any(re.search(r"\b%s\b" % test, tree.read(source)) for source in sources):
             findings.append("%s: %s has no test %s" % (path, name, test))
     for name in re.findall(r"`(\w+\.trace)`", text):
         if not os.path.exists(os.path.join(tree.SRC, "tests/trace/scenarios", name)):

@@ -20,69 +20,69 @@ $(PATCHED_COPIES): .patched/%: % tests/sim/mutations/apply.py $(MUTATION_PATCHES
 CLEANFILES += libmutable_logic.a $(PATCHED_COPIES) $(PATCHED_COPIES:.c=.mutable.o)
 
 SIM_BINARIES = tests/sim/qsim
-SIM_TESTS += tests/sim/check.sh
+SIM_TESTS += tests/sim/cluster/check.sh
 
 tests_sim_qsim_SOURCES = \
-	tests/sim/arbiter_host.c \
-	tests/sim/arbiter_host.h \
-	tests/sim/campaign.c \
-	tests/sim/campaign.h \
-	tests/sim/canon.c \
-	tests/sim/canon.h \
-	tests/sim/check.c \
-	tests/sim/check.h \
-	tests/sim/core.h \
-	tests/sim/core_model.c \
-	tests/sim/core_stack.c \
-	tests/sim/core_stack.h \
-	tests/sim/cpg_client.c \
-	tests/sim/cpg_client.h \
-	tests/sim/device.c \
-	tests/sim/device.h \
-	tests/sim/device_agent.c \
-	tests/sim/device_ours.c \
-	tests/sim/device_packaged.c \
-	tests/sim/lan.c \
-	tests/sim/lan.h \
-	tests/sim/model_totem.c \
-	tests/sim/model_totem.h \
-	tests/sim/model_votequorum.c \
-	tests/sim/model_votequorum.h \
+	tests/sim/cluster/arbiter_host.c \
+	tests/sim/cluster/arbiter_host.h \
+	tests/sim/cluster/campaign.c \
+	tests/sim/cluster/campaign.h \
+	tests/sim/cluster/canon.c \
+	tests/sim/cluster/canon.h \
+	tests/sim/cluster/check.c \
+	tests/sim/cluster/check.h \
+	tests/sim/cluster/core.h \
+	tests/sim/cluster/core_model.c \
+	tests/sim/cluster/core_stack.c \
+	tests/sim/cluster/core_stack.h \
+	tests/sim/cluster/cpg_client.c \
+	tests/sim/cluster/cpg_client.h \
+	tests/sim/cluster/device.c \
+	tests/sim/cluster/device.h \
+	tests/sim/cluster/device_agent.c \
+	tests/sim/cluster/device_ours.c \
+	tests/sim/cluster/device_packaged.c \
+	tests/sim/cluster/lan.c \
+	tests/sim/cluster/lan.h \
+	tests/sim/cluster/model_totem.c \
+	tests/sim/cluster/model_totem.h \
+	tests/sim/cluster/model_votequorum.c \
+	tests/sim/cluster/model_votequorum.h \
+	tests/sim/cluster/network.c \
+	tests/sim/cluster/network.h \
+	tests/sim/cluster/node.c \
+	tests/sim/cluster/node.h \
+	tests/sim/cluster/owner_host.c \
+	tests/sim/cluster/owner_host.h \
+	tests/sim/cluster/qsim.c \
+	tests/sim/cluster/ride.c \
+	tests/sim/cluster/ride.h \
+	tests/sim/cluster/scenario.c \
+	tests/sim/cluster/scenario.h \
+	tests/sim/cluster/scenario_real.c \
+	tests/sim/cluster/scenario_real.h \
+	tests/sim/cluster/scenario_several.c \
+	tests/sim/cluster/scenario_several.h \
+	tests/sim/cluster/schedule.c \
+	tests/sim/cluster/schedule.h \
+	tests/sim/cluster/stack_config.c \
+	tests/sim/cluster/stack_config.h \
+	tests/sim/cluster/stack_groups.c \
+	tests/sim/cluster/stack_host.h \
+	tests/sim/cluster/stack_votes.c \
+	tests/sim/cluster/store.c \
+	tests/sim/cluster/store.h \
+	tests/sim/cluster/synchrony.c \
+	tests/sim/cluster/synchrony.h \
+	tests/sim/cluster/voter.c \
+	tests/sim/cluster/voter.h \
+	tests/sim/cluster/world.c \
+	tests/sim/cluster/world.h \
 	tests/sim/mutations/mutations.h \
-	tests/sim/network.c \
-	tests/sim/network.h \
-	tests/sim/node.c \
-	tests/sim/node.h \
-	tests/sim/owner_host.c \
-	tests/sim/owner_host.h \
 	tests/sim/prng.h \
-	tests/sim/qsim.c \
-	tests/sim/ride.c \
-	tests/sim/ride.h \
-	tests/sim/scenario.c \
-	tests/sim/scenario.h \
-	tests/sim/scenario_real.c \
-	tests/sim/scenario_real.h \
-	tests/sim/scenario_several.c \
-	tests/sim/scenario_several.h \
-	tests/sim/schedule.c \
-	tests/sim/schedule.h \
-	tests/sim/stack_config.c \
-	tests/sim/stack_config.h \
-	tests/sim/stack_groups.c \
-	tests/sim/stack_host.h \
-	tests/sim/stack_votes.c \
-	tests/sim/store.c \
-	tests/sim/store.h \
-	tests/sim/synchrony.c \
-	tests/sim/synchrony.h \
 	tests/sim/tap.c \
 	tests/sim/tap.h \
-	tests/sim/voter.c \
-	tests/sim/voter.h \
-	tests/sim/world.c \
-	tests/sim/world.h \
-	tests/unit/client_id.h
+	tests/unit/core/support/client_id.h
 tests_sim_qsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_qsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
@@ -97,7 +97,7 @@ tests_sim_ringsim_SOURCES = \
 	tests/sim/ring/ringsim.c \
 	tests/sim/ring/world.c \
 	tests/sim/ring/world.h \
-	tests/unit/ring_settings.h
+	tests/unit/core/support/ring_settings.h
 tests_sim_ringsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_ringsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
@@ -108,9 +108,9 @@ SIM_TESTS += tests/sim/shrink/check.sh
 endif
 tests_sim_shrinksim_SOURCES = \
 	tests/sim/shrink/shrinksim.c \
-	tests/unit/votequorum_cluster.c \
-	tests/unit/votequorum_cluster.h \
-	tests/unit/votequorum_request.h
+	tests/unit/core/support/votequorum_cluster.c \
+	tests/unit/core/support/votequorum_cluster.h \
+	tests/unit/core/support/votequorum_request.h
 tests_sim_shrinksim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_shrinksim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 

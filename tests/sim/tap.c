@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/sim/campaign.h"
-#include "tests/sim/canon.h"
+#include "tests/sim/cluster/campaign.h"
+#include "tests/sim/cluster/canon.h"
+#include "tests/sim/cluster/ride.h"
+#include "tests/sim/cluster/scenario.h"
 #include "tests/sim/mutations/mutations.h"
-#include "tests/sim/ride.h"
-#include "tests/sim/scenario.h"
 
 static unsigned tests_run;
 static unsigned tests_failed;

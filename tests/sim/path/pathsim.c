@@ -15,7 +15,7 @@
 #include "core/totem/wire.h"
 #include "tests/sim/mutations/mutations.h"
 #include "tests/sim/prng.h"
-#include "tests/unit/stack_cluster.h"
+#include "tests/unit/core/support/stack_cluster.h"
 
 #define TYPES 6 /* of Totem's messages */
 #define ACTS 8

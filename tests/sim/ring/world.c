@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "tests/sim/mutations/mutations.h"
-#include "tests/unit/ring_settings.h"
+#include "tests/unit/core/support/ring_settings.h"
 
 #define ANSWERS_PERMILLE 800 /* clients that answer their own messages at once */
 

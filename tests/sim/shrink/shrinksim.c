@@ -19,7 +19,7 @@
 #include <string.h>
 
 #include "tests/sim/mutations/mutations.h"
-#include "tests/unit/votequorum_cluster.h"
+#include "tests/unit/core/support/votequorum_cluster.h"
 
 enum step {
     STEP_RELOAD, /* cut before it */

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What must never happen, checked after every event (README.md has the rules):
+ *   SAFETY     two serving nodes are quorate and one has dropped the other
+ *   FROZEN     a node of our agent shows an old "quorate" beside the arbiter's choice for longer than a lease
+ *   ORDER      an ACK leaves while a node outside its partition may still hold one
+ *   RING       a vote names a ring other than the client's latest
+ *   VOTE       our agent votes YES for a ring that was not granted (device_agent.c)
+ *   VIEW       a verdict leaves while reports contradict each other, before the wait for agreement is over
+ *   ISOLATION  an event of one cluster has an effect on another
+ *   NO-KILL    a packaged device is sent something that makes it exit
+ *   OWNER      an arbiter answers a node of a cluster that the store does not call its own
+ *   PROOF      something leaves that an arbiter has said after its key was deleted
+ *   RECORD     a node may hold a vote, and is not on the record that the next arbiter will read
+ *   LIVENESS   after the last fault a node that must be quorate is not,
+ *              or the quorate side is not the one that ranks highest (reported as LIVENESS too)
+ *
+ * The ledger is kept from the messages alone, with the documented bounds: it knows nothing of the arbiter's
+ * internals.
+ */
+#ifndef QUORATE_TESTS_SIM_CLUSTER_CHECK_H
+#define QUORATE_TESTS_SIM_CLUSTER_CHECK_H
+
+#include "tests/sim/cluster/world.h"
+
+/* After every event. */
+void check_safety(struct world *world);
+
+/* The arbiter has received this, or is about to send it. */
+void check_on_received(struct conn *conn, const struct wire_message *message);
+void check_on_sent(struct conn *conn, const struct wire_message *message);
+void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbiter);
+void check_on_arbiter_start(struct world *world);
+
+/* Several arbiters: one's key was deleted: what it does from now on is void; a record names another one;
+ * something leaves for a node; the record was written. */
+void check_on_burial(struct arbiter_host *host);
+void check_on_takeover(struct sim_cluster *cluster);
+void check_on_proof(const struct conn *conn, bool was_buried);
+void check_on_record(const struct sim_cluster *cluster);
+
+/* Whether the arbiter must still expect this node's vote to be in force. */
+bool ledger_in_force(const struct node *node);
+
+/*
+ * Whether all nodes that must be quorate now are, given that nothing changes any more. `why` says which are
+ * missing.
+ */
+bool check_recovered(const struct sim_cluster *cluster, char *why, size_t size);
+
+/*
+ * Once a node is quorate: whether the winning side is the one that ranks highest by what was
+ * reported, as far as history does not matter (qnetd/logic/ranking.h, calculated here a second time).
+ */
+bool check_winner(const struct sim_cluster *cluster, char *why, size_t size);
+
+#endif

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * How memberships form in one cluster: a lost token is noticed after the token timeout, missing members
+ * are given up after the consensus timeout, merging is quick; every ring has its own id; there are
+ * intermediate rings and bursts. A node that gathers or synchronises serves nothing. (A simplification of
+ * docs/spec/totem-protocol.md.)
+ */
+#ifndef QUORATE_TESTS_SIM_CLUSTER_MODEL_TOTEM_H
+#define QUORATE_TESTS_SIM_CLUSTER_MODEL_TOTEM_H
+
+#include "tests/sim/cluster/world.h"
+
+/* Nodes came, went, paused, or can reach others than before. */
+void model_totem_topology_changed(struct sim_cluster *cluster);
+void model_totem_boot(struct node *node);
+void model_totem_stop(struct node *node);
+/* The machine was paused from `since_ms` until now. */
+void model_totem_resumed(struct node *node, uint64_t since_ms);
+/* A new ring with all present nodes, for no reason. */
+void model_totem_burst(struct node *node);
+/* Whether what the node sends to its ring is delivered at once. */
+bool model_totem_delivers(const struct node *node);
+/* votequorum's wait on a node has ended. */
+void model_totem_check_barrier(struct node *node);
+
+#endif

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The parts of a random run (scenario.h, which calls all of this) for clusters with the real core: a lossy
+ * LAN, nodes that are not heard in one direction, clients of process groups that send, come and go, machines
+ * that are shut down cleanly; and at the end the check that there is one ring again.
+ */
+#ifndef QUORATE_TESTS_SIM_CLUSTER_SCENARIO_REAL_H
+#define QUORATE_TESTS_SIM_CLUSTER_SCENARIO_REAL_H
+
+#include "tests/sim/cluster/world.h"
+
+/* The cluster is new. */
+void scenario_real_prepare(struct sim_cluster *cluster);
+void scenario_real_fault(struct sim_cluster *cluster, struct node *node);
+/* The faults end at `at_ms`. In some seeds a half-deaf network follows (SETTLE); returns when that ends. */
+uint64_t scenario_real_stay_deaf(struct world *world, uint64_t at_ms);
+/* No more losses, and every node is heard. */
+void scenario_real_calm(struct sim_cluster *cluster);
+/* From now on: LIVENESS of rings (README.md). */
+void scenario_real_look(struct world *world);
+
+#endif

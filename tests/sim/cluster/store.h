@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The store that several arbiters share, as qnetd/logic/owner.h describes it: keys with revisions, changed by
+ * transactions that compare first, one after the other. On the way there and back anything may happen: a
+ * request is lost, or its answer; it is carried out long after its sender has given it up, or twice; for a
+ * while the store answers nobody, or one arbiter does not reach it.
+ */
+#ifndef QUORATE_TESTS_SIM_CLUSTER_STORE_H
+#define QUORATE_TESTS_SIM_CLUSTER_STORE_H
+
+#include "qnetd/logic/owner.h"
+#include "tests/sim/cluster/world.h"
+
+struct store_request {
+    struct store_request *next; /* all of the run, for the end */
+    struct arbiter_host *host;
+    uint32_t life;
+    uint64_t id;    /* of the arbiter in that life */
+    unsigned wipes; /* of the store, before it */
+    struct owner_action action;
+    int cluster;     /* WRITE */
+    uint8_t *record; /* WRITE */
+    enum owner_answer answer;
+    uint64_t revision; /* as in struct owner_event */
+    uint64_t owner;
+    void *read; /* PULSE, done: struct owner_peer; WRITE, refused: the record */
+    size_t read_size;
+};
+
+/* Begins empty, and without faults. */
+void store_init(struct world *world);
+void store_fini(struct world *world);
+
+/* All keys are lost, and whatever is under way. */
+void store_wipe(struct world *world);
+
+/* PULSE, WRITE or BURY of `host`. Answered by owner_host_on_answer. */
+void store_submit(struct arbiter_host *host, const struct owner_action *action, const struct actions *list);
+
+/* Who serves the cluster according to its record: an arbiter whose key is there. NULL: nobody. */
+const struct arbiter_host *store_serving(const struct sim_cluster *cluster);
+
+#endif

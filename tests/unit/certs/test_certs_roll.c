@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A change of an arbiter's authority, in both forms of stores: what each step leaves, and that handshakes
+ * between the stores, as loaded by the daemons, succeed as long as they should; and a new certificate for the
+ * arbiter.
+ */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <openssl/x509v3.h>
+
+#include "certs/logic/name.h"
+#include "certs/store/folder.h"
+#include "certs/store/node_store.h"
+#include "certs/store/revoked.h"
+#include "certs/store/roll_over.h"
+#include "certs/x509/decode.h"
+#include "tests/unit/support/certs.h"
+#include "tests/unit/support/tls_pair.h"
+
+enum { NODES = 3 };
+
+struct world {
+    char *dir;
+    char *arbiter_dir, *node_dirs[NODES];
+    struct certs_place arbiter, nodes[NODES];
+};
+
+static struct q_failure why;
+
+#define good(call)                                                                                           \
+    do {                                                                                                     \
+        if ((call) != Q_OK)                                                                                  \
+            fail_msg("%s: %s", #call, why.text);                                                             \
+    } while (0)
+
+static int set_up(void **state, enum certs_form form)
+{
+    static const char *const names[NODES] = {"n0/store", "n1/store", "n2/store"};
+    const struct certs_authority_params wish = {0};
+    struct world *w = calloc(1, sizeof(*w));
+
+    w->dir = test_dir_make();
+    w->arbiter_dir = test_path(w->dir, "qnetd/store");
+    w->arbiter = (struct certs_place){.form = form, .dir = w->arbiter_dir};
+    for (int i = 0; i < NODES; i++) {
+        w->node_dirs[i] = test_path(w->dir, names[i]);
+        w->nodes[i] = (struct certs_place){.form = form, .dir = w->node_dirs[i]};
+    }
+    good(certs_authority_create(&w->arbiter, &wish, &why));
+    *state = w;
+    return 0;
+}
+
+static int set_up_nss(void **state)
+{
+    return set_up(state, CERTS_NSS);
+}
+
+static int set_up_pem(void **state)
+{
+    return set_up(state, CERTS_PEM);
+}
+
+static int tear_down(void **state)
+{
+    struct world *w = *state;
+
+    test_dir_remove(w->dir);
+    free(w->arbiter_dir);
+    for (int i = 0; i < NODES; i++)
+        free(w->node_dirs[i]);
+    free(w);
+    return 0;
+}
+
+static struct certs_authority *arbiter_of(const struct world *w)
+{
+    struct certs_authority *a;
+
+    good(certs_authority_open(&w->arbiter, CERTS_CHANGE, &a, &why));
+    return a;
+}
+
+enum step { RENEW, BEGIN, FINISH };
+
+static enum q_err take_step(const struct world *w, enum step step, const char *const *names)
+{
+    const struct certs_authority_params wish = {.alternatives = names};
+    struct certs_authority *a = arbiter_of(w);
+    enum q_err err = Q_OK;
+
+    switch (step) {
+    case RENEW:
+        err = roll_over_renew(a, &wish, &why);
+        break;
+    case BEGIN:
+        err = roll_over_begin(a, &wish, &why);
+        break;
+    case FINISH:
+        err = roll_over_finish(a, &wish, &why);
+        break;
+    }
+    certs_authority_close(a);
+    return err;
+}
+
+static bool has_begun(const struct world *w)
+{
+    struct certs_authority *a = arbiter_of(w);
+    bool begun = roll_over_has_begun(a);
+
+    certs_authority_close(a);
+    return begun;
+}
+
+/* The node's own certificate, as the arbiter issues it now, with everything that it trusts as anchors. */
+static void enrol(const struct world *w, int number)
+{
+    struct certs_order order = {.common_name = "alpha", .node_name = "n1"};
+    struct certs_authority *a = arbiter_of(w);
+    struct certs_identity identity = {.authorities = certs_authority_identity(a)->authorities};
+
+    identity.key = EVP_EC_gen("P-256"); /* quick to make */
+    assert_non_null(identity.key);
+    order.public_key = identity.key;
+    good(certs_authority_issue(a, &order, &identity.cert, &why));
+    good(certs_node_install(&w->nodes[number], &identity, CERTS_REPLACE_AUTHORITIES, &why));
+    identity.authorities = NULL; /* borrowed */
+    certs_identity_fini(&identity);
+    certs_authority_close(a);
+}
+
+/* ---- as the daemons load them -------------------------------------------------------------------------- */
+
+static struct tls_credentials *load(const struct certs_place *place, enum tls_role role)
+{
+    bool server = role == TLS_ROLE_SERVER;
+    char *own = test_path(place->dir, server ? CERTS_PEM_SERVER : CERTS_PEM_NODE);
+    char *ca = test_path(place->dir, CERTS_PEM_AUTHORITY);
+    struct tls_credentials_source source = {.client_cert_required = server,
+                                            .peer_name = server ? NULL : "Qnetd Server"};
+    struct tls_credentials *out;
+
+    if (place->form == CERTS_PEM) {
+        source.kind = TLS_SOURCE_PEM;
+        source.pem = (struct tls_source_pem){own, own, ca};
+    } else {
+        source.kind = TLS_SOURCE_NSS;
+        source.nss =
+            (struct tls_source_nss){place->dir, server ? CERTS_NICK_SERVER : CERTS_NICK_CLUSTER, NULL};
+    }
+    if (tls_credentials_load(&source, role, &out, &why) != Q_OK)
+        fail_msg("%s: %s", place->dir, why.text);
+    free(own);
+    free(ca);
+    return out;
+}
+
+enum outcome { ACCEPTED, ARBITER_REFUSES, NODE_REFUSES };
+
+static enum outcome meet(const struct world *w, int number)
+{
+    struct tls_credentials *arbiter = load(&w->arbiter, TLS_ROLE_SERVER);
+    struct tls_credentials *node = load(&w->nodes[number], TLS_ROLE_CLIENT);
+    enum outcome outcome = ACCEPTED;
+    struct tls_pair pair;
+
+    tls_pair_init(&pair, arbiter, node);
+    if (tls_pair_handshake(&pair) != Q_OK) {
+        bool here = strstr(tls_channel_error(&pair.client), "the peer's certificate") != NULL;
+
+        outcome = here ? NODE_REFUSES : ARBITER_REFUSES;
+        assert_non_null(strstr(tls_channel_error(here ? &pair.client : &pair.server),
+                               "not issued by a trusted authority"));
+    }
+    tls_pair_fini(&pair);
+    tls_credentials_unref(arbiter);
+    tls_credentials_unref(node);
+    return outcome;
+}
+
+/* An administrator adds another anchor on a node by hand. */
+static void trust_more(const struct world *w, int number)
+{
+    struct certs_authority *a = arbiter_of(w);
+    struct certs_identity identity;
+
+    good(certs_node_load(&w->nodes[number], &identity, &why));
+    sk_X509_pop_free(identity.authorities, X509_free);
+    identity.authorities = certs_authority_identity(a)->authorities;
+    good(certs_node_install(&w->nodes[number], &identity, CERTS_REPLACE_AUTHORITIES, &why));
+    identity.authorities = NULL;
+    certs_identity_fini(&identity);
+    certs_authority_close(a);
+}
+
+static void nobody_who_goes_along_is_ever_refused(void **state)
+{
+    enum { STAYS, RENEWS, TRUSTS };
+    const struct world *w = *state;
+
+    for (int i = 0; i < NODES; i++) {
+        enrol(w, i);
+        assert_int_equal(meet(w, i), ACCEPTED);
+    }
+    good(take_step(w, BEGIN, NULL));
+    for (int i = 0; i < NODES; i++)
+        assert_int_equal(meet(w, i), ACCEPTED);
+    enrol(w, RENEWS);
+    trust_more(w, TRUSTS);
+    for (int i = 0; i < NODES; i++)
+        assert_int_equal(meet(w, i), ACCEPTED);
+    good(take_step(w, FINISH, NULL));
+    assert_int_equal(meet(w, STAYS), NODE_REFUSES);
+    assert_int_equal(meet(w, RENEWS), ACCEPTED);
+    assert_int_equal(meet(w, TRUSTS), ARBITER_REFUSES);
+    enrol(w, RENEWS);
+    assert_int_equal(meet(w, RENEWS), ACCEPTED);
+}
+
+/* ---- what the steps leave ------------------------------------------------------------------------------ */
+
+/* How many authorities there are; a new node gets them in a file, the one by which it must know the arbiter
+ * first. */
+static void check_authorities(const struct world *w, int count)
+{
+    const char *name = w->arbiter.form == CERTS_PEM ? CERTS_PEM_AUTHORITY : CERTS_EXPORTED_AUTHORITY;
+    struct certs_authority *a = arbiter_of(w);
+    char *path = test_path(w->arbiter_dir, name), *bytes;
+    STACK_OF(X509) * list;
+    size_t size;
+
+    good(certs_file_read(path, &bytes, &size, &why));
+    good(certs_decode_certificates(name, bytes, size, &list, &why));
+    assert_int_equal(sk_X509_num(list), count);
+    assert_int_equal(sk_X509_num(certs_authority_identity(a)->authorities), count);
+    assert_int_equal(X509_verify(certs_authority_identity(a)->cert, X509_get0_pubkey(sk_X509_value(list, 0))),
+                     1);
+    sk_X509_pop_free(list, X509_free);
+    free(bytes);
+    free(path);
+    certs_authority_close(a);
+}
+
+static X509 *signing(const struct world *w)
+{
+    struct certs_authority *a = arbiter_of(w);
+    X509 *cert = X509_dup(certs_authority_certificate(a));
+
+    certs_authority_close(a);
+    return cert;
+}
+
+static void steps_can_be_repeated(void **state)
+{
+    const struct world *w = *state;
+    X509 *old = signing(w), *new, *after;
+
+    check_authorities(w, 1);
+    for (int i = 0; i < 2; i++) {
+        good(take_step(w, BEGIN, NULL));
+        assert_true(has_begun(w));
+        check_authorities(w, 2);
+    }
+    new = signing(w);
+    assert_false(certs_same(old, new));
+    assert_int_not_equal(X509_NAME_cmp(X509_get_subject_name(old), X509_get_subject_name(new)), 0);
+    assert_int_equal(take_step(w, RENEW, NULL), Q_ERR_BUSY);
+    for (int i = 0; i < 2; i++) {
+        good(take_step(w, FINISH, NULL));
+        assert_false(has_begun(w));
+        check_authorities(w, 1);
+    }
+    after = signing(w);
+    assert_true(certs_same(new, after));
+    good(take_step(w, BEGIN, NULL));
+    check_authorities(w, 2);
+    X509_free(after);
+    X509_free(old);
+    X509_free(new);
+}
+
+/* The other form is at the same step. */
+static void a_change_under_way_survives_conversion(void **state)
+{
+    const struct world *w = *state;
+    char *other = test_path(w->dir, "qnetd/other"), *list = test_path(w->arbiter_dir, CERTS_REVOKED);
+    struct world converted = *w;
+    struct revocations revoked;
+
+    good(take_step(w, BEGIN, NULL));
+    test_write_text(list, "not to be forgotten");
+    converted.arbiter.form = w->arbiter.form == CERTS_PEM ? CERTS_NSS : CERTS_PEM;
+    converted.arbiter.dir = converted.arbiter_dir = other;
+    good(certs_authority_convert(&w->arbiter, &converted.arbiter, &why));
+    assert_true(has_begun(&converted));
+    check_authorities(&converted, 2);
+    assert_int_equal(revoked_read(other, &revoked, &why), Q_ERR_INVALID);
+    good(take_step(&converted, FINISH, NULL));
+    check_authorities(&converted, 1);
+    free(list);
+    free(other);
+}
+
+/* ---- killed between two renames ------------------------------------------------------------------------ */
+
+static void copy_file(const char *dir, const char *from, const char *to)
+{
+    char *source = test_path(dir, from), *target = test_path(dir, to);
+    const char *const argv[] = {"cp", source, target, NULL};
+
+    assert_true(test_run(argv, "/dev/null"));
+    free(source);
+    free(target);
+}
+
+/*
+ * key4.db gets its name before cert9.db, and holds the seals of its trust. This is what a kill leaves, with
+ * the former cert9.db: everything trusted before is still trusted, unless it is to go, and the step can be
+ * repeated.
+ */
+static void a_database_is_good_between_its_two_renames(void **state)
+{
+    const struct world *w = *state;
+    struct certs_identity loaded;
+
+    enrol(w, 0);
+    for (enum step step = BEGIN; step <= FINISH; step++) {
+        copy_file(w->arbiter_dir, "cert9.db", "kept");
+        good(take_step(w, step, NULL));
+        copy_file(w->arbiter_dir, "kept", "cert9.db");
+        assert_int_equal(has_begun(w), step == FINISH);
+        /* In the other form a third rename has removed a key that the former certificates need. */
+        if (step == BEGIN)
+            assert_int_equal(meet(w, 0), ACCEPTED);
+        good(take_step(w, step, NULL));
+        if (step == BEGIN) {
+            copy_file(w->node_dirs[0], "cert9.db", "kept");
+            enrol(w, 0);
+            copy_file(w->node_dirs[0], "kept", "cert9.db");
+            good(certs_node_load(&w->nodes[0], &loaded, &why));
+            assert_int_equal(sk_X509_num(loaded.authorities), 1);
+            certs_identity_fini(&loaded);
+            enrol(w, 0);
+        }
+        assert_int_equal(meet(w, 0), ACCEPTED);
+    }
+}
+
+/* ---- the arbiter's own certificate --------------------------------------------------------------------- */
+
+static bool has_name(X509 *cert, const char *name)
+{
+    return X509_check_host(cert, name, 0, 0, NULL) == 1 || X509_check_ip_asc(cert, name, 0) == 1;
+}
+
+static void the_arbiter_s_own_is_renewed_with_its_names(void **state)
+{
+    static const char *const names[] = {"DNS:arbiter.example", "IP:10.0.0.1", NULL};
+    const struct world *w = *state;
+    struct certs_authority *a;
+    X509 *before = NULL;
+
+    enrol(w, 0);
+    for (int round = 0; round < 2; round++) {
+        good(take_step(w, RENEW, round == 0 ? names : NULL));
+        a = arbiter_of(w);
+        assert_true(has_name(certs_authority_identity(a)->cert, "Qnetd Server"));
+        assert_true(has_name(certs_authority_identity(a)->cert, "arbiter.example"));
+        assert_true(has_name(certs_authority_identity(a)->cert, "10.0.0.1"));
+        if (before != NULL)
+            assert_int_not_equal(
+                EVP_PKEY_eq(X509_get0_pubkey(before), X509_get0_pubkey(certs_authority_identity(a)->cert)),
+                1);
+        X509_free(before);
+        before = X509_dup(certs_authority_identity(a)->cert);
+        certs_authority_close(a);
+        assert_int_equal(meet(w, 0), ACCEPTED);
+    }
+    X509_free(before);
+}
+
+int main(void)
+{
+#define BOTH(test)                                                                                           \
+    cmocka_unit_test_setup_teardown(test, set_up_nss, tear_down),                                            \
+        cmocka_unit_test_setup_teardown(test, set_up_pem, tear_down)
+    const struct CMUnitTest tests[] = {
+        BOTH(nobody_who_goes_along_is_ever_refused),
+        BOTH(steps_can_be_repeated),
+        BOTH(a_change_under_way_survives_conversion),
+        cmocka_unit_test_setup_teardown(a_database_is_good_between_its_two_renames, set_up_nss, tear_down),
+        cmocka_unit_test_setup_teardown(the_arbiter_s_own_is_renewed_with_its_names, set_up_nss, tear_down),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

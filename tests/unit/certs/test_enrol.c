@@ -1,0 +1,474 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Enrolment: codes as people type them, and the arbiter's answers to nodes and to strangers, over a
+ * connection. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include <arpa/inet.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "certs/enrol/ask.h"
+#include "certs/enrol/invitations.h"
+#include "certs/enrol/serve.h"
+#include "certs/logic/serial.h"
+#include "certs/store/authority.h"
+#include "certs/x509/encode.h"
+#include "certs/x509/issue.h"
+#include "common/tls/peer_names.h"
+#include "tests/unit/support/certs.h"
+
+#define NOW ((int64_t)time(NULL))
+#define DAY_S 86400
+
+static struct q_failure why;
+
+#define good(call)                                                                                           \
+    do {                                                                                                     \
+        if ((call) != Q_OK)                                                                                  \
+            fail_msg("%s: %s", #call, why.text);                                                             \
+    } while (0)
+
+/* ---- codes --------------------------------------------------------------------------------------------- */
+
+static void a_code_is_read_however_it_is_typed(void **state)
+{
+    char code[CODE_SIZE], again[CODE_SIZE], typed[2 * CODE_SIZE] = " ";
+
+    (void)state;
+    for (unsigned round = 0; round < 100; round++) {
+        size_t length = 1;
+
+        assert_true(code_new(code));
+        assert_int_equal(strlen(code), CODE_SIZE - 1);
+        for (const char *at = code; *at != '\0'; at++) {
+            if (*at != '-')
+                typed[length++] = *at == '0' ? 'o' : *at == '1' ? 'l' : *at >= 'A' ? (char)(*at + 32) : *at;
+            else if (round % 2 == 0)
+                typed[length++] = ' ';
+        }
+        typed[length] = '\0';
+        good(code_read(typed, again, &why));
+        assert_string_equal(again, code);
+    }
+}
+
+static void a_slip_is_found_before_the_arbiter_hears_of_it(void **state)
+{
+    static const char digits[] = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+    unsigned unnoticed = 0;
+    char code[CODE_SIZE], wrong[CODE_SIZE], out[CODE_SIZE];
+
+    (void)state;
+    assert_true(code_new(code));
+    for (unsigned i = 0; code[i] != '\0'; i++) {
+        for (const char *digit = digits; code[i] != '-' && *digit != '\0'; digit++) {
+            memcpy(wrong, code, sizeof(wrong));
+            wrong[i] = *digit;
+            assert_int_equal(code_read(wrong, out, &why), *digit == code[i] ? Q_OK : Q_ERR_INVALID);
+        }
+        if (code[i] == '-' || code[i + 1] == '-' || code[i + 1] == '\0' || code[i] == code[i + 1])
+            continue;
+        memcpy(wrong, code, sizeof(wrong));
+        wrong[i] = code[i + 1];
+        wrong[i + 1] = code[i];
+        unnoticed += code_read(wrong, out, &why) == Q_OK;
+    }
+    assert_true(unnoticed <= 2); /* one pair of characters in 496 */
+    assert_int_equal(code_read("", out, &why), Q_ERR_INVALID);
+    assert_int_equal(code_read("U", out, &why), Q_ERR_INVALID);
+    code[CODE_SIZE - 2] = '\0';
+    assert_int_equal(code_read(code, out, &why), Q_ERR_INVALID);
+    assert_non_null(strstr(why.text, "19 characters"));
+}
+
+/* ---- an arbiter ---------------------------------------------------------------------------------------- */
+
+struct world {
+    char *dir, *store, *invitations;
+    struct certs_place place;
+    struct certs_authority *authority;
+    EVP_PKEY *key, *other_key;
+};
+
+static int set_up(void **state)
+{
+    const struct certs_authority_params wish = {0};
+    struct world *w = calloc(1, sizeof(*w));
+
+    w->dir = test_dir_make();
+    w->store = test_path(w->dir, "qnetd/pem");
+    w->invitations = test_path(w->dir, "lib/invitations");
+    w->place = (struct certs_place){CERTS_PEM, w->store};
+    good(certs_authority_create(&w->place, &wish, &why));
+    good(certs_authority_open(&w->place, CERTS_CHANGE, &w->authority, &why));
+    w->key = EVP_EC_gen("P-256");
+    w->other_key = EVP_EC_gen("P-256");
+    *state = w;
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    struct world *w = *state;
+
+    certs_authority_close(w->authority);
+    EVP_PKEY_free(w->key);
+    EVP_PKEY_free(w->other_key);
+    test_dir_remove(w->dir);
+    free(w->store);
+    free(w->invitations);
+    free(w);
+    return 0;
+}
+
+/* One connection, served by a process as the arbiter starts it. */
+static enum q_err ask(const struct world *w, const struct exchange_side *side, EVP_PKEY *key,
+                      const char *cluster, struct ask_answer *answer)
+{
+    const struct serve_setting setting = {
+        .place = w->place, .invitations = w->invitations, .peer = "192.0.2.1:5"};
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof(address);
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    X509_REQ *request = NULL;
+    struct q_buf pem;
+    enum q_err err;
+    pid_t pid;
+
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &size), 0);
+    pid = fork();
+    if (pid == 0) {
+        int fd = accept(listener, NULL, NULL);
+
+        fcntl(fd, F_SETFL, O_NONBLOCK);
+        serve_node(&setting, fd);
+        _exit(0);
+    }
+    q_buf_init(&pem);
+    if (key != NULL) {
+        good(certs_request_new(key, cluster, "n1", &request, &why));
+        good(certs_encode_request(request, true, &pem, &why));
+    }
+    err = ask_arbiter("127.0.0.1", ntohs(address.sin_port), side, &pem, answer, &why);
+    waitpid(pid, NULL, 0);
+    close(listener);
+    X509_REQ_free(request);
+    q_buf_fini(&pem);
+    return err;
+}
+
+static enum q_err join(const struct world *w, const char *code, EVP_PKEY *key, const char *cluster,
+                       struct ask_answer *answer)
+{
+    const struct certs_identity nothing = {0};
+    const struct exchange_side side = {.own = &nothing, .code = code};
+
+    return ask(w, &side, key, cluster, answer);
+}
+
+static void invite(const struct world *w, int64_t expires_s, char code[CODE_SIZE])
+{
+    struct invitation one = {
+        .cluster = "alpha", .identity = {{1}}, .created_ms = NOW * 1000, .expires_s = expires_s};
+    struct certs_folder folder;
+
+    assert_true(code_new(one.code));
+    code_id(one.code, one.id);
+    good(certs_folder_open(&folder, w->invitations, CERTS_CREATE, NULL, &why));
+    good(invitation_write(&folder, &one, &why));
+    certs_folder_close(&folder);
+    memcpy(code, one.code, CODE_SIZE);
+}
+
+static void assert_refused(enum q_err err, struct ask_answer *answer, const char *words)
+{
+    good(err);
+    assert_int_equal(answer->outcome, ASK_REFUSED);
+    assert_int_equal(sk_X509_num(answer->certificates), -1);
+    if (strstr(answer->reason, words) == NULL)
+        fail_msg("\"%s\" in \"%s\"", words, answer->reason);
+    ask_answer_fini(answer);
+}
+
+static void a_code_makes_one_certificate(void **state)
+{
+    const struct world *w = *state;
+    struct ask_answer answer, again;
+    struct tls_peer_names *names;
+    char code[CODE_SIZE];
+
+    invite(w, NOW + 600, code);
+    assert_refused(join(w, code, w->key, "beta", &answer), &answer, "the node is in cluster \"beta\"");
+    good(join(w, code, w->key, "", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    assert_null(answer.arbiter); /* the code is enough */
+    assert_int_equal(sk_X509_num(answer.certificates), 2);
+    good(tls_peer_names_new(sk_X509_value(answer.certificates, 0), &names, &why));
+    assert_string_equal(names->names[0], "alpha");
+    assert_string_equal(names->node, "n1");
+    assert_int_equal(names->cluster.bytes[0], 1);
+    tls_peer_names_free(names);
+    /* A node that was killed, or lost its connection. */
+    good(join(w, code, w->key, "alpha", &again));
+    assert_true(certs_same(sk_X509_value(answer.certificates, 0), sk_X509_value(again.certificates, 0)));
+    ask_answer_fini(&again);
+    ask_answer_fini(&answer);
+    assert_refused(join(w, code, w->other_key, "alpha", &answer), &answer,
+                   "has been used 0 minutes ago, from 192.0.2.1:5");
+}
+
+/* The arbiter's user writes these files, and root reads them on a terminal. */
+static void an_invitation_that_would_write_to_a_terminal_is_damaged(void **state)
+{
+    const struct world *w = *state;
+    struct invitation one = {.id = "0123456789abcdef", .cluster = "alpha", .used_from = "192.0.2.1:5"}, read;
+    struct certs_folder folder;
+
+    good(certs_folder_open(&folder, w->invitations, CERTS_CREATE, NULL, &why));
+    good(invitation_write(&folder, &one, &why));
+    good(invitation_read(&folder, one.id, &read, &why));
+    strcpy(one.used_from, "\033]0;title\a");
+    good(invitation_write(&folder, &one, &why));
+    assert_int_equal(invitation_read(&folder, one.id, &read, &why), Q_ERR_INVALID);
+    certs_folder_close(&folder);
+}
+
+static void an_expired_code_is_told_from_an_unknown_one(void **state)
+{
+    const struct world *w = *state;
+    struct ask_answer answer;
+    char code[CODE_SIZE];
+
+    invite(w, NOW - 60, code);
+    assert_refused(join(w, code, w->key, "alpha", &answer), &answer, "expired 1 minutes ago");
+    assert_true(code_new(code));
+    assert_int_equal(join(w, code, w->key, "alpha", &answer), Q_ERR_INVALID);
+    assert_non_null(strstr(why.text, "does not know the code"));
+    assert_int_equal(answer.before_ms, 0);
+}
+
+static void what_is_revoked_is_not_granted(void **state)
+{
+    const struct world *w = *state;
+    char *revoked = test_path(w->store, CERTS_REVOKED), code[CODE_SIZE], older[CODE_SIZE];
+    struct ask_answer answer;
+
+    invite(w, NOW + 600, code);
+    invite(w, NOW + 600, older);
+    good(join(w, code, w->key, "alpha", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    ask_answer_fini(&answer);
+    test_write_text(revoked, "quorate-revocations 3\nuntil 4000000000000 * n1/alpha\nend\n");
+    assert_refused(join(w, code, w->key, "alpha", &answer), &answer,
+                   "is revoked: join again, with a new code");
+    assert_refused(join(w, older, w->other_key, "alpha", &answer), &answer,
+                   "is revoked: join again, with a new code");
+    /* Nor does that use up a code. */
+    assert_int_equal(unlink(revoked), 0);
+    good(join(w, older, w->key, "alpha", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    ask_answer_fini(&answer);
+    free(revoked);
+}
+
+/* --check continues if clocks differ, but not with an arbiter whose authority merely has the same name. */
+static void nobody_poses_as_an_arbiter_whose_authority_has_ended(void **state)
+{
+    const struct world *w = *state;
+    const struct test_cert_wish wish = {
+        .common_name = CERTS_AUTHORITY_NAME, .is_authority = true, .not_after_offset_s = -60};
+    struct test_cert another = test_cert_make(&wish, NULL);
+    struct certs_identity trust = {.authorities = sk_X509_new_null()};
+    const struct exchange_side side = {.own = &trust, .any_time = true};
+    X509 *its = X509_dup(certs_authority_certificate(w->authority));
+    struct ask_answer answer;
+
+    X509_gmtime_adj(X509_getm_notAfter(its), -60);
+    sk_X509_push(trust.authorities, its);
+    good(ask(w, &side, NULL, "", &answer));
+    ask_answer_fini(&answer);
+    sk_X509_set(trust.authorities, 0, another.cert);
+    assert_int_equal(ask(w, &side, NULL, "", &answer), Q_ERR_INVALID);
+    assert_non_null(strstr(why.text, "another one signed it"));
+    sk_X509_free(trust.authorities);
+    X509_free(its);
+    test_cert_free(&another);
+}
+
+/* ---- renewal ------------------------------------------------------------------------------------------- */
+
+/* A certificate from the packaged flow: the whole cluster's. */
+static struct certs_identity member(const struct world *w, int64_t lifetime_s)
+{
+    const struct certs_order order = {.common_name = "gamma", .public_key = w->key, .lifetime_s = lifetime_s};
+    struct certs_identity own = {.key = w->key,
+                                 .authorities = certs_authority_identity(w->authority)->authorities};
+
+    good(certs_authority_issue(w->authority, &order, &own.cert, &why));
+    return own;
+}
+
+/* Even if no node was ever invited: each test has its own arbiter. */
+static void a_renewed_certificate_lives_no_longer_than_the_one_before(void **state)
+{
+    const struct world *w = *state;
+    struct certs_identity own = member(w, DAY_S);
+    const struct exchange_side side = {.own = &own};
+    struct ask_answer answer;
+    int days, seconds;
+
+    good(ask(w, &side, w->other_key, "gamma", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    assert_int_equal(ASN1_TIME_diff(&days, &seconds, X509_get0_notAfter(own.cert),
+                                    X509_get0_notAfter(sk_X509_value(answer.certificates, 0))),
+                     1);
+    assert_int_equal(days, 0);
+    assert_in_range(seconds, 0, 60);
+    ask_answer_fini(&answer);
+    /* A question changes nothing. */
+    good(ask(w, &side, NULL, "", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    assert_in_range(answer.arbiter_ms, answer.before_ms, answer.after_ms);
+    assert_true(certs_same(answer.arbiter, certs_authority_identity(w->authority)->cert));
+    ask_answer_fini(&answer);
+    X509_free(own.cert);
+}
+
+static int64_t made_ms_of(const X509 *cert)
+{
+    uint64_t serial = 0;
+
+    assert_int_equal(ASN1_INTEGER_get_uint64(&serial, X509_get0_serialNumber(cert)), 1);
+    return certs_serial_made_ms(serial);
+}
+
+/* The latest renewal replaces the one before, until root's next command adds it to the record. */
+static void a_member_cannot_fill_the_disk(void **state)
+{
+    const struct world *w = *state;
+    struct certs_identity own = member(w, DAY_S);
+    const struct exchange_side side = {.own = &own};
+    struct certs_folder folder;
+    struct invitation *list;
+    struct ask_answer answer;
+
+    for (unsigned i = 0; i < 3; i++) {
+        good(ask(w, &side, w->other_key, "gamma", &answer));
+        assert_int_equal(answer.outcome, ASK_GRANTED);
+        good(certs_folder_open(&folder, w->invitations, CERTS_READ, NULL, &why));
+        good(invitations_read(&folder, &list, &why));
+        assert_null(list->next);
+        assert_true(certs_same(list->certificate, sk_X509_value(answer.certificates, 0)));
+        invitations_free(list);
+        certs_folder_close(&folder);
+        ask_answer_fini(&answer);
+    }
+    X509_free(own.cert);
+}
+
+/*
+ * A revoked node can still renew at an arbiter of the group that does not have the new list yet. Nor may a
+ * clock that is ahead take a certificate out of a revocation's reach; the list stands in for such a clock.
+ */
+static void a_renewal_is_no_younger_than_its_predecessor(void **state)
+{
+    const struct world *w = *state;
+    char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
+    struct certs_identity own = member(w, DAY_S);
+    const struct exchange_side side = {.own = &own};
+    struct ask_answer answer;
+    X509 *renewed;
+
+    snprintf(text, sizeof(text), "quorate-revocations 3\nuntil %lld * /another\nend\n",
+             (long long)(NOW + 3600) * 1000);
+    test_write_text(revoked, text);
+    good(ask(w, &side, w->other_key, "gamma", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    renewed = sk_X509_value(answer.certificates, 0);
+    assert_int_equal(made_ms_of(renewed), made_ms_of(own.cert));
+    assert_int_not_equal(ASN1_INTEGER_cmp(X509_get0_serialNumber(renewed), X509_get0_serialNumber(own.cert)),
+                         0);
+    ask_answer_fini(&answer);
+    X509_free(own.cert);
+    free(revoked);
+}
+
+/* Whatever numbers the authority has used before: NSS makes some of 32 bits. */
+static void a_renewed_certificate_can_be_revoked(void **state)
+{
+    const struct world *w = *state;
+    char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
+    struct certs_identity own = member(w, DAY_S),
+                          renewed = {.key = w->other_key, .authorities = own.authorities};
+    const struct exchange_side side = {.own = &own}, side_after = {.own = &renewed};
+    struct ask_answer answer;
+
+    good(ask(w, &side, w->other_key, "gamma", &answer));
+    assert_int_equal(answer.outcome, ASK_GRANTED);
+    renewed.cert = sk_X509_shift(answer.certificates);
+    ask_answer_fini(&answer);
+    snprintf(text, sizeof(text), "quorate-revocations 3\nuntil %lld * /gamma\nend\n",
+             (long long)NOW * 1000 + 1000);
+    test_write_text(revoked, text);
+    assert_refused(ask(w, &side_after, NULL, "", &answer), &answer, "is revoked");
+    X509_free(renewed.cert);
+    X509_free(own.cert);
+    free(revoked);
+}
+
+static void strangers_certificates_renew_nothing(void **state)
+{
+    const struct world *w = *state;
+    struct test_cert authority = test_cert_authority("QNet CA"), leaf = test_cert_leaf("gamma", &authority);
+    struct certs_identity own = {.cert = leaf.cert,
+                                 .key = leaf.key,
+                                 .authorities = certs_authority_identity(w->authority)->authorities};
+    const struct exchange_side side = {.own = &own};
+    struct certs_identity trusting = own;
+    struct ask_answer answer;
+
+    assert_refused(ask(w, &side, w->key, "gamma", &answer), &answer, "field issuer");
+    /* Nor does a node continue with an arbiter of another authority. */
+    trusting.authorities = sk_X509_new_null();
+    sk_X509_push(trusting.authorities, authority.cert);
+    assert_int_equal(ask(w, &(struct exchange_side){.own = &trusting}, w->key, "gamma", &answer),
+                     Q_ERR_INVALID);
+    assert_int_equal(answer.before_ms, 0);
+    sk_X509_free(trusting.authorities);
+    test_cert_free(&leaf);
+    test_cert_free(&authority);
+}
+
+#define WITH_ARBITER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_code_is_read_however_it_is_typed),
+        cmocka_unit_test(a_slip_is_found_before_the_arbiter_hears_of_it),
+        WITH_ARBITER(a_code_makes_one_certificate),
+        WITH_ARBITER(an_invitation_that_would_write_to_a_terminal_is_damaged),
+        WITH_ARBITER(an_expired_code_is_told_from_an_unknown_one),
+        WITH_ARBITER(what_is_revoked_is_not_granted),
+        WITH_ARBITER(nobody_poses_as_an_arbiter_whose_authority_has_ended),
+        WITH_ARBITER(a_renewed_certificate_lives_no_longer_than_the_one_before),
+        WITH_ARBITER(a_member_cannot_fill_the_disk),
+        WITH_ARBITER(a_renewal_is_no_younger_than_its_predecessor),
+        WITH_ARBITER(a_renewed_certificate_can_be_revoked),
+        WITH_ARBITER(strangers_certificates_renew_nothing),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The end of a stream of messages; test_framer and test_tls_channel cover what comes before. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <errno.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/tls/message_stream.h"
+#include "tests/unit/support/tls_pair.h"
+
+static const struct message_stream_limits limits = {
+    .receive_size = 1024, .queued_messages = 4, .queued_bytes = 4096};
+
+/* An empty qnet message. */
+static const uint8_t message[6] = {0, 1, 0, 0, 0, 0};
+
+/* Closing a socket with unread bytes resets the connection, and the last bytes sent may never arrive. */
+static void a_goodbye_over_unread_input_is_no_reset(void **state)
+{
+    struct message_stream stream;
+    uint8_t got[sizeof(message)];
+    int own, peer;
+
+    (void)state;
+    tls_pair_sockets(&own, &peer);
+    message_stream_init(&stream, own, &limits);
+    assert_int_equal(send(peer, "unread", 6, 0), 6);
+    assert_int_equal(message_stream_send(&stream, &limits, message, sizeof(message), false), Q_OK);
+    message_stream_close(&stream, true);
+    message_stream_fini(&stream);
+    assert_int_equal(recv(peer, got, sizeof(got), 0), sizeof(message));
+    assert_memory_equal(got, message, sizeof(message));
+    assert_int_equal(recv(peer, got, sizeof(got), 0), 0);
+    close(peer);
+}
+
+/* So that nobody mistakes a crash for a clean exit: without a goodbye nothing is read, and nothing queued is
+ * sent. */
+static void an_end_without_goodbye_sends_nothing_more(void **state)
+{
+    struct message_stream stream;
+    uint8_t got[sizeof(message)];
+    int own, peer;
+
+    (void)state;
+    tls_pair_sockets(&own, &peer);
+    message_stream_init(&stream, own, &limits);
+    assert_int_equal(send(peer, "unread", 6, 0), 6);
+    assert_int_equal(message_stream_send(&stream, &limits, message, sizeof(message), true), Q_OK);
+    message_stream_close(&stream, false);
+    message_stream_fini(&stream);
+    assert_int_equal(recv(peer, got, sizeof(got), 0), -1);
+    assert_int_equal(errno, ECONNRESET);
+    close(peer);
+}
+
+/* It comes as fast as it is read: others still get their turn. */
+static void an_endless_message_does_not_prolong_a_turn(void **state)
+{
+    static const uint8_t endless[4096] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+    struct message_stream_turn turn = {.steps_left = 3};
+    struct wire_frame_message bytes;
+    struct message_stream stream;
+    enum wire_frame frame;
+    int own, peer;
+
+    (void)state;
+    tls_pair_sockets(&own, &peer);
+    message_stream_init(&stream, own, &limits);
+    while (send(peer, endless, sizeof(endless), 0) > 0)
+        continue;
+    assert_int_equal(message_stream_receive(&stream, &turn, &frame, &bytes), Q_ERR_BUSY);
+    assert_true(recv(own, (char[1]){0}, 1, 0) == 1);
+    message_stream_close(&stream, false);
+    message_stream_fini(&stream);
+    close(peer);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_goodbye_over_unread_input_is_no_reset),
+        cmocka_unit_test(an_end_without_goodbye_sends_nothing_more),
+        cmocka_unit_test(an_endless_message_does_not_prolong_a_turn),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,606 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* How long a node reports the former ring's quorum (core/stack/overdue.c). */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "core/services/ipc_wire.h"
+#include "core/services/votequorum/votequorum.h"
+#include "core/totem/wire.h"
+#include "tests/unit/core/support/stack_cluster.h"
+
+#define DEVICE "device {\nmodel: net\nvotes: 1\nsync_timeout: 60000\nnet {\nhost: h\n}\n}\n"
+#define EVENT_QUORUM 3 /* of libquorum and of libvotequorum */
+#define WARNING "no ring was completed"
+
+static struct stack_cluster cluster;
+static uint64_t quorum_conn, votequorum_conn; /* tracking clients of node 2 */
+static uint64_t device_conns[STACK_NODES_MAX + 1];
+
+static int tear_down(void **state)
+{
+    (void)state;
+    stack_cluster_fini(&cluster);
+    return 0;
+}
+
+static void ask(uint32_t id, uint64_t conn, uint32_t request, const void *body, size_t size)
+{
+    assert_int_equal(stack_cluster_ask(&cluster, id, conn, request, body, size), CS_ERROR_OK);
+}
+
+static void start(uint32_t count, const char *totem, const char *quorum)
+{
+    const uint32_t track[4] = {QUORUM_TRACK_CHANGES, 0, VOTEQUORUM_TRACK_CHANGES};
+
+    stack_cluster_init(&cluster);
+    for (uint32_t id = 1; id <= count; id++)
+        stack_cluster_start(&cluster, id, stack_cluster_config(count, totem, quorum));
+    stack_cluster_run_ms(&cluster, 5000);
+    quorum_conn = stack_cluster_connect(&cluster, 2, SERVICE_QUORUM);
+    ask(2, quorum_conn, QUORUM_TRACK_START, track, 8);
+    votequorum_conn = stack_cluster_connect(&cluster, 2, SERVICE_VOTEQUORUM);
+    ask(2, votequorum_conn, VOTEQUORUM_TRACK_START, track, sizeof(track));
+}
+
+static struct totem_status ring_of(uint32_t id)
+{
+    struct totem_status status;
+
+    stack_get_ring(cluster.hosts[id].stack, &status);
+    return status;
+}
+
+static bool was_told_quorate(uint64_t conn)
+{
+    return stack_message_u32(stack_cluster_event(&cluster, 2, conn, EVENT_QUORUM), 24) != 0;
+}
+
+/* Checks every way in which a client of node 2 can find out. */
+static void expect_quorate(bool expected)
+{
+    const uint32_t own[2] = {0};
+    const struct stack_message *info;
+
+    assert_int_equal(stack_is_quorate(cluster.hosts[2].stack), expected);
+    assert_int_equal(was_told_quorate(quorum_conn), expected);
+    assert_int_equal(was_told_quorate(votequorum_conn), expected);
+    info = stack_cluster_request(&cluster, 2, votequorum_conn, VOTEQUORUM_GET_INFO, own, sizeof(own));
+    if (expected && ring_of(2).synchronising) /* this answer follows the count, and may be "no" earlier */
+        return;
+    assert_int_equal((stack_message_u32(info, 52) & VOTEQUORUM_INFO_IS_QUORATE) != 0, expected);
+}
+
+/* Node 2 keeps receiving node 1's JOIN, but nothing else passes between them. */
+static void keep_gathering(uint64_t duration_ms)
+{
+    static struct totem_message join = {
+        .header = {.order = TOTEM_ORDER_OURS, .type = TOTEM_JOIN, .node_id = 1},
+        .u.join = {.system_from = 1, .proc_count = 2, .proc = {1, 2}}};
+    uint8_t bytes[128];
+    struct stack_event event = {.type = STACK_EV_DATAGRAM, .u.datagram = {bytes, totem_encoded_size(&join)}};
+
+    join.u.join.ring_seq = ring_of(2).ring.seq;
+    totem_encode(bytes, &join);
+    stack_cluster_cut(&cluster, 1);
+    for (uint64_t ms = 0; ms < duration_ms; ms += 100) {
+        stack_cluster_step(&cluster, 2, &event);
+        stack_cluster_run_ms(&cluster, 100);
+    }
+    assert_int_equal(ring_of(2).state, TOTEM_GATHER);
+}
+
+static void expect_limit(uint64_t limit_ms)
+{
+    keep_gathering(limit_ms - 100);
+    expect_quorate(true);
+    keep_gathering(100);
+    expect_quorate(false);
+}
+
+static void endless_gathering_suspends_the_quorum_until_the_next_ring(void **state)
+{
+    (void)state;
+    start(2, "token: 1000\n", "");
+    for (int round = 0; round < 2; round++) {
+        const char *warning;
+
+        cluster.hosts[2].notes[0] = '\0';
+        expect_limit(30000);
+        keep_gathering(30000);
+        expect_quorate(false);
+        warning = strstr(cluster.hosts[2].notes, WARNING);
+        assert_non_null(warning);
+        assert_null(strstr(warning + 1, WARNING));
+        stack_cluster_cut(&cluster, 0);
+        stack_cluster_run_ms(&cluster, 5000);
+        expect_quorate(true);
+    }
+}
+
+static void the_limit_grows_with_the_timeouts(void **state)
+{
+    (void)state;
+    start(2, "token: 10000\n", "");
+    expect_limit(88000);
+    stack_cluster_fini(&cluster);
+    start(2, "token: 10000\n", DEVICE);
+    expect_limit(44000);
+}
+
+static void a_suspension_does_not_restart_wait_for_all(void **state)
+{
+    (void)state;
+    start(2, "token: 1000\n", "two_node: 1\n");
+    expect_limit(30000);
+    stack_cluster_run_ms(&cluster, 5000);
+    assert_int_equal(ring_of(2).members->count, 1);
+    expect_quorate(true);
+}
+
+/* The node's device votes for the present ring. */
+static void vote(uint32_t id, bool yes)
+{
+    uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
+
+    ipc_put_u32(body, 272 - IPC_REQUEST_SIZE, yes);
+    ipc_put_ring_id(body, 280 - IPC_REQUEST_SIZE, ring_of(id).ring);
+    ask(id, device_conns[id], VOTEQUORUM_POLL, body, sizeof(body));
+}
+
+static void add_device(uint32_t id, bool yes)
+{
+    uint8_t name[272 - IPC_REQUEST_SIZE] = "Qdevice";
+
+    device_conns[id] = stack_cluster_connect(&cluster, id, SERVICE_VOTEQUORUM);
+    (void)stack_cluster_ask(&cluster, id, device_conns[id], VOTEQUORUM_REGISTER, name, sizeof(name));
+    stack_cluster_run_ms(&cluster, 500);
+    vote(id, yes);
+}
+
+/* Four nodes whose devices say yes split in the middle. Returns when node 2 has the new ring. */
+static void split_in_halves(void)
+{
+    start(4, "token: 1000\ntoken_coefficient: 0\n", DEVICE);
+    add_device(1, true);
+    add_device(2, true);
+    stack_cluster_cut(&cluster, 3);
+    while (ring_of(2).members->count != 2) {
+        cluster.now_us += 50;
+        stack_cluster_run_ms(&cluster, 0);
+    }
+}
+
+static void keep_voting(uint32_t id, bool yes, uint32_t seconds)
+{
+    for (uint32_t i = 0; i < seconds; i++) {
+        vote(id, yes);
+        stack_cluster_run_ms(&cluster, 1000);
+    }
+}
+
+static void a_node_may_wait_for_its_own_device(void **state)
+{
+    (void)state;
+    split_in_halves();
+    stack_cluster_run_ms(&cluster, 55000);
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(true);
+    vote(1, true);
+    keep_voting(2, true, 1);
+    assert_false(ring_of(2).synchronising);
+    expect_quorate(true);
+    assert_null(strstr(cluster.hosts[2].notes, WARNING));
+}
+
+static void only_a_node_with_the_vote_may_wait_for_another_device(void **state)
+{
+    (void)state;
+    for (int yes = 0; yes < 2; yes++) {
+        split_in_halves();
+        keep_voting(2, yes, 50);
+        assert_true(ring_of(2).synchronising);
+        expect_quorate(yes);
+        stack_cluster_fini(&cluster);
+    }
+}
+
+static uint32_t messages_to_pass;
+
+static const struct totem_message *decoded(const uint8_t *bytes, size_t size)
+{
+    static struct totem_message message;
+
+    assert_int_equal(totem_decode(bytes, size, &message), TOTEM_WIRE_OK);
+    return &message;
+}
+
+/* Of each new ring's messages, node 2 gets only the first few. */
+static bool loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+{
+    const struct totem_message *message = decoded(bytes, size);
+
+    (void)from;
+    return to == 2 && message->header.type == TOTEM_MCAST && message->header.encapsulated == TOTEM_PLAIN &&
+           message->u.mcast.seq > messages_to_pass;
+}
+
+static bool loses_tokens_too(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+{
+    return loses_later_messages(from, to, bytes, size) ||
+           (to == 2 && decoded(bytes, size)->header.type == TOTEM_TOKEN);
+}
+
+/* Someone on the path lets the token pass, but stops the synchronisation at each of its messages in turn. */
+static void lost_messages_keep_only_the_winner_quorate(void **state)
+{
+    bool is_stuck = true;
+
+    (void)state;
+    for (messages_to_pass = 0; is_stuck; messages_to_pass++) {
+        for (int yes = 0; yes < 2; yes++) {
+            split_in_halves();
+            cluster.loses = loses_later_messages;
+            stack_cluster_run_ms(&cluster, 10);
+            vote(1, yes);
+            keep_voting(2, yes, 29);
+            is_stuck = ring_of(2).synchronising;
+            if (yes)
+                keep_voting(2, yes, 90);
+            expect_quorate(yes);
+            stack_cluster_fini(&cluster);
+        }
+    }
+    assert_in_range(messages_to_pass, 8, 20);
+}
+
+static bool was_ever_told_quorate(size_t first_message)
+{
+    const struct stack_host *host = &cluster.hosts[2];
+
+    for (size_t i = first_message; i < host->message_count; i++)
+        if (host->messages[i].is_event && stack_message_u32(&host->messages[i], 0) == EVENT_QUORUM &&
+            stack_message_u32(&host->messages[i], 24) != 0)
+            return true;
+    return false;
+}
+
+/*
+ * Node 2 lacks the end of a synchronisation of four nodes when they split. Much later, node 1 hands it those
+ * messages as they form their own ring. Node 2 has lost its quorum by then, or was alone before.
+ */
+static void a_ring_that_is_gone_makes_nobody_quorate(void **state)
+{
+    bool is_stuck = true;
+
+    (void)state;
+    for (messages_to_pass = 0; is_stuck; messages_to_pass++) {
+        for (int was_alone = 0; was_alone < 2; was_alone++) {
+            size_t first_message;
+
+            start(4, "token: 1000\ntoken_coefficient: 0\n", "");
+            stack_cluster_cut(&cluster, was_alone ? 2 : 8);
+            stack_cluster_run_ms(&cluster, 5000);
+            cluster.loses = loses_later_messages;
+            stack_cluster_cut(&cluster, 0);
+            stack_cluster_run_ms(&cluster, 2000);
+            is_stuck = ring_of(2).synchronising;
+            stack_cluster_cut(&cluster, 3);
+            cluster.loses = loses_tokens_too;
+            stack_cluster_run_ms(&cluster, was_alone && is_stuck ? 5000 : 32000);
+            expect_quorate(false);
+            first_message = cluster.hosts[2].message_count;
+            cluster.loses = loses_later_messages;
+            stack_cluster_run_ms(&cluster, 5000);
+            assert_int_equal(ring_of(2).members->count, 2);
+            assert_false(was_ever_told_quorate(first_message));
+            stack_cluster_fini(&cluster);
+        }
+    }
+    assert_in_range(messages_to_pass, 16, 40);
+}
+
+static uint32_t deaf_half; /* bit id - 1 */
+
+static bool half_loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+{
+    return (deaf_half >> (to - 1) & 1) != 0 && loses_later_messages(from, 2, bytes, size);
+}
+
+/* Node `before` is cut off, then node `after` instead (0: none). That ring splits while it synchronises. */
+static void interrupt_ring(uint32_t before, uint32_t after)
+{
+    uint32_t quorate = 0;
+
+    start(4, "token: 1000\ntoken_coefficient: 0\n", "auto_tie_breaker: 1\n");
+    stack_cluster_cut(&cluster, 1u << before >> 1);
+    stack_cluster_run_ms(&cluster, 4000);
+    cluster.loses = half_loses_later_messages;
+    stack_cluster_cut(&cluster, 1u << after >> 1);
+    stack_cluster_run_ms(&cluster, 3000);
+    cluster.loses = NULL;
+    stack_cluster_cut(&cluster, deaf_half);
+    stack_cluster_run_ms(&cluster, 6000);
+    for (uint32_t id = 1; id <= 4; id++)
+        quorate |= (uint32_t)stack_is_quorate(cluster.hosts[id].stack) << (id - 1);
+    assert_true((quorate & deaf_half) == 0 || (quorate & ~deaf_half) == 0);
+    stack_cluster_fini(&cluster);
+}
+
+/* Only the other half learns that the ring is a majority, which moves auto_tie_breaker's node. */
+static void an_interrupted_ring_does_not_let_both_halves_win_the_tie(void **state)
+{
+    static const uint32_t halves[] = {3, 5, 6, 9, 10, 12};
+
+    (void)state;
+    for (size_t half = 0; half < sizeof(halves) / sizeof(halves[0]); half++) {
+        deaf_half = halves[half];
+        for (messages_to_pass = 0; messages_to_pass < 30; messages_to_pass++) {
+            interrupt_ring(0, 1);
+            interrupt_ring(1, 0);
+            interrupt_ring(2, 0);
+        }
+    }
+}
+
+/* Of three votes, one is not half: the other two are a majority as soon as they meet. */
+static void an_odd_cluster_has_no_ties(void **state)
+{
+    (void)state;
+    start(3, "token: 1000\n", "auto_tie_breaker: 1\nwait_for_all: 1\n");
+    stack_cluster_cut(&cluster, 3);
+    stack_cluster_run_ms(&cluster, 10000);
+    stack_cluster_cut(&cluster, 1);
+    stack_cluster_run_ms(&cluster, 10000);
+    expect_quorate(true);
+    assert_false(stack_is_quorate(cluster.hosts[1].stack));
+}
+
+/*
+ * The arbiter waits 30 s for a loser, and does not know that a ring with enough votes has formed in between.
+ * So that time counts once the ring is gone again.
+ */
+static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **state)
+{
+    (void)state;
+    start(2, "token: 1000\n", DEVICE);
+    add_device(2, false);
+    keep_gathering(5000);
+    messages_to_pass = 0;
+    cluster.loses = loses_later_messages;
+    stack_cluster_cut(&cluster, 0);
+    stack_cluster_run_ms(&cluster, 20000);
+    assert_int_equal(ring_of(2).members->count, 2);
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(true);
+    keep_gathering(5100);
+    expect_quorate(false);
+}
+
+/* The device has not been told of the new ring, so its NO names another. The arbiter's wait begins. */
+static void a_no_for_the_former_ring_ends_the_patience(void **state)
+{
+    uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
+
+    (void)state;
+    messages_to_pass = 0;
+    split_in_halves();
+    cluster.loses = loses_later_messages;
+    assert_int_equal(stack_cluster_ask(&cluster, 2, device_conns[2], VOTEQUORUM_POLL, body, sizeof(body)),
+                     CS_ERROR_MESSAGE_ERROR);
+    stack_cluster_run_ms(&cluster, 30000);
+    expect_quorate(false);
+}
+
+static uint32_t tokens_passed;
+
+/* Each ring completes, but no node gets to send in it. */
+static bool loses_later_tokens(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+{
+    enum totem_type type = decoded(bytes, size)->header.type;
+
+    if (type == TOTEM_COMMIT)
+        tokens_passed = 0;
+    return from == 1 && to == 2 && type == TOTEM_TOKEN && ++tokens_passed > 4;
+}
+
+/* Each ring adds the first message of its synchronisation to the queue, which holds 64 frames here. */
+static void rings_that_send_nothing_may_fill_the_queue(void **state)
+{
+    struct totem_status status;
+
+    (void)state;
+    start(3, "token: 1000\ntoken_coefficient: 0\nnetmtu: 65000\n", "");
+    cluster.loses = loses_later_tokens;
+    tokens_passed = 4;
+    stack_cluster_run_ms(&cluster, 300000);
+    status = ring_of(2);
+    assert_true(status.queued + 2 >= status.queue_max);
+    cluster.loses = NULL;
+    stack_cluster_run_ms(&cluster, 10000);
+    assert_int_equal(ring_of(2).members->count, 3);
+    assert_false(ring_of(2).synchronising);
+    expect_quorate(true);
+}
+
+/* With a window of 10 s, nodes 1 and 2 would lower the quorum for a ring of three that no longer exists. */
+static void a_ring_that_is_gone_does_not_lower_the_quorum(void **state)
+{
+    (void)state;
+    start(4, "token: 1000\ntoken_coefficient: 0\n", "last_man_standing: 1\n");
+    stack_cluster_cut(&cluster, 8);
+    stack_cluster_run_ms(&cluster, 5000);
+    stack_cluster_cut(&cluster, 3);
+    cluster.loses = loses_tokens_too;
+    stack_cluster_run_ms(&cluster, 15000);
+    cluster.loses = NULL;
+    stack_cluster_run_ms(&cluster, 15000);
+    assert_int_equal(ring_of(2).members->count, 2);
+    expect_quorate(false);
+}
+
+/* Each new ring restarts votequorum's wait for the device, so its old vote would never end. */
+static void new_rings_do_not_prolong_the_wait_for_the_device(void **state)
+{
+    (void)state;
+    split_in_halves();
+    for (uint32_t round = 0; round < 3; round++) {
+        expect_quorate(true);
+        stack_cluster_run_ms(&cluster, 30000);
+        stack_cluster_cut(&cluster, round % 2 == 0 ? 2 : 3);
+    }
+    assert_true(ring_of(2).synchronising);
+    expect_quorate(false);
+}
+
+static void a_ring_that_does_not_synchronise_does_not_reset_the_clock(void **state)
+{
+    (void)state;
+    start(2, "token: 1000\n", DEVICE);
+    add_device(2, false);
+    keep_gathering(5000);
+    stack_cluster_run_ms(&cluster, 5000);
+    assert_int_equal(ring_of(2).state, TOTEM_OPERATIONAL);
+    expect_quorate(true);
+    keep_gathering(20000);
+    expect_quorate(false);
+}
+
+/* Nodes 1 and 2 of `count` form a ring, and then stand still before they have synchronised. */
+static void stall_synchronisation(uint32_t count)
+{
+    start(count, "token: 1000\n", "");
+    stack_cluster_cut(&cluster, 3);
+    while (ring_of(2).members->count != 2) {
+        cluster.now_us += 50;
+        stack_cluster_run_ms(&cluster, 0);
+    }
+    assert_true(ring_of(2).synchronising);
+    for (int i = 0; i < 60; i++) { /* in steps that are too short for a pause */
+        cluster.now_us += 500 * 1000;
+        stack_cluster_disconnect(&cluster, 2, stack_cluster_connect(&cluster, 2, SERVICE_QUORUM));
+    }
+}
+
+static void a_slow_synchronisation_counts_only_without_a_majority(void **state)
+{
+    (void)state;
+    stall_synchronisation(3);
+    expect_quorate(true);
+    stack_cluster_fini(&cluster);
+    stall_synchronisation(4);
+    expect_quorate(false);
+}
+
+/* ---- pauses: with token: 1000, the others drop a node after 2200 ms ---- */
+
+#define PAUSE_TOTEM "token: 1000\ntoken_coefficient: 0\n"
+
+/* Node 2 is paused, and the first thing that it handles afterwards is a client. */
+static void pause_ms(uint64_t ms)
+{
+    cluster.now_us += ms * 1000;
+    (void)stack_cluster_connect(&cluster, 2, SERVICE_QUORUM);
+}
+
+static void a_long_pause_ends_the_quorum_before_any_answer(void **state)
+{
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    pause_ms(2200);
+    expect_quorate(false);
+    stack_cluster_run_ms(&cluster, 3000);
+    expect_quorate(true);
+}
+
+static void a_shorter_pause_costs_nothing_if_the_others_answer(void **state)
+{
+    size_t told;
+
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    told = stack_cluster_event_count(&cluster, 2, quorum_conn, EVENT_QUORUM);
+    pause_ms(1500);
+    stack_cluster_run_ms(&cluster, 5000);
+    expect_quorate(true);
+    assert_int_equal(stack_cluster_event_count(&cluster, 2, quorum_conn, EVENT_QUORUM), told + 1);
+}
+
+/* Their next ring forms only after the consensus timeout for node 3. */
+static void a_majority_that_was_paused_together_keeps_its_quorum(void **state)
+{
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    stack_cluster_kill(&cluster, 3);
+    pause_ms(1500);
+    for (int i = 0; i < 3000; i++) {
+        assert_true(stack_is_quorate(cluster.hosts[2].stack));
+        stack_cluster_run_ms(&cluster, 1);
+    }
+    assert_int_equal(ring_of(2).members->count, 2);
+}
+
+static void a_shorter_pause_does_not_delay_the_detection_of_a_partition(void **state)
+{
+    (void)state;
+    start(3, PAUSE_TOTEM, "");
+    stack_cluster_cut(&cluster, 2);
+    pause_ms(1800);
+    expect_quorate(true);
+    stack_cluster_run_ms(&cluster, 400);
+    assert_int_equal(ring_of(2).state, TOTEM_GATHER);
+    expect_quorate(false);
+}
+
+static void a_node_that_needs_no_other_keeps_its_quorum_after_a_pause(void **state)
+{
+    static const char *const options[] = {"two_node: 1\n",
+                                          "auto_tie_breaker: 1\nauto_tie_breaker_node: highest\n"};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        start(2, PAUSE_TOTEM, options[i]);
+        pause_ms(30000);
+        expect_quorate(true);
+        stack_cluster_fini(&cluster);
+    }
+    start(2, PAUSE_TOTEM, DEVICE);
+    stack_cluster_cut(&cluster, 2);
+    stack_cluster_run_ms(&cluster, 5000);
+    add_device(2, true);
+    stack_cluster_run_ms(&cluster, 100);
+    pause_ms(5000);
+    expect_quorate(true);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_teardown(endless_gathering_suspends_the_quorum_until_the_next_ring, tear_down),
+        cmocka_unit_test_teardown(the_limit_grows_with_the_timeouts, tear_down),
+        cmocka_unit_test_teardown(a_suspension_does_not_restart_wait_for_all, tear_down),
+        cmocka_unit_test_teardown(a_node_may_wait_for_its_own_device, tear_down),
+        cmocka_unit_test_teardown(only_a_node_with_the_vote_may_wait_for_another_device, tear_down),
+        cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
+        cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
+        cmocka_unit_test_teardown(an_odd_cluster_has_no_ties, tear_down),
+        cmocka_unit_test_teardown(a_no_for_the_former_ring_ends_the_patience, tear_down),
+        cmocka_unit_test_teardown(a_stuck_synchronisation_does_not_prolong_a_losers_quorum, tear_down),
+        cmocka_unit_test_teardown(rings_that_send_nothing_may_fill_the_queue, tear_down),
+        cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_halves_win_the_tie, tear_down),
+        cmocka_unit_test_teardown(a_ring_that_is_gone_does_not_lower_the_quorum, tear_down),
+        cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
+        cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),
+        cmocka_unit_test_teardown(a_slow_synchronisation_counts_only_without_a_majority, tear_down),
+        cmocka_unit_test_teardown(a_long_pause_ends_the_quorum_before_any_answer, tear_down),
+        cmocka_unit_test_teardown(a_shorter_pause_costs_nothing_if_the_others_answer, tear_down),
+        cmocka_unit_test_teardown(a_majority_that_was_paused_together_keeps_its_quorum, tear_down),
+        cmocka_unit_test_teardown(a_shorter_pause_does_not_delay_the_detection_of_a_partition, tear_down),
+        cmocka_unit_test_teardown(a_node_that_needs_no_other_keeps_its_quorum_after_a_pause, tear_down),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

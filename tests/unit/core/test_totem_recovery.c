@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Recoveries after many messages have piled up behind one that is missing. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "tests/unit/core/support/totem_driver.h"
+
+#define OLD_COUNT 12000 /* two copies of each are more than a store holds */
+
+static uint32_t resent_by_2; /* the last old message that node 2 has resent */
+
+static void receive_message_from_2(void)
+{
+    uint8_t bytes[1024];
+
+    message.header.node_id = 2;
+    totem_encode(bytes, &message);
+    receive_bytes(bytes, totem_encoded_size(&message));
+}
+
+/* Node 1 lacks the first message of ring 1.9, node 2 has all. Ends with the first token of ring 1.13. */
+static void begin_recovery(void)
+{
+    be_the_captured_node();
+    join_node_2();
+    synced();
+    for (uint32_t seq = 2; seq <= OLD_COUNT; seq++)
+        receive_text(seq, "later");
+    message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_JOIN, TOTEM_NOT_MCAST, 2, 0};
+    message.u.join = (struct totem_join){.system_from = 2, .ring_seq = 9, .proc_count = 2, .proc = {1, 2}};
+    receive_message_from_2();
+    decode_sent(sent_count - 1, TOTEM_COMMIT);
+    message.u.commit.entries[message.u.commit.filled_count++] =
+        (struct totem_commit_entry){{1, 9}, OLD_COUNT, OLD_COUNT, 1};
+    for (int pass = 0; pass < 2; pass++) {
+        message.u.commit.token_seq++;
+        receive_message_from_2();
+        decode_sent(sent_count - 1, pass == 0 ? TOTEM_COMMIT : TOTEM_TOKEN);
+    }
+    resent_by_2 = 0;
+}
+
+static void receive_copy(uint32_t seq, uint32_t old_seq)
+{
+    uint8_t old[256];
+    size_t size = encode_text(old, 2, old_seq, old_seq == 1 ? "first" : "later");
+
+    message.header.encapsulated = TOTEM_OLD_RING;
+    message.u.mcast = (struct totem_mcast){
+        .system_from = 2, .seq = seq, .ring = {1, 13}, .payload = old, .payload_size = size};
+    receive_message_from_2();
+}
+
+/* Node 2 takes the token, resends its next messages, and passes it back. Returns the last number in use. */
+static uint32_t visit_node_2(void)
+{
+    struct totem_token token;
+    bool has_all;
+
+    decode_sent(sent_count - 1, TOTEM_TOKEN);
+    token = message.u.token;
+    has_all = token.aru == token.seq;
+    for (int i = 0; i < 17 && resent_by_2 < OLD_COUNT; i++)
+        receive_copy(++token.seq, ++resent_by_2);
+    if (has_all)
+        token.aru = token.seq;
+    token.token_seq++;
+    message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_TOKEN, TOTEM_NOT_MCAST, 2, 1};
+    message.u.token = token;
+    receive_message_from_2();
+    return token.seq;
+}
+
+static void a_recovery_can_resend_more_than_the_store_holds(void **state)
+{
+    struct totem_status status;
+    uint32_t seq = 0;
+
+    (void)state;
+    begin_recovery();
+    for (int i = 0; i < 2000 && state_of_ring() == TOTEM_RECOVERY; i++)
+        seq = visit_node_2();
+    assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
+    assert_int_equal(seq, 2 * OLD_COUNT - 1);
+    assert_ptr_equal(strstr(happened, "2 says first; 2 says later; "), happened);
+    totem_get_status(ring, &status);
+    assert_int_equal(status.high_delivered, seq);
+}
+
+static void a_recovery_that_is_abandoned_keeps_what_it_has_released(void **state)
+{
+    struct totem_status status;
+
+    (void)state;
+    begin_recovery();
+    for (int i = 0; i < 10; i++)
+        visit_node_2();
+    while (state_of_ring() == TOTEM_RECOVERY)
+        wait_for_deadline();
+    totem_get_status(ring, &status);
+    assert_int_equal(status.aru, OLD_COUNT);
+    while (state_of_ring() == TOTEM_GATHER)
+        wait_for_deadline();
+    assert_ptr_equal(strstr(happened, "persist 17; 2 says first; 2 says later; "), happened);
+}
+
+/* Both members would resend all of them in a recovery, and a packaged one must store every copy. */
+static void messages_behind_a_gap_fill_only_a_share_of_the_store(void **state)
+{
+    struct totem_status status = {0};
+
+    (void)state;
+    be_the_captured_node();
+    join_node_2();
+    synced();
+    for (uint32_t visit = 0; visit < 10000; visit++) {
+        send_text("one");
+        receive_token(9 + 2 * visit, status.aru, 0, 2);
+        totem_get_status(ring, &status);
+    }
+    assert_in_range(status.aru, 8000, 16384 / 2);
+}
+
+/* A packaged member fills the whole store. */
+static void a_node_that_is_left_alone_with_a_full_store_forms_a_ring(void **state)
+{
+    (void)state;
+    be_the_captured_node();
+    join_node_2();
+    synced();
+    for (uint32_t seq = 2; seq < 16380; seq++)
+        receive_text(seq, "after the gap");
+    for (int i = 0; i < 100 && strstr(happened, "regular") == NULL; i++)
+        wait_for_deadline();
+    assert_non_null(strstr(happened, "regular 1.13 [1]"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(a_recovery_can_resend_more_than_the_store_holds),
+        TEST(a_recovery_that_is_abandoned_keeps_what_it_has_released),
+        TEST(messages_behind_a_gap_fill_only_a_share_of_the_store),
+        TEST(a_node_that_is_left_alone_with_a_full_store_forms_a_ring),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include "core/totem/machine.h"
+#include "tests/unit/core/support/ring_settings.h"
+
+static void the_heartbeat_is_off_unless_it_is_faster_than_the_token(void **state)
+{
+    struct totem_settings s = ring_settings(3000);
+
+    (void)state;
+    assert_int_equal(totem_settings_heartbeat_ms(&s), 0);
+    s.heartbeat_failures_allowed = 2;
+    assert_int_equal(totem_settings_heartbeat_ms(&s), 2 * 714 + 50);
+    s.heartbeat_failures_allowed = 5;
+    assert_int_equal(totem_settings_heartbeat_ms(&s), 0);
+}
+
+static void flow_is_limited_per_visit_and_per_rotation(void **state)
+{
+    struct totem_settings s = ring_settings(3000);
+
+    (void)state;
+    assert_int_equal(flow_allowance(&s, 0, 0, 0, 0), 17);
+    assert_int_equal(flow_allowance(&s, 40, 0, 100, 0), 10);
+    assert_int_equal(flow_allowance(&s, 50, 0, 100, 0), 0);
+    /* Beyond the window the difference wraps around, as in the packaged daemon. */
+    assert_int_equal(flow_allowance(&s, 51, 0, 100, 0), 17);
+    /* A share of the window in proportion to what waits here and everywhere. */
+    assert_int_equal(flow_allowance(&s, 0, 500, 100, 100), 10);
+    assert_int_equal(flow_allowance(&s, 0, 100000, 1, 1), 17);
+    assert_int_equal(flow_window_guard(&s, 1, 0, 16384 - 17 - 50, 17), 17);
+    assert_int_equal(flow_window_guard(&s, 1, 0, 16384 - 17 - 49, 17), 0);
+    assert_int_equal(flow_window_guard(&s, 384, 0, 150, 17), 17);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_heartbeat_is_off_unless_it_is_faster_than_the_token),
+        cmocka_unit_test(flow_is_limited_per_visit_and_per_rotation),
+    };
+
+    return cmocka_run_group_tests_name("totem_settings", tests, NULL, NULL);
+}

@@ -1,0 +1,433 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Whole clusters of two to five nodes under every valid combination of options: booted in every part, cut in
+ * every way, cut again, healed; and with a quorum device that votes for any of the nodes. Nothing here
+ * computes a quorum. The expected results, for a part of k of the n nodes:
+ *
+ *  M1  Boot. Nodes that wait for all are quorate when all are present, not before. Two nodes with two_node
+ *      are, even alone. Otherwise it takes more than half of the nodes; or exactly half with a list of
+ *      tie-breakers, if no absent node is listed before one of this half.
+ *  M2  Cut of a whole cluster. Both halves stay quorate with two_node; else a side does if it has more than
+ *      half of the nodes, or exactly half and the winner of the tie. Waiting for all does not matter.
+ *  M3  The window of last_man_standing changes nothing, except that half a cluster that depends on
+ *      its tie-breaker needs the quorum of the whole one if allow_downscale keeps that. Half a cluster
+ *      is counted again only if the lowest node is in it, whichever node breaks ties.
+ *  M4  Second cut, of the side Q that is quorate. If the window has counted it again, as M2 with Q for the
+ *      cluster. Otherwise, or if allow_downscale keeps the old quorum, it still takes more than half of the
+ *      whole cluster, or half of it (rounded down) with the winner of the tie, if fewer nodes than the quorum
+ *      have left since the votes were sufficient.
+ *  M5  Heal. All are quorate.
+ *  M6  Device with V votes: a node is quorate if its side's votes, with V if its own device votes, are more
+ *      than half of n + V; or if master wins and a device votes for any node of the side.
+ */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/unit/core/support/votequorum_cluster.h"
+
+static struct vq_cluster cluster; /* too large for the stack */
+
+struct combination {
+    uint32_t n;
+    bool two_node;
+    bool wait_for_all;
+    bool last_man_standing;
+    bool allow_downscale;
+    const char *tie_breaker; /* NULL: off; else auto_tie_breaker_node */
+};
+
+static uint32_t count_of(uint32_t mask)
+{
+    return (uint32_t)__builtin_popcount(mask);
+}
+
+static uint32_t everybody(const struct combination *c)
+{
+    return (1u << c->n) - 1;
+}
+
+/* ---- the expected results ------------------------------------------------------------------------------ */
+
+static const uint32_t list_order[] = {2, 1, 4, 9};
+#define LIST "2 1 4 9"
+
+/* Which node decides a tie among those who were together; 0: none. */
+static uint32_t winner(const struct combination *c, uint32_t together)
+{
+    if (c->tie_breaker == NULL)
+        return 0;
+    if (strcmp(c->tie_breaker, "lowest") == 0)
+        return (uint32_t)__builtin_ctz(together) + 1;
+    if (strcmp(c->tie_breaker, "highest") == 0)
+        return 32 - (uint32_t)__builtin_clz(together);
+    for (size_t i = 0; i < sizeof(list_order) / sizeof(list_order[0]); i++)
+        if ((together >> (list_order[i] - 1) & 1) != 0)
+            return list_order[i];
+    return 0;
+}
+
+static bool has(uint32_t mask, uint32_t node)
+{
+    return node != 0 && (mask >> (node - 1) & 1) != 0;
+}
+
+/* M1 */
+static bool boots(const struct combination *c, uint32_t part)
+{
+    bool has_list = c->tie_breaker != NULL && strcmp(c->tie_breaker, LIST) == 0;
+
+    if (c->wait_for_all)
+        return part == everybody(c);
+    if (c->two_node)
+        return true;
+    for (uint32_t id = 1; id <= c->n && has_list; id++)
+        has_list = !has(part, id) || winner(c, (everybody(c) & ~part) | 1u << (id - 1)) == id;
+    return 2 * count_of(part) > c->n || (has_list && 2 * count_of(part) == c->n);
+}
+
+/* M2: `part` of those who were together. */
+static bool survives(const struct combination *c, uint32_t part, uint32_t together)
+{
+    uint32_t k = count_of(part);
+    uint32_t n = count_of(together);
+
+    return c->two_node || 2 * k > n || (2 * k == n && has(part, winner(c, together)));
+}
+
+/* Does the window count the survivors again? */
+static bool has_window(const struct combination *c, uint32_t part)
+{
+    return c->last_man_standing && (2 * count_of(part) > c->n || has(part, 1));
+}
+
+static bool keeps_old_quorum(const struct combination *c)
+{
+    return c->last_man_standing && c->allow_downscale;
+}
+
+/* M3 */
+static bool survives_window(const struct combination *c, uint32_t part)
+{
+    bool by_tie = !c->two_node && 2 * count_of(part) == c->n;
+
+    return survives(c, part, everybody(c)) && !(keeps_old_quorum(c) && by_tie && has_window(c, part));
+}
+
+/* M4: `part` of `quorate`, which was part of the whole. */
+static bool survives_second(const struct combination *c, uint32_t part, uint32_t quorate)
+{
+    uint32_t k = count_of(part);
+    bool by_votes = 2 * count_of(quorate) > c->n;
+
+    if (c->two_node)
+        return true;
+    if (has_window(c, quorate) && !c->allow_downscale)
+        return survives(c, part, quorate);
+    if (2 * k > c->n)
+        return true;
+    if (has_window(c, quorate)) /* half of what is expected now, and not too many gone for the old quorum */
+        return 2 * k == count_of(quorate) && has(part, winner(c, quorate)) &&
+               count_of(quorate) < k + c->n / 2 + 1;
+    /* Half, rounded down: in an odd cluster, which waits for all, the remaining majority is known to be
+     * gone. */
+    return 2 * k == c->n && has(part, winner(c, by_votes ? quorate : everybody(c))) &&
+           count_of(by_votes ? quorate : everybody(c)) < k + c->n / 2 + 1;
+}
+
+/* ---- doing it ------------------------------------------------------------------------------------------ */
+
+static void make(const struct combination *c)
+{
+    vq_cluster_init(&cluster, c->n);
+    for (uint32_t id = 1; id <= c->n; id++) {
+        struct votequorum_config *config = &cluster.nodes[id].config;
+
+        config->two_node = c->two_node;
+        config->has_wait_for_all = true;
+        config->wait_for_all = c->wait_for_all;
+        config->last_man_standing = c->last_man_standing;
+        config->allow_downscale = c->allow_downscale;
+        config->auto_tie_breaker = c->tie_breaker != NULL;
+        config->auto_tie_breaker_node = c->tie_breaker;
+    }
+}
+
+static void tell(const struct combination *c, const char *what, uint32_t first, uint32_t second)
+{
+    print_error(
+        "%s: n %u two_node %d wfa %d lms %d downscale %d tie-breaker %s; masks %#x %#x; quorate %#x\n", what,
+        c->n, c->two_node, c->wait_for_all, c->last_man_standing, c->allow_downscale,
+        c->tie_breaker != NULL ? c->tie_breaker : "off", first, second, vq_cluster_quorate(&cluster));
+    fail();
+}
+
+/* All nodes of the part, or none. */
+static bool is_as_wanted(uint32_t part, bool quorate)
+{
+    return (vq_cluster_quorate(&cluster) & part) == (quorate ? part : 0);
+}
+
+static void check_boot(const struct combination *c, uint32_t part)
+{
+    make(c);
+    vq_cluster_start_all(&cluster, part);
+    vq_cluster_form(&cluster, part);
+    if (!is_as_wanted(part, boots(c, part)))
+        tell(c, "boot", part, 0);
+    vq_cluster_start_all(&cluster, everybody(c) & ~part);
+    vq_cluster_form(&cluster, everybody(c));
+    if (!is_as_wanted(everybody(c), true))
+        tell(c, "boot of the rest", part, 0);
+    vq_cluster_fini(&cluster);
+}
+
+static void bring_up_and_cut(const struct combination *c, uint32_t part)
+{
+    make(c);
+    vq_cluster_start_all(&cluster, everybody(c));
+    vq_cluster_form(&cluster, everybody(c));
+    vq_cluster_form(&cluster, part);
+    if (part != everybody(c))
+        vq_cluster_form(&cluster, everybody(c) & ~part);
+}
+
+static void check_heal(const struct combination *c, uint32_t first, uint32_t second)
+{
+    vq_cluster_form(&cluster, everybody(c));
+    if (!is_as_wanted(everybody(c), true))
+        tell(c, "heal", first, second);
+    vq_cluster_fini(&cluster);
+}
+
+static void check_cut(const struct combination *c, uint32_t part)
+{
+    uint32_t rest = everybody(c) & ~part;
+
+    bring_up_and_cut(c, part);
+    if (!is_as_wanted(part, survives(c, part, everybody(c))) ||
+        (rest != 0 && !is_as_wanted(rest, survives(c, rest, everybody(c)))))
+        tell(c, "cut", part, 0);
+    vq_cluster_advance(&cluster, 10000);
+    if (!is_as_wanted(part, survives_window(c, part)))
+        tell(c, "window", part, 0);
+    check_heal(c, part, 0);
+}
+
+static void check_second_cut(const struct combination *c, uint32_t quorate, uint32_t part)
+{
+    bring_up_and_cut(c, quorate);
+    vq_cluster_advance(&cluster, 10000);
+    vq_cluster_form(&cluster, part);
+    vq_cluster_form(&cluster, quorate & ~part);
+    if (!is_as_wanted(part, survives_second(c, part, quorate)))
+        tell(c, "second cut", quorate, part);
+    check_heal(c, quorate, part);
+}
+
+static void check_combination(const struct combination *c)
+{
+    for (uint32_t part = 1; part <= everybody(c); part++) {
+        check_boot(c, part);
+        check_cut(c, part);
+        if (!survives_window(c, part))
+            continue;
+        for (uint32_t second = 1; second < part; second++)
+            if ((second & part) == second)
+                check_second_cut(c, part, second);
+    }
+}
+
+/* Valid: accepted by the daemon at the start, and not switched off (docs/spec/votequorum.md 1.1). */
+static bool is_valid(const struct combination *c)
+{
+    if (c->two_node && (c->tie_breaker != NULL || c->n != 2))
+        return false;
+    return c->tie_breaker == NULL || c->n % 2 == 0 || c->wait_for_all;
+}
+
+static void every_cut_of_every_cluster_ends_as_the_rules_say(void **state)
+{
+    static const char *const tie_breakers[] = {NULL, "lowest", "highest", LIST};
+    unsigned combinations = 0;
+
+    (void)state;
+    for (uint32_t n = 2; n <= VQ_NODES_MAX; n++)
+        for (uint32_t bits = 0; bits < 16; bits++)
+            for (size_t t = 0; t < 4; t++) {
+                struct combination c = {
+                    n, (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0, (bits & 8) != 0, tie_breakers[t]};
+
+                if (is_valid(&c)) {
+                    check_combination(&c);
+                    combinations++;
+                }
+            }
+    print_message("# %u combinations of options\n", combinations);
+}
+
+/* Divides four nodes; `choice` has two bits for each node's side. */
+static void divide(const struct combination *c, uint32_t choice, uint32_t story)
+{
+    uint32_t sides[4] = {0}, quorate_sides = 0;
+
+    for (uint32_t node = 0; node < 4; node++)
+        sides[choice >> 2 * node & 3] |= 1u << node;
+    for (size_t i = 0; i < 4 && sides[i] != 0; i++)
+        vq_cluster_form(&cluster, sides[i]);
+    for (size_t i = 0; i < 4; i++)
+        quorate_sides += (vq_cluster_quorate(&cluster) & sides[i]) != 0;
+    if (quorate_sides > 1)
+        tell(c, "two sides", story, choice);
+}
+
+/* Three divisions in a row, each in every way; before the last one a node may be restarted. */
+static void no_series_of_cuts_lets_both_halves_win_the_tie(void **state)
+{
+    static const char *const tie_breakers[] = {"lowest", "highest", LIST, "3"};
+    static const uint8_t divisions[] = {0x00, 0x40, 0x10, 0x04, 0x54, 0x50, 0x44, 0x14,
+                                        0x90, 0x84, 0x24, 0x94, 0x64, 0xa4, 0xe4};
+    const uint32_t count = sizeof(divisions);
+
+    (void)state;
+    for (size_t t = 0; t < 4; t++)
+        for (uint32_t story = 0; story < count * count * count * 5; story++) {
+            struct combination c = {.n = 4, .tie_breaker = tie_breakers[t]};
+            uint32_t restarted = story / (count * count * count); /* 0: none */
+
+            make(&c);
+            vq_cluster_start_all(&cluster, everybody(&c));
+            divide(&c, divisions[story % count], story);
+            divide(&c, divisions[story / count % count], story);
+            if (restarted != 0) {
+                vq_cluster_kill(&cluster, restarted);
+                vq_cluster_start(&cluster, restarted);
+            }
+            divide(&c, divisions[story / count / count % count], story);
+            vq_cluster_fini(&cluster);
+        }
+}
+
+/* The other site is down, and the second node of this one is restarted. */
+static void a_half_whose_rival_cannot_win_gets_the_tie_back(void **state)
+{
+    const struct combination c = {.n = 4, .tie_breaker = "lowest"};
+
+    (void)state;
+    bring_up_and_cut(&c, 3);
+    vq_cluster_kill(&cluster, 2);
+    vq_cluster_form(&cluster, 1);
+    vq_cluster_start(&cluster, 2);
+    vq_cluster_form(&cluster, 3);
+    assert_true(has(vq_cluster_quorate(&cluster), 1));
+    vq_cluster_fini(&cluster);
+}
+
+/* ---- with a device ------------------------------------------------------------------------------------- */
+
+struct device_case {
+    uint32_t n;
+    uint32_t votes; /* V */
+    bool wait_for_all;
+    bool master_wins;
+};
+
+static void bring_up_with_device(const struct device_case *c)
+{
+    uint32_t all = (1u << c->n) - 1;
+
+    vq_cluster_init(&cluster, c->n);
+    for (uint32_t id = 1; id <= c->n; id++) {
+        struct votequorum_config *config = &cluster.nodes[id].config;
+
+        config->has_wait_for_all = true;
+        config->wait_for_all = c->wait_for_all;
+        config->has_device = true;
+        config->has_device_votes = c->votes != c->n - 1; /* else it counts its votes itself */
+        config->device_votes = c->votes;
+    }
+    vq_cluster_start_all(&cluster, all);
+    vq_cluster_form(&cluster, all);
+    for (uint32_t id = 1; id <= c->n; id++) {
+        assert_int_equal(vq_cluster_device(&cluster, id, VOTEQUORUM_REGISTER, 0), CS_ERROR_OK);
+        vq_cluster_device(&cluster, id, VOTEQUORUM_MASTER_WINS, c->master_wins);
+        vq_cluster_poll(&cluster, id, true);
+    }
+    assert_int_equal(vq_cluster_quorate(&cluster), all);
+}
+
+/* M6 */
+static bool wanted_with_device(const struct device_case *c, uint32_t part, uint32_t casting, uint32_t id)
+{
+    uint32_t votes = count_of(part) + (has(casting, id) ? c->votes : 0);
+
+    return 2 * votes > c->n + c->votes || (c->master_wins && casting != 0);
+}
+
+static void poll_part(uint32_t part, uint32_t casting)
+{
+    for (uint32_t id = 1; id <= cluster.count; id++)
+        if (has(part, id))
+            vq_cluster_poll(&cluster, id, has(casting, id));
+}
+
+static void check_part(const struct device_case *c, uint32_t part, uint32_t casting)
+{
+    for (uint32_t id = 1; id <= c->n; id++)
+        if (has(part, id) &&
+            has(vq_cluster_quorate(&cluster), id) != wanted_with_device(c, part, casting, id)) {
+            print_error("n %u V %u wfa %d mw %d part %#x casting %#x node %u: quorate %#x\n", c->n, c->votes,
+                        c->wait_for_all, c->master_wins, part, casting, id, vq_cluster_quorate(&cluster));
+            fail();
+        }
+}
+
+/* Cast during the synchronisation, withdrawn and cast again afterwards; nodes that wait for all get it back
+ * only with all. */
+static void check_votes(const struct device_case *c, uint32_t part, uint32_t casting)
+{
+    bring_up_with_device(c);
+    vq_cluster_form(&cluster, part);
+    poll_part(part, casting);
+    check_part(c, part, casting);
+    if (!c->wait_for_all) {
+        poll_part(part, 0);
+        check_part(c, part, 0);
+        poll_part(part, casting);
+        check_part(c, part, casting);
+    }
+    /* Devices fall silent. */
+    vq_cluster_advance(&cluster, 30000);
+    check_part(c, part, 0);
+    vq_cluster_fini(&cluster);
+}
+
+static void every_vote_of_a_device_counts_as_the_rules_say(void **state)
+{
+    (void)state;
+    for (uint32_t n = 2; n <= 4; n++)
+        for (uint32_t bits = 0; bits < 8; bits++) {
+            struct device_case c = {n, (bits & 1) != 0 ? n - 1 : 1, (bits & 2) != 0, (bits & 4) != 0};
+
+            for (uint32_t part = 1; part < 1u << n; part++)
+                for (uint32_t casting = 0; casting <= part; casting++)
+                    if ((casting & part) == casting)
+                        check_votes(&c, part, casting);
+        }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_cut_of_every_cluster_ends_as_the_rules_say),
+        cmocka_unit_test(no_series_of_cuts_lets_both_halves_win_the_tie),
+        cmocka_unit_test(a_half_whose_rival_cannot_win_gets_the_tie_back),
+        cmocka_unit_test(every_vote_of_a_device_counts_as_the_rules_say),
+    };
+
+    return cmocka_run_group_tests_name("votequorum_matrix", tests, NULL, NULL);
+}

@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# The unit tests of qdevice/. tests/unit/local.mk says how to add one.
+
+UNIT_TESTS += tests/unit/qdevice/test_agent_hostile
+tests_unit_qdevice_test_agent_hostile_SOURCES = tests/unit/qdevice/test_agent_hostile.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_hostile_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_agent_link
+tests_unit_qdevice_test_agent_link_SOURCES = tests/unit/qdevice/test_agent_link.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_link_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_agent_vote
+tests_unit_qdevice_test_agent_vote_SOURCES = tests/unit/qdevice/test_agent_vote.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_vote_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_arbiter_link
+tests_unit_qdevice_test_arbiter_link_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_command_line
+tests_unit_qdevice_test_command_line_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_device_config
+tests_unit_qdevice_test_device_config_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_heuristics
+tests_unit_qdevice_test_heuristics_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_supervisor
+tests_unit_qdevice_test_supervisor_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_voter
+tests_unit_qdevice_test_voter_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(COROSYNC_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_voter_watch
+tests_unit_qdevice_test_voter_watch_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(COROSYNC_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/qdevice/test_voting
+tests_unit_qdevice_test_voting_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,502 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* How a device finds and reaches an arbiter, how often it tries, and what it says when it cannot. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/unit/qdevice/agent_driver.h"
+
+#define OURS true
+
+static struct agent_driver d; /* large */
+
+static void pauses_grow_and_differ(void **state)
+{
+    uint64_t last = 0;
+
+    (void)state;
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    for (int i = 0; i < 6; i++) {
+        agent_driver_resolved(&d, 0);
+        uint64_t pause = agent_deadline_ms(d.agent) - d.now_ms;
+        assert_true(pause >= last && pause <= 1001);
+        last = pause;
+        agent_driver_pass(&d, pause);
+    }
+    assert_true(last >= 500);
+    agent_driver_resolved(&d, 0);
+    d.random = 12345;
+    agent_driver_pass(&d, 1001);
+    agent_driver_resolved(&d, 0);
+    assert_true(agent_deadline_ms(d.agent) - d.now_ms != last);
+    agent_driver_fini(&d);
+}
+
+/* An arbiter that vanished is found again within a second of its return. */
+static void silence_is_pause_enough(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, OURS); /* it has been reached before: 600 ms are enough to tell */
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    agent_driver_pass(&d, 101);
+    for (int i = 0; i < 20; i++) {
+        agent_driver_resolved(&d, 1);
+        assert_non_null(strstr(agent_driver_pass(&d, 701), "RESOLVE a"));
+    }
+    agent_driver_fini(&d);
+}
+
+/* After a power cut all arbiters are silent for minutes, and the first one may never return. */
+static void a_silent_address_never_uses_up_the_time_of_the_next(void **state)
+{
+    (void)state;
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    for (int round = 0; round < 10; round++) {
+        bool tried = false;
+
+        agent_driver_resolved(&d, 2);
+        while (strstr(agent_driver_pass(&d, 10), "RESOLVE") == NULL)
+            tried = tried || strstr(d.output, "CONNECT 1") != NULL;
+        assert_true(tried);
+    }
+    agent_driver_fini(&d);
+}
+
+/* Connection attempts after lookups, all of them in vain. */
+static void fail_for_ms(uint64_t ms)
+{
+    uint64_t end_ms = d.now_ms + ms;
+
+    while (d.now_ms < end_ms) {
+        agent_driver_resolved(&d, 0);
+        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
+    }
+}
+
+/* A log that repeats itself twice a second for days hides everything else. */
+static void the_same_trouble_is_warned_of_once(void **state)
+{
+    (void)state;
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    fail_for_ms(60000);
+    assert_int_equal(d.warning_count, 1);
+    agent_driver_resolved(&d, 1);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED); /* another trouble */
+    assert_int_equal(d.warning_count, 2);
+    agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
+    fail_for_ms(60000);
+    assert_int_equal(d.warning_count, 2);
+    fail_for_ms(600000);
+    assert_int_equal(d.warning_count, 3);
+    agent_driver_fini(&d);
+}
+
+static void what_ends_a_session_is_always_warned_of(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, OURS);
+    for (uint32_t i = 1; i <= 3; i++) {
+        agent_driver_pass_answered(&d, 2000);
+        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+        assert_int_equal(d.warning_count, i);
+        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
+        agent_driver_resolved(&d, 1);
+        agent_driver_event(&d, AGENT_EV_CONNECTED);
+        agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+        agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+    }
+    agent_driver_fini(&d);
+}
+
+static void introduce(void)
+{
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+    agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+}
+
+/* A vote from an arbiter whose host has so many addresses; its newest answer is to a request sent just
+ * now. */
+static void granted_at(bool ours, uint32_t address_count)
+{
+    agent_driver_init(&d, ours);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    agent_driver_resolved(&d, address_count);
+    introduce();
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    agent_driver_pass_answered(&d, 1000);
+}
+
+static void half_of_the_lease_is_for_the_next_address(void **state)
+{
+    (void)state;
+    granted_at(OURS, 3);
+    for (uint32_t next = 1; next <= 4; next++) {
+        char expected[32];
+
+        snprintf(expected, sizeof(expected), "CLOSE; CONNECT %u", next % 3);
+        assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
+        assert_string_equal(agent_driver_pass(&d, 1), expected);
+        assert_int_equal(d.until_ms - d.now_ms, 1250);
+        introduce();
+        agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+        assert_int_equal(d.cast, AGENT_CAST_YES);
+        assert_int_equal(d.until_ms - d.now_ms, 2500);
+        agent_driver_pass_answered(&d, 1000);
+    }
+    agent_driver_fini(&d);
+}
+
+static void without_another_address_the_whole_lease_is_waited_for(void **state)
+{
+    (void)state;
+    granted_at(OURS, 1);
+    assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
+    agent_driver_fini(&d);
+    granted_at(!OURS, 2); /* it would take the new connection for a second node of the same number */
+    assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
+    agent_driver_fini(&d);
+}
+
+/* The hosts are a and b; a has given this verdict, and has just answered for the last time. */
+static void decided_by_group(uint64_t group, const char *members, enum wire_vote verdict)
+{
+    agent_driver_init(&d, OURS);
+    d.group = group;
+    d.config.hosts[d.config.host_count++] = "b";
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, members, 8);
+    agent_driver_resolved(&d, 1);
+    introduce();
+    agent_driver_vote(&d, verdict, 8);
+    agent_driver_pass_answered(&d, 1000);
+}
+
+static void the_vote_goes_along_to_another_host_of_the_group(void **state)
+{
+    (void)state;
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
+    assert_string_equal(agent_driver_pass(&d, 1), "CLOSE; RESOLVE b");
+    agent_driver_resolved(&d, 1);
+    introduce();
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+    assert_int_equal(d.until_ms - d.now_ms, 1250);
+    agent_driver_vote(&d, WIRE_VOTE_ACK, 8);
+    assert_int_equal(d.until_ms - d.now_ms, 2500);
+    agent_driver_fini(&d);
+    decided_by_group(0, "1", WIRE_VOTE_ACK);
+    assert_null(strstr(agent_driver_pass(&d, 2499), "CLOSE"));
+    agent_driver_fini(&d);
+}
+
+static const char *next_attempt(void)
+{
+    while (strstr(d.output, "RESOLVE") == NULL)
+        agent_driver_pass(&d, 1);
+    agent_driver_resolved(&d, 1);
+    return agent_driver_event(&d, AGENT_EV_CONNECTED);
+}
+
+static bool next_attempt_reports(void)
+{
+    next_attempt();
+    agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+    return strstr(agent_driver_init_reply(&d, WIRE_ERROR_NONE), "NODE_LIST") != NULL;
+}
+
+static void an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn(void **state)
+{
+    (void)state;
+    for (uint64_t other = 0; other <= 1; other++) {
+        decided_by_group(7, "1", WIRE_VOTE_ACK);
+        d.group = other;
+        d.hold_casts = true;
+        while (d.cast == AGENT_CAST_YES)
+            assert_false(next_attempt_reports());
+        assert_false(next_attempt_reports());
+        agent_driver_cast_done(&d);
+        assert_true(next_attempt_reports());
+        agent_driver_fini(&d);
+    }
+}
+
+static void only_a_node_that_does_not_depend_on_the_vote_can_wait(void **state)
+{
+    static const struct {
+        uint64_t group;
+        const char *members;
+        enum wire_vote verdict;
+        bool can_wait;
+    } cases[] = {
+        {7, "1,2", WIRE_VOTE_ACK, true},  {7, "1", WIRE_VOTE_NACK, true},
+        {7, "1", WIRE_VOTE_ACK, false},   {7, "1,2", WIRE_VOTE_ASK_LATER, false},
+        {0, "1,2", WIRE_VOTE_ACK, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        decided_by_group(cases[i].group, cases[i].members, cases[i].verdict);
+        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+        assert_int_equal(strstr(next_attempt(), "can wait") != NULL, cases[i].can_wait);
+        assert_string_equal(next_attempt(), "SEND PREINIT"); /* after a timeout it has waited enough */
+        agent_driver_fini(&d);
+    }
+}
+
+static void slow_heuristics_do_not_cost_the_vote_at_a_reconnect(void **state)
+{
+    (void)state;
+    granted_at(OURS, 1);
+    d.config.heuristics_active = true;
+    agent_driver_config(&d);
+    agent_driver_heuristics(&d, AGENT_RUN_REGULAR, WIRE_HEURISTICS_FAIL);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_true(next_attempt_reports());
+    assert_int_equal(d.list_heuristics, WIRE_HEURISTICS_FAIL);
+    assert_false(next_attempt_reports()); /* the lease has ended, so they run first */
+    assert_non_null(strstr(d.output, "HEURISTICS"));
+    agent_driver_fini(&d);
+}
+
+static void a_device_that_was_kept_from_running_reads_its_answers_first(void **state)
+{
+    (void)state;
+    granted_at(OURS, 2);
+    d.now_ms += 1400;
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_TIME), "SEND ECHO_REQUEST");
+    agent_driver_echo_reply(&d, d.echo_seq - 1);
+    agent_driver_echo_reply(&d, d.echo_seq);
+    assert_null(strstr(agent_driver_pass(&d, 1249), "CLOSE"));
+    agent_driver_fini(&d);
+}
+
+/* Something else may listen there, or drop all but the first packets. */
+static void an_address_that_connects_and_fails_is_followed_by_the_next(void **state)
+{
+    (void)state;
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    agent_driver_resolved(&d, 3);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "CONNECT 1; NO");
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    assert_string_equal(agent_driver_pass(&d, d.config.timing.connect_timeout_ms), "CLOSE; CONNECT 2");
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "");
+    agent_driver_fini(&d);
+}
+
+static void incompatible_tls_is_refused_and_retried(void **state)
+{
+    (void)state;
+    agent_driver_init(&d, OURS);
+    d.config.tls = AGENT_TLS_REQUIRED;
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    agent_driver_resolved(&d, 1);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    assert_string_equal(agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED), "CLOSE; NO");
+    assert_non_null(strstr(agent_driver_pass(&d, 200), "RESOLVE a"));
+    agent_driver_fini(&d);
+}
+
+/* An impostor between node and arbiter could say that there is no TLS, and grant each half of a split cluster
+ * the vote. */
+static void a_node_with_a_certificate_takes_no_plain_text(void **state)
+{
+    static const enum agent_tls settings[] = {AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED};
+
+    (void)state;
+    for (size_t i = 0; i < 6; i++) {
+        bool has_certificate = i >= 3;
+        enum agent_tls tls = settings[i % 3];
+        bool taken = tls == AGENT_TLS_OFF || (tls == AGENT_TLS_ON && !has_certificate);
+
+        agent_driver_init(&d, OURS);
+        d.config.tls = tls;
+        d.has_certificate = has_certificate;
+        agent_driver_config(&d);
+        agent_driver_nodelist(&d, "1,2", 8);
+        agent_driver_resolved(&d, 1);
+        agent_driver_event(&d, AGENT_EV_CONNECTED);
+        assert_string_equal(agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED),
+                            taken ? "SEND INIT" : "CLOSE; NO");
+        agent_driver_fini(&d);
+    }
+}
+
+static void a_lookup_that_never_ends_is_given_up(void **state)
+{
+    (void)state;
+    agent_driver_init(&d, OURS);
+    d.config.hosts[1] = "b";
+    d.config.host_count = 2;
+    agent_driver_config(&d);
+    assert_string_equal(agent_driver_nodelist(&d, "1,2", 8), "RESOLVE a; NOTHING");
+    assert_null(strstr(agent_driver_pass(&d, d.config.timing.connect_timeout_ms - 1), "RESOLVE"));
+    assert_non_null(strstr(agent_driver_pass(&d, 1), "NO")); /* the node need not wait for ever */
+    assert_non_null(strstr(agent_driver_pass(&d, 200), "RESOLVE b"));
+    agent_driver_fini(&d);
+}
+
+static const char *why(void)
+{
+    static struct agent_status status;
+
+    agent_get_status(d.agent, &status);
+    return status.why;
+}
+
+/* The arbiter is still where it was: a name service that fails at the wrong moment does not cost the vote. */
+static void what_a_name_was_resolved_to_last_is_good_enough(void **state)
+{
+    (void)state;
+    for (int silent = 0; silent < 2; silent++) {
+        granted_at(OURS, 1);
+        agent_driver_pass_answered(&d, 600);
+        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+        assert_non_null(strstr(agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms), "RESOLVE a"));
+        if (silent) {
+            assert_string_equal(agent_driver_pass(&d, d.config.timing.attempt_ms - 1), "");
+            assert_string_equal(agent_driver_pass(&d, 1), "CLOSE; CONNECT 0");
+            assert_non_null(strstr(why(), "the name service does not answer"));
+        } else {
+            assert_string_equal(agent_driver_resolved(&d, 0), "CONNECT 0");
+            assert_non_null(strstr(why(), "name cannot be resolved"));
+        }
+        assert_non_null(strstr(why(), "Yes, for another"));
+        for (int i = 0; i < 2; i++) {
+            agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+            assert_non_null(strstr(why(), "; at its last known address: "));
+            while (strstr(d.output, "RESOLVE a") == NULL)
+                agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
+            assert_string_equal(agent_driver_resolved(&d, 0), "CONNECT 0");
+        }
+        agent_driver_event(&d, AGENT_EV_CONNECTED);
+        agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
+        agent_driver_event(&d, AGENT_EV_SECURED);
+        agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+        assert_int_equal(d.cast, AGENT_CAST_YES);
+        assert_null(strstr(why(), "name"));
+        agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+        assert_non_null(strstr(why(), "cannot be reached ("));
+        assert_null(strstr(why(), "last known address"));
+        agent_driver_fini(&d);
+    }
+}
+
+/* If a certificate is refused, the arbiter says nothing: the device names the cause, so that nobody looks for
+ * a broken cable. */
+static void an_arbiter_that_refuses_the_node_is_not_called_unreachable(void **state)
+{
+    (void)state;
+    agent_driver_init(&d, OURS);
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1,2", 8);
+    agent_driver_resolved(&d, 1);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
+    agent_driver_event(&d, AGENT_EV_SECURED);
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_ptr_equal(
+        strstr(why(), "No: the arbiter refuses this node (corosync-qdevice-net-certutil --check tells why; "),
+        why());
+    assert_int_equal(why()[strlen(why()) - 1], ')');
+    while (strstr(d.output, "CONNECT 0") == NULL) {
+        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
+        if (strstr(d.output, "RESOLVE a") != NULL)
+            agent_driver_resolved(&d, 1);
+    }
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    assert_non_null(strstr(why(), "No: no arbiter can be reached ("));
+    agent_driver_fini(&d);
+}
+
+/* The connection ends; how long does the device wait for the lookup of the next attempt? */
+static uint64_t lookup_is_waited_for_ms(void)
+{
+    uint64_t start_ms;
+
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    do
+        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
+    while (strstr(d.output, "RESOLVE a") == NULL);
+    start_ms = d.now_ms;
+    do
+        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
+    while (strstr(d.output, "CONNECT 0") == NULL);
+    return d.now_ms - start_ms;
+}
+
+/* With no vote to lose, every other attempt waits for the name service: it may have a new address. */
+static void a_slow_name_service_is_heard_out_when_there_is_no_hurry(void **state)
+{
+    uint64_t first_ms;
+    uint64_t second_ms;
+
+    (void)state;
+    granted_at(OURS, 1);
+    agent_driver_pass_answered(&d, 600);
+    for (int i = 0; i < 2; i++)
+        assert_int_equal(lookup_is_waited_for_ms(), d.config.timing.attempt_ms);
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+    agent_driver_pass(&d, 2500);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+    first_ms = lookup_is_waited_for_ms();
+    second_ms = lookup_is_waited_for_ms();
+    assert_int_not_equal(first_ms, second_ms);
+    assert_int_equal(first_ms + second_ms, d.config.timing.attempt_ms + d.config.timing.connect_timeout_ms);
+    agent_driver_fini(&d);
+}
+
+/* The port is part of an address. */
+static void other_hosts_have_no_address_yet(void **state)
+{
+    (void)state;
+    granted_at(OURS, 1);
+    d.config.port++;
+    assert_non_null(strstr(agent_driver_config(&d), "RESOLVE a"));
+    assert_null(strstr(agent_driver_resolved(&d, 0), "CONNECT"));
+    agent_driver_fini(&d);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(pauses_grow_and_differ),
+        cmocka_unit_test(silence_is_pause_enough),
+        cmocka_unit_test(a_silent_address_never_uses_up_the_time_of_the_next),
+        cmocka_unit_test(the_same_trouble_is_warned_of_once),
+        cmocka_unit_test(what_ends_a_session_is_always_warned_of),
+        cmocka_unit_test(half_of_the_lease_is_for_the_next_address),
+        cmocka_unit_test(without_another_address_the_whole_lease_is_waited_for),
+        cmocka_unit_test(the_vote_goes_along_to_another_host_of_the_group),
+        cmocka_unit_test(an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn),
+        cmocka_unit_test(only_a_node_that_does_not_depend_on_the_vote_can_wait),
+        cmocka_unit_test(slow_heuristics_do_not_cost_the_vote_at_a_reconnect),
+        cmocka_unit_test(a_device_that_was_kept_from_running_reads_its_answers_first),
+        cmocka_unit_test(an_address_that_connects_and_fails_is_followed_by_the_next),
+        cmocka_unit_test(a_node_with_a_certificate_takes_no_plain_text),
+        cmocka_unit_test(incompatible_tls_is_refused_and_retried),
+        cmocka_unit_test(a_lookup_that_never_ends_is_given_up),
+        cmocka_unit_test(what_a_name_was_resolved_to_last_is_good_enough),
+        cmocka_unit_test(an_arbiter_that_refuses_the_node_is_not_called_unreachable),
+        cmocka_unit_test(a_slow_name_service_is_heard_out_when_there_is_no_hurry),
+        cmocka_unit_test(other_hosts_have_no_address_yet),
+    };
+
+    return cmocka_run_group_tests_name("agent link", tests, NULL, NULL);
+}

@@ -1,0 +1,500 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * One of several arbiters: how it comes by a cluster, keeps its record, and loses it (qnetd/logic/owner.h);
+ * and what the arbiter's logic makes of a cluster that comes to it while it runs.
+ */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "qnetd/logic/owner.h"
+#include "tests/unit/qnetd/arbiter_driver.h"
+
+#define ME 1
+#define OTHER 2
+#define FF WIRE_ALGORITHM_FFSPLIT
+#define U WIRE_HEURISTICS_UNDEFINED
+
+/* ---- the owner ---- */
+
+static struct owner *owner;
+static uint64_t now_ms;
+static char output[1024];
+static uint64_t proven; /* newest pulse that was taken */
+
+static void print(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+static void print(const char *format, ...)
+{
+    size_t used = strlen(output);
+    va_list arguments;
+
+    va_start(arguments, format);
+    snprintf(output + used, sizeof(output) - used, "%s", used > 0 ? "; " : "");
+    used = strlen(output);
+    vsnprintf(output + used, sizeof(output) - used, format, arguments);
+    va_end(arguments);
+}
+
+static void print_action(const struct owner_action *a, const struct actions *list)
+{
+    int size = (int)a->record.size;
+    const char *record = (const char *)actions_bytes(list, a->record);
+
+    switch (a->type) {
+    case OWNER_ACT_PULSE:
+        print("pulse@%u", (unsigned)a->made);
+        break;
+    case OWNER_ACT_WRITE:
+        print("write@%u owner %u [%.*s]", (unsigned)a->revision, (unsigned)a->owner, size, record);
+        assert_int_equal(a->made, 10);
+        if (a->absent != 0)
+            print("if %u is gone", (unsigned)a->absent);
+        break;
+    case OWNER_ACT_BURY:
+        print("bury %u@%u", (unsigned)a->absent, (unsigned)a->revision);
+        break;
+    case OWNER_ACT_PROVEN:
+        proven = a->pulse;
+        break;
+    case OWNER_ACT_CLAIMED:
+        print(a->owner == ME ? "ours [%.*s]" : "another's", size, record);
+        break;
+    case OWNER_ACT_PERSISTED:
+        print("persisted %u", (unsigned)a->generation);
+        break;
+    case OWNER_ACT_END:
+        print("end");
+        break;
+    }
+}
+
+static const char *step(struct owner_event event)
+{
+    struct actions list;
+
+    output[0] = '\0';
+    event.now_ms = now_ms;
+    event.name = (struct wire_bytes){(const uint8_t *)"C", 1};
+    actions_init(&list, sizeof(struct owner_action));
+    assert_int_equal(owner_step(owner, &event, &list), Q_OK);
+    for (size_t i = 0; i < list.count; i++)
+        print_action(actions_at(&list, i), &list);
+    actions_fini(&list);
+    return output;
+}
+
+static struct wire_bytes bytes(const char *text)
+{
+    return (struct wire_bytes){(const uint8_t *)text, strlen(text)};
+}
+
+/* The pulse is taken; the other arbiter's key is at `other`, 0: it is gone. */
+static const char *pulsed(uint64_t revision, uint64_t other)
+{
+    struct owner_peer peers[] = {{ME, revision}, {OTHER, other}};
+
+    return step((struct owner_event){
+        .type = OWNER_EV_PULSED, .revision = revision, .peers = peers, .peer_count = other != 0 ? 2 : 1});
+}
+
+static const char *next_pulse(uint64_t revision, uint64_t other)
+{
+    now_ms += OWNER_PULSE_MS;
+    step((struct owner_event){.type = OWNER_EV_TIME});
+    return pulsed(revision, other);
+}
+
+static const char *written(enum owner_answer answer, uint64_t revision, uint64_t by, const char *record)
+{
+    return step((struct owner_event){.type = OWNER_EV_WRITTEN,
+                                     .answer = answer,
+                                     .revision = revision,
+                                     .owner = by,
+                                     .record = bytes(record)});
+}
+
+static const char *persist(const char *record, uint64_t generation)
+{
+    return step(
+        (struct owner_event){.type = OWNER_EV_PERSIST, .record = bytes(record), .generation = generation});
+}
+
+static int begin(void **state)
+{
+    (void)state;
+    now_ms = 1000;
+    owner = owner_new(ME, now_ms);
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_TIME}), "pulse@0");
+    assert_string_equal(pulsed(10, 9), "");
+    return 0;
+}
+
+static int finish(void **state)
+{
+    (void)state;
+    owner_free(owner);
+    return 0;
+}
+
+/* A new cluster, ours at revision 12. */
+static void own(void)
+{
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "write@0 owner 1 []");
+    assert_string_equal(written(OWNER_DONE, 12, 0, ""), "ours []");
+}
+
+static void test_record(void **state)
+{
+    (void)state;
+    own();
+    assert_string_equal(persist("a", 1), "write@12 owner 1 [a]");
+    assert_string_equal(persist("b", 2), ""); /* one at a time */
+    assert_string_equal(written(OWNER_DONE, 13, 0, ""), "write@13 owner 1 [b]");
+    assert_string_equal(written(OWNER_DONE, 14, 0, ""), "persisted 2");
+}
+
+/* Writes records that cost 1 KB each until one has to wait; returns how many went through. */
+static unsigned flood(uint64_t *revision)
+{
+    char record[800] = "";
+    unsigned count = 0;
+
+    memset(record, 'x', sizeof(record) - 1);
+    for (; count < 10000 && strstr(persist(record, count), "write") != NULL; count++)
+        written(OWNER_DONE, ++*revision, 0, "");
+    return count;
+}
+
+static void test_cluster_cannot_fill_the_store(void **state)
+{
+    uint64_t revision = 12;
+    uint64_t forgotten_ms;
+
+    (void)state;
+    own();
+    assert_int_equal(flood(&revision), 500);
+    assert_string_equal(persist("newest", 1000), "");
+    assert_non_null(strstr(next_pulse(++revision, 0), "owner 1 [newest]"));
+    assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "persisted 1000");
+    assert_in_range(flood(&revision), 4, 5);
+
+    /* Its nodes leave and return: the debt stays. */
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "");
+    assert_non_null(strstr(next_pulse(++revision, 0), "owner 1 []"));
+    assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "ours []");
+    assert_in_range(flood(&revision), 4, 5);
+
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
+    forgotten_ms = now_ms;
+    while (strstr(next_pulse(++revision, 0), "owner 0") == NULL)
+        assert_true(now_ms - forgotten_ms < 10100);
+    assert_true(now_ms - forgotten_ms >= 9900);
+}
+
+/* What was not answered, or refused, says nothing about what is in force. */
+static void test_uncertain_record(void **state)
+{
+    (void)state;
+    own();
+    persist("a", 1);
+    assert_string_equal(written(OWNER_UNANSWERED, 0, 0, ""), "write@12 owner 1 [a]");
+    assert_string_equal(written(OWNER_REFUSED, 13, ME, "a"),
+                        "write@13 owner 1 [a]"); /* it was taken after all */
+    assert_string_equal(written(OWNER_DONE, 14, 0, ""), "persisted 1");
+}
+
+static void test_living_owner(void **state)
+{
+    (void)state;
+    step((struct owner_event){.type = OWNER_EV_CLAIM});
+    assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "pulse@10");
+    assert_string_equal(pulsed(12, 9), "pulse@10"); /* it was there, but is it still? */
+    assert_string_equal(pulsed(13, 9), "pulse@10");
+    assert_string_equal(pulsed(15, 14), "another's");
+}
+
+static void test_dead_owner(void **state)
+{
+    (void)state;
+    step((struct owner_event){.type = OWNER_EV_CLAIM});
+    written(OWNER_REFUSED, 5, OTHER, "x");
+    /* Pulses follow each other as fast as they may, but only one in 100 ms counts. */
+    for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_PULSE_MS; now_ms += OWNER_PACE_MS)
+        assert_string_equal(pulsed(revision++, 9), "pulse@10");
+    assert_string_equal(pulsed(98, 9), "bury 2@9; pulse@10");
+    assert_string_equal(pulsed(100, 0), "write@5 owner 1 [x]; if 2 is gone");
+    assert_string_equal(written(OWNER_DONE, 101, 0, ""), "ours [x]");
+}
+
+/* The former record may still be on its way when the next node comes. */
+static void test_given_back(void **state)
+{
+    (void)state;
+    own();
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET, .record = bytes("-")}),
+                        "write@12 owner 0 [-]");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "");
+    assert_string_equal(written(OWNER_UNANSWERED, 0, 0, ""), "write@12 owner 1 [-]");
+    assert_string_equal(written(OWNER_REFUSED, 15, 0, "-"), "write@15 owner 1 [-]");
+    assert_string_equal(written(OWNER_DONE, 17, 0, ""), "ours [-]");
+}
+
+/* A pulse proves what was said before it left. */
+static void test_proof(void **state)
+{
+    uint64_t first = owner_next_pulse(owner);
+    uint64_t second;
+
+    (void)state;
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_URGENT}), "pulse@10");
+    second = owner_next_pulse(owner);
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_URGENT}), ""); /* one at a time */
+    assert_string_equal(pulsed(11, 9), "pulse@10");
+    assert_true(proven >= first && proven < second);
+    assert_string_equal(pulsed(12, 9), "");
+    assert_true(proven >= second);
+}
+
+static void test_burial(void **state)
+{
+    (void)state;
+    now_ms += OWNER_PULSE_MS;
+    step((struct owner_event){.type = OWNER_EV_TIME});
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_PULSED, .answer = OWNER_UNANSWERED}), "");
+    now_ms += OWNER_PULSE_MS;
+    step((struct owner_event){.type = OWNER_EV_TIME});
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_PULSED, .answer = OWNER_REFUSED}), "end");
+}
+
+/* A copy of the store from yesterday. */
+static void test_old_store(void **state)
+{
+    (void)state;
+    assert_string_equal(next_pulse(9, 0), "end");
+}
+
+static void test_taken_away(void **state)
+{
+    (void)state;
+    own();
+    persist("a", 1);
+    assert_string_equal(written(OWNER_REFUSED, 20, OTHER, "x"), "end");
+}
+
+static void test_buried_writer(void **state)
+{
+    (void)state;
+    own();
+    persist("a", 1);
+    assert_string_equal(written(OWNER_REFUSED, 12, ME, ""), "end");
+}
+
+/* ---- the arbiter ---- */
+
+static struct driver d;
+
+static int begin_arbiter(void **state)
+{
+    struct arbiter_settings settings;
+
+    (void)state;
+    arbiter_settings_default(&settings);
+    settings.tls = WIRE_TLS_SUPPORTED;
+    settings.shared = true;
+    driver_init_with(&d, &settings, false);
+    driver_connect(&d, 1);
+    driver_preinit(&d, 1, "C");
+    assert_string_equal(driver_init_message(&d, 1, 1, FF), "0<CLAIM");
+    return 0;
+}
+
+static int finish_arbiter(void **state)
+{
+    (void)state;
+    driver_fini(&d);
+    return 0;
+}
+
+static const char *report(int slot)
+{
+    driver_config(&d, slot, "1,2");
+    return driver_membership(&d, slot, slot == 1 ? "1" : "2", (uint32_t)slot, 8, U);
+}
+
+static void test_anothers_cluster(void **state)
+{
+    (void)state;
+    assert_string_equal(driver_claimed_without(&d, false), "1<CLOSE");
+    assert_null(driver_cluster(&d));
+}
+
+/* Node 2 holds a vote on record: node 1 gets it when that has passed, and not before. */
+static void test_take_over(void **state)
+{
+    (void)state;
+    assert_string_equal(driver_claimed(&d, "2", 5000), "1<INIT_REPLY 0");
+    assert_null(strstr(report(1), "ACK 1.8"));
+    assert_null(strstr(driver_pass(&d, 4999), "ACK 1.8"));
+    assert_non_null(strstr(driver_pass(&d, 1), "ACK 1.8"));
+    assert_null(strstr(d.record, "incomplete"));
+}
+
+/* Without a record there may be any number of votes; the next arbiter has to know that, too. */
+static void test_new_cluster(void **state)
+{
+    (void)state;
+    assert_string_equal(driver_claimed_without(&d, true), "1<INIT_REPLY 0");
+    assert_null(strstr(report(1), "ACK 1.8"));
+    assert_null(strstr(driver_pass(&d, 7000), "ACK 1.8"));
+    driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
+    assert_int_equal(d.forget_count, 1);
+    assert_non_null(strstr(d.record, "incomplete"));
+}
+
+/* Both nodes report, so both get the vote at once; the record is completed when the time has passed. */
+static void test_record_is_completed(void **state)
+{
+    (void)state;
+    driver_claimed_without(&d, true);
+    driver_join(&d, 2, 2, FF, "1,2");
+    driver_config(&d, 1, "1,2");
+    driver_membership(&d, 1, "1,2", 1, 8, U);
+    assert_non_null(strstr(driver_membership(&d, 2, "1,2", 1, 8, U), "ACK 1.8"));
+    assert_non_null(strstr(d.record, "incomplete"));
+    for (int i = 0; i < 3; i++) {
+        driver_pass(&d, 7000);
+        driver_echo(&d, 1);
+        driver_echo(&d, 2);
+    }
+    assert_non_null(strstr(d.record, "holder 2"));
+    assert_null(strstr(d.record, "incomplete"));
+}
+
+/* The node disconnected while the store was asked. */
+static void test_nobody_waits(void **state)
+{
+    (void)state;
+    driver_disconnect(&d, 1, ARBITER_GONE_EOF);
+    assert_string_equal(driver_claimed_without(&d, true), "");
+    assert_int_equal(d.forget_count, 1);
+    assert_null(driver_cluster(&d));
+}
+
+/* ---- both, when thousands return ---- */
+
+#define CROWD 30000
+
+static struct wire_bytes crowd_name(unsigned index)
+{
+    static char name[16];
+
+    snprintf(name, sizeof(name), "c%05u", index);
+    return bytes(name);
+}
+
+static void crowd_step(struct arbiter_event event)
+{
+    event.now_ms = d.now_ms;
+    actions_reset(&d.actions);
+    assert_int_equal(arbiter_step(d.arbiter, &event, &d.actions), Q_OK);
+}
+
+/* Serving a crowd takes about as much processor time as its arrival, not hundreds of times as much. */
+static void test_crowd_of_nodes(void **state)
+{
+    static struct wire_message preinit = {.type = WIRE_PREINIT, .present = WIRE_HAS(WIRE_TLV_CLUSTER_NAME)};
+    static const struct wire_message init = {
+        .type = WIRE_INIT,
+        .present = WIRE_HAS(WIRE_TLV_NODE_ID) | WIRE_HAS(WIRE_TLV_DECISION_ALGORITHM) |
+                   WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) |
+                   WIRE_HAS(WIRE_TLV_RING_ID),
+        .u.init = {.node_id = 1, .algorithm = FF, .heartbeat_ms = 8000}};
+    clock_t start = clock(), arrived;
+
+    (void)state;
+    for (unsigned i = 0; i < CROWD; i++) {
+        uint64_t conn = UINT64_C(1) << 32 | (DRIVER_SLOTS + i);
+
+        preinit.u.preinit.cluster_name = crowd_name(i);
+        crowd_step((struct arbiter_event){ARBITER_EV_CONNECTED, .conn = conn, .u.connected.peer = "peer"});
+        crowd_step((struct arbiter_event){ARBITER_EV_MESSAGE, .conn = conn, .u.message.message = &preinit});
+        crowd_step((struct arbiter_event){ARBITER_EV_MESSAGE, .conn = conn, .u.message.message = &init});
+    }
+    arrived = clock();
+    for (unsigned i = 0; i < CROWD; i++)
+        crowd_step((struct arbiter_event){ARBITER_EV_CLAIMED, .u.claimed = {crowd_name(i), .ours = true}});
+    assert_in_range(clock() - arrived, 0, 30 * (arrived - start));
+    assert_int_equal(arbiter_cluster_count(d.arbiter), CROWD);
+}
+
+static clock_t for_all_claims(enum owner_event_type type)
+{
+    clock_t start = clock();
+    struct actions list;
+
+    actions_init(&list, sizeof(struct owner_action));
+    for (unsigned i = 0; i < CROWD; i++) {
+        struct owner_event event = {type, now_ms, crowd_name(i), .revision = 11};
+
+        actions_reset(&list);
+        assert_int_equal(owner_step(owner, &event, &list), Q_OK);
+        assert_int_equal(list.count, 1);
+    }
+    actions_fini(&list);
+    return clock() - start;
+}
+
+static void test_crowd_of_claims(void **state)
+{
+    clock_t claimed = for_all_claims(OWNER_EV_CLAIM);
+
+    (void)state;
+    assert_in_range(for_all_claims(OWNER_EV_WRITTEN), 0, 20 * claimed);
+}
+
+/* Each pulse is a write, and any member can ask for one. */
+static void test_urgent_pulses_are_limited(void **state)
+{
+    unsigned count = 0;
+
+    (void)state;
+    for (int i = 0; i < 10000; i++, now_ms++)
+        if (strstr(step((struct owner_event){.type = OWNER_EV_URGENT}), "pulse") != NULL)
+            pulsed(11 + count++, 0);
+    assert_in_range(count, 400, 420);
+    assert_true(owner_deadline_ms(owner) <= now_ms + 2 * OWNER_PACE_MS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(test_record, begin, finish),
+        cmocka_unit_test_setup_teardown(test_uncertain_record, begin, finish),
+        cmocka_unit_test_setup_teardown(test_living_owner, begin, finish),
+        cmocka_unit_test_setup_teardown(test_dead_owner, begin, finish),
+        cmocka_unit_test_setup_teardown(test_given_back, begin, finish),
+        cmocka_unit_test_setup_teardown(test_proof, begin, finish),
+        cmocka_unit_test_setup_teardown(test_burial, begin, finish),
+        cmocka_unit_test_setup_teardown(test_old_store, begin, finish),
+        cmocka_unit_test_setup_teardown(test_taken_away, begin, finish),
+        cmocka_unit_test_setup_teardown(test_cluster_cannot_fill_the_store, begin, finish),
+        cmocka_unit_test_setup_teardown(test_buried_writer, begin, finish),
+        cmocka_unit_test_setup_teardown(test_anothers_cluster, begin_arbiter, finish_arbiter),
+        cmocka_unit_test_setup_teardown(test_take_over, begin_arbiter, finish_arbiter),
+        cmocka_unit_test_setup_teardown(test_new_cluster, begin_arbiter, finish_arbiter),
+        cmocka_unit_test_setup_teardown(test_record_is_completed, begin_arbiter, finish_arbiter),
+        cmocka_unit_test_setup_teardown(test_nobody_waits, begin_arbiter, finish_arbiter),
+        cmocka_unit_test_setup_teardown(test_crowd_of_nodes, begin_arbiter, finish_arbiter),
+        cmocka_unit_test_setup_teardown(test_crowd_of_claims, begin, finish),
+        cmocka_unit_test_setup_teardown(test_urgent_pulses_are_limited, begin, finish),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
