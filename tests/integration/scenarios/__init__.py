@@ -13,13 +13,14 @@ the packaged core, which most users have (run.py says when).
 
 import dataclasses
 import importlib
-import pkgutil
+import pathlib
 
 
-EITHER_DEVICE = ("arbiter", "chaos", "cuts", "doctor", "doctor_networks", "failures", "hung", "killpoints", "monitoring", "tools",
-                 "transport")
-EITHER_CORE = ("arbiter", "cuts", "device_cuts", "device_lost", "device_processes", "device_stopped", "doctor",
-               "doctor_networks", "failures", "hung")
+EITHER_DEVICE = ("arbiter.restarts", "arbiter.chaos", "arbiter.partitions", "quorate.doctor", "quorate.doctor_networks",
+                 "arbiter.failures", "arbiter.hung", "arbiter.killpoints", "quorate.monitoring", "arbiter.tools",
+                 "arbiter.transport")
+EITHER_CORE = ("arbiter.restarts", "arbiter.partitions", "device.partitions", "device.lost", "device.processes", "device.stopped",
+               "quorate.doctor", "quorate.doctor_networks", "arbiter.failures", "arbiter.hung")
 
 
 @dataclasses.dataclass(frozen=True)
@@ -44,7 +45,7 @@ def register(name, doc, function, ours_only=False, no_device=False, unsettled=""
     """Add a scenario. `no_device`: no device takes part."""
     if name in ALL:
         raise ValueError(f"two scenarios named {name}")
-    module = function.__module__.rsplit(".", 1)[-1]
+    module = function.__module__.removeprefix(__name__ + ".")
     ALL[name] = Scenario(name, function, " ".join(doc.split()), ours_only,
                          either_device=module in EITHER_DEVICE and not no_device,
                          either_core=module in EITHER_CORE and not no_device,
@@ -61,6 +62,6 @@ def scenario(ours_only=False, no_device=False, unsettled=""):
 
 def load():
     """Import all modules of this package; returns the scenarios by name."""
-    for module in sorted(pkgutil.iter_modules(__path__), key=lambda module: module.name):
-        importlib.import_module(f"{__name__}.{module.name}")
+    for path in sorted(pathlib.Path(__file__).parent.glob("*/*.py")):
+        importlib.import_module(f"{__name__}.{path.parent.name}.{path.stem}")
     return ALL

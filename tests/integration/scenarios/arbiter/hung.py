@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""A core hangs (SIGSTOP) while its device keeps running: the healthy nodes go on, or take over, whatever the core and device."""
+
+from lab.wait import now_ns
+
+from .. import register, scenario
+
+# Longer than a packaged device's vote can last, so that waiting for it does not cost the healthy nodes quorum.
+_PATIENT = {"timeout_ms": 2500, "sync_timeout_ms": 20000}
+
+
+def _one_hangs(algorithm, nodes, hung):
+    def run(lab):
+        lab.arbiter(lab.flavour)
+        cluster = lab.cluster(algorithm=algorithm, nodes=nodes, **_PATIENT)
+        healthy = [i for i in cluster.nodes if i != hung]
+        start = now_ns()
+        cluster.nodes[hung].hang_corosync()
+        cluster.wait_quorate(healthy)
+        cluster.hold("a core hangs", healthy, 8)
+        cluster.check_quorate_since(healthy, start)
+        cluster.nodes[hung].wake_corosync()
+        cluster.wait_all()
+    return run
+
+
+for _algorithm, _nodes, _hung in (("ffsplit", 2, 1), ("ffsplit", 2, 2), ("lms", 2, 1), ("lms", 3, 1), ("lms", 3, 3)):
+    register(f"hung_core_{_algorithm}_{_nodes}_node_{_hung}",
+             f"{_algorithm}, {_nodes} nodes: the core of node {_hung} hangs; the others keep quorum, and all have it again "
+             "when the core continues.", _one_hangs(_algorithm, _nodes, _hung))
+
+
+@scenario()
+def hung_core_of_holder(lab):
+    """Two nodes split, the holder's core hangs: the other takes over. When it continues, the former holder no longer has the vote."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(**_PATIENT)
+    cluster.cut([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+    cluster.nodes[1].hang_corosync()
+    cluster.wait_quorate([2])
+    cluster.nodes[1].wake_corosync()
+    cluster.wait_votes({1: "NACK", 2: "ACK"})
+    cluster.hold("the core goes on", [2], 1)
+    cluster.heal()
+    cluster.wait_all()
+
+
+@scenario()
+def hung_core_in_losing_half(lab):
+    """Four nodes split two and two; a core in the half without the vote hangs: the other half does not notice."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(nodes=4, **_PATIENT)
+    cluster.cut([1, 2], [3, 4])
+    cluster.wait_quorate([1, 2], not_quorate=[3, 4])
+    start = now_ns()
+    cluster.nodes[4].hang_corosync()
+    cluster.hold("a core of the other half hangs", [1, 2], 15)
+    cluster.check_quorate_since([1, 2], start)
+    cluster.nodes[4].wake_corosync()
+    cluster.heal()
+    cluster.wait_all()

@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The arbiter's certificate, and then its authority, are changed while clusters vote (docs/certificates.md, "When the authority
+ends")."""
+
+import json
+
+from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
+from lab.enrolment import Door
+from lab.our_device import leases_ended
+from lab.wait import check, check_equal, now_ns, wait_for
+
+from .. import scenario
+
+LOADED = "new connections use the credentials just loaded"
+NEXT = "/etc/corosync/next.crt"
+
+
+class _Arbiter:
+    """Steps on the arbiter, each until the daemon has loaded the result. Otherwise that takes seconds (certs_arbiter_takes_new_files)."""
+
+    def __init__(self, hands):
+        self.hands = hands
+
+    def done(self, *options):
+        before = self.hands.arbiter.log.count(LOADED)
+        result = self.hands.qnetd("ours", *options)
+        self.hands.arbiter.reload()
+        wait_for(f"the daemon to take what {options} has made", lambda: self.hands.arbiter.log.count(LOADED) > before, 40)
+        return result
+
+    def refused(self, *options, words=(), not_words=()):
+        result = self.hands.qnetd("ours", *options, status=1)
+        check(all(word in result.err for word in words), f"{words} in {result}")
+        check(not any(word in result.err for word in not_words), f"none of {not_words} in {result}")
+
+    def trust_by_hand(self, host):
+        """The steps in docs/certificates.md for nodes with packaged tools."""
+        exported = run(self.hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNet CA", "-a").out
+        seen_from_outside(host, NEXT).write_text(exported)
+        run(host, "/usr/bin/certutil", "-A", "-d", NODE_DB, "-f", f"{NODE_DB}/pwdfile.txt", "-n", "QNet CA 2", "-t", "CT,c,c", "-i", NEXT)
+
+
+def _issuers(hands):
+    """{node: roles of the authorities that signed its certificates, the current one last}, by fingerprint, because both
+    authorities have the same name."""
+    listed = json.loads(hands.qnetd("ours", "--list", "--format=json").out)
+    roles = {one["sha256"]: one["role"] for one in listed if one["role"] in ("authority", "former")}
+    found = {}
+    for one in listed:
+        if one["role"] in ("cluster", "dropped"):
+            found.setdefault(one["node"], []).append(roles.get(one["issuer_sha256"]))
+    return {node: sorted(issuers, key=lambda role: role == "authority") for node, issuers in found.items()}
+
+
+@scenario(ours_only=True)
+def certs_roll_over(lab):
+    """A new certificate for the arbiter, then another authority, with nodes renewing in between: no vote is lost and no
+    lease ends. The second step, which would lock out a node, is refused and names it. At the end a node with a former
+    certificate is refused, and the log says why; the others come back after a restart."""
+    door = Door(lab)
+    arbiter, (first, second) = _Arbiter(door.hands), door.nodes
+    guest = lab.host("guest", {"arb": 77})
+    guest.path("etc", "qdevice", "net").mkdir(parents=True)
+    for host, code in zip((first, second), door.invite(nodes=["n1", "n2"])):
+        door.join(host, code)
+    door.join(guest, door.invite("guests", nodes=["g1"])[0])
+    door.start_cluster()
+    cluster, start = door.hands.cluster, now_ns()
+
+    arbiter.done("--renew")
+    unused = door.invite(nodes=["n2"])[0]
+    arbiter.done("--roll-over", "begin")
+    arbiter.refused("--renew", words=["--roll-over finish"])
+    door.hands.device(first, "ours", "--renew", "--host", door.arbiter.address)
+    arbiter.refused("--roll-over", "finish", words=["n2", "g1", "would be locked out"], not_words=["n1"])
+    check("2 certificates on record" in door.hands.qnetd("ours", "--check").out, "--check reports the change")
+    door.join(second, unused)  # an older code is as good as --renew
+    arbiter.trust_by_hand(guest)
+    arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])
+    check_equal(_issuers(door.hands), {"n1": ["former", "authority"], "n2": ["former", "authority"], "g1": ["former"]},
+                "who has signed the nodes' certificates")
+    arbiter.done("--roll-over", "finish", "--force")
+    check_equal(_issuers(door.hands), {"n1": [None, "authority"], "n2": [None, "authority"], "g1": [None]}, "in the end")
+    cluster.check_quorate_since([1, 2], start)
+    check_equal([leases_ended(node) for node in cluster.nodes.values()], [0, 0], "leases that ended meanwhile")
+
+    refused = door.hands.device(guest, "ours", "--check", "--host", door.arbiter.address, "-n", "guests", status=1)
+    check("problem" in refused.out, str(refused))
+    wait_for("the reason in the arbiter's log", lambda: "not issued by a trusted authority" in door.arbiter.log, 20)
+    door.arbiter.stop()
+    door.arbiter.start()
+    wait_for("both nodes to be back", lambda: door.arbiter.nodes_connected(door.name) == [1, 2], 40)
+    door.arbiter.check_health()
+
+
+@scenario(ours_only=True)
+def certs_roll_over_packaged(lab):
+    """Packaged tools and devices on the nodes: the new authority is installed by hand, then a new certificate by the packaged flow.
+    At each step the devices, restarted, are accepted."""
+    hands = Hands(lab, device="packaged")
+    arbiter, address = _Arbiter(hands), "/etc/corosync/answer"
+    hands.packaged_flow("ours", "packaged")
+    hands.start()
+    first, second = hands.nodes
+
+    def connect_anew():
+        before = set(hands.arbiter.client_addresses(hands.name).values())
+        for node in hands.cluster.nodes.values():
+            node.kill_device()
+            node.start_device()
+        wait_for("both nodes at the arbiter, by other connections", lambda: hands.arbiter.nodes_connected(hands.name) == [1, 2] and
+                 before.isdisjoint(hands.arbiter.client_addresses(hands.name).values()), 40)
+
+    arbiter.done("--roll-over", "begin")
+    for host in (first, second):
+        arbiter.trust_by_hand(host)
+    connect_anew()
+    request = stored(hands.device(first, "packaged", "-r", "-n", hands.name))
+    hands.carry(first, request, hands.arbiter.host, address)
+    signed = stored(hands.qnetd("ours", "-s", "-c", address, "-n", hands.name))
+    hands.carry(hands.arbiter.host, signed, first, address)
+    packed = stored(hands.device(first, "packaged", "-M", "-c", address))
+    hands.carry(first, packed, second, address)
+    hands.device(second, "packaged", "-m", "-c", address)
+    arbiter.refused("--roll-over", "finish", words=[hands.name, "all nodes that share this certificate"])
+    arbiter.done("--roll-over", "finish", "--force")
+    connect_anew()

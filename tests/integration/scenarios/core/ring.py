@@ -1,0 +1,250 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Our core in a ring, alone and mixed with the packaged one: nodes come, go, die and lose each other."""
+
+import re
+
+from lab.cpg import Groups
+from lab.wait import check, check_equal, now_ns, poll_pause, wait_for
+
+from .. import register
+
+_LETTERS = {"o": "ours", "p": "packaged"}
+
+_CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128}
+_TRANSPORTS = {"udpu": ("udpu", {}), "knet": ("knet", {}), "crypto": ("knet", _CRYPTO)}
+
+
+def _cores(letters):
+    """{node id: flavour} of e.g. "opp"."""
+    return {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
+
+
+def _cluster(lab, letters, transport, start=True, wait=True, **options):
+    kind, totem = _TRANSPORTS[transport]
+    return lab.cluster(nodes=len(letters), device=False, cores=_cores(letters), transport=kind, totem=totem, start=start,
+                       wait=wait, **options)
+
+
+def _members_seen(node, since_ns):
+    """The memberships reported to this node's clients since then, in order, without repetitions."""
+    seen = []
+    for belief in node.watch.update().beliefs:
+        if belief.since_ns >= since_ns and (not seen or seen[-1] != belief.members):
+            seen.append(belief.members)
+    return seen
+
+
+def _tools_agree(cluster):
+    """corosync-quorumtool says the same on all nodes, except for each node's own lines."""
+    def status(node):
+        out = node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
+        return [line.replace(" (local)", "") for line in out.splitlines() if not line.startswith(("Date:", "Node ID:"))]
+
+    def same():
+        said = [status(node) for node in cluster.nodes.values()]
+        return all(one == said[0] for one in said)
+    wait_for("the same output of corosync-quorumtool on all nodes", same, 10)
+
+
+def _life(letters, transport):
+    """A scenario function: three nodes boot one after the other, last first; a cut, a crash, a restart, a clean exit."""
+    def run(lab):
+        cluster = _cluster(lab, letters, transport, start=False)
+        nodes = cluster.nodes
+        for i in sorted(nodes, reverse=True):
+            nodes[i].start_corosync()
+        cluster.wait_all()
+        _tools_agree(cluster)
+
+        start = now_ns()
+        cluster.cut([1], [2, 3])
+        cluster.wait_quorate([2, 3], not_quorate=[1])
+        cluster.heal()
+        cluster.wait_all()
+        cluster.check_quorate_since([2, 3], start)
+
+        nodes[3].kill_corosync()
+        cluster.wait_quorate([1, 2], not_quorate=[3])
+        nodes[3].start_corosync()
+        cluster.wait_all()
+
+        nodes[1].stop_corosync()
+        cluster.wait_quorate([2, 3], not_quorate=[1], deadline_s=5)
+        nodes[1].start_corosync()
+        cluster.wait_all()
+        _tools_agree(cluster)
+        # Node 2 was there all the time, whatever its core, so it saw all changes.
+        seen = _members_seen(nodes[2], start)
+        wanted = [frozenset(one) for one in ((2, 3), (1, 2, 3), (1, 2), (1, 2, 3), (2, 3), (1, 2, 3))]
+        if [one for one in seen if one != frozenset((1, 2, 3))] != wanted[::2]:
+            raise AssertionError(f"node 2 saw {[sorted(one) for one in seen]}")
+    return run
+
+
+for _letters in ("ooo", "opp", "pop", "ppo", "oop", "poo"):
+    for _transport in _TRANSPORTS:
+        register(f"core_life_{_letters}_{_transport}",
+                 f"Three cores, {', '.join(_cores(_letters).values())}, over {_transport}: boot, cut, heal, kill -9, "
+                 "restart and a clean stop; every membership is reported once and in order.",
+                 _life(_letters, _transport))
+
+
+def _all_at_once(letters, transport):
+    """A scenario function: all boot at the same time, then again."""
+    def run(lab):
+        cluster = _cluster(lab, letters, transport)
+        for node in cluster.nodes.values():
+            node.kill_corosync()
+        for node in cluster.nodes.values():
+            node.start_corosync()
+        cluster.wait_all()
+        _tools_agree(cluster)
+    return run
+
+
+register("core_five_ours_knet", "Five of our cores boot at once, die at once and boot again.", _all_at_once("ooooo", "knet"))
+register("core_five_mixed_knet", "Five cores, ours and packaged in turn, boot at once, die at once and boot again.",
+         _all_at_once("opopo", "knet"))
+register("core_five_mixed_udpu", "The same over udpu.", _all_at_once("popop", "udpu"))
+
+
+def _alone(lab):
+    """A lone core with every tool."""
+    cluster = _cluster(lab, "o", "knet")
+    host = cluster.nodes[1].host
+    for command, words in ((["corosync-quorumtool", "-s"], "Quorate:          Yes"),
+                           (["corosync-cfgtool", "-s"], "Local node ID 1, transport knet"),
+                           (["corosync-cmapctl", "runtime.members.1.status"], "= joined"),
+                           (["corosync-cmapctl", "-m", "stats", "stats.ipcs.global.active"], "(u64) = 2"),
+                           (["corosync-cpgtool"], "Group Name"),
+                           (["corosync-cfgtool", "-R"], "Done")):
+        out = host.run([f"/usr/sbin/{command[0]}", *command[1:]], ok=True).out
+        if words not in out:
+            raise AssertionError(f"{' '.join(command)} says {out!r}")
+    cluster.nodes[1].stop_corosync()
+
+
+register("core_alone", "A lone core of ours serves every packaged tool and exits cleanly.", _alone)
+
+
+def _kill_order(lab):
+    """corosync-cfgtool -k ends a node at once, with a status that says so."""
+    cluster = _cluster(lab, "op", "knet", quorum={"two_node": 1})
+    cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-k", "1"], ok=True)
+    status = cluster.nodes[1].corosync.wait(10)
+    cluster.nodes[1].watch.update().died(now_ns())
+    if status != 255:
+        raise AssertionError(f"told to die it ends with status {status}")
+    cluster.wait_quorate([2], not_quorate=[1])
+
+
+register("core_killed_by_order", "Our node ends when another node tells it to, like the packaged one.", _kill_order)
+
+
+def _reload(lab):
+    """A reload adds a node to a mixed ring."""
+    cluster = _cluster(lab, "op", "knet", quorum={"two_node": 1})
+    for node in cluster.nodes.values():
+        path = node.host.path("etc", "corosync.conf")
+        text = path.read_text(encoding="ascii").replace("token: 1000", "token: 1700")
+        path.write_text(text, encoding="ascii")
+    cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+
+    def token(node):
+        return node.host.run(["/usr/sbin/corosync-cmapctl", "-g", "runtime.config.totem.token"]).out.split()[-1:]
+    for node in cluster.nodes.values():
+        wait_for(f"node {node.id} to have read its configuration", lambda node=node: token(node) == ["1700"], 10)
+    start = now_ns()
+    while now_ns() - start < 2e9:
+        if cluster.quorate() != [1, 2]:
+            raise AssertionError("the ring did not survive the reload")
+        poll_pause()
+
+
+register("core_reload_token", "A reload requested on a packaged node reaches ours, and the ring goes on.", _reload)
+
+
+def _take_out(cluster, gone):
+    """Remove these nodes from the node list of all others, which reload it while everybody is running. Returns the tool's result."""
+    stay = [node for node in cluster.nodes.values() if node.id not in gone]
+    for node in stay:
+        path = node.host.path("etc", "corosync.conf")
+        text = path.read_text(encoding="ascii")
+        for node_id in gone:
+            text = re.sub(rf"    node {{[^}}]*nodeid: {node_id}\n[^}}]*}}\n", "", text)
+        path.write_text(text, encoding="ascii")
+    return stay[0].host.run(["/usr/sbin/corosync-cfgtool", "-R"])
+
+
+def _expected(node):
+    return re.search(r"Expected votes:\s+(\d+)", node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out)[1]
+
+
+def _shrink_by_half(lab):
+    """A reload removes two of four nodes from the list while they are running; then they stop."""
+    cluster = _cluster(lab, "oooo", "knet")
+    check_equal(_take_out(cluster, (3, 4)).status, 0, "status of the reload")
+    cluster.wait_quorate([1, 2], members=[1, 2], not_quorate=[3, 4])
+    for node_id in (3, 4):
+        cluster.nodes[node_id].stop_corosync()
+    check_equal([_expected(cluster.nodes[node_id]) for node_id in (1, 2)], ["2", "2"], "expected votes")
+    check_equal(cluster.quorate(), [1, 2], "quorate nodes")
+
+
+def _shrink_by_more(lab):
+    """A reload removes three of five nodes from the list: they could go on without the others, which wait until told otherwise."""
+    cluster = _cluster(lab, "ooooo", "knet")
+    _take_out(cluster, (3, 4, 5))
+    wait_for("node 1 to refuse while they are members", lambda: "n3 is still running and could" in cluster.nodes[1].corosync.text(), 10)
+    cluster.cut([1, 2], [3, 4, 5])
+    cluster.wait_quorate([3, 4, 5], members=[3, 4, 5], not_quorate=[1, 2])
+    check_equal(_take_out(cluster, (3, 4, 5)).status, 0, "status of the reload in a partition")
+    wait_for("node 1 to say what to do", lambda: "run corosync-quorumtool -e 2" in cluster.nodes[1].corosync.text(), 10)
+    for node_id in (3, 4, 5):
+        cluster.nodes[node_id].stop_corosync()
+    check_equal(cluster.quorate(), [], "quorate nodes")
+    cluster.nodes[1].host.run(["/usr/sbin/corosync-quorumtool", "-e", "2"], ok=True)
+    cluster.wait_quorate([1, 2])
+
+
+register("core_shrink_by_half", "A reload removes two of four running nodes from the node list: the other two stay quorate.",
+         _shrink_by_half)
+register("core_shrink_by_more", "A reload removes three of five running nodes from the node list: both parts are never quorate.",
+         _shrink_by_more)
+
+
+def _damaged_state(lab):
+    """Eight bytes of garbage in place of the ring's number, and a truncated file."""
+    cluster = _cluster(lab, "ooo", "knet", start=False)
+    files = {1: b"\xff" * 8, 2: b"\x05\x00\x00"}
+    for node_id, content in files.items():
+        cluster.nodes[node_id].host.path("lib", "corosync", f"ringid_{node_id}").write_bytes(content)
+    cluster.start()
+    cluster.wait_all()
+    for node_id in files:
+        said = cluster.nodes[node_id].corosync.text()
+        check(f"ringid_{node_id} in the state directory is damaged" in said, said)
+        stored = cluster.nodes[node_id].host.path("lib", "corosync", f"ringid_{node_id}").read_bytes()
+        check_equal((len(stored), int.from_bytes(stored, "little") < 1000), (8, True), f"what node {node_id} keeps now: {stored}")
+
+
+register("core_damaged_state", "A node with a damaged ringid file says so, replaces the file and joins the ring.", _damaged_state)
+
+
+def _paused_long_token(lab):
+    """The token is repeated only every 71 s here, which is longer than `settle` waits."""
+    pings = {"linknumber": 0, "knet_ping_interval": 200, "knet_ping_timeout": 1000}
+    cluster = lab.cluster(nodes=3, device=False, cores=_cores("ooo"), token_ms=300000, totem={"hold": 180, "interface": pings})
+    groups = Groups(cluster)
+    groups.add(1, "paused", 100, 20000)
+    for paused, witness in ((cluster.nodes[2], cluster.nodes[3]), (cluster.nodes[3], cluster.nodes[1])):
+        groups.talk(3)
+        paused.hang_corosync()
+        ask = ["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", f"stats.knet.node{paused.id}.link0.connected"]
+        wait_for("the link to go down", lambda witness=witness, ask=ask: witness.host.run(ask).out.split()[-1:] == ["0"], 30)
+        paused.wake_corosync()
+        groups.settle()
+
+
+register("core_paused_long_token", "A core is paused until its knet links are down. When it resumes, the ring goes on without waiting "
+         "for token_retransmit.", _paused_long_token)

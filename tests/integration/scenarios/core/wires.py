@@ -1,0 +1,510 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Our core's transports in a ring with packaged cores: every kind, cut links, changed keys, and stray datagrams."""
+
+import signal
+import socket
+import sys
+
+from lab.cluster import program
+from lab.cpg import Groups
+from lab.net import Wires
+from lab.our_device import watch_for
+from lab.wait import check, check_equal, now_ns, wait_for
+
+from .. import register
+
+_LETTERS = {"o": "ours", "p": "packaged"}
+_CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
+_KEYS = (b"a" * 256, b"b" * 300)
+_ETHERTYPE_ALL = 3
+_TOKEN_HEADER = (0xC070).to_bytes(2, sys.byteorder) + bytes((3, 0, 0))
+_LINK_UP_S = 10
+_TRUSTED_S = 6
+"""libknet trusts a link that has just come up for ten times its ping timeout, and less with each pong: after ten pings it notices
+in time that the link is gone."""
+
+
+def _cluster(lab, letters, transport, start=True, **options):
+    cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
+    cluster = lab.cluster(nodes=len(letters), device=False, cores=cores, transport=transport, start=False, **options)
+    for node in cluster.nodes.values():
+        node.host.path("etc", "authkey").write_bytes(_KEYS[0])
+    if start:
+        cluster.start()
+        cluster.wait_all()
+    return cluster
+
+
+def _ours(cluster):
+    return [node for node in cluster.nodes.values() if node.core_flavour == "ours"]
+
+
+def _was_quiet_since(cluster, since_ns):
+    """No client has been told of a new membership since then."""
+    for node in cluster.nodes.values():
+        told = [sorted(belief.members) for belief in node.watch.update().beliefs if belief.since_ns > since_ns]
+        check(not told, f"node {node.id} has been told of the memberships {told}")
+
+
+# ---- every kind ----
+
+def _kind(letters, transport, **options):
+    """A scenario function: a ring forms, is cut, heals, and one of its nodes restarts."""
+    def run(lab):
+        cluster = _cluster(lab, letters, transport, **options)
+        cluster.cut([1], [2, 3])
+        cluster.wait_quorate([2, 3], not_quorate=[1])
+        cluster.heal()
+        cluster.wait_all()
+        for i in (1, 2):
+            cluster.nodes[i].kill_corosync()
+            cluster.nodes[i].start_corosync()
+            cluster.wait_all()
+    return run
+
+
+_KINDS = {
+    "udp": ("udp", {}),
+    "broadcast": ("udp", {"totem": {"interface": {"broadcast": "yes"}}}),
+    "udp6": ("udp", {"family": 6, "totem": {"ip_version": "ipv6"}}),
+    "udpu6": ("udpu", {"family": 6}),
+    "knet6": ("knet", {"family": 6}),
+    "zlib": ("knet", {"totem": {"knet_compression_model": "zlib", "knet_compression_threshold": 1}}),
+    "openssl": ("knet", {"totem": {**_CRYPTO, "crypto_model": "openssl"}}),
+    "active": ("knet", {"links": 2, "totem": {"link_mode": "active"}}),
+    "rr": ("knet", {"links": 2, "totem": {"link_mode": "rr", **_CRYPTO}}),
+}
+
+for _name, (_transport, _options) in _KINDS.items():
+    for _letters in ("opo", "pop"):
+        if _options.get("links", 1) == 1:
+            register(f"core_wires_{_name}_{_letters}",
+                     f"Our cores and packaged ones ({_letters}) in a ring over {_name}.",
+                     _kind(_letters, _transport, **_options))
+
+
+# ---- links ----
+
+def _connected(node, link):
+    """Ids of the other nodes to which this link of the node is connected, according to corosync-cfgtool -s."""
+    here, ids = None, []
+    for line in node.host.run(["/usr/sbin/corosync-cfgtool", "-s"]).out.splitlines():
+        words = line.split()
+        if words[:2] == ["LINK", "ID"]:
+            here = int(words[2])
+        elif words[:1] == ["nodeid:"] and words[2] == "connected" and here == link:
+            ids.append(int(words[1].rstrip(":")))
+    return ids
+
+
+def _wait_link(cluster, link, is_up):
+    for node in cluster.nodes.values():
+        wanted = [i for i in cluster.nodes if i != node.id] if is_up else []
+        wait_for(f"node {node.id} to see link {link} {'up' if is_up else 'down'}",
+                 lambda node=node, wanted=wanted: _connected(node, link) == wanted, _LINK_UP_S)
+
+
+def _two_links(letters, **totem):
+    """A scenario function: each link alone carries the ring, which does not notice; without both it breaks up."""
+    def run(lab):
+        cluster = _cluster(lab, letters, "knet", links=2, token_ms=2000, totem=totem)
+        names = [node.host.name for node in cluster.nodes.values()]
+        for link, net in enumerate(("lan", "arb")):
+            _wait_link(cluster, 0, True)
+            _wait_link(cluster, 1, True)
+            start = now_ns()
+            cluster.hold("until libknet trusts its links", list(cluster.nodes), _TRUSTED_S)
+            lab.wires.split(net, [[name] for name in names])
+            lab.note(f"{net} cut")
+            _wait_link(cluster, link, False)
+            cluster.hold("with one link", list(cluster.nodes), 2.5)
+            _was_quiet_since(cluster, start)
+            cluster.heal()
+            _wait_link(cluster, link, True)
+            _was_quiet_since(cluster, start)
+        for net in ("lan", "arb"):
+            lab.wires.split(net, [names[:1], names[1:]])
+        lab.note("both cut")
+        cluster.wait_quorate([2, 3], not_quorate=[1])
+        cluster.heal()
+        cluster.wait_all()
+    return run
+
+
+for _letters in ("oop", "pop"):
+    register(f"core_links_{_letters}", f"Two encrypted links ({_letters}): one may be cut, then the other, unnoticed by "
+             "the ring.", _two_links(_letters, **_CRYPTO))
+register("core_links_active", "The same with both links in use at once, unencrypted.", _two_links("opo", link_mode="active"))
+register("core_links_rr", "The same with the links in use in turn.", _two_links("opo", link_mode="rr", **_CRYPTO))
+
+
+def _interface_goes(transport):
+    """A scenario function: the interface of a node goes down and comes back."""
+    def run(lab):
+        cluster = _cluster(lab, "opo", transport)
+        host = cluster.nodes[1].host
+        for _ in range(2):
+            host.run(["/usr/sbin/ip", "link", "set", "lan", "down"], ok=True)
+            lab.note("interface of node 1 down")
+            cluster.wait_quorate([2, 3], not_quorate=[1])
+            host.run(["/usr/sbin/ip", "link", "set", "lan", "up"], ok=True)
+            lab.note("interface of node 1 up")
+            cluster.wait_all()
+        host.run(["/usr/sbin/ip", "addr", "flush", "dev", "lan"], ok=True)
+        cluster.wait_quorate([2, 3], not_quorate=[1])
+        host.run(["/usr/sbin/ip", "addr", "add", f"{Wires.address('lan', 1)}/24", "dev", "lan"], ok=True)
+        cluster.wait_all()
+        # It may also be down when the core starts.
+        cluster.nodes[1].kill_corosync()
+        host.run(["/usr/sbin/ip", "link", "set", "lan", "down"], ok=True)
+        cluster.nodes[1].start_corosync()
+        wait_for("node 1 to serve clients alone", lambda: cluster.nodes[1].watch.update().connected, 15)
+        host.run(["/usr/sbin/ip", "link", "set", "lan", "up"], ok=True)
+        cluster.wait_all()
+    return run
+
+
+for _transport in ("udpu", "udp", "knet"):
+    register(f"core_interface_{_transport}", f"The interface of a node of ours goes down and comes back, over {_transport}.",
+             _interface_goes(_transport))
+
+
+# ---- messages about links and senders ----
+
+def _alone(lab):
+    """A scenario: see its registration."""
+    node = _cluster(lab, "o", "knet", links=2).nodes[1]
+    told = node.host.run(["/usr/sbin/corosync-cfgtool", "-s"], ok=True).out
+    check_equal(told.count("LINK ID"), 2, f"links in {told!r}")
+
+
+register("core_links_alone", "The only node of a cluster shows all its links.", _alone)
+
+
+def _other_key(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oooo", "knet", start=False, totem=_CRYPTO, token_ms=3000)
+    one, _, three, four = cluster.nodes.values()
+    three.host.path("etc", "authkey").write_bytes(_KEYS[1])
+    cluster.config.totem = {}
+    cluster.write_config(four)
+    cluster.start()
+
+    def refused(node_id):
+        return one.corosync.text().count(f"Unable to decrypt packet from {Wires.address('lan', node_id)}")
+    wait_for("the packets of nodes 3 and 4 to be refused", lambda: refused(3) and refused(4), 20)
+    wait_for("nodes 1 and 2 to form a ring", lambda: {1, 2} in [seen for _, seen in one.watch.update().rings], 20)
+    watch_for("the log fills with refusals", lambda: refused(3) > 2, 8)
+    for node in cluster.nodes.values():
+        allowed = {1, 2} if node.id <= 2 else {node.id}
+        check(all(seen <= allowed for _, seen in node.watch.update().rings), f"node {node.id} was in a ring with another key")
+
+
+register("core_other_key", "A node with another key, or with none, neither joins the ring nor fills the log.", _other_key)
+
+
+def _unreadable(lab):
+    """A scenario: see its registration."""
+    def is_readable(totem):
+        with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as tap:
+            cluster.config.totem = totem
+            for node in cluster.nodes.values():
+                cluster.write_config(node)
+            cluster.start()
+            cluster.wait_all()
+            tap.bind((lab.wires.plugs["lan"]["n2"], _ETHERTYPE_ALL))
+            tap.settimeout(10)
+            return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(50))
+    cluster = _cluster(lab, "oo", "knet", start=False)
+    check(is_readable({}), "the test does not find the tokens of an unencrypted ring")
+    for node in cluster.nodes.values():
+        node.kill_corosync()
+    check(not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read")
+
+
+register("core_unreadable", "The ring's datagrams can be read on the network without encryption, but not with it.", _unreadable)
+
+
+def _garbage_during_changes(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem=_CRYPTO)
+    node = cluster.nodes[1]
+    send = ("import socket, time\nout = socket.socket(type=socket.SOCK_DGRAM)\nwhile True:\n    time.sleep(0.01)\n"
+            f"    for _ in range(50): out.sendto(bytes(80), ('{Wires.address('lan', 1)}', 5405))")
+    lab.host("n9", {"lan": 9}).start([sys.executable, "-c", send], log="garbage")
+    wait_for("libknet to log the garbage", lambda: "Unable to decrypt" in node.corosync.text(), 10)
+    cluster.config.links = 2
+    for one in cluster.nodes.values():
+        cluster.write_config(one)
+    _reload(node)
+    _wait_link(cluster, 1, True)
+    node.corosync.signal(signal.SIGTERM)
+    check_equal(node.corosync.wait(12), 0, "exit status")
+
+
+register("core_garbage_during_changes", "While libknet logs the traffic of a misconfigured host, the core can still add a link and stop.",
+         _garbage_during_changes)
+
+
+def _unsendable_node(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "ooo", "knet", token_ms=3000, totem=_CRYPTO)
+    node, start = cluster.nodes[1], now_ns()
+    lab.wires.clog("lan", "n1", "n3")
+    lab.wires.unplug("lan", "n3")
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    wait_for("the log to explain it", lambda: "the kernel has no room for packets" in node.corosync.text(), 5)
+    _reload(node)
+    lab.wires.unclog("n1")
+    lab.wires.heal("lan")
+    cluster.wait_all()
+    cluster.check_quorate_since([1, 2], start)
+
+
+def _unsendable_probe(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", token_ms=3000, start=False)
+    lab.wires.set_port_mtu("lan", "n1", 1400)
+    cluster.start()
+    cluster.wait_all()
+    _reload(cluster.nodes[1])
+    wait_for("node 1 to measure the path", lambda: "Global data MTU changed to: 13" in cluster.nodes[1].corosync.text(), 60)
+
+
+def _short_queue(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem={"netmtu": 65000})
+    node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
+    node.host.run(["/usr/sbin/tc", *"qdisc add dev lan root tbf rate 10mbit burst 4k limit 8k".split()], ok=True)
+    for node_id in cluster.nodes:
+        groups.add(node_id, "group", 60000, 20000)
+    groups.talk(100)
+    groups.settle()
+    groups.check()
+    _was_quiet_since(cluster, start)
+
+
+register("core_short_queue", "The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive.", _short_queue)
+register("core_unsendable_node", "The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum.", _unsendable_node)
+register("core_unsendable_probe", "The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its "
+         "host's: the core does not hang, and finds the path's MTU.", _unsendable_probe)
+
+
+def _garbage_named(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "udpu", start=False)
+    node = cluster.nodes[1]
+    node.start_corosync()
+    wait_for("the daemon to serve", lambda: node.watch.update().connected, 10)
+    send = f"import socket; socket.socket(type=socket.SOCK_DGRAM).sendto(bytes(60), ('{Wires.address('lan', 1)}', 5405))"
+    cluster.nodes[2].host.run(["/usr/bin/python3", "-c", send], ok=True)
+    wait_for("the sender in the log",
+             lambda: f"dropped a datagram of 60 bytes from {Wires.address('lan', 2)}: " in node.corosync.text(), 5)
+
+
+register("core_garbage_named", "The log names the sender of a datagram that is not a message of the ring.", _garbage_named)
+
+
+# ---- reload ----
+
+def _reload(node):
+    node.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+
+
+def _key_changes(letters):
+    """A scenario function: a new key, for all at once. Among ours no node notices; a packaged node forgets the old key
+    before the others are sure to have stopped using it, so a slow node may be lost for a moment."""
+    def run(lab):
+        cluster = _cluster(lab, letters, "knet", totem=_CRYPTO)
+        start = now_ns()
+        for turn, key in enumerate((_KEYS[1], _KEYS[0])):
+            for node in cluster.nodes.values():
+                node.host.path("etc", "authkey").write_bytes(key)
+            _reload(cluster.nodes[1 + turn])
+            for node in _ours(cluster):
+                wait_for(f"node {node.id} to forget the former key",
+                         lambda node=node, turn=turn: node.corosync.text().count("previous key and cipher are discarded") == turn + 1, 20)
+            cluster.wait_all()
+        if letters == "ooo":
+            _was_quiet_since(cluster, start)
+        cluster.nodes[1].stop_corosync()
+        cluster.wait_quorate([2, 3], not_quorate=[1])
+        cluster.nodes[1].start_corosync()
+        cluster.wait_all()
+    return run
+
+
+for _letters in ("ooo", "opo", "pop"):
+    register(f"core_key_{_letters}", f"A new key for a running cluster ({_letters}), twice.", _key_changes(_letters))
+
+
+def _unused_key(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
+    one, two = cluster.nodes.values()
+
+    def give(node, key):
+        cluster.config.totem = _CRYPTO if key else {}
+        cluster.write_config(node)
+        node.host.path("etc", "authkey").write_bytes(key)
+
+    give(one, _KEYS[1])
+    _reload(one)
+    for turn, key in enumerate((b"", b"c" * 256)):
+        give(one, key)
+        give(two, key)
+        _reload(one)
+        wait_for("the change to end", lambda turn=turn: all(node.corosync.text().count("are discarded") > turn for node in (one, two)), 30)
+    two.stop_corosync()
+    cluster.wait_quorate([], not_quorate=[1])
+    give(two, _KEYS[1])
+    before = len(one.corosync.text())
+    two.start_corosync()
+    wait_for("node 1 to refuse the key", lambda: "Unable to decrypt" in one.corosync.text()[before:], 20)
+    result = one.host.run([program("corosync-cfgtool", "ours"), "-R"], ok=True)
+    check("node 2 is not in the ring" in result.err and "node 1" not in result.err, f"the reload says {result}")
+
+
+register("core_key_unused", "A key that one node has loaded but never used is erased when encryption is switched off. A reload names the "
+         "nodes that it does not reach.", _unused_key)
+
+
+def _key_taken_back(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
+    one, two, three = cluster.nodes.values()
+    start = now_ns()
+    for turn, (node, key) in enumerate(((one, _KEYS[1]), (one, _KEYS[0]), (two, _KEYS[1]), (three, _KEYS[1]))):
+        node.host.path("etc", "authkey").write_bytes(key)
+        _reload(node)
+        wait_for("the reload", lambda turn=turn: all(each.corosync.text().count("has been reloaded") > turn for each in _ours(cluster)), 10)
+    wait_for("node 2 to wait for node 1", lambda: "node 1 has not loaded it" in two.corosync.text(), 20)
+    _was_quiet_since(cluster, start)
+    cluster.cut([2, 3], [1])
+    wait_for("the others to finish the change", lambda: "are discarded" in two.corosync.text(), 30)
+    check("are used for sending" not in one.corosync.text(), "node 1 reports a change of its key")
+
+
+register("core_key_taken_back", "One node loads a new key, and then its old one again. In the next change it neither claims to have the new "
+         "key nor logs that the old one is discarded.", _key_taken_back)
+
+
+def _key_and_refused_reload(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
+    one, two, three = cluster.nodes.values()
+    start = now_ns()
+    one.host.path("etc", "authkey").write_bytes(_KEYS[1])
+    _reload(one)
+    wait_for("the reload", lambda: all("has been reloaded" in node.corosync.text() for node in _ours(cluster)), 10)
+    one.host.path("etc", "authkey").unlink()
+    for node in (two, three):
+        node.host.path("etc", "authkey").write_bytes(_KEYS[1])
+    _reload(two)
+    wait_for("the change to end", lambda: all("are discarded" in node.corosync.text() for node in _ours(cluster)), 30)
+    _was_quiet_since(cluster, start)
+
+
+register("core_key_refused_reload", "The node that has a new key first refuses the reload that brings it to the others: all switch together.",
+         _key_and_refused_reload)
+
+
+def _node_comes_and_goes(transport, letters):
+    """A scenario function: a third node is added to the list of two running ones, and removed again."""
+    def run(lab):
+        cluster = _cluster(lab, letters, transport, start=False)
+        full = cluster.nodes[1].host.path("etc", "corosync.conf").read_text(encoding="ascii")
+        cut = full.rindex("    node {")
+        short = full[:cut] + full[full.index("    }\n", cut) + 6:]
+        both = (cluster.nodes[1], cluster.nodes[2])
+
+        def write(text):
+            for node in both:
+                node.host.path("etc", "corosync.conf").write_text(text, encoding="ascii")
+        write(short)
+        for node in both:
+            node.start_corosync()
+        cluster.wait_quorate([1, 2])
+        start = now_ns()
+        write(full)
+        _reload(cluster.nodes[2])
+        cluster.nodes[3].start_corosync()
+        cluster.wait_all()
+        cluster.check_quorate_since([1, 2], start)
+        cluster.nodes[3].stop_corosync()
+        cluster.wait_quorate([1, 2], not_quorate=[3])
+        write(short)
+        _reload(cluster.nodes[1])
+        # Its messages are ignored now: the two stay among themselves.
+        cluster.nodes[3].start_corosync()
+        quiet = now_ns()
+        cluster.hold("without the third node", [1, 2], 3)
+        for node in both:
+            told = [belief.members for belief in node.watch.update().beliefs if belief.since_ns > quiet]
+            check(not any(3 in members for members in told), f"node {node.id} has been told of {told}")
+    return run
+
+
+for _transport in ("udpu", "knet"):
+    register(f"core_node_added_{_transport}", f"Reloads add a node to the running cluster and remove it again, over "
+             f"{_transport}.", _node_comes_and_goes(_transport, "opp"))
+
+
+# ---- encryption ----
+
+def _plain_text_taken_back(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
+    one, two = cluster.nodes.values()
+    for totem, logged in (({}, "a new key or cipher is loaded"), (_CRYPTO, "is cancelled")):
+        cluster.config.totem = totem
+        cluster.write_config(one)
+        one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+        wait_for("the reload", lambda logged=logged: logged in one.corosync.text(), 10)
+    two.stop_corosync()
+    cluster.config.totem = {}
+    cluster.write_config(two)
+
+    def pings():
+        return one.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.knet.node2.link0.rx_ping_packets"], ok=True).out
+    before = pings()
+    two.start_corosync()
+    watch_for("node 1 accepts plain text", lambda: pings() != before, 3)
+
+
+register("core_plain_text_taken_back", "One node reads a file without encryption by mistake, and then the right one again: it accepts no "
+         "plain text.", _plain_text_taken_back)
+
+
+def _stuck_in_split(lab):
+    """A scenario: see its registration."""
+    lab.arbiter()
+    lab.device_flavour = "ours"
+    cluster = lab.cluster(nodes=4, transport="udpu", totem={"token_coefficient": 0})
+    # Votequorum's part of each synchronisation contains the device's name.
+    cluster.nodes[4].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-p", "udp", "-m", "string", "--algo", "bm", "--string", "Qdevice",
+                               "-j", "DROP"], ok=True)
+    cluster.cut([1, 2], [3, 4])
+    cluster.wait_quorate([1, 2], not_quorate=[3, 4], deadline_s=45)
+    wait_for("the reason in the log", lambda: "no ring was completed" in cluster.nodes[4].corosync.text(), 10)
+
+
+register("core_stuck_in_split", "Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum "
+         "before the other partition gets the vote.", _stuck_in_split)
+
+
+def _not_encrypted(lab):
+    """A scenario: see its registration."""
+    cluster = _cluster(lab, "o", "knet")
+    node = cluster.nodes[1]
+    node.stop_corosync()
+    check("The ring is not encrypted" in node.corosync.text(), "the log has no warning")
+    cluster.config.totem.update(_CRYPTO)
+    cluster.write_config(node)
+    node.start_corosync()
+    cluster.wait_all()
+    node.stop_corosync()
+    check("not encrypted" not in node.corosync.text(), "the log warns although the ring is encrypted")
+
+
+register("core_not_encrypted", "The core warns at its start if the ring has no key, and only then.", _not_encrypted)

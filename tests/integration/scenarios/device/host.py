@@ -1,0 +1,41 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Our device on hosts that are less than ideal: busy, or without permission for real-time scheduling."""
+
+import os
+import signal
+
+from lab.our_device import helper, leases_ended, our_cluster, wait_cast
+from lab.wait import check, check_equal, pause_ms
+
+from .. import scenario
+
+
+@scenario(ours_only=True)
+def device_stays_in_its_cgroup(lab):
+    """Real-time scheduling is refused. The device says so and stays in its control group."""
+    _, cluster = our_cluster(lab, start=False)
+    node = cluster.nodes[1]
+    node.host.run(["/usr/bin/mount", "-t", "tmpfs", "none", "/sys/fs/cgroup"], ok=True)
+    node.host.run(["/usr/bin/touch", "/sys/fs/cgroup/cgroup.procs"], ok=True)
+    node.device_wrapper = ["/usr/bin/prlimit", "--rtprio=0", "/usr/bin/setpriv", "--bounding-set=-sys_nice"]
+    node.start_device_alone()
+    node.wait_device_answers()
+    check("Could not set SCHED_RR" in node.device.text(), f"a warning: {node.device.text()}")
+    check_equal(node.host.run(["/usr/bin/cat", "/sys/fs/cgroup/cgroup.procs"], ok=True).out, "", "moves into the root group")
+
+
+@scenario(ours_only=True)
+def device_rides_out_stalls(lab):
+    """The core or the voter gets no processor for 400 ms, again and again. The device neither complains nor starts another voter."""
+    _, cluster = our_cluster(lab, timeout_ms=0, token_ms=3000)
+    node = cluster.nodes[1]
+    wait_cast(node, "yes")
+    voter, before = helper(node, "qdevice-voter"), len(node.device.text())
+    for pid in (node.corosync.pid, voter) * 3:
+        os.kill(pid, signal.SIGSTOP)
+        pause_ms(400)
+        os.kill(pid, signal.SIGCONT)
+        check("The voter" not in node.device.text()[before:], f"a complaint: {node.device.text()[before:]}")
+        pause_ms(100)
+    check_equal(helper(node, "qdevice-voter"), voter, "the voter")
+    check_equal(leases_ended(node), 0, "leases that ended")

@@ -1,0 +1,245 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Our device's processes killed while one node depends on the vote; the core restarted under the device. (SIGSTOP: failures.py,
+with either device.)"""
+
+import os
+import re
+import signal
+
+from lab.our_device import (always_quorate, check_no_overlap, helper, leases_ended, lost_after_ms, our_cluster, running_with, split, status,
+                            wait_cast, watch_for, zombies)
+from lab.wait import check, check_equal, now_ns, wait_for
+
+from .. import register, scenario
+
+# Long enough for events within the lease to be so even on a busy machine: H = 4 s, lease 5 s.
+_PATIENT = {"timeout_ms": 5000}
+
+_VOTER = "qdevice-voter"
+_WORKER = "qdevice-heur"
+
+_BUSY_PROCESSES = 50
+_STARVED_S = int(os.environ.get("Q_STARVED_S", "10"))
+"""Several times the lease, of 2.5 s."""
+
+# Linux divides the processors among sessions first, so the load runs in the device's. It has the lowest priority, and the device starts
+# below even that, so that scenarios beside this one are not affected. The load is nobody's child, since the device kills strange children.
+_BUSY = "while :; do : busy; done"
+_BUSY_BESIDE = f"""
+    ( (read go < /run/go; for i in $(seq {_BUSY_PROCESSES}); do nice -n 19 sh -c "{_BUSY}" & done) & )
+    exec chrt --idle 0 "$@"
+"""
+
+
+def _device_killed(arbiter):
+    def run(lab):
+        _, cluster = our_cluster(lab, arbiter, **_PATIENT)
+        split(cluster, 1, 2)
+        start = now_ns()
+        cluster.nodes[1].kill_device()
+        wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 10)
+        lost_ms = lost_after_ms(cluster, 1, start)
+        lab.check_took("the vote outlived the device", lost_ms, 1000, start)
+        if arbiter == "ours":
+            # Back before the arbiter could give the vote away, since the lease binds it: the node has the vote again.
+            cluster.nodes[1].start_device()
+            cluster.wait_quorate([1], not_quorate=[2])
+            cluster.check_not_quorate_since([2], start)
+        else:
+            cluster.wait_quorate([2], not_quorate=[1])
+            cluster.nodes[1].start_device()
+            cluster.wait_votes({1: "NACK", 2: "ACK"})
+        check_no_overlap(lab)
+        cluster.heal()
+        cluster.wait_all()
+        check_no_overlap(lab)
+    return run
+
+
+for _arbiter in ("ours", "packaged"):
+    register(f"device_killed_{_arbiter}",
+             f"{_arbiter} arbiter, two nodes split: the holder's device is killed (SIGKILL); its voter withdraws the vote "
+             "within a second, whereas the packaged device's vote lasts for quorum.device.timeout. Restarted, it "
+             + ("gets the vote back." if _arbiter == "ours" else "finds that the other has it."),
+             _device_killed(_arbiter), ours_only=True)
+
+
+@scenario(ours_only=True)
+def device_voter_killed(lab):
+    """The holder's voter is killed: the device starts another, and the vote is kept."""
+    _, cluster = our_cluster(lab, **_PATIENT)
+    node = cluster.nodes[1]
+    split(cluster, 1, 2)
+    for _ in range(2):
+        voter = helper(node, _VOTER)
+        os.kill(voter, signal.SIGKILL)
+        lab.note("voter of node 1 killed")
+        always_quorate(cluster, 1, "another voter", lambda: helper(node, _VOTER) not in (None, voter))  # pylint: disable=cell-var-from-loop
+        wait_cast(node, "yes")
+        cluster.hold("the voter was killed", [1], 1)
+        wait_for("all processes to be reaped", lambda: zombies(node) == [], 10)
+    check("The voter has died" in node.device.text(), "the log says so")
+    # The new voter can do everything the old one did.
+    start = now_ns()
+    node.kill_device()
+    wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 10)
+    lab.check_took("the vote outlived the device with its new voter", lost_after_ms(cluster, 1, start), 1000, start)
+    check_no_overlap(lab)
+
+
+@scenario(ours_only=True)
+def device_and_voter_killed(lab):
+    """Agent and voter are killed at once, which takes two SIGKILLs by pid: votequorum drops the vote after its timeout, and
+    the other node gets it. (Here the vote outlives the device, docs/safety.md; not checked for overlap.)"""
+    _, cluster = our_cluster(lab)
+    lab.safety_demanded = False
+    node = cluster.nodes[1]
+    split(cluster, 1, 2)
+    # Stopped first, so that it cannot start another voter between the two kills.
+    node.device.signal(signal.SIGSTOP)
+    os.kill(helper(node, _VOTER), signal.SIGKILL)
+    start = now_ns()
+    node.kill_device()
+    wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
+    lost_ms = lost_after_ms(cluster, 1, start)
+    # The newest poll was up to half a timeout earlier.
+    check(cluster.config.timeout_ms / 2 - 100 < lost_ms, f"the vote lived for {lost_ms:.0f} ms only: somebody withdrew it")
+    lab.check_took("votequorum dropped the vote", lost_ms, cluster.config.timeout_ms + 500, start)
+    cluster.wait_quorate([2], not_quorate=[1])
+
+
+def _core_restarted(arbiter):
+    def run(lab):
+        _, cluster = our_cluster(lab, arbiter, timeout_ms=0)
+        node = cluster.nodes[1]
+        for _ in range(2):
+            pid, start = node.device.pid, now_ns()
+            node.corosync.kill()
+            node.watch.update().died(now_ns())
+            lab.note("corosync of node 1 killed")
+            cluster.wait_quorate([2])
+            check("Lost the connection to the core" in node.device.text(), "the log says so")
+            node.start_corosync()
+            cluster.wait_all()
+            cluster.check_quorate_since([2], start)
+            wait_cast(node, "yes")
+            check(node.device.running and node.device.pid == pid, "the device lived through it")
+        check_no_overlap(lab)
+        check_equal(status(node)["members"], [1, 2], "members as the device sees them")
+    return run
+
+
+for _arbiter in ("ours", "packaged"):
+    register(f"device_core_restarted_{_arbiter}",
+             f"{_arbiter} arbiter: corosync is killed and restarted under the device, twice: the same process attaches again and "
+             "votes, while the other node depends on the arbiter's vote.",
+             _core_restarted(_arbiter), ours_only=True)
+
+
+def _core_hangs(algorithm, nodes):
+    def run(lab):
+        _, cluster = our_cluster(lab, timeout_ms=0, algorithm=algorithm, nodes=nodes)
+        node, others, start = cluster.nodes[1], [i for i in cluster.nodes if i != 1], now_ns()
+        node.hang_corosync()
+        cluster.wait_quorate(others)
+        cluster.wait_listed(others)
+        check("the core does not answer" in node.device.text(), "the log says so")
+        cluster.hold("a core hangs", others, 3)
+        cluster.check_quorate_since(others, start)
+        cluster.wait_listed(others)
+        node.wake_corosync()
+        cluster.wait_all()
+        check("the core answers again" in node.device.text(), "the log says so")
+        check_no_overlap(lab)
+    return run
+
+
+for _algorithm, _nodes in (("ffsplit", 2), ("lms", 2), ("lms", 3)):
+    register(f"device_core_hung_{_algorithm}_{_nodes}",
+             f"{_algorithm}, {_nodes} nodes, default times: the favourite's core hangs (SIGSTOP); its device leaves the arbiter and "
+             "stays away until the core continues; the others keep their quorum.",
+             _core_hangs(_algorithm, _nodes), ours_only=True)
+
+
+@scenario(ours_only=True)
+def device_ends_beside_hung_core(lab):
+    """The core hangs: its device can still be stopped cleanly."""
+    _, cluster = our_cluster(lab, timeout_ms=0)
+    node = cluster.nodes[1]
+    node.hang_corosync()
+    wait_for("the device to notice", lambda: "the core does not answer" in node.device.text(), 20)
+    check_equal(node.device.stop(), 0, "exit status of the device")
+    cluster.wait_quorate([2])
+
+
+@scenario(ours_only=True)
+def device_core_ended(lab):
+    """The favourite's corosync is killed, its device keeps running: there is no vote left to wait for, and the arbiter knows it."""
+    arbiter, cluster = our_cluster(lab, timeout_ms=0)
+    node = cluster.nodes[1]
+    node.corosync.kill()
+    node.watch.update().died(now_ns())
+    lab.note("corosync of node 1 killed")
+    cluster.wait_quorate([2])
+    check(re.search(r" node 1\b.*: disconnected with a goodbye", arbiter.log), "the device has said goodbye")
+    check("waiting for node 1 (disconnected" not in arbiter.log, "nobody waits for its lease")
+    check_no_overlap(lab)
+
+
+@scenario(ours_only=True)
+def device_before_core(lab):
+    """The device is started before corosync: it waits for it, answers its tool meanwhile, and then votes."""
+    lab.device_flavour = "ours"
+    lab.arbiter("ours")
+    cluster = lab.cluster(start=False)
+    for node in cluster.nodes.values():
+        node.start_device_alone()
+    cluster.nodes[1].wait_device_answers()
+    watch_for("a device that waits for the core ends", lambda: not cluster.nodes[1].device.running, 1)
+    for node in cluster.nodes.values():
+        node.start_corosync()
+    cluster.wait_all()
+    wait_cast(cluster.nodes[1], "yes")
+
+
+@scenario(ours_only=True)
+def device_second_instance(lab):
+    """A second device on the same node says so, ends with status 1, and does not affect the first one's vote."""
+    _, cluster = our_cluster(lab, **_PATIENT)
+    node = cluster.nodes[1]
+    split(cluster, 1, 2)
+    start, first = now_ns(), node.device
+    second = node.start_second_device()
+    check_equal(second.wait(10), 1, "exit status of the second device")
+    cluster.hold("a second device was started", [1], 1)
+    cluster.check_quorate_since([1], start)
+    check(first.running and helper(node, _VOTER), "the first device and its voter live")
+
+
+def _policy(pid):
+    return os.sched_getscheduler(pid) & ~os.SCHED_RESET_ON_FORK
+
+
+@scenario(ours_only=True)
+def device_starved(lab):
+    """Fifty processes keep the processors busy beside the device of a node that depends on the arbiter's vote: the vote is
+    kept, because device and voter run in real time. `make soak-starved` does it for ten minutes."""
+    _, cluster = our_cluster(lab, start=False, timeout_ms=0)
+    node = cluster.nodes[1]
+    node.host.run(["/usr/bin/mkfifo", "/run/go"], ok=True)
+    node.device_wrapper = ["/bin/sh", "-c", _BUSY_BESIDE, "sh"]
+    cluster.start()
+    cluster.wait_all()
+    split(cluster, 1, 2)
+    node.host.run(["/bin/sh", "-c", "echo > /run/go"], ok=True)
+    wait_for("the load", lambda: len(running_with(_BUSY)) >= _BUSY_PROCESSES, 60)
+    lab.note(f"{_BUSY_PROCESSES} busy processes")
+    cluster.hold("device and voter get their time", [1], _STARVED_S)
+    check_equal(leases_ended(node), 0, "leases that have ended")
+    check_equal(_policy(node.device.pid), os.SCHED_RR, "scheduling policy of the device")
+    check_equal(_policy(helper(node, _VOTER)), os.SCHED_RR, "scheduling policy of the voter")
+    worker = helper(node, _WORKER)
+    os.kill(worker, signal.SIGKILL)
+    wait_for("another heuristics worker", lambda: helper(node, _WORKER) not in (None, worker), 60)
+    check_equal(_policy(helper(node, _WORKER)), os.SCHED_OTHER, "scheduling policy of a heuristics worker that the device has started")
+    check_no_overlap(lab)

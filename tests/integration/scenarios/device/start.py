@@ -1,0 +1,140 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""How our device starts and ends, where the packaged one reports wrongly or not at all."""
+
+import re
+import signal
+
+from lab import certs
+from lab.cluster import program
+from lab.doctor import wait_first
+from lab.our_device import our_cluster, reload, status, wait_attached
+from lab.wait import check, check_equal, wait_for
+
+from .. import register, scenario
+
+_RUN = "/run/corosync-qdevice"
+
+
+def _run_files(node):
+    return node.host.run(["/usr/bin/ls", "-A", _RUN]).out.split()
+
+
+@scenario(ours_only=True)
+def device_stopped_early(lab):
+    """SIGTERM while there is no core yet, and while the device waits for the first heuristics: exit status 0, no file is left."""
+    lab.device_flavour = "ours"
+    lab.arbiter("ours")
+    cluster = lab.cluster(start=False, heuristics={"mode": "on", "timeout": 20000, "sync_timeout": 20000,
+                                                   "exec_a": "/usr/bin/sleep 864217"})
+    node = cluster.nodes[1]
+    node.start_device_alone()
+    node.wait_device_answers()
+    check_equal(node.device.stop(), 0, "exit status without a core")
+    check_equal(_run_files(node), [], "files left")
+    node.start_corosync()
+    node.start_device()
+    wait_for("a device that knows its configuration", lambda: status(node), 10)
+    check_equal(node.device.stop(), 0, "exit status while heuristics run")
+    check_equal(_run_files(node), [], "files left")
+
+
+@scenario(ours_only=True)
+def device_bad_configuration(lab):
+    """An invalid configuration at the start: status 1 and a sentence, in the foreground and for the caller that starts it
+    as a daemon; the device does not stay registered on the node."""
+    lab.device_flavour = "ours"
+    lab.arbiter("ours")
+    cluster = lab.cluster(start=False, algorithm="majority")
+    node = cluster.nodes[1]
+    node.start_corosync()
+    node.start_device()
+    check_equal(node.device.wait(10), 1, "exit status")
+    check("quorum.device.net.algorithm" in node.device.text(), f"a sentence: {node.device.text()[-300:]}")
+    result = node.host.run([program("corosync-qdevice", "ours")])
+    check(result.status != 0, "exit status of a daemonising start")
+    check("quorum.device.net.algorithm" in result.err, f"a sentence for whoever starts it: {result.err}")
+    quorum = node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
+    check("Qdevice" not in quorum.split("Membership information")[0], f"no device registered: {quorum}")
+
+
+def _first_device(core):
+    def run(lab):
+        lab.device_flavour = "ours"
+        lab.arbiter("ours").know_all()
+        cluster = lab.cluster(start=False, quorum={"two_node": 1}, cores={1: core, 2: core})
+        cluster.config.device = False
+        node = cluster.nodes[1]
+
+        def refused(*words):
+            node.start_device()
+            check_equal(node.device.wait(10), 1, "exit status")
+            for word in words:
+                check(word in node.device.text(), f"{word} is named: {node.device.text()[-400:]}")
+            check("The core is not running" not in node.device.text(), "a core that runs is not called missing")
+
+        for each in cluster.nodes.values():
+            cluster.write_config(each)
+            each.start_corosync()
+        cluster.wait_quorate([1, 2])
+        lab.note("two_node is 1, and there is no device yet")
+        refused("the running corosync has no quorum.device section", "corosync-cfgtool -R")
+        if core == "packaged":  # ours does not accept such a configuration
+            cluster.config.device = True
+            reload(cluster, 1)
+            lab.note("both")
+            refused("corosync does not accept a quorum device while quorum.two_node is set", "corosync-cfgtool -R")
+        cluster.config.device = True
+        cluster.config.quorum = {}
+        reload(cluster, 1)
+        for each in cluster.nodes.values():
+            each.start_device()
+        cluster.wait_all()
+    return run
+
+
+for _core in ("ours", "packaged"):
+    register(f"device_first_{_core}",
+             "A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is 1, it ends "
+             f"at once and says what to do; after that, it gets the vote. Core: {_core}.", _first_device(_core), ours_only=True)
+
+
+@scenario(ours_only=True)
+def device_words(lab):
+    """The log says correctly what is wrong with a connection: refused, or a certificate of another cluster."""
+    lab.device_flavour = "ours"
+    arbiter = lab.arbiter("ours", start=False)
+    cluster = lab.cluster(wait=False)
+    node = cluster.nodes[1]
+    wait_for("refused in the log", lambda: "Connection refused" in node.device.text(), 10)
+    check("in use" not in node.device.text(), "and nothing about an address in use")
+    arbiter.start()
+    cluster.wait_all()
+    check_equal(node.device.stop(), 0, "exit status")
+    certs.install_device(node.host, lab.certificates, "beta")
+    node.start_device()
+    wait_for("the arbiter's objection in the log",
+             lambda: "it refuses this node: corosync-qdevice-net-certutil --check tells why" in node.device.text(), 10)
+    wait_for("it in the status, which says so without being asked for more",
+             lambda: re.search(r"^Vote:\t+No: the arbiter refuses this node \(corosync-qdevice-net-certutil --check tells why",
+                               node.device_tool("-s").out, re.M), 30)
+    wait_for("the refusal in the arbiter's status", lambda: "(the certificate is for another cluster)" in arbiter.tool("-s").out, 10)
+    wait_first(node, "arbiter", "corosync-qnetd-certutil --invite alpha")
+    cluster.hold("one device is refused", [1, 2], 1)
+    check(node.device.running, "the device goes on trying")
+
+
+@scenario(ours_only=True)
+def device_daemonised(lab):
+    """Without -f the parent returns 0 once the device is ready, and the caller's pipes are closed; SIGHUP reloads,
+    SIGTERM ends it, its files vanish."""
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    check_equal(node.device.stop(), 0, "exit status")
+    node.host.run([program("corosync-qdevice", "ours")], ok=True)
+    wait_attached(node)
+    pid = int(node.host.run(["/usr/bin/cat", f"{_RUN}/corosync-qdevice.pid"], ok=True).out)
+    for number in (signal.SIGHUP, signal.SIGTERM):
+        node.host.run(["/usr/bin/kill", f"-{number.name[3:]}", str(pid)], ok=True)
+        if number == signal.SIGHUP:
+            wait_attached(node)
+    wait_for("the files to vanish", lambda: not _run_files(node), 10)

@@ -1,0 +1,47 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Work that others cause must not delay a cluster's answers: a delay of little more than a second ends its leases."""
+
+import resource
+import socket
+import struct
+
+from lab import qnet
+from lab.qnet import Type
+from lab.siege import Siege
+from lab.wait import check
+
+from .. import scenario
+
+_SO_TIMESTAMPNS = 35
+
+
+def _answered_at(probe):
+    """When the kernel received the answer, however late this process looks."""
+    return struct.unpack("ll", probe.socket.recvmsg(1, 64, socket.MSG_PEEK)[1][0][2])
+
+
+def _check_overtakes(siege, crowd, request):
+    """The crowd's requests are already waiting when a member of another cluster sends its echo."""
+    for probe in crowd:
+        probe.socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
+    with siege.member(1, "beta") as victim:
+        victim.socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
+        victim.echo()
+        siege.arbiter.process.wait_asleep()
+        siege.arbiter.freeze()
+        for probe in crowd:
+            probe.send(request)
+        victim.send(qnet.echo())
+        siege.arbiter.thaw()
+        answered = _answered_at(victim)
+        ahead = sum(_answered_at(probe) < answered for probe in crowd)
+        check(ahead < 0.9 * len(crowd), f"the member waited for {ahead} of {len(crowd)} others")
+
+
+@scenario(ours_only=True)
+def hostile_fairness_newcomers(lab):
+    """A member does not wait behind thousands of connections that have not joined a cluster."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    siege = Siege(lab)
+    with siege.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
+        _check_overtakes(siege, crowd, qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))

@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""quorate doctor: it finds nothing in a healthy cluster; each fault is named first, with the right remedy."""
+
+import os
+import re
+import time
+
+from lab import runner
+from lab.cluster import program
+from lab.doctor import OF_THE_MACHINE, healthy_cluster, quorate, wait_first, wait_names
+from lab.siege import sanitized
+from lab.wait import check
+
+from .. import scenario
+
+_DAY_S = 86400
+
+
+@scenario()
+def doctor_two_nodes(lab):
+    """Two nodes and an arbiter: healthy; then a link, files, a device, the arbiter, a node and a core fail, one after the other."""
+    lab.arbiter(lab.flavour)
+    cluster = healthy_cluster(lab)
+    one, two = cluster.nodes.values()
+    for node in (one, two):
+        wait_names(node, [])
+    text = quorate(one).out
+    check("Cluster alpha is quorate: n1 and n2, with the arbiter, have 3 of 3 votes; 2 are needed." in " ".join(text.split()), text)
+    check(any(words in " ".join(text.split()) for words in ("No problems found.", *OF_THE_MACHINE.values())), text)
+    _check_quick(one)
+
+    lab.wires.unplug("lan", "n2")
+    wait_first(one, "link_down", "Link 0 to n2 (10.1.0.2) is down")
+    lab.wires.heal("lan", "n2")
+    wait_names(one, [])
+
+    _files(lab, one)
+
+    two.kill_device()
+    wait_first(two, "device", "systemctl enable --now corosync-qdevice")
+    wait_first(one, "neighbour_device", "is not running on n2")
+    two.start_device_alone()
+    wait_names(one, [])
+
+    lab.the_arbiter.stop()
+    wait_first(one, "arbiter", "onnection refused")
+    cluster.cut_arbiter(1)
+    wait_first(one, "arbiter", "does not answer")
+    lab.wires.unplug("lan", "n2")
+    wait_first(one, "no_quorum", "cannot reach any other host")
+    check("NOT QUORATE" in quorate(one).out, "the first screen without quorum")
+
+    one.hang_corosync()
+    result = one.host.run([program("quorate/quorate", "ours")])
+    check("does not answer" in result.out and result.status == 2, f"a core that hangs: {result}")
+    one.wake_corosync()
+
+
+def _check_quick(node):
+    """It answers within 200 ms, if nothing else runs: it needs less processor time than that."""
+    used_s = []
+    for _ in range(5):
+        before = os.times()
+        node.host.run([program("quorate/quorate", "ours")])
+        after = os.times()
+        used_s.append(after.children_user + after.children_system - before.children_user - before.children_system)
+    node.lab.note(f"quorate needs {min(used_s) * 1000:.0f} ms of processor time")
+    check(sanitized() or min(used_s) < 0.2, f"processor time of quorate: {used_s}")
+
+
+def _files(lab, node):
+    """Faults in files."""
+    conf, key = node.host.path("etc", "corosync.conf"), node.host.path("etc", "authkey")
+    text = conf.read_text(encoding="ascii")
+    conf.write_text(text.replace("version: 2", "version: 2\n    config_version: 7"), encoding="ascii")
+    wait_first(node, "file_not_read", "totem.config_version is 7 in the file")
+    conf.write_text(text.replace("quorum {", "quorum {\n    two_node: 1"), encoding="ascii")
+    wait_first(node, "two_node_with_device", "Remove the two_node line")
+    conf.write_text(text, encoding="ascii")
+    key.chmod(0o444)
+    wait_first(node, "key_file", "chmod 400 /etc/corosync/authkey")
+    key.chmod(0o400)
+    env = {"LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+    wait_first(node, "certificate_ended", "--renew", env={**env, "CLOCK_SHIFT_S": str(120 * 365 * _DAY_S)})
+    ends_s = int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(node, "metrics").out)[1])
+    wait_first(node, "certificate_ends", "expires in 9 days", env={**env, "CLOCK_SHIFT_S": str(ends_s - int(time.time()) - 19 * _DAY_S // 2)})
+
+
+@scenario()
+def doctor_three_nodes(lab):
+    """Three nodes under ffsplit on one plain network: what is found; then one is cut off, and one takes itself for 127.0.1.1."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(nodes=3)
+    three = cluster.nodes[3]
+    wait_names(three, ["odd_with_ffsplit", "one_link", "not_encrypted"])
+    cluster.cut([1, 2], [3])
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+    wait_first(three, "no_quorum", "Do not force quorum on this node")
+    wait_first(cluster.nodes[1], "node_missing", "n3 is missing")
+
+    three.stop()
+    conf = three.host.path("etc", "corosync.conf")
+    conf.write_text(conf.read_text(encoding="ascii").replace("ring0_addr: 10.1.0.3", "ring0_addr: n3"), encoding="ascii")
+    three.host.hosts_file.write_text("127.0.0.1 localhost\n127.0.1.1 n3\n", encoding="ascii")
+    three.start_corosync()
+    wait_first(three, "loopback_address", "In /etc/hosts, give n3 the address")
+
+
+@scenario(no_device=True)
+def doctor_without_device(lab):
+    """Three nodes without an arbiter: one is off after a start with wait_for_all; then votes of nodes that
+    are gone are expected. The remedies that it names bring quorum back."""
+    cluster = lab.cluster(nodes=3, device=False, wait_for_all=True, start=False)
+    one, two, three = cluster.nodes.values()
+    one.start_corosync()
+    wait_first(one, "no_quorum", "switch n2 or n3 on")
+    two.start_corosync()
+    wait_first(one, "no_quorum", "quorum.cancel_wait_for_all")
+    three.start_corosync()
+    cluster.wait_quorate([1, 2, 3])
+    wait_names(one, ["one_link", "not_encrypted", "priority"])
+    one.host.run(["/usr/sbin/corosync-quorumtool", "-e", "5"], ok=True)
+    three.stop_corosync()
+    wait_first(one, "no_quorum", "run corosync-quorumtool -e 3.")
+    one.host.run(["/usr/sbin/corosync-quorumtool", "-e", "3"], ok=True)
+    wait_first(one, "no_quorum", "quorum.cancel_wait_for_all")
+    one.host.run(["/usr/sbin/corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"], ok=True)
+    cluster.wait_quorate([1, 2], not_quorate=[3])
+
+
+@scenario()
+def doctor_two_node_left(lab):
+    """An arbiter was added to one node's corosync.conf; the other still has two_node. On the arbiter's host: the cluster that lacks a node."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(start=False, wait=False)
+    one, two = cluster.nodes.values()
+    conf = two.host.path("etc", "corosync.conf")
+    text = conf.read_text(encoding="ascii")
+    conf.write_text(text[:text.index("    device {")] + "    two_node: 1\n}\n", encoding="ascii")
+    one.start()
+    two.start_corosync()
+    cluster.wait_quorate([1, 2])
+    wait_first(two, "two_node_with_device", "Copy corosync.conf from n1")
+    wait_first(one, "neighbour_device", "does not set two_node")
+    wait_first(lab.the_arbiter, "clusters_partly", "alpha (1 of 2 nodes connected)")
+    lab.the_arbiter.stop()
+    wait_first(lab.the_arbiter, "arbiter_daemon", "systemctl enable --now corosync-qnetd")

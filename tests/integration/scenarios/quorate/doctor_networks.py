@@ -1,0 +1,147 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""quorate doctor: networks that work, but badly, or that fail together; machines that pause; files that differ."""
+
+import ctypes
+import signal
+
+from lab.cpg import Groups
+from lab.doctor import findings, healthy_cluster, wait_first, wait_names
+from lab.wait import check_equal, pause_ms, wait_for
+
+from .. import scenario
+
+_LAN, _ARBITER_NET, _OTHER = "10.1.0.", "10.2.0.", "10.9.0."
+_KEPT_S = 30
+
+
+def _clock_is_free():
+    """Whether nothing keeps this machine's clock right (adjtimex(2))."""
+    timex = (ctypes.c_long * 64)()
+    state = ctypes.CDLL(None).adjtimex(timex)
+    return state == 5 and bool(timex[5] & 0x40)
+
+
+def _move_addresses(cluster, old, new):
+    """Give the links other addresses."""
+    for node in cluster.nodes.values():
+        conf = node.host.path("etc", "corosync.conf")
+        conf.write_text(conf.read_text(encoding="ascii").replace(f"_addr: {old}", f"_addr: {new}"), encoding="ascii")
+
+
+@scenario()
+def doctor_slow_network(lab):
+    """Nodes 120 ms apart, for whom the token timeout is short."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(start=False)
+    lab.bad_line("lan", "n2", delay_ms=120)
+    cluster.start()
+    cluster.wait_all()
+    wait_first(cluster.nodes[1], "latency", "Set token: ")
+
+
+@scenario()
+def doctor_lossy_network(lab):
+    """A network that loses every tenth packet."""
+    lab.arbiter(lab.flavour)
+    # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
+    cluster = lab.cluster(totem={"interface": {"linknumber": 0, "knet_ping_interval": 250, "knet_ping_timeout": 5000}})
+    lab.bad_line("lan", "n2", delay_ms=0.1).lose(10)
+    groups = Groups(cluster)
+    groups.add(1, "talk", 500, 1000)
+    groups.add(2, "talk", 500, 1000)
+    groups.talk(1500)
+    wait_first(cluster.nodes[1], "packets_lost", "retransmissions")
+
+
+@scenario()
+def doctor_unstable_link(lab):
+    """A link that keeps going down, then works in one direction only."""
+    lab.arbiter(lab.flavour)
+    cluster = healthy_cluster(lab)
+    one = cluster.nodes[1]
+    for _ in range(4):
+        lab.wires.unplug("lan", "n2")
+        wait_first(one, "link_down", "Link 0 to n2")
+        lab.wires.heal("lan", "n2")
+        wait_for("the link to be up again", lambda: "link_down" not in [found["name"] for found in findings(one)], _KEPT_S)
+    cluster.nodes[2].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-i", "lan", "-j", "DROP"], ok=True)
+    wait_first(one, "half_deaf", "n2 is heard here, but does not hear this node")
+    cluster.nodes[2].host.run(["/usr/sbin/iptables", "-F"], ok=True)
+    wait_first(one, "link_unstable", "Link 0 to n2 (10.1.0.2) went down ")
+
+
+@scenario()
+def doctor_shared_networks(lab):
+    """Both links use one interface."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(start=False, links=2)
+    _move_addresses(cluster, _ARBITER_NET, _OTHER)
+    for number, node in cluster.nodes.items():
+        node.host.run(["/usr/sbin/ip", "address", "add", f"{_OTHER}{number}/24", "dev", "lan"], ok=True)
+    cluster.start()
+    cluster.wait_all()
+    wait_first(cluster.nodes[1], "shared_interface", "the same interface, lan")
+
+
+@scenario()
+def doctor_large_packets(lab):
+    """The nodes' interfaces take larger packets than the network between them."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(start=False)
+    lab.wires.narrow("lan", ["n1"], ["n2"])
+    cluster.start()
+    cluster.wait_all()
+    wait_first(cluster.nodes[1], "packet_size", "lan takes packets of 9000 bytes")
+
+
+@scenario()
+def doctor_arbiter_network(lab):
+    """The only network between the nodes leads to the arbiter, too."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(start=False)
+    _move_addresses(cluster, _LAN, _ARBITER_NET)
+    cluster.start()
+    cluster.wait_all()
+    wait_first(cluster.nodes[1], "arbiter_network", "the cluster's only network, arb")
+
+
+@scenario()
+def doctor_machines(lab):
+    """Files that differ, a machine that pauses, SBD with a short watchdog, a device that is not started at boot, a clock that runs free."""
+    lab.arbiter(lab.flavour)
+    cluster = healthy_cluster(lab, token_ms=3000, totem={"config_version": 3})
+    one, two = cluster.nodes.values()
+    wait_names(one, [])
+
+    conf = two.host.path("etc", "corosync.conf")
+    text = conf.read_text(encoding="ascii")
+    conf.write_text(text.replace("config_version: 3", "config_version: 4"), encoding="ascii")
+    two.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    wait_first(one, "files_differ", "n2 runs with config_version 4")
+    conf = one.host.path("etc", "corosync.conf")
+    conf.write_text(text.replace("config_version: 3", "config_version: 4"), encoding="ascii")
+    one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    wait_names(one, [])
+
+    one.corosync.signal(signal.SIGSTOP)
+    pause_ms(2600)
+    one.corosync.signal(signal.SIGCONT)
+    wait_first(one, "pauses", "set token: ")
+
+    defaults = two.host.path("etc", "default")
+    defaults.mkdir()
+    defaults.joinpath("sbd").write_text("SBD_WATCHDOG_TIMEOUT=5\n", encoding="ascii")
+    two.host.run(["/usr/bin/mount", "--bind", defaults, "/etc/default"], ok=True)
+    two.host.run(["/usr/bin/touch", "/run/sbd.pid"], ok=True)
+    wait_first(two, "sbd_watchdog", "SBD_WATCHDOG_TIMEOUT=13")
+
+    one.host.run(["/usr/bin/mkdir", "-p", "/run/systemd/system"], ok=True)
+    wait_first(one, "device_boot", "systemctl enable corosync-qdevice")
+    check_equal("clock" in [found["name"] for found in findings(one)], _clock_is_free(), "whether the doctor warns of the clock")
+
+
+@scenario(no_device=True)
+def doctor_no_arbiter(lab):
+    """Two nodes without an arbiter."""
+    cluster = lab.cluster(device=False, quorum={"two_node": 1})
+    wait_first(cluster.nodes[1], "even_without_device", "only fencing prevents")

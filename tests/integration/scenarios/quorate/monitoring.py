@@ -1,0 +1,251 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""quorate metrics, judged by Debian's promtool; hooks; the archive of quorate report."""
+
+import json
+import os
+import pathlib
+import re
+import tarfile
+import time
+
+from lab.cluster import ARBITER_NUMBER, program
+from lab.doctor import healthy_cluster, quorate, wait_names
+from lab.wait import check, check_equal, wait_for
+
+from .. import scenario
+from .serve import Serve, start
+
+_MONITORING = pathlib.Path(__file__).resolve().parents[4] / "docs/monitoring"
+_PROMTOOL = "/usr/bin/promtool"
+_NOTICED_S = 20
+_SCRAPED_S = 30
+
+_UNSTABLE = "ClusterLinkUnstable"
+"""Fires for real links, too, if the machine is busy."""
+
+_OWN_ETC = """
+mkdir /run/upper /run/work /run/corosync-etc
+mount --bind /etc/corosync /run/corosync-etc
+mount -t overlay none -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc
+mount --bind /run/corosync-etc /etc/corosync
+mkdir -p /etc/quorate/hooks.d
+"""
+"""Gives a host, which otherwise shares /etc with the machine, a folder for hooks."""
+
+_DASHBOARDS = ("ha_cluster_corosync_quorate{instance='n1'}", "ha_cluster_corosync_ring_errors{instance='n1'}",
+               *(f"ha_cluster_corosync_quorum_votes{{instance='n1',type='{kind}'}}"
+                 for kind in ("expected_votes", "highest_expected", "total_votes", "quorum")),
+               "count(ha_cluster_corosync_quorate == 1) by (job) / count(ha_cluster_corosync_quorate) by (job)",
+               "sum(ha_cluster_corosync_quorate) by (job) / count(ha_cluster_corosync_quorate) by (job)")
+"""What the Grafana dashboards of ClusterLabs' ha_cluster_exporter ask about corosync."""
+
+
+def _metrics(node):
+    """{series: value}, after promtool has had no complaint."""
+    text = quorate(node, "metrics").out
+    checked = node.host.run([_PROMTOOL, "check", "metrics"], stdin=text)
+    check(checked.status == 0 and not checked.out + checked.err, f"promtool check metrics: {checked} about {text}")
+    return dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))
+
+
+def _with_labels(series, node):
+    """As Prometheus stores what it has scraped from this node."""
+    name, _, labels = series.partition("{")
+    return f"{name}{{job='alpha',instance='{node.host.name}'" + (f",{labels}" if labels else "}")
+
+
+class _Prometheus:
+    """Stages of a story, each five minutes long, as a test of promtool."""
+
+    def __init__(self, *hosts):
+        self.hosts = hosts
+        self.stages = []
+
+    def scrape(self, now=None):
+        """The metrics from now on. Time begins at 0 for promtool, so certificates end so much earlier."""
+        now = now or int(self.hosts[0].host.run(["/usr/bin/date", "+%s"], ok=True).out)
+        self.stages.append({_with_labels(series, host): float(value) - (now if "timestamp" in series else 0)
+                            for host in self.hosts for series, value in _metrics(host).items()})
+
+    def check(self, expressions, alerts):
+        """Each expression has a value in the second stage; in each stage just these alerts fire."""
+        rules = _MONITORING / "alerts.yml"
+        questions = [(f"count({expression}) > bool 0", "9m", 1) for expression in expressions]
+        for number, wanted in enumerate(alerts):
+            questions += [(f"count(ALERTS{{alertname='{name}',alertstate='firing'}}) > bool 0 or vector(0)", f"{5 * number + 4}m45s", int(name in wanted))
+                          for name in re.findall(r"alert: (\w+)", rules.read_text(encoding="utf-8")) if name != _UNSTABLE]
+        questions.append((f"count(ALERTS{{alertname='{_UNSTABLE}',instance='n9'}})", "9m", 1))
+        series = sorted({name for stage in self.stages for name in stage})
+        test = {"interval": "15s",
+                "input_series": [{"series": name, "values": " ".join(f"{stage[name]:.10g}x19" if name in stage else "stale _x18" for stage in self.stages)}
+                                 for name in series] + [{"series": "quorate_link_down_total{instance='n9'}", "values": "0+1x40"}],
+                "promql_expr_test": [{"expr": question, "eval_time": at, "exp_samples": [{"labels": "{}", "value": value}]}
+                                     for question, at, value in questions]}
+        path = self.hosts[0].host.path("output", "promtool.yml")
+        path.write_text(json.dumps({"rule_files": [str(rules)], "evaluation_interval": "15s", "tests": [test]}, indent=1), encoding="utf-8")
+        self.hosts[0].host.run([_PROMTOOL, "test", "rules", path], ok=True)
+
+
+def _our_dashboard():
+    """What our dashboard for arbiters asks."""
+    panels = json.loads((_MONITORING / "grafana-arbiter.json").read_text(encoding="utf-8"))["panels"]
+    return [target["expr"].replace("$instance", ".*") for panel in panels for target in panel["targets"]]
+
+
+@scenario()
+def metrics_and_alerts(lab):
+    """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead link, a lost
+    quorum, a certificate that expires, and not before."""
+    lab.arbiter(lab.flavour)
+    cluster = healthy_cluster(lab)
+    one = cluster.nodes[1]
+    wait_names(one, [])
+    prometheus = _Prometheus(one, lab.the_arbiter)
+    prometheus.scrape()
+    metrics = _metrics(one)
+    answered = {name: float(value) for name, value in metrics.items() if name.startswith("quorate_link_pings_answered_total")}
+    check(len(answered) == 2 and all(answered.values()), f"answered pings on both links in {metrics}")
+    if lab.device_flavour == "ours":
+        check(float(metrics["quorate_device_lease_left_seconds"]) > 0, f"a lease in {metrics}")
+
+    lab.wires.unplug("lan", "n2")
+    wait_names(one, ["link_down"])
+    prometheus.scrape()
+    lab.wires.heal("lan", "n2")
+    wait_names(one, [])
+
+    ends = int(float(_metrics(one)['quorate_certificate_expiry_timestamp_seconds{of="node"}']))
+    prometheus.scrape(now=ends - 13 * 86400)
+
+    cluster.cut_arbiter(1)
+    lab.wires.unplug("lan", "n2")
+    cluster.wait_quorate([], not_quorate=[1])
+    wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
+    prometheus.scrape()
+    prometheus.check([*_DASHBOARDS, *(asked for asked in _our_dashboard() if lab.flavour == "ours" or "decisions" not in asked)],
+                     [[], ["ClusterLinkDown"], ["CertificateExpires"], ["ClusterWithoutQuorum", "ArbiterNotReached"]])
+
+    served = _metrics(lab.the_arbiter)
+    check_equal(served["quorate_arbiter_up"], "1", "quorate_arbiter_up")
+    check('quorate_certificate_expiry_timestamp_seconds{of="arbiter"}' in served, f"the arbiter's certificate in {served}")
+    one.hang_corosync()
+    metrics = _metrics(one)
+    check_equal(metrics["quorate_corosync_up"], "0", "quorate_corosync_up of a core that hangs")
+    check(not [name for name in metrics if name.startswith("ha_cluster")], f"nothing stale in {metrics}")
+    one.wake_corosync()
+
+
+_SCRAPING = """
+global: {{scrape_interval: 1s, evaluation_interval: 1s}}
+rule_files: [{rules}]
+scrape_configs: [{{job_name: alpha, static_configs: [{{targets: {targets}}}]}}]
+"""
+
+
+@scenario()
+def prometheus_scrapes(lab):
+    """Debian's Prometheus, with our alert rules, scrapes a node and an arbiter."""
+    lab.arbiter(lab.flavour)
+    one = lab.cluster().nodes[1]
+    targets = []
+    for host, number in (one.host, 1), (lab.the_arbiter.host, ARBITER_NUMBER):
+        targets.append(f"{lab.wires.address('arb', number)}:5480")
+        start(host, f"--listen={targets[-1]}", "--public")
+    config = one.host.path("output", "prometheus.yml")
+    config.write_text(_SCRAPING.format(rules=_MONITORING / "alerts.yml", targets=targets), encoding="ascii")
+    one.host.start(["/usr/bin/prometheus", f"--config.file={config}", "--storage.tsdb.path=/run/prometheus", "--web.listen-address=127.0.0.1:9090"])
+
+    def answer(query):
+        return one.host.run([_PROMTOOL, "query", "instant", "http://127.0.0.1:9090", query]).out.strip()
+    for target, query in zip(targets, ("ha_cluster_corosync_quorate == 1", "quorate_arbiter_clusters{state='whole'} == 1")):
+        wait_for(f"{query} from {target}", lambda target=target, query=query: target in answer(query), _SCRAPED_S)
+    check_equal(answer("up == 0"), "", "hosts that Prometheus does not reach")
+
+
+@scenario()
+def hooks_in_order(lab):
+    """Each hook is run once for each event, in order, whatever another one does that never ends."""
+    lab.arbiter(lab.flavour)
+    cluster = healthy_cluster(lab, token_ms=3000)
+    one = cluster.nodes[1]
+    one.host.run(["/usr/bin/sh", "-ec", _OWN_ETC], ok=True)
+    hooks = pathlib.Path(f"/proc/{one.host.pid}/root/etc/quorate/hooks.d")
+    for name, script in {"note": 'echo "$1 $2 $3" >>/var/log/events', "hang": "echo $1 >>/var/log/hung; exec sleep 1000",
+                         "not.a.hook": "touch /var/log/wrong"}.items():
+        hooks.joinpath(name).write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
+        hooks.joinpath(name).chmod(0o755)
+    events = one.host.path("log", "events")
+    events.touch()
+
+    def told(about):
+        return [name for name, node, *_ in map(str.split, events.read_text(encoding="utf-8").splitlines()) if node == "n2" and name.startswith(about)]
+    Serve(lab, one.host, "lan", 1).status()
+    for _ in range(2):
+        lab.wires.unplug("lan", "n2")
+        wait_for("link_down", lambda: told("link")[-1:] == ["link_down"], _NOTICED_S)
+        lab.wires.heal("lan", "n2")
+        wait_for("link_up", lambda: told("link")[-1:] == ["link_up"], _NOTICED_S)
+    cluster.nodes[2].kill()
+    wait_for("node_left", lambda: told("node")[-1:] == ["node_left"], _NOTICED_S)
+    check_equal(told("link")[:4], ["link_down", "link_up"] * 2, "what happened to the link")
+    check_equal(one.host.path("log", "hung").read_text(encoding="ascii").split()[0], events.read_text(encoding="utf-8").split()[0],
+                "what the hook that hangs was told")
+    check(not one.host.path("log", "wrong").exists(), "a file that is not a hook was run")
+
+
+def _secrets(host):
+    """Every piece of every file of this host that is a secret, or has one."""
+    for path in host.path("etc").rglob("*"):
+        if not path.is_file() or path.name in ("corosync.conf", "cert9.db", "pkcs11.txt") or path.suffix == ".crt":
+            continue
+        content = path.read_bytes()
+        for start in range(0, len(content) - 31, max(32, len(content) // 64)):
+            piece = content[start:start + 32]
+            if len(set(piece)) > 8:
+                yield path.name, piece
+
+
+def _lay_links(host, target):
+    """As a user who may write into the folder and knows when root will make an archive there."""
+    name = host.run(["/usr/bin/uname", "-n"]).out.strip()
+    for second in range(120):
+        when = time.strftime("%Y%m%d-%H%M%S", time.localtime(time.time() + second))
+        host.path("log", f"quorate-report-{name}-{when}.tar.gz").symlink_to(target)
+
+
+@scenario()
+def report_without_secrets(lab):
+    """The archive of quorate report has the state of node and arbiter, and no key, password or code; links in its place lead it nowhere.
+    What the arbiter saw can be played against the logic that votes, and the same is decided."""
+    lab.arbiter(lab.flavour)
+    heuristics = {"mode": "on", "interval": 5000, "exec_ask": "/usr/bin/true --password Open-Sesame-9"}
+    cluster = healthy_cluster(lab, links=1, heuristics=heuristics)
+    with open(cluster.nodes[1].host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
+        file.write("# key: Open-Sesame-7\n  #exec_former: /usr/bin/true --password Open-Sesame-8\n")
+    invited = lab.the_arbiter.host.run([program("corosync-qnetd-certutil", "ours"), "--invite", "beta", "--node", "x"])
+    codes = re.findall(r"\b[A-Za-z0-9]{4,}(?:-[A-Za-z0-9]{4,})+\b", invited.out)
+    check(codes, f"a code in {invited}")
+    cluster.cut([1], [2])
+    cluster.wait_one_quorate()
+    cluster.heal()
+    cluster.wait_all()
+
+    env = {"PATH": f"{os.environ['Q_BUILD']}:{os.environ['Q_BUILD']}/quorate:/usr/sbin:/usr/bin:/sbin:/bin"}
+    for node in (cluster.nodes[1], lab.the_arbiter):
+        _lay_links(node.host, "/var/log/elsewhere")
+        done = node.host.run(["/usr/bin/sh", "-c", f"cd /var/log && exec {program('quorate/quorate', 'ours')} report"], env=env, ok=True)
+        check(not node.host.path("log", "elsewhere").exists(), "the archive was written through a link")
+        archives = [path for path in node.host.path("log").glob("quorate-report-*.tar.gz") if not path.is_symlink()]
+        check_equal(len(archives), 1, f"archives after {done}")
+        check_equal(archives[0].stat().st_mode & 0o77, 0, "rights of others")
+        with tarfile.open(archives[0]) as archive:
+            files = {pathlib.Path(member.name).name: archive.extractfile(member).read() for member in archive if member.isfile()}
+        for secret, piece in [("code", code.encode()) for code in codes] + [("password", b"Open-Sesame")] + list(_secrets(node.host)):
+            for name, content in files.items():
+                check(piece not in content, f"{name} has a piece of {secret}: {piece}")
+        check({"quorate.txt", "doctor.txt", "metrics.txt", "network.txt"} <= set(files), f"files {sorted(files)}")
+    if lab.flavour == "ours":
+        trace = lab.scratch / "arbiter.trace"
+        trace.write_bytes(files["arbiter.trace"])
+        played = lab.the_arbiter.host.run([program("tests/trace/run_trace", "ours"), trace])
+        check(played.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(encoding="utf-8"), f"{played} of {trace.read_text(encoding='utf-8')}")

@@ -1,0 +1,352 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""quorate serve: what it answers, who can harm it, and its page in a real Chromium."""
+
+import contextlib
+import html
+import json
+import os
+import pathlib
+import random
+import re
+import signal
+import socket
+import threading
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+
+from lab.browser import Browser
+from lab.cluster import program
+from lab.doctor import healthy_cluster
+from lab.host import wait_gone
+from lab.siege import sanitized
+from lab.wait import Failure, check, check_equal, now_ns, wait_for
+
+from .. import scenario
+
+_PORT = 5480
+_STARTED_S = 10
+_NOTICED_S = 5
+_CLIENT_LIFE_S = 20
+"""Idle clients are cut off after this time."""
+_CLUSTERS = 9000
+_GUEST = 99
+_FOLLOWED_MS = 1000
+
+
+class Serve:
+    """quorate serve on the host of a node or an arbiter, for this process at `url` on a net of the lab."""
+
+    def __init__(self, lab, host, net, number):
+        address = lab.wires.address(net, number)
+        self.host = host
+        self.address = (address, _PORT)
+        self.url = f"http://{address}:{_PORT}/"
+        lab.wires.attach(net, _GUEST)
+        self.process = start(host, f"--listen={address}:{_PORT}", "--public")
+        wait_for("quorate serve to answer", self._answers, _STARTED_S)
+
+    def _answers(self):
+        check(self.process.running, f"quorate serve has ended: {self.process.text()}")
+        return self.ask("metrics")[0] == 200
+
+    def ask(self, path, **headers):
+        """(status, headers, text); status 0: no connection."""
+        try:
+            with urllib.request.urlopen(urllib.request.Request(self.url + path, headers=headers), timeout=20) as answer:
+                return answer.status, answer.headers, answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return error.code, error.headers, error.read().decode()
+        except (urllib.error.URLError, ConnectionError):
+            return 0, {}, ""
+
+    def metrics(self):
+        """{name with labels: value}."""
+        return dict(line.rsplit(" ", 1) for line in self.ask("metrics")[2].splitlines() if not line.startswith("#"))
+
+    def status(self):
+        """Its JSON."""
+        return json.loads(self.ask("status.json")[2])
+
+
+def _http_pid(serve):
+    """The child of that `Process` that reads from the network."""
+    children = pathlib.Path(f"/proc/{serve.pid}/task/{serve.pid}/children")
+    return int(children.read_text(encoding="ascii").split()[0])
+
+
+def start(host, *options):
+    """Start it; returns the `Process`. This host's /usr/libexec is the folder in which our HTTP process was built."""
+    if host.run(["/usr/bin/mountpoint", "-q", "/usr/libexec"]).status != 0:
+        host.run(["/usr/bin/mount", "--bind", os.path.dirname(program("quorate/quorate-http", "ours")), "/usr/libexec"], ok=True)
+    return host.start([program("quorate/quorate", "ours"), "serve", "--user=nobody", *options])
+
+
+def _isolated(pid):
+    """Of another user, without privileges, files or a network."""
+    proc = pathlib.Path(f"/proc/{pid}")
+    status = (proc / "status").read_text(encoding="ascii")
+    check(re.search(r"^Uid:\s+(\d+)\s+\1\s+\1\s+\1$", status, re.M)[1] != "0", "the HTTP process runs as root")
+    check(re.search(r"^CapPrm:\s+0+$", status, re.M), "the HTTP process has capabilities")
+    check(re.search(r"^NoNewPrivs:\s+1$", status, re.M), "the HTTP process may gain privileges")
+    check_equal(os.listdir(proc / "root"), [], "what the HTTP process sees of the file system")
+    devices = (proc / "net" / "dev").read_text(encoding="ascii").splitlines()[2:]
+    check_equal([line.split(":")[0].strip() for line in devices], ["lo"], "interfaces that the HTTP process sees")
+    check_equal((proc / "net" / "unix").read_text(encoding="ascii").count("\n"), 1, "local sockets that the HTTP process sees")
+
+
+@scenario()
+def serve_node(lab):
+    """Metrics, JSON and health of a node while its corosync hangs and ends; the HTTP process can reach nothing."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster()
+    one, two = cluster.nodes.values()
+    serve = Serve(lab, one.host, "lan", 1)
+    _isolated(_http_pid(serve.process))
+
+    check_equal(serve.metrics()["ha_cluster_corosync_quorate"], "1", "quorate")
+    status, headers, text = serve.ask("metrics", Accept="application/openmetrics-text;version=1.0.0")
+    check(status == 200 and headers["Content-Type"].startswith("application/openmetrics-text") and text.endswith("\n# EOF\n"), text)
+    check_equal(serve.ask("health")[0], 200, "health of a cluster that is well")
+    wait_for("the cluster in JSON", lambda: serve.status()["cluster"]["name"] == cluster.config.name, _NOTICED_S)
+
+    watches = [one.host.start([program("quorate/quorate", "ours"), "watch", *options], log="watch-events") for options in ([], ["--format=json"])]
+    two.kill()
+    wait_for("an event", lambda: "node_left" in [event["name"] for event in serve.status()["events"]], _NOTICED_S * 4)
+    cluster.cut_arbiter(1)
+    wait_for("no quorum in metrics", lambda: serve.metrics().get("ha_cluster_corosync_quorate") == "0", _NOTICED_S * 4)
+    for watch in watches:
+        wait_for("quorate watch to tell", lambda watch=watch: "lost quorum" in watch.text(), _NOTICED_S)
+    check_equal(json.loads(watches[1].text().splitlines()[-1])["name"], "quorum_lost", "the latest event in JSON")
+    wait_for("bad health", lambda: serve.ask("health")[0] == 503, _NOTICED_S)
+    check("NOT QUORATE" in serve.ask("health")[2], "why health is bad")
+
+    one.hang_corosync()
+    wait_for("metrics without what is not known", lambda: serve.metrics()["quorate_corosync_up"] == "0", _NOTICED_S * 2)
+    check("ha_cluster_corosync_quorate" not in serve.metrics(), "a stale value")
+    one.wake_corosync()
+
+    _refused(one.host)
+    pid = _http_pid(serve.process)
+    serve.process.kill()
+    wait_gone(pid, _NOTICED_S)
+
+
+def _refused(host):
+    """Command lines that it does not take."""
+    for options, words in ((["--listen=0.0.0.0:1"], "--public"), (["--listen=localhost:1"], "not an IP address"), (["--listen=1"], "ADDRESS:PORT"),
+                           (["--user=nobody-at-all"], "systemd-sysusers"), (["--user=root"], "must not run as root"),
+                           ([f"--listen=10.1.0.1:{_PORT}", "--public"], "Address already in use")):
+        process = start(host, *options)
+        check_equal(process.wait(_STARTED_S), 3, f"exit status with {options}")
+        check(words in process.text() and process.text().count("\n") == 1, f"{options}: {process.text()}")
+
+
+@scenario(no_device=True)
+def hostile_http(lab):
+    """Silent, slow and deaf clients by the hundred, nonsense, paths that lead elsewhere: the next client gets its answer, and
+    nothing is left behind."""
+    cluster = lab.cluster(nodes=2, device=False)
+    serve = Serve(lab, cluster.nodes[1].host, "lan", 1)
+    http = pathlib.Path(f"/proc/{_http_pid(serve.process)}")
+    files = len(os.listdir(http / "fd"))
+    chance = random.Random(1)
+
+    def served(when):
+        start_ns = now_ns()
+        check_equal(serve.ask("metrics")[0], 200, f"a good client {when}")
+        lab.check_took(f"a good client {when}", (now_ns() - start_ns) / 1e6, 1000, start_ns)
+
+    with socket.create_connection(serve.address) as deaf:
+        deaf.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n" * 200)
+        for _ in range(200):  # the server serves its clients in turn
+            serve.ask("health")
+        sockets = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htni", f"sport = :{_PORT}"], ok=True).out
+        unsent = sum(int(size) for size in re.findall(r"notsent:(\d+)", sockets))
+        check(unsent < 100000, f"the kernel holds {unsent} bytes for a client that does not read")
+
+    with contextlib.ExitStack() as stack:
+        for _ in range(600):
+            deaf = stack.enter_context(socket.socket())
+            deaf.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+            deaf.connect(serve.address)
+            deaf.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
+            deaf.recv(1)
+        orphans = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htn", "state", "fin-wait-1", f"sport = :{_PORT}"], ok=True).out.count("\n")
+        check(orphans < 50, f"the kernel keeps the answers of {orphans} clients that were cut off")
+
+    begins = (b"", b"G", b"GET / HTTP/1.1\r\nHost: x\r\nA: ", b"GET /status.json HTTP/1.1\r\nHost: x\r\n\r\n" * 50,
+              b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\nx")
+    crowd = []
+    for number in range(900):
+        crowd.append(socket.create_connection(serve.address))
+        crowd[-1].sendall(begins[number % len(begins)])
+        if number % 100 == 99:
+            served(f"beside {number + 1} others")
+    for _ in range(300):
+        with socket.create_connection(serve.address) as client:
+            try:
+                client.sendall(chance.randbytes(chance.randrange(1, 20000)))
+            except ConnectionError:
+                pass
+    served("after nonsense")
+    with socket.create_connection(serve.address, _CLIENT_LIFE_S / 2) as client, contextlib.suppress(ConnectionResetError):
+        client.sendall(b"GET / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;" + b"e" * 9000)
+        check(client.recv(100) == b"", "a chunked request should end the connection")
+    for path in ("../etc/passwd", "..%2f..%2fetc/passwd", "%2e%2e/%2e%2e/etc/shadow", "/etc/passwd", "metrics/../../etc/passwd"):
+        with socket.create_connection(serve.address) as client:
+            client.sendall(f"GET /{path} HTTP/1.0\r\n\r\n".encode())
+            check(client.recv(100).startswith(b"HTTP/1.1 404"), f"the answer to {path}")
+    for client in crowd:
+        client.close()
+    served("after all of them")
+    wait_for("descriptors to be given back", lambda: len(os.listdir(http / "fd")) <= files + 1, _CLIENT_LIFE_S + _NOTICED_S)
+    check(serve.process.running, "quorate serve has ended")
+
+
+class CrowdedArbiter:
+    """The control socket of an arbiter with thousands of clusters, as quorate sees it (docs/json.md)."""
+
+    def __init__(self, host, count):
+        self.decisions = []
+        self.clusters = [self._cluster(number) for number in range(count)]
+        self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        self.listener.bind(f"/proc/{host.pid}/root/run/corosync-qnetd/corosync-qnetd.sock")
+        self.listener.listen(16)
+        threading.Thread(target=self._serve, daemon=True).start()
+
+    @staticmethod
+    def _cluster(number):
+        return {"name": f"cluster-{number:04}", "configured_nodes": 2, "connected_nodes": 2, "nodes_with_vote": 2,
+                "decision": "ffsplit: 2 of 2 nodes are together: nodes 1,2 get the vote"}
+
+    def lose_node(self, number):
+        """A node of this cluster is gone."""
+        self.clusters[number] |= {"connected_nodes": 1, "nodes_with_vote": 1}
+        self.decisions.append({"time": "2026-12-31T23:59:59.000+01:00", "cluster": self.clusters[number]["name"], "node_id": None,
+                               "text": "ffsplit: 1 of 2 nodes: node 1 gets the vote"})
+
+    def _serve(self):
+        while True:
+            client, _ = self.listener.accept()
+            with client:
+                words = client.makefile().readline().split()
+                answer = {"schema": 1, "warnings": [], "newest_decision": len(self.decisions)}
+                if words[0] == "decisions":
+                    answer = {"newest": len(self.decisions), "decisions": self.decisions[int(words[2]):]}
+                if words[0] == "overview":
+                    offset, limit = int(words[words.index("offset") + 1]), int(words[words.index("limit") + 1])
+                    end = offset + limit
+                    answer |= {"clusters": self.clusters[offset:end], "next": end if end < len(self.clusters) else None}
+                client.sendall(b"OK\n" + json.dumps(answer).encode())
+
+
+def _keep_screenshot(browser, name):
+    """With Q_SCREENSHOTS=FOLDER, as docs/ shows it."""
+    folder = os.environ.get("Q_SCREENSHOTS")
+    if folder:
+        browser.screenshot(pathlib.Path(folder, name))
+
+
+@scenario(ours_only=True)
+def page_node(lab):
+    """A node's page in Chromium: nothing from elsewhere, no errors, by keyboard, and a cut link within a second, even after a slow answer."""
+    lab.arbiter()
+    cluster = healthy_cluster(lab)
+    one = cluster.nodes[1]
+    serve = start(one.host)
+    wait_for("the port", lambda: one.host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
+    with Browser(one.host, f"http://127.0.0.1:{_PORT}/") as browser:
+        browser.wait_text("Cluster alpha is quorate: n1 and n2, with the arbiter, have 3 of 3 votes")
+        browser.wait_text("link 0 up")
+        os.kill(_http_pid(serve), signal.SIGSTOP)
+        browser.wait_text("quorate serve does not answer")
+        os.kill(_http_pid(serve), signal.SIGCONT)
+        lab.wires.unplug("lan", "n2")
+        wait_for("corosync to notice", lambda: "link 0 DOWN" in browser.text() or _link_is_down(one), 20)
+        start_ns = now_ns()
+        browser.wait_text("link 0 DOWN (10.1.0.2)")
+        lab.check_took("following a cut link", (now_ns() - start_ns) / 1e6, _FOLLOWED_MS * (5 if sanitized() else 1), start_ns)
+        browser.wait_text("Warning: A network between the nodes is down.")
+        check(browser.value("document.title").startswith("▲"), "the title's sign of a warning")
+        _keep_screenshot(browser, "page.png")
+        light = browser.value("getComputedStyle(document.body).backgroundColor")
+        browser.dark(True)
+        check(browser.value("getComputedStyle(document.body).backgroundColor") != light, "dark and light look the same")
+        browser.type("\t")
+        check_equal(browser.value("document.activeElement.tagName"), "OL", "the events, to be scrolled by keyboard, have the focus")
+        browser.check_clean()
+
+
+def _link_is_down(node):
+    key = "stats.knet.node2.link0.connected"
+    return re.search(r"= 0$", node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", key]).out.strip())
+
+
+def _on_screen(watch):
+    """What a terminal shows of the output of `quorate watch`, which only goes up some lines and erases what is below."""
+    output = watch.log.read_bytes().decode()
+    lines = [""]
+    for piece in re.split(r"(\x1b\[\d+A\r\x1b\[J)", output.replace("\r\n", "\n")):
+        if up := re.match(r"\x1b\[(\d+)A", piece):
+            lines = lines[:-int(up[1]) - 1] + [""]
+        else:
+            first, *more = piece.split("\n")
+            lines = [*lines[:-1], lines[-1] + first, *more]
+    return "\n".join(lines)
+
+
+def _terminal_page(text):
+    """That as a page, for a picture."""
+    text = re.sub(r"\x1b\[1m", "<b>", html.escape(text))
+    text = re.sub(r"\x1b\[1;3[13]m", "<b style='color: #e0a82e'>", text).replace("\x1b[0m", "</b>")
+    return "data:text/html;charset=utf-8," + urllib.parse.quote(
+        f"<body style='background: #0f1318; color: #e6edf3; font: 15px/1.35 monospace'><pre>$ sudo quorate watch\n{text}</pre>")
+
+
+@scenario(ours_only=True)
+def watch_terminal(lab):
+    """quorate watch on a terminal: events stay above a screen that is kept current."""
+    lab.arbiter()
+    cluster = healthy_cluster(lab)
+    host = cluster.nodes[1].host
+    watch = host.start(["/usr/bin/script", "-qec", f"stty cols 90 rows 40; {program('quorate/quorate', 'ours')} watch", "/dev/null"],
+                       env={"TERM": "xterm", "LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"})
+    wait_for("the first screen", lambda: "2 of 2 links up" in _on_screen(watch), _STARTED_S)
+    lab.wires.unplug("lan", "n2")
+    wait_for("the current screen", lambda: "1 of 2 links up" in _on_screen(watch), 20)
+    shown = _on_screen(watch)
+    check(re.search(r"^\d\d:\d\d:\d\d  Link 0 to n2 \(10.1.0.2\) is down\.\n(.*\n)*\n.*Cluster alpha", shown, re.M), f"events come first: {shown}")
+    check_equal(shown.count("Cluster alpha is quorate"), 1, "how often the state is shown")
+    if os.environ.get("Q_SCREENSHOTS"):
+        with Browser(host, _terminal_page(shown), size=(760, 440)) as browser:
+            browser.wait_text("links up")
+            _keep_screenshot(browser, "watch.png")
+
+
+@contextlib.contextmanager
+def crowded_page(lab):
+    """The loaded page of an arbiter with 9,000 clusters: (arbiter, browser). Also for tests/bench/page.py."""
+    host = lab.host("arbiter", {"arb": 254})
+    arbiter = CrowdedArbiter(host, _CLUSTERS)
+    start(host)
+    wait_for("the port", lambda: host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
+    with Browser(host, f"http://127.0.0.1:{_PORT}/") as browser:
+        browser.wait_text(f"This arbiter serves {_CLUSTERS} clusters.")
+        yield arbiter, browser
+
+
+@scenario(ours_only=True)
+def page_arbiter(lab):
+    """The page of an arbiter with 9,000 clusters in Chromium: typing finds a cluster, and a change appears
+    without a reload."""
+    with crowded_page(lab) as (arbiter, browser):
+        browser.type("/")
+        check_equal(browser.value("document.activeElement.id"), "filter", "what has the focus after the key /")
+        browser.type("cluster-8999")
+        check_equal(browser.value("document.querySelectorAll('#rows tbody tr').length"), 1, "clusters that the filter finds")
+        arbiter.lose_node(8999)
+        browser.wait_text("partly")
+        browser.wait_text("cluster-8999: ffsplit: 1 of 2 nodes")
+        browser.check_clean()
