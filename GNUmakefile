@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # For a fresh clone on Debian 12 or 13: `sudo make demo`, `sudo make check`, `make`. Installs the packages that
-# are missing (as root; otherwise says which), runs autogen.sh and configure with the packaged paths, and
+# are missing (as root; otherwise says which), runs autogen.sh and configure with the upstream paths, and
 # builds outside of the source tree, one folder per kind of build:
 #   build/       the programs as they are installed (gcc)
 #   build-asan/  AddressSanitizer and UndefinedBehaviorSanitizer (clang)
@@ -72,8 +72,8 @@ help:
 	@echo 'make image                build the arbiter'\''s container image, for docker load (docs/container.md)'
 	@echo 'sudo make packages-arm64  both for arm64, on any machine'
 	@echo 'make install              install them, DESTDIR=... is respected'
-	@echo 'sudo make demo            a real cluster loses its links, on a timeline (DEVICE=packaged,'
-	@echo '                          ARBITER=packaged, CORE=packaged show Debian'\''s in the same play)'
+	@echo 'sudo make demo            a real cluster loses its links, on a timeline (DEVICE=upstream,'
+	@echo '                          ARBITER=upstream, CORE=upstream show Debian'\''s in the same play)'
 	@echo 'make format               bring the C files into the form of .clang-format'
 	@echo 'make quick                after an edit: lint, unit tests, traces, fuzz corpora'
 	@echo 'sudo make check           these, the simulator, and clusters of real daemons: a few minutes'
@@ -150,8 +150,8 @@ soak-ring: build/Makefile
 	@echo narrow life deaf hiccup mixed-any race restart mixed start cut link | \
 	    xargs -n 1 -P $(JOBS) build/tests/sim/ringsim --seeds $(RING_SEEDS) --plot
 	@build/tests/sim/ringsim --compare --seeds 1000
-	@echo "# with the mutation third_packaged, which must fail:"; \
-	    build/tests/sim/ringsim --compare --seeds 1000 --mutate third_packaged; test $$? = 1
+	@echo "# with the mutation third_upstream, which must fail:"; \
+	    build/tests/sim/ringsim --compare --seeds 1000 --mutate third_upstream; test $$? = 1
 
 soak-path: build/Makefile
 	+@$(SUB) -C build tests/sim/pathsim

@@ -28,7 +28,7 @@
 #define ATTEMPTS_PER_LINE 60
 #define NAMES_TIMEOUT_S 600 /* for one attempt: each name may take the resolver ten seconds or more */
 
-/* The packaged daemon's exit statuses (docs/spec/corosync-conf.md section 1); conf_report.h has more. */
+/* The upstream daemon's exit statuses (docs/spec/corosync-conf.md section 1); conf_report.h has more. */
 #define EXIT_LOGGING 9
 #define EXIT_STATE_DIRECTORY 16
 #define EXIT_LOCK 17
@@ -75,7 +75,7 @@ static int32_t on_stop_signal(int32_t signal_number, void *data)
     return 0;
 }
 
-/* This signal ends the packaged daemon. */
+/* This signal ends the upstream daemon. */
 static int32_t on_reopen_signal(int32_t signal_number, void *data)
 {
     (void)signal_number;

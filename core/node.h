@@ -24,7 +24,7 @@
 #include "core/stack/stack.h"
 #include "core/transport/transport.h"
 
-/* Exit statuses of the packaged daemon. */
+/* Exit statuses of the upstream daemon. */
 #define NODE_EXIT_IPC 13
 #define NODE_EXIT_FATAL 15
 #define NODE_EXIT_SERVICE 20

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The command line of the core: the packaged daemon's options (docs/spec/corosync-conf.md section 1), `-l` of
+ * The command line of the core: the upstream daemon's options (docs/spec/corosync-conf.md section 1), `-l` of
  * its newest version, and long names for all of them. Parsed once by main.
  */
 #ifndef QUORATE_CORE_SETTINGS_H
@@ -26,7 +26,7 @@ struct core_settings {
 
 /*
  * Q_ERR_INVALID: getopt has said on stderr what is wrong. Words after the options are ignored, as in the
- * packaged daemon.
+ * upstream daemon.
  */
 enum q_err core_settings_parse(struct core_settings *settings, int argc, char **argv);
 

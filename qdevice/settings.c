@@ -43,7 +43,7 @@ enum q_err qdevice_settings_parse(struct qdevice_settings *settings, int argc, c
 {
     static const char *const master_wins_words[] = {"model", "off", "no", "0", "on", "yes", "1", NULL};
     int master_wins = 0;
-    /* Some packaged settings have no effect: the device waits for the core as long as it takes, grows its
+    /* Some upstream settings have no effect: the device waits for the core as long as it takes, grows its
      * buffers as needed, and kills leftover processes within a second. */
     uint64_t ignored;
     const struct option_row advanced[] = {

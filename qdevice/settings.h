@@ -29,7 +29,7 @@ struct qdevice_settings {
     uint64_t net_min_msg_send_size, net_max_msg_receive_size;
     uint64_t net_max_send_buffers;
     const char *net_nss_qnetd_cn;
-    bool net_accept_expired_cert; /* of the arbiter, as the packaged device does */
+    bool net_accept_expired_cert; /* of the arbiter, as the upstream device does */
 };
 
 /* Sets the defaults, then applies the command line. Errors and lifetime: see options_parse. */

@@ -109,14 +109,14 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
 
 /*
  * No vote lasts longer than 9/4 of the longest heartbeat interval, plus margins (qnetd/logic/lease.h). An
- * earlier arbiter may have allowed the packaged device its default even if this one does not.
+ * earlier arbiter may have allowed the upstream device its default even if this one does not.
  */
 static uint64_t longest_vote_ms(const struct settings *settings)
 {
     uint64_t heartbeat_ms = settings->logic.heartbeat_ms_max;
 
-    if (heartbeat_ms < LEASE_PACKAGED_HEARTBEAT_DEFAULT_MS)
-        heartbeat_ms = LEASE_PACKAGED_HEARTBEAT_DEFAULT_MS;
+    if (heartbeat_ms < LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS)
+        heartbeat_ms = LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS;
     return heartbeat_ms * 5 / 2 + settings->logic.lease_margin_ms;
 }
 

@@ -33,7 +33,7 @@ struct settings {
     uint64_t listen_port;       /* -p */
     uint64_t clients_max;       /* -m */
 
-    /* -S, packaged names. */
+    /* -S, upstream names. */
     uint64_t listen_backlog;
     uint64_t max_client_send_buffers;
 

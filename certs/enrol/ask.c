@@ -13,7 +13,7 @@
 #include "common/os/clock.h"
 
 #define PATIENCE_MS 20000
-/* A packaged arbiter takes the beginning of TLS for part of a message, and waits for the rest. */
+/* An upstream arbiter takes the beginning of TLS for part of a message, and waits for the rest. */
 #define QUESTION_PATIENCE_MS 5000
 #define ANSWER_SIZE_MAX 65536
 /* An overloaded arbiter closes connections at once: for how long to try again, and how often. */
@@ -71,7 +71,7 @@ static enum q_err explain(const char *host, uint16_t port, enum q_err err, const
     if (err == Q_ERR_CLOSED || err == Q_ERR_AGAIN)
         return q_fail(
             why, err,
-            "%s, port %u, does not answer: it does not offer this (a packaged corosync-qnetd, or -S "
+            "%s, port %u, does not answer: it does not offer this (an upstream corosync-qnetd, or -S "
             "enrolment=off), or too many nodes ask at the moment. The arbiter's log says which. Try again.",
             host, port);
     return q_fail(why, err, "%s, port %u: %s", host, port, x->why.text);

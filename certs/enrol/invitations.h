@@ -25,7 +25,7 @@ struct invitation {
     char id[CODE_ID_SIZE];
     char code[CODE_SIZE]; /* "": the record of a renewal */
     char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
-    /* which cluster of that name; none: one of the packaged flow */
+    /* which cluster of that name; none: one of the upstream flow */
     struct cluster_identity identity;
     char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* "": whichever has the code */
     /* since 1970, after all revocations of that time (certs_authority_now_ms) */

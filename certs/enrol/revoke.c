@@ -31,7 +31,7 @@ static enum q_err choose_identity(const struct revoke_params *params, const stru
                 "Note: this arbiter knows no cluster \"%s\" with the identity %s; its certificates, if there "
                 "are any, are still revoked.\n",
                 params->cluster, params->identity);
-    return err == Q_ERR_NOT_FOUND ? Q_OK : err; /* those of the packaged flow have no identity */
+    return err == Q_ERR_NOT_FOUND ? Q_OK : err; /* those of the upstream flow have no identity */
 }
 
 /* How many certificates it covers. *until_ms becomes the time of the last of them, if that is later: the
@@ -102,7 +102,7 @@ static enum q_err revoke(const struct revoke_params *params, struct arbiter_stor
         return q_fail(
             why, Q_ERR_NOT_FOUND,
             "No certificate names the node \"%s\" of the cluster \"%s\" (see --list). Certificates of the "
-            "packaged flow belong to the whole cluster: revoke it, and let its nodes join again.",
+            "upstream flow belong to the whole cluster: revoke it, and let its nodes join again.",
             params->node, params->cluster);
     revocation.until_ms = until_ms;
     return err == Q_OK ? add_entry(params, &revocation, stores->authority, why) : err;

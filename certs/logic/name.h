@@ -27,11 +27,11 @@
  * NULL if the terminated text can be a cluster's name; else what is wrong with it, to be put after "The
  * cluster name ": "is empty", "contains a slash", ... It refuses an empty name, more than
  * CERTS_CLUSTER_NAME_LENGTH_MAX bytes, invalid UTF-8, control characters, slashes, blanks at either end,
- * asterisks (the packaged arbiter takes them for wildcards), and the arbiter's own names in any case.
+ * asterisks (the upstream arbiter takes them for wildcards), and the arbiter's own names in any case.
  */
 const char *certs_name_fault(const char *name);
 
-/* Whether the packaged arbiter takes one name for the other: it ignores the case of ASCII letters. */
+/* Whether the upstream arbiter takes one name for the other: it ignores the case of ASCII letters. */
 bool certs_name_same(const char *a, const char *b);
 
 #define CERTS_NODE_NAME_LENGTH_MAX 64

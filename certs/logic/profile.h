@@ -26,7 +26,7 @@ struct certs_extension {
 /* Ended by a NULL name. The issuer adds key identifiers and alternative names. */
 const struct certs_extension *certs_extensions(enum certs_kind kind);
 
-/* As the packaged scripts have it: 1200 months. Certificates that renew themselves are given less. */
+/* As the upstream scripts have it: 1200 months. Certificates that renew themselves are given less. */
 #define CERTS_LIFETIME_DEFAULT_S ((int64_t)36525 * 86400)
 #define CERTS_LIFETIME_MIN_S 60
 #define CERTS_LIFETIME_MAX_S CERTS_LIFETIME_DEFAULT_S

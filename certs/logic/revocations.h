@@ -2,7 +2,7 @@
 /*
  * The certificates that an arbiter does not accept any more, and the text of the file "revoked" in its store,
  * which says so. Pure. An entry covers everything that a cluster, or a node of it, had up to a moment: also
- * renewed certificates, and those of the packaged script, which keeps no record. Later certificates are
+ * renewed certificates, and those of the upstream script, which keeps no record. Later certificates are
  * valid. If clusters share a name, an entry can be limited to one identity, or to certificates without one.
  * Written by corosync-qnetd-certutil, read by the arbiter and by the enrolment program.
  */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The serial number of a certificate: the millisecond in which it was made, then 20 random bits. So nobody
- * keeps a count, and everything up to a moment can be revoked at once. The packaged script counts from 100,
+ * keeps a count, and everything up to a moment can be revoked at once. The upstream script counts from 100,
  * and NSS derives its own numbers from the clock in 32 bits: read like ours they are of 1970, older than any
  * revocation. Pure.
  */

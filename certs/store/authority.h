@@ -2,7 +2,7 @@
 /*
  * The arbiter's store of certificates: its authority (certificate and key), its own server certificate, and a
  * copy of every certificate it has issued. In one of two forms with the same operations: the NSS database
- * that the packaged programs know, or PEM files. Changes are made under a lock on its parent; every file is
+ * that the upstream programs know, or PEM files. Changes are made under a lock on its parent; every file is
  * complete, and has its owner and mode, before it gets its name; the one that makes the store exist comes
  * last.
  *
@@ -36,7 +36,7 @@ struct certs_authority_params {
 
 /*
  * Make the store: key and certificate of the authority, of the server, exported authority. Q_ERR_BUSY: there
- * is one already, complete, and it is left alone. One that an interrupted or failed run (ours or the packaged
+ * is one already, complete, and it is left alone. One that an interrupted or failed run (ours or the upstream
  * script's) left without authority or server certificate is completed; a complete authority in it is kept.
  */
 enum q_err certs_authority_create(const struct certs_place *place,
@@ -105,16 +105,16 @@ enum q_err certs_authority_write(struct certs_authority *authority, const char *
                                  size_t size, struct q_failure *why);
 
 /*
- * Write cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the packaged flow carries on; `path` gets
+ * Write cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the upstream flow carries on; `path` gets
  * its absolute path. A former one is replaced: its copy stays in issued/, or gets there if the
- * packaged script has signed it. Needs CERTS_CHANGE.
+ * upstream script has signed it. Needs CERTS_CHANGE.
  */
 enum q_err certs_authority_export(struct certs_authority *authority, const char *cluster_name, X509 *cert,
                                   char path[CERTS_PATH_SIZE], struct q_failure *why);
 
 /*
  * Every certificate in issued/, oldest first, and the newest cluster-NAME.crt of clusters that
- * the packaged script signed. The list is the caller's to free. Unreadable files are skipped and counted in
+ * the upstream script signed. The list is the caller's to free. Unreadable files are skipped and counted in
  * *unreadable (may be NULL).
  */
 enum q_err certs_authority_issued(const struct certs_authority *authority, STACK_OF(X509) * *out,

@@ -60,7 +60,7 @@ static enum q_err copy_records(const struct certs_folder *from, struct certs_fol
     sk_X509_pop_free(issued, X509_free);
     if (err == Q_OK)
         err = copy_file(from, to, CERTS_REVOKED, why);
-    return err == Q_OK ? copy_file(from, to, CERTS_PACKAGED_COUNT, why) : err;
+    return err == Q_OK ? copy_file(from, to, CERTS_UPSTREAM_COUNT, why) : err;
 }
 
 enum q_err certs_authority_convert(const struct certs_place *source, const struct certs_place *target,

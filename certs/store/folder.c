@@ -204,7 +204,7 @@ static enum q_err make_directory(const struct certs_folder *folder, int at, cons
     snprintf(early, sizeof(early), ".%s.new", name);
     unlinkat(at, early, AT_REMOVEDIR);
     fd = mkdirat(at, early, 0700) == 0 ? open_own(at, early) : -1;
-    /* Losing the owner is not worth failing: the packaged script ignores it too, on file systems without
+    /* Losing the owner is not worth failing: the upstream script ignores it too, on file systems without
      * owners. */
     if (fd >= 0 && folder->give && fchown(fd, folder->uid, folder->gid) != 0)
         errno = 0;

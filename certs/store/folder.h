@@ -53,7 +53,7 @@ enum certs_access {
 };
 
 /*
- * If run as root, new files get owner and group of the parent directory, as with the packaged script
+ * If run as root, new files get owner and group of the parent directory, as with the upstream script
  * (certificates.md 3.1); where that group is root's too and a group named reader_group exists (NULL: none),
  * they get that, so that the daemon can read them. Waits for the lock, and says so on stderr. Q_ERR_BUSY:
  * somebody holds it for longer than certs_folder_patience_ms; the sentence says who.
@@ -81,7 +81,7 @@ bool certs_folder_has(const struct certs_folder *folder, const char *name);
 enum q_err certs_folder_read(const struct certs_folder *folder, const char *name, char **bytes, size_t *size,
                              struct q_failure *why);
 
-/* The same for any file, with messages of the packaged scripts' kind; not for files of a folder. */
+/* The same for any file, with messages of the upstream scripts' kind; not for files of a folder. */
 enum q_err certs_file_read(const char *path, char **bytes, size_t *size, struct q_failure *why);
 
 /* Decodes a file's certificates and key (NULL: not wanted). Leaves both untouched if there is no file. */

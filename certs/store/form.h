@@ -81,7 +81,7 @@ enum q_err store_close(struct certs_store *store, enum q_err err);
 void store_material_fini(struct store_material *material);
 
 /*
- * The authorities as nodes are given them: first the one that has signed the own certificate, since packaged
+ * The authorities as nodes are given them: first the one that has signed the own certificate, since upstream
  * tools take one from a file. Free the list only. NULL: no memory.
  */
 STACK_OF(X509) * store_exported(const struct store_material *material);

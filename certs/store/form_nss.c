@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A store as an NSS database with the packaged nicknames (certificates.md 2). It is changed in a copy, whose
+ * A store as an NSS database with the upstream nicknames (certificates.md 2). It is changed in a copy, whose
  * files are published one by one: first the keys, which are then more than are used, then the certificates,
  * by which the database counts as being there. Keys that nothing refers to any more go last, by themselves.
  */
@@ -138,8 +138,8 @@ static enum q_err save_texts(struct certs_folder *folder, const struct store_own
 
     if (err == Q_OK && !certs_folder_has(folder, "pwdfile.txt"))
         err = certs_folder_write(folder, "pwdfile.txt", "", 0, CERTS_MODE_SHARED, why);
-    if (err == Q_OK && owner->signs && !certs_folder_has(folder, CERTS_PACKAGED_COUNT))
-        err = certs_folder_write(folder, CERTS_PACKAGED_COUNT, "100\n", 4, CERTS_MODE_SHARED, why);
+    if (err == Q_OK && owner->signs && !certs_folder_has(folder, CERTS_UPSTREAM_COUNT))
+        err = certs_folder_write(folder, CERTS_UPSTREAM_COUNT, "100\n", 4, CERTS_MODE_SHARED, why);
     for (int i = 0; err == Q_OK && i < sk_X509_num(list); i++)
         err = certs_encode_exported(sk_X509_value(list, i), &text, why);
     if (err == Q_OK && owner->signs)

@@ -129,7 +129,7 @@ enum q_err issued_check_case(const struct certs_folder *folder, const char *clus
             err = q_fail(
                 why, Q_ERR_INVALID,
                 "There is a certificate for the cluster \"%s\", whose name differs from \"%s\" in the case "
-                "of letters only: packaged arbiters ignore that, so each could pose as the other. Use that "
+                "of letters only: upstream arbiters ignore that, so each could pose as the other. Use that "
                 "spelling if you mean that cluster; otherwise choose another name.",
                 name, cluster_name);
     }

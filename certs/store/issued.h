@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter's record of what it has issued: a copy of every certificate as issued/SERIAL.crt in its store,
- * and the cluster-NAME.crt of clusters that the packaged script signed, which keeps no other record. On an
+ * and the cluster-NAME.crt of clusters that the upstream script signed, which keeps no other record. On an
  * open folder; used by the arbiter's store only.
  */
 #ifndef QUORATE_CERTS_ISSUED_H

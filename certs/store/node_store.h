@@ -24,7 +24,7 @@ enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *
 
 /*
  * Make the store with these authorities (borrowed), the first one being the arbiter's: -i. Q_ERR_BUSY: there
- * is one already with an authority in it. One without (a run that was interrupted, or failed in the packaged
+ * is one already with an authority in it. One without (a run that was interrupted, or failed in the upstream
  * script) is completed. The directory may exist; its mode is then left alone.
  */
 enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * authorities,

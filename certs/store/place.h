@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Where certificates are, and in which form. Paths are absolute; the defaults are those of the packaged
+ * Where certificates are, and in which form. Paths are absolute; the defaults are those of the upstream
  * programs for databases, and a folder "pem" beside each for PEM files. Values only, borrowed by every
  * function that takes one.
  */
@@ -35,9 +35,9 @@ struct certs_place {
 /* The list of what an arbiter has revoked, beside its certificates (certs/store/revoked.h). */
 #define CERTS_REVOKED "revoked"
 
-/* The last serial number of the packaged script, which counts. Ours only leave it for that script to go on
+/* The last serial number of the upstream script, which counts. Ours only leave it for that script to go on
  * with. */
-#define CERTS_PACKAGED_COUNT "serial.txt"
+#define CERTS_UPSTREAM_COUNT "serial.txt"
 
 /* Files of the PEM form. A certificate and its key share one file, so that they are replaced at one
  * stroke. */

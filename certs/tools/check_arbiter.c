@@ -128,7 +128,7 @@ static void check_shown(struct check *check, const struct certs_identity *identi
         return;
     }
     if (err != Q_OK)
-        return; /* a packaged one, or busy: it says nothing about itself */
+        return; /* an upstream one, or busy: it says nothing about itself */
     if (answer.arbiter != NULL && certs_same(answer.arbiter, identity->cert))
         check_find(check, CHECK_GOOD, "daemon", "it shows the certificate above.");
     else

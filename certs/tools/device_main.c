@@ -155,7 +155,7 @@ static int accept_certificate(const struct node_certutil *call)
     puts("Importing signed cluster certificate");
     err = certs_node_accept(&call->place, own, certs, &identity, &why);
     if (err == Q_OK) {
-        /* One file for all other nodes of the cluster, as in the packaged flow. */
+        /* One file for all other nodes of the cluster, as in the upstream flow. */
         err = certs_encode_pkcs12(&identity, &packed, &why);
         certs_identity_fini(&identity);
     }
@@ -415,7 +415,7 @@ int main(int argc, char **argv)
         return tool_check_name(call.name) ? quick_start(&call, argc, argv) : TOOL_ARGUMENT;
     default:
         usage(argv[0]);
-        /* The quick start of the packaged script runs it without anything to see whether it is there. */
+        /* The quick start of the upstream script runs it without anything to see whether it is there. */
         return call.common.operation == 'h' || argc == 1 ? TOOL_OK : TOOL_FAILED;
     }
 }

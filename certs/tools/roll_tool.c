@@ -153,7 +153,7 @@ int roll_run(const struct certs_place *place, const struct certs_authority_param
         err = roll_over_begin(stores.authority, params, &why);
         done = "There is a new authority, beside the present one; a running corosync-qnetd takes it within "
                "seconds. Now run on each node: corosync-qdevice-net-certutil --renew --host THIS_ARBITER "
-               "(for packaged tools see docs/certificates.md). Then, here: --roll-over finish";
+               "(for upstream tools see docs/certificates.md). Then, here: --roll-over finish";
     } else if (err == Q_OK) {
         err = check_ready(stores.authority, place, force, &why);
         if (err == Q_OK)

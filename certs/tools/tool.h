@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Shared by the two certificate tools: messages and exit statuses of the packaged scripts (certificates.md 3
+ * Shared by the two certificate tools: messages and exit statuses of the upstream scripts (certificates.md 3
  * and 4), which front ends know, the choice of the store, and reading the files that are named to them. Steps
  * and "stored in" lines go to standard output, everything that failed to standard error.
  */
@@ -14,7 +14,7 @@
 #include "certs/x509/decode.h"
 #include "common/os/options.h"
 
-/* Exit statuses. The first three are the packaged scripts'; so are the last two, which come from the tools
+/* Exit statuses. The first three are the upstream scripts'; so are the last two, which come from the tools
  * they run. */
 #define TOOL_OK 0
 #define TOOL_FAILED 1   /* the environment, a store that is (not) there, an unknown option */

@@ -80,7 +80,7 @@ enum q_err certs_key_check(EVP_PKEY *key, struct q_failure *why)
 
 /* --- Requests -------------------------------------------------------------------------------------- */
 
-/* As UTF-8 of whatever length; OpenSSL's own limit of 64 characters is not the packaged tools'. */
+/* As UTF-8 of whatever length; OpenSSL's own limit of 64 characters is not the upstream tools'. */
 static bool add_to_name(X509_NAME *name, const char *field, const char *text)
 {
     return X509_NAME_add_entry_by_txt(name, field, V_ASN1_UTF8STRING, (const unsigned char *)text,
@@ -312,7 +312,7 @@ static enum q_err add_extensions(struct making *m)
         err = add_extension(m, &context, extension->name, extension->value);
     if (err == Q_OK)
         err = add_extension(m, &context, "subjectKeyIdentifier", "hash");
-    /* The packaged authority has no key identifier; then there is none to point at. */
+    /* The upstream authority has no key identifier; then there is none to point at. */
     if (err == Q_OK && m->signer->cert != NULL && X509_get0_subject_key_id(m->signer->cert) != NULL)
         err = add_extension(m, &context, "authorityKeyIdentifier", "keyid:always");
     return err == Q_OK && m->order->kind != CERTS_KIND_AUTHORITY ? add_names(m) : err;

@@ -4,7 +4,7 @@
  * node of a cluster, and puts into every certificate issued for its invitations, as an alternative name of
  * the form "quorate-cluster:UUID". (Not "urn:uuid:", which a company's authority may have used for something
  * that differs from node to node.) Pure. A value; all zero means no identity, as in certificates of the
- * packaged flow.
+ * upstream flow.
  */
 #ifndef QUORATE_COMMON_BASE_CLUSTER_IDENTITY_H
 #define QUORATE_COMMON_BASE_CLUSTER_IDENTITY_H

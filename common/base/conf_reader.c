@@ -57,7 +57,7 @@ static enum conf_event read_section(struct conf_reader *reader, const char *line
     }
     copy_trimmed(reader->name, line, (size_t)(bracket - line), ':');
     if (reader->name[0] == '\0')
-        strcpy(reader->name, ":"); /* as the packaged daemon has it */
+        strcpy(reader->name, ":"); /* as the upstream daemon has it */
     if (bracket[1] != '\0')
         return fail(
             reader, strchr(bracket, '}') == NULL ? CONF_EVENT_SECTION : NOTHING,

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The tools' end of a daemon's control socket: one request, one reply, within a time limit
- * (docs/spec/tools.md sections 2 and 3). Works with our daemons and with the packaged ones. Blocking; used by
+ * (docs/spec/tools.md sections 2 and 3). Works with our daemons and with upstream's. Blocking; used by
  * the tools only.
  */
 #ifndef QUORATE_COMMON_CONTROL_CLIENT_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The file that keeps a second instance out and tells the process id: an fcntl record lock on the whole file,
- * as the packaged daemons use it, so that ours and theirs exclude each other. Held by the process that took
+ * as the upstream daemons use it, so that ours and theirs exclude each other. Held by the process that took
  * it (a lock does not survive fork) until released or its end. The previous content is kept, because it tells
  * whether another daemon has run in the meantime (qnetd/state/state_dir.h).
  */

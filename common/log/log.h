@@ -23,7 +23,7 @@
 
 #define LOG_PRIORITY_TRACE (LOG_DEBUG + 1)
 
-/* The names are the packaged core's, which logger_subsys in corosync.conf uses. */
+/* The names are the upstream core's, which logger_subsys in corosync.conf uses. */
 enum logging_subsystem {
     LOGGING_MAIN,
     LOGGING_SERV,

@@ -67,7 +67,7 @@ struct option_program {
     const char *help;  /* for --help, and -h unless that has a row; NULL: both have rows */
     const char *usage; /* printed on stdout after an unknown option; may be NULL */
     int usage_status;  /* exit status for wrong usage */
-    bool like_script;  /* report unknown options in the words of the packaged shell scripts */
+    bool like_script;  /* report unknown options in the words of the upstream shell scripts */
 };
 
 /* options_parse for a tool: prints the help, the version or the error and exits, or else returns. */

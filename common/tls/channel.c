@@ -192,7 +192,7 @@ enum q_err tls_channel_start(struct tls_channel *ch, struct tls_credentials *cre
     if (creds->role == TLS_ROLE_SERVER) {
         SSL_set_accept_state(ch->ssl);
     } else {
-        /* OpenSSL checks no syntax here, so the space in "Qnetd Server" goes out as packaged peers do it. */
+        /* OpenSSL checks no syntax here, so the space in "Qnetd Server" goes out as upstream peers do it. */
         if (SSL_set_tlsext_host_name(ch->ssl, creds->peer_name) != 1)
             goto no_memory;
         SSL_set_connect_state(ch->ssl);

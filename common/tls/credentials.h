@@ -48,7 +48,7 @@ struct tls_credentials_source {
     bool client_cert_required;
     /* Client: the name the server's certificate must carry, such as "Qnetd Server"; sent as SNI too. */
     const char *peer_name;
-    /* Client: accept a server certificate that has expired, like the packaged device does. */
+    /* Client: accept a server certificate that has expired, like the upstream device does. */
     bool accept_expired_peer;
 };
 

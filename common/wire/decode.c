@@ -130,7 +130,7 @@ static bool belongs_in_node_info(uint32_t slot)
     return slot == WIRE_TLV_NODE_ID || slot == WIRE_TLV_DATA_CENTER_ID || slot == WIRE_TLV_NODE_STATE;
 }
 
-/* The nested TLVs of one node info. All kinds but three are skipped unseen, as the packaged arbiter does. */
+/* The nested TLVs of one node info. All kinds but three are skipped unseen, as the upstream arbiter does. */
 static bool decode_node_info(struct wire_bytes bytes, struct wire_node_info *out)
 {
     struct tlv_cursor cursor = {bytes.data, bytes.size};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The words that the packaged programs print for values of the protocol (docs/spec/tools.md sections 4 to 6).
+ * The words that the upstream programs print for values of the protocol (docs/spec/tools.md sections 4 to 6).
  * Pure; used by version and status output. Logs use the short names of common/wire.
  */
 #ifndef QUORATE_COMMON_WIRE_PROTOCOL_TEXT_H

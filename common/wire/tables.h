@@ -50,7 +50,7 @@ struct wire_required {
 #define WIRE_ORDER_MAX 11 /* slots in the longest order, the end mark included */
 
 extern const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT];
-/* The TLVs a message type may carry, in the packaged programs' order, ended by WIRE_SLOT_COUNT. */
+/* The TLVs a message type may carry, in the upstream programs' order, ended by WIRE_SLOT_COUNT. */
 extern const uint8_t wire_tlv_order[WIRE_TYPE_COUNT][WIRE_ORDER_MAX];
 extern const struct wire_required wire_required[];
 extern const size_t wire_required_count;

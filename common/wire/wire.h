@@ -69,7 +69,7 @@ enum wire_tlv {
     WIRE_TLV_HEURISTICS = 22,
     WIRE_TLV_KEEP_ACTIVE_PARTITION = 23,
     /*
-     * Extensions between programs of ours; packaged programs ignore unknown types.
+     * Extensions between programs of ours; upstream programs ignore unknown types.
      * LEASE  u32 lease_ms, u32 hold_ms. In INIT: the device never casts ACK once the newest answered echo
      *        was sent more than lease_ms ago, and its vote is gone hold_ms after that or after its death.
      *        In INIT_REPLY: the arbiter echoes the bounds it will honour.
@@ -282,7 +282,7 @@ bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out);
 bool wire_has_required(const struct wire_message *message);
 
 /*
- * Appends the encoded message to `buf`, TLVs in the packaged programs' order (section 3.1). A TLV is written
+ * Appends the encoded message to `buf`, TLVs in the upstream programs' order (section 3.1). A TLV is written
  * iff it belongs to the type and its bit is set in message->present, except in NODE_LIST: node infos follow
  * node_count, and HEURISTICS is written iff the field is not undefined. A reason longer than
  * WIRE_REASON_SIZE_MAX is cut at a character. Field values that a receiver would refuse (an undefined vote, a

@@ -11,7 +11,7 @@
  *
  * There are no callbacks. Notifications are appended to struct cmap_changes, in the order in which they are
  * to be sent: each change once, with its old and new value, and a notice for each tracker concerned. Code
- * that reacts by changing more keys does so afterwards, so that changes never nest (and avoids the packaged
+ * that reacts by changing more keys does so afterwards, so that changes never nest (and avoids the upstream
  * daemon's crash on quorum.cancel_wait_for_all, section 11 no. 1). A change that fails leaves store and
  * changes as they were.
  *
@@ -28,7 +28,7 @@
 #include "core/cmap/name_tree.h"
 #include "core/cmap/value.h"
 
-/* Beyond these limits the answer is CS_ERROR_NO_RESOURCES; the packaged daemon grows until memory runs
+/* Beyond these limits the answer is CS_ERROR_NO_RESOURCES; the upstream daemon grows until memory runs
  * out. */
 #define CMAP_KEYS_MAX 65536
 #define CMAP_BYTES_MAX (32u << 20)       /* of all names and values */

@@ -45,7 +45,7 @@ struct map_reading {
     size_t depth;
     uint32_t ignored_depth;       /* nesting depth inside an unusable section, itself included */
     char path[CONF_PATH_MAX + 1]; /* of the innermost section; "": top */
-    struct held *held;            /* newest first, the order in which the packaged daemon stores them */
+    struct held *held;            /* newest first, the order in which the upstream daemon stores them */
     size_t held_count;
     uint8_t link; /* linknumber of the interface section */
     uint32_t node_position;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Errors and warnings about a configuration, each with the packaged daemon's own sentence (people and scripts
+ * Errors and warnings about a configuration, each with the upstream daemon's own sentence (people and scripts
  * look for it), its place, and what to do about it. Pure. Filled by the files of core/config; the daemon logs
- * it, `-t` prints it. Findings are in the order in which the packaged daemon would find them, so that the
+ * it, `-t` prints it. Findings are in the order in which the upstream daemon would find them, so that the
  * first error is the one that it reports, with the same exit status.
  */
 #ifndef QUORATE_CORE_CONFIG_CONF_REPORT_H
@@ -16,7 +16,7 @@
 #define CONF_FINDINGS_MAX 100 /* more are only counted */
 #define CONF_FINDING_TEXT_SIZE 2048
 
-/* How the packaged daemon words it, and with which status it ends (docs/spec/corosync-conf.md sections 1 and
+/* How the upstream daemon words it, and with which status it ends (docs/spec/corosync-conf.md sections 1 and
  * 8). */
 enum conf_stage {
     CONF_STAGE_PARSER,  /* "parser error: FILE:LINE: ...", 8 */
@@ -65,7 +65,7 @@ const struct conf_finding *conf_report_first_error(const struct conf_report *rep
 int conf_report_exit_status(const struct conf_report *report);
 
 /*
- * One line: the packaged daemon's sentence, then the place and the advice in brackets, where they add to it.
+ * One line: the upstream daemon's sentence, then the place and the advice in brackets, where they add to it.
  * Always terminated. It may contain bytes from the file: the caller makes it printable.
  */
 void conf_finding_text(const struct conf_finding *finding, char *text, size_t size);

@@ -48,7 +48,7 @@ bool conf_parse_dscp(const char *text, uint8_t *dscp);
 /* "-128..127" and so on. */
 void conf_integer_range(enum cmap_type type, char *text, size_t size);
 
-/* Writes the packaged daemon's sentence if the value is not one of the words allowed for the key. */
+/* Writes the upstream daemon's sentence if the value is not one of the words allowed for the key. */
 bool conf_word_is_wrong(enum conf_section section, const char *key, const char *value,
                         const struct conf_facts *facts, struct q_failure *why);
 

@@ -5,7 +5,7 @@
 #include "core/config/config_internal.h"
 
 /*
- * Checks that need the whole configuration (docs/spec/corosync-conf.md section 8, step 4), in the packaged
+ * Checks that need the whole configuration (docs/spec/corosync-conf.md section 8, step 4), in the upstream
  * daemon's order.
  */
 

@@ -29,7 +29,7 @@ static const char *split_key(const char *name, uint32_t *position)
     return at + 1;
 }
 
-/* L of "ringL_addr", as the packaged daemon reads it (with a sign, even). False: another key. */
+/* L of "ringL_addr", as the upstream daemon reads it (with a sign, even). False: another key. */
 static bool split_ring(const char *key, uint32_t *link)
 {
     bool is_negative;

@@ -15,7 +15,7 @@
  *     config_reload_end(..., CS_ERROR_OK, NULL)
  *
  * An error before config_reload_begin refuses everything: the daemon continues unchanged, its keys show that,
- * and config_reload_end publishes the reason. The packaged daemon changes keys and settings one by one.
+ * and config_reload_end publishes the reason. The upstream daemon changes keys and settings one by one.
  */
 #ifndef QUORATE_CORE_CONFIG_CONFIG_RELOAD_H
 #define QUORATE_CORE_CONFIG_CONFIG_RELOAD_H

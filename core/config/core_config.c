@@ -148,7 +148,7 @@ static void read_key(struct config_reading *r)
         return;
     }
     config->key_text = key_text;
-    size = strlen(key_text) + 1; /* the packaged daemon counts the terminator */
+    size = strlen(key_text) + 1; /* the upstream daemon counts the terminator */
     if (size < CORE_KEY_SIZE_MIN)
         config_fail(r, CONF_STAGE_READ, "totem.key", "it must have at least 127 characters",
                     "key is too short");
@@ -176,7 +176,7 @@ static void read_crypto(struct config_reading *r)
                     "crypto_cipher requires crypto_hash with value other than none");
 }
 
-/* The word itself is checked later, in the packaged daemon's order. */
+/* The word itself is checked later, in the upstream daemon's order. */
 static void read_link_mode(struct config_reading *r)
 {
     const char *mode = cmap_store_text(r->keys, "totem.link_mode");
@@ -213,7 +213,7 @@ static void read_ip_version(struct config_reading *r)
 }
 
 /*
- * The nodes that token_coefficient counts. The packaged daemon counts one twice if its section has an address
+ * The nodes that token_coefficient counts. The upstream daemon counts one twice if its section has an address
  * and nothing else, so that its id is generated; all nodes of a ring must have the same timeouts, so this
  * does the same.
  */
@@ -276,7 +276,7 @@ static void check_state_dir(struct config_reading *r)
 
 /* ---- all of it ---- */
 
-/* Each step relies on what those before it found; the first errors are those that the packaged daemon would
+/* Each step relies on what those before it found; the first errors are those that the upstream daemon would
  * report. */
 static void read_all(struct config_reading *r)
 {

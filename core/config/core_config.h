@@ -92,7 +92,7 @@ struct core_config {
     enum core_ip_version ip_version;
     const char *crypto_model, *crypto_cipher, *crypto_hash; /* never NULL; "none" */
     const char *key_file; /* to be read if crypto_hash is not none and key_text is NULL */
-    /* totem.key: the key is its characters and its terminator, as in the packaged daemon */
+    /* totem.key: the key is its characters and its terminator, as in the upstream daemon */
     const char *key_text;
     enum core_link_mode link_mode;
     uint8_t ip_dscp; /* 0: left to the transport */

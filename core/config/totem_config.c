@@ -47,7 +47,7 @@ static bool yes_or_no(const struct cmap_store *keys, const char *name, bool othe
     return otherwise;
 }
 
-/* The result of the packaged daemon's conversion: truncated towards 0, and this value if it does not fit. */
+/* The result of the upstream daemon's conversion: truncated towards 0, and this value if it does not fit. */
 static uint32_t whole(double number)
 {
     if (number >= 2147483648.0 || number <= -2147483649.0)

@@ -25,7 +25,7 @@ struct conf_map;
 void totem_config_read(struct totem_settings *settings, const struct cmap_store *keys, size_t node_count);
 
 /*
- * Adds an error for each broken rule, in the packaged daemon's order; without a map (values set by clients)
+ * Adds an error for each broken rule, in the upstream daemon's order; without a map (values set by clients)
  * the findings have no place.
  */
 void totem_config_check(const struct totem_settings *settings, const struct cmap_store *keys,
@@ -33,7 +33,7 @@ void totem_config_check(const struct totem_settings *settings, const struct cmap
 
 /*
  * Applies keys of the running daemon that a client has changed. Q_ERR_INVALID: a rule is broken, the report
- * says which, and the settings stay as they are (the packaged daemon reports it too, but uses the values).
+ * says which, and the settings stay as they are (the upstream daemon reports it too, but uses the values).
  */
 enum q_err totem_config_update(struct totem_settings *settings, const struct cmap_store *keys,
                                size_t node_count, struct conf_report *report);

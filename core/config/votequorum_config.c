@@ -126,7 +126,7 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
         expected += device_votes;
     } else if (device_votes == 1 && expected % 2 == 1) {
         /*
-         * The packaged daemon expects this vote only after it has seen all nodes. Until then a bare majority
+         * The upstream daemon expects this vote only after it has seen all nodes. Until then a bare majority
          * is quorate without it, even beside a half of the previous, even node list that still holds it.
          */
         expected += device_votes;
@@ -155,7 +155,7 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
 /* ---- contradictions ------------------------------------------------------------------------------------ */
 
 struct conflict {
-    const char *text; /* the packaged daemon's words; NULL: there is no conflict */
+    const char *text; /* the upstream daemon's words; NULL: there is no conflict */
     const char *remedy;
 };
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Reads the daemon's configuration: the file, uidgid.d beside it, and every fact about the host that its
- * meaning depends on (core/config decides which). Shell: blocks on files and on the resolver, as the packaged
+ * meaning depends on (core/config decides which). Shell: blocks on files and on the resolver, as the upstream
  * daemon does, so it is only used at start, for -t and for reloads. The result is embedded and must always be
  * released.
  */

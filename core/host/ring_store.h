@@ -2,7 +2,7 @@
 /*
  * What a node must remember across a restart, kept in its state directory: the sequence of the newest ring
  * it has entered, and the highest expected votes it has seen (docs/spec/totem-protocol.md section 14,
- * corosync-conf.md section 6). The same files as the packaged daemon's, in the same format, so that each
+ * corosync-conf.md section 6). The same files as the upstream daemon's, in the same format, so that each
  * continues where the other stopped:
  *
  *   ringid_<node id>   8 bytes, u64 in the order of this machine

@@ -552,7 +552,7 @@ void ipc_server_free(struct ipc_server *server)
 
 /* ---- statistics (docs/spec/corosync-ipc.md section 5.9) ---- */
 
-/* Where the packaged daemon's keys have a memory address, ours have the connection's id. */
+/* Where the upstream daemon's keys have a memory address, ours have the connection's id. */
 static void write_statistics(struct cmap_writer *w, const struct ipc_connection *connection)
 {
     const struct message_queue *events = &connection->queues[IPC_EVENT];

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The local clients: libqb's servers of all services under the packaged names (docs/spec/corosync-ipc.md
+ * The local clients: libqb's servers of all services under the upstream names (docs/spec/corosync-ipc.md
  * section 1). One per process (libqb's handlers have no context), owned by the daemon, whose handler passes
  * events on to the stack; it is called from the loop only, never from within a sending function of this file.
  *
@@ -24,7 +24,7 @@
 #include "core/stack/stack.h"
 
 /*
- * The most bytes that may wait for one client. The packaged daemon has no limit; a client this far behind
+ * The most bytes that may wait for one client. The upstream daemon has no limit; a client this far behind
  * would use up all memory, and none of it can be swapped.
  */
 #define IPC_QUEUE_MAX (256u << 20)
@@ -32,7 +32,7 @@
 /*
  * The number of bytes waiting for all clients of a service at which its requests are deferred, until half of
  * them have been read. A client that sends more than it reads back is slowed down to the rate at which it
- * reads; the packaged daemon's queues grow without limit. A client that has read nothing at all for a tenth
+ * reads; the upstream daemon's queues grow without limit. A client that has read nothing at all for a tenth
  * of a second does not count, so it cannot slow down the others.
  */
 #define IPC_BACKLOG_MAX (8u << 20)
@@ -45,7 +45,7 @@ typedef void ipc_event_fn(void *context, struct stack_event *event);
 /* The stack decides who may connect, and must outlive the server. NULL without memory. */
 struct ipc_server *ipc_server_new(qb_loop_t *loop, const struct stack *stack, ipc_event_fn *on_event,
                                   void *context);
-/* Disconnects the remaining clients, in the packaged order of services; the handler is not called. */
+/* Disconnects the remaining clients, in the upstream order of services; the handler is not called. */
 void ipc_server_free(struct ipc_server *server);
 
 /* Opens the listening socket of a service. Q_ERR_IO: `why` is a sentence. */

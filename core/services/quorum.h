@@ -10,7 +10,7 @@
  *
  * A client of model 0 gets quorum events only. Joined and left nodes are relative to the previous nodelist
  * event: a node that has left and returned in the meantime, noticed or not, is in both lists. Without a
- * provider there are no reports, and the node counts as quorate with an empty view, as in the packaged
+ * provider there are no reports, and the node counts as quorate with an empty view, as in the upstream
  * daemon. An answer comes after the events that its request has caused.
  */
 #ifndef QUORATE_CORE_SERVICES_QUORUM_H

@@ -18,7 +18,7 @@
  *    a service that only other nodes have, this node answers at once.
  *  - COMPLETE ends it: messages held back during the synchronisation may be sent.
  *  - ABORT comes with the transitional configuration; a BEGIN during a synchronisation implies an abort. A
- *    service is told about it even while it waits at the barrier (unlike in the packaged daemon 3.1.7).
+ *    service is told about it even while it waits at the barrier (unlike in the upstream daemon 3.1.7).
  *  - Messages of other rings, from nodes that are not members, and duplicates change nothing.
  */
 #ifndef QUORATE_CORE_SERVICES_SYNC_H

@@ -4,7 +4,7 @@
  * (docs/spec/totem-wire.md section 9). Pure; owns nothing. Services are bits of a set: their ids are 0 to 63
  * (no real node has others, or could receive messages for them).
  *
- * Packaged nodes never convert these messages, so they cannot share a ring with nodes of the other byte
+ * Upstream nodes never convert these messages, so they cannot share a ring with nodes of the other byte
  * order; this code reads them in the sender's byte order.
  */
 #ifndef QUORATE_CORE_SERVICES_SYNC_WIRE_H

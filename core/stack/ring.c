@@ -77,7 +77,7 @@ void ring_multicast(struct stack *stack, const struct outbox_item *item)
     enum q_err err = Q_ERR_AGAIN;
 
     /*
-     * This node leaves before the synchronisation has ended, and packaged nodes would keep its processes in
+     * This node leaves before the synchronisation has ended, and upstream nodes would keep its processes in
      * their groups.
      */
     if (stack->is_outdated && ipc_get_u32(head.bytes, 0) == service_message_id(SERVICE_CPG, CPG_JOIN_LIST))

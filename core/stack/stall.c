@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Pauses in which this process did not run: logged, and the last ten kept as stats.schedmiss.N.*, 0 being the
- * newest, with the packaged daemon's texts, names and types (spec: cmap_keys(7)). The packaged daemon notices
+ * newest, with the upstream daemon's texts, names and types (spec: cmap_keys(7)). The upstream daemon notices
  * when a special timer is late; here the steps show it, since they follow one another within a fifth of the
  * token timeout (TIMER_WATCHDOG of the ring).
  */

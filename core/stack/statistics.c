@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The ring's part of the map of statistics, under the names and types of the packaged daemon
+ * The ring's part of the map of statistics, under the names and types of the upstream daemon
  * (docs/spec/corosync-ipc.md section 5.9). These are not measured here and are left out: avg_backlog_calc,
  * avg_token_workload, mtt_rx_token, continuous_sendmsg_failures and firewall_enabled_or_nic_failure.
  */

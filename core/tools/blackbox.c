@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-blackbox: asks the packaged core to write its black box to a file, which is complete when the core
+ * corosync-blackbox: asks the upstream core to write its black box to a file, which is complete when the core
  * answers, and runs qb-blackbox to print it. Our core keeps none (docs/spec/corosync-ipc.md section 14).
  */
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-cfgtool: links, addresses, reload, stop, compatible with the packaged tool
+ * corosync-cfgtool: links, addresses, reload, stop, compatible with the upstream tool
  * (docs/spec/votequorum.md section 9.4).
  */
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-cmapctl: keys and values of the core's maps, read, changed and followed, as the packaged tool does
+ * corosync-cmapctl: keys and values of the core's maps, read, changed and followed, as the upstream tool does
  * it (docs/spec/corosync-ipc.md section 5).
  */
 #include <errno.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-cpgtool: process groups and their members, as the packaged tool shows them
+/* corosync-cpgtool: process groups and their members, as the upstream tool shows them
  * (docs/spec/votequorum.md section 9.4). */
 #include <inttypes.h>
 #include <stdio.h>

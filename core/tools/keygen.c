@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-keygen: generates the key that the nodes of a cluster share, as the packaged tool does. */
+/* corosync-keygen: generates the key that the nodes of a cluster share, as the upstream tool does. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The core's tools, and the core by the name of corosync. Debian's package corosync has programs of the same names, so
-# `make install` leaves these out, and `make install-core-tools` installs them, in place of the packaged ones where there are any;
+# `make install` leaves these out, and `make install-core-tools` installs them, in place of upstream's where there are any;
 # but for the daemon, to which one can go back.
 # Add one with its page:
 #   CORE_TOOLS += corosync-X

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What corosync-quorumtool shows: quorum, votes and members as this node sees them, read from the running
- * core, ours or the packaged one, through its client libraries; and the same as text (docs/spec/votequorum.md
+ * core, ours or upstream's, through its client libraries; and the same as text (docs/spec/votequorum.md
  * section 9) and as JSON (docs/json.md).
  */
 #ifndef QUORATE_CORE_TOOLS_QUORUM_STATUS_H

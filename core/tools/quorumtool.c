@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-quorumtool: command line and operations, as the packaged tool has them (docs/spec/votequorum.md
+/* corosync-quorumtool: command line and operations, as the upstream tool has them (docs/spec/votequorum.md
  * section 9). */
 #include <inttypes.h>
 #include <stdio.h>

@@ -5,7 +5,7 @@
  * earlier incomplete message.
  *
  * After a frame that does not continue the one before (its sender began while this node was not in its ring),
- * the message without a beginning is dropped and everything else is delivered. (The packaged daemon drops
+ * the message without a beginning is dropped and everything else is delivered. (The upstream daemon drops
  * more: every item up to a frame that ends or begins a message, and the rest of that one.)
  */
 #ifndef QUORATE_CORE_TOTEM_ASSEMBLY_H

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A half-deaf network in which some nodes do not report, above all packaged ones: parting.c cannot choose, so
+ * A half-deaf network in which some nodes do not report, above all upstream ones: parting.c cannot choose, so
  * the membership protocol does. If attempts to merge keep failing, the next one is put off, for longer each
  * time:
  *  - a ring with the majority that keeps leaving out an audible node ignores that node;
  *  - a node that the majority keeps leaving out withdraws: it ignores the majority and sends nothing but
- *    reports, because packaged nodes would answer.
+ *    reports, because upstream nodes would answer.
  *
  * Both end early if the majority gathers for another reason, or if a path comes back. As in parting.c, the
  * membership protocol sees nothing but lost datagrams.

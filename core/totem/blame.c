@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Two members have not heard each other by the consensus timeout, and no survey settles it: one of them is
- * just returning, or some nodes are packaged. Each accuses the other: it names it as failed in its JOIN. In
+ * just returning, or some nodes are upstream. Each accuses the other: it names it as failed in its JOIN. In
  * plain Totem the rest believes both, and the accused accuse the believers, so healthy nodes are expelled.
  * These rules make a single node go instead (docs/ring.md).
  *
@@ -67,7 +67,7 @@ static bool accuses_punctual(const struct totem *m, const struct totem_nodes *fa
     return false;
 }
 
-/* ---- beside packaged nodes ---- */
+/* ---- beside upstream nodes ---- */
 
 static bool reports(const struct totem *m, uint32_t node_id)
 {
@@ -75,7 +75,7 @@ static bool reports(const struct totem *m, uint32_t node_id)
 }
 
 /* Does a member that sends no reports agree with this node, and was it heard lately? */
-static bool has_packaged_witness(const struct totem *m)
+static bool has_upstream_witness(const struct totem *m)
 {
     for (uint32_t i = 0; i < m->heard_count; i++) {
         const struct heard *heard = &m->heard[i];
@@ -91,7 +91,7 @@ static bool has_packaged_witness(const struct totem *m)
 static bool is_mixed(const struct totem *m)
 {
     return m->survey.live != 0 && !m->survey.overflowed &&
-           ((m->survey.flags & TOTEM_ROW_INCOMPLETE) || has_packaged_witness(m));
+           ((m->survey.flags & TOTEM_ROW_INCOMPLETE) || has_upstream_witness(m));
 }
 
 bool blame_misses_member(const struct totem *m)
@@ -103,7 +103,7 @@ bool blame_misses_member(const struct totem *m)
 }
 
 /*
- * Is this the only node that misses a packaged member, which another packaged one hears? That one would
+ * Is this the only node that misses an upstream member, which another upstream one hears? That one would
  * invite it for ever, so the ring can settle only without this node.
  */
 static bool is_in_the_way(const struct totem *m)
@@ -118,10 +118,10 @@ static bool is_in_the_way(const struct totem *m)
     totem_nodes_subtract(&missing, &m->proc, &m->failed);
     totem_nodes_subtract(&missing, &missing, &m->consensus);
     return missing.count == 1 && blame_misses_member(m) && !reports(m, missing.ids[0]) &&
-           has_packaged_witness(m);
+           has_upstream_witness(m);
 }
 
-/* Packaged nodes speak first, with time for one repetition. Ours follow, from the highest id down. */
+/* Upstream nodes speak first, with time for one repetition. Ours follow, from the highest id down. */
 static uint32_t turn_ms(const struct totem *m)
 {
     uint32_t turn = 0;
@@ -131,31 +131,31 @@ static uint32_t turn_ms(const struct totem *m)
     return 2 * m->settings.join_ms + turn * (m->settings.consensus_ms / TURNS_PER_TIMEOUT);
 }
 
-static bool is_packaged_stranger(const struct totem *m, uint32_t node_id)
+static bool is_upstream_stranger(const struct totem *m, uint32_t node_id)
 {
     return !totem_nodes_has(&m->members, node_id) && !reports(m, node_id);
 }
 
 /*
- * Two packaged strangers can accuse each other in return for ever, even on a healthy network, and neither
+ * Two upstream strangers can accuse each other in return for ever, even on a healthy network, and neither
  * agrees with this node meanwhile. If the higher id goes, the lower one joins the ring, which ends the feud.
  */
 static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
-    if (!is_late_by_now(m) || !is_mixed(m) || !is_packaged_stranger(m, sender))
+    if (!is_late_by_now(m) || !is_mixed(m) || !is_upstream_stranger(m, sender))
         return false;
     for (uint32_t i = 0; i < m->heard_count; i++) {
         const uint32_t id = m->heard[i].node_id;
 
         if (id < sender && totem_nodes_has(failed, id) && !totem_nodes_has(&m->failed, id) &&
-            is_packaged_stranger(m, id) && m->heard[i].at_ms >= m->blame.since_ms)
+            is_upstream_stranger(m, id) && m->heard[i].at_ms >= m->blame.since_ms)
             return true;
     }
     return false;
 }
 
 /* Besides an accuser and the accused. It believes whichever of them it hears first. */
-static bool has_third_packaged(const struct totem *m)
+static bool has_third_upstream(const struct totem *m)
 {
     uint32_t count = 0;
 
@@ -185,7 +185,7 @@ enum blamed blame_on_join(const struct totem *m, uint32_t sender, const struct t
     return 2 * believers.count > m->members.count ? BLAME_ME : BLAME_SENDER;
 }
 
-/* A dead node is given up as early as ever, because a packaged member does not wait. */
+/* A dead node is given up as early as ever, because an upstream member does not wait. */
 enum blamed blame_on_timeout(struct totem *m)
 {
     struct blame *b = &m->blame;
@@ -208,9 +208,9 @@ enum blamed blame_on_timeout(struct totem *m)
 }
 
 /*
- * Packaged nodes neither take turns nor retreat. So if one accuses a member that has answered here, that
+ * Upstream nodes neither take turns nor retreat. So if one accuses a member that has answered here, that
  * member gets a moment to speak first, provided that it is ours or has the lower id. Ids do not count
- * beside a third packaged node: taking another side than that one would split the rest.
+ * beside a third upstream node: taking another side than that one would split the rest.
  */
 bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
@@ -223,7 +223,7 @@ bool blame_doubts(struct totem *m, uint32_t sender, const struct totem_nodes *fa
         const uint32_t accused = failed->ids[i];
 
         if (totem_nodes_has(&b->punctual, accused) && !totem_nodes_has(&m->failed, accused) &&
-            (reports(m, accused) || (accused < sender && !has_third_packaged(m)))) {
+            (reports(m, accused) || (accused < sender && !has_third_upstream(m)))) {
             if (b->doubted_ms == TOTEM_NEVER)
                 b->doubted_ms = m->now_ms;
             return m->now_ms - b->doubted_ms < m->settings.join_ms / 2;

@@ -20,7 +20,7 @@
 
 /*
  * Every ring has a higher number than those before it, so a damaged number must leave room above
- * it. Any number up to RING_SEQ_FREE is believed: a packaged node in the ring believes it as well, and this
+ * it. Any number up to RING_SEQ_FREE is believed: an upstream node in the ring believes it as well, and this
  * node has to follow. Beyond that, one message raises the number by at most RING_SEQ_STEP, so it would
  * take 2^40 messages to use up the rest.
  */
@@ -49,7 +49,7 @@ enum timer {
 };
 
 /* What is remembered about a node that has been heard. The table can be full; a node that is not in it is
- * treated as the packaged daemon treats all nodes (membership.c). */
+ * treated as the upstream daemon treats all nodes (membership.c). */
 struct heard {
     uint32_t node_id;
     uint64_t ring_seq; /* the ring that it named last */

@@ -209,7 +209,7 @@ void membership_on_token_lost(struct totem *m, const char *how, uint32_t timeout
 }
 
 /*
- * The sender's lists equal ours, perhaps because we have just learnt them from it. (The packaged daemon
+ * The sender's lists equal ours, perhaps because we have just learnt them from it. (The upstream daemon
  * forgets this agreement when the JOIN makes it gather, and waits for the next one.)
  */
 static void agree(struct totem *m, bool is_leave, uint32_t sender)
@@ -358,7 +358,7 @@ static bool dooms_commit(const struct totem *m, uint32_t sender, const struct to
 
 /*
  * Also beyond it: strangers that have given up this node are about to form a ring without it, and will
- * hear it from there. Giving them up in return, as the packaged daemon does, would delay that until the next
+ * hear it from there. Giving them up in return, as the upstream daemon does, would delay that until the next
  * timeout, and nodes whose timers run in step would separate and merge over and over.
  */
 static bool is_hostile_stranger(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)

@@ -189,8 +189,8 @@ bool packing_keep(struct datagram_queue *sent, struct datagram *datagram)
 }
 
 /*
- * Whoever has the beginning drops it, and a packaged receiver without it is ready for the next message. The
- * fragment number 1 is avoided: it would make a packaged receiver stop dropping in the first of the two
+ * Whoever has the beginning drops it, and an upstream receiver without it is ready for the next message. The
+ * fragment number 1 is avoided: it would make an upstream receiver stop dropping in the first of the two
  * frames, and start again in the second.
  */
 static bool push_dummies(struct datagram_queue *queue, uint8_t expected)

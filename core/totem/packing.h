@@ -44,7 +44,7 @@ bool packing_keep(struct datagram_queue *sent, struct datagram *datagram);
 /*
  * Called when nodes join the ring. If the queue begins with the rest of a message whose beginning they did
  * not receive, the whole message is sent again, so that all members deliver it. Two frames come first that
- * make present members drop the beginning: a packaged receiver does so until it has dropped a continuation
+ * make present members drop the beginning: an upstream receiver does so until it has dropped a continuation
  * frame and then one that only contains the end of a message (docs/spec/totem-wire.md section 6.3). False
  * without memory: some of the queue is lost.
  */

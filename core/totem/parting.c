@@ -219,10 +219,10 @@ void parting_on_giving_up(struct totem *m)
         m->state != TOTEM_OPERATIONAL && m->now_ms - m->gather_ms >= m->settings.consensus_ms / 2;
     /* The links of a latecomer may still be coming up, so blame.c decides, not the survey. */
     const bool has_latecomer = m->now_ms - s->grown_ms < m->settings.consensus_ms - blame_punctual_ms(m);
-    /* Packaged members that wait for a commit token send too few JOINs for the survey to recognise them. */
-    const bool has_packaged = (s->others & ~s->live & s->nodes[0].members) != 0;
+    /* Upstream members that wait for a commit token send too few JOINs for the survey to recognise them. */
+    const bool has_upstream = (s->others & ~s->live & s->nodes[0].members) != 0;
 
-    if (has_waited && !has_packaged && !has_latecomer && s->stable_ticks >= STABLE_TICKS &&
+    if (has_waited && !has_upstream && !has_latecomer && s->stable_ticks >= STABLE_TICKS &&
         is_a_ring_broken(s))
         part(m);
 }

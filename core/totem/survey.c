@@ -15,7 +15,7 @@
 #define HEARD_TICKS 5
 /* The lifetime of a row; each hop takes up to one tick. */
 #define ROW_TICKS 6
-/* A node that takes part in the protocol for this long without reporting is a packaged one. */
+/* A node that takes part in the protocol for this long without reporting is an upstream one. */
 #define UNREPORTED_TICKS 4
 /* Larger than a jumbo frame: knet, whose netmtu may be 64 KiB, has to send a packet of the full size. */
 #define PADDED_SIZE_MAX 9216

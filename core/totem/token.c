@@ -219,7 +219,7 @@ static void visit(struct totem *m, struct totem_token *token)
         m->token_held = false;
         forward = true;
     }
-    /* In a recovery each member may resend every unreleased message, and a packaged one must store all. */
+    /* In a recovery each member may resend every unreleased message, and an upstream one must store all. */
     allowed = flow_window_guard(&m->settings,
                                 m->state == TOTEM_RECOVERY || m->members.count == 0 ? 1 : m->members.count,
                                 ordering_store(m)->released, token->seq, allowed);
@@ -329,7 +329,7 @@ void token_on_hold_cancel(struct totem *m)
 
 /*
  * knet drops datagrams at either end of a link that it considers down, and only that end learns when it is up
- * again. The reminder is a HOLD cancel for representative 0, which the packaged daemon ignores.
+ * again. The reminder is a HOLD cancel for representative 0, which the upstream daemon ignores.
  */
 void token_on_reachable(struct totem *m)
 {

@@ -5,9 +5,9 @@
  * per message out, and back. A decoded MCAST points into the bytes it was decoded from; everything else is
  * copied.
  *
- * The decoder checks what the packaged daemon checks (section 12), and also rejects what no packaged sender
+ * The decoder checks what the upstream daemon checks (section 12), and also rejects what no upstream sender
  * can produce: node ids of zero where a node is meant, an encapsulation or an index out of its range. Bytes
- * after the end of a message are ignored, as in the packaged daemon, except for MCAST, whose length is that
+ * after the end of a message are ignored, as in the upstream daemon, except for MCAST, whose length is that
  * of the datagram, and for reports.
  */
 #ifndef QUORATE_CORE_TOTEM_WIRE_H
@@ -182,7 +182,7 @@ struct totem_report_row {
     uint8_t life; /* what is left of the row's lifetime, in 255ths */
 };
 
-/* Our addition (survey.c). It follows a HOLD cancel with rep 0, which the packaged daemon ignores. */
+/* Our addition (survey.c). It follows a HOLD cancel with rep 0, which the upstream daemon ignores. */
 struct totem_report {
     uint32_t row_count;                                  /* 0: there is no report */
     uint32_t padding;                                    /* bytes after the rows */

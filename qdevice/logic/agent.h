@@ -39,7 +39,7 @@
  * healthy nodes would have to wait for this one. It leaves without a goodbye, since votequorum cannot take a
  * NO: the vote counts until its lease ends.
  *
- * (docs/spec/qdevice-daemon.md sections 9 to 13 describe the packaged device, qnet-protocol.md section 11
+ * (docs/spec/qdevice-daemon.md sections 9 to 13 describe the upstream device, qnet-protocol.md section 11
  * what arbiters expect.)
  */
 #ifndef QUORATE_QDEVICE_LOGIC_AGENT_H

@@ -3,7 +3,7 @@
  * A command line as the administrator writes it, cut into arguments. Pure. As in a shell: blanks separate, a
  * newline ends, backslash takes the next character literally, "..." groups and knows \" and \\, '...' groups
  * and knows no escapes; an empty pair of quotes is an empty argument. Nothing is expanded. An unterminated
- * quote is an error, unlike in the packaged device, which then runs something other than intended.
+ * quote is an error, unlike in the upstream device, which then runs something other than intended.
  * (docs/spec/qdevice-daemon.md section 13; docs/defects.md, device 20.)
  */
 #ifndef QUORATE_QDEVICE_LOGIC_COMMAND_LINE_H

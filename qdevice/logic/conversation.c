@@ -446,7 +446,7 @@ void conversation_on_unreadable(struct agent *a)
 /*
  * When half of the lease has passed without an answer, the rest of it is for reaching the arbiter at another
  * address, or another arbiter of its group. A device that was itself kept from running finds the answers in
- * its socket only after the timer has fired, so two requests must have gone unanswered. A packaged arbiter
+ * its socket only after the timer has fired, so two requests must have gone unanswered. An upstream arbiter
  * would refuse the new connection until it has given up the old one.
  */
 static uint64_t detour_ms(const struct agent *a)

@@ -2,11 +2,11 @@
 /*
  * All times of the device, derived in one place from what the administrator set. Pure. Milliseconds.
  *
- * Where quorum.device.timeout is set, the heartbeat interval H is 0.8 of it, as in the packaged device, so
+ * Where quorum.device.timeout is set, the heartbeat interval H is 0.8 of it, as in the upstream device, so
  * that timing is the same for an arbiter of either kind. Where it is not set, H is
  * TIMING_HEARTBEAT_DEFAULT_MS, for a failover in seconds. Echoes leave every H/4. The lease ends 1.25 H after
- * the newest answered request was sent, and the vote `hold` later at the latest: before the 1.5 H at which a
- * packaged arbiter gives a silent node's vote away.
+ * the newest answered request was sent, and the vote `hold` later at the latest: before the 1.5 H at which an
+ * upstream arbiter gives a silent node's vote away.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_TIMING_H
 #define QUORATE_QDEVICE_LOGIC_TIMING_H

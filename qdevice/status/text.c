@@ -13,7 +13,7 @@
 
 #define TIME_SIZE 32
 
-/* As the packaged tool writes times: local, without a zone. */
+/* As the upstream tool writes times: local, without a zone. */
 static const char *time_text(uint64_t wall_ms, char text[TIME_SIZE])
 {
     time_t seconds = (time_t)(wall_ms / 1000);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-qdevice-tool: command line, and the operations in the packaged tool's text (docs/spec/tools.md
+/* corosync-qdevice-tool: command line, and the operations in the upstream tool's text (docs/spec/tools.md
  * sections 1, 2.1). */
 #include <poll.h>
 #include <stdbool.h>
@@ -36,7 +36,7 @@ static const char help[] =
 
 /* ---- operations ---- */
 
-/* A device that does not know JSON, the packaged one, answers in text. */
+/* A device that does not know JSON, upstream's, answers in text. */
 static bool is_json(const struct control_answer *answer)
 {
     return answer->body.size > 0 && q_buf_bytes(&answer->body)[0] == '{';
@@ -53,7 +53,7 @@ static enum tool_exit run_once(const struct control_tool *options)
     control_tool_ask(options, words, options->verbose && !options->json, &answer);
     status = control_tool_explain(options, &answer);
     if (status == TOOL_EXIT_OK && options->json && !is_json(&answer)) {
-        fprintf(stderr, PROGRAM ": This device cannot answer in JSON (the packaged corosync-qdevice cannot); "
+        fprintf(stderr, PROGRAM ": This device cannot answer in JSON (the upstream corosync-qdevice cannot); "
                                 "use --format=text\n");
         status = TOOL_EXIT_REFUSED;
     } else if (status == TOOL_EXIT_OK) {

@@ -62,9 +62,9 @@ struct arbiter_settings {
     bool dpd_enabled;                  /* dead peer detection */
     uint32_t dpd_coefficient_permille; /* dpd_interval_coefficient x 1000, 1000 .. 1000000 */
     bool keep_active_partition;        /* default for clients that do not say */
-    /* votes are leases; false: the packaged arbiter's timing (for those who fence) */
+    /* votes are leases; false: the upstream arbiter's timing (for those who fence) */
     bool strict;
-    uint32_t lease_margin_ms; /* added to a packaged device's bounds */
+    uint32_t lease_margin_ms; /* added to an upstream device's bounds */
     uint32_t init_timeout_ms; /* a connection must have completed INIT within this */
     uint32_t clients_max;     /* -m; 0: no limit */
     /* clients of one cluster, ghosts included, and nodes in one list; at least 1 */
@@ -74,7 +74,7 @@ struct arbiter_settings {
     bool shared;
 };
 
-/* The packaged defaults, and ours for what the packaged arbiter does not have. TLS required. */
+/* The upstream defaults, and ours for what the upstream arbiter does not have. TLS required. */
 void arbiter_settings_default(struct arbiter_settings *settings);
 
 /* ---- events -------------------------------------------------------------------------------------------- */

@@ -577,7 +577,7 @@ void delivery_on_inquorate(struct arbiter *a, struct session *session)
 }
 
 /*
- * A packaged device's vote outlives it by up to 2.25 heartbeats, and a survivor's votequorum waits for its
+ * An upstream device's vote outlives it by up to 2.25 heartbeats, and a survivor's votequorum waits for its
  * own device for quorum.device.sync_timeout. If that is shorter, the survivor loses quorum in between.
  */
 void delivery_on_lost_quorum(struct arbiter *a, struct session *session)

@@ -2,7 +2,7 @@
 /*
  * INIT: a connection becomes a member of a cluster. Everything is checked against a message, nothing is
  * stored before all checks have passed (defect P2); the order of the checks and their error codes, in which
- * two later faults outrank earlier ones, is the packaged arbiter's. (docs/spec/qnet-protocol.md section 7.)
+ * two later faults outrank earlier ones, is the upstream arbiter's. (docs/spec/qnet-protocol.md section 7.)
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -123,7 +123,7 @@ static bool is_taken(const struct session *session, const struct cluster *cluste
 }
 
 /*
- * Packaged devices give up on errors they do not know; after this one they reconnect, and the name may be
+ * Upstream devices give up on errors they do not know; after this one they reconnect, and the name may be
  * free by then.
  */
 static enum wire_error error_to_tell(const struct wire_message *message, enum wire_error error)

@@ -24,7 +24,7 @@ struct wire_lease lease_honoured(struct wire_lease stated, const struct arbiter_
     return honoured;
 }
 
-static uint32_t packaged_bound_ms(uint32_t heartbeat_ms, const struct arbiter_settings *settings)
+static uint32_t upstream_bound_ms(uint32_t heartbeat_ms, const struct arbiter_settings *settings)
 {
     return clamp_u32((uint64_t)heartbeat_ms * 9 / 4 + settings->lease_margin_ms);
 }
@@ -34,7 +34,7 @@ uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settin
     uint64_t bound = (uint64_t)member->lease.lease_ms + member->lease.hold_ms;
 
     if (!member->has_lease)
-        return packaged_bound_ms(member->heartbeat_ms_longest, settings);
+        return upstream_bound_ms(member->heartbeat_ms_longest, settings);
     return clamp_u32(bound + bound * OWN_MARGIN_PERCENT / 100 + OWN_MARGIN_FIXED_MS);
 }
 
@@ -42,12 +42,12 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
 {
     uint32_t own = lease_bound_ms(member, settings);
     uint32_t heartbeat_ms = member->heartbeat_ms_longest;
-    uint32_t packaged;
+    uint32_t upstream;
 
-    if (member->has_lease && heartbeat_ms < LEASE_PACKAGED_HEARTBEAT_DEFAULT_MS)
-        heartbeat_ms = LEASE_PACKAGED_HEARTBEAT_DEFAULT_MS;
-    packaged = packaged_bound_ms(heartbeat_ms, settings);
-    return own > packaged ? own : packaged;
+    if (member->has_lease && heartbeat_ms < LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS)
+        heartbeat_ms = LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS;
+    upstream = upstream_bound_ms(heartbeat_ms, settings);
+    return own > upstream ? own : upstream;
 }
 
 uint64_t lease_ghost_until_ms(const struct member *member, const struct arbiter_settings *settings,

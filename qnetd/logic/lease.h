@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * How long a vote can outlive what the arbiter sees of its holder. Pure arithmetic; the arguments are in
- * docs/safety.md, what the packaged arbiter does instead in docs/defects.md (U1, U21).
+ * docs/safety.md, what the upstream arbiter does instead in docs/defects.md (U1, U21).
  *
- * A packaged device with heartbeat H (0.8 x quorum.device.timeout, so that timeout = 1.25 H):
+ * An upstream device with heartbeat H (0.8 x quorum.device.timeout, so that timeout = 1.25 H):
  *  - on a silent path it gives up at the echo tick 2 H after it sent the last echo that was answered;
  *  - stopped or killed without a goodbye it may have polled just before the next echo was due, H after the
  *    last message, and votequorum keeps that vote for another 1.25 H: 2.25 H, which also covers the first
@@ -32,13 +32,13 @@ struct wire_lease lease_honoured(struct wire_lease stated, const struct arbiter_
 /* The longest time, from the last message heard of it, that `member` can cast an ACK; margins included. */
 uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settings *settings);
 
-/* H of a packaged device where quorum.device.timeout is not set (10 s). */
-#define LEASE_PACKAGED_HEARTBEAT_DEFAULT_MS 8000
+/* H of an upstream device where quorum.device.timeout is not set (10 s). */
+#define LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS 8000
 
 /*
  * The longest that some other node of this member's cluster can cast an ACK of which nothing is known but
  * that it was given. It may run either device. Where quorum.device.timeout is set, both have the same
- * heartbeat interval; where it is not, ours has a shorter one than the packaged device. Nothing that a device
+ * heartbeat interval; where it is not, ours has a shorter one than the upstream device. Nothing that a device
  * of ours says tells these cases apart.
  */
 uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbiter_settings *settings);

@@ -6,7 +6,7 @@
 
 /*
  * 2nodelms decides as lms does: with one client on each side the score is 2, 1 or 0 for heuristics pass,
- * undefined or fail, which is the packaged order, and then the tie-breaker decides (docs/spec/arbitration.md
+ * undefined or fail, which is the upstream order, and then the tie-breaker decides (docs/spec/arbitration.md
  * sections 5, 7.4; docs/defects.md U8).
  */
 const struct algorithm algorithm_table[WIRE_ALGORITHM_COUNT] = {

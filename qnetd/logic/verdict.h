@@ -78,7 +78,7 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict);
 void lms_decide(const struct view *view, struct verdict *verdict);
 
 /*
- * All that differs by algorithm. The protocol around the votes is what packaged devices expect
+ * All that differs by algorithm. The protocol around the votes is what upstream devices expect
  * (docs/spec/arbitration.md section 3).
  */
 struct algorithm {
@@ -94,7 +94,7 @@ struct algorithm {
     bool asks_again;
     /* the reply to a quorum list carries the vote, although that list changes nothing */
     bool votes_on_quorum;
-    bool votes_after_goodbye; /* a packaged device may say goodbye, keep its vote and come back */
+    bool votes_after_goodbye; /* an upstream device may say goodbye, keep its vote and come back */
 };
 
 /* By enum wire_algorithm. */

@@ -60,7 +60,7 @@ enum q_err identity_open(struct identity *identity, const struct settings *setti
     *identity = (struct identity){0};
     if (settings->logic.tls == WIRE_TLS_UNSUPPORTED)
         return Q_OK;
-    /* An expired certificate does not keep the arbiter from starting: packaged devices accept it. */
+    /* An expired certificate does not keep the arbiter from starting: upstream devices accept it. */
     err = load(settings, true, &identity->files, &identity->credentials, why);
     if (err != Q_OK && identity->credentials == NULL)
         return err;

@@ -69,7 +69,7 @@ static void on_status(void *context, const struct control_request *request, stru
 {
     const struct status_source *source = status_now(context);
 
-    /* As in the packaged daemon, only the first word counts. */
+    /* As in the upstream daemon, only the first word counts. */
     if (control_request_is(request, 1, "json"))
         status_json(source, &reply->body);
     else

@@ -25,7 +25,7 @@ static json_t *parse(const struct control_answer *answer, size_t *budget, bool q
     }
     if (!quiet)
         fprintf(stderr,
-                TOOL_PROGRAM ": This arbiter cannot answer in JSON (the packaged corosync-qnetd cannot); "
+                TOOL_PROGRAM ": This arbiter cannot answer in JSON (the upstream corosync-qnetd cannot); "
                              "use --format=text with -s or -l\n");
     *status = TOOL_EXIT_REFUSED;
     return NULL;

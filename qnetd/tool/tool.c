@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-qnetd-tool: command line, and the operations in the packaged tool's text (docs/spec/tools.md
+/* corosync-qnetd-tool: command line, and the operations in the upstream tool's text (docs/spec/tools.md
  * section 2). */
 #include "qnetd/tool/tool.h"
 
@@ -60,7 +60,7 @@ static enum tool_exit run_text(const struct control_tool *options)
     control_tool_ask(options, operation_word(options->operation), options->verbose, &answer);
     status = control_tool_explain(options, &answer);
     if (answer.outcome == CONTROL_OK) {
-        /* The packaged arbiter shows clusters' names as strangers send them. */
+        /* The upstream arbiter shows clusters' names as strangers send them. */
         printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
         fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
         if (options->operation == TOOL_LIST && options->cluster != NULL && options->cluster[0] != '\0' &&

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter on this host, if there is one: ours answers in JSON, page by page, so that thousands of
- * clusters never keep a vote waiting; the packaged one in text (docs/spec/tools.md section 5.2).
+ * clusters never keep a vote waiting; upstream's in text (docs/spec/tools.md section 5.2).
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -157,7 +157,7 @@ json_t *gather_decisions(const struct facts *facts)
     return events;
 }
 
-/* ---- the packaged one ---- */
+/* ---- upstream's ---- */
 
 /* The cluster's facts out of one line of the list; a line "Cluster" begins another. */
 static struct cluster_facts *read_line(const char *line, struct cluster_facts *cluster,
@@ -181,7 +181,7 @@ static struct cluster_facts *read_line(const char *line, struct cluster_facts *c
     return cluster;
 }
 
-static void read_packaged(uint64_t patience_ms, struct arbiter_facts *arbiter)
+static void read_upstream(uint64_t patience_ms, struct arbiter_facts *arbiter)
 {
     static const char request[] = "list \n";
     struct cluster_facts *cluster = NULL;
@@ -229,7 +229,7 @@ void gather_arbiter(struct facts *facts)
                   sizeof(arbiter->group_warning));
         (void)read_clusters(facts->patience_ms, arbiter);
     } else if (arbiter->state == SOURCE_ANSWERS) {
-        read_packaged(facts->patience_ms, arbiter);
+        read_upstream(facts->patience_ms, arbiter);
     }
     json_decref(status);
     facts_sort_clusters(arbiter);

@@ -32,7 +32,7 @@ void gather_arbiter(struct facts *facts); /* in the process itself, since its cl
 
 /*
  * What the arbiter on this host has decided since the last call, as events in JSON (docs/json.md): the first
- * time the latest few. A packaged one does not say. The caller owns the array.
+ * time the latest few. An upstream one does not say. The caller owns the array.
  */
 json_t *gather_decisions(const struct facts *facts);
 

@@ -102,7 +102,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     if (facts_is_refused(facts))
         SAY(f->remedy,
             "Give this node a new certificate: run corosync-qnetd-certutil --invite %s on the arbiter's "
-            "host, then run the command that it prints on this node. With the packaged programs: "
+            "host, then run the command that it prints on this node. With the upstream programs: "
             "corosync-qdevice-net-certutil(8).",
             facts->core.running.value[CONF_CLUSTER_NAME]);
     else

@@ -101,7 +101,7 @@ static bool arbiter_refuses(const struct facts *facts)
     return facts->device.connected && !facts->device.votes_yes;
 }
 
-/* A packaged device does not say why it is not connected; a probe does. */
+/* An upstream device does not say why it is not connected; a probe does. */
 static bool reaches_nobody(const struct facts *facts)
 {
     const char *why = facts->probe.why[0] != '\0' ? facts->probe.why : facts->device.why;

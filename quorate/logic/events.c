@@ -49,7 +49,7 @@ static void compare_links(const struct node_facts *was, const struct node_facts 
     }
 }
 
-/* The arbiter's vote for this node, as corosync counts it: the packaged device does not say why. */
+/* The arbiter's vote for this node, as corosync counts it: the upstream device does not say why. */
 static void compare_votes(const struct core_facts *was, const struct facts *facts,
                           const struct telling *telling)
 {

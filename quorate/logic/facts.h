@@ -129,9 +129,9 @@ struct device_facts {
     bool has_lease; /* its vote ends unless the arbiter renews it */
     uint32_t lease_left_ms;
     char arbiter[FACTS_TEXT_SIZE];   /* host:port */
-    char algorithm[FACTS_TEXT_SIZE]; /* in the packaged tool's words, docs/spec/tools.md section 4 */
+    char algorithm[FACTS_TEXT_SIZE]; /* in the upstream tool's words, docs/spec/tools.md section 4 */
     char tie_breaker[FACTS_TEXT_SIZE];
-    char why[FACTS_WHY_SIZE]; /* "No: the arbiter refused it (...)"; a packaged device says nothing */
+    char why[FACTS_WHY_SIZE]; /* "No: the arbiter refused it (...)"; an upstream device says nothing */
 };
 
 /* A unit of systemd. Without systemd nothing is known. */
@@ -158,7 +158,7 @@ struct cluster_facts {
     uint32_t configured; /* nodes */
     uint32_t connected;
     uint32_t voting;                /* of these, how many have the arbiter's vote */
-    char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; a packaged arbiter does not say */
+    char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; an upstream arbiter does not say */
 };
 
 /* The arbiter on this host, if there is one. */
@@ -196,7 +196,7 @@ struct facts {
 };
 
 /*
- * Reads the text with which a device, ours or a packaged one, answers "status verbose" (docs/spec/tools.md
+ * Reads the text with which a device, ours or an upstream one, answers "status verbose" (docs/spec/tools.md
  * section 4). Lines that are not there leave their facts as they are.
  */
 void facts_read_device(const char *text, struct device_facts *device);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * bench-credentials: writes the certificates of one benchmark run into a directory, shaped as the packaged
+ * bench-credentials: writes the certificates of one benchmark run into a directory, shaped as the upstream
  * certificate tools make them (docs/spec/certificates.md section 2): an RSA 2048 CA, the arbiter's
  * certificate, and one certificate per cluster with CN = cluster name. The clusters share one key, because
  * making thousands of keys would take minutes and change nothing that an arbiter sees. Certificates are valid

@@ -197,7 +197,7 @@ static void append_quorum(struct fleet *fleet, struct device *device, bool alone
     wire_encode(&fleet->out, &fleet->message);
 }
 
-/* The packaged device sends these four back to back (section 1). */
+/* The upstream device sends these four back to back (section 1). */
 static void send_lists(struct fleet *fleet, struct device *device)
 {
     append_set_option(fleet, device);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One simulated device: its connection and its session, from PREINIT to votes, with the messages the packaged
+ * One simulated device: its connection and its session, from PREINIT to votes, with the messages the upstream
  * device sends and in its order (docs/spec/qnet-protocol.md sections 6.1 and 6.2). Called by the fleet
  * (events) and by the phases (reports, echoes). Messages are small and one at a time, so that a send that
  * does not fit at once is a failure.

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """How fast a two-node cluster fails over, and for how long both halves believe in quorum: our arbiter and device compared with the
-packaged pair, on the same corosync, in the same run. Needs root. Prints a Markdown table.
+upstream pair, on the same corosync, in the same run. Needs root. Prints a Markdown table.
 
 Each case is measured on a fresh cluster in separate namespaces (tests/integration/lab), at default timeouts, token 1000 ms,
 two nodes, knet, ffsplit, TLS. The pairs take turns, so that other load on the machine affects both alike.
@@ -47,7 +47,7 @@ def both_quorate_ms(lab):
 
 
 def observe(lab):
-    """Long enough for both sides to give up their beliefs: the packaged device takes 2 H."""
+    """Long enough for both sides to give up their beliefs: the upstream device takes 2 H."""
     pause_ms(3000 if lab.device_flavour == "ours" else 8000)
     return both_quorate_ms(lab)
 
@@ -156,13 +156,13 @@ def cell(values):
 
 
 def table(results, runs):
-    print(f"| case (median, least to most of {runs} runs) | ours with ours | packaged pair | both halves quorate at once, ours "
-          "| packaged |")
+    print(f"| case (median, least to most of {runs} runs) | ours with ours | upstream pair | both halves quorate at once, ours "
+          "| upstream |")
     print("|---|---|---|---|---|")
     for index, name in enumerate(CASES):
         columns = []
         for which in (0, 1):
-            for flavour in ("ours", "packaged"):
+            for flavour in ("ours", "upstream"):
                 values = [pair[which] for pair in results.get((index, flavour), [])]
                 counts = which == 0 or CASES[name] is not arbiter_restarted_under_last_node
                 columns.append(cell(values) if counts else "-")
@@ -173,11 +173,11 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--runs", type=int, default=5, help="of each case and pair (default %(default)s)")
     parser.add_argument("--only", default="", help="only cases containing this text")
-    parser.add_argument("--flavour", choices=("ours", "packaged"), help="only this pair")
+    parser.add_argument("--flavour", choices=("ours", "upstream"), help="only this pair")
     parser.add_argument("--delay-ms", type=float, default=0, help="of the line to the arbiter, one way (default: a LAN)")
     parser.add_argument("--loss-percent", type=float, default=0, help="of that line, in each direction; needs --delay-ms")
     parser.add_argument("--seed", type=int, default=1, help="of the first run: which frames are lost")
-    parser.add_argument("--core", choices=("ours", "packaged"), default="packaged", help="under both (default %(default)s)")
+    parser.add_argument("--core", choices=("ours", "upstream"), default="upstream", help="under both (default %(default)s)")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if arguments.inside:

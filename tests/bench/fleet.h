@@ -4,7 +4,7 @@
  * main, used by the phases. Single-threaded. A device that is refused, cut off or out of protocol is counted
  * as failed, for ever.
  *
- * It simulates the packaged device in the default configuration except for the heartbeat interval, which is
+ * It simulates the upstream device in the default configuration except for the heartbeat interval, which is
  * long, so that echoes are sent when a phase wants them; devices that have been silent for a whole interval
  * send one unasked.
  */

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our core and the packaged one in a half-deaf network. Needs root. Prints a Markdown table.
+"""Our core and upstream's in a half-deaf network. Needs root. Prints a Markdown table.
 
 Three nodes, knet, token 1000 ms. Nodes 1 and 2 do not hear each other for a minute, while a client on each node sends every
 100 ms. All figures are those of node 3, which hears both.
@@ -25,14 +25,14 @@ from lab.wait import now_ns, pause_ms, wait_for  # noqa: E402
 PAIR = ((1, 2), (2, 1))
 PERIOD_S = 20
 TIMEOUT_S = 180
-# Name: the packaged nodes.
-CASES = {"ours": (), "packaged": (1, 2, 3), "packaged in the middle": (3,), "packaged at both ends": (1, 2)}
+# Name: the upstream nodes.
+CASES = {"ours": (), "upstream": (1, 2, 3), "upstream in the middle": (3,), "upstream at both ends": (1, 2)}
 FIGURES = ("new rings in the second 20 s", "CPG sends refused there, %", "a message comes back there (median), ms",
            "new rings in the first minute", "one ring after healing, ms")
 
 
-def measure(lab, packaged):
-    cluster = lab.cluster(nodes=3, device=False, real_time=True, cores={i: "packaged" for i in packaged})
+def measure(lab, upstream):
+    cluster = lab.cluster(nodes=3, device=False, real_time=True, cores={i: "upstream" for i in upstream})
     loads = [node.host.start(["chrt", "-r", "1", str(ring.LOAD), "paced", "64", str(PERIOD_S), "3"], log="load")
              for node in cluster.nodes.values()]
     wait_for("the clients to join", lambda: all("joined" in load.text() for load in loads), PERIOD_S)

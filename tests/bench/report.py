@@ -7,9 +7,9 @@ import statistics
 import subprocess
 import time
 
-BARE, OURS, PACKAGED = "openssl", "quorate", "packaged"
-SERVERS = (BARE, OURS, PACKAGED)
-TITLES = {BARE: "bare OpenSSL", OURS: "Quorate", PACKAGED: "packaged"}
+BARE, OURS, UPSTREAM = "openssl", "quorate", "upstream"
+SERVERS = (BARE, OURS, UPSTREAM)
+TITLES = {BARE: "bare OpenSSL", OURS: "Quorate", UPSTREAM: "upstream"}
 
 SIZES = (200, 2000, 18000)  # clients
 ROUNDS = {200: 5, 2000: 2, 18000: 1}  # of the connect phase; the median counts
@@ -96,7 +96,7 @@ def echo_table(results, sizes):
 
 def split_table(results):
     rows = []
-    for server in (OURS, PACKAGED):
+    for server in (OURS, UPSTREAM):
         for r in pick(results, "split", server):
             rows.append(
                 [TITLES[server], f"{r['clusters']:,}", f"{r['decided']} of {r['tried']}", f"{r['p50_ms']:.2f} ms"]
@@ -108,7 +108,7 @@ def split_table(results):
 def storm_table(results):
     rows = []
     for phase in ("storm", "merge"):
-        for server in (OURS, PACKAGED):
+        for server in (OURS, UPSTREAM):
             for r in pick(results, phase, server):
                 rows.append(
                     ["split" if phase == "storm" else "merge", TITLES[server], f"{r['clusters']:,}", f"{r['decided']:,}"]

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our core and the packaged one in the same run: CPG throughput and latency, new memberships, and an idle node. Needs
+"""Our core and upstream's in the same run: CPG throughput and latency, new memberships, and an idle node. Needs
 root. Prints a Markdown table.
 
 Each case is measured on a fresh cluster in separate namespaces (tests/integration/lab), token 1000 ms, without a quorum
@@ -135,7 +135,7 @@ def idle_memory(lab):
     return cluster.nodes[2].corosync.rss_kib() / 1024
 
 
-# Name: case, unit, whether more is better, the bar as a ratio of ours to the packaged one (None: see the text).
+# Name: case, unit, whether more is better, the bar as a ratio of ours to upstream's (None: see the text).
 CASES = {
     "64 B, knet": (throughput(64), "/s", True, 1.5),
     "1 KB, knet": (throughput(1024), "/s", True, 1.5),
@@ -177,23 +177,23 @@ def cell(values, unit):
 
 
 def table(results, runs, only, builds):
-    print(f"| figure (median, least to most of {runs} runs) | ours | packaged | ratio | asked for |" + "".join(f" {one} |" for one in builds))
+    print(f"| figure (median, least to most of {runs} runs) | ours | upstream | ratio | asked for |" + "".join(f" {one} |" for one in builds))
     print("|---" * (5 + len(builds)) + "|")
     for index, (name, (_, unit, more, bar)) in enumerate(CASES.items()):
         if only not in name:
             continue
-        ours, packaged, *others = ([numbers[0] for numbers in results.get((index, flavour), [])]
+        ours, upstream, *others = ([numbers[0] for numbers in results.get((index, flavour), [])]
                                    for flavour in (*side_by_side.FLAVOURS, *builds))
-        ratio = f"{statistics.median(ours) / statistics.median(packaged):.2f}" if ours and packaged else "-"
+        ratio = f"{statistics.median(ours) / statistics.median(upstream):.2f}" if ours and upstream else "-"
         asked = "-" if bar is None else f"at {'least' if more else 'most'} {bar}"
-        print(f"| {name} | {cell(ours, unit)} | {cell(packaged, unit)} | {ratio} | {asked} |" + "".join(f" {cell(one, unit)} |" for one in others))
+        print(f"| {name} | {cell(ours, unit)} | {cell(upstream, unit)} | {ratio} | {asked} |" + "".join(f" {cell(one, unit)} |" for one in others))
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--runs", type=int, default=3, help="of each case and core (default %(default)s)")
     parser.add_argument("--only", default="", help="only cases containing this text")
-    parser.add_argument("--flavour", choices=("ours", "packaged"), help="only this core")
+    parser.add_argument("--flavour", choices=("ours", "upstream"), help="only this core")
     parser.add_argument("--build", action="append", default=[], type=os.path.abspath, metavar="DIRECTORY",
                         help="also measure the corosync-core in this directory; may be repeated")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The figures of docs/performance.md: our arbiter, the packaged one and bare OpenSSL, in one run on this machine.
+"""The figures of docs/performance.md: our arbiter, upstream's and bare OpenSSL, in one run on this machine.
 
 Makes certificates in a temporary directory, starts each server on loopback with its own files, lets bench-load simulate the
 clusters, and prints Markdown. Progress goes to stderr. Everything is limited in time: about ten minutes, --quick under one.
@@ -23,7 +23,7 @@ import report
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = pathlib.Path(os.environ.get("Q_BUILD", HERE.parent.parent / "build"))
-PACKAGED = "/usr/bin/corosync-qnetd"
+UPSTREAM = "/usr/bin/corosync-qnetd"
 START_LIMIT_S = 10
 STOP_LIMIT_S = 20
 FDS = 40000
@@ -133,9 +133,9 @@ def servers(args, credentials):
     known = {
         report.BARE: lambda port, _: [BUILD / "tests/bench/bench-tls-reference", str(port), credentials],
         report.OURS: arbiter_command(args.ours, state_dir="state"),
-        report.PACKAGED: arbiter_command(PACKAGED),
+        report.UPSTREAM: arbiter_command(UPSTREAM),
     }
-    programs = {report.BARE: BUILD / "tests/bench/bench-tls-reference", report.OURS: args.ours, report.PACKAGED: PACKAGED}
+    programs = {report.BARE: BUILD / "tests/bench/bench-tls-reference", report.OURS: args.ours, report.UPSTREAM: UPSTREAM}
     found = {}
     for name, command in known.items():
         if args.only and name not in args.only:
@@ -165,11 +165,11 @@ def measure_all(found):
         largest = clients == report.SIZES[-1]
         for _ in range(report.ROUNDS[clients] - 1):
             for server in found.values():
-                if server.name != report.PACKAGED:
+                if server.name != report.UPSTREAM:
                     results += server.measure(clients, ["connect"])
         for name, server in found.items():
-            if name == report.PACKAGED:
-                results += measure_packaged(server, clients)
+            if name == report.UPSTREAM:
+                results += measure_upstream(server, clients)
             elif name == report.OURS and largest:
                 results += server.measure(clients, ["connect", *rates, f"split={report.SPLITS}", "storm"])
             else:
@@ -177,7 +177,7 @@ def measure_all(found):
     return results
 
 
-def measure_packaged(server, clients):
+def measure_upstream(server, clients):
     """As far as it gets: with the smallest fleet all phases, then until it is saturated."""
     echo = f"echo={report.ECHO_RATES[0]}"
     if clients == report.SIZES[0]:

@@ -3,7 +3,7 @@
 """What a fault of one of several arbiters, or of etcd, costs a node that lives on the vote. Needs root. Prints Markdown tables.
 
 Two nodes that have lost each other, two arbiters and three members of etcd, each in its own namespaces (tests/integration/lab), at
-default timeouts. Packaged devices have one address, which moves as soon as the arbiter has failed for good.
+default timeouts. Upstream devices have one address, which moves as soon as the arbiter has failed for good.
 """
 
 import argparse
@@ -29,7 +29,7 @@ from lab.wait import check, now_ns, pause_ms, wait_for  # noqa: E402
 from lab.watch import quorate_ms  # noqa: E402
 
 RUN_TIMEOUT_S = 900
-NOTICED_MS = {"ours": 3500, "packaged": 18000}
+NOTICED_MS = {"ours": 3500, "upstream": 18000}
 """By then a device has given up a vote that was not renewed."""
 
 
@@ -168,7 +168,7 @@ def main():
     parser.add_argument("--crowd", type=int, metavar="CLUSTERS", help="instead: so many clusters of a dead arbiter arrive at another")
     parser.add_argument("--split", type=int, default=800, help="so many clusters of the crowd live on the vote (default %(default)s)")
     parser.add_argument("--key", choices=("P-256", "RSA"), default="P-256",
-                        help="the arbiter's key for the crowd: as our tool makes it (default), or as the packaged one does")
+                        help="the arbiter's key for the crowd: as our tool makes it (default), or as upstream's does")
     parser.add_argument("--disk", action="store_true", help="etcd's data is on disk, not in memory")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
@@ -191,11 +191,11 @@ def main():
         for name, values in zip(CROWD, zip(*results[0, "ours"])):
             print(f"| {name} | {statistics.median(values):.3g} ({min(values):.3g} to {max(values):.3g}) |")
     else:
-        print("| what happens | without quorum: our device | packaged device | both halves quorate |\n|---|---|---|---|")
+        print("| what happens | without quorum: our device | upstream device | both halves quorate |\n|---|---|---|---|")
         for index, name in enumerate(CASES):
-            ours, packaged = (results.get((index, flavour), []) for flavour in side_by_side.FLAVOURS)
-            if ours or packaged:
-                print(f"| {name} | {cell(ours)} | {cell(packaged)} | {max(both for _, both in ours + packaged):.0f} ms |")
+            ours, upstream = (results.get((index, flavour), []) for flavour in side_by_side.FLAVOURS)
+            if ours or upstream:
+                print(f"| {name} | {cell(ours)} | {cell(upstream)} | {max(both for _, both in ours + upstream):.0f} ms |")
     if any(failed):
         print(f"\n{sum(failed)} of {len(failed)} runs failed and are not counted.")
     return int(any(failed))

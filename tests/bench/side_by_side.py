@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Plays cases in sandboxes, with ours and the packaged program in turn: shared by the benchmarks of real daemons.
+"""Plays cases in sandboxes, with ours and the upstream program in turn: shared by the benchmarks of real daemons.
 
 A benchmark's program runs itself as a child for each measurement (`--inside INDEX FLAVOUR SCRATCH`), which prints one line
 "measured NUMBER...".
@@ -18,7 +18,7 @@ sys.path.insert(0, str(HERE.parent / "integration"))
 # pylint: disable=wrong-import-position
 from lab import isolate, runner  # noqa: E402
 
-FLAVOURS = ("ours", "packaged")
+FLAVOURS = ("ours", "upstream")
 
 
 def measure(argv, timeout_s):

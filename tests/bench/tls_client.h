@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The TLS side of the simulated devices: one context for all, a certificate for each cluster. Offers what the
- * packaged device offers, in its order (docs/spec/qnet-protocol.md section 10.3), but does not verify the
+ * upstream device offers, in its order (docs/spec/qnet-protocol.md section 10.3), but does not verify the
  * arbiter: that would take the client's time, which is not measured here.
  */
 #ifndef QUORATE_TESTS_BENCH_TLS_CLIENT_H

@@ -210,7 +210,7 @@ static void check_timing(const struct timing *timing, const struct device_limits
     assert(timing->echo_ms >= 1 && timing->echo_ms <= timing->heartbeat_ms);
     assert(timing->lease_ms >= timing->echo_ms);
     assert(timing->heartbeat_ms < 1000 || timing->lease_ms >= 4 * timing->echo_ms);
-    /* Before a packaged arbiter gives the vote away. */
+    /* Before an upstream arbiter gives the vote away. */
     assert(timing->heartbeat_ms < 1000 ||
            timing->lease_ms + (uint64_t)timing->hold_ms < (uint64_t)timing->heartbeat_ms * 3 / 2);
     assert(timing->poll_ms >= 1 && timing->connect_timeout_ms >= 1);

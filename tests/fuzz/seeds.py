@@ -204,9 +204,9 @@ def agent():
         ring + op(23, variant=2) + op(18, 0x81) + op(18, 3) + op(16, 1, 60) + bytes(20) + op(27, 0xff),
     ]
     # One for each rule that agent_model.c watches over and that the others do not come across.
-    packaged = op(23, variant=3) + op(9, 0, 0)
+    upstream = op(23, variant=3) + op(9, 0, 0)
     rules = [
-        (1, ring + packaged + op(23, variant=1) + vote(ack, words) + op(17)),
+        (1, ring + upstream + op(23, variant=1) + vote(ack, words) + op(17)),
         (1, ring + op(23, variant=3) + op(9, 0x81, 3, 0) + op(23) + vote(ack, words)),
         (1, ring + op(23, variant=3) + op(9, 0xf9, 0xff, 0)),
         (1, ring + go_on + op(18, 3)),
@@ -298,7 +298,7 @@ def votequorum_wire():
 
 
 def core_configs():
-    """The files that are compared with the packaged daemon, alone and as what a running one is given to read again."""
+    """The files that are compared with the upstream daemon, alone and as what a running one is given to read again."""
     sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
     sys.dont_write_bytecode = True
     import core_config_cases as cases

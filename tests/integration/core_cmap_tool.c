@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Runs the same long, fixed sequence of operations on the running (packaged) daemon through its library and
+ * Runs the same long, fixed sequence of operations on the running (upstream) daemon through its library and
  * on the core's own map, and compares every answer, every value and every notification. Ends with 0 if there
  * is no difference; otherwise prints the first one. Started by tests/integration/core_config.py.
  */
@@ -27,7 +27,7 @@ static unsigned step;
 
 static void differ(const char *what, const char *name, long theirs, long ours)
 {
-    printf("step %u: %s of \"%s\": packaged %ld, ours %ld\n", step, what, name, theirs, ours);
+    printf("step %u: %s of \"%s\": upstream %ld, ours %ld\n", step, what, name, theirs, ours);
     exit(1);
 }
 
@@ -253,7 +253,7 @@ static void do_iterate(void)
                 differ("delete while iterating", their_name, 0, 1);
         }
     } while (error == CS_OK);
-    /* The packaged daemon reports the deletion of a key under an iterator only when that has moved on. */
+    /* The upstream daemon reports the deletion of a key under an iterator only when that has moved on. */
     check_notices(prefix);
     if (cmap_iter_finalize(daemon_handle, their_iterator) != CS_OK ||
         cmap_iterator_remove(&store, &client, iterator) != CS_ERROR_OK)

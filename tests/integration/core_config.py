@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The core's configuration compared with the packaged daemon's: what each says about many files, and the keys it creates.
+"""The core's configuration compared with the upstream daemon's: what each says about many files, and the keys it creates.
 
-For every file of core_config_cases.py the packaged `corosync -t` and ours must end with the same status and give the same
-first reason; ours adds where and what to do. For some good files the packaged daemon is started and its keys are compared;
+For every file of core_config_cases.py the upstream `corosync -t` and ours must end with the same status and give the same
+first reason; ours adds where and what to do. For some good files the upstream daemon is started and its keys are compared;
 and it is given other files to reload.
 """
 import concurrent.futures
@@ -27,13 +27,13 @@ import core_config_cases as cases  # noqa: E402
 import tap  # noqa: E402
 from lab import isolate  # noqa: E402
 
-PACKAGED = "/usr/sbin/corosync"
+UPSTREAM = "/usr/sbin/corosync"
 CMAPCTL = "/usr/sbin/corosync-cmapctl"
 TOOL = pathlib.Path(os.environ.get("Q_BUILD", "build")) / "tests/integration/core_config_tool"
 CONF = pathlib.Path("/etc/corosync/corosync.conf")
 START_TIMEOUT_S = 20
 JOBS = 4  # they mostly wait
-# Lines of the packaged daemon's log that are not configuration errors.
+# Lines of the upstream daemon's log that are not configuration errors.
 OTHER = re.compile(r"^(notice|info|debug|warning|trace) |exiting with status|^$|^\s*$")
 MIGRATE = "Please migrate config file to nodelist."
 
@@ -72,9 +72,9 @@ def run(*argv):
     return done.returncode, done.stdout, done.stderr
 
 
-def packaged(path):
-    """Status, errors and warnings of the packaged daemon."""
-    status, _, text = run(PACKAGED, "-t", "-c", path)
+def upstream(path):
+    """Status, errors and warnings of the upstream daemon."""
+    status, _, text = run(UPSTREAM, "-t", "-c", path)
     lines = [re.sub(r"^\w+ \d+ [\d:.]+ (\w+)\s+\[\w+\s*\] (?:\w+\.c:\d+ )?", r"\1 ", line) for line in text.splitlines()]
     errors = [line.removeprefix("error ") for line in lines if not OTHER.search(line)]
     return status, errors, [line.removeprefix("warning ") for line in lines if line.startswith("warning ")]
@@ -94,12 +94,12 @@ def difference(name, text, files):
     """How the two differ on this file; "" if they do not."""
     path = CONF.with_name("%d.conf" % threading.get_ident())
     write(text, files, path)
-    status, errors, warnings = packaged(path)
+    status, errors, warnings = upstream(path)
     our_status, our_errors, our_warnings, _ = ours(path)
     if our_status != status:
-        return "%s: status %d, packaged %d %s: %s" % (name, our_status, status, errors[:1], our_errors[:1])
+        return "%s: status %d, upstream %d %s: %s" % (name, our_status, status, errors[:1], our_errors[:1])
     if errors and not (our_errors and our_errors[0].startswith(errors[0])):
-        return "%s: packaged %r, ours %r" % (name, errors[0], our_errors[:1])
+        return "%s: upstream %r, ours %r" % (name, errors[0], our_errors[:1])
     for warning in warnings:
         if status == 0 and warning != MIGRATE and not any(one.startswith(warning) for one in our_warnings):
             return "%s: does not warn: %s" % (name, warning)
@@ -149,10 +149,10 @@ KEYS = {
 
 
 @contextlib.contextmanager
-def packaged_daemon():
-    """Start the packaged daemon with CONF; returns its keys once it has formed its ring."""
+def upstream_daemon():
+    """Start the upstream daemon with CONF; returns its keys once it has formed its ring."""
     with tempfile.TemporaryFile() as log, \
-            subprocess.Popen([PACKAGED, "-f"], stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/") as daemon:
+            subprocess.Popen([UPSTREAM, "-f"], stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/") as daemon:
         try:
             deadline = time.monotonic() + START_TIMEOUT_S
             while True:
@@ -161,7 +161,7 @@ def packaged_daemon():
                     break
                 if time.monotonic() > deadline or daemon.poll() is not None:
                     log.seek(0)
-                    raise AssertionError("the packaged daemon does not start: %s" % log.read().decode("utf-8", "replace"))
+                    raise AssertionError("the upstream daemon does not start: %s" % log.read().decode("utf-8", "replace"))
                 time.sleep(0.05)
             yield keys
         finally:
@@ -176,9 +176,9 @@ def check_keys(text, files):
     write(text, files)
     status, errors, _, keys = ours(CONF)
     assert status == 0, errors
-    with packaged_daemon() as their_keys:
+    with upstream_daemon() as their_keys:
         mine, theirs = listed(keys), listed(their_keys)
-    assert mine == theirs, "only ours: %s\nonly packaged: %s" % (sorted(mine - theirs), sorted(theirs - mine))
+    assert mine == theirs, "only ours: %s\nonly upstream: %s" % (sorted(mine - theirs), sorted(theirs - mine))
 
 
 # ---- reload ----
@@ -223,16 +223,16 @@ RELOADS = {
     "logging": replaced(("to_syslog: no", "to_syslog: no\ndebug: off\nlogger_subsys {\nsubsys: CPG\nto_stderr: no\n}")),
     "other sections": RELOAD_BASE + "pload {\ncount: 4\n}\nown {\nkey: x\n}\nuidgid {\nuid: 5\n}\n",
 }
-# The packaged daemon says "Done" and shows the new values, but keeps using the old ones; we refuse.
+# The upstream daemon says "Done" and shows the new values, but keeps using the old ones; we refuse.
 REFUSED = {
     "bad logging": replaced(("to_syslog: no", "to_syslog: x\ndebug: foo")),
     "another port": with_totem("interface {\nmcastport: 5500\n}"),
     "two_node and device": replaced(("provider:", "two_node: 1\ndevice {\nmodel: net\nvotes: 1\n}\nprovider:")),
     "expected_votes and device without votes": replaced(("provider:", "expected_votes: 3\ndevice {\nmodel: net\n}\nprovider:")),
 }
-# Takes effect only at the next start: the packaged daemon shows it at once, ours when it is in effect.
+# Takes effect only at the next start: the upstream daemon shows it at once, ours when it is in effect.
 NEXT_START = re.compile(r"^(totem\.link_mode|.*\.knet_compression_model|quorum\.(wait_for_all|last_man_standing|allow_downscale)) ")
-# In use, but lost by the packaged daemon at a reload (docs/spec/corosync-conf.md section 9.1); ours keeps it.
+# In use, but lost by the upstream daemon at a reload (docs/spec/corosync-conf.md section 9.1); ours keeps it.
 LOST = re.compile(r"^(totem\.interface\.\d\.bindnetaddr|nodelist\.local_node_pos) ")
 
 
@@ -241,7 +241,7 @@ def check_reload(text, files):
     write(RELOAD_BASE, files)
     write(text, files, again)
     status, mine, found = run(TOOL, CONF, again)
-    with packaged_daemon():
+    with upstream_daemon():
         write(text, files)
         # Twice: ping times follow the token one reload late (docs/spec/corosync-conf.md section 9.1).
         # From corosync 3.1.9 on the tool ends with 0 even if the file was refused, so its output counts too.
@@ -251,7 +251,7 @@ def check_reload(text, files):
         theirs = run(CMAPCTL)[1]
     assert (status == 1) == taken[0], (status, found, answers)
     mine, theirs = ({line for line in listed(keys) if not LOST.search(line) and not NEXT_START.search(line)} for keys in (mine, theirs))
-    assert mine == theirs, "only ours: %s\nonly packaged: %s" % (sorted(mine - theirs), sorted(theirs - mine))
+    assert mine == theirs, "only ours: %s\nonly upstream: %s" % (sorted(mine - theirs), sorted(theirs - mine))
 
 
 def check_refused(text, files):
@@ -287,17 +287,17 @@ def check_not_started(text, files):
     write(text, files)
     status, _, found = run(TOOL, CONF, "--start")
     errors = [line[2:].split(" [")[0] for line in found.splitlines() if line[:2] == "E "]
-    their_status, _, log = run(PACKAGED, "-f")
+    their_status, _, log = run(UPSTREAM, "-f")
     assert status == their_status, (status, errors, their_status, log)
     assert errors[0] in log, (errors, log)
-    assert run(TOOL, CONF)[0] == run(PACKAGED, "-t")[0] == 0
+    assert run(TOOL, CONF)[0] == run(UPSTREAM, "-t")[0] == 0
 
 
 # ---- the key/value map ----
 
 def check_cmap(files):
     write(cases.conf(totem="token: 1000"), files)
-    with packaged_daemon():
+    with upstream_daemon():
         status, output, _ = run(TOOL.with_name("core_cmap_tool"))
     assert status == 0, output
 
@@ -311,7 +311,7 @@ def check_uidgid_dir(files):
     for text in ("uidgid {\nuid: 7\n}\n", "uidgid {\nfoo: 1\n}\n", "totem {\nversion: 2\n}\n", "uidgid {\nuid: nosuch\n}\n",
                  "foo: 1\n", "uid: 5\n", "uidgid {\nsub {\n}\n}\n", "uidgid {\nuid: 5\n", "}\n", "{\n", ""):
         write(text, files, folder / "one")
-        status, errors, _ = packaged(CONF)
+        status, errors, _ = upstream(CONF)
         our_status, our_errors, _, _ = ours(CONF)
         assert status == our_status, (text, errors, our_errors)
         assert not errors or our_errors[0].startswith(errors[0]), (errors, our_errors)
@@ -319,7 +319,7 @@ def check_uidgid_dir(files):
 
 
 def check_missing_file():
-    status, errors, _ = packaged("/nonexistent")
+    status, errors, _ = upstream("/nonexistent")
     our_status, our_errors, _, _ = ours("/nonexistent")
     assert status == our_status == 8 and our_errors[0] == errors[0], (errors, our_errors)
 
@@ -358,7 +358,7 @@ def work(t, scratch):
 
 
 def main():
-    if not os.path.exists(PACKAGED):
+    if not os.path.exists(UPSTREAM):
         tap.skip_all("corosync is not installed")
     if os.geteuid() != 0:
         tap.skip_all("namespaces need root")

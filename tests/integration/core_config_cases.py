@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Configurations, good and bad, that core_config.py gives to the packaged daemon and to ours.
+"""Configurations, good and bad, that core_config.py gives to the upstream daemon and to ours.
 
 CASES: group -> {name: text}. Long because it is a table. `@DIR@` stands for a directory with files key0, key127, key128,
 key4096 and key5000 of that many bytes. The host is called n1 and has 10.4.0.1, 192.168.7.1, fd04::1, 10.5.0.1, fd05::1.
@@ -347,7 +347,7 @@ for text in ("watchdog_device: off", "watchdog_timeout: 1", "watchdog_timeout: x
 
 STRICTER = {
     "a ping timeout that no link survives": conf(totem="interface {\nknet_ping_interval: 5\nknet_ping_timeout: 10\n}"),
-    "a section inside of a node": conf(nodes=(A + ("sub {", "x: 1", "}"), B)),  # packaged: misnumbers the nodes
+    "a section inside of a node": conf(nodes=(A + ("sub {", "x: 1", "}"), B)),  # upstream: misnumbers the nodes
     "a section inside of a logger_subsys": conf(logging="logger_subsys {\nsubsys: CPG\nfoo {\nx: y\n}\n}"),  # crashes
     "a config_version that is not a number": conf(totem="config_version: x"),  # aborts
     "a config_version that is too large": conf(totem="config_version: 18446744073709551616"),  # aborts

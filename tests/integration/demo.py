@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A real two-node cluster loses its link: which node goes on, and why, on a timeline.
 
-Our core and our device run on two simulated hosts, our arbiter on a third; --core, --device and --arbiter packaged show
+Our core and our device run on two simulated hosts, our arbiter on a third; --core, --device and --arbiter upstream show
 Debian's in the same situations. Needs root and less than a minute; leaves nothing behind. Q_BUILD names the directory in which our
 programs were built (default: build/).
 """
@@ -35,8 +35,8 @@ PICTURE = """
   Three votes: one for each node, one the arbiter gives. Two make quorum. Services run only where there is quorum,
   so when the nodes lose sight of each other exactly one of them must have it.
 """
-OWNER = {"ours": "our", "packaged": "Debian's"}
-CORE = {"ours": "our corosync-core", "packaged": "Debian's corosync"}
+OWNER = {"ours": "our", "upstream": "Debian's"}
+CORE = {"ours": "our corosync-core", "upstream": "Debian's corosync"}
 
 # Messages of the arbiter about a cluster, or about a node's connection, that an administrator should read.
 _SAID = re.compile(r'^\S+ +\S+ \S+ +(?:notice|warning) +cluster "[^"]*"(?: (node \d+)(?: ring \S+)?)?: (.*)$', re.MULTILINE)
@@ -284,7 +284,7 @@ def inside(scratch, arbiter, device, core):
     isolate.enter()
     screen = Screen()
     screen.line(PICTURE.format(arbiter=OWNER[arbiter], device=OWNER[device], core=CORE[core]))
-    screen.line(f"Making certificates with {'our' if arbiter == 'ours' else 'the packaged'} tools ...")
+    screen.line(f"Making certificates with {'our' if arbiter == 'ours' else 'the upstream'} tools ...")
     runner.prepare(scratch, arbiter)
     with Lab(scratch / "lab", runner.certificates_path(scratch), device, runner.watcher_path(scratch), core) as lab:
         try:

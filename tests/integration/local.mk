@@ -9,7 +9,7 @@ PROGRAM_TESTS += tests/integration/core_config.py
 PROGRAM_TESTS += tests/integration/certs_crash.py
 PROGRAM_TESTS += tests/integration/soak/test_accounting.py
 
-# The core's configuration and its key/value map beside the packaged daemon's.
+# The core's configuration and its key/value map beside the upstream daemon's.
 check_PROGRAMS += tests/integration/core_config_tool tests/integration/core_cmap_tool
 tests_integration_core_cmap_tool_SOURCES = tests/integration/core_cmap_tool.c
 tests_integration_core_cmap_tool_LDADD = libcore_logic.a $(PURE_LIBS) $(COROSYNC_LIBS)

@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Does pcs work unchanged with our programs? Runs the same commands twice: with ours, and with the packaged ones.
+"""Does pcs work unchanged with our programs? Runs the same commands twice: with ours, and with upstream's.
 
 Three hosts made of namespaces, each with Debian's pcs and pcsd: an arbiter and two nodes (a third one joins later). Our
-programs and unit files are mounted over the packaged ones, as `make install` puts them. There is no systemd in a namespace;
+programs and unit files are mounted over upstream's, as `make install` puts them. There is no systemd in a namespace;
 lab/systemctl.py replaces it, and a sleeping process replaces pacemaker, which pcs requires. Every command's exit
 status and output are compared; docs/pcs.md has the result. Needs root, pcs (apt-get install --no-install-recommends
 pcs) and two minutes; not a part of `make check`. Q_BUILD names the directory of our build (default: build/).
@@ -26,7 +26,7 @@ sys.dont_write_bytecode = True
 
 # pylint: disable=wrong-import-position
 from lab import isolate, runner  # noqa: E402
-from lab.cluster import ARBITER_NUMBER, PACKAGED, Lab, program  # noqa: E402
+from lab.cluster import ARBITER_NUMBER, UPSTREAM, Lab, program  # noqa: E402
 from lab.wait import Failure, wait_for  # noqa: E402
 
 PASSWORD = "secret"
@@ -97,7 +97,7 @@ class Machine:
         self.run("cat >/run/systemd/system/pacemaker.service", stdin=PACEMAKER_UNIT)
         self._bind(HERE / "lab" / "systemctl.py", "/usr/bin/systemctl")
         if flavour == "ours":
-            for program_name, target in PACKAGED.items():
+            for program_name, target in UPSTREAM.items():
                 self._bind(program(program_name, "ours"), target)
             for unit in ("corosync-qnetd.service", "corosync-qdevice.service"):
                 self._bind(pathlib.Path(os.environ["Q_BUILD"], "init", unit).resolve(), f"/lib/systemd/system/{unit}")
@@ -171,7 +171,7 @@ def commands(trial):
     n1, n2 = nodes[1], nodes[2]
 
     trial.pcs(arbiter, "qdevice", "status", "net")
-    # As the Debian package leaves it: the packaged daemon cannot read what pcs creates in root's directory; ours can.
+    # As the Debian package leaves it: the upstream daemon cannot read what pcs creates in root's directory; ours can.
     trial.pcs(arbiter, "qdevice", "setup", "model", "net", "--enable", "--start")
     trial.pcs(arbiter, "qdevice", "destroy", "net")
     trial.shell(arbiter, "chown coroqnetd:coroqnetd /etc/corosync/qnetd")
@@ -235,7 +235,7 @@ def commands(trial):
 def inside(scratch, flavour):
     """In the sandbox: one flavour; leaves the answers in a file."""
     isolate.enter()
-    with Lab(scratch / flavour, core_flavour="packaged") as lab:
+    with Lab(scratch / flavour, core_flavour="upstream") as lab:
         trial = Trial(lab, flavour)
         try:
             commands(trial)
@@ -251,29 +251,29 @@ def inside(scratch, flavour):
 
 def compare(scratch):
     """Print how the answers differ; returns the number of commands that ended with another status."""
-    ours, packaged = ([Answer(**answer) for answer in json.loads((scratch / f"{flavour}.json").read_text())]
-                      for flavour in ("ours", "packaged"))
-    failed = abs(len(ours) - len(packaged))
+    ours, upstream = ([Answer(**answer) for answer in json.loads((scratch / f"{flavour}.json").read_text())]
+                      for flavour in ("ours", "upstream"))
+    failed = abs(len(ours) - len(upstream))
     equal = 0
-    for mine, theirs in zip(ours, packaged):
+    for mine, theirs in zip(ours, upstream):
         difference = list(difflib.unified_diff(theirs.steady(), mine.steady(), lineterm="", n=0))[2:]
         if not difference and mine.status == theirs.status:
             equal += 1
             continue
         print(f"\n[{mine.where}]# {mine.command}   -> {mine.status}"
-              + (f" ({theirs.status} with the packaged programs)" if mine.status != theirs.status else ""))
+              + (f" ({theirs.status} with the upstream programs)" if mine.status != theirs.status else ""))
         for line in difference:
             if not line.startswith("@@"):
                 print(f"    {line}")
         failed += mine.status != theirs.status
-    print(f"\n{len(ours)} commands with our programs, {len(packaged)} with the packaged ones (-); {equal} answers are the same, "
+    print(f"\n{len(ours)} commands with our programs, {len(upstream)} with upstream's (-); {equal} answers are the same, "
           f"{failed} ended with another status.")
     return failed
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--flavour", choices=("ours", "packaged"), help="only with these, and nothing is compared")
+    parser.add_argument("--flavour", choices=("ours", "upstream"), help="only with these, and nothing is compared")
     parser.add_argument("--keep", metavar="DIRECTORY", help="work in this directory and leave it, with all logs")
     parser.add_argument("--inside", nargs=2, metavar=("SCRATCH", "FLAVOUR"), help=argparse.SUPPRESS)
     arguments = parser.parse_args()
@@ -287,7 +287,7 @@ def main():
     scratch = pathlib.Path(arguments.keep) if arguments.keep else runner.make_scratch()
     scratch.mkdir(exist_ok=True)
     try:
-        for flavour in (arguments.flavour,) if arguments.flavour else ("packaged", "ours"):
+        for flavour in (arguments.flavour,) if arguments.flavour else ("upstream", "ours"):
             print(f"==== {flavour}")
             if subprocess.run([sys.executable, __file__, "--inside", scratch, flavour], check=False).returncode:
                 return 1

@@ -48,10 +48,10 @@ def parse_arguments():
     parser.add_argument("--only", action="append", default=[], metavar="TEXT", help="only names containing TEXT")
     parser.add_argument("--mix", choices=("all", "check"), default="check",
                         help="every cast, or those that make check-all plays in this build (default)")
-    parser.add_argument("--arbiter", choices=("ours", "packaged"), help="only this arbiter (with the packaged device, safety "
+    parser.add_argument("--arbiter", choices=("ours", "upstream"), help="only this arbiter (with the upstream device, safety "
                         "is reported, not demanded)")
-    parser.add_argument("--device", choices=("ours", "packaged"), help="only this device")
-    parser.add_argument("--core", choices=("ours", "packaged"), help="only this core, on the nodes of scenarios that do not choose")
+    parser.add_argument("--device", choices=("ours", "upstream"), help="only this device")
+    parser.add_argument("--core", choices=("ours", "upstream"), help="only this core, on the nodes of scenarios that do not choose")
     parser.add_argument("--unsettled", action="store_true", help="run also what cannot pass yet")
     parser.add_argument("--jobs", type=int, default=DEFAULT_JOBS, help="scenarios at a time (default %(default)s)")
     parser.add_argument("--repeat", type=int, default=1, help="run everything this often")
@@ -93,23 +93,23 @@ class Cast:
     tail: str = ""
 
 
-PLAIN = Cast("ours", "packaged", "ours")
+PLAIN = Cast("ours", "upstream", "ours")
 ALL_OURS = Cast("ours", "ours", "ours", "+all_ours")
-ONLY_DEVICE = Cast("packaged", "ours", "packaged", "+only_our_device")
-PACKAGED_CORE = Cast("ours", "packaged", "packaged", "+packaged_core")
-CASTS = (PLAIN, ALL_OURS, ONLY_DEVICE, PACKAGED_CORE)
+ONLY_DEVICE = Cast("upstream", "ours", "upstream", "+only_our_device")
+UPSTREAM_CORE = Cast("ours", "upstream", "upstream", "+upstream_core")
+CASTS = (PLAIN, ALL_OURS, ONLY_DEVICE, UPSTREAM_CORE)
 SANITIZED = os.environ.get("Q_SANITIZED") == "1"
 
 SHORT = tuple("""
     core_options_device_ffsplit core_groups_opo_udpu core_life_opp_knet device_core_restarted_ours device_reload_tie_breaker
-    certs_join_from_nothing certs_ours_for_packaged_daemons hostile_certificates
-    two_ffsplit_lowest two_ffsplit_highest+all_ours two_lms_highest+packaged_core four_ffsplit_lowest+all_ours four_lms_2
+    certs_join_from_nothing certs_ours_for_upstream_daemons hostile_certificates
+    two_ffsplit_lowest two_ffsplit_highest+all_ours two_lms_highest+upstream_core four_ffsplit_lowest+all_ours four_lms_2
     arbiter_killed_in_split_ffsplit+all_ours swapped_in_split frozen_arbiter
     device_core_hung_ffsplit_2 device_frozen_in_split+all_ours device_killed_ours device_cut_off_ours_ffsplit
     core_reload_token hostile_truncated_messages tls_req_device_required tools_crossed
 """.split())
 """What `make check` runs, the longest first: each algorithm, each of our programs alone and together, killed, frozen and replaced;
-groups and votes compared with the packaged core; certificates; hostile peers."""
+groups and votes compared with the upstream core; certificates; hostile peers."""
 
 LONGEST = ("hostile_rush", "hostile_handshake_flood", "hostile_key_updates_at_once", "core_group_pauses", "doctor_unstable_link", "metrics_and_alerts")
 """These take a minute or more. They start first, so that the run does not end waiting for them."""
@@ -118,26 +118,26 @@ LONGEST = ("hostile_rush", "hostile_handshake_flood", "hostile_key_updates_at_on
 def casts(arguments):
     """The casts asked for, in order."""
     if arguments.arbiter or arguments.device or arguments.core:
-        return (Cast(arguments.arbiter or "ours", arguments.device or "packaged", arguments.core or "ours"),)
+        return (Cast(arguments.arbiter or "ours", arguments.device or "upstream", arguments.core or "ours"),)
     return CASTS
 
 
 def possible(scenario, cast):
     """Whether a scenario proves anything with this cast. (PLAIN, or what the command line asks for, always does.)"""
-    return not cast.tail or cast is PACKAGED_CORE and scenario.either_core or cast is not PACKAGED_CORE and scenario.either_device
+    return not cast.tail or cast is UPSTREAM_CORE and scenario.either_core or cast is not UPSTREAM_CORE and scenario.either_device
 
 
 def plays(scenario, cast):
     """Whether `make check-all` runs a scenario with this cast in this build. Each runs once: attacks, half of the others and a quarter
     of the core's under sanitizers, with all programs ours if possible; the rest in the plain build, half of those about votes
-    and rings with the packaged core."""
+    and rings with the upstream core."""
     number = zlib.crc32(scenario.name.encode())
     under_sanitizers = scenario.name.startswith("hostile_") or number % (4 if scenario.name.startswith("core_") else 2) == 1
     if SANITIZED != under_sanitizers:
         return False
     if SANITIZED and scenario.either_device:
         return cast is ALL_OURS
-    return cast is (PACKAGED_CORE if scenario.either_core and number % 4 > 1 else PLAIN)
+    return cast is (UPSTREAM_CORE if scenario.either_core and number % 4 > 1 else PLAIN)
 
 
 class Running:
@@ -264,10 +264,10 @@ def selected(arguments):
                 continue
             if cast in CASTS and arguments.mix == "check" and not (arguments.only and cast is PLAIN) and not plays(one, cast):
                 continue
-            if cast.tail and one.ours_only and cast.arbiter == "packaged":
+            if cast.tail and one.ours_only and cast.arbiter == "upstream":
                 continue
-            if one.ours_only and cast.arbiter == "packaged":
-                skipped[label] = "not what the packaged arbiter does"
+            if one.ours_only and cast.arbiter == "upstream":
+                skipped[label] = "not what the upstream arbiter does"
             elif one.unsettled and not arguments.unsettled:
                 skipped[label] = f"not settled yet: {one.unsettled}"
             else:

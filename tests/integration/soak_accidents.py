@@ -25,10 +25,10 @@ from run import PLAIN, Cast, Running, say  # noqa: E402
 from soak import accounting, plan, play  # noqa: E402
 
 CASTS = {
-    "upstream": Cast(arbiter="packaged", device="packaged", core="packaged"),
+    "upstream": Cast(arbiter="upstream", device="upstream", core="upstream"),
     "ours": Cast(arbiter="ours", device="ours", core="ours"),
-    "our-core": Cast(arbiter="ours", device="packaged", core="ours"),
-    "our-device": Cast(arbiter="ours", device="ours", core="packaged"),
+    "our-core": Cast(arbiter="ours", device="upstream", core="ours"),
+    "our-device": Cast(arbiter="ours", device="ours", core="upstream"),
 }
 _RECORD = "record.pickle"
 

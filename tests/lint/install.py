@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""`make install` puts everything where the packaged programs are, and the programs are hardened.
+"""`make install` puts everything where the upstream programs are, and the programs are hardened.
 
 No installed program replaces a function of libc.
 """
@@ -12,7 +12,7 @@ import tempfile
 import tree
 
 # For --prefix=/usr --sysconfdir=/etc, which GNUmakefile passes. pcs has /usr/bin/corosync-qnetd-tool built in.
-PACKAGED = {
+UPSTREAM = {
     "quorate": "/usr/bin/quorate",
     "corosync-qnetd": "/usr/bin/corosync-qnetd",
     "corosync-qnetd-tool": "/usr/bin/corosync-qnetd-tool",
@@ -90,11 +90,11 @@ def main():
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8")
         tap.ok(done.returncode == 0, "make install-core-tools", done.stdout)
         paths = installed(top)
-        programs = sorted(path for path in paths if os.path.basename(path) in {**PACKAGED, **CORE_TOOLS})
+        programs = sorted(path for path in paths if os.path.basename(path) in {**UPSTREAM, **CORE_TOOLS})
         if prefix == "/usr":
-            tree.tell(tap, "programs are where the packaged ones are",
-                      [path for path in programs if path != {**PACKAGED, **CORE_TOOLS}[os.path.basename(path)]])
-            tree.tell(tap, "units and related files are where the packaged ones are",
+            tree.tell(tap, "programs are where upstream's are",
+                      [path for path in programs if path != {**UPSTREAM, **CORE_TOOLS}[os.path.basename(path)]])
+            tree.tell(tap, "units and related files are where upstream's are",
                       [wanted for wanted in FILES if not any(re.fullmatch(wanted, path) for path in paths)])
         for path in programs:
             tree.tell(tap, "%s is hardened" % os.path.basename(path), check_hardened(top + path))

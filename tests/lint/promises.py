@@ -18,9 +18,9 @@ from lab.wait import Failure  # noqa: E402
 class Client:
     """The part of a client that check_promises needs: its log."""
 
-    def __init__(self, node_id, is_packaged, log):
+    def __init__(self, node_id, is_upstream, log):
         self.node_id = node_id
-        self.is_packaged = is_packaged
+        self.is_upstream = is_upstream
         self.group = "g"
         self.name = f"client of node {node_id}"
         self.log = log
@@ -81,13 +81,13 @@ CASES = (
     ("another order", "ooo", ALL, ALL, "2/10-19 1/10-19 3/10-19", False),
     ("a message missing in the middle", "ooo", ALL, ALL, "1/10-12 1/14-19 2/10-19 3/10-19", False),
     ("several messages missing at the beginning, all cores ours", "ooo", ALL, ALL, "1/12-19 2/10-19 3/10-19", False),
-    ("several missing, from our sender to a packaged node", "oop", ALL, ALL, "1/12-19 2/10-19 3/10-19", False),
-    ("several missing, from a packaged sender to our node", "ppo", ALL, ALL, "1/12-19 2/10-19 3/10-19", False),
-    ("several missing, between packaged nodes that come together", "pop", ALL, ALL, "1/14-19 2/11-19 3/10-19", True),
-    ("all missing, between packaged nodes that come together", "pop", ALL, ALL, "2/10-19 3/10-19", True),
-    ("several missing, from a node that joins, on a packaged node that was there", "pop", "1/10-19 2/10-19 3/15-19", ALL, ALL, True),
+    ("several missing, from our sender to an upstream node", "oop", ALL, ALL, "1/12-19 2/10-19 3/10-19", False),
+    ("several missing, from an upstream sender to our node", "ppo", ALL, ALL, "1/12-19 2/10-19 3/10-19", False),
+    ("several missing, between upstream nodes that come together", "pop", ALL, ALL, "1/14-19 2/11-19 3/10-19", True),
+    ("all missing, between upstream nodes that come together", "pop", ALL, ALL, "2/10-19 3/10-19", True),
+    ("several missing, from a node that joins, on an upstream node that was there", "pop", "1/10-19 2/10-19 3/15-19", ALL, ALL, True),
     ("several missing, and one more later", "pop", ALL, ALL, "1/14-15 1/17-19 2/10-19 3/10-19", False),
-    ("several missing, between packaged nodes that were together", "ppp", "1/10-19 2/13-19 3/10-19", ALL, ALL, False),
+    ("several missing, between upstream nodes that were together", "ppp", "1/10-19 2/13-19 3/10-19", ALL, ALL, False),
     ("a message twice", "ppp", ALL, ALL, "1/10-19 1/19 2/10-19 3/10-19", False),
 )
 

@@ -62,11 +62,11 @@ def check_paths(tap, build):
     """The lab refuses programs that would write outside it."""
     sys.path.insert(0, os.path.join(tree.SRC, "tests/integration"))
     from lab import runner
-    packaged = "prefix = /usr\nsysconfdir = /etc\nlocalstatedir = /var\nrunstatedir = /run\n"
+    upstream = "prefix = /usr\nsysconfdir = /etc\nlocalstatedir = /var\nrunstatedir = /run\n"
     usual = "prefix = /usr/local\nsysconfdir = ${prefix}/etc\nlocalstatedir = ${prefix}/var\nrunstatedir = ${localstatedir}/run\n"
-    for name, lines, wanted in (("the packaged paths", packaged, ""),
+    for name, lines, wanted in (("the upstream paths", upstream, ""),
                                 ("configure's own", usual, "runstatedir=/usr/local/var/run"),
-                                ("another folder for the configuration", packaged.replace("/etc", "/opt/etc"), "sysconfdir=/opt/etc"),
+                                ("another folder for the configuration", upstream.replace("/etc", "/opt/etc"), "sysconfdir=/opt/etc"),
                                 ("no paths", "", "prefix=?")):
         with open(os.path.join(build, "Makefile"), "w") as file:
             file.write(lines)

@@ -43,7 +43,7 @@ def check_settings(path):
         wanted |= {"KillMode=process", "OOMPolicy=continue",  # the voter outlives the daemon (docs/safety.md)
                    "ProtectSystem=full"}
     if os.path.basename(path) == CORE:
-        wanted |= {"StateDirectory=corosync", "Alias=corosync.service",  # for hosts that never had the packaged core
+        wanted |= {"StateDirectory=corosync", "Alias=corosync.service",  # for hosts that never had the upstream core
                    "ProtectSystem=full", "NoNewPrivileges=yes"}
     unwanted = set() if os.path.basename(path) in SANDBOXED else {"RestrictRealtime=yes"}
     return ["%s is missing" % line for line in sorted(wanted - lines)] + [

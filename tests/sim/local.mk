@@ -41,7 +41,7 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/device.h \
 	tests/sim/cluster/device_agent.c \
 	tests/sim/cluster/device_ours.c \
-	tests/sim/cluster/device_packaged.c \
+	tests/sim/cluster/device_upstream.c \
 	tests/sim/cluster/lan.c \
 	tests/sim/cluster/lan.h \
 	tests/sim/cluster/model_totem.c \

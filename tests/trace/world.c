@@ -198,7 +198,7 @@ static void on_init_reply(struct world *world, struct world_conn *conn)
 static void on_sent(struct world *world, struct world_conn *conn, const uint8_t *bytes, size_t size)
 {
     if (!wire_decode(bytes, size, &decoded)) {
-        /* The packaged arbiter's only message without a body. */
+        /* The upstream arbiter's only message without a body. */
         note(world, "undecodable %s %s", wire_type_name(decoded.type), conn->label);
         return;
     }

@@ -244,7 +244,7 @@ def core_alone():
     journal = Journal()
     run("echo sample | systemd-cat -t corosync -p warning")
     check("sample" in journal.text("corosync", "-p warning"), "a warning would be found", journal.text())
-    check(show("corosync", "CanReload") == "no", "there is no systemctl reload, as with the packaged unit")
+    check(show("corosync", "CanReload") == "no", "there is no systemctl reload, as with the upstream unit")
     does("corosync-cfgtool -R", "corosync-cfgtool -R reloads")
     check(show("corosync", "WatchdogUSec") == "0", "systemd has no watchdog that would kill a paused core")
 
@@ -434,7 +434,7 @@ def watchdogs():
 
 
 def fresh():
-    check(not os.path.exists("/lib/systemd/system/corosync.service"), "no packaged corosync here")
+    check(not os.path.exists("/lib/systemd/system/corosync.service"), "no upstream corosync here")
     install()
     status, text = run("systemctl start corosync")
     note(f"before enable: systemctl start corosync ends with status {status}: {text}")
@@ -462,22 +462,22 @@ def pacemaker():
     check(active("pacemaker") == "inactive", "stopping the core has stopped Pacemaker first", active("pacemaker"))
 
 
-def packaged_runs():
+def upstream_runs():
     return "/usr/sbin/corosync " in show("corosync", "ExecStart") and active("corosync") == "active"
 
 
 def both_cores():
-    section("ours is started beside the packaged one that runs")
+    section("ours is started beside upstream's that runs")
     journal = Journal()
     status, text = run("systemctl start corosync-core")
     check(status != 0, "ours does not start", text)
     note(f"it says: {journal.text('corosync-core', '-o cat')}")
     check(show("corosync-core", "NRestarts") == "0", "nor is it tried again and again", show("corosync-core", "NRestarts"))
-    check(packaged_runs() and quorate(), "the packaged one has not noticed")
+    check(upstream_runs() and quorate(), "upstream's has not noticed")
 
 
 def change_over():
-    section("from the packaged core to ours")
+    section("from the upstream core to ours")
     does("systemctl stop corosync && systemctl enable corosync-core && systemctl start corosync",
          "stop corosync, enable corosync-core, start corosync")
     check(own("corosync") == "corosync-core.service", "corosync.service is ours now", own("corosync"))
@@ -488,13 +488,13 @@ def change_over():
 def change_back():
     section("and back")
     does("systemctl disable --now corosync-core && systemctl start corosync", "disable --now corosync-core, start corosync")
-    check(packaged_runs(), "corosync.service is the packaged one again", output("systemctl --no-pager status corosync"))
+    check(upstream_runs(), "corosync.service is upstream's again", output("systemctl --no-pager status corosync"))
     holds("quorate", quorate)
 
 
 def in_the_wrong_order():
-    """Only reported: what happens to the packaged daemon when its unit's name is taken from it while it is running."""
-    section("corosync-core is enabled while the packaged core runs")
+    """Only reported: what happens to the upstream daemon when its unit's name is taken from it while it is running."""
+    section("corosync-core is enabled while the upstream core runs")
     note(output("systemctl enable corosync-core"))
     note(output("systemctl show -p Id -p ActiveState -p MainPID corosync; pgrep -ax corosync"))
     note(output("systemctl restart corosync"))
@@ -504,10 +504,10 @@ def in_the_wrong_order():
 
 
 def beside():
-    section("the packaged programs run")
+    section("the upstream programs run")
     configure()
     does("systemctl restart corosync")
-    check(packaged_runs(), "the packaged core runs")
+    check(upstream_runs(), "the upstream core runs")
     holds("quorate", quorate)
     install()
     both_cores()

@@ -59,7 +59,7 @@ def look(readme, machines):
 def back(readme, nodes):
     """To Debian's packages on one node."""
     follow(nodes[1], readme["sh", "back"])
-    check("/usr/sbin/corosync " in nodes[1].run("systemctl show -p ExecStart corosync")[1], "the packaged core is back")
+    check("/usr/sbin/corosync " in nodes[1].run("systemctl show -p ExecStart corosync")[1], "the upstream core is back")
     wait_three_votes(nodes, "with it")
 
 

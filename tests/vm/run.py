@@ -25,10 +25,10 @@ LIBRARIES = ["libqb100", "libknet1", "libssl3", "libnss3", "libnss3-tools", "lib
              "libvotequorum8", "libcfg7", "libcpg4", "libcmap4", "libcorosync-common4", "libmicrohttpd12"]
 BASE = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "iproute2", "procps", "openssl", "python3"] + LIBRARIES
 KERNEL = ["linux-image-cloud-amd64"]
-PACKAGED = ["corosync", "corosync-qdevice", "corosync-qnetd", "pacemaker", "pacemaker-cli-utils", "resource-agents"]
+UPSTREAM = ["corosync", "corosync-qdevice", "corosync-qnetd", "pacemaker", "pacemaker-cli-utils", "resource-agents"]
 # What is installed in the machine where a play is given. Those with three machines have scripts of their own.
-PLAYS = {"readme": None, "packages": None, "pcs": None, "crm": None, "pvecm": None, "several": None, "fresh": BASE, "beside": BASE + PACKAGED}
-TOOLS = ("corosync-quorumtool", "corosync-cfgtool", "corosync-cmapctl")  # not ours: the packaged core's, without its package
+PLAYS = {"readme": None, "packages": None, "pcs": None, "crm": None, "pvecm": None, "several": None, "fresh": BASE, "beside": BASE + UPSTREAM}
+TOOLS = ("corosync-quorumtool", "corosync-cfgtool", "corosync-cmapctl")  # not ours: the upstream core's, without its package
 LIMIT_S = {"container": 600, "qemu": 1800}
 UNIT = """[Unit]
 Description=What is tried in this machine

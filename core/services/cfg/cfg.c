@@ -174,10 +174,10 @@ static uint32_t find_late_member(const struct cfg *cfg)
 }
 
 /*
- * A node that used the new key too early could not be decrypted by the others. Each node, a packaged one too,
- * says when it has loaded the key (docs/spec/totem-protocol.md section 15.5); it is used when all members
- * have said so, this node's own newest message has arrived, and no reload is under way: a key that has been
- * replaced meanwhile is not used.
+ * A node that used the new key too early could not be decrypted by the others. Each node, an upstream one
+ * too, says when it has loaded the key (docs/spec/totem-protocol.md section 15.5); it is used when all
+ * members have said so, this node's own newest message has arrived, and no reload is under way: a key that
+ * has been replaced meanwhile is not used.
  */
 static enum q_err on_crypto(struct cfg *cfg, const struct service_event *event, struct outbox *out)
 {

@@ -307,7 +307,7 @@ static enum q_err on_delivered(struct cmap_service *service, const struct servic
 
 /*
  * Once, when a node that was alone has joined others (docs/spec/totem-protocol.md section 15.1; in the
- * packaged daemon, even a second ring without other nodes counts).
+ * upstream daemon, even a second ring without other nodes counts).
  */
 static void on_activate(struct cmap_service *service, struct outbox *out)
 {

@@ -20,7 +20,7 @@
  *  - Members belong to nodes of the last activated membership. Messages from other nodes change nothing.
  *  - Nothing is allocated for a message that is delivered.
  *
- * Unlike in the packaged daemon (see section 11 there), a connection can join again after it has left;
+ * Unlike in the upstream daemon (see section 11 there), a connection can join again after it has left;
  * members of the group with the empty name leave like all others; lengths and fragments are checked, and
  * unused parts of an answer are zero.
  */

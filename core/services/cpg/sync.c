@@ -96,7 +96,7 @@ static struct cpg_report *report_of(struct cpg *cpg, uint32_t node_id)
     return &sync->reports[i];
 }
 
-/* The last list from a node counts: a packaged daemon may first send one that was meant for an aborted
+/* The last list from a node counts: an upstream daemon may first send one that was meant for an aborted
  * ring. */
 void cpg_on_join_list(struct cpg *cpg, uint32_t sender, const uint8_t *bytes, size_t size,
                       enum totem_order order)

@@ -54,7 +54,7 @@ static uint32_t device_flags(const struct votequorum *vq)
     return votequorum_own(vq)->flags & VOTEQUORUM_DEVICE_FLAGS;
 }
 
-/* A packaged device notices a silent arbiter within two heartbeats, each 0.8 of its timeout. */
+/* An upstream device notices a silent arbiter within two heartbeats, each 0.8 of its timeout. */
 #define STALE_POLLS_TIMEOUTS 2
 
 bool votequorum_was_paused(struct votequorum *vq, uint64_t since_ms, uint64_t now_ms)
@@ -175,7 +175,7 @@ enum cs_error votequorum_poll(struct votequorum *vq, const char *name, struct to
     if (!votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_REGISTERED))
         return CS_ERROR_NOT_EXIST;
     /*
-     * A vote for an earlier ring does not count, and ends no wait. But a NO withdraws the vote: a packaged
+     * A vote for an earlier ring does not count, and ends no wait. But a NO withdraws the vote: an upstream
      * device confirms it to the arbiter in any case.
      */
     if (!totem_ring_equal(&ring_id, &vq->ring_id)) {

@@ -6,7 +6,7 @@
  *
  * So the expected votes rise to the votes of all nodes that have been members since they were last lowered,
  * whether or not they were members at the same time. A majority of n votes and a majority of these n plus one
- * always overlap. The packaged daemon counts only the present members (docs/spec/votequorum.md section 3.1).
+ * always overlap. The upstream daemon counts only the present members (docs/spec/votequorum.md section 3.1).
  */
 #include "core/services/votequorum/machine.h"
 

@@ -173,13 +173,13 @@ bool votequorum_starts_window(const struct votequorum_view *view)
         return false;
     if (!node_set_is_subset(view->previous, view->members) && count >= view->quorum)
         return true;
-    /* The lowest node, whichever tie-breaker is set, as in the packaged daemon. */
+    /* The lowest node, whichever tie-breaker is set, as in the upstream daemon. */
     return view->options->tie_breaker != VOTEQUORUM_TIE_BREAKER_NONE && count <= view->quorum &&
            node_set_has(view->members, view->lowest_node_id);
 }
 
 /*
- * Half of the votes, after a loss that leaves room for no more than one other half. The packaged daemon
+ * Half of the votes, after a loss that leaves room for no more than one other half. The upstream daemon
  * rounds an odd sum down, although the other side may then have a majority.
  */
 static bool is_tie(const struct votequorum_view *view, uint64_t total_votes, uint64_t own_expected,

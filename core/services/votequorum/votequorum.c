@@ -204,7 +204,7 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
 }
 
 /*
- * This node's own information first: packaged peers abort if they receive device information from an unknown
+ * This node's own information first: upstream peers abort if they receive device information from an unknown
  * node.
  */
 static void on_process(struct votequorum *vq)

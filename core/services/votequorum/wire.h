@@ -6,7 +6,7 @@
  * A sender writes in the byte order of its machine, and a receiver knows that order from the Totem header:
  * both are supported for both directions. A message that is shorter than its layout, has a wrong size in the
  * header, an unknown operation or an unterminated name is refused as a whole. Bytes after the layout, which
- * newer releases may add, are ignored, as is the padding, which packaged nodes leave uninitialised.
+ * newer releases may add, are ignored, as is the padding, which upstream nodes leave uninitialised.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_WIRE_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_WIRE_H

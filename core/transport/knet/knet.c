@@ -138,7 +138,7 @@ static void send_datagram(struct transport *transport, uint32_t target_node_id, 
 /* ---- status and statistics ---- */
 
 /*
- * The links of this node, and one to itself, number 0, which the packaged daemon uses for messages to itself
+ * The links of this node, and one to itself, number 0, which the upstream daemon uses for messages to itself
  * and also shows.
  */
 static void get_own_links(const struct knet *k, struct node_link_status *status)

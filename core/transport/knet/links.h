@@ -20,7 +20,7 @@
 #include "common/base/err.h"
 #include "core/config/core_config.h"
 
-#define KNET_LINKS_LOCAL_MTU 65535 /* of this node's link to itself, as the packaged daemon reports it */
+#define KNET_LINKS_LOCAL_MTU 65535 /* of this node's link to itself, as the upstream daemon reports it */
 
 struct knet_link {
     bool exists;

@@ -67,7 +67,7 @@ static const struct counter link_counters[] = {
     OF_LINK64(rx_pong_packets),
     OF_LINK64(rx_total_bytes),
     OF_LINK64(rx_total_packets),
-    /* This is the packaged daemon's name for it. */
+    /* This is the upstream daemon's name for it. */
     {"rx_total_retries", CMAP_U64, offsetof(struct knet_link_status, stats.tx_total_retries)},
     OF_LINK64(tx_data_bytes),
     OF_LINK32(tx_data_errors),

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * libknet's counters as keys stats.knet.*, with the names and types of the packaged daemon. Called by the
+ * libknet's counters as keys stats.knet.*, with the names and types of the upstream daemon. Called by the
  * transport.
  */
 #ifndef QUORATE_CORE_TRANSPORT_KNET_STATISTICS_H

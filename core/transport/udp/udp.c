@@ -125,7 +125,7 @@ static enum q_err reconfigure(struct transport *transport, const struct core_con
     return apply(transport, &next->totem, why);
 }
 
-/* As in the packaged daemon, a link has only one address; the membership shows who is reachable. */
+/* As in the upstream daemon, a link has only one address; the membership shows who is reachable. */
 static void get_links(struct transport *transport, struct node_link_status *status)
 {
     const struct udp *u = (const struct udp *)transport;

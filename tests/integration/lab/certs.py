@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Certificates, made once per run with the certificate tools, ours or the packaged ones, as an administrator would.
+"""Certificates, made once per run with the certificate tools, ours or upstream's, as an administrator would.
 
 `make(directory, scratch, tools)` needs the sandbox; it fills `directory` with
     qnetd/nssdb               database of the arbiter (CA "QNet CA", server certificate "QNetd Cert")
@@ -30,7 +30,7 @@ PROBES = {
 """Subject, months from now until it becomes valid, months it is valid. All of the arbiter's CA except "foreign"."""
 
 _NOISE = "/etc/corosync/noise.txt"
-"""The file from which certutil gets randomness for keys; only the packaged tools leave one behind."""
+"""The file from which certutil gets randomness for keys; only the upstream tools leave one behind."""
 
 
 class Tools(typing.NamedTuple):

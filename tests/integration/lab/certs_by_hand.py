@@ -2,7 +2,7 @@
 """Certificates made during a scenario, on hosts that have none, as an administrator or a front end would make them.
 
     hands = Hands(lab)                             an arbiter and two nodes without certificates, nothing started
-        hands.packaged_flow("ours", "packaged")        flavour of the tool on the arbiter, and on the nodes
+        hands.upstream_flow("ours", "upstream")        flavour of the tool on the arbiter, and on the nodes
         hands.start()                                  until the cluster is quorate and every node connected to the arbiter
 
 Files are carried between hosts by the test: there is no network between the tools.
@@ -65,7 +65,7 @@ class Hands:
         """Copy a file (absolute paths under /etc/corosync) from host to host."""
         shutil.copy(seen_from_outside(source, path), seen_from_outside(target, to))
 
-    def packaged_flow(self, arbiter_tool, node_tool, *options):
+    def upstream_flow(self, arbiter_tool, node_tool, *options):
         """The five steps of certificates.md section 1. `options` are passed to every call, such as --pem."""
         first, ca, answer = self.nodes[0], "/etc/corosync/ca.crt", "/etc/corosync/answer"
         made = self.qnetd(arbiter_tool, "-i", *options)

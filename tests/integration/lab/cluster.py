@@ -2,13 +2,13 @@
 """An arbiter, nodes, and the lab they run in.
 
     with Lab(scratch, certificates) as lab:
-        arbiter = lab.arbiter("ours", ["-s", "req"])         starts it; "packaged" for Debian's
+        arbiter = lab.arbiter("ours", ["-s", "req"])         starts it; "upstream" for Debian's
         cluster = lab.cluster(nodes=2, tie_breaker="highest")  corosync + device on each node, waits for quorum
         cluster.cut([1], [2])                                  LAN cut, the arbiter stays reachable from both
         cluster.wait_quorate([2], not_quorate=[1])
         lab.verdict()                                          safety: was there ever a contradiction?
 
-Only one lab may exist per sandbox (`isolate.enter()`). Programs: "packaged" ones come from the system, "ours" from the
+Only one lab may exist per sandbox (`isolate.enter()`). Programs: "upstream" ones come from the system, "ours" from the
 directory named by Q_BUILD.
 """
 
@@ -40,7 +40,7 @@ TOLERANCE_MS = 300
 """Contradictions up to this long are within measurement error: the two notifications travel through two corosyncs and
 watchers that share two processors with everything else."""
 
-PACKAGED = {
+UPSTREAM = {
     "corosync-qnetd": "/usr/bin/corosync-qnetd",
     "corosync-qnetd-tool": "/usr/bin/corosync-qnetd-tool",
     "corosync-qdevice": "/usr/sbin/corosync-qdevice",
@@ -57,9 +57,9 @@ _COMPLAINT = re.compile(r"^.*(?:Sanitizer|runtime error:|Assertion .* failed).*$
 
 
 def program(name, flavour):
-    """Path of a program; flavour is "ours" or "packaged"."""
-    if flavour == "packaged":
-        return PACKAGED[name]
+    """Path of a program; flavour is "ours" or "upstream"."""
+    if flavour == "upstream":
+        return UPSTREAM[name]
     build = os.environ.get("Q_BUILD")
     if not build:
         raise Failure("Q_BUILD does not name the directory of our build")
@@ -118,7 +118,7 @@ class Arbiter:
     def stop(self):
         """SIGTERM; its exit status must be 0."""
         self.meant_to_run = False
-        if self.flavour == "packaged":
+        if self.flavour == "upstream":
             self.process.wait_asleep()
         status = self.process.stop()
         self.lab.note("arbiter stopped")
@@ -246,7 +246,7 @@ def _effective_vote(text):
 
 
 class Node:
-    """A cluster node: host, core ("corosync", ours or the packaged one), device, and the watcher of its beliefs."""
+    """A cluster node: host, core ("corosync", ours or upstream's), device, and the watcher of its beliefs."""
 
     def __init__(self, lab, cluster, node_id):
         self.lab = lab
@@ -352,12 +352,12 @@ class Node:
         self.corosync.kill()
         self.watch.update().died(now_ns())
         self.lab.note(f"corosync of node {self.id} killed (SIGKILL)")
-        if self.lab.device_flavour == "packaged":
+        if self.lab.device_flavour == "upstream":
             self.device.wait(READY_S)
 
     def stop(self):
         """Stop both cleanly, as systemd does."""
-        if self.lab.device_flavour == "packaged":
+        if self.lab.device_flavour == "upstream":
             self.device.wait_asleep()
         check(self.device.stop() == 0, f"device of node {self.id} did not end cleanly")
         self.corosync.stop()
@@ -531,7 +531,7 @@ class Cluster:
 
     @property
     def disconnected_frozen_ms(self):
-        """How long a packaged device without an arbiter leaves its node frozen: up to half of quorum.device.timeout
+        """How long an upstream device without an arbiter leaves its node frozen: up to half of quorum.device.timeout
         between two polls, and up to 0.45 of it sleeping before a new connection."""
         return self.config.timeout_ms * 0.95 + TOLERANCE_MS
 
@@ -558,7 +558,7 @@ class Cluster:
 class Lab:
     """See the module."""
 
-    def __init__(self, scratch, certificates=None, device_flavour="packaged", watcher=None, core_flavour="ours",
+    def __init__(self, scratch, certificates=None, device_flavour="upstream", watcher=None, core_flavour="ours",
                  witness=None):
         self.scratch = pathlib.Path(scratch)
         self.certificates = certificates

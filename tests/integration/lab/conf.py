@@ -40,7 +40,7 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     votes: dict = dataclasses.field(default_factory=dict)
     """{node id: its votes}, where configured."""
     cores: dict = dataclasses.field(default_factory=dict)
-    """{node id: "ours" or "packaged"}, where it differs from the lab's."""
+    """{node id: "ours" or "upstream"}, where it differs from the lab's."""
     links: int = 1
     """2: the nodes also reach each other over the arbiter's net (knet only)."""
     family: int = 4

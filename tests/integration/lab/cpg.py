@@ -8,7 +8,7 @@ A client's log is cut into views: what it received between two rings. Of two cli
 And of each one: no sender's message twice or out of order, nothing damaged, and its own messages complete.
 
 There are two exceptions. A message whose beginning was sent in one ring is not delivered to nodes that were not in that ring.
-And packaged nodes that join packaged senders may miss what follows it, too (docs/observed.md): in the ring that they join, the
+And upstream nodes that join upstream senders may miss what follows it, too (docs/observed.md): in the ring that they join, the
 first messages of all processes of that node, but none after the first one received.
 """
 
@@ -27,7 +27,7 @@ class Client:
 
     def __init__(self, node, path, group, size_max, interval_us, seed, pace=0):
         self.node_id = node.id
-        self.is_packaged = node.core_flavour == "packaged"
+        self.is_upstream = node.core_flavour == "upstream"
         self.group = group
         self.process = node.host.start([path, group, size_max, interval_us, seed, pace], log=f"cpg-{group}-{seed}")
         self.name = self.process.name
@@ -257,7 +257,7 @@ class Origins:
     """Which ring each node was in before a given ring, as reported to clients."""
 
     def __init__(self, clients):
-        self.packaged = {client.node_id for client in clients if client.is_packaged}
+        self.upstream = {client.node_id for client in clients if client.is_upstream}
         self.former = {}
         for client in clients:
             for life in client.lives():
@@ -266,11 +266,11 @@ class Origins:
                         self.former[client.node_id, view.ring] = before.ring
 
     def unheard(self, node_id, ring):
-        """Packaged nodes that were not with this packaged one before that ring: it may miss their first messages."""
-        if node_id not in self.packaged:
+        """Upstream nodes that were not with this upstream one before that ring: it may miss their first messages."""
+        if node_id not in self.upstream:
             return set()
         own = self.former.get((node_id, ring))
-        return {other for other in self.packaged - {node_id} if own is None or self.former.get((other, ring)) != own}
+        return {other for other in self.upstream - {node_id} if own is None or self.former.get((other, ring)) != own}
 
 
 def _compare_views(one, two, names, unheard):
@@ -340,7 +340,7 @@ def check_farewells(client):
     for life in client.lives():
         if life.end == "left":
             changes = [item for item in life.views[-1].items if item.startswith("change ")]
-            # The packaged core keeps telling a connection that has left (docs/spec/corosync-ipc.md section 6.3).
-            told = changes if client.is_packaged else changes[-1:]
+            # The upstream core keeps telling a connection that has left (docs/spec/corosync-ipc.md section 6.3).
+            told = changes if client.is_upstream else changes[-1:]
             check(any(f" left {life.address}/2 " in change for change in told) and not life.is_member(),
                   f"{client.name}: left, and was told: {told}")

@@ -2,7 +2,7 @@
 """Several arbiters on a real etcd, each arbiter and each etcd member on a host of its own.
 
     group = Group(lab).start()      three members and two arbiters; they talk over the net "arb2"
-    cluster = group.cluster()       our devices get a name for all arbiters, packaged ones an address that moves
+    cluster = group.cluster()       our devices get a name for all arbiters, upstream ones an address that moves
     group.serving()                 the arbiter that the cluster's nodes are connected to
 
 The group takes the place of the lab's one arbiter, so `Cluster.wait_all` and `Lab.verdict` work as usual.
@@ -118,7 +118,7 @@ class Group:
         self.lab.device_flavour = device
         cluster = self.lab.cluster(start=False, **{"host": "arbiters" if device == "ours" else "", "timeout_ms": 0, **config})
         self.know(cluster.config.name)
-        if device == "packaged":
+        if device == "upstream":
             self.move_address(self.arbiters[0])
         for node in cluster.nodes.values():
             with open(node.host.hosts_file, "a", encoding="ascii") as names:
@@ -133,7 +133,7 @@ class Group:
         return ",".join(one.address for one in self.arbiters)
 
     def move_address(self, arbiter):
-        """Do what keepalived does with the address that packaged devices know."""
+        """Do what keepalived does with the address that upstream devices know."""
         address = Wires.address("arb", ARBITER_NUMBER)
         for verb, one in (("del", self.floating_at), ("add", arbiter)):
             if one:

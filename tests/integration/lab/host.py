@@ -47,7 +47,7 @@ class Process:
             self.popen.send_signal(number)
 
     def wait_asleep(self):
-        """Wait until it is idle. The packaged daemons do work in their signal handlers: if a signal interrupts a call that holds a
+        """Wait until it is idle. The upstream daemons do work in their signal handlers: if a signal interrupts a call that holds a
         lock, they deadlock."""
         stat = pathlib.Path(f"/proc/{self.pid}/stat")
         wait_for(f"{self.name} to have nothing to do",

@@ -126,7 +126,7 @@ def starttls(seq=2):
 
 
 def init(node_id, seq=3, algorithm=FFSPLIT, heartbeat_ms=8000, ring=(1, 1), tie_breaker=(1, 0)):
-    """INIT as the packaged device sends it."""
+    """INIT as the upstream device sends it."""
     return message(
         Type.INIT, u32(Option.SEQ, seq),
         tlv(Option.SUPPORTED_MESSAGES, struct.pack(">18H", *range(18))),

@@ -46,7 +46,7 @@ def foreign_paths(build):
         return ""
     wrong = " ".join(f"{name}={said.get(name, '?')}" for name, path in PATHS.items() if said.get(name) != path)
     options = " ".join(f"--{name}={path}" for name, path in PATHS.items())
-    return f"a build with the packaged paths, and this one has {wrong}: configure it with {options} (or use `make` in a fresh clone)"
+    return f"a build with the upstream paths, and this one has {wrong}: configure it with {options} (or use `make` in a fresh clone)"
 
 
 def missing():
@@ -97,7 +97,7 @@ def compile_c(source, target, *options):
 
 
 def prepare(scratch, flavour="ours"):
-    """Compile the tests' own programs and make the certificates, with our tools or the packaged ones; call it inside the
+    """Compile the tests' own programs and make the certificates, with our tools or upstream's; call it inside the
     sandbox."""
     compile_c("quorum-watcher.c", watcher_path(scratch), "-lvotequorum")
     compile_c("stall-witness.c", witness_path(scratch), "-lpthread")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Reads the tools' text the way scripts written for the packaged tools do."""
+"""Reads the tools' text the way scripts written for the upstream tools do."""
 
 import re
 

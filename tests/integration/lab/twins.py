@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Two clusters side by side with the same configuration, one of packaged cores and one of ours. The same things happen to both,
-and after each of them the packaged tools and clients must say the same about both.
+"""Two clusters side by side with the same configuration, one of upstream cores and one of ours. The same things happen to both,
+and after each of them the upstream tools and clients must say the same about both.
 
     twins = Twins(lab, nodes=2, quorum={"two_node": 1})
     twins.play((("boot 1", "1: no 2 1 1"), ("boot 2", "1,2: yes 2 2 1"), ("cut 1 | 2", "1,2: yes 2 1 1")))
@@ -17,7 +17,7 @@ the state is temporary, so the next step comes at once, and is compared.)
       applies to all nodes when several start in one step: whether they join together or one after the other, and in which order,
       depends on which boots faster.
 
-Of expected votes, only which were reported counts, and which last: a packaged node believes its own message from before its expected
+Of expected votes, only which were reported counts, and which last: an upstream node believes its own message from before its expected
 votes rose, when that comes back to it, and then they rise once more; and where several nodes reload their configuration, each announces
 what it finds, in any order. They have no fixed place among the rings either: a newcomer's first message is sent at its
 start, and arrives before the ring if the ring is quick, else after it. A ring that re-forms with the same members because the
@@ -30,7 +30,7 @@ What can happen:
     tool ID: OPTIONS   corosync-quorumtool      key ID: KEY TYPE VALUE   corosync-cmapctl -s
         reload [ID]: OLD -> NEW (from ID, if any)   hold SECONDS (nothing may change)
         reload-late IDS by ID: OLD -> NEW           (from ID, when the files of IDS are changed, and when all are)
-    device IDS [OPTIONS]   (packaged; starts)   device-leaves IDS        device-killed IDS
+    device IDS [OPTIONS]   (upstream; starts)   device-leaves IDS        device-killed IDS
     device-freezes IDS (SIGSTOP)                device-thaws IDS (SIGCONT)
 """
 
@@ -39,10 +39,10 @@ import itertools
 import re
 import signal
 
-from .cluster import PACKAGED
+from .cluster import UPSTREAM
 from .wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 
-FLAVOURS = ("packaged", "ours")
+FLAVOURS = ("upstream", "ours")
 _SETTLED_S = 20
 _QUORUMTOOL = "/usr/sbin/corosync-quorumtool"
 _QUESTIONS = f"""
@@ -81,15 +81,15 @@ def _even(text):
 
 
 def _plain(values):
-    """An event as text, without the ring's number; the packaged core lists nodes in its own order."""
+    """An event as text, without the ring's number; the upstream core lists nodes in its own order."""
     return " ".join(f"{what}={','.join(sorted(value.split(',')))}" for what, value in values.items() if what != "id")
 
 
-def _differences(what, packaged, ours):
+def _differences(what, upstream, ours):
     """The differences in words; empty if there are none."""
-    if packaged == ours:
+    if upstream == ours:
         return ""
-    return f"{what}:\n  packaged: {packaged}\n  ours:     {ours}\n"
+    return f"{what}:\n  upstream: {upstream}\n  ours:     {ours}\n"
 
 
 class Twins:
@@ -224,7 +224,7 @@ class Twins:
         for i in _ids(ids):
             node = cluster.nodes[i]
             wait_for(f"core of node {i}", lambda node=node: node.watch.update().connected, _SETTLED_S)
-            node.device = node.host.start([PACKAGED["corosync-qdevice"], "-f", "-d", *(dash + options).split()])
+            node.device = node.host.start([UPSTREAM["corosync-qdevice"], "-f", "-d", *(dash + options).split()])
 
     @staticmethod
     def _device_leaves(cluster, rest):
@@ -332,8 +332,8 @@ class Twins:
 
     def _differences_asked(self):
         for i in sorted(self.living):
-            packaged, ours = (self._asked(self.clusters[flavour], i) for flavour in FLAVOURS)
-            for question, answer in packaged.items():
+            upstream, ours = (self._asked(self.clusters[flavour], i) for flavour in FLAVOURS)
+            for question, answer in upstream.items():
                 yield _differences(f"node {i}, {question}", answer, ours[question])
 
     def _compare_asked(self):

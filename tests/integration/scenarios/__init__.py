@@ -5,10 +5,10 @@ A scenario is a function of a `Lab` that raises if it fails; its docstring says 
 registered with `@scenario`, a family of them with `register`. After it has returned the runner asks for `lab.verdict()`,
 so every scenario is a safety test too.
 
-Each can run with our arbiter, the packaged device and our core, except that those named `device_...`, `core_...` and `hostile_...` bring
+Each can run with our arbiter, the upstream device and our core, except that those named `device_...`, `core_...` and `hostile_...` bring
 what they need themselves. Those in the modules of EITHER_DEVICE test how a cluster uses its arbiter, whatever the
 device: they also run with ours. Those of EITHER_CORE test what happens to votes while rings break and form: they also run with
-the packaged core, which most users have (run.py says when).
+the upstream core, which most users have (run.py says when).
 """
 
 import dataclasses
@@ -25,7 +25,7 @@ EITHER_CORE = ("arbiter.restarts", "arbiter.partitions", "device.partitions", "d
 
 @dataclasses.dataclass(frozen=True)
 class Scenario:
-    """`ours_only`: needs something the packaged arbiter does not do (because of a defect or a missing feature).
+    """`ours_only`: needs something the upstream arbiter does not do (because of a defect or a missing feature).
     `either_device`, `either_core`: runs with either device, or either core.
     `unsettled`: why it cannot pass yet, as long as that is so; it then runs only with --unsettled."""
 

@@ -20,7 +20,7 @@ from lab.watch import Watch  # noqa: E402
 from soak import accounting, plan  # noqa: E402
 from soak.plan import ARBITER  # noqa: E402
 
-UPSTREAM = "packaged"
+UPSTREAM = "upstream"
 
 
 def ns(seconds):

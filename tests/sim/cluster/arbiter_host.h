@@ -31,7 +31,7 @@ bool arbiter_host_on_syn(struct conn *conn);
 void arbiter_host_on_chunk(struct conn *conn, const struct chunk *chunk);
 bool arbiter_host_frozen(const struct arbiter_host *host, uint64_t *until_ms);
 
-/* Of several arbiters: who has the address that moves when its arbiter is down. Packaged devices
+/* Of several arbiters: who has the address that moves when its arbiter is down. Upstream devices
  * know only one. */
 uint32_t arbiter_host_address(struct world *world);
 

@@ -325,8 +325,8 @@ bool campaign_run(struct campaign *campaign)
     if (!campaign->quiet) {
         (void)printf(
             "%llu runs, %llu events, %llu faults, %llu hours of virtual time, %llu ACKs; slowest recovery "
-            "%llu %% of its bound; runs with two quorate halves by a packaged device beyond its bounds: "
-            "%llu, by a packaged core: %llu; with real cores %llu runs, %llu rings, %llu messages "
+            "%llu %% of its bound; runs with two quorate halves by an upstream device beyond its bounds: "
+            "%llu, by an upstream core: %llu; with real cores %llu runs, %llu rings, %llu messages "
             "told, slowest re-formation %llu %% of its bound; %llu failures\n",
             (unsigned long long)campaign->runs, (unsigned long long)campaign->events,
             (unsigned long long)campaign->faults, (unsigned long long)(campaign->virtual_ms / 3600000),

@@ -34,27 +34,27 @@ static const struct family {
     enum kind kind;
     unsigned nodes;
     enum wire_algorithm algorithm;
-    bool agent; /* ours, else packaged devices */
+    bool agent; /* ours, else upstream devices */
     bool real;  /* the real core */
 } families[] = {
-    {"S2 two nodes cut, ffsplit, packaged devices", KIND_CUT, 2, WIRE_ALGORITHM_FFSPLIT, false, false},
+    {"S2 two nodes cut, ffsplit, upstream devices", KIND_CUT, 2, WIRE_ALGORITHM_FFSPLIT, false, false},
     {"S2 two nodes cut, ffsplit, our agent", KIND_CUT, 2, WIRE_ALGORITHM_FFSPLIT, true, false},
-    {"S2 two nodes cut, lms, packaged devices", KIND_CUT, 2, WIRE_ALGORITHM_LMS, false, false},
+    {"S2 two nodes cut, lms, upstream devices", KIND_CUT, 2, WIRE_ALGORITHM_LMS, false, false},
     {"S2 two nodes cut, lms, our agent", KIND_CUT, 2, WIRE_ALGORITHM_LMS, true, false},
-    {"S2 two nodes cut, 2nodelms, packaged devices", KIND_CUT, 2, WIRE_ALGORITHM_2NODELMS, false, false},
-    {"S4 two against two, ffsplit, packaged devices", KIND_CUT, 4, WIRE_ALGORITHM_FFSPLIT, false, false},
+    {"S2 two nodes cut, 2nodelms, upstream devices", KIND_CUT, 2, WIRE_ALGORITHM_2NODELMS, false, false},
+    {"S4 two against two, ffsplit, upstream devices", KIND_CUT, 4, WIRE_ALGORITHM_FFSPLIT, false, false},
     {"S4 two against two, ffsplit, our agent", KIND_CUT, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
-    {"S4 two against two, lms, packaged devices", KIND_CUT, 4, WIRE_ALGORITHM_LMS, false, false},
+    {"S4 two against two, lms, upstream devices", KIND_CUT, 4, WIRE_ALGORITHM_LMS, false, false},
     {"S4 two against two, lms, our agent", KIND_CUT, 4, WIRE_ALGORITHM_LMS, true, false},
-    {"S8 restart during a split, ffsplit, packaged devices", KIND_RESTART, 4, WIRE_ALGORITHM_FFSPLIT, false,
+    {"S8 restart during a split, ffsplit, upstream devices", KIND_RESTART, 4, WIRE_ALGORITHM_FFSPLIT, false,
      false},
     {"S8 restart during a split, ffsplit, our agent", KIND_RESTART, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
-    {"S8 restart during a split, lms, packaged devices", KIND_RESTART, 4, WIRE_ALGORITHM_LMS, false, false},
-    {"S8 restart, holder not the favourite, ffsplit, packaged", KIND_UNDERDOG, 4, WIRE_ALGORITHM_FFSPLIT,
+    {"S8 restart during a split, lms, upstream devices", KIND_RESTART, 4, WIRE_ALGORITHM_LMS, false, false},
+    {"S8 restart, holder not the favourite, ffsplit, upstream", KIND_UNDERDOG, 4, WIRE_ALGORITHM_FFSPLIT,
      false, false},
     {"S8 restart, holder not the favourite, ffsplit, our agent", KIND_UNDERDOG, 4, WIRE_ALGORITHM_FFSPLIT,
      true, false},
-    {"S8 restart, holder not the favourite, lms, packaged", KIND_UNDERDOG, 4, WIRE_ALGORITHM_LMS, false,
+    {"S8 restart, holder not the favourite, lms, upstream", KIND_UNDERDOG, 4, WIRE_ALGORITHM_LMS, false,
      false},
     {"quick restarts pass unnoticed, ffsplit, our agent", KIND_RIDE, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
     {"quick restarts pass unnoticed, lms, our agent", KIND_RIDE, 2, WIRE_ALGORITHM_LMS, true, false},
@@ -235,7 +235,7 @@ static void build(struct run *run, bool tracing)
     settings.tls = true;
     settings.keep_active = UINT32_MAX;
     for (unsigned i = 0; i < run->family->nodes; i++) {
-        ops[i] = run->family->agent ? &device_agent : &device_packaged;
+        ops[i] = run->family->agent ? &device_agent : &device_upstream;
     }
     (void)world_add_cluster(world, &settings, run->family->nodes, ops,
                             run->family->real ? &core_stack : &core_model);

@@ -50,7 +50,7 @@ bool ledger_in_force(const struct node *node)
     return node->ledger.held && node->world->now_ms < ledger_end_ms(node);
 }
 
-/* Algorithm test and the packaged timing make no promises about order and safety. */
+/* Algorithm test and the upstream timing make no promises about order and safety. */
 static bool promises_nothing(const struct sim_cluster *cluster)
 {
     return cluster->settings.algorithm == WIRE_ALGORITHM_TEST || !cluster->world->hosts[0].settings.strict;
@@ -308,7 +308,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
     ledger->held = ledger_in_force(node);
 
     /*
-     * A clean goodbye: a packaged device has cast NACK before it (lms: unless wait_for_all, which is not
+     * A clean goodbye: an upstream device has cast NACK before it (lms: unless wait_for_all, which is not
      * modelled). It applies to the node, whichever connection the ACK came on.
      */
     if (how == ARBITER_GONE_CLOSE_NOTIFY && ledger->now_conn == conn &&
@@ -428,7 +428,7 @@ static bool has_relapsed(const struct node *node)
 }
 
 /*
- * This node is quorate only by the vote of a packaged device that was killed or paused,
+ * This node is quorate only by the vote of an upstream device that was killed or paused,
  * or (2nodelms) has no connection, and all documented bounds for such a vote have passed.
  */
 static bool is_excused(const struct node *node)
@@ -437,7 +437,7 @@ static bool is_excused(const struct node *node)
 }
 
 /*
- * Packaged cores let a new node stand in for one that has not yet read of it. That side is then quorate
+ * Upstream cores let a new node stand in for one that has not yet read of it. That side is then quorate
  * without the arbiter (docs/safety.md, "Nodes that are added during a cut").
  */
 static bool has_stand_in(const struct node *node, const struct node *rival)

@@ -8,7 +8,7 @@
  *   VOTE       our agent votes YES for a ring that was not granted (device_agent.c)
  *   VIEW       a verdict leaves while reports contradict each other, before the wait for agreement is over
  *   ISOLATION  an event of one cluster has an effect on another
- *   NO-KILL    a packaged device is sent something that makes it exit
+ *   NO-KILL    an upstream device is sent something that makes it exit
  *   OWNER      an arbiter answers a node of a cluster that the store does not call its own
  *   PROOF      something leaves that an arbiter has said after its key was deleted
  *   RECORD     a node may hold a vote, and is not on the record that the next arbiter will read

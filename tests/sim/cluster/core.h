@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The interface between a node and its membership core. There are two cores: a modelled one, which also
- * represents the packaged daemon (model_totem.h, model_votequorum.h), and the real one (core_stack.c:
+ * represents the upstream daemon (model_totem.h, model_votequorum.h), and the real one (core_stack.c:
  * core/stack, with the bytes of its datagrams and clients). All nodes of a cluster have the same. A core
  * keeps the node's ring_state, members, ring, first_ring and view up to date, and reports changes by
  * node_on_nodelist and node_on_quorum.

@@ -84,7 +84,7 @@ static void wait_for_core(struct node *node, bool cast, struct wire_ring_id ring
     NOTE(node->world, node, "device waits for an answer of its core");
     node->device_paused = true;
     node->device_resume_ms = node->core_resume_ms;
-    /* Our core does not count a poll that has waited too long; the packaged one does. */
+    /* Our core does not count a poll that has waited too long; upstream's does. */
     if (node->cluster->core == &core_model && !node->ops->ours) {
         node->tainted = node->view.cast || cast;
     }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The interface between a node and its quorum device: events in, services out. There are three devices: a
- * model of the packaged one (device_packaged.c), a model of ours (device_ours.c), and our real agent
+ * model of upstream's (device_upstream.c), a model of ours (device_ours.c), and our real agent
  * (device_agent.c). A device knows only the event's time (the node's own, drifting clock) and gets randomness
  * only from device_random.
  */
@@ -57,7 +57,7 @@ struct device_ops {
     void (*destroy)(void *device); /* the process is gone, whatever it was doing */
 };
 
-extern const struct device_ops device_packaged;
+extern const struct device_ops device_upstream;
 extern const struct device_ops device_ours;
 extern const struct device_ops device_agent;
 
@@ -81,9 +81,9 @@ uint32_t device_random(struct node *node, uint32_t below);
 void device_unregister(struct node *node);
 /* It casts the verdict just received from now on. */
 void device_fresh_verdict(struct node *node);
-/* A packaged device would keep an ACK although it has no connection. */
+/* An upstream device would keep an ACK although it has no connection. */
 void device_keeps_vote(struct node *node);
-/* The daemon would have exited: the arbiter broke a rule that packaged devices insist on. */
+/* The daemon would have exited: the arbiter broke a rule that upstream devices insist on. */
 void device_fatal(struct node *node, const char *why);
 
 /* H of the device that runs on this node. */

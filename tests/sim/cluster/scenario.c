@@ -579,7 +579,7 @@ static void add_cluster(struct world *world, const struct core_ops *core)
     unsigned node_count = prng_chance(prng, 400)   ? 2
                           : prng_chance(prng, 500) ? 4
                                                    : prng_between(prng, 2, SIM_NODES_MAX);
-    static const struct device_ops *const kinds[] = {&device_packaged, &device_agent, &device_ours};
+    static const struct device_ops *const kinds[] = {&device_upstream, &device_agent, &device_ours};
     uint32_t devices = prng_below(prng, 4);
     unsigned spare = 0;
 
@@ -597,7 +597,7 @@ static void add_cluster(struct world *world, const struct core_ops *core)
     }
     cluster = world_add_cluster(world, &settings, node_count + spare, ops, core);
     for (unsigned i = 0; i < node_count + spare; i++) {
-        cluster->one_address = cluster->one_address || ops[i] == &device_packaged;
+        cluster->one_address = cluster->one_address || ops[i] == &device_upstream;
     }
     if (core == &core_stack) {
         scenario_real_prepare(cluster);

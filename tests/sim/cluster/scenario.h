@@ -12,7 +12,7 @@
 /* Builds the world of this seed and runs it to its end; world->failed says whether it failed. */
 void scenario_run(struct world *world, uint64_t seed, bool tracing);
 
-/* Settings of a cluster with quorum.device.timeout T; the rest derived as the packaged programs do. */
+/* Settings of a cluster with quorum.device.timeout T; the rest derived as the upstream programs do. */
 void scenario_settings(struct cluster_settings *settings, enum wire_algorithm algorithm, uint32_t timeout_ms);
 
 /* The longest that recovery may take after the last fault. */

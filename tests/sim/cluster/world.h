@@ -199,7 +199,7 @@ struct node {
     struct timer device_timer;
     struct conn *conn; /* of the device, open or being opened */
     bool connect_held; /* its connection requests wait to be released (orders of return) */
-    bool tainted;      /* its vote has outlived what the packaged device promises; see check.h */
+    bool tainted;      /* its vote has outlived what the upstream device promises; see check.h */
 
     /* Heuristics. */
     enum wire_heuristics heuristics; /* what a run finds now */
@@ -351,7 +351,7 @@ struct world {
     struct arbiter_host hosts[SIM_ARBITERS_MAX]; /* the arbiter, or several */
     bool host_list; /* several: our agents know each arbiter by its own name, not all by one */
     unsigned host_count;
-    unsigned address; /* of several: which has the address that packaged devices know */
+    unsigned address; /* of several: which has the address that upstream devices know */
     struct store store;
     struct wire_message in;  /* decoding */
     struct wire_message out; /* encoding */
@@ -377,7 +377,7 @@ struct world {
     uint32_t first_ack_life; /* the arbiter's incarnation that sent the ACK below, its first */
     const struct node *first_ack;
     const struct node *last_ack;
-    uint64_t excused;    /* instants with two quorate halves that the packaged device alone is to blame for */
+    uint64_t excused;    /* instants with two quorate halves that the upstream device alone is to blame for */
     uint64_t deliveries; /* messages that clients of real cores were told */
     uint64_t rings;      /* that real cores formed, counted at each member */
     uint64_t reform_permille; /* the slowest ring after the last fault, of its bound */

@@ -7,7 +7,7 @@
  * INERT: no node ignores another one because of such everyday faults.
  * SETTLE: SETTLE_US after the network has become half deaf, there is a ring as large as the largest group in
  * which all hear each other. It delivers messages, and no ring changes. If that group is a majority, the
- * ring's members have never been without one (QUORUM). With packaged nodes, two new rings in WATCH_US are
+ * ring's members have never been without one (QUORUM). With upstream nodes, two new rings in WATCH_US are
  * allowed.
  * LIVENESS: within WHOLE_US of the repair there is one ring, and it lasts.
  */
@@ -139,14 +139,14 @@ void repair_link(struct ring_world *world, uint64_t *whole_us)
 /* ---- everyday faults ---- */
 
 /*
- * Is one of the troubled nodes packaged, and one of the others too? Then the second believes whatever the
+ * Is one of the troubled nodes upstream, and one of the others too? Then the second believes whatever the
  * first says about healthy nodes, and no JOIN can take that back (docs/ring.md).
  */
-static bool has_packaged_believer(const struct ring_world *world, uint32_t troubled)
+static bool has_upstream_believer(const struct ring_world *world, uint32_t troubled)
 {
-    const uint32_t packaged = world->packaged & ((UINT32_C(2) << world->node_count) - 2);
+    const uint32_t upstream = world->upstream & ((UINT32_C(2) << world->node_count) - 2);
 
-    return (packaged & troubled) != 0 && (packaged & ~troubled) != 0;
+    return (upstream & troubled) != 0 && (upstream & ~troubled) != 0;
 }
 
 void repair_start(struct ring_world *world, uint64_t *whole_us)
@@ -200,8 +200,8 @@ static uint64_t any_absence_us(struct ring_world *world, bool races)
 static void take_away(struct ring_world *world, uint32_t id, bool busy, uint32_t skew_us, bool races)
 {
     const uint64_t away_us = any_absence_us(world, races);
-    /* Packaged nodes believe what a node says after a pause, however long it was: that is a race, too. */
-    const bool may_pause = races || world->packaged == 0;
+    /* Upstream nodes believe what a node says after a pause, however long it was: that is a race, too. */
+    const bool may_pause = races || world->upstream == 0;
 
     switch (prng_between(&world->prng, may_pause ? 0 : 1, 3)) {
     case 0:
@@ -242,13 +242,13 @@ static void restart(struct ring_world *world, bool races, uint64_t *whole_us)
     const bool busy = prng_chance(&world->prng, 200);
     const uint32_t skew_us = prng_chance(&world->prng, 700) ? SKEW_US_MAX : 1;
 
-    world->packaged = prng_chance(&world->prng, 500) ? (uint32_t)prng_next(&world->prng) : 0;
+    world->upstream = prng_chance(&world->prng, 500) ? (uint32_t)prng_next(&world->prng) : 0;
     world->jitter_us = prng_below(&world->prng, JITTER_US_MAX);
     if (world->verbose)
-        printf("# packaged nodes, as bits: %#x\n", world->packaged & ((2u << world->node_count) - 2));
+        printf("# upstream nodes, as bits: %#x\n", world->upstream & ((2u << world->node_count) - 2));
     for (int i = 0; i < RESTARTS && world->check.failure[0] == '\0'; i++) {
         const uint32_t id = prng_between(&world->prng, 1, world->node_count);
-        const bool may_quarrel = races && has_packaged_believer(world, UINT32_C(1) << id);
+        const bool may_quarrel = races && has_upstream_believer(world, UINT32_C(1) << id);
         const uint64_t bound_us = may_quarrel ? BACKOFF_US : WHOLE_US; /* a quarrel can make ours back off */
 
         world->healthy = may_quarrel ? 0 : ~(UINT32_C(1) << id);
@@ -375,7 +375,7 @@ static void talk_for(struct ring_world *world, bool busy, uint64_t for_us)
 static void check_settled(struct ring_world *world, bool busy, bool keeps_majority)
 {
     const int wanted = largest_group(world);
-    const bool is_mixed = world->packaged != 0;
+    const bool is_mixed = world->upstream != 0;
     struct check_log before[CHECK_NODES_MAX + 1];
     int served = 0;
 
@@ -482,8 +482,8 @@ void repair_mixed(struct ring_world *world, uint64_t *whole_us)
     const uint32_t b = any_other(world, a);
     const uint32_t ends = UINT32_C(1) << a | UINT32_C(1) << b;
 
-    world->packaged = prng_chance(&world->prng, 500) ? ends : ~ends;
-    tell(world, world->packaged == ends ? "both ends are packaged" : "the middle is packaged");
+    world->upstream = prng_chance(&world->prng, 500) ? ends : ~ends;
+    tell(world, world->upstream == ends ? "both ends are upstream" : "the middle is upstream");
     deafen(world, a, b, 3);
     *whole_us = settle_and_repair(world, BACKOFF_US, false);
 }
@@ -494,12 +494,12 @@ void repair_mixed_any(struct ring_world *world, uint64_t *whole_us)
     const uint32_t b = any_other(world, a);
     const uint32_t ends = UINT32_C(1) << a | UINT32_C(1) << b;
 
-    world->packaged = prng_between(&world->prng, 1, (UINT32_C(1) << world->node_count) - 2) << 1;
+    world->upstream = prng_between(&world->prng, 1, (UINT32_C(1) << world->node_count) - 2) << 1;
     if (world->verbose)
-        printf("# packaged nodes, as bits: %#x\n", world->packaged);
+        printf("# upstream nodes, as bits: %#x\n", world->upstream);
     deafen(world, a, b, prng_between(&world->prng, 1, 3));
-    if ((world->packaged & ends) == ends && world->packaged != ends) {
-        /* Both ends and a node between them are packaged: they never stop fighting (docs/ring.md). */
+    if ((world->upstream & ends) == ends && world->upstream != ends) {
+        /* Both ends and a node between them are upstream: they never stop fighting (docs/ring.md). */
         talk_for(world, false, SETTLE_US);
         *whole_us = repair(world, false, BACKOFF_US);
         return;
@@ -508,7 +508,7 @@ void repair_mixed_any(struct ring_world *world, uint64_t *whole_us)
     *whole_us = settle_and_repair(world, BACKOFF_US, false);
 }
 
-/* ---- quarrels of packaged nodes ---- */
+/* ---- quarrels of upstream nodes ---- */
 
 static bool has_serving_majority(const struct ring_world *world)
 {
@@ -538,7 +538,7 @@ static void watch_quarrel(struct ring_world *world, uint32_t ends, struct quarre
     cost->expulsions += expelled;
 }
 
-void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_packaged,
+void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_upstream,
                     struct quarrel_cost *cost)
 {
     const uint32_t a = prng_between(&world->prng, 1, world->node_count);
@@ -548,13 +548,13 @@ void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_pac
     const uint32_t all = (UINT32_C(2) << world->node_count) - 2;
 
     do {
-        world->packaged = (uint32_t)prng_next(&world->prng) & all & ~ends;
-        world->packaged |= quarrel == QUARREL_BOTH_ENDS ? ends : UINT32_C(1) << a;
-    } while (world->packaged == all || !has_packaged_believer(world, ends));
-    if (all_packaged)
-        world->packaged = all;
+        world->upstream = (uint32_t)prng_next(&world->prng) & all & ~ends;
+        world->upstream |= quarrel == QUARREL_BOTH_ENDS ? ends : UINT32_C(1) << a;
+    } while (world->upstream == all || !has_upstream_believer(world, ends));
+    if (all_upstream)
+        world->upstream = all;
     if (world->verbose)
-        printf("# packaged nodes, as bits: %#x\n", world->packaged);
+        printf("# upstream nodes, as bits: %#x\n", world->upstream);
     if (quarrel == QUARREL_BOOTING_END) {
         ring_world_leave(world, a);
         pass_for(world, false, SECOND_US);

@@ -14,7 +14,7 @@ void repair_cut(struct ring_world *world, uint64_t *whole_us);
 /* A link swallows the token for a moment; one of its ends learns when it is up again. */
 void repair_link(struct ring_world *world, uint64_t *whole_us);
 
-/* One node after the other leaves, dies, pauses or is cut off, and returns. Some may be packaged nodes. */
+/* One node after the other leaves, dies, pauses or is cut off, and returns. Some may be upstream nodes. */
 void repair_restarts(struct ring_world *world, uint64_t *whole_us);
 /* The same, but it returns just while the others give it up. */
 void repair_races(struct ring_world *world, uint64_t *whole_us);
@@ -26,14 +26,14 @@ void repair_narrow(struct ring_world *world, uint64_t *whole_us);
 
 /* Any pairs of nodes do not hear each other, in one direction or in both. */
 void repair_deaf(struct ring_world *world, uint64_t *whole_us);
-/* Two of three nodes do not hear each other. They are packaged nodes, or the third one is. */
+/* Two of three nodes do not hear each other. They are upstream nodes, or the third one is. */
 void repair_mixed(struct ring_world *world, uint64_t *whole_us);
-/* One pair, and packaged nodes anywhere. It demands what the table in docs/ring.md promises. */
+/* One pair, and upstream nodes anywhere. It demands what the table in docs/ring.md promises. */
 void repair_mixed_any(struct ring_world *world, uint64_t *whole_us);
 /* All nodes start at once. They must be one ring before any token timeout expires. */
 void repair_start(struct ring_world *world, uint64_t *whole_us);
 
-/* One path is broken, and a bystander (a node that is not one of its ends) is packaged. So are: */
+/* One path is broken, and a bystander (a node that is not one of its ends) is upstream. So are: */
 enum quarrel { QUARREL_ONE_END, QUARREL_BOTH_ENDS, QUARREL_BOOTING_END, QUARREL_COUNT };
 
 /* Sums over runs. */
@@ -45,9 +45,9 @@ struct quarrel_cost {
 
 /*
  * Adds to *cost what such a fault costs a cluster with at least one node of ours, or the same cluster with
- * packaged nodes only. QUARREL_BOTH_ENDS needs four nodes or more.
+ * upstream nodes only. QUARREL_BOTH_ENDS needs four nodes or more.
  */
-void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_packaged,
+void repair_quarrel(struct ring_world *world, enum quarrel quarrel, bool all_upstream,
                     struct quarrel_cost *cost);
 
 #endif

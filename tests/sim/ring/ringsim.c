@@ -30,7 +30,7 @@
 #define QUIET_US (2 * SECOND_US)
 /* A stray node speaks this often, in parts of the token timeout. */
 #define FORGERY_PERCENT 90
-/* --compare: the cost for a mixed cluster, relative to that for packaged nodes only. */
+/* --compare: the cost for a mixed cluster, relative to that for upstream nodes only. */
 #define OUTAGE_PERCENT_MAX 115
 #define EXPULSIONS_PERCENT_MAX 150
 
@@ -113,7 +113,7 @@ static const struct {
     {"late_survey", MUTATION_late_survey, PLOT_RACE, 58},
     {"hurry_members", MUTATION_hurry_members, PLOT_RACE, 4587},
     {"gone_silent", MUTATION_gone_silent, PLOT_RESTART, 20097},
-    {"quiet_packaged", MUTATION_quiet_packaged, PLOT_MIXED_ANY, 92},
+    {"quiet_upstream", MUTATION_quiet_upstream, PLOT_MIXED_ANY, 92},
     {"hostile_commit", MUTATION_hostile_commit, PLOT_RACE, 579},
     {"feud", MUTATION_feud, PLOT_RACE, 2396},
     {"same_attempt", MUTATION_same_attempt, PLOT_RESTART, 706},
@@ -129,11 +129,11 @@ static const struct {
     {PLOT_RACE, 11485},    /* rings merge while a message of an interrupted synchronisation is half sent */
     {PLOT_RACE, 20192},    /* the last link of a latecomer comes up just before the consensus timeout */
     {PLOT_RACE, 21037},    /* the same */
-    {PLOT_RACE, 6787},     /* two packaged nodes keep accusing each other after the repair */
+    {PLOT_RACE, 6787},     /* two upstream nodes keep accusing each other after the repair */
     {PLOT_RACE, 2396},     /* the same */
     {PLOT_RESTART, 20097}, /* one node after the other falls silent during a survey */
     {PLOT_RESTART, 20892}, /* the same */
-    {PLOT_RESTART, 706},   /* a packaged node that returns causes three rings within 120 ms */
+    {PLOT_RESTART, 706},   /* an upstream node that returns causes three rings within 120 ms */
 };
 
 struct result {
@@ -494,7 +494,7 @@ static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose
     return failed == 0 ? 0 : 1;
 }
 
-static bool run_quarrel(enum quarrel quarrel, uint64_t seed, bool all_packaged, bool verbose,
+static bool run_quarrel(enum quarrel quarrel, uint64_t seed, bool all_upstream, bool verbose,
                         struct quarrel_cost *cost)
 {
     static struct ring_world world;
@@ -504,7 +504,7 @@ static bool run_quarrel(enum quarrel quarrel, uint64_t seed, bool all_packaged, 
     ring_world_init(&world, seed, fewest + (uint32_t)(seed % (CHECK_NODES_MAX + 1 - fewest)), verbose);
     world.settings.seqno_unchanged_const = IDLE_VISITS;
     form(&world);
-    repair_quarrel(&world, quarrel, all_packaged, cost);
+    repair_quarrel(&world, quarrel, all_upstream, cost);
     if (world.check.failure[0] == '\0')
         check_finish(&world.check);
     passed = world.check.failure[0] == '\0';
@@ -516,7 +516,7 @@ static bool run_quarrel(enum quarrel quarrel, uint64_t seed, bool all_packaged, 
 }
 
 /*
- * Our nodes cannot end a quarrel of packaged ones (docs/ring.md), but must not make it much worse. The order
+ * Our nodes cannot end a quarrel of upstream ones (docs/ring.md), but must not make it much worse. The order
  * of datagrams decides each run, so the margins leave room for chance in 1,000 seeds.
  */
 static bool compare(uint64_t first, uint64_t last, bool verbose)
@@ -526,20 +526,20 @@ static bool compare(uint64_t first, uint64_t last, bool verbose)
 
     for (enum quarrel quarrel = 0; quarrel < QUARREL_COUNT; quarrel++) {
         struct quarrel_cost mixed = {0};
-        struct quarrel_cost packaged = {0};
+        struct quarrel_cost upstream = {0};
 
         for (uint64_t seed = first; seed <= last; seed++) {
             passed = run_quarrel(quarrel, seed, false, verbose, &mixed) && passed;
-            passed = run_quarrel(quarrel, seed, true, verbose, &packaged) && passed;
+            passed = run_quarrel(quarrel, seed, true, verbose, &upstream) && passed;
         }
         printf(
-            "# %s: no majority serves for %.1f%% of the time (all packaged: %.1f%%); a bystander loses its "
+            "# %s: no majority serves for %.1f%% of the time (all upstream: %.1f%%); a bystander loses its "
             "majority in %llu seeds (%llu)\n",
             names[quarrel], 100.0 * (double)mixed.outage_ms / (double)mixed.watched_ms,
-            100.0 * (double)packaged.outage_ms / (double)packaged.watched_ms,
-            (unsigned long long)mixed.expulsions, (unsigned long long)packaged.expulsions);
-        passed = passed && mixed.outage_ms <= packaged.outage_ms * OUTAGE_PERCENT_MAX / 100 &&
-                 mixed.expulsions <= packaged.expulsions * EXPULSIONS_PERCENT_MAX / 100;
+            100.0 * (double)upstream.outage_ms / (double)upstream.watched_ms,
+            (unsigned long long)mixed.expulsions, (unsigned long long)upstream.expulsions);
+        passed = passed && mixed.outage_ms <= upstream.outage_ms * OUTAGE_PERCENT_MAX / 100 &&
+                 mixed.expulsions <= upstream.expulsions * EXPULSIONS_PERCENT_MAX / 100;
     }
     return passed;
 }
@@ -599,8 +599,8 @@ static bool mutate(const char *name)
         if (strcmp(mutations[i].name, name) == 0)
             mutation_active = mutations[i].mutation;
     }
-    if (strcmp(name, "third_packaged") == 0) /* no single seed shows it, only --compare */
-        mutation_active = MUTATION_third_packaged;
+    if (strcmp(name, "third_upstream") == 0) /* no single seed shows it, only --compare */
+        mutation_active = MUTATION_third_upstream;
     return mutation_active != MUTATION_none;
 }
 

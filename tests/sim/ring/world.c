@@ -258,7 +258,7 @@ static enum q_err step(struct ring_world *world, struct ring_node *node, struct 
     event->now_ms = world->now_us / 1000;
     event->random = (uint32_t)prng_next(&world->prng);
     totem_actions_reset(&world->actions);
-    if ((world->packaged >> node->id & 1) != 0)
+    if ((world->upstream >> node->id & 1) != 0)
         mutation_active = MODEL_OF_UPSTREAM;
     result = totem_step(node->totem, event, &world->actions);
     mutation_active = mutation;

@@ -63,7 +63,7 @@ struct ring_world {
     bool cut[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1];          /* from, to */
     uint64_t up_at_us[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1]; /* from, to: nothing passes before */
     uint32_t jitter_us; /* every datagram takes up to this much longer */
-    uint32_t packaged;  /* nodes that gather like the packaged daemon, as bits of their ids */
+    uint32_t upstream;  /* nodes that gather like the upstream daemon, as bits of their ids */
     uint32_t healthy;   /* nodes that must never be in a ring without a majority (QUORUM), as bits */
     bool narrow[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1]; /* from, to: only RING_NARROW_SIZE bytes pass */
     uint32_t loss_permille;

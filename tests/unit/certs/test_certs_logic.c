@@ -59,16 +59,16 @@ static void the_case_of_letters_does_not_tell_names_apart(void **state)
 static void a_renewal_keeps_the_time_of_its_predecessor(void **state)
 {
     const int64_t now_ms = 1800000000000;
-    const uint64_t of_packaged = certs_serial_renewed(101, now_ms, 0);
+    const uint64_t of_upstream = certs_serial_renewed(101, now_ms, 0);
 
     (void)state;
     assert_int_equal(certs_serial_renewed(certs_serial_new(now_ms - 9, 1), now_ms, 2),
                      certs_serial_new(now_ms - 9, 2));
     assert_int_equal(certs_serial_renewed(UINT64_MAX, now_ms, 2), certs_serial_new(now_ms, 2));
-    assert_true(of_packaged > UINT32_MAX);
+    assert_true(of_upstream > UINT32_MAX);
     assert_in_range(certs_serial_made_ms(certs_serial_renewed(101, now_ms, UINT64_MAX)), 1, 86400000);
-    assert_int_not_equal(certs_serial_renewed(101, now_ms, 1 << 20), of_packaged);
-    assert_int_equal(certs_serial_renewed(of_packaged, now_ms, 1 << 20), of_packaged);
+    assert_int_not_equal(certs_serial_renewed(101, now_ms, 1 << 20), of_upstream);
+    assert_int_equal(certs_serial_renewed(of_upstream, now_ms, 1 << 20), of_upstream);
 }
 
 static void a_serial_number_tells_when_it_was_made(void **state)
@@ -86,7 +86,7 @@ static void a_serial_number_tells_when_it_was_made(void **state)
         }
     }
     assert_int_not_equal(certs_serial_new(1, 1), certs_serial_new(1, 2));
-    /* The packaged script's, and NSS's own. */
+    /* The upstream script's, and NSS's own. */
     assert_int_equal(certs_serial_made_ms(103), 0);
     assert_in_range(certs_serial_made_ms(UINT32_MAX), 0, 5000);
 }

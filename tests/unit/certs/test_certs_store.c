@@ -395,7 +395,7 @@ static void a_whole_identity_makes_its_store(void **state)
 
 /* --- Repair -------------------------------------------------------------------------------------------- */
 
-/* certificates.md, pain point 3: what the packaged script leaves behind when it fails half way. */
+/* certificates.md, pain point 3: what the upstream script leaves behind when it fails half way. */
 static void a_store_without_authority_is_completed(void **state)
 {
     const struct world *w = *state;

@@ -309,7 +309,7 @@ static void nobody_poses_as_an_arbiter_whose_authority_has_ended(void **state)
 
 /* ---- renewal ------------------------------------------------------------------------------------------- */
 
-/* A certificate from the packaged flow: the whole cluster's. */
+/* A certificate from the upstream flow: the whole cluster's. */
 static struct certs_identity member(const struct world *w, int64_t lifetime_s)
 {
     const struct certs_order order = {.common_name = "gamma", .public_key = w->key, .lifetime_s = lifetime_s};

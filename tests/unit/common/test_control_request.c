@@ -131,7 +131,7 @@ static const char *answer(const char *request, size_t limit, bool *stop)
     return text;
 }
 
-static void replies_are_worded_as_packaged(void **state)
+static void replies_are_worded_as_upstream(void **state)
 {
     bool stop;
 
@@ -166,7 +166,7 @@ int main(void)
         cmocka_unit_test(a_nul_byte_ends_its_word),
         cmocka_unit_test(surplus_words_are_ignored),
         cmocka_unit_test(quoting_a_name_reads_back),
-        cmocka_unit_test(replies_are_worded_as_packaged),
+        cmocka_unit_test(replies_are_worded_as_upstream),
         cmocka_unit_test(a_text_that_does_not_fit_is_an_error),
     };
 

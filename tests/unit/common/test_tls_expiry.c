@@ -61,7 +61,7 @@ static void the_text_says_date_and_days(void **state)
 static void dates_are_right_far_away(void **state)
 {
     (void)state;
-    expect(0, (time_t)4951022400, "expires 2126-11-22 (36524 days left)"); /* the packaged 1200 months */
+    expect(0, (time_t)4951022400, "expires 2126-11-22 (36524 days left)"); /* the upstream 1200 months */
     expect(0, (time_t)0, "expired 1970-01-01 (20779 days ago)");
     expect(0, (time_t)-1, "expired 1969-12-31 (20779 days ago)");
     expect(0, (time_t)1709164800, "expired 2024-02-29 (997 days ago)");

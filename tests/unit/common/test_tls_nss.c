@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Credentials from NSS databases, made with certutil as the packaged scripts do. */
+/* Credentials from NSS databases, made with certutil as the upstream scripts do. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

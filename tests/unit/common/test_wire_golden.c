@@ -69,7 +69,7 @@ static void captured_messages_have_what_is_required(void **state)
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
         load(&wire_vectors[i]);
         assert_true(wire_decode(q_buf_bytes(&bytes), bytes.size, &decoded));
-        /* The reply to an INIT without arrays has none either, which no packaged device would accept. */
+        /* The reply to an INIT without arrays has none either, which no upstream device would accept. */
         assert_int_equal(wire_has_required(&decoded),
                          strncmp(wire_vectors[i].text, "INIT_REPLY error=0 seq", 22) != 0);
     }

@@ -348,7 +348,7 @@ static void what_is_nested_stays_inside(void **state)
     assert_int_equal(decoded.seq, 0);
 }
 
-/* Like the packaged arbiter: types that do not belong in a node info may contain anything that fits. */
+/* Like the upstream arbiter: types that do not belong in a node info may contain anything that fits. */
 static void other_tlvs_in_a_node_info_are_not_looked_at(void **state)
 {
     char hex[64];

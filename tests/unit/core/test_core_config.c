@@ -2,7 +2,7 @@
 /*
  * The core's configuration on a simulated host: what errors say and where, the facts that it asks for,
  * defaults, and the derived keys. tests/integration/core_config.py shows that the verdicts are those of the
- * packaged daemon.
+ * upstream daemon.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -374,7 +374,7 @@ static void test_more_nodes_than_a_message_can_name(void **state)
     }
 }
 
-/* What the packaged daemon published for these keys, set one after the other with corosync-cmapctl. */
+/* What the upstream daemon published for these keys, set one after the other with corosync-cmapctl. */
 static void test_derived_timers(void **state)
 {
     static const struct {
@@ -414,7 +414,7 @@ static void test_derived_timers(void **state)
     }
 }
 
-/* In the packaged daemon's words. */
+/* In the upstream daemon's words. */
 static void test_values_below_their_minimum(void **state)
 {
     static const struct {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command line of corosync-core: the packaged daemon's options, long names, paths that still work after a
+/* The command line of corosync-core: the upstream daemon's options, long names, paths that still work after a
  * change of directory. */
 #include <stdarg.h>
 #include <stddef.h>
@@ -41,7 +41,7 @@ static void defaults(void **state)
     assert_string_equal(settings.lock_file, Q_RUNDIR "/corosync.pid");
 }
 
-static void packaged_options_and_their_long_names(void **state)
+static void upstream_options_and_their_long_names(void **state)
 {
     (void)state;
     assert_int_equal(parse("-f -c /a/b.conf -l /c/d.pid"), Q_OK);
@@ -70,7 +70,7 @@ static void words_behind_options_are_ignored(void **state)
     assert_int_equal(settings.command, CORE_TEST);
 }
 
-static void what_the_packaged_daemon_refuses_is_refused(void **state)
+static void what_the_upstream_daemon_refuses_is_refused(void **state)
 {
     static const char *const lines[] = {"-p", "-r", "-P x", "-c", "--nothing"};
 
@@ -97,9 +97,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults),
-        cmocka_unit_test(packaged_options_and_their_long_names),
+        cmocka_unit_test(upstream_options_and_their_long_names),
         cmocka_unit_test(words_behind_options_are_ignored),
-        cmocka_unit_test(what_the_packaged_daemon_refuses_is_refused),
+        cmocka_unit_test(what_the_upstream_daemon_refuses_is_refused),
         cmocka_unit_test(paths_become_absolute),
     };
 

@@ -240,7 +240,7 @@ static void put(struct peer_message *message, size_t offset, uint32_t value)
     totem_put_u32(message->bytes + offset, value, message->order);
 }
 
-/* Unused bytes are garbage, as they may be with packaged nodes. */
+/* Unused bytes are garbage, as they may be with upstream nodes. */
 static void begin(struct peer_message *message, uint32_t function, size_t size)
 {
     memset(message->bytes, 0xEE, size);
@@ -473,7 +473,7 @@ static void our_lists_are_those_of_the_wire(void **state)
 
 static void our_messages_are_those_of_the_wire(void **state)
 {
-    /* As captured from a packaged node (docs/spec/totem-wire.md section 13 no. 11). */
+    /* As captured from an upstream node (docs/spec/totem-wire.md section 13 no. 11). */
     static const uint8_t captured[] = {3, 0, 2, 0, 0, 0, 0, 0, 0xcc, 0, 0,    0,    0,    0,
                                        0, 0, 4, 0, 0, 0, 0, 0, 0,    0, 0x67, 0x72, 0x70, 0x41};
     static const uint8_t captured_end[] = {0x14, 0, 0,    0,    0,    0,    0,    0,    0x8d, 0x44, 0,

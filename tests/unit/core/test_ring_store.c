@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a node finds after a restart: the packaged daemon's files, byte for byte, and files that are something
+/* What a node finds after a restart: the upstream daemon's files, byte for byte, and files that are something
  * else. */
 #include <stdarg.h>
 #include <stddef.h>

@@ -500,7 +500,7 @@ static void votes_follow_keys(void **state)
     assert_false(quorate(2));
 }
 
-/* Clients that track the key are told of the 1 and then of the 0; the packaged daemon crashes. */
+/* Clients that track the key are told of the 1 and then of the 0; the upstream daemon crashes. */
 static void waiting_is_cancelled_under_a_tracker(void **state)
 {
     const char *key = "quorum.cancel_wait_for_all";

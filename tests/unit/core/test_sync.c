@@ -27,7 +27,7 @@ static void check_same(const struct sync_message *a, const struct sync_message *
     assert_true(a->services == b->services);
 }
 
-static void messages_are_as_packaged_nodes_send_them(void **state)
+static void messages_are_as_upstream_nodes_send_them(void **state)
 {
     /* docs/spec/totem-wire.md section 13, captures 8 and 9. */
     static const uint8_t start[] = {1, 0, 0, 0, 0, 0, 0, 0, 0x28, 2, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0,
@@ -358,7 +358,7 @@ static void without_any_service_it_is_complete_when_all_have_said_so(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(messages_are_as_packaged_nodes_send_them),
+        cmocka_unit_test(messages_are_as_upstream_nodes_send_them),
         cmocka_unit_test(both_orders_are_read_and_damage_is_refused),
         cmocka_unit_test(any_nodes_in_any_order_walk_through_the_same_services),
         cmocka_unit_test(what_is_not_of_this_ring_is_not_heard),

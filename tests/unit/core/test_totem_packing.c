@@ -73,7 +73,7 @@ static struct totem_frame frame_of(const struct datagram *datagram)
     return frame;
 }
 
-/* Takes the next frame from the queue, checks what the packaged daemon would see, and delivers or loses
+/* Takes the next frame from the queue, checks what the upstream daemon would see, and delivers or loses
  * it. */
 static void pass_frame(uint8_t fragmented, uint8_t continuation, uint16_t items, bool lose)
 {
@@ -106,7 +106,7 @@ static void small_messages_share_a_frame(void **state)
 }
 
 /* docs/spec/totem-wire.md section 13, example 10: a downlist of 1573 bytes goes in frames of 1400 and 173. */
-static void a_downlist_is_cut_as_the_packaged_daemon_cuts_it(void **state)
+static void a_downlist_is_cut_as_the_upstream_daemon_cuts_it(void **state)
 {
     struct totem_frame frame;
 
@@ -287,9 +287,9 @@ static void a_full_queue_says_so_before(void **state)
     assert_false(packing_has_room(&packing, &queue, TOTEM_MESSAGE_MAX));
 }
 
-/* How the packaged daemon assembles one sender's frames (docs/spec/totem-wire.md section 6.3), as far as
+/* How the upstream daemon assembles one sender's frames (docs/spec/totem-wire.md section 6.3), as far as
  * whole messages are concerned. */
-struct packaged_receiver {
+struct upstream_receiver {
     size_t delivered[16];
     size_t delivered_count;
     size_t buffered;
@@ -297,7 +297,7 @@ struct packaged_receiver {
     bool discards;
 };
 
-static void packaged_receive(struct packaged_receiver *receiver, const struct totem_frame *frame)
+static void upstream_receive(struct upstream_receiver *receiver, const struct totem_frame *frame)
 {
     if (receiver->discards) {
         receiver->discards = frame->fragmented > 1;
@@ -324,11 +324,11 @@ static void packaged_receive(struct packaged_receiver *receiver, const struct to
 /*
  * A message of `first_size` bytes and those of `sizes`. When `frames` frames are on their way, the ring
  * changes twice, and nodes join. All must receive every message once: present members and newcomers, ours
- * and packaged.
+ * and upstream.
  */
 static void pass_a_newcomer(size_t first_size, const size_t *sizes, size_t count, size_t frames)
 {
-    struct packaged_receiver packaged[2] = {0}; /* present, newcomer */
+    struct upstream_receiver upstream[2] = {0}; /* present, newcomer */
     struct datagram_queue sent = {0};
     struct datagram *datagram;
 
@@ -343,9 +343,9 @@ static void pass_a_newcomer(size_t first_size, const size_t *sizes, size_t count
         assert_true(datagram->size <= TOTEM_NETMTU_UDP - TOTEM_MCAST_SIZE);
         assert_true(packing_keep(&sent, datagram));
         assert_true(assembly_add(&table, 7, &frame, datagram, on_message, NULL));
-        packaged_receive(&packaged[0], &frame);
+        upstream_receive(&upstream[0], &frame);
         if (i >= frames)
-            packaged_receive(&packaged[1], &frame);
+            upstream_receive(&upstream[1], &frame);
         datagram_unref(datagram);
         if (i == frames - 1) {
             assert_true(packing_begin_again(&packing, &queue, &sent));
@@ -359,8 +359,8 @@ static void pass_a_newcomer(size_t first_size, const size_t *sizes, size_t count
         size_t size = i == 0 ? first_size : sizes[i - 1];
 
         assert_int_equal(delivered_sizes[i], size);
-        assert_int_equal(packaged[0].delivered[i], size);
-        assert_int_equal(packaged[1].delivered[i], size);
+        assert_int_equal(upstream[0].delivered[i], size);
+        assert_int_equal(upstream[1].delivered[i], size);
     }
 }
 
@@ -410,7 +410,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(numbers_that_wrap_confuse_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_begins_with_a_message_is_left_as_it_is, set_up, tear_down),
         cmocka_unit_test_setup_teardown(small_messages_share_a_frame, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_downlist_is_cut_as_the_packaged_daemon_cuts_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_downlist_is_cut_as_the_upstream_daemon_cuts_it, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_frame_ends_one_message_and_begins_the_next, set_up, tear_down),
         cmocka_unit_test_setup_teardown(exactly_full_frames_leave_at_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_largest_message_passes_with_its_numbers_wrapping, set_up,

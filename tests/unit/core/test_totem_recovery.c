@@ -108,7 +108,7 @@ static void a_recovery_that_is_abandoned_keeps_what_it_has_released(void **state
     assert_ptr_equal(strstr(happened, "persist 17; 2 says first; 2 says later; "), happened);
 }
 
-/* Both members would resend all of them in a recovery, and a packaged one must store every copy. */
+/* Both members would resend all of them in a recovery, and an upstream one must store every copy. */
 static void messages_behind_a_gap_fill_only_a_share_of_the_store(void **state)
 {
     struct totem_status status = {0};
@@ -125,7 +125,7 @@ static void messages_behind_a_gap_fill_only_a_share_of_the_store(void **state)
     assert_in_range(status.aru, 8000, 16384 / 2);
 }
 
-/* A packaged member fills the whole store. */
+/* An upstream member fills the whole store. */
 static void a_node_that_is_left_alone_with_a_full_store_forms_a_ring(void **state)
 {
     (void)state;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One ring machine by hand: against the datagrams of a packaged node (captured while it joined another, udpu,
- * token 1000 ms), and where its state table and timers matter. tests/sim/ring tests many of them together.
- * Long because all its tests share the helpers that play the other nodes.
+ * One ring machine by hand: against the datagrams of an upstream node (captured while it joined another,
+ * udpu, token 1000 ms), and where its state table and timers matter. tests/sim/ring tests many of them
+ * together. Long because all its tests share the helpers that play the other nodes.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -29,7 +29,7 @@ static void a_lone_node_is_a_ring_at_once(void **state)
     assert_int_equal(state_of_ring(), TOTEM_OPERATIONAL);
 }
 
-static void a_packaged_node_gets_what_a_packaged_node_would_send(void **state)
+static void an_upstream_node_gets_what_an_upstream_node_would_send(void **state)
 {
     (void)state;
     be_the_captured_node();
@@ -711,7 +711,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_lone_node_is_a_ring_at_once),
         TEST(late_reports_are_ignored),
-        TEST(a_packaged_node_gets_what_a_packaged_node_would_send),
+        TEST(an_upstream_node_gets_what_an_upstream_node_would_send),
         TEST(messages_are_delivered_in_order_and_missing_ones_asked_for),
         TEST(own_messages_go_with_the_token_and_come_back_in_order),
         TEST(an_idle_ring_is_held_and_woken),

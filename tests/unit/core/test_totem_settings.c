@@ -28,7 +28,7 @@ static void flow_is_limited_per_visit_and_per_rotation(void **state)
     assert_int_equal(flow_allowance(&s, 0, 0, 0, 0), 17);
     assert_int_equal(flow_allowance(&s, 40, 0, 100, 0), 10);
     assert_int_equal(flow_allowance(&s, 50, 0, 100, 0), 0);
-    /* Beyond the window the difference wraps around, as in the packaged daemon. */
+    /* Beyond the window the difference wraps around, as in the upstream daemon. */
     assert_int_equal(flow_allowance(&s, 51, 0, 100, 0), 17);
     /* A share of the window in proportion to what waits here and everywhere. */
     assert_int_equal(flow_allowance(&s, 0, 500, 100, 100), 10);

@@ -116,7 +116,7 @@ static void bytes_behind_a_message_are_ignored(void **state)
     }
 }
 
-static void fields_are_where_the_packaged_daemon_puts_them(void **state)
+static void fields_are_where_the_upstream_daemon_puts_them(void **state)
 {
     size_t size = load_named("udpu: commit token");
 
@@ -216,7 +216,7 @@ static void impossible_fields_are_refused(void **state)
         assert_true(strlen(totem_wire_error_text((enum totem_wire_error)error)) > 0);
 }
 
-static void limits_are_the_packaged_ones(void **state)
+static void limits_are_the_upstream_ones(void **state)
 {
     static uint8_t large[TOTEM_DATAGRAM_MAX + 1];
     size_t size = load_named("udpu: first token");
@@ -371,9 +371,9 @@ int main(void)
         cmocka_unit_test(every_vector_survives_the_other_byte_order),
         cmocka_unit_test(every_truncation_is_refused),
         cmocka_unit_test(bytes_behind_a_message_are_ignored),
-        cmocka_unit_test(fields_are_where_the_packaged_daemon_puts_them),
+        cmocka_unit_test(fields_are_where_the_upstream_daemon_puts_them),
         cmocka_unit_test(impossible_fields_are_refused),
-        cmocka_unit_test(limits_are_the_packaged_ones),
+        cmocka_unit_test(limits_are_the_upstream_ones),
         cmocka_unit_test(the_largest_lists_fit),
         cmocka_unit_test(sequence_numbers_wrap_around),
         cmocka_unit_test(a_report_is_read_back_and_checked),

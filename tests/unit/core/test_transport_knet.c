@@ -168,7 +168,7 @@ static void test_links(void **state)
         assert_true(status->mtu > 400);
     }
     assert_false(table->nodes[1].links[2].exists);
-    /* This node, as the packaged daemon reports it. */
+    /* This node, as the upstream daemon reports it. */
     assert_true(table->nodes[0].reachable && table->nodes[0].links[0].connected);
     assert_int_equal(table->nodes[0].links[0].mtu, 65535);
     assert_true(table->nodes[0].links[1].exists && !table->nodes[0].links[1].connected);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * votequorum's machine on rings formed by hand: the situations of docs/spec/votequorum.md, each with what a
- * client is told and what `corosync-quorumtool` would show. Where a fact was observed with the packaged
+ * client is told and what `corosync-quorumtool` would show. Where a fact was observed with the upstream
  * daemon, the test uses its numbers.
  */
 #include <stdarg.h>
@@ -95,7 +95,7 @@ static void a_majority_is_quorate_and_the_rest_is_not(void **state)
 }
 
 /* Spec 6.3: the trace of a tracker on node 1 of three, node 3 cut off and back. */
-static void clients_are_told_of_every_change_in_the_order_of_the_packaged_daemon(void **state)
+static void clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon(void **state)
 {
     (void)state;
     bring_up(3, NULL);
@@ -443,7 +443,7 @@ static void of_two_halves_the_tie_breakers_is_quorate(void **state)
     assert_int_equal(vq_cluster_quorate(&cluster), 1);
 }
 
-/* The packaged daemon's node 1 becomes quorate here, beside node 2 (auto_tie_breaker_node "2 1",
+/* The upstream daemon's node 1 becomes quorate here, beside node 2 (auto_tie_breaker_node "2 1",
  * runtime.force_gather). */
 static void a_half_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again(void **state)
 {
@@ -461,7 +461,7 @@ static void a_half_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again(v
 
 /* ---- expected votes and votes at run time -------------------------------------------------------------- */
 
-/* With the packaged daemon's answers. */
+/* With the upstream daemon's answers. */
 static void expected_votes_are_set_for_everybody_if_they_keep_quorum(void **state)
 {
     static const enum cs_error wanted[] = {7, 7, 7, 1, 1, 1, 7};
@@ -475,7 +475,7 @@ static void expected_votes_are_set_for_everybody_if_they_keep_quorum(void **stat
     assert_string_equal(vq_cluster_told(&cluster, 2), "EXPECTED 3; EXPECTED 4; EXPECTED 5; ");
     assert_string_equal(shown(3), "5 5 3 3 0x2");
     assert_int_equal(vq_cluster_key(&cluster, 3, "runtime.votequorum.ev_barrier"), 5);
-    /* The packaged daemon takes this one: its sum wraps. */
+    /* The upstream daemon takes this one: its sum wraps. */
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, UINT32_MAX), CS_ERROR_INVALID_PARAM);
     assert_int_equal(ask_votes(1, VOTEQUORUM_SET_EXPECTED, 0, 3), CS_ERROR_OK);
     assert_string_equal(shown(3), "3 3 3 2 0x2");
@@ -486,7 +486,7 @@ static void tracked(struct votequorum_config *config)
     config->expected_votes_tracking = true;
 }
 
-/* With the numbers of the packaged daemon, which also reports what was asked for. */
+/* With the numbers of the upstream daemon, which also reports what was asked for. */
 static void tracked_expected_votes_rise_only(void **state)
 {
     (void)state;
@@ -588,7 +588,7 @@ static void leave(uint32_t id, uint32_t rest)
     vq_cluster_form(&cluster, rest);
 }
 
-/* With the numbers of the packaged daemon, allow_downscale and wait_for_all. */
+/* With the numbers of the upstream daemon, allow_downscale and wait_for_all. */
 static void who_leaves_in_order_is_not_expected_any_more(void **state)
 {
     (void)state;
@@ -750,7 +750,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(a_majority_is_quorate_and_the_rest_is_not, tear_down),
-        cmocka_unit_test_teardown(clients_are_told_of_every_change_in_the_order_of_the_packaged_daemon,
+        cmocka_unit_test_teardown(clients_are_told_of_every_change_in_the_order_of_the_upstream_daemon,
                                   tear_down),
         cmocka_unit_test_teardown(tracking_twice_is_refused_after_the_present_state_was_told, tear_down),
         cmocka_unit_test_teardown(a_node_that_is_not_known_is_told_so_with_an_empty_answer, tear_down),

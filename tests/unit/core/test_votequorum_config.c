@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The quorum section: what follows from what, and what contradicts what, at the start and after a reload.
- * The refusals are those of the packaged daemon, word for word (corosync -f with each of these
+ * The refusals are those of the upstream daemon, word for word (corosync -f with each of these
  * configurations).
  */
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 /*
  * votequorum and its quorum device: registration, polls and timeouts, the synchronisation that waits for a
  * vote, and when a vote counts (docs/spec/votequorum.md 5.3, 6.2, 9.2; docs/observed.md). Flags and numbers
- * are those of the packaged daemon.
+ * are those of the upstream daemon.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -490,7 +490,7 @@ static void two_node_gives_way_to_a_device_registered_or_not(void **state)
     assert_int_equal(ask_name(1, VOTEQUORUM_POLL, "D"), CS_ERROR_OK);
 }
 
-/* With the packaged daemon's answers. */
+/* With the upstream daemon's answers. */
 static void a_device_that_contradicts_expected_votes_is_disabled(void **state)
 {
     (void)state;

@@ -535,7 +535,7 @@ static void votes_do_not_wrap(void **state)
     assert_int_equal(verdict.own_expected, UINT32_MAX);
     assert_int_equal(verdict.total_votes, UINT32_MAX);
     assert_int_equal(verdict.reason, VOTEQUORUM_BY_VOTES);
-    /* 1001 votes: the packaged daemon shows a quorum of 245. */
+    /* 1001 votes: the upstream daemon shows a quorum of 245. */
     voters[0] = (struct votequorum_voter){1, 1000, 1001, 0};
     view.voter_count = 1;
     view.device_votes = 0;

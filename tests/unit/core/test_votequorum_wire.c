@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * votequorum's messages: as sent by packaged nodes (captured from corosync 3.1.7 on a udpu ring without
+ * votequorum's messages: as sent by upstream nodes (captured from corosync 3.1.7 on a udpu ring without
  * encryption, with the garbage it leaves in its padding), in both byte orders, truncated at every length, and
  * with every field damaged.
  */
@@ -85,7 +85,7 @@ static void check_encoded(const char *hex, const struct votequorum_message *mess
     assert_memory_equal(got, wanted, size);
 }
 
-static void node_infos_are_read_and_written_as_packaged_nodes_send_them(void **state)
+static void node_infos_are_read_and_written_as_upstream_nodes_send_them(void **state)
 {
     struct votequorum_message message = decode(node_info);
 
@@ -101,7 +101,7 @@ static void node_infos_are_read_and_written_as_packaged_nodes_send_them(void **s
     check_encoded(device_info, &message, 32);
 }
 
-static void announcements_are_read_and_written_as_packaged_nodes_send_them(void **state)
+static void announcements_are_read_and_written_as_upstream_nodes_send_them(void **state)
 {
     struct votequorum_message message = decode(expected_4);
 
@@ -121,7 +121,7 @@ static void announcements_are_read_and_written_as_packaged_nodes_send_them(void 
     check_encoded(cancel_wait, &message, 25);
 }
 
-static void registrations_and_renames_are_read_and_written_as_packaged_nodes_send_them(void **state)
+static void registrations_and_renames_are_read_and_written_as_upstream_nodes_send_them(void **state)
 {
     struct votequorum_message message = decode(registers);
     uint8_t bytes[BYTES_MAX];
@@ -291,9 +291,9 @@ static void names_fill_their_field_but_for_the_terminator(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(node_infos_are_read_and_written_as_packaged_nodes_send_them),
-        cmocka_unit_test(announcements_are_read_and_written_as_packaged_nodes_send_them),
-        cmocka_unit_test(registrations_and_renames_are_read_and_written_as_packaged_nodes_send_them),
+        cmocka_unit_test(node_infos_are_read_and_written_as_upstream_nodes_send_them),
+        cmocka_unit_test(announcements_are_read_and_written_as_upstream_nodes_send_them),
+        cmocka_unit_test(registrations_and_renames_are_read_and_written_as_upstream_nodes_send_them),
         cmocka_unit_test(what_is_written_in_either_order_is_read_back_in_that_order),
         cmocka_unit_test(big_endian_bytes_are_where_they_belong),
         cmocka_unit_test(a_message_that_is_cut_off_anywhere_is_refused),

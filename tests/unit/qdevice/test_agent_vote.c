@@ -13,7 +13,7 @@
 #include "tests/unit/qdevice/agent_driver.h"
 
 #define OURS true
-#define PACKAGED false
+#define UPSTREAM false
 
 static struct agent_driver d; /* large */
 
@@ -298,10 +298,10 @@ static void a_lost_connection_to_our_arbiter_is_ridden_through(void **state)
     agent_driver_fini(&d);
 }
 
-static void a_lost_connection_to_a_packaged_arbiter_costs_the_vote_at_once(void **state)
+static void a_lost_connection_to_an_upstream_arbiter_costs_the_vote_at_once(void **state)
 {
     (void)state;
-    granted(PACKAGED);
+    granted(UPSTREAM);
     assert_string_equal(agent_driver_event(&d, AGENT_EV_DISCONNECTED), "NO");
     agent_driver_fini(&d);
 }
@@ -687,7 +687,7 @@ int main(void)
         cmocka_unit_test(silence_that_shows_at_another_event_ends_the_session),
         cmocka_unit_test(a_silent_arbiter_ends_the_wait_with_the_lease),
         cmocka_unit_test(a_lost_connection_to_our_arbiter_is_ridden_through),
-        cmocka_unit_test(a_lost_connection_to_a_packaged_arbiter_costs_the_vote_at_once),
+        cmocka_unit_test(a_lost_connection_to_an_upstream_arbiter_costs_the_vote_at_once),
         cmocka_unit_test(a_new_session_does_not_prolong_an_old_grant),
         cmocka_unit_test(the_lease_of_a_new_session_bounds_an_old_grant),
         cmocka_unit_test(a_new_ring_while_riding_is_answered_by_the_end_of_the_lease),

@@ -52,7 +52,7 @@ static void quotes_group(void **state)
     assert_string_equal(parsed("a\\ b c\\\"d"), "[a b][c\"d]");
 }
 
-/* The packaged device loses it and everything after it. */
+/* The upstream device loses it and everything after it. */
 static void an_empty_argument_is_an_argument(void **state)
 {
     (void)state;

@@ -208,7 +208,7 @@ static void more_hosts_than_fit_are_refused(void **state)
 }
 
 /* H follows from the timeout where that is set, so that both arbiters calculate as before. */
-static void a_timeout_that_is_set_gives_the_packaged_interval(void **state)
+static void a_timeout_that_is_set_gives_the_upstream_interval(void **state)
 {
     (void)state;
     number("quorum.device.timeout", KEY_U32, 10000);
@@ -437,7 +437,7 @@ int main(void)
         TEST(a_key_of_another_type_counts_as_absent),
         TEST(several_hosts_keep_their_order),
         TEST(more_hosts_than_fit_are_refused),
-        TEST(a_timeout_that_is_set_gives_the_packaged_interval),
+        TEST(a_timeout_that_is_set_gives_the_upstream_interval),
         TEST(lms_needs_no_device_votes),
         TEST(ffsplit_needs_one_vote_on_every_node),
         TEST(lms_with_no_device_votes_is_warned_about),

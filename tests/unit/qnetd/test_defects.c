@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the packaged arbiter does wrong, tried on ours: one test for each defect that takes more than one
+ * What the upstream arbiter does wrong, tried on ours: one test for each defect that takes more than one
  * module to show. The U and P numbers are those of docs/defects.md, which lists them all.
  */
 #include <stdarg.h>
@@ -71,7 +71,7 @@ static void split_in_halves(enum wire_algorithm algorithm, enum wire_heuristics 
 
 /* ---- safety ---- */
 
-/* The packaged one: ACK to node 2 after 1.5 H, while node 1 keeps its own until 2 H. */
+/* Upstream's: ACK to node 2 after 1.5 H, while node 1 keeps its own until 2 H. */
 static void u01_the_other_half_waits_until_the_silent_holder_has_given_up(void **state)
 {
     (void)state;
@@ -84,7 +84,7 @@ static void u01_the_other_half_waits_until_the_silent_holder_has_given_up(void *
     driver_fini(&d);
 }
 
-/* S26: the link of one of the holders dies; the packaged one ACKs the other half while node 2 holds its
+/* S26: the link of one of the holders dies; upstream's ACKs the other half while node 2 holds its
  * ACK. */
 static void u07_lms_grants_exclude_one_another_when_a_holder_leaves(void **state)
 {
@@ -99,7 +99,7 @@ static void u07_lms_grants_exclude_one_another_when_a_holder_leaves(void **state
     driver_fini(&d);
 }
 
-/* S27: heuristics fail at the holder; the packaged one ACKs the other side while it still casts. */
+/* S27: heuristics fail at the holder; upstream's ACKs the other side while it still casts. */
 static void u07_lms_grants_exclude_one_another_when_heuristics_change(void **state)
 {
     (void)state;

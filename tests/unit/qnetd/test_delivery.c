@@ -177,7 +177,7 @@ static void a_goodbye_proves_nothing_under_2nodelms(void **state)
     driver_fini(&d);
 }
 
-static void packaged_timing_waits_for_no_ghost(void **state)
+static void upstream_timing_waits_for_no_ghost(void **state)
 {
     struct arbiter_settings settings;
 
@@ -532,7 +532,7 @@ int main(void)
         cmocka_unit_test(a_goodbye_over_tls_ends_the_grant_at_once_under_ffsplit),
         cmocka_unit_test(a_goodbye_over_tls_ends_the_grant_at_once_under_lms),
         cmocka_unit_test(a_goodbye_proves_nothing_under_2nodelms),
-        cmocka_unit_test(packaged_timing_waits_for_no_ghost),
+        cmocka_unit_test(upstream_timing_waits_for_no_ghost),
         cmocka_unit_test(a_silent_holder_is_dropped_and_waited_for),
         cmocka_unit_test(a_loser_that_never_confirms_is_given_up),
         cmocka_unit_test(a_majority_does_not_wait),

@@ -333,7 +333,7 @@ static void table_7_2_scores(void **state)
         }
 }
 
-/* ---- defects of the packaged arbiter ---- */
+/* ---- defects of the upstream arbiter ---- */
 
 /* U2, S17: a partition's score counts everybody's newest heuristics. U3, S7b: clients that have left do not
  * count. */

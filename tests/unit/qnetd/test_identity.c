@@ -24,7 +24,7 @@
 #define B 2
 
 #define TAKEN_OURS "INIT_REPLY 20740"
-#define TAKEN_PACKAGED "INIT_REPLY 17"
+#define TAKEN_UPSTREAM "INIT_REPLY 17"
 
 static struct driver d;
 static struct wire_message *message;
@@ -134,8 +134,8 @@ static void of_two_clusters_of_one_name_the_first_is_served(void **state)
     assert_non_null(strstr(
         d.notes, "If they are one cluster: corosync-qnetd-certutil --invite NAME --identity 11111111 here"));
     assert_null(strstr(d.notes, "refused"));
-    /* A packaged device would exit for good on an error number that it does not know. */
-    assert_string_equal(join_as(3, 2, B, false), "3<" TAKEN_PACKAGED);
+    /* An upstream device would exit for good on an error number that it does not know. */
+    assert_string_equal(join_as(3, 2, B, false), "3<" TAKEN_UPSTREAM);
     assert_true(joins(4, 2, A));
     assert_int_equal(driver_cluster(&d)->connected_count, 2);
     driver_fini(&d);

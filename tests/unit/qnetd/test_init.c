@@ -93,7 +93,7 @@ static int expected_code(bool preinit)
     return code;
 }
 
-static void every_combination_of_faults_gets_the_packaged_code(void **state)
+static void every_combination_of_faults_gets_the_upstream_code(void **state)
 {
     static const uint32_t heartbeats[] = {0, 999, 1000, 120000, 120001, UINT32_MAX};
     static const uint32_t algorithms[] = {0, 1, 2, 3, 4, 65535};
@@ -121,7 +121,7 @@ static void every_combination_of_faults_gets_the_packaged_code(void **state)
                 }
 }
 
-/* A packaged client exits without them, even if the answer is no (protocol section 11). */
+/* An upstream client exits without them, even if the answer is no (protocol section 11). */
 static void the_reply_carries_what_was_asked_for_whatever_the_code(void **state)
 {
     (void)state;
@@ -391,7 +391,7 @@ static void no_device_can_make_its_cluster_wait_for_weeks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_combination_of_faults_gets_the_packaged_code),
+        cmocka_unit_test(every_combination_of_faults_gets_the_upstream_code),
         cmocka_unit_test(the_reply_carries_what_was_asked_for_whatever_the_code),
         cmocka_unit_test(node_id_zero_is_accepted_and_does_no_harm),
         cmocka_unit_test(tie_breaker_then_algorithm_then_node_id_must_fit),

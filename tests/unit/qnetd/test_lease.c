@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How long a vote can outlive its holder: the packaged device's bounds (docs/safety.md), our device's, and
+ * How long a vote can outlive its holder: the upstream device's bounds (docs/safety.md), our device's, and
  * what a hostile one may claim.
  */
 #include <stdarg.h>
@@ -25,7 +25,7 @@ static int prepare(void **state)
     return 0;
 }
 
-static struct member packaged(uint32_t heartbeat_ms, uint64_t heard_ms)
+static struct member upstream(uint32_t heartbeat_ms, uint64_t heard_ms)
 {
     return (struct member){
         .heartbeat_ms = heartbeat_ms, .heartbeat_ms_longest = heartbeat_ms, .heard_ms = heard_ms};
@@ -33,7 +33,7 @@ static struct member packaged(uint32_t heartbeat_ms, uint64_t heard_ms)
 
 static struct member ours(uint32_t lease_ms, uint32_t hold_ms, uint64_t heard_ms)
 {
-    struct member member = packaged(8000, heard_ms);
+    struct member member = upstream(8000, heard_ms);
 
     member.has_lease = true;
     member.lease = (struct wire_lease){lease_ms, hold_ms};
@@ -45,23 +45,23 @@ static uint64_t ends(const struct member *member, enum arbiter_disconnect how)
     return lease_ghost_until_ms(member, &settings, WIRE_ALGORITHM_FFSPLIT, how, NOW);
 }
 
-static void a_packaged_device_can_vote_for_two_and_a_quarter_heartbeats(void **state)
+static void an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats(void **state)
 {
     struct member m;
 
     (void)state;
-    m = packaged(1000, NOW);
+    m = upstream(1000, NOW);
     assert_int_equal(lease_bound_ms(&m, &settings), 3250);
-    m = packaged(8000, NOW);
+    m = upstream(8000, NOW);
     assert_int_equal(lease_bound_ms(&m, &settings), 19000);
-    m = packaged(120000, NOW);
+    m = upstream(120000, NOW);
     assert_int_equal(lease_bound_ms(&m, &settings), 271000);
 }
 
 /* SET_OPTION can shorten H; that does not shorten a vote given under the longer one. */
 static void the_longest_heartbeat_of_the_connection_counts(void **state)
 {
-    struct member m = packaged(1000, NOW);
+    struct member m = upstream(1000, NOW);
 
     (void)state;
     m.heartbeat_ms_longest = 8000;
@@ -79,7 +79,7 @@ static void a_device_of_ours_is_taken_at_its_word_and_a_little_more(void **state
 }
 
 /*
- * U1: the packaged device keeps its vote for 2 H after it sent the last answered echo, which the arbiter
+ * U1: the upstream device keeps its vote for 2 H after it sent the last answered echo, which the arbiter
  * cannot have received earlier. U21: if the device is killed, its vote stays 1.25 H after its last poll.
  * Whatever the arbiter saw, and when: it waits longer than either.
  */
@@ -90,7 +90,7 @@ static void u01_u21_the_wait_is_longer_than_any_vote_can_last(void **state)
         uint64_t h = heartbeats[i];
 
         for (uint64_t silent = 0; silent <= h * 3 / 2; silent += h / 16 + 1) {
-            struct member m = packaged((uint32_t)h, NOW - silent);
+            struct member m = upstream((uint32_t)h, NOW - silent);
 
             assert_true(ends(&m, ARBITER_GONE_SEND_FAILED) > m.heard_ms + 2 * h);
             assert_true(ends(&m, ARBITER_GONE_EOF) > m.heard_ms + 2 * h);
@@ -104,12 +104,12 @@ static void the_wait_is_not_longer_than_that_and_the_margin(void **state)
     struct member m;
 
     (void)state;
-    m = packaged(8000, NOW);
+    m = upstream(8000, NOW);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 19000);
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 19000);
-    m = packaged(8000, NOW - 8000); /* here both terms meet */
+    m = upstream(8000, NOW - 8000); /* here both terms meet */
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 11000);
-    m = packaged(8000, NOW - 12000); /* dead peer at 1.5 H: no sign that anything just happened */
+    m = upstream(8000, NOW - 12000); /* dead peer at 1.5 H: no sign that anything just happened */
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 7000);
     assert_int_equal(ends(&m, ARBITER_GONE_EOF), NOW + 11000);
     m = ours(4000, 1000, NOW - 1000);
@@ -119,13 +119,13 @@ static void the_wait_is_not_longer_than_that_and_the_margin(void **state)
 
 static void a_goodbye_is_believed_where_the_vote_is_gone_before_it(void **state)
 {
-    struct member m = packaged(8000, NOW);
+    struct member m = upstream(8000, NOW);
 
     (void)state;
     assert_int_equal(ends(&m, ARBITER_GONE_CLOSE_NOTIFY), 0);
     assert_int_equal(lease_ghost_until_ms(&m, &settings, WIRE_ALGORITHM_LMS, ARBITER_GONE_CLOSE_NOTIFY, NOW),
                      0);
-    /* The packaged 2nodelms device keeps its vote when it leaves. */
+    /* The upstream 2nodelms device keeps its vote when it leaves. */
     assert_int_equal(
         lease_ghost_until_ms(&m, &settings, WIRE_ALGORITHM_2NODELMS, ARBITER_GONE_CLOSE_NOTIFY, NOW),
         NOW + 19000);
@@ -134,8 +134,8 @@ static void a_goodbye_is_believed_where_the_vote_is_gone_before_it(void **state)
         lease_ghost_until_ms(&m, &settings, WIRE_ALGORITHM_2NODELMS, ARBITER_GONE_CLOSE_NOTIFY, NOW), 0);
 }
 
-/* quorum.device.timeout unset: 8 s in a packaged device, 2 s in ours. Set: the same in both. */
-static void an_unknown_holder_may_be_packaged_and_have_its_default_heartbeat(void **state)
+/* quorum.device.timeout unset: 8 s in an upstream device, 2 s in ours. Set: the same in both. */
+static void an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat(void **state)
 {
     struct member m = ours(2500, 200, NOW);
 
@@ -146,13 +146,13 @@ static void an_unknown_holder_may_be_packaged_and_have_its_default_heartbeat(voi
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 28000);
     m = ours(30000, 0, NOW);
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), lease_bound_ms(&m, &settings));
-    m = packaged(1000, NOW); /* its timeout is set, or the others have it unset too */
+    m = upstream(1000, NOW); /* its timeout is set, or the others have it unset too */
     assert_int_equal(lease_unknown_bound_ms(&m, &settings), 3250);
 }
 
-static void packaged_timing_waits_for_nothing(void **state)
+static void upstream_timing_waits_for_nothing(void **state)
 {
-    struct member m = packaged(8000, NOW);
+    struct member m = upstream(8000, NOW);
 
     (void)state;
     settings.strict = false;
@@ -164,7 +164,7 @@ static void packaged_timing_waits_for_nothing(void **state)
 /* Settings allow intervals of up to 2^32 - 1 ms: the sum saturates instead of wrapping around. */
 static void bounds_saturate(void **state)
 {
-    struct member m = packaged(UINT32_MAX, NOW);
+    struct member m = upstream(UINT32_MAX, NOW);
 
     (void)state;
     assert_true(lease_bound_ms(&m, &settings) == UINT32_MAX);
@@ -208,14 +208,14 @@ static void a_hostile_lease_is_cut_to_what_settings_allow(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_packaged_device_can_vote_for_two_and_a_quarter_heartbeats),
+        cmocka_unit_test(an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats),
         cmocka_unit_test(the_longest_heartbeat_of_the_connection_counts),
         cmocka_unit_test(a_device_of_ours_is_taken_at_its_word_and_a_little_more),
         cmocka_unit_test(u01_u21_the_wait_is_longer_than_any_vote_can_last),
         cmocka_unit_test(the_wait_is_not_longer_than_that_and_the_margin),
         cmocka_unit_test(a_goodbye_is_believed_where_the_vote_is_gone_before_it),
-        cmocka_unit_test(an_unknown_holder_may_be_packaged_and_have_its_default_heartbeat),
-        cmocka_unit_test(packaged_timing_waits_for_nothing),
+        cmocka_unit_test(an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat),
+        cmocka_unit_test(upstream_timing_waits_for_nothing),
         cmocka_unit_test(bounds_saturate),
         cmocka_unit_test(sane_bounds_are_honoured_as_they_are),
         cmocka_unit_test(a_hostile_lease_is_cut_to_what_settings_allow),

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The verdicts of lms and 2nodelms for every way in which one to six nodes can be split, compared with our
- * own rules and the specification's tables; and the packaged arbiter's mistakes. (docs/spec/arbitration.md
+ * own rules and the specification's tables; and the upstream arbiter's mistakes. (docs/spec/arbitration.md
  * sections 5, 6, 7.3, 7.4; docs/defects.md.)
  */
 #include <stdarg.h>
@@ -253,7 +253,7 @@ static void table_7_4_two_nodes(void **state)
         }
 }
 
-/* The packaged arbiter then sends both NACK (U23): nobody is served, and there is no message. */
+/* The upstream arbiter then sends both NACK (U23): nobody is served, and there is no message. */
 static void u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id(void **state)
 {
     static const struct line lines[] = {
@@ -267,7 +267,7 @@ static void u23_a_tie_breaker_that_is_no_node_falls_to_the_lowest_id(void **stat
     check_lines(LMS, lines, sizeof(lines) / sizeof(lines[0]));
 }
 
-/* ---- defects of the packaged arbiter ---- */
+/* ---- defects of the upstream arbiter ---- */
 
 static void u09_the_whole_partition_of_the_tie_break_node_wins(void **state)
 {

@@ -143,7 +143,7 @@ static void check_heuristics(struct split *split)
     split_each_heuristics(split, check_histories);
 }
 
-/* Defects U6, U18: the packaged arbiter's answer depends on which client it examines first. */
+/* Defects U6, U18: the upstream arbiter's answer depends on which client it examines first. */
 static void the_winner_does_not_depend_on_the_order_of_looking(void **state)
 {
     static const enum wire_algorithm algorithms[] = {WIRE_ALGORITHM_FFSPLIT, WIRE_ALGORITHM_LMS};

@@ -360,8 +360,10 @@ static void set_option_out_of_range_applies_nothing(void **state)
     free(m);
 }
 
-/* A reply with HEARTBEAT_INTERVAL makes a packaged client restart its echoes: only the client that asked gets
- * it. */
+/*
+ * A reply with HEARTBEAT_INTERVAL makes an upstream client restart its echoes: only the client that asked
+ * gets it.
+ */
 static void set_option_reply_has_the_options_of_the_request_only(void **state)
 {
     (void)state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter starts: with records of its earlier grants, without any, and with devices of both kinds. The
- * packaged arbiter forgets (defects U5, U22). (docs/safety.md.)
+ * upstream arbiter forgets (defects U5, U22). (docs/safety.md.)
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -182,7 +182,7 @@ static void keep_active_partition_survives_a_restart(void **state)
     driver_fini(&d);
 }
 
-static void with_packaged_timing_records_are_not_asked(void **state)
+static void with_upstream_timing_records_are_not_asked(void **state)
 {
     struct arbiter_settings settings;
 
@@ -377,10 +377,10 @@ static void without_records_a_bare_majority_of_an_odd_number_waits(void **state)
 }
 
 /*
- * Our device with a short lease connected first; the one that may still vote can be a packaged one. Where no
- * timeout is set, our device has H = 2 s, and an unknown packaged one 8 s.
+ * Our device with a short lease connected first; the one that may still vote can be an upstream one. Where no
+ * timeout is set, our device has H = 2 s, and an unknown upstream one 8 s.
  */
-static void without_records_the_unknown_holder_is_taken_for_a_packaged_device(void **state)
+static void without_records_the_unknown_holder_is_taken_for_an_upstream_device(void **state)
 {
     (void)state;
     start(false);
@@ -551,7 +551,7 @@ int main(void)
         cmocka_unit_test(a_record_read_twice_counts_once),
         cmocka_unit_test(a_cluster_may_come_back_with_another_algorithm),
         cmocka_unit_test(keep_active_partition_survives_a_restart),
-        cmocka_unit_test(with_packaged_timing_records_are_not_asked),
+        cmocka_unit_test(with_upstream_timing_records_are_not_asked),
         cmocka_unit_test(a_majority_of_a_changed_configuration_waits_after_a_restart_too),
         cmocka_unit_test(the_record_names_winner_and_holders_before_an_ack_leaves),
         cmocka_unit_test(a_ghost_stays_on_record),
@@ -563,7 +563,7 @@ int main(void)
         cmocka_unit_test(without_records_everybody_reporting_ends_the_caution),
         cmocka_unit_test(without_records_a_majority_does_not_wait),
         cmocka_unit_test(without_records_a_bare_majority_of_an_odd_number_waits),
-        cmocka_unit_test(without_records_the_unknown_holder_is_taken_for_a_packaged_device),
+        cmocka_unit_test(without_records_the_unknown_holder_is_taken_for_an_upstream_device),
         cmocka_unit_test(without_records_each_cluster_is_cautious_for_its_own_time),
         cmocka_unit_test(without_records_lms_waits_with_anything_less_than_the_whole_cluster),
         cmocka_unit_test(without_records_the_whole_cluster_does_not_wait_under_lms_either),

@@ -446,7 +446,7 @@ static void without_the_policy_no_certificate_is_needed(void **state)
     }
 }
 
-/* P4: "on" accepts plain text without any check, which is the packaged default. Ours is to require TLS. */
+/* P4: "on" accepts plain text without any check, which is the upstream default. Ours is to require TLS. */
 static void p04_tls_is_required_unless_somebody_says_otherwise(void **state)
 {
     struct arbiter_settings settings;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command line of corosync-qnetd: packaged names and ranges, and ours (docs/spec/tools.md sections 6 and
+/* The command line of corosync-qnetd: upstream names and ranges, and ours (docs/spec/tools.md sections 6 and
  * 7). */
 #include <stdarg.h>
 #include <stddef.h>
@@ -30,7 +30,7 @@ static enum q_err parse(const char *line)
     return settings_parse(&settings, argc, argv, &why);
 }
 
-static void defaults_are_the_packaged_ones_but_strict(void **state)
+static void defaults_are_the_upstream_ones_but_strict(void **state)
 {
     struct arbiter_settings logic;
 
@@ -102,7 +102,7 @@ static void help_and_version_come_before_what_follows(void **state)
     assert_int_equal(settings.daemon.command, SETTINGS_SHOW_VERSION);
 }
 
-static void advanced_settings_have_the_packaged_ranges(void **state)
+static void advanced_settings_have_the_upstream_ranges(void **state)
 {
     static const char *const good[] = {
         "listen_backlog=1",
@@ -216,11 +216,11 @@ static void etcd_needs_urls_and_strict_settings(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(defaults_are_the_packaged_ones_but_strict),
+        cmocka_unit_test(defaults_are_the_upstream_ones_but_strict),
         cmocka_unit_test(both_spellings_of_required_are_taken),
         cmocka_unit_test(simple_options),
         cmocka_unit_test(help_and_version_come_before_what_follows),
-        cmocka_unit_test(advanced_settings_have_the_packaged_ranges),
+        cmocka_unit_test(advanced_settings_have_the_upstream_ranges),
         cmocka_unit_test(an_obsolete_setting_leaves_a_warning),
         cmocka_unit_test(the_state_lies_beside_the_lock_file),
         cmocka_unit_test(etcd_needs_urls_and_strict_settings),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Status and list, byte for byte as the packaged arbiter prints them (docs/spec/tools.md section 5), and the
+/* Status and list, byte for byte as the upstream arbiter prints them (docs/spec/tools.md section 5), and the
  * JSON. */
 #include <stdarg.h>
 #include <stddef.h>
@@ -108,7 +108,7 @@ static void status_counts_and_names_its_address(void **state)
                                        "Connected clusters:\t\t1\n");
 }
 
-static void verbose_status_begins_like_the_packaged_one(void **state)
+static void verbose_status_begins_like_the_upstream_one(void **state)
 {
     static const char expected[] = "QNetd address:\t\t\t*:5403\n"
                                    "TLS:\t\t\t\tUnsupported\n"
@@ -142,7 +142,7 @@ static void list_of_two_nodes(void **state)
     assert_null(strstr(shown, "Effective"));
 }
 
-static void verbose_list_adds_the_packaged_lines_in_their_order(void **state)
+static void verbose_list_adds_the_upstream_lines_in_their_order(void **state)
 {
     (void)state;
     two_nodes_with_votes();
@@ -320,9 +320,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(status_of_an_idle_arbiter, set_up, tear_down),
         cmocka_unit_test_setup_teardown(status_counts_and_names_its_address, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(verbose_status_begins_like_the_packaged_one, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(verbose_status_begins_like_the_upstream_one, set_up, tear_down),
         cmocka_unit_test_setup_teardown(list_of_two_nodes, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(verbose_list_adds_the_packaged_lines_in_their_order, set_up,
+        cmocka_unit_test_setup_teardown(verbose_list_adds_the_upstream_lines_in_their_order, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(heuristics_show_once_there_are_any, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_keep_active_suffix_needs_all_nodes, set_up, tear_down),

@@ -720,7 +720,7 @@ static void paragraphs(void **state)
 
 /* ---- the device's answer ---- */
 
-static void a_packaged_answer(void **state)
+static void an_upstream_answer(void **state)
 {
     struct device_facts device = {0};
 
@@ -756,7 +756,7 @@ int main(void)
         cmocka_unit_test(all_is_within_80_columns),
         cmocka_unit_test(the_first_sentence),
         cmocka_unit_test(paragraphs),
-        cmocka_unit_test(a_packaged_answer),
+        cmocka_unit_test(an_upstream_answer),
         cmocka_unit_test(the_outlook_is_what_the_arbiter_decides),
         cmocka_unit_test(the_winner_is_the_one_the_arbiter_prefers),
         cmocka_unit_test(the_last_two_of_four_cannot_part),

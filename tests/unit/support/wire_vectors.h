@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Messages as captured between packaged programs (docs/spec/qnet-protocol.md), with what they say. All but
+ * Messages as captured between upstream programs (docs/spec/qnet-protocol.md), with what they say. All but
  * the echoes with an unknown TLV encode to the very same bytes. Also the seeds of the fuzz corpora.
  */
 #ifndef QUORATE_TESTS_UNIT_SUPPORT_WIRE_VECTORS_H

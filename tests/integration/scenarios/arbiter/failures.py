@@ -194,7 +194,7 @@ def device_frozen_briefly_in_split(lab):
 @scenario()
 def device_frozen_in_split(lab):
     """Two nodes split, SIGSTOP of the holder's device for more than its lease: the vote ends although the device cannot end
-    it, moves, and does not come back with SIGCONT. (The packaged device's vote ends quorum.device.timeout after its last poll;
+    it, moves, and does not come back with SIGCONT. (The upstream device's vote ends quorum.device.timeout after its last poll;
     with ours, the voter casts NO when the lease has ended.)"""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster()
@@ -289,7 +289,7 @@ def short_arbiter_outage_in_split(lab):
 
 
 @scenario(ours_only=True)
-def packaged_timing_on_request(lab):
+def upstream_timing_on_request(lab):
     """With -S vote_lease=packaged, for clusters with fencing, the other node need not wait until the vote of a silent node
     must have ended. (Not checked for safety, which this setting gives up.)"""
     lab.safety_demanded = False
@@ -301,7 +301,7 @@ def packaged_timing_on_request(lab):
     took_ms = (now_ns() - start) / 1e6
     limit_ms = 1.5 * cluster.config.heartbeat_ms + 1000
     lab.check_took("node 2's wait", took_ms, limit_ms, start)
-    check("packaged" in arbiter.log, "the log says which timing is in force")
+    check("upstream" in arbiter.log, "the log says which timing is in force")
 
 
 @scenario(ours_only=True)

@@ -5,7 +5,7 @@ from lab.wait import now_ns
 
 from .. import register, scenario
 
-# Longer than a packaged device's vote can last, so that waiting for it does not cost the healthy nodes quorum.
+# Longer than an upstream device's vote can last, so that waiting for it does not cost the healthy nodes quorum.
 _PATIENT = {"timeout_ms": 2500, "sync_timeout_ms": 20000}
 
 

@@ -33,7 +33,7 @@ for _algorithm in ("ffsplit", "lms"):
                      f"Two nodes, {_algorithm}, tie-breaker {_tie}: after a LAN cut node {_two_winner + 1} is quorate, the "
                      "other is not; healed, both are.",
                      _cut_and_heal(_ONE, _two_winner, algorithm=_algorithm, tie_breaker=_tie))
-        # With lms and a node id the packaged arbiter sends ACK only to the named node itself.
+        # With lms and a node id the upstream arbiter sends ACK only to the named node itself.
         register(f"four_{_algorithm}_{_tie}",
                  f"Four nodes cut two and two, {_algorithm}, tie-breaker {_tie}: the half holding the preferred node is "
                  "quorate.",

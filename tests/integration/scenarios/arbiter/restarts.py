@@ -134,10 +134,10 @@ def frozen_arbiter(lab):
 
 @scenario()
 def swapped_outside_split(lab):
-    """Packaged arbiter, ours, packaged again, with a running cluster: nobody loses quorum, and each decides a split alike."""
-    arbiter = lab.arbiter("packaged")
+    """Upstream arbiter, ours, upstream again, with a running cluster: nobody loses quorum, and each decides a split alike."""
+    arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
-    for flavour in (lab.flavour, "packaged"):
+    for flavour in (lab.flavour, "upstream"):
         start = now_ns()
         arbiter.stop()
         arbiter.start(flavour)
@@ -151,8 +151,8 @@ def swapped_outside_split(lab):
 
 @scenario(ours_only=True)
 def swapped_in_split(lab):
-    """The packaged arbiter is replaced by ours during a split: the same half is quorate again, the other never."""
-    arbiter = lab.arbiter("packaged")
+    """The upstream arbiter is replaced by ours during a split: the same half is quorate again, the other never."""
+    arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
     cluster.cut([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -164,7 +164,7 @@ def swapped_in_split(lab):
     cluster.heal()
     cluster.wait_all()
     arbiter.stop()
-    arbiter.start("packaged")
+    arbiter.start("upstream")
     cluster.wait_all()
 
 

@@ -302,19 +302,19 @@ class _Chaos:
 @scenario(ours_only=True)
 def several_chaos(lab):
     """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the halves of two clusters
-    reach different arbiters. One cluster has our devices, the other packaged ones and an address that moves. Two halves are never
+    reach different arbiters. One cluster has our devices, the other upstream ones and an address that moves. Two halves are never
     quorate, and after each round all recover. One short round; an hour of them in `make soak-etcd`."""
     group = Group(lab, arbiters=3).start()
     ours = group.cluster(host=group.host_list)
-    packaged = group.cluster("packaged", name="beta", first_host=2, timeout_ms=2500)
-    lab.frozen_allowed_ms = 60000  # packaged devices without an arbiter, as in chaos.py
+    upstream = group.cluster("upstream", name="beta", first_host=2, timeout_ms=2500)
+    lab.frozen_allowed_ms = 60000  # upstream devices without an arbiter, as in chaos.py
     chaos = _Chaos(group, _CHAOS_SEED)
     lab.note(f"Q_CHAOS_SEED={_CHAOS_SEED}")
     end = now_ns() + _CHAOS_S * 10**9
     while now_ns() < end:
         chaos.round(16 if _CHAOS_S > 60 else 5)
         group.wait_complete()
-        for cluster in (ours, packaged):
+        for cluster in (ours, upstream):
             cluster.wait_all()
         worst_ms = max((one.ms for one in overlaps(ours.watches(), now_ns())), default=0)
         check(worst_ms <= ours.tolerance_ms, f"with our devices, both halves were quorate for {worst_ms:.0f} ms")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The tools: ours with the packaged daemon, the packaged one with ours, same words, same exit codes."""
+"""The tools: ours with the upstream daemon, upstream's with ours, same words, same exit codes."""
 
 import json
 
@@ -56,36 +56,36 @@ def _in_split(cluster):
 def tools_crossed(lab):
     """All four pairs of daemon and tool, before and during a split: text has the same shape line by line, the same exit status,
     and pcs can parse it."""
-    arbiter = lab.arbiter("packaged", ["-s", "req"])
+    arbiter = lab.arbiter("upstream", ["-s", "req"])
     cluster = lab.cluster()
-    whole = _answers(arbiter, "packaged")
-    _compare(whole, _answers(arbiter, "ours"), "our tool, packaged daemon, whole")
+    whole = _answers(arbiter, "upstream")
+    _compare(whole, _answers(arbiter, "ours"), "our tool, upstream daemon, whole")
     _in_split(cluster)
-    split = _answers(arbiter, "packaged")
-    _compare(split, _answers(arbiter, "ours"), "our tool, packaged daemon, split")
+    split = _answers(arbiter, "upstream")
+    _compare(split, _answers(arbiter, "ours"), "our tool, upstream daemon, split")
     arbiter.stop()
     arbiter.start("ours")
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.wait_votes({1: "ACK", 2: "NACK"})
-    for tool in ("packaged", "ours"):
+    for tool in ("upstream", "ours"):
         _compare_daemons(split, _answers(arbiter, tool), f"{tool} tool, our daemon, split")
     cluster.heal()
     cluster.wait_all()
-    for tool in ("packaged", "ours"):
+    for tool in ("upstream", "ours"):
         _compare_daemons(whole, _answers(arbiter, tool), f"{tool} tool, our daemon, whole")
-    parsed = tooltext.clusters(arbiter.tool("-l", "-v", flavour="packaged").out)
+    parsed = tooltext.clusters(arbiter.tool("-l", "-v", flavour="upstream").out)
     check_equal(sorted(parsed["alpha"]["nodes"]), [1, 2], "nodes as pcs would read them")
 
 
 @scenario(ours_only=True, no_device=True)
 def tool_without_daemon(lab):
-    """No daemon, a dead daemon's socket, usage errors: our tool has the packaged tool's words and exit status."""
-    arbiter = lab.arbiter("packaged", start=False)
+    """No daemon, a dead daemon's socket, usage errors: our tool has the upstream tool's words and exit status."""
+    arbiter = lab.arbiter("upstream", start=False)
     cases = [("-s",), ("-l",), ("-H",), (), ("-h",), ("-Z",), ("-c",), ("-s", "-p", ""), ("-s", "-p", "/" + "x" * 120)]
 
     def compare(when):
         for case in cases:
-            wanted = arbiter.tool(*case, flavour="packaged")
+            wanted = arbiter.tool(*case, flavour="upstream")
             got = arbiter.tool(*case, flavour="ours")
             check_equal(got.status, wanted.status, f"exit status of {case} {when}")
             if wanted.status != 1:
@@ -102,14 +102,14 @@ def tool_without_daemon(lab):
 @scenario(ours_only=True)
 def socket_requests(lab):
     """Raw requests on the local socket, including odd ones: both daemons give the same answers."""
-    arbiter = lab.arbiter("packaged", ["-s", "req"])
+    arbiter = lab.arbiter("upstream", ["-s", "req"])
     cluster = lab.cluster()
 
     def answers():
         return {request: tooltext.shape(arbiter.ask(request).decode()) for request in _RAW_REQUESTS}
     wanted = answers()
     too_long = b"x" * 4096 + b"\n"
-    check_equal(arbiter.ask(too_long), b"", "packaged daemon's answer to a request that is too long")
+    check_equal(arbiter.ask(too_long), b"", "upstream daemon's answer to a request that is too long")
     arbiter.stop()
     arbiter.start("ours")
     cluster.wait_all()
@@ -124,8 +124,8 @@ def socket_requests(lab):
 @scenario(ours_only=True, no_device=True)
 def crossed_shutdown(lab):
     """Each tool shuts down the other flavour's daemon: exit status 0 on both sides, the socket is gone."""
-    arbiter = lab.arbiter("packaged")
-    for daemon, tool in (("packaged", "ours"), ("ours", "packaged"), ("ours", "ours")):
+    arbiter = lab.arbiter("upstream")
+    for daemon, tool in (("upstream", "ours"), ("ours", "upstream"), ("ours", "ours")):
         if not arbiter.process.running:
             arbiter.start(daemon)
         arbiter.shut_down(tool)
@@ -160,7 +160,7 @@ def json_and_decisions(lab):
 
 @scenario()
 def device_tool_against_arbiter(lab):
-    """The packaged corosync-qdevice-tool shows its device connected, with the arbiter's algorithm and tie-breaker."""
+    """The upstream corosync-qdevice-tool shows its device connected, with the arbiter's algorithm and tie-breaker."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(tie_breaker="highest")
     fields = tooltext.fields(cluster.nodes[1].device_tool("-s", "-v").out)

@@ -39,14 +39,14 @@ def _tls_refuses(server, device):
 
 
 def _tls_downgraded(lab):
-    """The packaged device believes any arbiter that says "no TLS"."""
-    (_tls_connects("off", "on", "No") if lab.device_flavour == "packaged" else _tls_refuses("off", "on"))(lab)
+    """The upstream device believes any arbiter that says "no TLS"."""
+    (_tls_connects("off", "on", "No") if lab.device_flavour == "upstream" else _tls_refuses("off", "on"))(lab)
 
 
 def _device_refuses(lab, node):
     """Check that the device finds that its TLS mode does not match the arbiter's. Ours says so and tries again, since the arbiter's
-    mode may change; the packaged one ends."""
-    if lab.device_flavour == "packaged":
+    mode may change; upstream's ends."""
+    if lab.device_flavour == "upstream":
         check_equal(node.device.wait(_ENDS_AT_ONCE_S), 1, f"exit status of the device of node {node.id}")
         return
     wait_for("a second attempt", lambda: len(re.findall("quorum.device.net.tls(?: is|: off)", node.device.text())) > 1, _ENDS_AT_ONCE_S)
@@ -57,7 +57,7 @@ for _server in ("off", "on", "req"):
     for _device in ("off", "on", "required"):
         if (_server, _device) in (("off", "required"), ("req", "off")):
             register(f"tls_{_server}_device_{_device}",
-                     f"Arbiter -s {_server}, device tls {_device}: these do not match; the packaged device ends, ours "
+                     f"Arbiter -s {_server}, device tls {_device}: these do not match; the upstream device ends, ours "
                      "says why and tries again.",
                      _tls_refuses(_server, _device))
         else:

@@ -25,10 +25,10 @@ def _problems(result):
 @scenario(ours_only=True)
 def certs_check(lab):
     """In a cluster with votes, --check finds nothing, does not disturb the device, and leaves the arbiter's clients unchanged. Then it
-    finds: the node's clock ahead and behind, loose permissions, the wrong cluster, the wrong port, no arbiter, a packaged arbiter, a
+    finds: the node's clock ahead and behind, loose permissions, the wrong cluster, the wrong port, no arbiter, an upstream arbiter, a
     revoked certificate, another arbiter's authority, nothing there at all."""
     hands = Hands(lab)
-    hands.packaged_flow("ours", "ours")
+    hands.upstream_flow("ours", "ours")
     hands.start()
     node, arbiter = hands.nodes[0], hands.arbiter.host
     before = hands.arbiter.client_addresses(hands.name)
@@ -76,9 +76,9 @@ def certs_check(lab):
     found = _problems(hands.qnetd("ours", "--check", "--pem", "--format=json", status=1))
     check("does not show a certificate of this authority" in found["daemon"], f"another authority's daemon: {found}")
 
-    # A packaged arbiter cannot be asked; ours knows what is revoked.
+    # An upstream arbiter cannot be asked; ours knows what is revoked.
     hands.arbiter.stop()
-    hands.arbiter.start(flavour="packaged")
+    hands.arbiter.start(flavour="upstream")
     text = hands.device(node, "ours", "--check").out
     check("does not object" in text and "date -u" in text, text)
     hands.arbiter.stop()

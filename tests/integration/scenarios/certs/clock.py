@@ -61,5 +61,5 @@ _NODE = "A node whose clock is 400 days behind joins, gets the vote, renews its 
 _ARBITER = "An arbiter whose clock is 400 days behind enrols nodes, gives the vote, reloads and renews, with warnings. "
 register("certs_clock_of_node_nss", _NODE + "NSS databases.", _node_behind(), ours_only=True)
 register("certs_clock_of_node_pem", _NODE + "PEM files.", _node_behind("--pem"), ours_only=True)
-register("certs_clock_of_arbiter_nss", _ARBITER + "NSS databases, upstream's device.", _arbiter_behind(device="packaged"), ours_only=True)
+register("certs_clock_of_arbiter_nss", _ARBITER + "NSS databases, upstream's device.", _arbiter_behind(device="upstream"), ours_only=True)
 register("certs_clock_of_arbiter_pem", _ARBITER + "PEM files, our device.", _arbiter_behind("--pem", device="ours"), ours_only=True)

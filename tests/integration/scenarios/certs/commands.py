@@ -24,7 +24,7 @@ def _refused(result, status, *words):
 
 @scenario(ours_only=True, no_device=True)
 def certs_command_lines(lab):
-    """For wrong command lines, statuses, streams and words are those of the packaged scripts, run for comparison."""
+    """For wrong command lines, statuses, streams and words are those of the upstream scripts, run for comparison."""
     hands = Hands(lab)
     node = hands.nodes[0]
     calls = (("qnetd", ["-x"]), ("qnetd", ["-c"]), ("qnetd", ["-s"]), ("qnetd", ["-s", "-c", "/nowhere", "-n", "a"]),
@@ -32,10 +32,10 @@ def certs_command_lines(lab):
              ("device", ["-r"]), ("device", ["-m", "-c", "/nowhere"]), ("device", ["-M", "-c", "/nowhere"]), ("device", ["-Q"]),
              ("device", ["-Q", "-n", "a"]), ("device", ["-Q", "-n", "a", "arbiter"]), ("device", ["-r", "-n", "a"]))
     for tool, words in calls:
-        ours, packaged = (hands.qnetd(flavour, *words, status=None) if tool == "qnetd" else
-                          hands.device(node, flavour, *words, status=None) for flavour in ("ours", "packaged"))
-        check_equal(ours.status, packaged.status, f"{tool} {words}: status")
-        first = packaged.err.split("\n", 1)[0].split(" Use ")[0].rstrip(".")
+        ours, upstream = (hands.qnetd(flavour, *words, status=None) if tool == "qnetd" else
+                          hands.device(node, flavour, *words, status=None) for flavour in ("ours", "upstream"))
+        check_equal(ours.status, upstream.status, f"{tool} {words}: status")
+        first = upstream.err.split("\n", 1)[0].split(" Use ")[0].rstrip(".")
         check(first in ours.err, f"{tool} {words}: {first!r} in {ours.err!r}")
     for result in (hands.qnetd("ours"), hands.qnetd("ours", "-h"), hands.device(node, "ours"), hands.device(node, "ours", "--help")):
         check("Usage:" in result.out, f"usage: {result}")
@@ -124,7 +124,7 @@ def certs_identity_lost(lab):
 
 @scenario(ours_only=True, no_device=True)
 def certs_names(lab):
-    """Names with every character that breaks the packaged script survive request, signing and packing, and reach the other node
+    """Names with every character that breaks the upstream script survive request, signing and packing, and reach the other node
     unchanged."""
     hands = Hands(lab)
     arbiter, (first, second) = hands.arbiter.host, hands.nodes
@@ -162,7 +162,7 @@ def certs_lifetimes_and_list(lab):
         check(days - 1 <= one["days_left"] <= days, f"nothing outlives its issuer: {one}")
     check(re.search(rf"^{serials[2]} +cluster +alpha .*expires 20\d\d-\d\d-\d\d", hands.qnetd("ours", "--list").out, re.M), "the list as text")
     # Another key for the same name, as from a second cluster of that name: the tool says so, and the former certificate stays on record,
-    # although the packaged script would not have kept a copy.
+    # although the upstream script would not have kept a copy.
     seen_from_outside(arbiter, f"{ARBITER_DB}/issued/{serials[2]}.crt").unlink()
     run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null", "-subj", "/CN=x", "-out",
         "/etc/corosync/another")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""From hosts without certificates to a cluster with votes: the packaged flow, mixtures, and the calls of pcs."""
+"""From hosts without certificates to a cluster with votes: the upstream flow, mixtures, and the calls of pcs."""
 
 import re
 import shutil
@@ -21,11 +21,11 @@ def _mode(host, path):
 
 
 @scenario(ours_only=True)
-def certs_ours_for_packaged_daemons(lab):
-    """Certificates made with our tools on all hosts serve the packaged arbiter and the packaged device; databases, nicknames
-    and trust are the packaged ones."""
-    hands = Hands(lab, arbiter="packaged", device="packaged")
-    hands.packaged_flow("ours", "ours")
+def certs_ours_for_upstream_daemons(lab):
+    """Certificates made with our tools on all hosts serve the upstream arbiter and the upstream device; databases, nicknames
+    and trust are upstream's."""
+    hands = Hands(lab, arbiter="upstream", device="upstream")
+    hands.upstream_flow("ours", "ours")
     check_equal(hands.nicknames(hands.arbiter.host, ARBITER_DB), ARBITER_NICKNAMES, "the arbiter's database")
     for node in hands.nodes:
         check_equal(hands.nicknames(node, NODE_DB), NODE_NICKNAMES, "a node's database")
@@ -34,36 +34,36 @@ def certs_ours_for_packaged_daemons(lab):
 
 
 @scenario(ours_only=True)
-def certs_packaged_tools_on_nodes(lab):
-    """Our tool on the arbiter, the packaged one on the nodes; our daemons."""
+def certs_upstream_tools_on_nodes(lab):
+    """Our tool on the arbiter, upstream's on the nodes; our daemons."""
     hands = Hands(lab)
-    hands.packaged_flow("ours", "packaged")
+    hands.upstream_flow("ours", "upstream")
     hands.start()
 
 
 @scenario(ours_only=True)
-def certs_packaged_tool_on_arbiter(lab):
-    """The packaged tool on the arbiter, ours on the nodes; the packaged device. Then ours signs in the database that the
-    packaged one made, and leaves the count of its serial numbers to it."""
-    hands = Hands(lab, device="packaged")
-    hands.packaged_flow("packaged", "ours")
+def certs_upstream_tool_on_arbiter(lab):
+    """The upstream tool on the arbiter, ours on the nodes; the upstream device. Then ours signs in the database that the
+    upstream one made, and leaves the count of its serial numbers to it."""
+    hands = Hands(lab, device="upstream")
+    hands.upstream_flow("upstream", "ours")
     serial = seen_from_outside(hands.arbiter.host, f"{ARBITER_DB}/serial.txt")
     before = int(serial.read_text())
-    for flavour, number in (("ours", before), ("packaged", before + 1), ("ours", before + 1)):
+    for flavour, number in (("ours", before), ("upstream", before + 1), ("ours", before + 1)):
         hands.qnetd(flavour, "-s", "-c", "/etc/corosync/answer", "-n", hands.name)
-        check_equal(int(serial.read_text()), number, f"the packaged script's last serial number after {flavour}")
+        check_equal(int(serial.read_text()), number, f"the upstream script's last serial number after {flavour}")
     hands.start()
 
 
 @scenario(ours_only=True)
 def certs_renewal_replaces_rsa(lab):
-    """--renew replaces the packaged tool's RSA key with one on P-256, which the packaged device accepts."""
-    hands = Hands(lab, device="packaged")
-    hands.packaged_flow("packaged", "ours")
+    """--renew replaces the upstream tool's RSA key with one on P-256, which the upstream device accepts."""
+    hands = Hands(lab, device="upstream")
+    hands.upstream_flow("upstream", "ours")
 
     def certificate():
         return run(hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNetd Cert").out
-    check("RSA Public Key" in certificate(), "the packaged tool should make an RSA key")
+    check("RSA Public Key" in certificate(), "the upstream tool should make an RSA key")
     hands.qnetd("ours", "--renew")
     renewed = certificate()
     check("prime256v1" in renewed and "RSA Public Key" not in renewed, f"the renewed certificate: {renewed}")
@@ -74,7 +74,7 @@ def certs_renewal_replaces_rsa(lab):
 def certs_pcs_calls(lab):
     """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former cluster,
     request, signing, import on all nodes, a node that is added later, and the check of deployment tools."""
-    hands = Hands(lab, nodes=3, device="packaged")
+    hands = Hands(lab, nodes=3, device="upstream")
     arbiter, first = hands.arbiter.host, hands.nodes[0]
     hands.qnetd("ours", "-i")
     check_equal(_mode(arbiter, f"{ARBITER_DB}/key4.db"), 0o640, "mode of the arbiter's keys")
@@ -145,7 +145,7 @@ def certs_quick_start(lab):
         return hands.device(first, "ours", "-Q", "-n", hands.name, "-S", f"{script} ssh", "-C", f"{script} scp", "arbiter",
                             *[node.name for node in hands.nodes], status=status)
 
-    # The arbiter's tool is found by its name: ours is installed in place of the packaged one.
+    # The arbiter's tool is found by its name: ours is installed in place of upstream's.
     run(hands.arbiter.host, "/usr/bin/mount", "--bind", program("corosync-qnetd-certutil", "ours"), "/usr/bin/corosync-qnetd-certutil")
     failed = quick(broken="corosync-qnetd-certutil' '-s'", status=1)
     check("Signing the request on arbiter failed" in failed.err, f"which step failed: {failed}")
@@ -159,7 +159,7 @@ def certs_quick_start(lab):
 def certs_pem_flow(lab):
     """The same flow with PEM files: our daemons find them without a setting; each node can have its own key."""
     hands = Hands(lab)
-    hands.packaged_flow("ours", "ours", "--pem")
+    hands.upstream_flow("ours", "ours", "--pem")
     second, arbiter = hands.nodes[1], hands.arbiter.host
     # A separate certificate for the second node, instead of the first one's key.
     request = stored(hands.device(second, "ours", "-r", "-n", hands.name))
@@ -178,10 +178,10 @@ def certs_pem_flow(lab):
 
 @scenario(ours_only=True)
 def certs_converted(lab):
-    """Databases made by the packaged tools are converted to PEM files and serve our daemons; converted back, they serve the packaged
+    """Databases made by the upstream tools are converted to PEM files and serve our daemons; converted back, they serve the upstream
     device again. Serial numbers continue, and a node that depends on the vote keeps it during a conversion."""
     hands = Hands(lab)
-    hands.packaged_flow("packaged", "packaged")
+    hands.upstream_flow("upstream", "upstream")
     for to_form, gone in (("pem", "nssdb"), ("nss", "pem")):
         hands.qnetd("ours", "--convert", to_form)
         run(hands.arbiter.host, "/bin/mv", f"/etc/corosync/qnetd/{gone}", f"/etc/corosync/{gone}.old")
@@ -201,7 +201,7 @@ def certs_converted(lab):
     hands.cluster.wait_all()
     serial = seen_from_outside(hands.arbiter.host, f"{ARBITER_DB}/serial.txt").read_text()
     check_equal(serial, "103\n", "last serial number")
-    lab.device_flavour = "packaged"
+    lab.device_flavour = "upstream"
     for node in hands.cluster.nodes.values():
         check_equal(node.device.stop(), 0, "exit status of our device")
         node.start_device_alone()
@@ -253,8 +253,8 @@ def certs_issuing_authority_stays_trusted(lab):
 @scenario(ours_only=True)
 def certs_of_a_company(lab):
     """Certificates from another authority, with an issuing one between: those that devices would not accept are refused with the name
-    of the faulty field; the others serve our arbiter and the packaged device."""
-    hands = Hands(lab, device="packaged")
+    of the faulty field; the others serve our arbiter and the upstream device."""
+    hands = Hands(lab, device="upstream")
     arbiter, folder = hands.arbiter.host, lab.scratch / "company"
     _foreign_certificates(folder, hands.name)
     for host in (arbiter, *hands.nodes):

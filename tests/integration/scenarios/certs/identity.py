@@ -20,14 +20,14 @@ def _identity(host):
 
 
 @scenario(ours_only=True)
-def certs_identity_packaged(lab):
-    """Certificates with an identity serve the packaged arbiter and the packaged device."""
-    door = Door(lab, device="packaged")
+def certs_identity_upstream(lab):
+    """Certificates with an identity serve the upstream arbiter and the upstream device."""
+    door = Door(lab, device="upstream")
     for host, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
         door.join(host, code)
     check_equal(_identity(door.nodes[0]), _identity(door.nodes[1]), "one cluster, one identity")
     door.arbiter.stop()
-    door.arbiter.start("packaged")
+    door.arbiter.start("upstream")
     door.start_cluster()
 
 

@@ -50,7 +50,7 @@ def certs_join_from_nothing(lab):
 
 @scenario(ours_only=True)
 def certs_join_pem(lab):
-    """The same with PEM files on all hosts, codes in lower case without hyphens, and no step of the packaged flow on the arbiter."""
+    """The same with PEM files on all hosts, codes in lower case without hyphens, and no step of the upstream flow on the arbiter."""
     door = Door(lab, options=["--pem"])
     for host in door.nodes:
         door.join(host, door.invite()[0].replace("-", "").lower(), "--pem")
@@ -58,8 +58,8 @@ def certs_join_pem(lab):
 
 
 @scenario(ours_only=True)
-def certs_join_as_packaged_user(lab):
-    """The arbiter runs as Debian's user, who can read the database of the packaged layout but write nothing in it; so does the
+def certs_join_as_upstream_user(lab):
+    """The arbiter runs as Debian's user, who can read the database of the upstream layout but write nothing in it; so does the
     program that it starts. A node joins, renews, is revoked."""
     door = Door(lab, start=False)
     arbiter = door.arbiter
@@ -284,7 +284,7 @@ def certs_costly_authority(lab):
         check(result.status != 0 and words in result.err, f"{words}: {result}")
         check(not seen_from_outside(host, NODE_DB).exists(), "a database was made")
 
-    # The packaged tools do not refuse it, so the daemons do.
+    # The upstream tools do not refuse it, so the daemons do.
     arbiter = door.arbiter
     arbiter.host.path("etc", "costly.crt").write_text(ssl.DER_cert_to_PEM_cert(costly.relative_points()), encoding="ascii")
     run(arbiter.host, "/usr/bin/certutil", "-A", "-d", ARBITER_DB, "-n", "costly", "-t", "CT,c,c", "-a", "-i", "/etc/corosync/costly.crt")

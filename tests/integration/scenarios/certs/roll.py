@@ -34,7 +34,7 @@ class _Arbiter:
         check(not any(word in result.err for word in not_words), f"none of {not_words} in {result}")
 
     def trust_by_hand(self, host):
-        """The steps in docs/certificates.md for nodes with packaged tools."""
+        """The steps in docs/certificates.md for nodes with upstream tools."""
         exported = run(self.hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNet CA", "-a").out
         seen_from_outside(host, NEXT).write_text(exported)
         run(host, "/usr/bin/certutil", "-A", "-d", NODE_DB, "-f", f"{NODE_DB}/pwdfile.txt", "-n", "QNet CA 2", "-t", "CT,c,c", "-i", NEXT)
@@ -94,12 +94,12 @@ def certs_roll_over(lab):
 
 
 @scenario(ours_only=True)
-def certs_roll_over_packaged(lab):
-    """Packaged tools and devices on the nodes: the new authority is installed by hand, then a new certificate by the packaged flow.
+def certs_roll_over_upstream(lab):
+    """Upstream tools and devices on the nodes: the new authority is installed by hand, then a new certificate by the upstream flow.
     At each step the devices, restarted, are accepted."""
-    hands = Hands(lab, device="packaged")
+    hands = Hands(lab, device="upstream")
     arbiter, address = _Arbiter(hands), "/etc/corosync/answer"
-    hands.packaged_flow("ours", "packaged")
+    hands.upstream_flow("ours", "upstream")
     hands.start()
     first, second = hands.nodes
 
@@ -115,13 +115,13 @@ def certs_roll_over_packaged(lab):
     for host in (first, second):
         arbiter.trust_by_hand(host)
     connect_anew()
-    request = stored(hands.device(first, "packaged", "-r", "-n", hands.name))
+    request = stored(hands.device(first, "upstream", "-r", "-n", hands.name))
     hands.carry(first, request, hands.arbiter.host, address)
     signed = stored(hands.qnetd("ours", "-s", "-c", address, "-n", hands.name))
     hands.carry(hands.arbiter.host, signed, first, address)
-    packed = stored(hands.device(first, "packaged", "-M", "-c", address))
+    packed = stored(hands.device(first, "upstream", "-M", "-c", address))
     hands.carry(first, packed, second, address)
-    hands.device(second, "packaged", "-m", "-c", address)
+    hands.device(second, "upstream", "-m", "-c", address)
     arbiter.refused("--roll-over", "finish", words=[hands.name, "all nodes that share this certificate"])
     arbiter.done("--roll-over", "finish", "--force")
     connect_anew()

@@ -31,7 +31,7 @@ def _busy_partition(device, busy):
     return run
 
 
-for _device, _busy in (("packaged", 2), ("packaged", 1), ("ours", 2)):
+for _device, _busy in (("upstream", 2), ("upstream", 1), ("ours", 2)):
     register(f"core_busy_partition_{_device}_{_busy}",
              f"Right after a partition, an application on node {_busy} fills the send queue. The device ({_device}) and the tools are still "
              "served, and the partition is decided as quickly as in an idle cluster.", _busy_partition(_device, _busy))

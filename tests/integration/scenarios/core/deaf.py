@@ -6,7 +6,7 @@ from lab.wait import check_equal, now_ns, wait_for
 
 from .. import register
 
-_LETTERS = {"o": "ours", "p": "packaged"}
+_LETTERS = {"o": "ours", "p": "upstream"}
 
 SETTLE_S = 60
 CALM_S = 4          # a ring that does not settle changes about every 2 s
@@ -70,7 +70,7 @@ def _half_deaf(letters, transport, pairs, stay):
             for node_id in stay:
                 _wait_said(cluster.nodes[node_id], f"continuing without node {gone}")
         if letters[gone - 1] == "p":
-            # The packaged core may go on showing its former quorum, among its own kind too (docs/ring.md).
+            # The upstream core may go on showing its former quorum, among its own kind too (docs/ring.md).
             lab.safety_demanded = False
         else:
             cluster.wait_quorate(members, not_quorate=[gone])
@@ -91,7 +91,7 @@ for _letters, _transport, _pairs, _stay in (
         ("ppo", "udpu", ((3, 2),), [1, 2]),      # ours makes way
         ("opo", "udpu", _PAIR, [3])):
     register(f"core_half_deaf_{_letters}_{_transport}",
-             f"Cores {_letters} (o is ours, p packaged) over {_transport}: {', '.join(f'{a} does not hear {b}' for a, b in _pairs)}. "
+             f"Cores {_letters} (o is ours, p upstream) over {_transport}: {', '.join(f'{a} does not hear {b}' for a, b in _pairs)}. "
              "One node goes, the ring of the others lasts and serves its clients, and all merge after the repair.",
              _half_deaf(_letters, _transport, _pairs, _stay))
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Process groups on rings of our core and the packaged one: which messages arrive, and in which order (lab/cpg.py)."""
+"""Process groups on rings of our core and upstream's: which messages arrive, and in which order (lab/cpg.py)."""
 
 import signal
 
@@ -8,7 +8,7 @@ from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register
 
-_LETTERS = {"o": "ours", "p": "packaged"}
+_LETTERS = {"o": "ours", "p": "upstream"}
 
 _LARGEST = 3 << 20
 """Above 1 MiB libcpg cuts a message into pieces."""
@@ -191,7 +191,7 @@ for _letters, _transport in (("oo", "knet"), ("op", "udpu"), ("po", "knet")):
 for _letters in ("ooo", "opo", "pop"):
     for _transport in ("udpu", "knet"):
         register(f"core_groups_{_letters}_{_transport}",
-                 f"Three cores ({_letters}: o is ours, p packaged) over {_transport}: all members of a process group receive "
+                 f"Three cores ({_letters}: o is ours, p upstream) over {_transport}: all members of a process group receive "
                  "the same messages, of all sizes, in the same order, while nodes are cut off, killed and stopped.",
                  _come_and_go(_letters, _transport))
 

@@ -44,7 +44,7 @@ def _pid_namespaces(core):
     return run
 
 
-for _name, _core in (("ours", "ours"), ("upstream", "packaged")):
+for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
     register(f"core_pid_namespaces_{_name}", "Tools of both kinds and our device run in another PID namespace than the core, inside or "
              "outside of it. Root is served, other users are not, and the device decides a partition.", _pid_namespaces(_core), no_device=True)
 
@@ -77,7 +77,7 @@ def _stop(cluster):
 def core_unusable_link(lab):
     """One of two links uses SCTP, which the host may lack, or its port is taken. Like upstream's core, ours runs on the other link, from
     its start and after a reload, and -t agrees. It refuses to start or reload without any link."""
-    cluster = lab.cluster(device=False, start=False, cores={1: "ours", 2: "packaged"})
+    cluster = lab.cluster(device=False, start=False, cores={1: "ours", 2: "upstream"})
     ours = cluster.nodes[1]
     for sctp_link in (1, 0):
         _configure(cluster, 2, sctp_link)
@@ -140,7 +140,7 @@ def core_arbiter_addresses(lab):
     for family in ([], ["-4"], ["-6"]):
         for address in (None, "0.0.0.0", "::", *addresses, "arbiter", "arbiter4"):
             options = family + (["-l", address] if address else [])
-            upstream, ours = served("packaged", options), served("ours", options)
+            upstream, ours = served("upstream", options), served("ours", options)
             if not upstream <= ours:
                 different.append(f"{options}: upstream {upstream}, ours {ours}")
     check(not different, "\n".join(different))

@@ -34,7 +34,7 @@ def _ring_id(node):
 
 
 def _keys_take_effect(lab):
-    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "packaged"})
+    cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "upstream"})
     one = cluster.nodes[1]
 
     _set(one, "totem.token", "u32", "1500")
@@ -68,7 +68,7 @@ def _keys_take_effect(lab):
     _wait_value(one, "runtime.force_gather", "no")
     cluster.wait_all()
 
-    # The packaged core crashes here (docs/spec/corosync-ipc.md section 11).
+    # The upstream core crashes here (docs/spec/corosync-ipc.md section 11).
     tracker = Follower(one, "cmapctl", "-T", "quorum.").marked(one, "quorum.mark")
     _set(one, "quorum.cancel_wait_for_all", "u8", "1")
     _wait_value(one, "quorum.cancel_wait_for_all", "0")
@@ -85,7 +85,7 @@ register("core_keys_take_effect", "Keys that a client sets take effect at once o
 def _older_leaves(letters):
     """A scenario function: node 1 has the older configuration."""
     def run(lab):
-        cores = {i + 1: {"o": "ours", "p": "packaged"}[letter] for i, letter in enumerate(letters)}
+        cores = {i + 1: {"o": "ours", "p": "upstream"}[letter] for i, letter in enumerate(letters)}
         cluster = lab.cluster(nodes=2, device=False, cores=cores, start=False)
         for node in cluster.nodes.values():
             path = node.host.path("etc", "corosync.conf")

@@ -95,5 +95,5 @@ def _phrases(core):
     return run
 
 
-for _core in ("ours", "packaged"):
+for _core in ("ours", "upstream"):
     register(f"core_log_phrases_{_core}", f"A start, packet loss, a clean stop and a crash, as the core ({_core}) logs them.", _phrases(_core))

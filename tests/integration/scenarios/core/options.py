@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Each option of votequorum side by side: a cluster of packaged cores and one of ours go through the same events; the packaged tools and
+"""Each option of votequorum side by side: a cluster of upstream cores and one of ours go through the same events; the upstream tools and
 clients must say the same about both at every step (lab/twins.py says what is compared, and how steps are written)."""
 
 from lab.twins import Twins
@@ -10,7 +10,7 @@ from .. import register
 def _case(name, doc, steps, **config):
     def run(lab):
         Twins(lab, device=False, **config).play(steps)
-    register(f"core_options_{name}", f"Side by side with the packaged core: {doc}", run)
+    register(f"core_options_{name}", f"Side by side with the upstream core: {doc}", run)
 
 
 _case("two_node", "two_node, which implies wait_for_all: a start alone, a crash, a cut, clean exits, a restart alone.", (

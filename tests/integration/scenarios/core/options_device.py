@@ -12,10 +12,10 @@ _TIMEOUT = {"timeout_ms": 4000}
 
 def _case(name, doc, steps, **config):
     def run(lab):
-        lab.device_flavour = "packaged"
+        lab.device_flavour = "upstream"
         lab.arbiter("ours", ["-s", "off"]).know_all()
         Twins(lab, tls="off", **config).play(steps)
-    register(f"core_options_device_{name}", f"Side by side with the packaged core, Debian's device: {doc}", run)
+    register(f"core_options_device_{name}", f"Side by side with the upstream core, Debian's device: {doc}", run)
 
 
 _case("ffsplit", "a cut, a device that stops polling, one that leaves cleanly and comes back, a node that crashes.", (

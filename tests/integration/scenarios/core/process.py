@@ -4,7 +4,7 @@
 import os
 import signal
 
-from lab.cluster import PACKAGED, program
+from lab.cluster import UPSTREAM, program
 from lab.cpg import Groups
 from lab.host import wait_gone
 from lab.names import Names
@@ -17,7 +17,7 @@ _CONFIG = "/etc/corosync/corosync.conf"
 
 def _cluster(lab, letters="o", start=True, **options):
     return lab.cluster(nodes=len(letters), device=False, start=start,
-                       cores={i + 1: {"o": "ours", "p": "packaged"}[one] for i, one in enumerate(letters)}, **options)
+                       cores={i + 1: {"o": "ours", "p": "upstream"}[one] for i, one in enumerate(letters)}, **options)
 
 
 def _edit(node, old, new):
@@ -44,7 +44,7 @@ def _in_background(lab):
     pid = _pid(host)
 
     # One lock for both flavours.
-    for second in (ours, PACKAGED["corosync-core"]):
+    for second in (ours, UPSTREAM["corosync-core"]):
         check_equal(host.run([second, "-f"]).status, 18, f"exit status of a second daemon, {second}")
     check_equal(_pid(host), pid, "process id after attempts to start another")
 
@@ -53,13 +53,13 @@ def _in_background(lab):
     check(host.run(["/usr/bin/test", "-e", "/run/corosync.pid"]).status != 0, "the lock file is left behind")
 
     # And the other way around.
-    packaged = host.start([PACKAGED["corosync-core"], "-f"])
-    wait_for("the packaged daemon to serve", lambda: _quorate(host), 10)
-    check_equal(host.run([ours, "-f"]).status, 18, "exit status beside the packaged daemon")
-    packaged.stop()
+    upstream = host.start([UPSTREAM["corosync-core"], "-f"])
+    wait_for("the upstream daemon to serve", lambda: _quorate(host), 10)
+    check_equal(host.run([ours, "-f"]).status, 18, "exit status beside the upstream daemon")
+    upstream.stop()
 
 
-register("core_background", "Starting and ending in the background; our core and the packaged one keep each other out.",
+register("core_background", "Starting and ending in the background; our core and upstream's keep each other out.",
          _in_background)
 
 
@@ -89,14 +89,14 @@ def _faulty_configurations(lab):
 
 
 register("core_faulty_configuration",
-         "A refused configuration is reported on standard error, with the packaged exit status, in the foreground or not, and by -t.",
+         "A refused configuration is reported on standard error, with the upstream exit status, in the foreground or not, and by -t.",
          _faulty_configurations)
 
 
 def _help(lab):
     """A scenario: see its registration."""
     host = lab.host("n1", {"lan": 1})
-    for name in PACKAGED:
+    for name in UPSTREAM:
         for option, words in (("--help", "usage:"), ("--version", "0.")):
             result = host.run([program(name, "ours"), option])
             check(result.status == 0 and words in result.out.lower() and not result.err, f"{name} {option}: {result}")
@@ -255,7 +255,7 @@ register("core_client_stopped",
 def _rolling(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, "ppp")
-    for flavour in ("ours", "packaged"):
+    for flavour in ("ours", "upstream"):
         for i, node in cluster.nodes.items():
             others = [j for j in cluster.nodes if j != i]
             node.stop_corosync()
@@ -265,4 +265,4 @@ def _rolling(lab):
 
 
 register("core_rolling_replacement",
-         "Three packaged daemons are replaced by ours one by one, and back: two of three always have quorum.", _rolling)
+         "Three upstream daemons are replaced by ours one by one, and back: two of three always have quorum.", _rolling)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our core in a ring, alone and mixed with the packaged one: nodes come, go, die and lose each other."""
+"""Our core in a ring, alone and mixed with upstream's: nodes come, go, die and lose each other."""
 
 import re
 
@@ -8,7 +8,7 @@ from lab.wait import check, check_equal, now_ns, poll_pause, wait_for
 
 from .. import register
 
-_LETTERS = {"o": "ours", "p": "packaged"}
+_LETTERS = {"o": "ours", "p": "upstream"}
 
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128}
 _TRANSPORTS = {"udpu": ("udpu", {}), "knet": ("knet", {}), "crypto": ("knet", _CRYPTO)}
@@ -103,7 +103,7 @@ def _all_at_once(letters, transport):
 
 
 register("core_five_ours_knet", "Five of our cores boot at once, die at once and boot again.", _all_at_once("ooooo", "knet"))
-register("core_five_mixed_knet", "Five cores, ours and packaged in turn, boot at once, die at once and boot again.",
+register("core_five_mixed_knet", "Five cores, ours and upstream in turn, boot at once, die at once and boot again.",
          _all_at_once("opopo", "knet"))
 register("core_five_mixed_udpu", "The same over udpu.", _all_at_once("popop", "udpu"))
 
@@ -124,7 +124,7 @@ def _alone(lab):
     cluster.nodes[1].stop_corosync()
 
 
-register("core_alone", "A lone core of ours serves every packaged tool and exits cleanly.", _alone)
+register("core_alone", "A lone core of ours serves every upstream tool and exits cleanly.", _alone)
 
 
 def _kill_order(lab):
@@ -138,7 +138,7 @@ def _kill_order(lab):
     cluster.wait_quorate([2], not_quorate=[1])
 
 
-register("core_killed_by_order", "Our node ends when another node tells it to, like the packaged one.", _kill_order)
+register("core_killed_by_order", "Our node ends when another node tells it to, like upstream's.", _kill_order)
 
 
 def _reload(lab):
@@ -161,7 +161,7 @@ def _reload(lab):
         poll_pause()
 
 
-register("core_reload_token", "A reload requested on a packaged node reaches ours, and the ring goes on.", _reload)
+register("core_reload_token", "A reload requested on an upstream node reaches ours, and the ring goes on.", _reload)
 
 
 def _take_out(cluster, gone):

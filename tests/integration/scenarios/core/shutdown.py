@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Shutdowns that clients of libcfg may object to: what the packaged core decides, ours decides."""
+"""Shutdowns that clients of libcfg may object to: what the upstream core decides, ours decides."""
 
 import os
 import signal
@@ -97,9 +97,9 @@ def _act(cluster, flavour):
 
 def _votes(lab):
     cluster = lab.cluster(nodes=1, device=False, start=False)
-    packaged = _act(cluster, "packaged")
-    check_equal(_act(cluster, "ours"), packaged, "what is said of shutdowns")
+    upstream = _act(cluster, "upstream")
+    check_equal(_act(cluster, "ours"), upstream, "what is said of shutdowns")
 
 
 register("core_shutdown_votes", "Clients of libcfg object to a shutdown, agree, keep silent or are not asked: our core decides and "
-         "answers as the packaged one, and ends with status 0.", _votes)
+         "answers as upstream's, and ends with status 0.", _votes)

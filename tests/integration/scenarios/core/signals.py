@@ -77,7 +77,7 @@ def _check_clean_stops(lab, cluster):
 def core_signals_upstream(lab):
     """The table of signals is true and complete for upstream's three daemons."""
     lab.safety_demanded = False
-    cluster, daemons = _start(lab, "packaged")
+    cluster, daemons = _start(lab, "upstream")
     for name, process in daemons.items():
         check_equal(_signals(process.pid, "SigCgt", "SigIgn") - _SURVIVED, _TABLE[name][1] | _TABLE[name][2], f"what else the {name} handles")
         for number in _HARMLESS | _TABLE[name][0]:

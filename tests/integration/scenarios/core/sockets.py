@@ -114,7 +114,7 @@ def core_impostor(lab):
 @scenario(no_device=True)
 def core_socket_ipc(lab):
     """The check of the core's uid accepts an upstream core with qb_ipc_type: socket."""
-    arbiter, cluster = our_cluster(lab, start=False, cores={1: "packaged"})
+    arbiter, cluster = our_cluster(lab, start=False, cores={1: "upstream"})
     arbiter.know_all()
     node = cluster.nodes[1]
     with open(node.host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
@@ -160,7 +160,7 @@ def _filesystem_sockets(core):
     return run
 
 
-for _name, _core in (("ours", "ours"), ("upstream", "packaged")):
+for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
     register(f"core_filesystem_sockets_{_name}",
              """With libqb's force-filesystem-sockets, the core, the device, the tools and quorate work, also
              after SIGKILL has left stale sockets. Another user cannot take the sockets if only root can write

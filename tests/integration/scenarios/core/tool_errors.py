@@ -5,7 +5,7 @@ import os
 import re
 import shutil
 
-from lab.cluster import PACKAGED, program
+from lab.cluster import UPSTREAM, program
 from lab.our_device import our_cluster
 from lab.wait import check
 
@@ -34,11 +34,11 @@ def _differences(host, commands, prefix=()):
         said = host.run([*prefix, path, *options.split()], env={"LC_ALL": "C"})
         # Later versions of upstream may print names instead of these numbers. Our tools say that they are 3.1.7.
         return said.status, said.out, said.err if is_3_1_7 else re.sub(r"(error (?:= )?)(\d+|CS_\w+)", r"\1N", said.err)
-    is_3_1_7 = "'3.1.7'" in host.run([PACKAGED["corosync-core"], "-v"]).out
+    is_3_1_7 = "'3.1.7'" in host.run([UPSTREAM["corosync-core"], "-v"]).out
     found = []
     for tool, lines in commands.items():
         for options in lines:
-            upstream, ours = run(PACKAGED.get(tool, f"/usr/sbin/{tool}"), options), run(f"/run/{tool}", options)
+            upstream, ours = run(UPSTREAM.get(tool, f"/usr/sbin/{tool}"), options), run(f"/run/{tool}", options)
             if upstream != ours:
                 found.append(f"{' '.join([os.path.basename(word) for word in prefix])} {tool} {options} on {host.name}\n"
                              f"  upstream: {upstream}\n  ours:     {ours}")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our tools beside the packaged ones (corosync-quorumtool and its sisters): the same command lines in each state of a node, over
+"""Our tools beside upstream's (corosync-quorumtool and its sisters): the same command lines in each state of a node, over
 either core, say the same and end with the same status.
 
 Ours adds to a refused reload why it was refused, behind a colon. LINES says where else they differ, and which way.
@@ -134,16 +134,16 @@ def _errors(text):
     return re.sub(r"(error (?:= )?)2\b", r"\1CS_ERR_LIBRARY", text).splitlines()
 
 
-def _same(line, packaged, ours):
+def _same(line, upstream, ours):
     if line.startswith("better: "):
         return ours[0] != 0 and ours[2]
     if line.startswith("words: "):
-        return packaged[0] == ours[0] and (ours[1] or ours[2])
-    if packaged[0] == 0 and "Could not reload configuration" in packaged[2] and ours[0] != 0:
-        packaged = (ours[0], *packaged[1:])  # the tool of 3.1.9 ends with 0 after a reload that failed
+        return upstream[0] == ours[0] and (ours[1] or ours[2])
+    if upstream[0] == 0 and "Could not reload configuration" in upstream[2] and ours[0] != 0:
+        upstream = (ours[0], *upstream[1:])  # the tool of 3.1.9 ends with 0 after a reload that failed
     # Only ours names the nodes that a reload does not reach (core_key_unused).
-    theirs, mine = _errors(packaged[2]), _errors(re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2]))
-    return packaged[:2] == ours[:2] and len(theirs) == len(mine) and all(
+    theirs, mine = _errors(upstream[2]), _errors(re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2]))
+    return upstream[:2] == ours[:2] and len(theirs) == len(mine) and all(
         one == other or "Could not reload" in one and other.startswith(one + ": ") for one, other in zip(theirs, mine))
 
 
@@ -153,17 +153,17 @@ def _compare(lab, node, state):
     def both():
         """What they say while one ring lasts."""
         ring = node.watch.update().ring
-        said = _run(node, "packaged"), _run(node, "ours")
+        said = _run(node, "upstream"), _run(node, "ours")
         return said if node.watch.update().ring == ring else None
-    packaged, ours = wait_for("a ring that lasts while the tools are run", both, SETTLED_S)
-    different = [f"{line}\n  packaged: {packaged[line]}\n  ours:     {ours[line]}" for line in packaged
-                 if not _same(line, packaged[line], ours[line])]
+    upstream, ours = wait_for("a ring that lasts while the tools are run", both, SETTLED_S)
+    different = [f"{line}\n  upstream: {upstream[line]}\n  ours:     {ours[line]}" for line in upstream
+                 if not _same(line, upstream[line], ours[line])]
     check(not different, f"{state}, node {node.id}:\n" + "\n".join(different))
 
 
 def _follow(node, *command):
-    """The packaged tool and ours at the same time."""
-    return [Follower(node, *command, folder=_folder(flavour)) for flavour in ("packaged", "ours")]
+    """The upstream tool and ours at the same time."""
+    return [Follower(node, *command, folder=_folder(flavour)) for flavour in ("upstream", "ours")]
 
 
 def _check_keys(node):
@@ -173,7 +173,7 @@ def _check_keys(node):
         node.host.run(["/usr/sbin/corosync-cmapctl", *words], ok=True)
     for follower in followers:
         follower.printed(1, "delete> own.c")
-    check_equal(*(follower.end() for follower in followers), "changes of keys, as told by the packaged tool and by ours")
+    check_equal(*(follower.end() for follower in followers), "changes of keys, as told by the upstream tool and by ours")
 
 
 def _check_monitors(monitors):
@@ -181,11 +181,11 @@ def _check_monitors(monitors):
     for monitor in monitors:
         wait_for(f"the whole status from {monitor.line}",
                  lambda monitor=monitor: re.search(r"Nodes: +1\n.*\(local\)\n[ \d]+Qdevice\n\n\Z", monitor.process.text(), re.DOTALL), SETTLED_S)
-    check_equal(*(monitor.end().split("Quorum information")[-1] for monitor in monitors), "status, as told by the packaged tool and by ours")
+    check_equal(*(monitor.end().split("Quorum information")[-1] for monitor in monitors), "status, as told by the upstream tool and by ours")
 
 
 def _check_json(node):
-    """The packaged tools have no JSON to compare with. This is node 1 of two, with devices and groups."""
+    """The upstream tools have no JSON to compare with. This is node 1 of two, with devices and groups."""
     def ask(tool, *words):
         return json.loads(node.host.run([f"{_folder('ours')}/corosync-{tool}", "--format=json", *words], ok=True).out)
     quorum = ask("quorumtool")
@@ -196,10 +196,10 @@ def _check_json(node):
 
 
 def _check_blackbox(node, core):
-    """Only the packaged core keeps one. It grows with every question, so no two answers are the same."""
-    for flavour, folder in (("packaged", "/usr/bin"), ("ours", _folder("ours"))):
+    """Only the upstream core keeps one. It grows with every question, so no two answers are the same."""
+    for flavour, folder in (("upstream", "/usr/bin"), ("ours", _folder("ours"))):
         said = node.host.run([f"{folder}/corosync-blackbox"], env={"PATH": "/usr/sbin:/usr/bin:/bin"})
-        if core == "packaged":
+        if core == "upstream":
             check(said.status == 0 and "Corosync Cluster Engine" in said.out, f"the black box, by the {flavour} tool: {said}")
         elif flavour == "ours":
             check(said.status == 1 and "There is no black box" in said.err, f"no black box: {said}")
@@ -267,10 +267,10 @@ def _tools(core):
         _hold_next_ring(cluster)
         _compare(lab, one, "synchronising")
         check(_synchronising(one), "node 1 was synchronising all the time")
-        check_equal(_unregister(one, "ours"), _unregister(two, "packaged"), "the end of a device")
+        check_equal(_unregister(one, "ours"), _unregister(two, "upstream"), "the end of a device")
         for node in (one, two):
             node.device.kill()
-        check_equal(_shut_down(one, "ours"), _shut_down(two, "packaged"), "the end of a node")
+        check_equal(_shut_down(one, "ours"), _shut_down(two, "upstream"), "the end of a node")
     return run
 
 
@@ -296,15 +296,15 @@ def _end_nodes(cluster, flavour):
 def _ending(core):
     def run(lab):
         cluster = lab.cluster(start=False, device=False, cores={1: core, 2: core})
-        packaged, ours = (_end_nodes(cluster, flavour) for flavour in ("packaged", "ours"))
-        # The packaged tool ends with 0 although the node keeps running.
-        check(_same("-H", (1, *packaged[0][1:]), ours[0]), f"a refused shutdown: {packaged[0]}, but ours says {ours[0]}")
-        check_equal(ours[1:], packaged[1:], "a killed node and a forced shutdown")
+        upstream, ours = (_end_nodes(cluster, flavour) for flavour in ("upstream", "ours"))
+        # The upstream tool ends with 0 although the node keeps running.
+        check(_same("-H", (1, *upstream[0][1:]), ours[0]), f"a refused shutdown: {upstream[0]}, but ours says {ours[0]}")
+        check_equal(ours[1:], upstream[1:], "a killed node and a forced shutdown")
     return run
 
 
-for _core in ("packaged", "ours"):
-    register(f"core_tools_end_nodes_{_core}", f"corosync-cfgtool -k, -H and -H --force do the same as the packaged tool over the {_core} core.",
+for _core in ("upstream", "ours"):
+    register(f"core_tools_end_nodes_{_core}", f"corosync-cfgtool -k, -H and -H --force do the same as the upstream tool over the {_core} core.",
              _ending(_core))
-    register(f"core_tools_{_core}", f"Our tools and the packaged ones say the same over the {_core} core: quorate or not, with and "
+    register(f"core_tools_{_core}", f"Our tools and upstream's say the same over the {_core} core: quorate or not, with and "
              "without a device's vote, while it synchronises, and where no core runs.", _tools(_core))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our core and the packaged one go through the same events: the packaged tools must say the same about both.
+"""Our core and upstream's go through the same events: the upstream tools must say the same about both.
 
-Two nodes run the packaged core, then ours, on the same hosts with the same files. The output of the tools, and the changes
+Two nodes run the upstream core, then ours, on the same hosts with the same files. The output of the tools, and the changes
 seen by those that track keys, are compared after masking what always differs: dates, counters, process
 ids. What ours lacks on purpose is listed in ABSENT; docs/man/corosync-core.8 says why.
 """
@@ -15,14 +15,14 @@ from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register
 
-# Keys of services and statistics that ours lacks, and of corosync 3.1.9 and 3.1.10 that the packaged one may lack. Either
+# Keys of services and statistics that ours lacks, and of corosync 3.1.9 and 3.1.10 that upstream's may lack. Either
 # core has those of schedmiss when it was not scheduled. Ours shows nobody the key of the ring.
 ABSENT = re.compile(r"internal_configuration\.service\.[467]\.|runtime\.services\.(?:pload|mon|wd)\.|resources\.|stats\.schedmiss\.|"
                     r"stats\.srp\.(?:avg_backlog_calc|avg_token_workload|mtt_rx_token|continuous_sendmsg_failures|"
                     r"firewall_enabled_or_nic_failure) |(?:\w+> )?(?:runtime\.config\.totem\.interface\.\d\.mcastport|"
                     r"config\.reload_error_message) |totem\.key ")
 # Counters and measurements differ in every run.
-LATE = re.compile(r".*\.knet_ping_(?:interval|timeout) .*\n")  # in the packaged core, by one reload
+LATE = re.compile(r".*\.knet_ping_(?:interval|timeout) .*\n")  # in the upstream core, by one reload
 COUNTERS = re.compile(r"^(runtime\.services\.\w+\.\d+\.[rt]x|stats\.[^ ]*) \((?!str)(\w+)\) = \S+$")
 CONNECTION = re.compile(r"^(stats\.ipcs\.service\d)\.\d+\.0x[0-9a-f]+\.")
 RING = re.compile(r"^(Ring ID: +|Cluster ring ID: +)\S+")
@@ -183,16 +183,16 @@ def _act(cluster, flavour):
     return said
 
 
-def _differences(packaged, ours):
+def _differences(upstream, ours):
     """The differences in words, line by line."""
     found = []
-    for what, wanted in packaged.items():
+    for what, wanted in upstream.items():
         got = ours[what]
         if got == wanted:
             continue
         theirs, mine = (str(one).replace("\\n", "\n").splitlines() for one in (wanted, got))
         found.append(f"{what}:")
-        found += [f"  packaged: {line}" for line in theirs if line not in mine]
+        found += [f"  upstream: {line}" for line in theirs if line not in mine]
         found += [f"  ours:     {line}" for line in mine if line not in theirs]
         if not set(theirs) ^ set(mine):
             found += [f"  another order: {mine}"]
@@ -206,13 +206,13 @@ def _twins(transport, links, totem):
         for i in cluster.nodes if links > 1 else ():
             address = f"ring0_addr: {Wires.address('lan', i)}\n"
             _rewrite(cluster, address, f"{address}ring1_addr: {Wires.address('arb', i)}\n")
-        packaged = _act(cluster, "packaged")
+        upstream = _act(cluster, "upstream")
         ours = _act(cluster, "ours")
-        check_equal(_differences(packaged, ours), "", "the packaged core and ours in the same play")
+        check_equal(_differences(upstream, ours), "", "the upstream core and ours in the same play")
     return run
 
 
 for _name, _kind in (("knet", ("knet", 1, {})), ("udpu", ("udpu", 1, {})),
                      ("links", ("knet", 2, {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128}))):
-    register(f"core_twins_{_name}", f"The packaged tools say the same about our core and the packaged one over {_kind[0]} with "
+    register(f"core_twins_{_name}", f"The upstream tools say the same about our core and upstream's over {_kind[0]} with "
              f"{_kind[1]} link(s): every query, a node that dies and returns, votes, reloads, and both ways to end.", _twins(*_kind))

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our core's transports in a ring with packaged cores: every kind, cut links, changed keys, and stray datagrams."""
+"""Our core's transports in a ring with upstream cores: every kind, cut links, changed keys, and stray datagrams."""
 
 import signal
 import socket
@@ -13,7 +13,7 @@ from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register
 
-_LETTERS = {"o": "ours", "p": "packaged"}
+_LETTERS = {"o": "ours", "p": "upstream"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _KEYS = (b"a" * 256, b"b" * 300)
 _ETHERTYPE_ALL = 3
@@ -79,7 +79,7 @@ for _name, (_transport, _options) in _KINDS.items():
     for _letters in ("opo", "pop"):
         if _options.get("links", 1) == 1:
             register(f"core_wires_{_name}_{_letters}",
-                     f"Our cores and packaged ones ({_letters}) in a ring over {_name}.",
+                     f"Our cores and upstream ones ({_letters}) in a ring over {_name}.",
                      _kind(_letters, _transport, **_options))
 
 
@@ -312,7 +312,7 @@ def _reload(node):
 
 
 def _key_changes(letters):
-    """A scenario function: a new key, for all at once. Among ours no node notices; a packaged node forgets the old key
+    """A scenario function: a new key, for all at once. Among ours no node notices; an upstream node forgets the old key
     before the others are sure to have stopped using it, so a slow node may be lost for a moment."""
     def run(lab):
         cluster = _cluster(lab, letters, "knet", totem=_CRYPTO)

@@ -114,7 +114,7 @@ def _arbiter_frozen(arbiter_flavour):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_arbiter_frozen_{_arbiter}",
              f"SIGSTOP of the {_arbiter} arbiter for more than the lease: nobody has the vote until it continues, after which one "
              "has. (For less: frozen_arbiter_briefly.)", _arbiter_frozen(_arbiter), ours_only=True)
@@ -214,7 +214,7 @@ def _orderly_stop(arbiter_flavour):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_orderly_stop_{_arbiter}",
              f"{_arbiter} arbiter, two nodes split: the holder's device is stopped cleanly: it casts NO, then says goodbye, "
              "so the rival has the vote at once.",
@@ -237,10 +237,10 @@ def device_never_reached(lab):
 
 
 @scenario(ours_only=True)
-def device_packaged_short_sync_timeout(lab):
-    """Packaged devices with our arbiter: a node dies, and the other's votequorum gives up waiting for its device before the dead node's
+def device_upstream_short_sync_timeout(lab):
+    """Upstream devices with our arbiter: a node dies, and the other's votequorum gives up waiting for its device before the dead node's
     vote has ended. The arbiter says so in log and status, with the value to set; quorum comes back."""
-    lab.device_flavour = "packaged"
+    lab.device_flavour = "upstream"
     arbiter = lab.arbiter("ours")
     cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=3000)
     arbiter.wait_all_known()

@@ -37,7 +37,7 @@ def _restart_in_ring_change(cluster, node, members):
 
 def _restarted_among_four(algorithm):
     def run(lab):
-        lab.core_flavour = "packaged"
+        lab.core_flavour = "upstream"
         _, cluster = our_cluster(lab, nodes=4, algorithm=algorithm, timeout_ms=0)
         node = cluster.nodes[2]
         _restart_in_ring_change(cluster, node, [1, 2, 3])
@@ -58,7 +58,7 @@ for _algorithm in ("ffsplit", "lms"):
 def device_restarted_behind_full_queue(lab):
     """The old device's last messages wait behind those of a busy application while the new device starts. Upstream corosync would
     never answer a registration that it delivers after them."""
-    lab.core_flavour = "packaged"
+    lab.core_flavour = "upstream"
     _, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, real_time=False, totem={"netmtu": 1400})
     lab.bad_line("lan", "n3", delay_ms=10)  # with a slow token and small frames, the queue takes seconds to drain
     node = cluster.nodes[1]
@@ -83,7 +83,7 @@ def device_restarted_behind_full_queue(lab):
 def device_restarted_in_ring_change_alone(lab):
     """The same on a node that ends up alone, where upstream corosync also forgets the device's name. The device blames no
     other device, and gets the vote when the other node fails."""
-    lab.core_flavour = "packaged"
+    lab.core_flavour = "upstream"
     _, cluster = our_cluster(lab, timeout_ms=0)
     node = cluster.nodes[1]
     _restart_in_ring_change(cluster, node, [1])
@@ -144,7 +144,7 @@ def _unequal_votes(core):
     return run
 
 
-for _core in ("ours", "packaged"):
+for _core in ("ours", "upstream"):
     register(f"device_unregistered_{_core}",
              "The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device "
              f"with another name is refused, and told which one is in its way. Core: {_core}.", _unregistered(_core), ours_only=True)

@@ -125,7 +125,7 @@ def _slow_split(arbiter):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_heuristics_slow_split_{_arbiter}",
              f"{_arbiter} arbiter, heuristics hang on the favourite when the LAN is cut: they fail after their sync_timeout, the other "
              "node wins, well within votequorum's own wait.",

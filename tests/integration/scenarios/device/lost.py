@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Whole nodes lost with our device: killed without a goodbye, halves cut off, our device beside the packaged one."""
+"""Whole nodes lost with our device: killed without a goodbye, halves cut off, our device beside upstream's."""
 
 from lab.our_device import DEFAULT_LEASE_MS, HOLD_MS, check_no_overlap, lost_after_ms, our_cluster, wait_cast
 from lab.wait import now_ns, wait_for
@@ -25,7 +25,7 @@ def _node_killed(arbiter):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_node_killed_{_arbiter}",
              f"{_arbiter} arbiter, default times: device and core of the favourite are killed, no goodbye; the survivor is "
              "settled in seconds.",
@@ -53,7 +53,7 @@ def device_half_cut_off(lab):
 @scenario(ours_only=True)
 def device_killed_before_cut(lab):
     """The favourite's device is killed right before the LAN is cut: its voter, which outlives it, answers for the new ring
-    at once, whereas the packaged device leaves the node frozen and quorate for sync_timeout."""
+    at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
     _, cluster = our_cluster(lab, timeout_ms=10000, sync_timeout_ms=30000)
     wait_cast(cluster.nodes[1], "yes")
     cluster.nodes[1].kill_device()
@@ -72,7 +72,7 @@ def _mixed(arbiter):
         cluster = lab.cluster(start=False, timeout_ms=5000)
         for node in cluster.nodes.values():
             node.start_corosync()
-        for i, flavour in ((1, "ours"), (2, "packaged")):
+        for i, flavour in ((1, "ours"), (2, "upstream")):
             lab.device_flavour = flavour
             cluster.nodes[i].start_device()
         cluster.wait_all()
@@ -88,9 +88,9 @@ def _mixed(arbiter):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_mixed_{_arbiter}",
-             f"{_arbiter} arbiter, our device on the favourite, the packaged one on the other: a LAN cut, then the favourite "
+             f"{_arbiter} arbiter, our device on the favourite, upstream's on the other: a LAN cut, then the favourite "
              "loses everything; the two are never both quorate.",
              _mixed(_arbiter), ours_only=True)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device: nodes that lose LAN and arbiter at once, or the arbiter after a cut, with our arbiter and with the packaged one.
+"""Our device: nodes that lose LAN and arbiter at once, or the arbiter after a cut, with our arbiter and with upstream's.
 (LAN cuts alone: arbiter/partitions.py, with either device.)"""
 
 from lab.our_device import DEFAULT_LEASE_MS, HOLD_MS, check_no_overlap, our_cluster
@@ -22,7 +22,7 @@ def _cut_off(arbiter, **config):
         took_ms = (now_ns() - start) / 1e6
         lab.note(f"settled after {took_ms:.0f} ms")
         check_no_overlap(lab)
-        # Our arbiter waits for lease and hold, the packaged one for 1.5 H with the granularity of its timer.
+        # Our arbiter waits for lease and hold, upstream's for 1.5 H with the granularity of its timer.
         limit_ms = DEFAULT_LEASE_MS + HOLD_MS + _SLACK_MS if arbiter == "ours" else 12000
         lab.check_took("time to settle", took_ms, limit_ms, start)
         cluster.heal()
@@ -31,7 +31,7 @@ def _cut_off(arbiter, **config):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     for _algorithm in ("ffsplit", "lms"):
         register(f"device_cut_off_{_arbiter}_{_algorithm}",
                  f"Our device, {_arbiter} arbiter, {_algorithm}, default times: the favourite loses LAN and arbiter at "
@@ -55,7 +55,7 @@ def _holder_cut_off(arbiter):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_holder_loses_{_arbiter}",
              f"Our device, {_arbiter} arbiter: two nodes split, then packets between holder and arbiter vanish; the vote "
              "moves only when the holder has given it up.",

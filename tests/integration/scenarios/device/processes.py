@@ -56,10 +56,10 @@ def _device_killed(arbiter):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_killed_{_arbiter}",
              f"{_arbiter} arbiter, two nodes split: the holder's device is killed (SIGKILL); its voter withdraws the vote "
-             "within a second, whereas the packaged device's vote lasts for quorum.device.timeout. Restarted, it "
+             "within a second, whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, it "
              + ("gets the vote back." if _arbiter == "ours" else "finds that the other has it."),
              _device_killed(_arbiter), ours_only=True)
 
@@ -129,7 +129,7 @@ def _core_restarted(arbiter):
     return run
 
 
-for _arbiter in ("ours", "packaged"):
+for _arbiter in ("ours", "upstream"):
     register(f"device_core_restarted_{_arbiter}",
              f"{_arbiter} arbiter: corosync is killed and restarted under the device, twice: the same process attaches again and "
              "votes, while the other node depends on the arbiter's vote.",

@@ -105,7 +105,7 @@ def device_reload_heuristics(lab):
 @scenario(ours_only=True)
 def device_reload_invalid(lab):
     """Values out of range or unknown words in a reload are refused with a sentence; the device keeps running with the former
-    configuration and its vote. (The packaged device ends, on every node at once.)"""
+    configuration and its vote. (The upstream device ends, on every node at once.)"""
     _, cluster = our_cluster(lab, **_PATIENT)
     start = split(cluster, 1, 2)
     node, good = cluster.nodes[1], cluster.config
@@ -228,7 +228,7 @@ def _last_timing(lab):
 register("device_reload_under_load",
          "Reloads while the LAN is cut and healed: rings form, synchronise and ask for votes meanwhile. The favourite never loses "
          "quorum, nobody is refused, and the device never delays a ring.", _last_timing, ours_only=True)
-# With a new timeout the device introduces itself again, which costs the vote with a packaged arbiter.
+# With a new timeout the device introduces itself again, which costs the vote with an upstream arbiter.
 register("device_reload_under_load_four",
-         "The same with four nodes, two and two, the packaged arbiter, and reloads that raise config_version.",
-         _under_load("packaged", ([1, 2], [3, 4]), [_version(1), _version(2)]), ours_only=True)
+         "The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version.",
+         _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)]), ours_only=True)

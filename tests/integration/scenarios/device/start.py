@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""How our device starts and ends, where the packaged one reports wrongly or not at all."""
+"""How our device starts and ends, where upstream's reports wrongly or not at all."""
 
 import re
 import signal
@@ -78,7 +78,7 @@ def _first_device(core):
         cluster.wait_quorate([1, 2])
         lab.note("two_node is 1, and there is no device yet")
         refused("the running corosync has no quorum.device section", "corosync-cfgtool -R")
-        if core == "packaged":  # ours does not accept such a configuration
+        if core == "upstream":  # ours does not accept such a configuration
             cluster.config.device = True
             reload(cluster, 1)
             lab.note("both")
@@ -92,7 +92,7 @@ def _first_device(core):
     return run
 
 
-for _core in ("ours", "packaged"):
+for _core in ("ours", "upstream"):
     register(f"device_first_{_core}",
              "A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is 1, it ends "
              f"at once and says what to do; after that, it gets the vote. Core: {_core}.", _first_device(_core), ours_only=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""corosync-qdevice-tool: ours and the packaged one, against either device: same text, same exit statuses; JSON."""
+"""corosync-qdevice-tool: ours and upstream's, against either device: same text, same exit statuses; JSON."""
 
 import json
 import re
@@ -33,7 +33,7 @@ def _wait_settled(node):
     signs = ("Echo reply received", "Poll timer running:\tYes (cast vote)")
 
     def settled():
-        text = _tool(node, "packaged", "-s", "-v").out
+        text = _tool(node, "upstream", "-s", "-v").out
         return all(sign in text for sign in signs)
     wait_for("a device that casts a vote and has had an echo answered", settled, 10)
 
@@ -41,29 +41,29 @@ def _wait_settled(node):
 @scenario(ours_only=True)
 def device_tools_crossed(lab):
     """Both tools with both devices: each device gives both tools the same answer, and ours answers with all lines of
-    the packaged one, in its order and with its words; verbose text has additional lines."""
-    lab.arbiter("packaged", ["-s", "req"])
-    lab.device_flavour = "packaged"
-    cluster = lab.cluster(timeout_ms=2000)  # the packaged device then polls every second, as ours does with any timeout
+    upstream's, in its order and with its words; verbose text has additional lines."""
+    lab.arbiter("upstream", ["-s", "req"])
+    lab.device_flavour = "upstream"
+    cluster = lab.cluster(timeout_ms=2000)  # the upstream device then polls every second, as ours does with any timeout
     node = cluster.nodes[1]
     _wait_settled(node)
-    wanted = {query: _tool(node, "packaged", *query) for query in _QUERIES}
+    wanted = {query: _tool(node, "upstream", *query) for query in _QUERIES}
     for query, answer in wanted.items():
         ours = _tool(node, "ours", *query)
-        check_equal((ours.status, _shape(ours.out)), (answer.status, _shape(answer.out)), f"our tool, packaged device, {query}")
-    check_equal(_tool(node, "ours", "-s", "--format=json").status, 4, "JSON asked of the packaged device")
+        check_equal((ours.status, _shape(ours.out)), (answer.status, _shape(answer.out)), f"our tool, upstream device, {query}")
+    check_equal(_tool(node, "ours", "-s", "--format=json").status, 4, "JSON asked of the upstream device")
     lab.device_flavour = "ours"
     for each in cluster.nodes.values():
-        check_equal(each.device.stop(), 0, "exit status of the packaged device")
+        check_equal(each.device.stop(), 0, "exit status of the upstream device")
         each.start_device()
     cluster.wait_all()
     _wait_settled(node)
     for query, answer in wanted.items():
-        packaged, ours = _tool(node, "packaged", *query), _tool(node, "ours", *query)
-        check_equal((ours.status, _shape(ours.out)), (packaged.status, _shape(packaged.out)), f"our device, both tools, {query}")
-        lines = [line for line in _shape(packaged.out).splitlines() if line.split(":")[0] not in _OURS_ONLY]
+        upstream, ours = _tool(node, "upstream", *query), _tool(node, "ours", *query)
+        check_equal((ours.status, _shape(ours.out)), (upstream.status, _shape(upstream.out)), f"our device, both tools, {query}")
+        lines = [line for line in _shape(upstream.out).splitlines() if line.split(":")[0] not in _OURS_ONLY]
         check_equal("\n".join(lines), _shape(answer.out).rstrip("\n"), f"our device's text, {query}")
-    fields = tooltext.fields(_tool(node, "packaged", "-s", "-v").out)
+    fields = tooltext.fields(_tool(node, "upstream", "-s", "-v").out)
     for name, value in {"Model": "Net", "Node ID": "1", "Algorithm": "Fifty-Fifty split", "State": "Connected",
                         "HB interval": "1600ms", "Quorate": "Yes", "TLS": "Supported",
                         "TLS active": "Yes (client certificate sent)"}.items():
@@ -97,7 +97,7 @@ def device_tool_json(lab):
 
 @scenario(ours_only=True)
 def device_tool_exits(lab):
-    """No device, a dead device's socket, usage errors: our tool has the packaged tool's exit status and words; each
+    """No device, a dead device's socket, usage errors: our tool has the upstream tool's exit status and words; each
     tool shuts down the other flavour's device."""
     lab.arbiter("ours")
     cluster = lab.cluster()
@@ -105,7 +105,7 @@ def device_tool_exits(lab):
 
     def compare(when):
         for case in (("-s",), ("-H",), (), ("-h",), ("-Z",), ("-p",), ("-s", "-p", ""), ("-s", "-p", "/" + "x" * 120)):
-            wanted, got = _tool(node, "packaged", *case), _tool(node, "ours", *case)
+            wanted, got = _tool(node, "upstream", *case), _tool(node, "ours", *case)
             check_equal(got.status, wanted.status, f"exit status of {case} {when}")
             if wanted.status != 1:
                 check_equal((got.out, got.err), (wanted.out, wanted.err), f"words of {case} {when}")
@@ -114,7 +114,7 @@ def device_tool_exits(lab):
     check_equal(_tool(node, "ours", "-s").status, 3, "exit status without a device")
     told = _tool(node, "ours", "--help")
     check(told.status == 0 and "--format" in told.out and not told.err, f"--help: {told}")
-    for device, tool in (("ours", "packaged"), ("packaged", "ours"), ("ours", "ours")):
+    for device, tool in (("ours", "upstream"), ("upstream", "ours"), ("ours", "ours")):
         lab.device_flavour = device
         node.start_device()
         cluster.wait_all()

@@ -41,7 +41,7 @@ def _wan(flavour):
     return run
 
 
-for _flavour in ("ours", "packaged"):
+for _flavour in ("ours", "upstream"):
     register(f"device_wan_{_flavour}",
              f"Our device, default times, {_flavour} arbiter 50 ms away: a LAN cut leaves the favourite quorate without a gap; "
              "when it loses LAN and arbiter, the other takes over within 4.5 s, and the two never both believe in quorum.",

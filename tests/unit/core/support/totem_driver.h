@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * One ring machine by hand, for the tests of core/totem: events in, and the result of the last one. Node 1
- * (or 2) of two, token 1000 ms, with what a packaged node 2 sent when it joined (captured, udpu).
+ * (or 2) of two, token 1000 ms, with what an upstream node 2 sent when it joined (captured, udpu).
  */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_DRIVER_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_DRIVER_H

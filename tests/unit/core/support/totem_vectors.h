@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Datagrams of the packaged corosync 3.1.7, captured on a veth between two nodes without encryption (udpu,
+ * Datagrams of the upstream corosync 3.1.7, captured on a veth between two nodes without encryption (udpu,
  * and knet behind its own header), or taken from the examples of docs/spec/totem-wire.md section 13 ("spec").
  * Constant; included by the tests of the codec.
  */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The packaged corosync-qdevice 3.0.3, model net, as described in docs/spec/qdevice-daemon.md: its timers,
+ * The upstream corosync-qdevice 3.0.3, model net, as described in docs/spec/qdevice-daemon.md: its timers,
  * its votes in every state, its blocking reconnect pause, and the errors it treats as fatal.
  */
 #include <assert.h>
@@ -22,7 +22,7 @@ enum phase {
     PHASE_CONNECTED
 };
 
-struct packaged {
+struct upstream {
     struct node *node;
     enum phase phase;
     uint32_t seq;
@@ -55,19 +55,19 @@ struct packaged {
     size_t pending_count;
 };
 
-static const struct cluster_settings *settings_of(const struct packaged *device)
+static const struct cluster_settings *settings_of(const struct upstream *device)
 {
     return &device->node->cluster->settings;
 }
 
 /* ---- the vote ------------------------------------------------------------------------------------------ */
 
-static void poll_now(struct packaged *device)
+static void poll_now(struct upstream *device)
 {
     device_poll(device->node, device->vote == WIRE_VOTE_ACK, device->poll_ring);
 }
 
-static void set_vote(struct packaged *device, enum wire_vote vote, uint64_t now_ms)
+static void set_vote(struct upstream *device, enum wire_vote vote, uint64_t now_ms)
 {
     switch (vote) {
     case WIRE_VOTE_ACK:
@@ -94,7 +94,7 @@ static void set_vote(struct packaged *device, enum wire_vote vote, uint64_t now_
     }
 }
 
-static void nack_if_ack(struct packaged *device, uint64_t now_ms)
+static void nack_if_ack(struct upstream *device, uint64_t now_ms)
 {
     if (device->vote == WIRE_VOTE_ACK) {
         set_vote(device, WIRE_VOTE_NACK, now_ms);
@@ -103,12 +103,12 @@ static void nack_if_ack(struct packaged *device, uint64_t now_ms)
 
 /* ---- sending ------------------------------------------------------------------------------------------- */
 
-static struct wire_message *message_of(const struct packaged *device)
+static struct wire_message *message_of(const struct upstream *device)
 {
     return &device->node->world->out;
 }
 
-static void send_list(struct packaged *device, enum wire_node_list_type type)
+static void send_list(struct upstream *device, enum wire_node_list_type type)
 {
     struct node *node = device->node;
     struct wire_message *message = message_of(device);
@@ -132,21 +132,21 @@ static void send_list(struct packaged *device, enum wire_node_list_type type)
     device_send(node, message);
 }
 
-static void start_run(struct packaged *device)
+static void start_run(struct upstream *device)
 {
     device->awaited_run = device_run_heuristics(device->node, settings_of(device)->sync_timeout_ms / 2);
 }
 
 /* ---- connecting ---------------------------------------------------------------------------------------- */
 
-static void try_connect(struct packaged *device, uint64_t now_ms)
+static void try_connect(struct upstream *device, uint64_t now_ms)
 {
     device->phase = PHASE_CONNECT;
     device->connect_timeout_ms = now_ms + settings_of(device)->heartbeat_ms;
     device_connect(device->node, 0);
 }
 
-static void disconnect(struct packaged *device, uint64_t now_ms)
+static void disconnect(struct upstream *device, uint64_t now_ms)
 {
     bool was_up = device->phase > PHASE_CONNECT;
     uint32_t pause_ms = settings_of(device)->timeout_ms * 45 / 100;
@@ -168,7 +168,7 @@ static void disconnect(struct packaged *device, uint64_t now_ms)
     device->pause_end_ms = now_ms + device_random(device->node, pause_ms);
 }
 
-static void on_connected(struct packaged *device)
+static void on_connected(struct upstream *device)
 {
     struct wire_message *message = message_of(device);
     const char *name = device->node->cluster->name;
@@ -180,7 +180,7 @@ static void on_connected(struct packaged *device)
     device_send(device->node, message);
 }
 
-static void send_init(struct packaged *device)
+static void send_init(struct upstream *device)
 {
     device->phase = PHASE_INIT;
     device_init_message(device->node, message_of(device), ++device->seq, device->poll_ring);
@@ -188,7 +188,7 @@ static void send_init(struct packaged *device)
     device_send(device->node, message_of(device));
 }
 
-static void on_preinit_reply(struct packaged *device)
+static void on_preinit_reply(struct upstream *device)
 {
     if (settings_of(device)->tls) {
         device->phase = PHASE_TLS;
@@ -200,7 +200,7 @@ static void on_preinit_reply(struct packaged *device)
     }
 }
 
-static void on_init_reply(struct packaged *device, const struct wire_message *message, uint64_t now_ms)
+static void on_init_reply(struct upstream *device, const struct wire_message *message, uint64_t now_ms)
 {
     switch ((int)message->u.init_reply.error) {
     case WIRE_ERROR_NONE:
@@ -222,7 +222,7 @@ static void on_init_reply(struct packaged *device, const struct wire_message *me
     start_run(device);
 }
 
-static void report_everything(struct packaged *device, uint64_t now_ms)
+static void report_everything(struct upstream *device, uint64_t now_ms)
 {
     struct wire_message *message = message_of(device);
 
@@ -240,7 +240,7 @@ static void report_everything(struct packaged *device, uint64_t now_ms)
 
 /* ---- events -------------------------------------------------------------------------------------------- */
 
-static void on_heuristics(struct packaged *device, const struct device_event *event)
+static void on_heuristics(struct upstream *device, const struct device_event *event)
 {
     enum wire_heuristics before = device->latest;
     bool membership = device->membership_run;
@@ -283,7 +283,7 @@ static void on_heuristics(struct packaged *device, const struct device_event *ev
     }
 }
 
-static void on_nodelist(struct packaged *device, const struct device_event *event)
+static void on_nodelist(struct upstream *device, const struct device_event *event)
 {
     device->poll_ring = event->ring;
     if (device->phase != PHASE_CONNECTED) {
@@ -299,7 +299,7 @@ static void on_nodelist(struct packaged *device, const struct device_event *even
     start_run(device);
 }
 
-static void on_quorum(struct packaged *device, const struct device_event *event)
+static void on_quorum(struct upstream *device, const struct device_event *event)
 {
     device->quorate = event->quorate;
     device->quorum_members = event->members;
@@ -310,7 +310,7 @@ static void on_quorum(struct packaged *device, const struct device_event *event)
     }
 }
 
-static void on_vote(struct packaged *device, const struct wire_message *message, uint64_t now_ms)
+static void on_vote(struct upstream *device, const struct wire_message *message, uint64_t now_ms)
 {
     if (device->phase != PHASE_CONNECTED) {
         device_fatal(device->node, "a vote before it has sent its lists");
@@ -328,7 +328,7 @@ static void on_vote(struct packaged *device, const struct wire_message *message,
     }
 }
 
-static void on_message(struct packaged *device, const struct wire_message *message, uint64_t now_ms)
+static void on_message(struct upstream *device, const struct wire_message *message, uint64_t now_ms)
 {
     bool complete = wire_has_required(message);
 
@@ -375,7 +375,7 @@ static void on_message(struct packaged *device, const struct wire_message *messa
     }
 }
 
-static void on_echo_tick(struct packaged *device, uint64_t now_ms)
+static void on_echo_tick(struct upstream *device, uint64_t now_ms)
 {
     if (device->echo_received != device->echo_sent) {
         disconnect(device, now_ms);
@@ -389,9 +389,9 @@ static void on_echo_tick(struct packaged *device, uint64_t now_ms)
     device_send(device->node, message_of(device));
 }
 
-static void dispatch(struct packaged *device, const struct device_event *event);
+static void dispatch(struct upstream *device, const struct device_event *event);
 
-static void on_time(struct packaged *device, uint64_t now_ms)
+static void on_time(struct upstream *device, uint64_t now_ms)
 {
     if (device->phase == PHASE_PAUSE) {
         size_t count = device->pending_count;
@@ -429,14 +429,14 @@ static void on_time(struct packaged *device, uint64_t now_ms)
     }
 }
 
-static void on_closed(struct packaged *device, uint64_t now_ms)
+static void on_closed(struct upstream *device, uint64_t now_ms)
 {
     if (device->phase > PHASE_CONNECT) {
         disconnect(device, now_ms);
     } /* refused: nothing until the connect timeout */
 }
 
-static void shut_down(struct packaged *device, uint64_t now_ms)
+static void shut_down(struct upstream *device, uint64_t now_ms)
 {
     if (settings_of(device)->algorithm != WIRE_ALGORITHM_2NODELMS) {
         device->cast_paused = false;
@@ -446,7 +446,7 @@ static void shut_down(struct packaged *device, uint64_t now_ms)
     device_unregister(device->node);
 }
 
-static void dispatch(struct packaged *device, const struct device_event *event)
+static void dispatch(struct upstream *device, const struct device_event *event)
 {
     switch (event->type) {
     case DEVICE_EV_START:
@@ -495,9 +495,9 @@ static void dispatch(struct packaged *device, const struct device_event *event)
     }
 }
 
-static void packaged_step(void *self, const struct device_event *event)
+static void upstream_step(void *self, const struct device_event *event)
 {
-    struct packaged *device = self;
+    struct upstream *device = self;
 
     if (device->phase == PHASE_PAUSE && event->type != DEVICE_EV_TIME && event->type != DEVICE_EV_SHUTDOWN) {
         if (device->pending_count < PENDING_MAX) {
@@ -513,9 +513,9 @@ static uint64_t earlier(uint64_t one, uint64_t other)
     return one < other ? one : other;
 }
 
-static uint64_t packaged_deadline_ms(const void *self)
+static uint64_t upstream_deadline_ms(const void *self)
 {
-    const struct packaged *device = self;
+    const struct upstream *device = self;
     uint64_t due_ms = device->regular_ms;
 
     if (device->phase == PHASE_PAUSE) {
@@ -528,9 +528,9 @@ static uint64_t packaged_deadline_ms(const void *self)
     return earlier(due_ms, device->echo_ms);
 }
 
-static void *packaged_create(struct node *node)
+static void *upstream_create(struct node *node)
 {
-    struct packaged *device = calloc(1, sizeof *device);
+    struct upstream *device = calloc(1, sizeof *device);
 
     assert(device != NULL);
     device->node = node;
@@ -540,16 +540,16 @@ static void *packaged_create(struct node *node)
     return device;
 }
 
-static void packaged_destroy(void *self)
+static void upstream_destroy(void *self)
 {
     free(self);
 }
 
-const struct device_ops device_packaged = {
-    .name = "packaged",
+const struct device_ops device_upstream = {
+    .name = "upstream",
     .ours = false,
-    .create = packaged_create,
-    .step = packaged_step,
-    .deadline_ms = packaged_deadline_ms,
-    .destroy = packaged_destroy,
+    .create = upstream_create,
+    .step = upstream_step,
+    .deadline_ms = upstream_deadline_ms,
+    .destroy = upstream_destroy,
 };
