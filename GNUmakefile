@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # For a fresh clone on Debian 12 or 13: `sudo make demo`, `sudo make check`, `make`. Installs the packages that
 # are missing (as root; otherwise says which), runs autogen.sh and configure with the upstream paths, and
-# builds outside of the source tree, one folder per kind of build:
+# builds outside of the source tree, one directory per kind of build:
 #   build/       the programs as they are installed (gcc)
 #   build-asan/  AddressSanitizer and UndefinedBehaviorSanitizer (clang)
 #   build-fuzz/  the fuzz targets with libFuzzer (clang)

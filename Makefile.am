@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# One non-recursive makefile. Each folder lists its own files in a local.mk that is included below;
+# One non-recursive makefile. Each directory lists its own files in a local.mk that is included below;
 # how to add a source or a test is said at the top of each of those.
 
 ACLOCAL_AMFLAGS = -I m4
@@ -78,7 +78,7 @@ include tests/lint/local.mk
 # -- running the tests ----------------------------------------------------------------------------
 # tests.list is what tests/run.py reads: lines of suite, path (in the build or
 # the source tree) and, if it cannot be run, why.
-# `make check` in a build folder runs all suites of this build; SUITES="unit sim" chooses.
+# `make check` in a build directory runs all suites of this build; SUITES="unit sim" chooses.
 tests.list: Makefile
 	$(AM_V_GEN){ \
 	for t in $(UNIT_TESTS); do echo "unit $$t $(CMOCKA_SKIP)"; done; \
@@ -105,7 +105,7 @@ check-local: check-build
 .PHONY: check-build
 
 # -- distribution ---------------------------------------------------------------------------------
-# Tests, documents and unit files are taken as folders, so that nobody needs to list samples and corpora.
+# Tests, documents and unit files are taken as directories, so that nobody needs to list samples and corpora.
 dist-hook:
 	(cd $(srcdir) && tar cf - --exclude=__pycache__ --exclude='*.pyc' common qnetd qdevice core certs quorate tests docs init debian container) | \
 	    (cd $(distdir) && tar xf -)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The membership core. core/totem, core/services, core/config and core/stack are pure and go into libcore_logic.a (tests/lint
-# checks it); every folder has its own list here.
+# checks it); every directory has its own list here.
 
 noinst_LIBRARIES += libcore_logic.a
 libcore_logic_a_SOURCES =

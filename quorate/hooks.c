@@ -45,7 +45,7 @@ _Noreturn static void work(const char *name)
     struct event event;
 
     setsid();
-    snprintf(path, sizeof(path), "%s/%s", HOOKS_FOLDER, name);
+    snprintf(path, sizeof(path), "%s/%s", HOOKS_DIRECTORY, name);
     while (read(STDIN_FILENO, &event, sizeof(event)) == (ssize_t)sizeof(event)) {
         int status = run_once(path, &event);
 
@@ -97,7 +97,7 @@ static void hand_over(struct hooks *hooks, const char *name, const struct event 
         hook = start(hooks, name);
     if (hook != NULL && write(hook->queue, event, sizeof(*event)) == (ssize_t)sizeof(*event))
         return;
-    fprintf(stderr, "Hook %s/%s is not run on %s: %s\n", HOOKS_FOLDER, name, event->name,
+    fprintf(stderr, "Hook %s/%s is not run on %s: %s\n", HOOKS_DIRECTORY, name, event->name,
             errno == EAGAIN ? "too many events are waiting for it" : strerror(errno));
     if (hook != NULL && errno == EPIPE) { /* its process was killed: the next event makes a new one */
         close(hook->queue);
@@ -112,7 +112,7 @@ static int is_hook(const struct dirent *entry)
     char path[PATH_MAX];
     struct stat st;
 
-    snprintf(path, sizeof(path), "%s/%s", HOOKS_FOLDER, entry->d_name);
+    snprintf(path, sizeof(path), "%s/%s", HOOKS_DIRECTORY, entry->d_name);
     return entry->d_name[strspn(entry->d_name, letters)] == '\0' && stat(path, &st) == 0 &&
            S_ISREG(st.st_mode) && (st.st_mode & S_IXUSR) != 0;
 }
@@ -120,7 +120,7 @@ static int is_hook(const struct dirent *entry)
 void hooks_run(struct hooks *hooks, const struct event *event)
 {
     struct dirent **entries;
-    int count = scandir(HOOKS_FOLDER, &entries, is_hook, alphasort);
+    int count = scandir(HOOKS_DIRECTORY, &entries, is_hook, alphasort);
 
     for (int i = 0; i < count; i++) {
         hand_over(hooks, entries[i]->d_name, event);

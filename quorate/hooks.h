@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The administrator's hooks: programs in HOOKS_FOLDER, each of which is run once for every event, in the
+ * The administrator's hooks: programs in HOOKS_DIRECTORY, each of which is run once for every event, in the
  * events' order, with the event's name, the node's name and a sentence as arguments. Each has a process
  * of its own that runs it, with a time limit, so a hook that hangs holds up neither the others nor
  * the collector. Nothing blocks.
@@ -10,7 +10,7 @@
 
 #include "quorate/logic/events.h"
 
-#define HOOKS_FOLDER Q_SYSCONFDIR "/quorate/hooks.d"
+#define HOOKS_DIRECTORY Q_SYSCONFDIR "/quorate/hooks.d"
 #define HOOKS_MAX 32
 
 struct hooks {
@@ -21,7 +21,7 @@ struct hooks {
     unsigned count;
 };
 
-/* Scans the folder on every call. Messages go to standard error. SIGPIPE must be ignored. */
+/* Scans the directory on every call. Messages go to standard error. SIGPIPE must be ignored. */
 void hooks_run(struct hooks *hooks, const struct event *event);
 
 #endif

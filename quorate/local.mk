@@ -32,7 +32,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/words.c \
 	quorate/logic/words.h
 
-# Its folder has the name that it is installed by, so it is built there.
+# Its directory has the name that it is installed by, so it is built there.
 bin_PROGRAMS += quorate/quorate
 quorate_quorate_SOURCES = \
 	certs/tools/probe.c \
@@ -52,7 +52,7 @@ quorate_quorate_SOURCES = \
 	quorate/serve.h \
 	quorate/watch.c \
 	quorate/watch.h
-# `quorate report` runs it, from the same folder.
+# `quorate report` runs it, from the same directory.
 bin_SCRIPTS += quorate/quorate-report
 CLEANFILES += quorate/quorate-report
 quorate/quorate-report: quorate/report.sh

@@ -6,17 +6,17 @@
 set -u
 umask 077
 
-[ $# -eq 0 ] || { echo "usage: quorate report: writes an archive into this folder" >&2; exit 3; }
+[ $# -eq 0 ] || { echo "usage: quorate report: writes an archive into this directory" >&2; exit 3; }
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 export LC_ALL=C.UTF-8
 name=quorate-report-$(uname -n)-$(date +%Y%m%d-%H%M%S)
-folder=$(mktemp -d) || exit 3
-trap 'rm -rf "$folder"' EXIT
-mkdir "$folder/$name"
+directory=$(mktemp -d) || exit 3
+trap 'rm -rf "$directory"' EXIT
+mkdir "$directory/$name"
 
 # take FILE COMMAND...: its output, if the command exists.
 take() {
-    file=$folder/$name/$1
+    file=$directory/$name/$1
     shift
     command -v "$1" >/dev/null || return 0
     timeout --kill-after=1 10 "$@" >"$file" 2>&1 </dev/null &
@@ -51,13 +51,13 @@ take journal.txt journalctl --no-pager --quiet --since=-3days --lines=50000 --ou
 conf=/etc/corosync/corosync.conf
 if [ -r $conf ]; then
     sed -E -e '/^[[:space:]]*#/d' -e 's/^([[:space:]]*key[[:space:]]*:).*/\1 (left out)/' \
-        -e 's/^([[:space:]]*exec_[^:]*:[[:space:]]*[^[:space:]]+).*/\1 (arguments left out)/' $conf >"$folder/$name/corosync.conf"
+        -e 's/^([[:space:]]*exec_[^:]*:[[:space:]]*[^[:space:]]+).*/\1 (arguments left out)/' $conf >"$directory/$name/corosync.conf"
     log=$(sed -nE 's/^[[:space:]]*logfile[[:space:]]*:[[:space:]]*//p' $conf | tail -n 1)
     [ ! -f "$log" ] || take corosync.log tail -c 5000000 "$log"
 fi
 wait
 
-find "$folder/$name" -empty -delete
-# Others may write into this folder, too: whatever has the archive's name there is replaced, not written to.
-tar -C "$folder" -czf "$folder/$name.tar.gz" "$name" && mv -T "$folder/$name.tar.gz" "$name.tar.gz" || exit 3
+find "$directory/$name" -empty -delete
+# Others may write into this directory, too: whatever has the archive's name there is replaced, not written to.
+tar -C "$directory" -czf "$directory/$name.tar.gz" "$name" && mv -T "$directory/$name.tar.gz" "$name.tar.gz" || exit 3
 echo "$name.tar.gz: send it to whoever helps you. It has no keys and no passwords, but names, addresses and logs."

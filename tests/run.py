@@ -4,7 +4,7 @@
 
     tests/run.py [--set quick|check] [--suites "unit sim"] [--jobs N] [--verbose] BUILD...
 
-Each BUILD folder has a tests.list (made by its Makefile) of suite, path and, if the test cannot run, the
+Each BUILD directory has a tests.list (made by its Makefile) of suite, path and, if the test cannot run, the
 reason. The path is a program in the build or a script in the source tree. Tests get Q_BUILD, Q_SRC,
 Q_SANITIZED=1 in a build with sanitizers, and Q_SHORT=1 with --set. Q_EMULATOR runs the unit tests of a build for another machine. Integration tests run one after the
 other and report their progress, the others beside them. The last line is the total: "N passed, N failed, N skipped".

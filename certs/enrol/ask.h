@@ -19,7 +19,7 @@ enum ask_outcome { ASK_GRANTED, ASK_REFUSED, ASK_FAILED };
 struct ask_answer {
     enum ask_outcome outcome;
     char reason[1024]; /* of a refusal: a sentence without its end */
-    /* the node's own, then the authorities to trust; free them. Empty unless a request was granted */
+    /* the node's own, then the CAs to trust; free them. Empty unless a request was granted */
     STACK_OF(X509) * certificates;
     /* the certificate that the arbiter has shown; free it. NULL: it proved itself by the code */
     X509 *arbiter;

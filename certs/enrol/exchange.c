@@ -85,7 +85,7 @@ static int verify_peer(X509_STORE_CTX *store, void *context)
     struct exchange *x = context;
     const struct certs_identity shown = {.cert = X509_STORE_CTX_get0_cert(store),
                                          .intermediates = X509_STORE_CTX_get0_untrusted(store),
-                                         .authorities = x->side->own->authorities};
+                                         .ca_certs = x->side->own->ca_certs};
 
     if (tls_vetting_refuses(store))
         return 0;

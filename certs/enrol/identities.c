@@ -38,14 +38,14 @@ static void note(struct identities *to, const char *name, const struct cluster_i
     snprintf(grown->name, sizeof(grown->name), "%s", name);
 }
 
-static void note_file(struct identities *to, const struct certs_folder *folder, const char *file)
+static void note_file(struct identities *to, const struct certs_directory *directory, const char *file)
 {
     struct cluster_identity identity;
     char *name;
     size_t size;
 
     if (!cluster_identity_parse(file, strlen(file) - strlen(ENDING), &identity) ||
-        certs_folder_read(folder, file, &name, &size, NULL) != Q_OK)
+        certs_directory_read(directory, file, &name, &size, NULL) != Q_OK)
         return;
     note(to, name, &identity);
     free(name);
@@ -62,15 +62,15 @@ static void note_certificate(struct identities *to, const X509 *cert)
     tls_peer_names_free(names);
 }
 
-enum q_err identities_read(const struct certs_folder *folder, const STACK_OF(X509) * issued,
+enum q_err identities_read(const struct certs_directory *directory, const STACK_OF(X509) * issued,
                            struct identities *out, struct q_failure *why)
 {
     DIR *dir;
-    enum q_err err = certs_folder_list(folder, ".", &dir, why);
+    enum q_err err = certs_directory_list(directory, ".", &dir, why);
 
     *out = (struct identities){0};
-    for (const char *file; (file = certs_folder_next(dir, "*" ENDING)) != NULL;)
-        note_file(out, folder, file);
+    for (const char *file; (file = certs_directory_next(dir, "*" ENDING)) != NULL;)
+        note_file(out, directory, file);
     for (int i = 0; i < sk_X509_num(issued); i++)
         note_certificate(out, sk_X509_value(issued, i));
     return err == Q_OK && out->failed ? certs_fail_memory(why) : err;
@@ -131,12 +131,12 @@ enum q_err identities_choose(const struct identities *identities, const char *na
                   name_of(identities, identity));
 }
 
-enum q_err identities_add(struct certs_folder *folder, const char *name,
+enum q_err identities_add(struct certs_directory *directory, const char *name,
                           const struct cluster_identity *identity, struct q_failure *why)
 {
     char text[CLUSTER_IDENTITY_TEXT_SIZE], file[FILE_SIZE];
 
     cluster_identity_text(identity, text);
     snprintf(file, sizeof(file), "%s" ENDING, text);
-    return certs_folder_write(folder, file, name, strlen(name), CERTS_MODE_SECRET, why);
+    return certs_directory_write(directory, file, name, strlen(name), CERTS_MODE_SECRET, why);
 }

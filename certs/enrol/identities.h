@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Which clusters an arbiter has invited nodes of, told apart by their identities
- * (common/base/cluster_identity.h): a file IDENTITY.cluster with the name in the folder of invitations, for
- * ever, since certificates with that identity may be out; and, should that be lost, what the certificates on
- * record say. Used by corosync-qnetd-certutil. A value; identities_fini frees it.
+ * (common/base/cluster_identity.h): a file IDENTITY.cluster with the name in the directory of invitations,
+ * for ever, since certificates with that identity may be out; and, should that be lost, what the certificates
+ * on record say. Used by corosync-qnetd-certutil. A value; identities_fini frees it.
  */
 #ifndef QUORATE_CERTS_ENROL_IDENTITIES_H
 #define QUORATE_CERTS_ENROL_IDENTITIES_H
@@ -15,7 +15,7 @@
 
 #include "certs/failure.h"
 #include "certs/logic/name.h"
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 #include "common/base/cluster_identity.h"
 
 struct identities_entry {
@@ -29,8 +29,8 @@ struct identities {
     bool failed; /* no memory for some */
 };
 
-/* Collects the identities in the folder of invitations and in these certificates. */
-enum q_err identities_read(const struct certs_folder *folder, const STACK_OF(X509) * issued,
+/* Collects the identities in the directory of invitations and in these certificates. */
+enum q_err identities_read(const struct certs_directory *directory, const STACK_OF(X509) * issued,
                            struct identities *out, struct q_failure *why);
 void identities_fini(struct identities *identities);
 
@@ -44,7 +44,7 @@ enum q_err identities_choose(const struct identities *identities, const char *na
                              struct cluster_identity *identity, bool *known, struct q_failure *why);
 
 /* Keeps another one; on disk when this returns. */
-enum q_err identities_add(struct certs_folder *folder, const char *name,
+enum q_err identities_add(struct certs_directory *directory, const char *name,
                           const struct cluster_identity *identity, struct q_failure *why);
 
 #endif

@@ -45,11 +45,11 @@ enum q_err invitations_make_parent(struct q_failure *why)
     return Q_OK;
 }
 
-enum q_err invitations_open(struct certs_folder *folder, struct q_failure *why)
+enum q_err invitations_open(struct certs_directory *directory, struct q_failure *why)
 {
     enum q_err err = invitations_make_parent(why);
 
-    return err == Q_OK ? certs_folder_open(folder, INVITATIONS_DIR, CERTS_CREATE, NULL, why) : err;
+    return err == Q_OK ? certs_directory_open(directory, INVITATIONS_DIR, CERTS_CREATE, NULL, why) : err;
 }
 
 /* ---- one file ------------------------------------------------------------------------------------------ */
@@ -80,7 +80,7 @@ static enum q_err encode(const struct invitation *one, struct q_buf *pem, char *
     return *text == NULL ? certs_fail_memory(why) : Q_OK;
 }
 
-enum q_err invitation_write(struct certs_folder *folder, const struct invitation *invitation,
+enum q_err invitation_write(struct certs_directory *directory, const struct invitation *invitation,
                             struct q_failure *why)
 {
     char name[FILE_SIZE], *text = NULL;
@@ -89,8 +89,8 @@ enum q_err invitation_write(struct certs_folder *folder, const struct invitation
 
     err = encode(invitation, &pem, &text, why);
     if (err == Q_OK)
-        err = certs_folder_write(folder, file_of(invitation->id, name), text, strlen(text), CERTS_MODE_SECRET,
-                                 why);
+        err = certs_directory_write(directory, file_of(invitation->id, name), text, strlen(text),
+                                    CERTS_MODE_SECRET, why);
     q_buf_fini(&pem);
     free(text);
     return err;
@@ -125,13 +125,13 @@ static bool decode(const json_t *json, struct invitation *out)
     return (out->certificate != NULL) == (used != 0);
 }
 
-enum q_err invitation_read(const struct certs_folder *folder, const char *id, struct invitation *out,
+enum q_err invitation_read(const struct certs_directory *directory, const char *id, struct invitation *out,
                            struct q_failure *why)
 {
     char name[FILE_SIZE], *text;
     json_t *json;
     size_t size;
-    enum q_err err = certs_folder_read(folder, file_of(id, name), &text, &size, why);
+    enum q_err err = certs_directory_read(directory, file_of(id, name), &text, &size, why);
 
     *out = (struct invitation){.used_s = 0};
     if (err != Q_OK)
@@ -140,7 +140,8 @@ enum q_err invitation_read(const struct certs_folder *folder, const char *id, st
     copy(out->id, sizeof(out->id), id);
     if (!decode(json, out)) {
         invitation_fini(out);
-        err = q_fail(why, Q_ERR_INVALID, "The invitation %s/%s is damaged: remove it.", folder->path, name);
+        err =
+            q_fail(why, Q_ERR_INVALID, "The invitation %s/%s is damaged: remove it.", directory->path, name);
     }
     json_decref(json);
     explicit_bzero(text, size);
@@ -148,31 +149,32 @@ enum q_err invitation_read(const struct certs_folder *folder, const char *id, st
     return err;
 }
 
-enum q_err invitation_remove(struct certs_folder *folder, const struct invitation *invitation,
+enum q_err invitation_remove(struct certs_directory *directory, const struct invitation *invitation,
                              struct q_failure *why)
 {
     char name[FILE_SIZE];
 
-    return certs_folder_remove(folder, file_of(invitation->id, name), why);
+    return certs_directory_remove(directory, file_of(invitation->id, name), why);
 }
 
 /* ---- all ----------------------------------------------------------------------------------------------- */
 
-enum q_err invitations_read(const struct certs_folder *folder, struct invitation **list,
+enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
                             struct q_failure *why)
 {
     DIR *dir;
-    enum q_err err = certs_folder_list(folder, ".", &dir, why);
+    enum q_err err = certs_directory_list(directory, ".", &dir, why);
 
     *list = NULL;
-    for (const char *name; (name = certs_folder_next(dir, "*" ENDING)) != NULL;) {
+    for (const char *name; (name = certs_directory_next(dir, "*" ENDING)) != NULL;) {
         struct invitation *one = malloc(sizeof(*one));
         char id[CODE_ID_SIZE];
 
         copy(id, sizeof(id), name);
         if (one == NULL) {
             err = certs_fail_memory(why);
-        } else if (strcmp(name + strlen(id), ENDING) == 0 && invitation_read(folder, id, one, NULL) == Q_OK) {
+        } else if (strcmp(name + strlen(id), ENDING) == 0 &&
+                   invitation_read(directory, id, one, NULL) == Q_OK) {
             one->next = *list;
             *list = one;
         } else {
@@ -189,11 +191,11 @@ enum q_err invitations_read(const struct certs_folder *folder, struct invitation
 struct invitation *invitations_readable(void)
 {
     struct invitation *list = NULL;
-    struct certs_folder folder;
+    struct certs_directory directory;
 
-    if (certs_folder_open(&folder, INVITATIONS_DIR, CERTS_READ, NULL, NULL) == Q_OK)
-        (void)invitations_read(&folder, &list, NULL);
-    certs_folder_close(&folder);
+    if (certs_directory_open(&directory, INVITATIONS_DIR, CERTS_READ, NULL, NULL) == Q_OK)
+        (void)invitations_read(&directory, &list, NULL);
+    certs_directory_close(&directory);
     return list;
 }
 
@@ -208,14 +210,14 @@ void invitations_free(struct invitation *list)
     }
 }
 
-enum q_err invitations_issued(const struct certs_authority *authority, STACK_OF(X509) * *out,
-                              size_t *unreadable, struct q_failure *why)
+enum q_err invitations_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,
+                              struct q_failure *why)
 {
-    enum q_err err = certs_authority_issued(authority, out, unreadable, why);
+    enum q_err err = certs_ca_issued(ca, out, unreadable, why);
     struct invitation *list = err == Q_OK ? invitations_readable() : NULL;
 
     for (struct invitation *one = list; one != NULL; one = one->next) {
-        if (one->certificate != NULL && !certs_authority_has_record(authority, one->certificate) &&
+        if (one->certificate != NULL && !certs_ca_has_record(ca, one->certificate) &&
             sk_X509_push(*out, one->certificate) > 0)
             one->certificate = NULL;
     }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's enrolment records, in a folder that its own user may write to. There is one file per
+ * The arbiter's enrolment records, in a directory that its own user may write to. There is one file per
  * invitation, which also holds the resulting certificate; one without a code for each node's last renewal,
  * until a command run by root records that certificate; and one per invited cluster, with its identity. Made
- * by corosync-qnetd-certutil, used up by the enrolment program, each under the folder's lock.
+ * by corosync-qnetd-certutil, used up by the enrolment program, each under the directory's lock.
  */
 #ifndef QUORATE_CERTS_ENROL_INVITATIONS_H
 #define QUORATE_CERTS_ENROL_INVITATIONS_H
@@ -14,7 +14,7 @@
 
 #include "certs/enrol/code.h"
 #include "certs/logic/revocations.h"
-#include "certs/store/authority.h"
+#include "certs/store/ca.h"
 
 #define INVITATIONS_PARENT Q_STATEDIR "/corosync-qnetd"
 #define INVITATIONS_DIR INVITATIONS_PARENT "/invitations"
@@ -28,7 +28,7 @@ struct invitation {
     /* which cluster of that name; none: one of the upstream flow */
     struct cluster_identity identity;
     char node[CERTS_NODE_NAME_LENGTH_MAX + 1]; /* "": whichever has the code */
-    /* since 1970, after all revocations of that time (certs_authority_now_ms) */
+    /* since 1970, after all revocations of that time (certs_ca_now_ms) */
     int64_t created_ms;
     int64_t expires_s;       /* the first second in which it is not accepted */
     int64_t used_s;          /* 0: it was not; else the next two are set */
@@ -42,33 +42,33 @@ void invitation_fini(struct invitation *invitation);
 /* Describes the resulting certificate for a revocation check. Borrows its names. */
 struct revocation_subject invitation_subject(const struct invitation *invitation);
 
-/* Opens the folder for change; makes it, for the arbiter's user, if it is missing. */
-enum q_err invitations_open(struct certs_folder *folder, struct q_failure *why);
+/* Opens the directory for change; makes it, for the arbiter's user, if it is missing. */
+enum q_err invitations_open(struct certs_directory *directory, struct q_failure *why);
 
 /* The part of invitations_open that needs root. Call it before opening a store, which may give up root. */
 enum q_err invitations_make_parent(struct q_failure *why);
 
 /* Q_ERR_NOT_FOUND: none with this id. Q_ERR_INVALID: the file is damaged. */
-enum q_err invitation_read(const struct certs_folder *folder, const char *id, struct invitation *out,
+enum q_err invitation_read(const struct certs_directory *directory, const char *id, struct invitation *out,
                            struct q_failure *why);
-enum q_err invitation_write(struct certs_folder *folder, const struct invitation *invitation,
+enum q_err invitation_write(struct certs_directory *directory, const struct invitation *invitation,
                             struct q_failure *why);
-enum q_err invitation_remove(struct certs_folder *folder, const struct invitation *invitation,
+enum q_err invitation_remove(struct certs_directory *directory, const struct invitation *invitation,
                              struct q_failure *why);
 
 /* All of them, in no order, without those that are damaged. *list is NULL if it fails; free it with
  * invitations_free. */
-enum q_err invitations_read(const struct certs_folder *folder, struct invitation **list,
+enum q_err invitations_read(const struct certs_directory *directory, struct invitation **list,
                             struct q_failure *why);
 /* The same for INVITATIONS_DIR, without a lock; NULL if the caller may not read it. */
 struct invitation *invitations_readable(void);
 void invitations_free(struct invitation *list);
 
 /*
- * Every certificate of an arbiter: those on record (certs_authority_issued), and what nodes have got since
+ * Every certificate of an arbiter: those on record (certs_ca_issued), and what nodes have got since
  * root's last command, as far as the caller may read that.
  */
-enum q_err invitations_issued(const struct certs_authority *authority, STACK_OF(X509) * *out,
-                              size_t *unreadable, struct q_failure *why);
+enum q_err invitations_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,
+                              struct q_failure *why);
 
 #endif

@@ -43,16 +43,16 @@ enum q_err invite_parse_time(const char *text, int64_t *seconds)
 
 static enum q_err settle(struct arbiter_stores *stores, struct q_failure *why)
 {
-    struct certs_folder *folder = &stores->invitations;
+    struct certs_directory *directory = &stores->invitations;
     int64_t now_s = time(NULL);
     struct invitation *all;
-    enum q_err err = invitations_read(folder, &all, why);
+    enum q_err err = invitations_read(directory, &all, why);
 
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
         if (one->certificate != NULL)
-            err = certs_authority_record(stores->authority, one->certificate, why);
+            err = certs_ca_record(stores->ca, one->certificate, why);
         if (err == Q_OK && (one->code[0] == '\0' || one->expires_s < now_s - REMEMBERED_S))
-            err = invitation_remove(folder, one, why);
+            err = invitation_remove(directory, one, why);
     }
     invitations_free(all);
     return err;
@@ -63,9 +63,9 @@ enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_s
 {
     enum q_err err;
 
-    *stores = (struct arbiter_stores){.invitations = CERTS_FOLDER_CLOSED};
+    *stores = (struct arbiter_stores){.invitations = CERTS_DIRECTORY_CLOSED};
     (void)invitations_make_parent(NULL); /* invitations_open reports a failure */
-    err = certs_authority_open(place, CERTS_CHANGE, &stores->authority, why);
+    err = certs_ca_open(place, CERTS_CHANGE, &stores->ca, why);
     if (err == Q_OK)
         err = invitations_open(&stores->invitations, why);
     return err == Q_OK ? settle(stores, why) : err;
@@ -73,17 +73,17 @@ enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_s
 
 void arbiter_stores_close(struct arbiter_stores *stores)
 {
-    certs_folder_close(&stores->invitations);
-    certs_authority_close(stores->authority);
+    certs_directory_close(&stores->invitations);
+    certs_ca_close(stores->ca);
 }
 
-enum q_err invite_withdraw(struct certs_folder *folder, const struct revocation *revocation,
+enum q_err invite_withdraw(struct certs_directory *directory, const struct revocation *revocation,
                            struct q_failure *why)
 {
     const char *node = revocation != NULL ? revocation->node : "";
     struct invitation *all;
     unsigned unnamed = 0;
-    enum q_err err = invitations_read(folder, &all, why);
+    enum q_err err = invitations_read(directory, &all, why);
 
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
         /* The node may have a code that names none, and could join with it under any name. */
@@ -95,7 +95,7 @@ enum q_err invite_withdraw(struct certs_folder *folder, const struct revocation 
         if (one->used_s != 0 || (revocation != NULL && !revocation_covers(revocation, &subject)))
             continue;
         unnamed += names_none;
-        err = invitation_remove(folder, one, why);
+        err = invitation_remove(directory, one, why);
     }
     invitations_free(all);
     if (unnamed > 0)
@@ -110,12 +110,12 @@ enum q_err invite_withdraw(struct certs_folder *folder, const struct revocation 
 /* ---- new ones ------------------------------------------------------------------------------------------ */
 
 /* Rejects a name that differs from an invited one only in case: arbiters would confuse the two. */
-static enum q_err check_spelling(const struct invite_params *params, const struct certs_folder *folder,
+static enum q_err check_spelling(const struct invite_params *params, const struct certs_directory *directory,
                                  struct q_failure *why)
 {
     int64_t now_s = time(NULL);
     struct invitation *all;
-    enum q_err err = invitations_read(folder, &all, why);
+    enum q_err err = invitations_read(directory, &all, why);
 
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
         if (one->used_s == 0 && one->expires_s > now_s && certs_name_same(one->cluster, params->cluster) &&
@@ -148,7 +148,7 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
     struct identities identities = {0};
     STACK_OF(X509) * issued;
     bool known = false;
-    enum q_err err = certs_authority_issued(stores->authority, &issued, NULL, why);
+    enum q_err err = certs_ca_issued(stores->ca, &issued, NULL, why);
 
     if (err == Q_OK)
         err = identities_read(&stores->invitations, issued, &identities, why);
@@ -171,7 +171,7 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
 }
 
 /* `one` has what is the same for all nodes. */
-static enum q_err invite_one(struct certs_folder *folder, struct invitation one, const char *node,
+static enum q_err invite_one(struct certs_directory *directory, struct invitation one, const char *node,
                              struct q_failure *why)
 {
     char until[CLOCK_TEXT_SIZE];
@@ -181,7 +181,7 @@ static enum q_err invite_one(struct certs_folder *folder, struct invitation one,
         return certs_fail_openssl(why, "A code cannot be made");
     code_id(one.code, one.id);
     snprintf(one.node, sizeof(one.node), "%s", node);
-    err = invitation_write(folder, &one, why);
+    err = invitation_write(directory, &one, why);
     if (err == Q_OK) {
         clock_text_s((time_t)one.expires_s, until);
         fprintf(stderr, "%s%s%s cluster \"%s\", once, until %s, this code:\n",
@@ -202,13 +202,13 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
     assert(params->valid_s >= 1 && params->valid_s <= INVITE_VALID_MAX_S);
     snprintf(one.cluster, sizeof(one.cluster), "%s", params->cluster);
     if (err == Q_OK)
-        err = certs_authority_check_case(stores.authority, params->cluster, why);
+        err = certs_ca_check_case(stores.ca, params->cluster, why);
     if (err == Q_OK)
         err = check_spelling(params, &stores.invitations, why);
     if (err == Q_OK)
         err = choose_identity(&stores, params, &one.identity, why);
     if (err == Q_OK)
-        err = certs_authority_now_ms(stores.authority, &one.created_ms, why);
+        err = certs_ca_now_ms(stores.ca, &one.created_ms, why);
     if (err == Q_OK && params->node_count == 0)
         err = invite_one(&stores.invitations, one, "", why);
     for (size_t i = 0; err == Q_OK && i < params->node_count; i++)

@@ -12,7 +12,7 @@
 
 #include "certs/failure.h"
 #include "certs/logic/revocations.h"
-#include "certs/store/authority.h"
+#include "certs/store/ca.h"
 
 #define INVITE_NODES_MAX 64
 #define INVITE_VALID_DEFAULT_S 3600
@@ -34,10 +34,10 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
 /* "90", "90s", "30m", "2h", "7d": seconds, 1 to INVITE_VALID_MAX_S. Q_ERR_INVALID. */
 enum q_err invite_parse_time(const char *text, int64_t *seconds);
 
-/* The stores that root's commands change: the arbiter's certificates, and the folder of invitations. */
+/* The stores that root's commands change: the arbiter's certificates, and the directory of invitations. */
 struct arbiter_stores {
-    struct certs_authority *authority;
-    struct certs_folder invitations;
+    struct certs_ca *ca;
+    struct certs_directory invitations;
 };
 
 /*
@@ -52,7 +52,7 @@ void arbiter_stores_close(struct arbiter_stores *stores);
  * Withdraws every unused invitation that this revocation covers (NULL: all); if it is of a node also those
  * that name none, which a note on standard error says.
  */
-enum q_err invite_withdraw(struct certs_folder *folder, const struct revocation *revocation,
+enum q_err invite_withdraw(struct certs_directory *directory, const struct revocation *revocation,
                            struct q_failure *why);
 
 #endif

@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "certs/enrol/ask.h"
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 #include "certs/store/node_store.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
@@ -32,35 +32,35 @@ struct joining {
 static enum q_err prepare_key(struct joining *j)
 {
     char id[CODE_ID_SIZE] = "renewal";
-    struct certs_folder folder;
-    enum q_err err = certs_folder_open(&folder, CERTS_NODE_PARENT, CERTS_CREATE, NULL, j->why);
+    struct certs_directory directory;
+    enum q_err err = certs_directory_open(&directory, CERTS_NODE_PARENT, CERTS_CREATE, NULL, j->why);
 
     if (err != Q_OK)
         return err;
     if (j->params->code != NULL)
         code_id(j->code, id);
     snprintf(j->pending, sizeof(j->pending), "enrol-%s.key", id);
-    j->key_is_unseen = !certs_folder_has(&folder, j->pending);
+    j->key_is_unseen = !certs_directory_has(&directory, j->pending);
     puts(j->key_is_unseen ? "Making a key" : "Going on with the key of an interrupted run");
     err = j->key_is_unseen ? certs_key_new(CERTS_KIND_CLIENT, &j->key, j->why)
-                           : certs_folder_read_pem(&folder, j->pending, NULL, &j->key, j->why);
+                           : certs_directory_read_pem(&directory, j->pending, NULL, &j->key, j->why);
     if (err == Q_OK && j->key_is_unseen)
-        err = certs_folder_write_pem(&folder, j->pending, (struct certs_identity){.key = j->key},
-                                     CERTS_MODE_SECRET, j->why);
-    certs_folder_close(&folder);
+        err = certs_directory_write_pem(&directory, j->pending, (struct certs_identity){.key = j->key},
+                                        CERTS_MODE_SECRET, j->why);
+    certs_directory_close(&directory);
     return err;
 }
 
 /* A key that cannot be removed is not a reason to fail. */
 static void remove_key(struct joining *j)
 {
-    struct certs_folder folder;
+    struct certs_directory directory;
     struct q_failure why;
 
-    if (certs_folder_open(&folder, CERTS_NODE_PARENT, CERTS_CHANGE, NULL, &why) != Q_OK ||
-        certs_folder_remove(&folder, j->pending, &why) != Q_OK)
+    if (certs_directory_open(&directory, CERTS_NODE_PARENT, CERTS_CHANGE, NULL, &why) != Q_OK ||
+        certs_directory_remove(&directory, j->pending, &why) != Q_OK)
         fprintf(stderr, "%s\n", why.text);
-    certs_folder_close(&folder);
+    certs_directory_close(&directory);
 }
 
 /* ---- asking -------------------------------------------------------------------------------------------- */
@@ -146,10 +146,10 @@ static void warn_of_clock(const X509 *cert)
 static enum q_err install(struct joining *j, struct ask_answer *answer, char *cluster)
 {
     struct certs_identity identity = {
-        .cert = sk_X509_shift(answer->certificates), .key = j->key, .authorities = answer->certificates};
-    /* If the store trusts one of these authorities, it is the same arbiter, perhaps in a roll-over. */
-    bool replace = j->params->replace || j->params->code == NULL || sk_X509_num(j->present.authorities) < 1 ||
-                   certs_count_on_list(j->present.authorities, identity.authorities) > 0;
+        .cert = sk_X509_shift(answer->certificates), .key = j->key, .ca_certs = answer->certificates};
+    /* If the store trusts one of these CAs, it is the same arbiter, perhaps in a roll-over. */
+    bool replace = j->params->replace || j->params->code == NULL || sk_X509_num(j->present.ca_certs) < 1 ||
+                   certs_count_on_list(j->present.ca_certs, identity.ca_certs) > 0;
     enum q_err err = Q_OK;
 
     if (identity.cert == NULL || X509_check_private_key(identity.cert, identity.key) != 1)
@@ -165,7 +165,7 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
         puts("Installing the certificate");
         certs_name_field(X509_get_subject_name(identity.cert), NID_commonName, cluster,
                          CERTS_CLUSTER_NAME_LENGTH_MAX + 1);
-        err = certs_node_install(j->params->place, &identity, CERTS_REPLACE_AUTHORITIES, j->why);
+        err = certs_node_install(j->params->place, &identity, CERTS_REPLACE_CA_CERTS, j->why);
     }
     if (err == Q_OK) {
         remove_key(j);

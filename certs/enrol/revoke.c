@@ -10,7 +10,7 @@
 #include "certs/store/revoked.h"
 
 /* Which of several clusters of that name is meant. A guess could disconnect the wrong one. */
-static enum q_err choose_identity(const struct revoke_params *params, const struct certs_folder *folder,
+static enum q_err choose_identity(const struct revoke_params *params, const struct certs_directory *directory,
                                   const STACK_OF(X509) * issued, struct revocation *revocation,
                                   struct q_failure *why)
 {
@@ -21,7 +21,7 @@ static enum q_err choose_identity(const struct revoke_params *params, const stru
     revocation->narrow = params->identity != NULL && strcmp(params->identity, IDENTITY_ALL) != 0;
     if (params->identity != NULL && (!revocation->narrow || strcmp(params->identity, IDENTITY_NONE) == 0))
         return Q_OK;
-    err = identities_read(folder, issued, &identities, why);
+    err = identities_read(directory, issued, &identities, why);
     if (err == Q_OK)
         err = identities_choose(&identities, params->cluster, params->identity, &revocation->identity, &known,
                                 why);
@@ -58,7 +58,7 @@ static size_t count_covered(const struct revocation *revocation, const STACK_OF(
 }
 
 static enum q_err add_entry(const struct revoke_params *params, const struct revocation *revocation,
-                            struct certs_authority *authority, struct q_failure *why)
+                            struct certs_ca *ca, struct q_failure *why)
 {
     struct revocations list;
     struct q_buf text = {0};
@@ -77,7 +77,7 @@ static enum q_err add_entry(const struct revoke_params *params, const struct rev
     else if (err != Q_OK || text.failed)
         err = certs_fail_memory(why);
     else
-        err = certs_authority_write(authority, CERTS_REVOKED, q_buf_bytes(&text), text.size, why);
+        err = certs_ca_write(ca, CERTS_REVOKED, q_buf_bytes(&text), text.size, why);
     q_buf_fini(&text);
     revocations_fini(&list);
     return err;
@@ -88,7 +88,7 @@ static enum q_err revoke(const struct revoke_params *params, struct arbiter_stor
 {
     struct revocation revocation = {.until_ms = INT64_MAX};
     int64_t until_ms;
-    enum q_err err = certs_authority_now_ms(stores->authority, &until_ms, why);
+    enum q_err err = certs_ca_now_ms(stores->ca, &until_ms, why);
 
     snprintf(revocation.cluster, sizeof(revocation.cluster), "%s", params->cluster);
     snprintf(revocation.node, sizeof(revocation.node), "%s", params->node != NULL ? params->node : "");
@@ -105,7 +105,7 @@ static enum q_err revoke(const struct revoke_params *params, struct arbiter_stor
             "upstream flow belong to the whole cluster: revoke it, and let its nodes join again.",
             params->node, params->cluster);
     revocation.until_ms = until_ms;
-    return err == Q_OK ? add_entry(params, &revocation, stores->authority, why) : err;
+    return err == Q_OK ? add_entry(params, &revocation, stores->ca, why) : err;
 }
 
 enum q_err revoke_certificates(const struct revoke_params *params, size_t *count, struct q_failure *why)
@@ -114,14 +114,14 @@ enum q_err revoke_certificates(const struct revoke_params *params, size_t *count
     struct arbiter_stores stores;
     enum q_err err = arbiter_stores_open(params->place, &stores, why);
 
-    if (err == Q_OK && !certs_authority_can_sign(stores.authority))
+    if (err == Q_OK && !certs_ca_can_sign(stores.ca))
         err = q_fail(
             why, Q_ERR_NOT_FOUND,
-            "The certificates of this arbiter come from someone else's authority, whose serial numbers do "
+            "The certificates of this arbiter come from someone else's CA, whose serial numbers do "
             "not say when a certificate was made: nothing can be revoked here. Have the nodes that are to "
-            "stay certified by another issuing authority, and --import that one.");
+            "stay certified by another issuing CA, and --import that one.");
     if (err == Q_OK)
-        err = certs_authority_issued(stores.authority, &issued, NULL, why);
+        err = certs_ca_issued(stores.ca, &issued, NULL, why);
     if (err == Q_OK)
         err = revoke(params, &stores, issued, count, why);
     sk_X509_pop_free(issued, X509_free);

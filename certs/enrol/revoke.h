@@ -24,7 +24,7 @@ struct revoke_params {
 /*
  * Revokes all certificates of a cluster, or of a node of it, and withdraws invitations that have not been
  * used. On disk when it returns. *count: how many certificates of the record these are. Q_ERR_NOT_FOUND: the
- * record has none of that node, or the certificates are of someone else's authority. Q_ERR_INVALID: no
+ * record has none of that node, or the certificates are of someone else's CA. Q_ERR_INVALID: no
  * cluster of that name has that identity, or there are several.
  */
 enum q_err revoke_certificates(const struct revoke_params *params, size_t *count, struct q_failure *why);

@@ -30,7 +30,7 @@
  */
 struct enrol_session {
     const struct serve_setting *setting;
-    struct certs_authority *authority;
+    struct certs_ca *ca;
     struct exchange exchange;
     struct q_failure why;
     char who[WHO_SIZE]; /* cluster "alpha", node "n1" */
@@ -56,18 +56,18 @@ static enum q_err refuse_revoked(struct enrol_session *v, const char *what)
 static bool find_code(void *context, const char *id, char code[CODE_SIZE])
 {
     const struct enrol_session *v = context;
-    struct certs_folder folder;
+    struct certs_directory directory;
     struct invitation one;
     bool found = false;
 
-    if (certs_folder_open(&folder, v->setting->invitations, CERTS_READ, NULL, NULL) != Q_OK)
+    if (certs_directory_open(&directory, v->setting->invitations, CERTS_READ, NULL, NULL) != Q_OK)
         return false;
-    if (invitation_read(&folder, id, &one, NULL) == Q_OK) {
+    if (invitation_read(&directory, id, &one, NULL) == Q_OK) {
         found = one.code[0] != '\0';
         memcpy(code, one.code, CODE_SIZE);
         invitation_fini(&one);
     }
-    certs_folder_close(&folder);
+    certs_directory_close(&directory);
     return found;
 }
 
@@ -86,12 +86,12 @@ static enum q_err check_not_revoked(struct enrol_session *v, const struct invita
 
 /* `says`: the subject of the request, how the node calls itself and, unless that is "", which cluster it
  * believes to be in. */
-static enum q_err find_invitation(struct enrol_session *v, const struct certs_folder *folder,
+static enum q_err find_invitation(struct enrol_session *v, const struct certs_directory *directory,
                                   const X509_NAME *says, EVP_PKEY *key, struct invitation *one)
 {
     char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1], node[CERTS_NODE_NAME_LENGTH_MAX + 1];
     int64_t now_s = time(NULL);
-    enum q_err err = invitation_read(folder, v->exchange.id, one, &v->why);
+    enum q_err err = invitation_read(directory, v->exchange.id, one, &v->why);
 
     if (err != Q_OK)
         return err == Q_ERR_NOT_FOUND ? REFUSE(v, "the code has just been withdrawn") : err;
@@ -177,14 +177,14 @@ static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
 
 /* ---- the conversation ---------------------------------------------------------------------------------- */
 
-/* Under the lock of the folder, so that nothing is revoked meanwhile. A node that asks again with the same
+/* Under the lock of the directory, so that nothing is revoked meanwhile. A node that asks again with the same
  * key gets the same certificate. */
-static enum q_err certify(struct enrol_session *v, struct certs_folder *folder, const X509_NAME *says,
+static enum q_err certify(struct enrol_session *v, struct certs_directory *directory, const X509_NAME *says,
                           EVP_PKEY *key)
 {
     struct invitation one;
     enum q_err err =
-        v->exchange.by_code ? find_invitation(v, folder, says, key, &one) : find_renewal(v, &one);
+        v->exchange.by_code ? find_invitation(v, directory, says, key, &one) : find_renewal(v, &one);
     const struct certs_order order = {.common_name = one.cluster,
                                       .cluster = one.identity,
                                       .node_name = one.node[0] == '\0' ? NULL : one.node,
@@ -196,9 +196,9 @@ static enum q_err certify(struct enrol_session *v, struct certs_folder *folder, 
     if (err == Q_OK && one.certificate == NULL) {
         one.used_s = time(NULL);
         snprintf(one.used_from, sizeof(one.used_from), "%s", v->setting->peer);
-        err = certs_authority_issue(v->authority, &order, &one.certificate, &v->why);
+        err = certs_ca_issue(v->ca, &order, &one.certificate, &v->why);
         if (err == Q_OK)
-            err = invitation_write(folder, &one, &v->why);
+            err = invitation_write(directory, &one, &v->why);
     }
     if (err == Q_OK) {
         v->cert = one.certificate;
@@ -210,7 +210,7 @@ static enum q_err certify(struct enrol_session *v, struct certs_folder *folder, 
 
 static enum q_err grant(struct enrol_session *v, const struct q_buf *text)
 {
-    struct certs_folder folder;
+    struct certs_directory directory;
     X509_REQ *request = NULL;
     EVP_PKEY *key = NULL;
     enum q_err err = certs_decode_request("the message", q_buf_bytes(text), text->size, &request, &v->why);
@@ -220,10 +220,10 @@ static enum q_err grant(struct enrol_session *v, const struct q_buf *text)
     if (err == Q_ERR_INVALID)
         err = Q_ERR_ACCESS;
     if (err == Q_OK)
-        err = certs_folder_open(&folder, v->setting->invitations, CERTS_CREATE, NULL, &v->why);
+        err = certs_directory_open(&directory, v->setting->invitations, CERTS_CREATE, NULL, &v->why);
     if (err == Q_OK) {
-        err = certify(v, &folder, X509_REQ_get_subject_name(request), key);
-        certs_folder_close(&folder);
+        err = certify(v, &directory, X509_REQ_get_subject_name(request), key);
+        certs_directory_close(&directory);
     }
     EVP_PKEY_free(key);
     X509_REQ_free(request);
@@ -243,7 +243,7 @@ static enum q_err decide(struct enrol_session *v, const struct q_buf *request)
     return err;
 }
 
-/* "TIME granted", "TIME refused WHY" or "TIME failed"; after the first the certificate, then the authorities
+/* "TIME granted", "TIME refused WHY" or "TIME failed"; after the first the certificate, then the CAs
  * to trust. */
 static void answer(struct enrol_session *v, enum q_err err)
 {
@@ -256,7 +256,7 @@ static void answer(struct enrol_session *v, enum q_err err)
                 err == Q_ERR_ACCESS ? v->why.text : "");
     if (err == Q_OK && v->cert != NULL &&
         (certs_encode_pem(v->cert, &text, &v->why) != Q_OK ||
-         certs_encode_pem_list(certs_authority_identity(v->authority)->authorities, &text, &v->why) != Q_OK))
+         certs_encode_pem_list(certs_ca_identity(v->ca)->ca_certs, &text, &v->why) != Q_OK))
         log_line(LOG_ERR, "Enrolment: %s", v->why.text);
     else
         (void)exchange_send(&v->exchange, &text);
@@ -306,13 +306,13 @@ bool serve_node(const struct serve_setting *setting, int fd)
     struct enrol_session v = {.setting = setting};
     bool known = false;
 
-    if (certs_authority_open(&setting->place, CERTS_READ, &v.authority, &v.why) == Q_OK) {
-        known = talk(&v, certs_authority_identity(v.authority), fd);
+    if (certs_ca_open(&setting->place, CERTS_READ, &v.ca, &v.why) == Q_OK) {
+        known = talk(&v, certs_ca_identity(v.ca), fd);
     } else {
         log_line(LOG_ERR, "Enrolment: %s", v.why.text);
         close(fd);
     }
     X509_free(v.cert);
-    certs_authority_close(v.authority);
+    certs_ca_close(v.ca);
     return known;
 }

@@ -34,8 +34,8 @@ const char *certs_name_fault(const char *name)
         return "is longer than 200 bytes";
     if (certs_name_same(name, CERTS_SERVER_NAME))
         return "is the name of the arbiter itself: a node with such a certificate could pose as the arbiter";
-    if (certs_name_same(name, CERTS_AUTHORITY_NAME))
-        return "is the name of the certificate authority itself";
+    if (certs_name_same(name, CERTS_CA_NAME))
+        return "is the name of the CA itself";
     return NULL;
 }
 

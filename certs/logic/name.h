@@ -12,11 +12,11 @@
 #include <stddef.h>
 
 /* Common names of the arbiter's own certificates; no cluster may have them. */
-#define CERTS_AUTHORITY_NAME "QNet CA"
+#define CERTS_CA_NAME "QNet CA"
 #define CERTS_SERVER_NAME "Qnetd Server"
 
 /* Nicknames in the databases. */
-#define CERTS_NICK_AUTHORITY "QNet CA"
+#define CERTS_NICK_CA "QNet CA"
 #define CERTS_NICK_SERVER "QNetd Cert"
 #define CERTS_NICK_CLUSTER "Cluster Cert"
 

@@ -4,9 +4,9 @@
 const struct certs_extension *certs_extensions(enum certs_kind kind)
 {
     static const struct certs_extension extensions[][4] = {
-        [CERTS_KIND_AUTHORITY] = {{"basicConstraints", "critical,CA:TRUE,pathlen:0"},
-                                  {"keyUsage", "critical,keyCertSign,cRLSign"},
-                                  {NULL, NULL}},
+        [CERTS_KIND_CA] = {{"basicConstraints", "critical,CA:TRUE,pathlen:0"},
+                           {"keyUsage", "critical,keyCertSign,cRLSign"},
+                           {NULL, NULL}},
         [CERTS_KIND_SERVER] = {{"basicConstraints", "critical,CA:FALSE"},
                                {"keyUsage", "critical,digitalSignature"},
                                {"extendedKeyUsage", "serverAuth"},

@@ -12,9 +12,9 @@
 #include <stdint.h>
 
 enum certs_kind {
-    CERTS_KIND_AUTHORITY, /* signs the other two */
-    CERTS_KIND_SERVER,    /* the arbiter's own */
-    CERTS_KIND_CLIENT     /* of a cluster, or of a node of it */
+    CERTS_KIND_CA,     /* signs the other two */
+    CERTS_KIND_SERVER, /* the arbiter's own */
+    CERTS_KIND_CLIENT  /* of a cluster, or of a node of it */
 };
 
 /* One extension, for OpenSSL's parser of extensions. */

@@ -61,17 +61,17 @@ enum q_err store_exists(const struct certs_place *place, const struct store_owne
 enum q_err store_open(struct certs_store *store, const struct certs_place *place,
                       const struct store_owner *owner, enum certs_access access, struct q_failure *why)
 {
-    struct certs_folder *folder = &store->folder;
+    struct certs_directory *directory = &store->directory;
     enum q_err err = access == CERTS_CREATE ? Q_OK : store_exists(place, owner, why);
 
-    *store = (struct certs_store){.owner = owner, .folder = CERTS_FOLDER_CLOSED};
+    *store = (struct certs_store){.owner = owner, .directory = CERTS_DIRECTORY_CLOSED};
     store->form = place->form == CERTS_PEM ? &store_form_pem : &store_form_nss;
     if (err == Q_OK && place->form == CERTS_NSS)
         err = become_database_user(place->dir, access, why);
     if (err == Q_OK)
-        err = certs_folder_open(folder, place->dir, access, owner->reader_group, why);
-    if (err != Q_OK || place->form == CERTS_PEM || !certs_folder_has(folder, "cert8.db") ||
-        certs_folder_has(folder, "cert9.db"))
+        err = certs_directory_open(directory, place->dir, access, owner->reader_group, why);
+    if (err != Q_OK || place->form == CERTS_PEM || !certs_directory_has(directory, "cert8.db") ||
+        certs_directory_has(directory, "cert9.db"))
         return err;
     return q_fail(
         why, Q_ERR_BUSY,
@@ -85,31 +85,31 @@ enum q_err store_load(struct certs_store *store, const struct certs_place *place
 {
     enum q_err err = store_open(store, place, owner, access, why);
 
-    return err == Q_OK ? store->form->load(&store->folder, owner, &store->material, why) : err;
+    return err == Q_OK ? store->form->load(&store->directory, owner, &store->material, why) : err;
 }
 
 enum q_err store_save(struct certs_store *store, const struct store_material *m, struct q_failure *why)
 {
-    return store->form->save(&store->folder, store->owner, m, why);
+    return store->form->save(&store->directory, store->owner, m, why);
 }
 
 enum q_err store_close(struct certs_store *store, enum q_err err)
 {
     store_material_fini(&store->material);
-    certs_folder_close(&store->folder);
+    certs_directory_close(&store->directory);
     return err;
 }
 
 void store_material_fini(struct store_material *material)
 {
     certs_identity_fini(&material->own);
-    EVP_PKEY_free(material->authority_key);
+    EVP_PKEY_free(material->ca_key);
     *material = (struct store_material){0};
 }
 
 STACK_OF(X509) * store_exported(const struct store_material *material)
 {
-    STACK_OF(X509) *list = sk_X509_dup(material->own.authorities);
+    STACK_OF(X509) *list = sk_X509_dup(material->own.ca_certs);
 
     for (int i = 1; material->own.cert != NULL && i < sk_X509_num(list); i++) {
         if (X509_verify(material->own.cert, X509_get0_pubkey(sk_X509_value(list, i))) == 1)

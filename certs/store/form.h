@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The contents of a certificate store, the arbiter's or a node's, and its two forms on disk. A form works on
- * a folder that its caller has opened (for change where it writes). Each change leaves a store that is good
- * after every rename, whatever is interrupted. Used by the files of certs/store only.
+ * a directory that its caller has opened (for change where it writes). Each change leaves a store that is
+ * good after every rename, whatever is interrupted. Used by the files of certs/store only.
  */
 #ifndef QUORATE_CERTS_STORE_FORM_H
 #define QUORATE_CERTS_STORE_FORM_H
 
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 #include "certs/store/place.h"
 #include "certs/x509/identity.h"
 
@@ -15,34 +15,34 @@
 struct store_owner {
     const char *nickname;     /* of its own certificate, in a database */
     const char *file;         /* with its own certificate, intermediates and key, as PEM */
-    const char *reader_group; /* of the daemon that reads it, see certs_folder_open; NULL: root */
+    const char *reader_group; /* of the daemon that reads it, see certs_directory_open; NULL: root */
     const char *missing;      /* what to say where there is no store: a sentence without its end */
-    /* authorities count in a database if they are trusted to sign for servers (C) or clients (T) */
+    /* CAs count in a database if they are trusted to sign for servers (C) or clients (T) */
     char trust;
-    bool signs; /* it may have an authority of its own, and exports it */
+    bool signs; /* it may have a CA of its own, and exports it */
 };
 
-/* Any part may be missing. The first authority is the one that signs, if its key is there. */
+/* Any part may be missing. The first CA is the one that signs, if its key is there. */
 struct store_material {
     struct certs_identity own;
-    EVP_PKEY *authority_key;
+    EVP_PKEY *ca_key;
 };
 
 struct store_form {
     /* Loads whatever is present; an empty store is not an error. */
-    enum q_err (*load)(const struct certs_folder *folder, const struct store_owner *owner,
+    enum q_err (*load)(const struct certs_directory *directory, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why);
     /*
-     * All of it, which has an authority, in place of what there is; without an own certificate the present
+     * All of it, which has a CA, in place of what there is; without an own certificate the present
      * one stays, with one the keys of requests go. Done again, it completes what an interrupted one left.
      */
-    enum q_err (*save)(struct certs_folder *folder, const struct store_owner *owner,
+    enum q_err (*save)(struct certs_directory *directory, const struct store_owner *owner,
                        const struct store_material *material, struct q_failure *why);
     /* The private key of this certificate, be it the node's own or that of a request. Q_ERR_NOT_FOUND. */
-    enum q_err (*find_key)(const struct certs_folder *folder, X509 *cert, EVP_PKEY **key,
+    enum q_err (*find_key)(const struct certs_directory *directory, X509 *cert, EVP_PKEY **key,
                            struct q_failure *why);
     /* Keep the key of a request. */
-    enum q_err (*add_key)(struct certs_folder *folder, EVP_PKEY *key, struct q_failure *why);
+    enum q_err (*add_key)(struct certs_directory *directory, EVP_PKEY *key, struct q_failure *why);
 };
 
 extern const struct store_form store_form_nss;
@@ -52,7 +52,7 @@ extern const struct store_form store_form_pem;
 struct certs_store {
     const struct store_form *form;
     const struct store_owner *owner;
-    struct certs_folder folder;
+    struct certs_directory directory;
     struct store_material material; /* empty unless it was loaded */
 };
 
@@ -61,9 +61,9 @@ enum q_err store_exists(const struct certs_place *place, const struct store_owne
                         struct q_failure *why);
 
 /*
- * Open the folder of a store, which must exist unless CERTS_CREATE is said. Q_ERR_BUSY, with the way out, if
- * there is nothing but an NSS database of the old format (cert8.db), which only the daemons read. Close the
- * store after a failure, too.
+ * Open the directory of a store, which must exist unless CERTS_CREATE is said. Q_ERR_BUSY, with the way out,
+ * if there is nothing but an NSS database of the old format (cert8.db), which only the daemons read. Close
+ * the store after a failure, too.
  *
  * If root opens an NSS database that another user can change, the process becomes that user for the rest of
  * its life. Do anything that needs root first.
@@ -81,7 +81,7 @@ enum q_err store_close(struct certs_store *store, enum q_err err);
 void store_material_fini(struct store_material *material);
 
 /*
- * The authorities as nodes are given them: first the one that has signed the own certificate, since upstream
+ * The CAs as nodes are given them: first the one that has signed the own certificate, since upstream
  * tools take one from a file. Free the list only. NULL: no memory.
  */
 STACK_OF(X509) * store_exported(const struct store_material *material);

@@ -14,33 +14,33 @@
 static enum q_err load_all(struct nss_db *db, const struct store_owner *owner, struct store_material *out,
                            struct q_failure *why)
 {
-    X509 *authority = NULL;
+    X509 *ca = NULL;
     enum q_err err = nss_db_find_own(db, owner->nickname, &out->own.cert, &out->own.key, why);
 
     if ((err == Q_OK || err == Q_ERR_NOT_FOUND) && owner->signs)
-        err = nss_db_find_own(db, CERTS_NICK_AUTHORITY, &authority, &out->authority_key, why);
-    X509_free(authority);
+        err = nss_db_find_own(db, CERTS_NICK_CA, &ca, &out->ca_key, why);
+    X509_free(ca);
     if (err == Q_OK || err == Q_ERR_NOT_FOUND)
-        err = nss_db_list(db, owner->trust, CERTS_NICK_AUTHORITY, &out->own.authorities, why);
+        err = nss_db_list(db, owner->trust, CERTS_NICK_CA, &out->own.ca_certs, why);
     return err == Q_OK ? nss_db_list(db, 0, NULL, &out->own.intermediates, why) : err;
 }
 
-static enum q_err load(const struct certs_folder *folder, const struct store_owner *owner,
+static enum q_err load(const struct certs_directory *directory, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why)
 {
     struct nss_db *db;
-    enum q_err err = nss_db_open(folder->path, NSS_DB_READ, &db, why);
+    enum q_err err = nss_db_open(directory->path, NSS_DB_READ, &db, why);
 
     if (err == Q_OK)
         err = nss_db_close(db, load_all(db, owner, out, why), why);
     return err == Q_ERR_NOT_FOUND ? Q_OK : err;
 }
 
-static enum q_err find_key(const struct certs_folder *folder, X509 *cert, EVP_PKEY **key,
+static enum q_err find_key(const struct certs_directory *directory, X509 *cert, EVP_PKEY **key,
                            struct q_failure *why)
 {
     struct nss_db *db;
-    enum q_err err = nss_db_open(folder->path, NSS_DB_READ, &db, why);
+    enum q_err err = nss_db_open(directory->path, NSS_DB_READ, &db, why);
 
     *key = NULL;
     return err == Q_OK ? nss_db_close(db, nss_db_find_key(db, cert, key, why), why) : err;
@@ -49,21 +49,22 @@ static enum q_err find_key(const struct certs_folder *folder, X509 *cert, EVP_PK
 /* ---- writing ------------------------------------------------------------------------------------------- */
 
 /* Opens a copy of the database in ".new", or a new database there if there is none. */
-static enum q_err open_copy(const struct certs_folder *folder, struct nss_db **db, struct q_failure *why)
+static enum q_err open_copy(const struct certs_directory *directory, struct nss_db **db,
+                            struct q_failure *why)
 {
     enum q_err err = Q_OK;
     char stage[CERTS_PATH_SIZE];
 
     for (size_t i = 0; err == Q_OK && i < NSS_DB_FILE_COUNT; i++)
-        err = certs_folder_stage_copy(folder, nss_db_files[i], why);
-    return err == Q_OK ? nss_db_open(certs_path(folder->path, CERTS_STAGE, stage), NSS_DB_CHANGE, db, why)
+        err = certs_directory_stage_copy(directory, nss_db_files[i], why);
+    return err == Q_OK ? nss_db_open(certs_path(directory->path, CERTS_STAGE, stage), NSS_DB_CHANGE, db, why)
                        : err;
 }
 
-static enum q_err publish(struct certs_folder *folder, enum q_err err, struct q_failure *why)
+static enum q_err publish(struct certs_directory *directory, enum q_err err, struct q_failure *why)
 {
     for (size_t i = 0; err == Q_OK && i < NSS_DB_FILE_COUNT; i++)
-        err = certs_folder_publish(folder, nss_db_files[i], CERTS_MODE_SHARED, why);
+        err = certs_directory_publish(directory, nss_db_files[i], CERTS_MODE_SHARED, why);
     return err;
 }
 
@@ -78,30 +79,28 @@ static enum q_err put_own(struct nss_db *db, const struct certs_identity *own, c
         X509 *cert = sk_X509_value(own->intermediates, i);
 
         /* These would lose their nickname and their trust. */
-        if (!certs_same(cert, own->cert) && !certs_on_list(cert, own->authorities))
+        if (!certs_same(cert, own->cert) && !certs_on_list(cert, own->ca_certs))
             err = nss_db_put_cert(db, cert, NULL, ",,", why);
     }
     return err;
 }
 
-/* The first authority comes after the others, since one of them may have its nickname. */
-static enum q_err put_authorities(struct nss_db *db, const struct store_material *m, struct q_failure *why)
+/* The first CA comes after the others, since one of them may have its nickname. */
+static enum q_err put_ca_certs(struct nss_db *db, const struct store_material *m, struct q_failure *why)
 {
-    const char *trust = m->authority_key != NULL ? "CTu,u,u" : "CT,c,c";
-    enum q_err err =
-        m->authority_key != NULL ? nss_db_put_key(db, m->authority_key, CERTS_NICK_AUTHORITY, why) : Q_OK;
+    const char *trust = m->ca_key != NULL ? "CTu,u,u" : "CT,c,c";
+    enum q_err err = m->ca_key != NULL ? nss_db_put_key(db, m->ca_key, CERTS_NICK_CA, why) : Q_OK;
 
-    for (int i = 1; err == Q_OK && i < sk_X509_num(m->own.authorities); i++)
-        err = nss_db_put_cert(db, sk_X509_value(m->own.authorities, i), NULL, "CT,c,c", why);
-    return err == Q_OK
-               ? nss_db_put_cert(db, sk_X509_value(m->own.authorities, 0), CERTS_NICK_AUTHORITY, trust, why)
-               : err;
+    for (int i = 1; err == Q_OK && i < sk_X509_num(m->own.ca_certs); i++)
+        err = nss_db_put_cert(db, sk_X509_value(m->own.ca_certs, i), NULL, "CT,c,c", why);
+    return err == Q_OK ? nss_db_put_cert(db, sk_X509_value(m->own.ca_certs, 0), CERTS_NICK_CA, trust, why)
+                       : err;
 }
 
 static enum q_err put_all(struct nss_db *db, const struct store_owner *owner, const struct store_material *m,
                           struct q_failure *why)
 {
-    STACK_OF(X509) *keep = sk_X509_dup(m->own.authorities);
+    STACK_OF(X509) *keep = sk_X509_dup(m->own.ca_certs);
     enum q_err err = Q_OK;
 
     if (keep == NULL || (m->own.cert != NULL && sk_X509_push(keep, m->own.cert) <= 0))
@@ -110,67 +109,67 @@ static enum q_err put_all(struct nss_db *db, const struct store_owner *owner, co
         err = nss_db_drop_certs(db, keep, m->own.cert != NULL ? owner->nickname : NULL, why);
     sk_X509_free(keep);
     if (err == Q_OK)
-        err = put_authorities(db, m, why);
+        err = put_ca_certs(db, m, why);
     return err == Q_OK && m->own.cert != NULL ? put_own(db, &m->own, owner->nickname, why) : err;
 }
 
 /* After the change that made them idle, never with it: no certificate is ever there without its key. */
-static enum q_err drop_idle_keys(struct certs_folder *folder, struct q_failure *why)
+static enum q_err drop_idle_keys(struct certs_directory *directory, struct q_failure *why)
 {
     struct nss_db *db;
     unsigned count = 0;
-    enum q_err err = open_copy(folder, &db, why);
+    enum q_err err = open_copy(directory, &db, why);
 
     if (err == Q_OK)
         err = nss_db_close(db, nss_db_drop_idle_keys(db, &count, why), why);
     if (err != Q_OK || count == 0)
         return err;
-    return certs_folder_publish(folder, "key4.db", CERTS_MODE_SHARED, why);
+    return certs_directory_publish(directory, "key4.db", CERTS_MODE_SHARED, why);
 }
 
 /* A store exists as soon as its database does, so these files come before it. */
-static enum q_err save_texts(struct certs_folder *folder, const struct store_owner *owner,
+static enum q_err save_texts(struct certs_directory *directory, const struct store_owner *owner,
                              const struct store_material *m, struct q_failure *why)
 {
     STACK_OF(X509) *list = owner->signs ? store_exported(m) : NULL;
     enum q_err err = owner->signs && list == NULL ? certs_fail_memory(why) : Q_OK;
     struct q_buf text = {0};
 
-    if (err == Q_OK && !certs_folder_has(folder, "pwdfile.txt"))
-        err = certs_folder_write(folder, "pwdfile.txt", "", 0, CERTS_MODE_SHARED, why);
-    if (err == Q_OK && owner->signs && !certs_folder_has(folder, CERTS_UPSTREAM_COUNT))
-        err = certs_folder_write(folder, CERTS_UPSTREAM_COUNT, "100\n", 4, CERTS_MODE_SHARED, why);
+    if (err == Q_OK && !certs_directory_has(directory, "pwdfile.txt"))
+        err = certs_directory_write(directory, "pwdfile.txt", "", 0, CERTS_MODE_SHARED, why);
+    if (err == Q_OK && owner->signs && !certs_directory_has(directory, CERTS_UPSTREAM_COUNT))
+        err = certs_directory_write(directory, CERTS_UPSTREAM_COUNT, "100\n", 4, CERTS_MODE_SHARED, why);
     for (int i = 0; err == Q_OK && i < sk_X509_num(list); i++)
         err = certs_encode_exported(sk_X509_value(list, i), &text, why);
     if (err == Q_OK && owner->signs)
-        err = certs_folder_write(folder, CERTS_EXPORTED_AUTHORITY, q_buf_bytes(&text), text.size,
-                                 CERTS_MODE_PUBLIC, why);
+        err = certs_directory_write(directory, CERTS_EXPORTED_CA, q_buf_bytes(&text), text.size,
+                                    CERTS_MODE_PUBLIC, why);
     q_buf_fini(&text);
     sk_X509_free(list);
     return err;
 }
 
-static enum q_err save(struct certs_folder *folder, const struct store_owner *owner,
+static enum q_err save(struct certs_directory *directory, const struct store_owner *owner,
                        const struct store_material *material, struct q_failure *why)
 {
     struct nss_db *db;
-    enum q_err err = save_texts(folder, owner, material, why);
+    enum q_err err = save_texts(directory, owner, material, why);
 
     if (err == Q_OK)
-        err = open_copy(folder, &db, why);
+        err = open_copy(directory, &db, why);
     if (err == Q_OK)
-        err = publish(folder, nss_db_close(db, put_all(db, owner, material, why), why), why);
-    return err == Q_OK && material->own.cert != NULL ? drop_idle_keys(folder, why) : err;
+        err = publish(directory, nss_db_close(db, put_all(db, owner, material, why), why), why);
+    return err == Q_OK && material->own.cert != NULL ? drop_idle_keys(directory, why) : err;
 }
 
-static enum q_err add_key(struct certs_folder *folder, EVP_PKEY *key, struct q_failure *why)
+static enum q_err add_key(struct certs_directory *directory, EVP_PKEY *key, struct q_failure *why)
 {
     struct nss_db *db;
-    enum q_err err = open_copy(folder, &db, why);
+    enum q_err err = open_copy(directory, &db, why);
 
     if (err == Q_OK)
         err = nss_db_close(db, nss_db_put_key(db, key, CERTS_NICK_CLUSTER, why), why);
-    return publish(folder, err, why);
+    return publish(directory, err, why);
 }
 
 const struct store_form store_form_nss = {load, save, find_key, add_key};

@@ -24,18 +24,18 @@ static bool file_of(const X509 *cert, char name[FILE_SIZE])
     return true;
 }
 
-bool issued_has_number(const struct certs_folder *folder, const X509 *cert)
+bool issued_has_number(const struct certs_directory *directory, const X509 *cert)
 {
     char name[FILE_SIZE];
 
-    return !file_of(cert, name) || certs_folder_has(folder, name);
+    return !file_of(cert, name) || certs_directory_has(directory, name);
 }
 
-enum q_err issued_add(struct certs_folder *folder, X509 *cert, struct q_failure *why)
+enum q_err issued_add(struct certs_directory *directory, X509 *cert, struct q_failure *why)
 {
     char name[FILE_SIZE];
     struct q_buf der = {0};
-    enum q_err err = certs_folder_make_sub(folder, ISSUED, why);
+    enum q_err err = certs_directory_make_sub(directory, ISSUED, why);
 
     if (err != Q_OK)
         return err;
@@ -43,17 +43,17 @@ enum q_err issued_add(struct certs_folder *folder, X509 *cert, struct q_failure 
         return q_fail(why, Q_ERR_INVALID, "The certificate has a serial number that was not given out here.");
     err = certs_encode_der(cert, &der, why);
     if (err == Q_OK)
-        err = certs_folder_write(folder, name, q_buf_bytes(&der), der.size, CERTS_MODE_SHARED, why);
+        err = certs_directory_write(directory, name, q_buf_bytes(&der), der.size, CERTS_MODE_SHARED, why);
     q_buf_fini(&der);
     return err;
 }
 
-X509 *issued_read(const struct certs_folder *folder, const char *path)
+X509 *issued_read(const struct certs_directory *directory, const char *path)
 {
     STACK_OF(X509) *list = NULL;
     X509 *cert = NULL;
 
-    if (certs_folder_read_pem(folder, path, &list, NULL, NULL) == Q_OK)
+    if (certs_directory_read_pem(directory, path, &list, NULL, NULL) == Q_OK)
         cert = sk_X509_shift(list);
     sk_X509_pop_free(list, X509_free);
     return cert;
@@ -62,15 +62,15 @@ X509 *issued_read(const struct certs_folder *folder, const char *path)
 /* --- All certificates -------------------------------------------------------------------------------- */
 
 /* Adds the certificates in the files of `sub` that match the pattern, and counts unreadable ones. */
-static enum q_err collect(const struct certs_folder *folder, const char *sub, const char *pattern,
+static enum q_err collect(const struct certs_directory *directory, const char *sub, const char *pattern,
                           STACK_OF(X509) * found, size_t *unreadable, struct q_failure *why)
 {
     char path[CERTS_PATH_SIZE];
     DIR *dir;
-    enum q_err err = certs_folder_list(folder, sub, &dir, why);
+    enum q_err err = certs_directory_list(directory, sub, &dir, why);
 
-    for (const char *name; (name = certs_folder_next(dir, pattern)) != NULL;) {
-        X509 *cert = issued_read(folder, certs_path(sub, name, path));
+    for (const char *name; (name = certs_directory_next(dir, pattern)) != NULL;) {
+        X509 *cert = issued_read(directory, certs_path(sub, name, path));
 
         if (cert == NULL)
             ++*unreadable;
@@ -89,7 +89,7 @@ static int by_age(const X509 *const *a, const X509 *const *b)
     return order != 0 ? order : ASN1_INTEGER_cmp(X509_get0_serialNumber(*a), X509_get0_serialNumber(*b));
 }
 
-enum q_err issued_all(const struct certs_folder *folder, STACK_OF(X509) * *out, size_t *unreadable,
+enum q_err issued_all(const struct certs_directory *directory, STACK_OF(X509) * *out, size_t *unreadable,
                       struct q_failure *why)
 {
     STACK_OF(X509) *found = sk_X509_new(by_age);
@@ -97,9 +97,9 @@ enum q_err issued_all(const struct certs_folder *folder, STACK_OF(X509) * *out, 
     enum q_err err = found != NULL ? Q_OK : certs_fail_memory(why);
 
     if (err == Q_OK)
-        err = collect(folder, ISSUED, "*([0-9])" ENDING, found, &damaged, why);
+        err = collect(directory, ISSUED, "*([0-9])" ENDING, found, &damaged, why);
     if (err == Q_OK)
-        err = collect(folder, ".", "cluster-*" ENDING, found, &damaged, why);
+        err = collect(directory, ".", "cluster-*" ENDING, found, &damaged, why);
     sk_X509_sort(found);
     /* The newest of a cluster is there under both names. */
     for (int i = sk_X509_num(found) - 1; i > 0; i--) {
@@ -116,12 +116,12 @@ enum q_err issued_all(const struct certs_folder *folder, STACK_OF(X509) * *out, 
 
 /* --- Names ------------------------------------------------------------------------------------------- */
 
-enum q_err issued_check_case(const struct certs_folder *folder, const char *cluster_name,
+enum q_err issued_check_case(const struct certs_directory *directory, const char *cluster_name,
                              struct q_failure *why)
 {
     STACK_OF(X509) * issued;
     char name[512];
-    enum q_err err = issued_all(folder, &issued, NULL, why);
+    enum q_err err = issued_all(directory, &issued, NULL, why);
 
     for (int i = 0; err == Q_OK && i < sk_X509_num(issued); i++) {
         certs_name_field(X509_get_subject_name(sk_X509_value(issued, i)), NID_commonName, name, sizeof(name));

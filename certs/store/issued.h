@@ -2,7 +2,7 @@
 /*
  * The arbiter's record of what it has issued: a copy of every certificate as issued/SERIAL.crt in its store,
  * and the cluster-NAME.crt of clusters that the upstream script signed, which keeps no other record. On an
- * open folder; used by the arbiter's store only.
+ * open directory; used by the arbiter's store only.
  */
 #ifndef QUORATE_CERTS_ISSUED_H
 #define QUORATE_CERTS_ISSUED_H
@@ -13,24 +13,24 @@
 #include <openssl/x509.h>
 
 #include "certs/failure.h"
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 
-enum q_err issued_add(struct certs_folder *folder, X509 *cert, struct q_failure *why);
+enum q_err issued_add(struct certs_directory *directory, X509 *cert, struct q_failure *why);
 
 /* Whether the record has a certificate of this one's number; true too for numbers too large to be given out
  * here. */
-bool issued_has_number(const struct certs_folder *folder, const X509 *cert);
+bool issued_has_number(const struct certs_directory *directory, const X509 *cert);
 
-/* The first certificate in a file of the folder (free it); NULL: none, or unreadable. */
-X509 *issued_read(const struct certs_folder *folder, const char *path);
+/* The first certificate in a file of the directory (free it); NULL: none, or unreadable. */
+X509 *issued_read(const struct certs_directory *directory, const char *path);
 
 /* Q_ERR_INVALID: a certificate is out for a cluster whose name differs from this one in nothing but the case
  * of letters. */
-enum q_err issued_check_case(const struct certs_folder *folder, const char *cluster_name,
+enum q_err issued_check_case(const struct certs_directory *directory, const char *cluster_name,
                              struct q_failure *why);
 
-/* See certs_authority_issued. */
-enum q_err issued_all(const struct certs_folder *folder, STACK_OF(X509) * *out, size_t *unreadable,
+/* See certs_ca_issued. */
+enum q_err issued_all(const struct certs_directory *directory, STACK_OF(X509) * *out, size_t *unreadable,
                       struct q_failure *why);
 
 #endif

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The two stores, the arbiter's and a node's, each in two forms, and the folders and files that they are made of.
+# The two stores, the arbiter's and a node's, each in two forms, and the directories and files that they are made of.
 
 libcerts_a_SOURCES += \
-	certs/store/authority.c \
-	certs/store/authority.h \
-	certs/store/authority_internal.h \
-	certs/store/authority_transfer.c \
-	certs/store/folder.c \
-	certs/store/folder.h \
+	certs/store/ca.c \
+	certs/store/ca.h \
+	certs/store/ca_internal.h \
+	certs/store/ca_transfer.c \
+	certs/store/directory.c \
+	certs/store/directory.h \
 	certs/store/form.c \
 	certs/store/form.h \
 	certs/store/form_nss.c \

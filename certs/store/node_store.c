@@ -22,17 +22,17 @@ enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *
 
 /* --- Making a store -------------------------------------------------------------------------------- */
 
-enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * authorities,
+enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * ca_certs,
                              struct q_failure *why)
 {
-    const struct store_material wanted = {.own.authorities = (STACK_OF(X509) *)(uintptr_t)authorities};
+    const struct store_material wanted = {.own.ca_certs = (STACK_OF(X509) *)(uintptr_t)ca_certs};
     struct certs_store store;
-    enum q_err err = chain_check_authorities(authorities, why);
+    enum q_err err = chain_check_ca_certs(ca_certs, why);
 
     if (err != Q_OK)
         return err;
     err = store_load(&store, place, &node_owner, CERTS_CREATE, why);
-    if (err == Q_OK && sk_X509_num(store.material.own.authorities) > 0)
+    if (err == Q_OK && sk_X509_num(store.material.own.ca_certs) > 0)
         err = q_fail(why, Q_ERR_BUSY,
                      "Certificate database already exists. Delete it to continue (it is in %s)", place->dir);
     if (err == Q_OK)
@@ -48,29 +48,29 @@ enum q_err certs_node_add_key(const struct certs_place *place, EVP_PKEY *key, st
     enum q_err err = store_open(&store, place, &node_owner, CERTS_CHANGE, why);
 
     if (err == Q_OK)
-        err = store.form->add_key(&store.folder, key, why);
+        err = store.form->add_key(&store.directory, key, why);
     return store_close(&store, err);
 }
 
-/* Checks own->cert against the authorities of the store, and finds its key there. */
+/* Checks own->cert against the CAs of the store, and finds its key there. */
 static enum q_err find_key(const struct certs_store *store, struct certs_identity *own, struct q_failure *why)
 {
     enum q_err err;
 
-    if (sk_X509_num(own->authorities) < 1)
+    if (sk_X509_num(own->ca_certs) < 1)
         return q_fail(why, Q_ERR_NOT_FOUND,
-                      "The certificates in %s are not complete: there is no authority. Run "
+                      "The certificates in %s are not complete: there is no CA. Run "
                       "corosync-qdevice-net-certutil -i -c with the arbiter's qnetd-cacert.crt.",
-                      store->folder.path);
+                      store->directory.path);
     err = chain_check_client(own, why);
     if (err == Q_OK)
-        err = store->form->find_key(&store->folder, own->cert, &own->key, why);
+        err = store->form->find_key(&store->directory, own->cert, &own->key, why);
     if (err == Q_ERR_NOT_FOUND)
         return q_fail(why, err,
                       "The certificate does not belong to any key in %s: it answers a request that was made "
                       "on another node, or for a database that has been recreated since. Make a new request "
                       "here (-r) and have it signed.",
-                      store->folder.path);
+                      store->directory.path);
     return err;
 }
 
@@ -80,9 +80,9 @@ enum q_err certs_node_accept(const struct certs_place *place, X509 *cert,
 {
     struct certs_store store;
     enum q_err err = store_load(&store, place, &node_owner, CERTS_CHANGE, why);
-    struct store_material wanted = {.own.authorities = store.material.own.authorities};
+    struct store_material wanted = {.own.ca_certs = store.material.own.ca_certs};
 
-    store.material.own.authorities = NULL;
+    store.material.own.ca_certs = NULL;
     wanted.own.intermediates = X509_chain_up_ref((STACK_OF(X509) *)(uintptr_t)intermediates);
     if (X509_up_ref(cert) == 1)
         wanted.own.cert = cert;
@@ -99,32 +99,31 @@ enum q_err certs_node_accept(const struct certs_place *place, X509 *cert,
 
 /* --- Whole identities ------------------------------------------------------------------------------ */
 
-/* Which authorities the store is to have: those that it has, or the given ones. */
-static enum q_err choose_authorities(const struct certs_place *place, const struct certs_identity *there,
-                                     const struct certs_identity *given, enum certs_replace replace,
-                                     struct certs_identity *wanted, struct q_failure *why)
+/* Which CAs the store is to have: those that it has, or the given ones. */
+static enum q_err choose_ca_certs(const struct certs_place *place, const struct certs_identity *there,
+                                  const struct certs_identity *given, enum certs_replace replace,
+                                  struct certs_identity *wanted, struct q_failure *why)
 {
-    bool any_given = sk_X509_num(given->authorities) > 0;
+    bool any_given = sk_X509_num(given->ca_certs) > 0;
 
     *wanted = *given;
-    if (any_given && (replace == CERTS_REPLACE_AUTHORITIES || sk_X509_num(there->authorities) < 1))
+    if (any_given && (replace == CERTS_REPLACE_CA_CERTS || sk_X509_num(there->ca_certs) < 1))
         return Q_OK;
-    if (any_given &&
-        certs_count_on_list(given->authorities, there->authorities) < sk_X509_num(given->authorities))
+    if (any_given && certs_count_on_list(given->ca_certs, there->ca_certs) < sk_X509_num(given->ca_certs))
         return q_fail(why, Q_ERR_BUSY,
-                      "The authority in the file is not the one that %s trusts: the file is for another "
+                      "The CA in the file is not the one that %s trusts: the file is for another "
                       "arbiter, or the "
                       "arbiter's certificates have been recreated. In the latter case remove that "
                       "directory and begin again "
                       "with -i.",
                       place->dir);
-    if (sk_X509_num(there->authorities) < 1)
+    if (sk_X509_num(there->ca_certs) < 1)
         return q_fail(why, Q_ERR_NOT_FOUND,
-                      "There is no authority, neither in %s nor with the certificate. Run "
+                      "There is no CA, neither in %s nor with the certificate. Run "
                       "corosync-qdevice-net-certutil -i -c "
                       "with the arbiter's qnetd-cacert.crt first.",
                       place->dir);
-    wanted->authorities = there->authorities;
+    wanted->ca_certs = there->ca_certs;
     return Q_OK;
 }
 
@@ -132,7 +131,7 @@ enum q_err certs_node_install(const struct certs_place *place, const struct cert
                               enum certs_replace replace, struct q_failure *why)
 {
     struct store_material wanted = {0};
-    bool may_make = sk_X509_num(identity->authorities) > 0;
+    bool may_make = sk_X509_num(identity->ca_certs) > 0;
     struct certs_store store;
     enum q_err err;
 
@@ -140,7 +139,7 @@ enum q_err certs_node_install(const struct certs_place *place, const struct cert
         return q_fail(why, Q_ERR_INVALID, "The private key does not belong to the certificate.");
     err = store_load(&store, place, &node_owner, may_make ? CERTS_CREATE : CERTS_CHANGE, why);
     if (err == Q_OK)
-        err = choose_authorities(place, &store.material.own, identity, replace, &wanted.own, why);
+        err = choose_ca_certs(place, &store.material.own, identity, replace, &wanted.own, why);
     if (err == Q_OK)
         err = chain_check_client(&wanted.own, why);
     if (err == Q_OK)
@@ -155,7 +154,7 @@ enum q_err certs_node_write(const struct certs_place *place, const char *name, c
     enum q_err err = store_open(&store, place, &node_owner, CERTS_CHANGE, why);
 
     if (err == Q_OK)
-        err = certs_folder_write(&store.folder, name, q_buf_bytes(bytes), bytes->size, mode, why);
+        err = certs_directory_write(&store.directory, name, q_buf_bytes(bytes), bytes->size, mode, why);
     return store_close(&store, err);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node's store of certificates: the authorities by which it knows its arbiter, the key and certificate with
+ * A node's store of certificates: the CAs by which it knows its arbiter, the key and certificate with
  * which the arbiter knows its cluster, and the keys of requests that have not been answered. In the form of
  * an NSS database or of PEM files (place.h), with the same operations. Each operation is whole or not done:
  * the files of the store are written beside it and renamed under a lock on the parent directory, and what an
@@ -23,11 +23,11 @@
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why);
 
 /*
- * Make the store with these authorities (borrowed), the first one being the arbiter's: -i. Q_ERR_BUSY: there
- * is one already with an authority in it. One without (a run that was interrupted, or failed in the upstream
+ * Make the store with these CAs (borrowed), the first one being the arbiter's: -i. Q_ERR_BUSY: there
+ * is one already with a CA in it. One without (a run that was interrupted, or failed in the upstream
  * script) is completed. The directory may exist; its mode is then left alone.
  */
-enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * authorities,
+enum q_err certs_node_create(const struct certs_place *place, const STACK_OF(X509) * ca_certs,
                              struct q_failure *why);
 
 /* Keep the private key of a request until its certificate comes: -r. Q_ERR_NOT_FOUND: no store. */
@@ -37,30 +37,30 @@ enum q_err certs_node_add_key(const struct certs_place *place, EVP_PKEY *key, st
  * Make cert, whose key the store has, the node's own: -M. Certificates and keys that it had in this place
  * before, and keys of requests never answered, are dropped. identity, if not NULL, gets all that the store
  * then has (free it). Q_ERR_NOT_FOUND: no store, or it has no key for this certificate. Q_ERR_INVALID: not
- * signed by an authority of the store.
+ * signed by a CA of the store.
  */
 enum q_err certs_node_accept(const struct certs_place *place, X509 *cert,
                              const STACK_OF(X509) * intermediates, struct certs_identity *identity,
                              struct q_failure *why);
 
-/* How certs_node_install treats a store whose authorities are others than the ones it is given. */
+/* How certs_node_install treats a store whose CAs are others than the ones it is given. */
 enum certs_replace {
-    CERTS_KEEP_AUTHORITIES,   /* refuse with Q_ERR_BUSY unless the store has all of them already */
-    CERTS_REPLACE_AUTHORITIES /* the store trusts the given ones afterwards, and no other */
+    CERTS_KEEP_CA_CERTS,   /* refuse with Q_ERR_BUSY unless the store has all of them already */
+    CERTS_REPLACE_CA_CERTS /* the store trusts the given ones afterwards, and no other */
 };
 
 /*
  * Make identity (borrowed) the node's own, key included: -m, and enrolment. Without a store one is made, if
- * identity has authorities. Authorities of identity may be NULL: those of the store are kept. The same
+ * identity has CAs. CAs of identity may be NULL: those of the store are kept. The same
  * identity again is fine. Q_ERR_INVALID: key and certificate do not belong together, or the certificate is
- * not signed by an authority.
+ * not signed by a CA.
  */
 enum q_err certs_node_install(const struct certs_place *place, const struct certs_identity *identity,
                               enum certs_replace replace, struct q_failure *why);
 
 /*
  * Write a file into the directory of the store, for others to carry away (request, PKCS #12).
- * Modes are those of folder.h. Q_ERR_NOT_FOUND: no store.
+ * Modes are those of directory.h. Q_ERR_NOT_FOUND: no store.
  */
 enum q_err certs_node_write(const struct certs_place *place, const char *name, const struct q_buf *bytes,
                             mode_t mode, struct q_failure *why);

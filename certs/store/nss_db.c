@@ -148,15 +148,15 @@ static CERTCertificate *to_nss(X509 *cert)
     return out;
 }
 
-/* An authority with at least this trust. Setting trust again renews its seal in key4.db, which invalidates
+/* A CA with at least this trust. Setting trust again renews its seal in key4.db, which invalidates
  * the previous cert9.db. */
 static bool is_trusted(CERTCertificate *cert, const CERTCertTrust *wanted)
 {
-    const unsigned authority = CERTDB_TRUSTED_CA | CERTDB_TRUSTED_CLIENT_CA;
+    const unsigned ca = CERTDB_TRUSTED_CA | CERTDB_TRUSTED_CLIENT_CA;
     CERTCertTrust trust;
 
-    return (wanted->sslFlags & authority) != 0 && CERT_GetCertTrust(cert, &trust) == SECSuccess &&
-           (wanted->sslFlags & authority & ~trust.sslFlags) == 0;
+    return (wanted->sslFlags & ca) != 0 && CERT_GetCertTrust(cert, &trust) == SECSuccess &&
+           (wanted->sslFlags & ca & ~trust.sslFlags) == 0;
 }
 
 static bool same(const CERTCertificate *a, X509 *b)
@@ -264,7 +264,7 @@ enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, con
         bool named =
             nickname != NULL && n->cert->nickname != NULL && strcmp(n->cert->nickname, nickname) == 0;
 
-        /* An authority may have lost its trust already, in an interrupted change. */
+        /* A CA may have lost its trust already, in an interrupted change. */
         if ((named || CERT_IsCACert(n->cert, NULL)) && !on_list(n->cert, keep) &&
             SEC_DeletePermCertificate(n->cert) != SECSuccess)
             err = fail_nss(why, db, "Cannot remove a certificate from");

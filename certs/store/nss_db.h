@@ -4,7 +4,7 @@
  * certificates under nicknames with trust flags, and private keys. The only file of certs/ that calls NSS.
  * One database may be open at a time in a process; opening initialises NSS in a context of its own, closing
  * leaves it. Writes happen in place, with NSS's own transactions: the stores therefore work on copies in a
- * folder's stage (folder.h) and publish them when they are complete.
+ * directory's stage (directory.h) and publish them when they are complete.
  */
 #ifndef QUORATE_CERTS_NSS_DB_H
 #define QUORATE_CERTS_NSS_DB_H
@@ -64,7 +64,7 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
 enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *nickname,
                           struct q_failure *why);
 
-/* Remove the certificates of authorities, and those that go by this nickname (NULL: none), unless they are on
+/* Remove the certificates of CAs, and those that go by this nickname (NULL: none), unless they are on
  * the list. Keys stay. */
 enum q_err nss_db_drop_certs(struct nss_db *db, const STACK_OF(X509) * keep, const char *nickname,
                              struct q_failure *why);

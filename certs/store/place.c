@@ -22,7 +22,7 @@ static bool has(const char *dir, const char *name)
 bool certs_place_exists(const struct certs_place *place)
 {
     if (place->form == CERTS_PEM)
-        return has(place->dir, CERTS_PEM_AUTHORITY);
+        return has(place->dir, CERTS_PEM_CA);
     return has(place->dir, "cert9.db") || has(place->dir, "cert8.db");
 }
 
@@ -41,8 +41,7 @@ void certs_place_source(enum tls_role role, const struct tls_source_nss *nss,
 {
     bool is_node = role == TLS_ROLE_CLIENT;
     const char *own = is_node ? CERTS_NODE_PEM "/" CERTS_PEM_NODE : CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER;
-    const char *ca =
-        is_node ? CERTS_NODE_PEM "/" CERTS_PEM_AUTHORITY : CERTS_ARBITER_PEM "/" CERTS_PEM_AUTHORITY;
+    const char *ca = is_node ? CERTS_NODE_PEM "/" CERTS_PEM_CA : CERTS_ARBITER_PEM "/" CERTS_PEM_CA;
     struct certs_place place;
 
     certs_place_choose(false, nss->dir, is_node ? CERTS_NODE_PEM : CERTS_ARBITER_PEM, &place);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Where certificates are, and in which form. Paths are absolute; the defaults are those of the upstream
- * programs for databases, and a folder "pem" beside each for PEM files. Values only, borrowed by every
+ * programs for databases, and a directory "pem" beside each for PEM files. Values only, borrowed by every
  * function that takes one.
  */
 #ifndef QUORATE_CERTS_PLACE_H
@@ -29,8 +29,8 @@ struct certs_place {
 #define CERTS_NODE_NSS CERTS_NODE_PARENT "/nssdb"
 #define CERTS_NODE_PEM CERTS_NODE_PARENT "/pem"
 
-/* The authority as certutil exports it, in the arbiter's database directory. */
-#define CERTS_EXPORTED_AUTHORITY "qnetd-cacert.crt"
+/* The CA as certutil exports it, in the arbiter's database directory. */
+#define CERTS_EXPORTED_CA "qnetd-cacert.crt"
 
 /* The list of what an arbiter has revoked, beside its certificates (certs/store/revoked.h). */
 #define CERTS_REVOKED "revoked"
@@ -41,8 +41,8 @@ struct certs_place {
 
 /* Files of the PEM form. A certificate and its key share one file, so that they are replaced at one
  * stroke. */
-#define CERTS_PEM_AUTHORITY "ca.pem"     /* both sides: one or more authorities to trust */
-#define CERTS_PEM_AUTHORITY_KEY "ca.key" /* arbiter: the authority that signs, certificate and key */
+#define CERTS_PEM_CA "ca.pem"            /* both sides: one or more CAs to trust */
+#define CERTS_PEM_CA_KEY "ca.key"        /* arbiter: the CA that signs, certificate and key */
 #define CERTS_PEM_SERVER "server.pem"    /* arbiter: certificate, then intermediates, then key */
 #define CERTS_PEM_NODE "node.pem"        /* node: certificate, then intermediates, then key */
 #define CERTS_PEM_PENDING_KEY "node.key" /* node: of the request that has not been answered yet */

@@ -4,20 +4,20 @@
 #include <stdlib.h>
 
 #include "certs/logic/serial.h"
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 #include "certs/store/place.h"
 
 enum q_err revoked_read(const char *dir, struct revocations *out, struct q_failure *why)
 {
-    struct certs_folder folder;
+    struct certs_directory directory;
     char path[CERTS_PATH_SIZE], *bytes = NULL;
     size_t size = 0;
-    enum q_err err = certs_folder_open(&folder, dir, CERTS_READ, NULL, why);
+    enum q_err err = certs_directory_open(&directory, dir, CERTS_READ, NULL, why);
 
     *out = (struct revocations){0};
     if (err == Q_OK)
-        err = certs_folder_read(&folder, CERTS_REVOKED, &bytes, &size, why);
-    certs_folder_close(&folder);
+        err = certs_directory_read(&directory, CERTS_REVOKED, &bytes, &size, why);
+    certs_directory_close(&directory);
     if (err == Q_OK) {
         err = revocations_decode((const uint8_t *)bytes, size, out);
         if (err != Q_OK)
@@ -35,7 +35,7 @@ bool revoked_covers(const struct revocation *revocation, const struct tls_peer_n
     struct revocation_subject subject = {
         .node = peer->node, .identity = peer->cluster, .made_ms = certs_serial_made_ms(peer->serial)};
 
-    /* A number too large for us is of somebody else's authority, and does not tell when. */
+    /* A number too large for us is of somebody else's CA, and does not tell when. */
     for (size_t i = 0; peer->serial != 0 && i < peer->count; i++) {
         subject.cluster = peer->names[i];
         if (revocation_covers(revocation, &subject))

@@ -6,87 +6,84 @@
 
 #include <openssl/err.h>
 
-#include "certs/store/authority_internal.h"
 #include "certs/logic/name.h"
+#include "certs/store/ca_internal.h"
 
-bool roll_over_has_begun(const struct certs_authority *a)
+bool roll_over_has_begun(const struct certs_ca *a)
 {
     X509 *own = a->store.material.own.cert;
-    bool begun = a->store.material.authority_key != NULL && own != NULL &&
-                 X509_verify(own, X509_get0_pubkey(certs_authority_certificate(a))) != 1;
+    bool begun = a->store.material.ca_key != NULL && own != NULL &&
+                 X509_verify(own, X509_get0_pubkey(certs_ca_certificate(a))) != 1;
 
     ERR_clear_error();
     return begun;
 }
 
-static enum q_err save(struct certs_authority *a, struct q_failure *why)
+static enum q_err save(struct certs_ca *a, struct q_failure *why)
 {
     assert(a->access == CERTS_CHANGE);
     return store_save(&a->store, &a->store.material, why);
 }
 
 /* The issuer of the arbiter's certificate shows which step is next, so that certificate must exist. */
-static enum q_err check_own(const struct certs_authority *a, struct q_failure *why)
+static enum q_err check_own(const struct certs_ca *a, struct q_failure *why)
 {
-    if (a->store.material.authority_key == NULL)
+    if (a->store.material.ca_key == NULL)
         return q_fail(
             why, Q_ERR_NOT_FOUND,
-            "The arbiter's certificate in %s is not from an authority of its own: have a new one made where "
+            "The arbiter's certificate in %s is not from a CA of its own: have a new one made where "
             "the present one comes from, and take it with --import.",
-            a->store.folder.path);
+            a->store.directory.path);
     if (a->store.material.own.cert == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND, "The certificates in %s are not complete: run -i first.",
-                      a->store.folder.path);
+                      a->store.directory.path);
     return Q_OK;
 }
 
-enum q_err roll_over_renew(struct certs_authority *a, const struct certs_authority_params *params,
-                           struct q_failure *why)
+enum q_err roll_over_renew(struct certs_ca *a, const struct certs_ca_params *params, struct q_failure *why)
 {
     enum q_err err = check_own(a, why);
 
     if (err == Q_OK && roll_over_has_begun(a))
-        err = q_fail(
-            why, Q_ERR_BUSY,
-            "The authority is being changed: --roll-over finish makes a new certificate of the arbiter too.");
+        err =
+            q_fail(why, Q_ERR_BUSY,
+                   "The CA is being changed: --roll-over finish makes a new certificate of the arbiter too.");
     if (err == Q_OK)
-        err = authority_new_server(&a->store.material, params, why);
+        err = ca_new_server(&a->store.material, params, why);
     return err == Q_OK ? save(a, why) : err;
 }
 
-/* Its name differs from all former ones, since NSS tells authorities apart by their names alone. */
-enum q_err roll_over_begin(struct certs_authority *a, const struct certs_authority_params *params,
-                           struct q_failure *why)
+/* Its name differs from all former ones, since NSS tells CAs apart by their names alone. */
+enum q_err roll_over_begin(struct certs_ca *a, const struct certs_ca_params *params, struct q_failure *why)
 {
     enum q_err err = check_own(a, why);
 
     if (err == Q_OK && !roll_over_has_begun(a))
-        err = authority_new_signer(&a->store.material, params, true, why);
+        err = ca_new_signer(&a->store.material, params, true, why);
     return err == Q_OK ? save(a, why) : err;
 }
 
 /* All former ones of our making; somebody else's that was put beside them stays. */
-static void drop_former(STACK_OF(X509) * authorities)
+static void drop_former(STACK_OF(X509) * ca_certs)
 {
-    char name[sizeof(CERTS_AUTHORITY_NAME)];
+    char name[sizeof(CERTS_CA_NAME)];
 
-    for (int i = sk_X509_num(authorities) - 1; i > 0; i--) {
-        certs_name_field(X509_get_subject_name(sk_X509_value(authorities, i)), NID_commonName, name,
+    for (int i = sk_X509_num(ca_certs) - 1; i > 0; i--) {
+        certs_name_field(X509_get_subject_name(sk_X509_value(ca_certs, i)), NID_commonName, name,
                          sizeof(name));
-        if (strcmp(name, CERTS_AUTHORITY_NAME) == 0)
-            X509_free(sk_X509_delete(authorities, i));
+        if (strcmp(name, CERTS_CA_NAME) == 0)
+            X509_free(sk_X509_delete(ca_certs, i));
     }
 }
 
-enum q_err roll_over_finish(struct certs_authority *a, const struct certs_authority_params *params,
-                            struct q_failure *why)
+enum q_err roll_over_finish(struct certs_ca *a, const struct certs_ca_params *params, struct q_failure *why)
 {
     enum q_err err = check_own(a, why);
 
     if (err == Q_OK && roll_over_has_begun(a))
-        err = authority_new_server(&a->store.material, params, why);
+        err = ca_new_server(&a->store.material, params, why);
     if (err != Q_OK)
         return err;
-    drop_former(a->store.material.own.authorities);
+    drop_former(a->store.material.own.ca_certs);
     return save(a, why);
 }

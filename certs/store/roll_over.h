@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Changes of an arbiter's identity, in its store: a new certificate and key of its own, and another
- * authority, in two steps between which the arbiter trusts both and gives nodes both to trust
- * (docs/certificates.md, "When the authority ends"). Every step is a change of the store as a whole, and can
+ * CA, in two steps between which the arbiter trusts both and gives nodes both to trust
+ * (docs/certificates.md, "When the CA ends"). Every step is a change of the store as a whole, and can
  * be repeated. Whether nodes are ready for it is for the caller to find out. Called by
  * corosync-qnetd-certutil on a store that is open for CERTS_CHANGE, and is to be closed after a failure.
  *
@@ -14,22 +14,19 @@
 #ifndef QUORATE_CERTS_ROLL_OVER_H
 #define QUORATE_CERTS_ROLL_OVER_H
 
-#include "certs/store/authority.h"
+#include "certs/store/ca.h"
 
 /* Whether it is between the two steps. */
-bool roll_over_has_begun(const struct certs_authority *authority);
+bool roll_over_has_begun(const struct certs_ca *ca);
 
 /*
  * A new key and certificate for the arbiter itself. params->alternatives NULL: the names of the present one.
- * Q_ERR_BUSY: between the two steps. Q_ERR_NOT_FOUND: the store has no authority of its own, or no
+ * Q_ERR_BUSY: between the two steps. Q_ERR_NOT_FOUND: the store has no CA of its own, or no
  * certificate of the arbiter; also of the others.
  */
-enum q_err roll_over_renew(struct certs_authority *authority, const struct certs_authority_params *params,
-                           struct q_failure *why);
+enum q_err roll_over_renew(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
-enum q_err roll_over_begin(struct certs_authority *authority, const struct certs_authority_params *params,
-                           struct q_failure *why);
-enum q_err roll_over_finish(struct certs_authority *authority, const struct certs_authority_params *params,
-                            struct q_failure *why);
+enum q_err roll_over_begin(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
+enum q_err roll_over_finish(struct certs_ca *ca, const struct certs_ca_params *params, struct q_failure *why);
 
 #endif

@@ -13,7 +13,7 @@
 #include "certs/enrol/ask.h"
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/reach.h"
-#include "certs/store/authority.h"
+#include "certs/store/ca.h"
 #include "certs/store/revoked.h"
 #include "certs/tools/check.h"
 #include "certs/tools/check_host.h"
@@ -38,7 +38,7 @@ static bool may(const struct stat *st, uid_t uid, gid_t gid, mode_t owner_bit)
 static void check_daemon_reads(struct check *check, const struct certs_place *place)
 {
     const char *const names[] = {".", place->form == CERTS_PEM ? CERTS_PEM_SERVER : "key4.db",
-                                 place->form == CERTS_PEM ? CERTS_PEM_AUTHORITY : "cert9.db", CERTS_REVOKED};
+                                 place->form == CERTS_PEM ? CERTS_PEM_CA : "cert9.db", CERTS_REVOKED};
     const struct passwd *user = getpwnam(DAEMON_USER);
 
     if (user == NULL) {
@@ -68,14 +68,14 @@ static void check_daemon_reads(struct check *check, const struct certs_place *pl
 
 /* --- What was issued --------------------------------------------------------------------------------- */
 
-static void check_issued(struct check *check, const struct certs_authority *authority)
+static void check_issued(struct check *check, const struct certs_ca *ca)
 {
     STACK_OF(X509) * issued;
     struct q_failure why;
     size_t unreadable;
     unsigned ended = 0;
 
-    if (invitations_issued(authority, &issued, &unreadable, &why) != Q_OK) {
+    if (invitations_issued(ca, &issued, &unreadable, &why) != Q_OK) {
         check_find(check, CHECK_PROBLEM, "issued", "%s", why.text);
         return;
     }
@@ -112,7 +112,7 @@ static void check_revoked(struct check *check, const struct certs_place *place)
  * have taken new ones yet. */
 static void check_shown(struct check *check, const struct certs_identity *identity, uint16_t port)
 {
-    const struct certs_identity trust = {.authorities = identity->authorities};
+    const struct certs_identity trust = {.ca_certs = identity->ca_certs};
     const struct exchange_side side = {.own = &trust, .any_time = true};
     const struct q_buf nothing = {0};
     struct ask_answer answer;
@@ -120,11 +120,10 @@ static void check_shown(struct check *check, const struct certs_identity *identi
     enum q_err err = ask_arbiter("localhost", port, &side, &nothing, &answer, &why);
 
     if (err == Q_ERR_INVALID) {
-        check_find(
-            check, CHECK_PROBLEM, "daemon",
-            "what answers on port %u does not show a certificate of this authority. %s Start corosync-qnetd "
-            "with these certificates, or name its port with --port.",
-            port, why.text);
+        check_find(check, CHECK_PROBLEM, "daemon",
+                   "what answers on port %u does not show a certificate of this CA. %s Start corosync-qnetd "
+                   "with these certificates, or name its port with --port.",
+                   port, why.text);
         return;
     }
     if (err != Q_OK)
@@ -196,8 +195,8 @@ static void check_server(struct check *check, const struct certs_identity *ident
 {
     struct q_failure why;
 
-    for (int i = 0; i < sk_X509_num(identity->authorities); i++)
-        check_dates(check, "authority", sk_X509_value(identity->authorities, i));
+    for (int i = 0; i < sk_X509_num(identity->ca_certs); i++)
+        check_dates(check, "authority", sk_X509_value(identity->ca_certs, i));
     if (identity->cert == NULL) {
         check_find(check, CHECK_PROBLEM, "certificate",
                    "the arbiter has no certificate of its own. Run -i: it completes what is missing.");
@@ -205,25 +204,23 @@ static void check_server(struct check *check, const struct certs_identity *ident
     }
     check_dates(check, "certificate", identity->cert);
     if (chain_check_server(identity, &why) == Q_OK)
-        check_find(check, CHECK_GOOD, "certificate",
-                   "devices that trust the authority above will accept it.");
+        check_find(check, CHECK_GOOD, "certificate", "devices that trust the CA above will accept it.");
     else
         check_find(check, CHECK_PROBLEM, "certificate", "%s", why.text);
 }
 
-static void check_open(struct check *check, const struct certs_place *place,
-                       const struct certs_authority *authority, uint16_t port)
+static void check_open(struct check *check, const struct certs_place *place, const struct certs_ca *ca,
+                       uint16_t port)
 {
-    static const char *const secrets[] = {"key4.db", "key3.db", CERTS_PEM_SERVER, CERTS_PEM_AUTHORITY_KEY,
-                                          NULL};
-    const struct certs_identity *identity = certs_authority_identity(authority);
+    static const char *const secrets[] = {"key4.db", "key3.db", CERTS_PEM_SERVER, CERTS_PEM_CA_KEY, NULL};
+    const struct certs_identity *identity = certs_ca_identity(ca);
 
     check_find(check, CHECK_GOOD, "files", "certificates in %s can be read.", place->dir);
     check_permissions(check, place->dir, secrets);
     check_daemon_reads(check, place);
     check_server(check, identity);
-    check_issued(check, authority);
-    roll_check(check, authority, place);
+    check_issued(check, ca);
+    roll_check(check, ca, place);
     check_revoked(check, place);
     check_clock_kept(check);
     check_unit(check, "corosync-qnetd");
@@ -236,15 +233,15 @@ void check_arbiter(struct check *check, const struct certs_place *place, uint16_
 {
     static const struct check_other node = {CERTS_NODE_NSS, CERTS_NODE_PEM, "a node",
                                             "corosync-qdevice-net-certutil"};
-    struct certs_authority *authority;
+    struct certs_ca *ca;
     struct q_failure why;
-    enum q_err err = certs_authority_open(place, CERTS_READ, &authority, &why);
+    enum q_err err = certs_ca_open(place, CERTS_READ, &ca, &why);
 
     if (err == Q_OK)
-        check_open(check, place, authority, port);
+        check_open(check, place, ca, port);
     else if (err == Q_ERR_NOT_FOUND)
         check_missing(check, why.text, &node);
     else
         check_find(check, CHECK_PROBLEM, "files", "%s", why.text);
-    certs_authority_close(authority);
+    certs_ca_close(ca);
 }

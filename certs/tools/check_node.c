@@ -7,7 +7,7 @@
 
 #include "certs/enrol/ask.h"
 #include "certs/logic/conf_value.h"
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 #include "certs/store/node_store.h"
 #include "certs/tools/check.h"
 #include "certs/tools/check_host.h"
@@ -110,13 +110,13 @@ static bool check_identity(struct check *check, const struct certs_identity *ide
     struct q_failure why;
     enum q_err err;
 
-    if (sk_X509_num(identity->authorities) < 1) {
+    if (sk_X509_num(identity->ca_certs) < 1) {
         check_find(check, CHECK_PROBLEM, "authority",
-                   "no authority is trusted. Run -i -c with the arbiter's qnetd-cacert.crt, or --join.");
+                   "no CA is trusted. Run -i -c with the arbiter's qnetd-cacert.crt, or --join.");
         return false;
     }
-    for (int i = 0; i < sk_X509_num(identity->authorities); i++)
-        check_dates(check, "authority", sk_X509_value(identity->authorities, i));
+    for (int i = 0; i < sk_X509_num(identity->ca_certs); i++)
+        check_dates(check, "authority", sk_X509_value(identity->ca_certs, i));
     if (identity->cert == NULL || identity->key == NULL) {
         check_find(check, CHECK_PROBLEM, "certificate",
                    "there is no certificate with its key. Have one made with --join, or with -r on one node, "
@@ -127,7 +127,7 @@ static bool check_identity(struct check *check, const struct certs_identity *ide
     err = chain_check_client(identity, &why);
     if (err == Q_OK)
         check_find(check, CHECK_GOOD, "certificate",
-                   "it is from the authority above, for clients, and its key is here.");
+                   "it is from the CA above, for clients, and its key is here.");
     else if (err != Q_ERR_EXPIRED)
         check_find(check, CHECK_PROBLEM, "certificate", "%s", why.text);
     check_names(check, identity->cert, target);

@@ -7,19 +7,19 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "certs/x509/chain.h"
-#include "certs/tools/check.h"
-#include "certs/x509/decode.h"
-#include "certs/x509/encode.h"
 #include "certs/enrol/join.h"
-#include "certs/store/folder.h"
-#include "certs/x509/issue.h"
 #include "certs/logic/conf_value.h"
 #include "certs/logic/name.h"
-#include "certs/tools/listing.h"
+#include "certs/store/directory.h"
 #include "certs/store/node_store.h"
+#include "certs/tools/check.h"
+#include "certs/tools/listing.h"
 #include "certs/tools/tool.h"
 #include "certs/tools/transfer.h"
+#include "certs/x509/chain.h"
+#include "certs/x509/decode.h"
+#include "certs/x509/encode.h"
+#include "certs/x509/issue.h"
 
 #define REQUEST_FILE "qdevice-net-node.crq"
 #define PKCS12_FILE "qdevice-net-node.p12"
@@ -66,7 +66,7 @@ static void usage(const char *program)
            "  --list              list the certificates and their expiry dates\n"
            "     --format=json       for programs\n"
            "  --import -n NAME --cert FILE --key FILE --ca FILE  use a certificate from someone else's "
-           "authority\n"
+           "CA\n"
            "  --convert pem|nss   copy the certificates to the other format\n"
            "  --pem               with PEM files in " CERTS_NODE_PEM " instead of the database\n"
            "  -h, --help          this text\n"
@@ -82,17 +82,17 @@ static int initialize(const struct node_certutil *call)
 {
     const struct certs_place place = {.form = call->common.pem ? CERTS_PEM : CERTS_NSS,
                                       .dir = call->common.pem ? CERTS_NODE_PEM : CERTS_NODE_NSS};
-    STACK_OF(X509) *authorities = NULL;
+    STACK_OF(X509) *ca_certs = NULL;
     struct q_failure why;
-    int status = tool_decode_file(call->file, &authorities, NULL);
+    int status = tool_decode_file(call->file, &ca_certs, NULL);
 
     if (status != TOOL_OK)
-        return status == TOOL_CONTENT ? TOOL_NOT_AUTHORITY : status;
-    if (certs_node_create(&place, authorities, &why) != Q_OK)
+        return status == TOOL_CONTENT ? TOOL_NOT_CA : status;
+    if (certs_node_create(&place, ca_certs, &why) != Q_OK)
         status = tool_fail(&why, TOOL_FAILED);
     else
         puts("Creating new key and cert db\nImporting CA");
-    sk_X509_pop_free(authorities, X509_free);
+    sk_X509_pop_free(ca_certs, X509_free);
     return status;
 }
 
@@ -208,7 +208,7 @@ static int import_packed(const struct node_certutil *call)
     err = certs_node_exists(&call->place, &why);
     if (err == Q_OK) {
         puts("Importing cluster certificate and key");
-        err = certs_node_install(&call->place, &identity, CERTS_KEEP_AUTHORITIES, &why);
+        err = certs_node_install(&call->place, &identity, CERTS_KEEP_CA_CERTS, &why);
     }
     if (err == Q_OK)
         warn_of_other_cluster(identity.cert);
@@ -289,7 +289,7 @@ static int import_foreign(const struct node_certutil *call)
         return status;
     if (chain_check_name(identity.cert, call->name, &why) != Q_OK)
         status = tool_fail(&why, TOOL_CONTENT);
-    else if (certs_node_install(&call->place, &identity, CERTS_KEEP_AUTHORITIES, &why) != Q_OK)
+    else if (certs_node_install(&call->place, &identity, CERTS_KEEP_CA_CERTS, &why) != Q_OK)
         status = tool_fail(&why, TOOL_FAILED);
     else
         printf("This node has its certificate for cluster \"%s\", in %s\n", call->name, call->place.dir);
@@ -309,9 +309,9 @@ static int convert(const struct node_certutil *call)
         return status;
     err = certs_node_load(&from, &identity, &why);
     if (err == Q_OK && identity.cert != NULL && identity.key != NULL)
-        err = certs_node_install(&to, &identity, CERTS_KEEP_AUTHORITIES, &why);
+        err = certs_node_install(&to, &identity, CERTS_KEEP_CA_CERTS, &why);
     else if (err == Q_OK)
-        err = certs_node_create(&to, identity.authorities, &why);
+        err = certs_node_create(&to, identity.ca_certs, &why);
     certs_identity_fini(&identity);
     if (err != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
@@ -328,9 +328,9 @@ static int list(const struct node_certutil *call)
     if (certs_node_load(&call->place, &identity, &why) != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
     listing_begin(&listing, call->common.json);
-    listing.authorities = identity.authorities;
-    for (int i = 0; i < sk_X509_num(identity.authorities); i++)
-        listing_add(&listing, "authority", sk_X509_value(identity.authorities, i));
+    listing.ca_certs = identity.ca_certs;
+    for (int i = 0; i < sk_X509_num(identity.ca_certs); i++)
+        listing_add(&listing, "authority", sk_X509_value(identity.ca_certs, i));
     listing_add(&listing, "cluster", identity.cert);
     certs_identity_fini(&identity);
     return listing_end(&listing) ? TOOL_OK : TOOL_FAILED;

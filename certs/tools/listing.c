@@ -45,17 +45,17 @@ static void fingerprint(const X509 *cert, char text[FINGERPRINT_SIZE])
         OPENSSL_buf2hexstr_ex(text, FINGERPRINT_SIZE, NULL, digest, length, ':');
 }
 
-/* The fingerprint of the authority that has signed it, among those listed; "" if none has. Authorities may
+/* The fingerprint of the CA that has signed it, among those listed; "" if none has. CAs may
  * share a name. */
 static void issuer_fingerprint(const struct listing *listing, X509 *cert, char text[FINGERPRINT_SIZE])
 {
     text[0] = '\0';
-    for (int i = 0; text[0] == '\0' && i < sk_X509_num(listing->authorities); i++) {
-        X509 *authority = sk_X509_value(listing->authorities, i);
+    for (int i = 0; text[0] == '\0' && i < sk_X509_num(listing->ca_certs); i++) {
+        X509 *ca = sk_X509_value(listing->ca_certs, i);
 
-        if (X509_NAME_cmp(X509_get_issuer_name(cert), X509_get_subject_name(authority)) == 0 &&
-            X509_verify(cert, X509_get0_pubkey(authority)) == 1)
-            fingerprint(authority, text);
+        if (X509_NAME_cmp(X509_get_issuer_name(cert), X509_get_subject_name(ca)) == 0 &&
+            X509_verify(cert, X509_get0_pubkey(ca)) == 1)
+            fingerprint(ca, text);
     }
     ERR_clear_error();
 }

@@ -21,7 +21,7 @@ struct listing {
     int64_t now;
     const struct revocations *revoked; /* borrowed; NULL: there is no list */
     /* those listed, borrowed; NULL: none. By them issuers are told apart */
-    const STACK_OF(X509) * authorities;
+    const STACK_OF(X509) * ca_certs;
     bool any;
     bool any_invitation;
 };

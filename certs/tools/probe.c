@@ -34,7 +34,7 @@ enum q_err probe_credentials(const struct certs_place *place, struct tls_credent
     enum q_err err;
 
     snprintf(own, sizeof(own), "%s/%s", place->dir, CERTS_PEM_NODE);
-    snprintf(ca, sizeof(ca), "%s/%s", place->dir, CERTS_PEM_AUTHORITY);
+    snprintf(ca, sizeof(ca), "%s/%s", place->dir, CERTS_PEM_CA);
     if (place->form == CERTS_PEM) {
         source.kind = TLS_SOURCE_PEM;
         source.pem = (struct tls_source_pem){.cert_file = own, .key_file = own, .ca_file = ca};
@@ -107,7 +107,7 @@ static enum q_err objected(struct probe *p, const struct wire_message *message)
     return q_fail(p->why, Q_ERR_ACCESS,
                   "The arbiter refuses this node: %s. The arbiter's log says more; most often the "
                   "certificate is for another "
-                  "cluster, or from an authority that is not the arbiter's.",
+                  "cluster, or from a CA that is not the arbiter's.",
                   wire_error_text(message->u.server_error.error));
 }
 
@@ -160,7 +160,7 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
     if (err != Q_OK)
         return q_fail(
             p->why, err,
-            "%s. If the arbiter's certificates have been recreated, this node needs its new authority: begin "
+            "%s. If the arbiter's certificates have been recreated, this node needs its new CA: begin "
             "again with -i, or --join.",
             tls_channel_error(&p->stream.channel));
     snprintf(p->result->tls_version, sizeof(p->result->tls_version), "%s",

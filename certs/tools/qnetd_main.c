@@ -13,7 +13,7 @@
 #include "certs/enrol/invite.h"
 #include "certs/enrol/revoke.h"
 #include "certs/logic/name.h"
-#include "certs/store/authority.h"
+#include "certs/store/ca.h"
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
 #include "certs/tools/check.h"
@@ -53,7 +53,7 @@ static void usage(const char *program)
 {
     printf("Usage: %s [-i|-s] [-c certificate] [-G] [-n cluster_name] [--pem]\n"
            "\n"
-           "  -i                  make the certificates of this arbiter: its authority and its own\n"
+           "  -i                  make the certificates of this arbiter: its CA and its own\n"
            "     --server-name NAME  a host name or address of the arbiter, for other TLS clients; may be "
            "repeated\n"
            "  -s -c FILE -n NAME  sign the request in FILE for the cluster NAME\n"
@@ -70,14 +70,14 @@ static void usage(const char *program)
            "     --identity ID       which cluster of that name; or none, or all\n"
            "  --renew             replace the arbiter's own certificate and key\n"
            "     --server-name NAME, --days N  as with -i; default: the names that it has\n"
-           "  --roll-over begin   add a new authority beside the current one; then have each node --renew\n"
-           "  --roll-over finish  stop accepting the old authority\n"
+           "  --roll-over begin   add a new CA beside the current one; then have each node --renew\n"
+           "  --roll-over finish  stop accepting the old CA\n"
            "     --force             even if that locks nodes out\n"
            "  --check             diagnose problems and suggest fixes\n"
            "     --port PORT         of the daemon; default 5403\n"
            "  --list              list the certificates and their expiry dates\n"
            "     --format=json       for programs\n"
-           "  --import --cert FILE --key FILE --ca FILE  use a certificate from someone else's authority\n"
+           "  --import --cert FILE --key FILE --ca FILE  use a certificate from someone else's CA\n"
            "  --convert pem|nss   copy the certificates to the other format\n"
            "  --pem               with PEM files in " CERTS_ARBITER_PEM " instead of the database\n"
            "  -G                  accepted for compatibility: nothing is ever group writable\n"
@@ -123,16 +123,16 @@ static bool daemon_has_user(void)
     return geteuid() != 0 || getpwnam(INVITATIONS_USER) != NULL;
 }
 
-/* Codes from before belong to a former authority. */
+/* Codes from before belong to a former CA. */
 static enum q_err withdraw_codes(struct q_failure *why)
 {
-    struct certs_folder folder;
-    enum q_err err = invitations_open(&folder, why);
+    struct certs_directory directory;
+    enum q_err err = invitations_open(&directory, why);
 
     if (err != Q_OK)
         return err;
-    err = invite_withdraw(&folder, NULL, why);
-    certs_folder_close(&folder);
+    err = invite_withdraw(&directory, NULL, why);
+    certs_directory_close(&directory);
     return err;
 }
 
@@ -140,8 +140,8 @@ static int initialize(struct qnetd_certutil *call)
 {
     const struct certs_place place = {.form = call->common.pem ? CERTS_PEM : CERTS_NSS,
                                       .dir = call->common.pem ? CERTS_ARBITER_PEM : CERTS_ARBITER_NSS};
-    const struct certs_authority_params params = {.alternatives = call->alternatives,
-                                                  .lifetime_s = call->lifetime_s};
+    const struct certs_ca_params params = {.alternatives = call->alternatives,
+                                           .lifetime_s = call->lifetime_s};
     struct q_failure why;
     enum q_err err;
 
@@ -155,13 +155,13 @@ static int initialize(struct qnetd_certutil *call)
     if (!certs_place_exists(&place))
         puts("Creating new key and cert db\nCreating new CA");
     (void)invitations_make_parent(NULL); /* withdraw_codes reports a failure */
-    err = certs_authority_create(&place, &params, &why);
+    err = certs_ca_create(&place, &params, &why);
     if (err == Q_OK)
         err = withdraw_codes(&why);
     if (err != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
     printf("QNetd CA certificate is exported as %s/%s\n", place.dir,
-           call->common.pem ? CERTS_PEM_AUTHORITY : CERTS_EXPORTED_AUTHORITY);
+           call->common.pem ? CERTS_PEM_CA : CERTS_EXPORTED_CA);
     return TOOL_OK;
 }
 
@@ -171,13 +171,13 @@ static int initialize(struct qnetd_certutil *call)
  * A former certificate of the whole cluster stays good, and on record. It may have been another cluster's of
  * the same name, which nobody can see here.
  */
-static enum q_err note_other_key(const struct certs_authority *authority, const char *cluster, EVP_PKEY *key,
+static enum q_err note_other_key(const struct certs_ca *ca, const char *cluster, EVP_PKEY *key,
                                  struct q_failure *why)
 {
     char name[CERTS_CLUSTER_NAME_LENGTH_MAX + 2];
     STACK_OF(X509) * issued;
     bool other = false; /* the newest one's */
-    enum q_err err = certs_authority_issued(authority, &issued, NULL, why);
+    enum q_err err = certs_ca_issued(ca, &issued, NULL, why);
 
     for (int i = 0; i < sk_X509_num(issued); i++) {
         X509 *cert = sk_X509_value(issued, i);
@@ -202,30 +202,30 @@ static int sign_key(const struct qnetd_certutil *call, EVP_PKEY *key)
 {
     const struct certs_order order = {
         .common_name = call->name, .public_key = key, .lifetime_s = call->lifetime_s};
-    struct certs_authority *authority;
+    struct certs_ca *ca;
     struct q_failure why;
     X509 *cert = NULL;
     char path[CERTS_PATH_SIZE];
     enum q_err err;
 
-    if (certs_authority_open(&call->place, CERTS_CHANGE, &authority, &why) != Q_OK)
+    if (certs_ca_open(&call->place, CERTS_CHANGE, &ca, &why) != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
     puts("Signing cluster certificate");
-    err = note_other_key(authority, call->name, key, &why);
+    err = note_other_key(ca, call->name, key, &why);
     if (err == Q_OK)
-        err = certs_authority_issue(authority, &order, &cert, &why);
+        err = certs_ca_issue(ca, &order, &cert, &why);
     if (err == Q_OK)
-        err = certs_authority_export(authority, call->name, cert, path, &why);
-    if (err == Q_OK && roll_over_has_begun(authority))
+        err = certs_ca_export(ca, call->name, cert, path, &why);
+    if (err == Q_OK && roll_over_has_begun(ca))
         fputs(
-            "Note: the authority is being changed, and this certificate is of the new one. A node has to "
+            "Note: the CA is being changed, and this certificate is of the new one. A node has to "
             "trust both before -M takes it: its -i takes both from the arbiter's file, for one that was set "
             "up before see corosync-qnetd-certutil(8), --roll-over.\n",
             stderr);
     if (err == Q_OK)
         tool_stored("Certificate", path);
     X509_free(cert);
-    certs_authority_close(authority);
+    certs_ca_close(ca);
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }
 
@@ -286,7 +286,7 @@ static int import_foreign(const struct qnetd_certutil *call)
 
     if (status != TOOL_OK)
         return status;
-    if (certs_authority_import(&call->place, &identity, &why) != Q_OK)
+    if (certs_ca_import(&call->place, &identity, &why) != Q_OK)
         status = tool_fail(&why, TOOL_FAILED);
     else
         printf("The arbiter has its certificate, in %s\n", call->place.dir);
@@ -302,7 +302,7 @@ static int convert(const struct qnetd_certutil *call)
 
     if (status != TOOL_OK)
         return status;
-    if (certs_authority_convert(&from, &to, &why) != Q_OK)
+    if (certs_ca_convert(&from, &to, &why) != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
     transfer_done("corosync-qnetd", &from, &to);
     return TOOL_OK;
@@ -320,41 +320,41 @@ static void list_invitations(struct listing *listing)
     invitations_free(all);
 }
 
-/* Certificates of authorities that the arbiter had before are on record too, but nobody accepts them any
+/* Certificates of CAs that the arbiter had before are on record too, but nobody accepts them any
  * more. */
-static void list_certificates(struct listing *listing, const struct certs_authority *authority,
+static void list_certificates(struct listing *listing, const struct certs_ca *ca,
                               const STACK_OF(X509) * issued)
 {
-    listing->authorities = certs_authority_identity(authority)->authorities;
-    for (int i = 0; i < sk_X509_num(listing->authorities); i++)
-        listing_add(listing, i > 0 && roll_over_has_begun(authority) ? "former" : "authority",
-                    sk_X509_value(listing->authorities, i));
-    listing_add(listing, "arbiter", certs_authority_identity(authority)->cert);
+    listing->ca_certs = certs_ca_identity(ca)->ca_certs;
+    for (int i = 0; i < sk_X509_num(listing->ca_certs); i++)
+        listing_add(listing, i > 0 && roll_over_has_begun(ca) ? "former" : "authority",
+                    sk_X509_value(listing->ca_certs, i));
+    listing_add(listing, "arbiter", certs_ca_identity(ca)->cert);
     for (int i = 0; i < sk_X509_num(issued); i++) {
         X509 *cert = sk_X509_value(issued, i);
 
-        listing_add(listing, certs_authority_trusts(authority, cert) ? "cluster" : "dropped", cert);
+        listing_add(listing, certs_ca_trusts(ca, cert) ? "cluster" : "dropped", cert);
     }
 }
 
 static int list(const struct qnetd_certutil *call)
 {
-    struct certs_authority *authority;
+    struct certs_ca *ca;
     struct revocations revoked = {0};
     STACK_OF(X509) *issued = NULL;
     struct listing listing;
     struct q_failure why;
     size_t unreadable = 0;
-    enum q_err err = certs_authority_open(&call->place, CERTS_READ, &authority, &why);
+    enum q_err err = certs_ca_open(&call->place, CERTS_READ, &ca, &why);
 
     if (err == Q_OK)
         err = revoked_read(call->place.dir, &revoked, &why);
     if (err == Q_OK)
-        err = invitations_issued(authority, &issued, &unreadable, &why);
+        err = invitations_issued(ca, &issued, &unreadable, &why);
     if (err == Q_OK) {
         listing_begin(&listing, call->common.json);
         listing.revoked = &revoked;
-        list_certificates(&listing, authority, issued);
+        list_certificates(&listing, ca, issued);
         list_invitations(&listing);
         if (!listing_end(&listing))
             err = certs_fail_errno(&why, "Cannot write to", "standard output");
@@ -364,7 +364,7 @@ static int list(const struct qnetd_certutil *call)
                 call->place.dir);
     sk_X509_pop_free(issued, X509_free);
     revocations_fini(&revoked);
-    certs_authority_close(authority);
+    certs_ca_close(ca);
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }
 
@@ -401,9 +401,9 @@ static int revoke_all(const struct qnetd_certutil *call)
 
 static int roll_over(const struct qnetd_certutil *call)
 {
-    const struct certs_authority_params params = {.alternatives =
-                                                      call->alternative_count > 0 ? call->alternatives : NULL,
-                                                  .lifetime_s = call->lifetime_s};
+    const struct certs_ca_params params = {.alternatives =
+                                               call->alternative_count > 0 ? call->alternatives : NULL,
+                                           .lifetime_s = call->lifetime_s};
     const char *step = call->common.operation == OPTION_RENEW ? NULL : call->step;
 
     return roll_run(&call->place, &params, step, call->force);

@@ -70,7 +70,7 @@ done
 on "$arbiter" test -e "$arbiter_db/qnetd-cacert.crt" -a -e "$arbiter_db/cert9.db" || on "$arbiter" corosync-qnetd-certutil -i ||
     failed "$arbiter" "Making the arbiter's certificates"
 for node; do
-    deliver "$arbiter" "$arbiter_db/qnetd-cacert.crt" "$node" "$0" -i -c || failed "$node" "Taking the arbiter's authority"
+    deliver "$arbiter" "$arbiter_db/qnetd-cacert.crt" "$node" "$0" -i -c || failed "$node" "Taking the arbiter's CA"
 done
 on "$first" "$0" -r -n "$cluster" || failed "$first" "Making the request"
 deliver "$first" "$node_db/qdevice-net-node.crq" "$arbiter" corosync-qnetd-certutil -s -n "$cluster" -c ||

@@ -17,20 +17,19 @@
 
 /* The certificates on record that the arbiter accepts now. */
 struct record {
-    const struct certs_authority *authority;
+    const struct certs_ca *ca;
     struct revocations revoked;
-    STACK_OF(X509) * current, *former; /* of the authority that signs, and of others */
+    STACK_OF(X509) * current, *former; /* of the CA that signs, and of others */
 };
 
 static void sort_one(struct record *record, X509 *cert)
 {
-    bool current = X509_verify(cert, X509_get0_pubkey(certs_authority_certificate(record->authority))) == 1;
+    bool current = X509_verify(cert, X509_get0_pubkey(certs_ca_certificate(record->ca))) == 1;
     struct tls_peer_names *names;
 
     ERR_clear_error();
     if (X509_cmp_current_time(X509_get0_notAfter(cert)) < 0 ||
-        (!current && !certs_authority_trusts(record->authority, cert)) ||
-        tls_peer_names_new(cert, &names, NULL) != Q_OK)
+        (!current && !certs_ca_trusts(record->ca, cert)) || tls_peer_names_new(cert, &names, NULL) != Q_OK)
         return;
     if (revoked_when(&record->revoked, names) == 0 &&
         sk_X509_push(current ? record->current : record->former, cert) > 0)
@@ -50,7 +49,7 @@ static bool same_node(const X509 *a, const X509 *b)
            ASN1_OCTET_STRING_cmp(X509_EXTENSION_get_data(of_a), X509_EXTENSION_get_data(of_b)) == 0;
 }
 
-/* Returns how many have no certificate of the authority that signs, and names them on `to`, unless that is
+/* Returns how many have no certificate of the CA that signs, and names them on `to`, unless that is
  * NULL. */
 static size_t tell_waiting(const struct record *record, FILE *to)
 {
@@ -74,18 +73,17 @@ static size_t tell_waiting(const struct record *record, FILE *to)
     return count;
 }
 
-static enum q_err count_waiting(const struct certs_authority *authority, const struct certs_place *place,
-                                FILE *to, size_t *count, struct q_failure *why)
+static enum q_err count_waiting(const struct certs_ca *ca, const struct certs_place *place, FILE *to,
+                                size_t *count, struct q_failure *why)
 {
-    struct record record = {
-        .authority = authority, .current = sk_X509_new_null(), .former = sk_X509_new_null()};
+    struct record record = {.ca = ca, .current = sk_X509_new_null(), .former = sk_X509_new_null()};
     STACK_OF(X509) *issued = NULL;
     enum q_err err = record.current == NULL || record.former == NULL
                          ? certs_fail_memory(why)
                          : revoked_read(place->dir, &record.revoked, why);
 
     if (err == Q_OK)
-        err = invitations_issued(authority, &issued, NULL, why);
+        err = invitations_issued(ca, &issued, NULL, why);
     for (int i = 0; i < sk_X509_num(issued); i++)
         sort_one(&record, sk_X509_value(issued, i));
     sk_X509_pop_free(issued, X509_free);
@@ -96,14 +94,14 @@ static enum q_err count_waiting(const struct certs_authority *authority, const s
     return err;
 }
 
-void roll_check(struct check *check, const struct certs_authority *authority, const struct certs_place *place)
+void roll_check(struct check *check, const struct certs_ca *ca, const struct certs_place *place)
 {
     struct q_failure why;
     size_t count;
 
-    if (!roll_over_has_begun(authority))
+    if (!roll_over_has_begun(ca))
         return;
-    if (count_waiting(authority, place, NULL, &count, &why) != Q_OK)
+    if (count_waiting(ca, place, NULL, &count, &why) != Q_OK)
         check_find(check, CHECK_PROBLEM, "authority", "%s", why.text);
     else
         check_find(
@@ -116,27 +114,25 @@ void roll_check(struct check *check, const struct certs_authority *authority, co
 /* ---- steps --------------------------------------------------------------------------------------------- */
 
 /* Names the nodes that the second step would lock out; Q_ERR_BUSY if there are any, unless forced. */
-static enum q_err check_ready(const struct certs_authority *authority, const struct certs_place *place,
-                              bool force, struct q_failure *why)
+static enum q_err check_ready(const struct certs_ca *ca, const struct certs_place *place, bool force,
+                              struct q_failure *why)
 {
     size_t count = 0;
-    enum q_err err =
-        roll_over_has_begun(authority) ? count_waiting(authority, place, stderr, &count, why) : Q_OK;
+    enum q_err err = roll_over_has_begun(ca) ? count_waiting(ca, place, stderr, &count, why) : Q_OK;
 
     if (err == Q_OK && count > 0 && !force)
-        err = q_fail(
-            why, Q_ERR_BUSY,
-            "These have no certificate of the new authority yet and would be locked out, so nothing was "
-            "changed. Renew there; for nodes that no longer exist: --revoke CLUSTER --node NAME. To "
-            "continue anyway, add --force.");
+        err = q_fail(why, Q_ERR_BUSY,
+                     "These have no certificate of the new CA yet and would be locked out, so nothing was "
+                     "changed. Renew there; for nodes that no longer exist: --revoke CLUSTER --node NAME. To "
+                     "continue anyway, add --force.");
     return err;
 }
 
-int roll_run(const struct certs_place *place, const struct certs_authority_params *params, const char *step,
+int roll_run(const struct certs_place *place, const struct certs_ca_params *params, const char *step,
              bool force)
 {
     bool begins = step != NULL && strcmp(step, "begin") == 0;
-    const char *done = "The arbiter has one authority; certificates of any other are refused";
+    const char *done = "The arbiter has one CA; certificates of any other are refused";
     struct arbiter_stores stores;
     struct q_failure why;
     enum q_err err;
@@ -146,18 +142,18 @@ int roll_run(const struct certs_place *place, const struct certs_authority_param
                               "\"%s\" is not a step: use --roll-over begin or --roll-over finish.", step);
     err = arbiter_stores_open(place, &stores, &why);
     if (err == Q_OK && step == NULL) {
-        err = roll_over_renew(stores.authority, params, &why);
+        err = roll_over_renew(stores.ca, params, &why);
         done =
             "The arbiter has a new certificate and key. A running corosync-qnetd takes them within seconds";
     } else if (err == Q_OK && begins) {
-        err = roll_over_begin(stores.authority, params, &why);
-        done = "There is a new authority, beside the present one; a running corosync-qnetd takes it within "
+        err = roll_over_begin(stores.ca, params, &why);
+        done = "There is a new CA, beside the present one; a running corosync-qnetd takes it within "
                "seconds. Now run on each node: corosync-qdevice-net-certutil --renew --host THIS_ARBITER "
                "(for upstream tools see docs/certificates.md). Then, here: --roll-over finish";
     } else if (err == Q_OK) {
-        err = check_ready(stores.authority, place, force, &why);
+        err = check_ready(stores.ca, place, force, &why);
         if (err == Q_OK)
-            err = roll_over_finish(stores.authority, params, &why);
+            err = roll_over_finish(stores.ca, params, &why);
     }
     if (err == Q_OK)
         puts(done);

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "certs/logic/name.h"
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 #include "common/base/text.h"
 
 static void take_port(void *port, const char *argument)

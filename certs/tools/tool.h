@@ -21,7 +21,7 @@
 #define TOOL_ARGUMENT 2 /* a file that cannot be opened, a name that is missing or cannot be */
 #define TOOL_CONTENT 3  /* a file that is not what it should be */
 #define TOOL_NOT_PKCS12 18
-#define TOOL_NOT_AUTHORITY 255
+#define TOOL_NOT_CA 255
 
 /* Options --cert, --key, --ca. */
 struct transfer_files {

@@ -18,7 +18,7 @@ int transfer_read(const struct transfer_files *files, struct certs_identity *out
     if (status == TOOL_OK)
         status = tool_decode_file(files->key, NULL, &out->key);
     if (status == TOOL_OK)
-        status = tool_decode_file(files->ca, &out->authorities, NULL);
+        status = tool_decode_file(files->ca, &out->ca_certs, NULL);
     if (status == TOOL_OK && EVP_PKEY_eq(out->key, X509_get0_pubkey(out->cert)) != 1)
         status = tool_fail_text(
             TOOL_CONTENT,

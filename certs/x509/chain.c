@@ -22,19 +22,19 @@ static const char *subject_of(X509 *cert, char text[SUBJECT_SIZE])
     return text;
 }
 
-enum q_err chain_check_authorities(const STACK_OF(X509) * authorities, struct q_failure *why)
+enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failure *why)
 {
     char subject[SUBJECT_SIZE];
 
-    if (sk_X509_num(authorities) < 1)
-        return q_fail(why, Q_ERR_INVALID, "There is no certificate of an authority.");
-    for (int i = 0; i < sk_X509_num(authorities); i++) {
-        X509 *cert = sk_X509_value(authorities, i);
+    if (sk_X509_num(ca_certs) < 1)
+        return q_fail(why, Q_ERR_INVALID, "There is no certificate of a CA.");
+    for (int i = 0; i < sk_X509_num(ca_certs); i++) {
+        X509 *cert = sk_X509_value(ca_certs, i);
 
         if (X509_check_ca(cert) == 0)
             return q_fail(
                 why, Q_ERR_INVALID,
-                "The certificate %s is not an authority's (basicConstraints is not CA:TRUE, or keyUsage "
+                "The certificate %s is not a CA's (basicConstraints is not CA:TRUE, or keyUsage "
                 "lacks keyCertSign): give the one that signs, on an arbiter of ours qnetd-cacert.crt.",
                 subject_of(cert, subject));
     }
@@ -52,11 +52,11 @@ static const char *remedy(int code)
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-        return " (field issuer: none of the authorities signed it). Use the authority that signed it, and "
+        return " (field issuer: none of the CAs signed it). Use the CA that signed it, and "
                "put intermediates "
                "between the two into the file of the certificate";
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-        return " (field issuer: an authority of this name is trusted here, but another one signed it). The "
+        return " (field issuer: a CA of this name is trusted here, but another one signed it). The "
                "arbiter's "
                "certificates have probably been recreated: begin again with its qnetd-cacert.crt";
     case X509_V_ERR_INVALID_PURPOSE:
@@ -102,8 +102,8 @@ static enum q_err verify_with(const struct certs_identity *identity, int purpose
         err = certs_fail_memory(why);
     if (err == Q_OK)
         X509_STORE_set_verify_cb(store, on_finding);
-    for (int i = 0; err == Q_OK && i < sk_X509_num(identity->authorities); i++) {
-        if (X509_STORE_add_cert(store, sk_X509_value(identity->authorities, i)) != 1)
+    for (int i = 0; err == Q_OK && i < sk_X509_num(identity->ca_certs); i++) {
+        if (X509_STORE_add_cert(store, sk_X509_value(identity->ca_certs, i)) != 1)
             err = certs_fail_memory(why);
     }
     if (err == Q_OK && (X509_STORE_CTX_init(context, store, identity->cert, identity->intermediates) != 1 ||
@@ -117,8 +117,8 @@ static enum q_err verify_with(const struct certs_identity *identity, int purpose
     return err;
 }
 
-/* OpenSSL stops at the first fault. If that is the time of an authority, it has not looked at what the
- * authority is said to have signed. */
+/* OpenSSL stops at the first fault. If that is the time of a CA, it has not looked at what the
+ * CA is said to have signed. */
 static enum q_err verify(const struct certs_identity *identity, int purpose, struct q_failure *why)
 {
     enum q_err err = verify_with(identity, purpose, 0, why);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whether certificates are what the other side will accept: signed by an authority of the list, for the
- * purpose, with a name, not expired. This is where certificates from someone else's authority are
+ * Whether certificates are what the other side will accept: signed by a CA of the list, for the
+ * purpose, with a name, not expired. This is where certificates from someone else's CA are
  * checked, so every sentence names the field that is at fault (docs/certificates.md, "Someone else's
- * authority"). In memory only.
+ * CA"). In memory only.
  */
 #ifndef QUORATE_CERTS_CHAIN_H
 #define QUORATE_CERTS_CHAIN_H
@@ -12,10 +12,10 @@
 #include "certs/x509/identity.h"
 
 /* At least one, each allowed to sign certificates. Expired ones are accepted, so that they can be renewed. */
-enum q_err chain_check_authorities(const STACK_OF(X509) * authorities, struct q_failure *why);
+enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failure *why);
 
 /*
- * cert, with the help of intermediates, against authorities, as the arbiter checks a client. Q_ERR_INVALID,
+ * cert, with the help of intermediates, against CAs, as the arbiter checks a client. Q_ERR_INVALID,
  * or Q_ERR_EXPIRED if nothing is wrong but that a certificate has expired.
  */
 enum q_err chain_check_client(const struct certs_identity *identity, struct q_failure *why);

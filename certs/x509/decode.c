@@ -212,21 +212,21 @@ enum q_err certs_decode_key(const char *name, const void *bytes, size_t size, EV
 
 /* --- PKCS #12 -------------------------------------------------------------------------------------- */
 
-/* The self-signed among `others` are authorities, the rest intermediates; takes them over. */
+/* The self-signed among `others` are CAs, the rest intermediates; takes them over. */
 static enum q_err sort_others(STACK_OF(X509) * others, struct certs_identity *out, struct q_failure *why)
 {
     enum q_err err = Q_OK;
     X509 *cert;
 
-    out->authorities = sk_X509_new_null();
+    out->ca_certs = sk_X509_new_null();
     out->intermediates = sk_X509_new_null();
-    if (out->authorities == NULL || out->intermediates == NULL)
+    if (out->ca_certs == NULL || out->intermediates == NULL)
         return certs_fail_memory(why);
     while (err == Q_OK && (cert = sk_X509_shift(others)) != NULL) {
         bool root = X509_self_signed(cert, 0) == 1;
 
         ERR_clear_error();
-        err = push(root ? out->authorities : out->intermediates, cert, why);
+        err = push(root ? out->ca_certs : out->intermediates, cert, why);
     }
     return err;
 }

@@ -17,7 +17,7 @@
 
 /* Larger files are rejected. */
 #define CERTS_FILE_SIZE_MAX ((size_t)1 << 20)
-/* More certificates in one file than any chain or list of authorities needs. */
+/* More certificates in one file than any chain or list of CAs needs. */
 #define CERTS_PER_FILE_MAX 32
 
 /*
@@ -34,7 +34,7 @@ enum q_err certs_decode_request(const char *name, const void *bytes, size_t size
 enum q_err certs_decode_key(const char *name, const void *bytes, size_t size, EVP_PKEY **out,
                             struct q_failure *why);
 
-/* Key, certificate, and further certificates (authorities: the self-signed ones; intermediates: the
+/* Key, certificate, and further certificates (CAs: the self-signed ones; intermediates: the
  * others). */
 enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size, struct certs_identity *out,
                                struct q_failure *why);

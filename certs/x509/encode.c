@@ -93,18 +93,18 @@ enum q_err certs_encode_exported(const X509 *cert, struct q_buf *out, struct q_f
     return err;
 }
 
-/* The certificates that go along, the first authority under its nickname; NULL without memory. */
+/* The certificates that go along, the first CA under its nickname; NULL without memory. */
 static STACK_OF(X509) * other_certificates(const struct certs_identity *identity)
 {
     STACK_OF(X509) *all = sk_X509_new_null();
-    const STACK_OF(X509) * lists[] = {identity->authorities, identity->intermediates};
+    const STACK_OF(X509) * lists[] = {identity->ca_certs, identity->intermediates};
 
     for (size_t l = 0; all != NULL && l < 2; l++) {
         for (int i = 0; i < sk_X509_num(lists[l]); i++) {
             X509 *copy = X509_dup(sk_X509_value(lists[l], i));
 
             if (copy != NULL && l == 0 && i == 0)
-                X509_alias_set1(copy, (const unsigned char *)CERTS_NICK_AUTHORITY, -1);
+                X509_alias_set1(copy, (const unsigned char *)CERTS_NICK_CA, -1);
             if (copy == NULL || sk_X509_push(all, copy) <= 0) {
                 X509_free(copy);
                 sk_X509_pop_free(all, X509_free);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node's credentials: certificate, private key, the intermediates to send along, and the authorities to
+ * A node's credentials: certificate, private key, the intermediates to send along, and the CAs to
  * trust. A value that owns its members; any of them may be NULL where a function says so. The owner frees it
  * with certs_identity_fini.
  */
@@ -18,7 +18,7 @@ struct certs_identity {
     X509 *cert;
     EVP_PKEY *key;                  /* private, of cert */
     STACK_OF(X509) * intermediates; /* to send along, own issuer first; NULL: none */
-    STACK_OF(X509) * authorities;   /* to trust */
+    STACK_OF(X509) * ca_certs;      /* to trust */
 };
 
 void certs_identity_fini(struct certs_identity *identity);

@@ -181,10 +181,9 @@ static enum q_err set_times(struct making *m)
     if (m->signer->cert != NULL)
         issuer_end = tls_time(X509_get0_notAfter(m->signer->cert));
     if (!certs_validity(now, m->order->lifetime_s, issuer_end, &validity))
-        return q_fail(
-            m->why, Q_ERR_EXPIRED,
-            "The certificate authority itself has expired: nobody would accept what it signs. See \"When the "
-            "authority ends\" in docs/certificates.md.");
+        return q_fail(m->why, Q_ERR_EXPIRED,
+                      "The CA itself has expired: nobody would accept what it signs. See \"When the "
+                      "CA ends\" in docs/certificates.md.");
     if (ASN1_TIME_set(X509_getm_notBefore(m->cert), (time_t)validity.not_before) == NULL ||
         ASN1_TIME_set(X509_getm_notAfter(m->cert), (time_t)validity.not_after) == NULL)
         return certs_fail_memory(m->why);
@@ -312,10 +311,10 @@ static enum q_err add_extensions(struct making *m)
         err = add_extension(m, &context, extension->name, extension->value);
     if (err == Q_OK)
         err = add_extension(m, &context, "subjectKeyIdentifier", "hash");
-    /* The upstream authority has no key identifier; then there is none to point at. */
+    /* The upstream CA has no key identifier; then there is none to point at. */
     if (err == Q_OK && m->signer->cert != NULL && X509_get0_subject_key_id(m->signer->cert) != NULL)
         err = add_extension(m, &context, "authorityKeyIdentifier", "keyid:always");
-    return err == Q_OK && m->order->kind != CERTS_KIND_AUTHORITY ? add_names(m) : err;
+    return err == Q_OK && m->order->kind != CERTS_KIND_CA ? add_names(m) : err;
 }
 
 static enum q_err make(struct making *m)

@@ -2,7 +2,7 @@
 /*
  * Makes keys, requests and certificates, in memory only, with OpenSSL. A certificate contains what
  * certs/logic/profile.h says, the common name the caller says, and the public key: whatever else a request
- * asks for is left out. Used by the two stores (authority.h, node_store.h) and by enrolment. Every object
+ * asks for is left out. Used by the two stores (ca.h, node_store.h) and by enrolment. Every object
  * that comes out is the caller's to free.
  */
 #ifndef QUORATE_CERTS_ISSUE_H
@@ -23,7 +23,7 @@ struct certs_order {
     const char *common_name; /* CERTS_SERVER_NAME, the cluster, ...; checked by the caller */
     /* clients: the node, as an alternative name; NULL: one certificate for the whole cluster */
     const char *node_name;
-    /* authorities: the subject has the serial number too, which tells it from others of that name */
+    /* CAs: the subject has the serial number too, which tells it from others of that name */
     bool numbered;
     struct cluster_identity cluster; /* clients: which cluster of that name; may be none */
     /* servers: more names, "DNS:arbiter.example" or "IP:10.0.0.1"; NULL, or ended by NULL */

@@ -2,7 +2,7 @@
 /*
  * Distinguishes clusters with the same name: a random number that an arbiter draws when it first invites a
  * node of a cluster, and puts into every certificate issued for its invitations, as an alternative name of
- * the form "quorate-cluster:UUID". (Not "urn:uuid:", which a company's authority may have used for something
+ * the form "quorate-cluster:UUID". (Not "urn:uuid:", which a company's CA may have used for something
  * that differs from node to node.) Pure. A value; all zero means no identity, as in certificates of the
  * upstream flow.
  */

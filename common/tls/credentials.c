@@ -35,7 +35,7 @@ static bool set_own_certificate(SSL_CTX *ctx, const struct tls_material *m)
     return true;
 }
 
-/* Every trusted authority is an anchor by itself, even if another one issued it: as in NSS. */
+/* Every trusted CA is an anchor by itself, even if another one issued it: as in NSS. */
 static bool set_trusted(SSL_CTX *ctx, const struct tls_material *m, enum tls_role role)
 {
     X509_STORE *store = SSL_CTX_get_cert_store(ctx);
@@ -128,8 +128,8 @@ static enum q_err check_validity(const struct tls_facts *facts, time_t now, stru
     }
     expiry_text(facts->ca[0].not_before, facts->ca[0].not_after, now, when, sizeof(when));
     return q_fail(why, Q_ERR_EXPIRED,
-                  "No trusted authority is valid now: %s (%s) %s. No peer can be accepted: renew the "
-                  "authority or check the clock of this machine.",
+                  "No trusted CA is valid now: %s (%s) %s. No peer can be accepted: renew the "
+                  "CA or check the clock of this machine.",
                   facts->ca[0].subject, facts->source, when);
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Own certificate, private key and trusted authorities, ready for handshakes, in one immutable object
+ * Own certificate, private key and trusted CAs, ready for handshakes, in one immutable object
  * with a reference count. A program loads it at its start and again when told to reload; a failed load
  * leaves no trace, so the caller simply goes on with the object it has, and every channel keeps the one
  * it was started with. Credentials come from an existing NSS database, which is only read, or from PEM
@@ -30,9 +30,9 @@ struct tls_source_nss {
 };
 
 struct tls_source_pem {
-    const char *cert_file; /* own certificate first, then intermediate authorities */
+    const char *cert_file; /* own certificate first, then intermediate CAs */
     const char *key_file;  /* unencrypted private key */
-    const char *ca_file;   /* one or more trusted authorities */
+    const char *ca_file;   /* one or more trusted CAs */
 };
 
 /* Where to load from, and how strict. All strings are only borrowed for the call. */
@@ -64,7 +64,7 @@ struct tls_cert_facts {
 struct tls_facts {
     char *source; /* "NSS database /etc/corosync/qnetd/nssdb, certificate \"QNetd Cert\"" */
     struct tls_cert_facts own;
-    struct tls_cert_facts *ca; /* the trusted authorities, at least one */
+    struct tls_cert_facts *ca; /* the trusted CAs, at least one */
     size_t ca_count;
     char *warning; /* full sentences on what deserves attention (file modes), or NULL */
 };
@@ -79,7 +79,7 @@ struct tls_credentials;
  * Q_ERR_EXPIRED: the local certificate has expired; *out is set nevertheless if
  * src->allow_expired, and why then is the warning to log.
  * Q_ERR_NOT_FOUND: file, database, nickname or key is missing. Q_ERR_ACCESS: not permitted to read, or
- * wrong password. Q_ERR_INVALID: content unusable (key does not match, not PEM, no trusted authority).
+ * wrong password. Q_ERR_INVALID: content unusable (key does not match, not PEM, no trusted CA).
  * Q_ERR_IO, Q_ERR_NO_MEMORY. Takes milliseconds of file and CPU time; blocks.
  */
 enum q_err tls_credentials_load(const struct tls_credentials_source *src, enum tls_role role,

@@ -24,8 +24,8 @@ struct tls_credentials {
 struct tls_material {
     X509 *cert;
     EVP_PKEY *key;
-    STACK_OF(X509) * chain;   /* intermediate authorities to send along, own issuer first */
-    STACK_OF(X509) * trusted; /* trusted authorities */
+    STACK_OF(X509) * chain;   /* intermediate CAs to send along, own issuer first */
+    STACK_OF(X509) * trusted; /* trusted CAs */
     char *source;             /* see struct tls_facts */
     char *warning;            /* or NULL */
 };

@@ -146,7 +146,7 @@ static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tl
             continue;
         cert = nss_to_x509(n->cert);
         if (cert == NULL)
-            return q_fail(l->why, Q_ERR_INVALID, "A trusted authority in the database %s is damaged (%s).",
+            return q_fail(l->why, Q_ERR_INVALID, "A trusted CA in the database %s is damaged (%s).",
                           l->src->dir, tls_openssl_reason());
         if (vet(l, n->cert, &cert) != Q_OK)
             return Q_ERR_INVALID;
@@ -156,16 +156,15 @@ static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tl
         }
     }
     if (sk_X509_num(m->trusted) == 0)
-        return q_fail(
-            l->why, Q_ERR_INVALID,
-            "No authority in the database %s is trusted for %s certificates (flag %s in the list of "
-            "\"certutil -L -d %s\"): import the authority's certificate with trust CT,c,c.",
-            l->src->dir, role == TLS_ROLE_SERVER ? "client" : "server", role == TLS_ROLE_SERVER ? "T" : "C",
-            l->src->dir);
+        return q_fail(l->why, Q_ERR_INVALID,
+                      "No CA in the database %s is trusted for %s certificates (flag %s in the list of "
+                      "\"certutil -L -d %s\"): import the CA's certificate with trust CT,c,c.",
+                      l->src->dir, role == TLS_ROLE_SERVER ? "client" : "server",
+                      role == TLS_ROLE_SERVER ? "T" : "C", l->src->dir);
     return Q_OK;
 }
 
-/* The intermediate authorities to send along, from whatever certificates the database has. */
+/* The intermediate CAs to send along, from whatever certificates the database has. */
 static enum q_err copy_chain(struct nss_load *l, struct tls_material *m)
 {
     STACK_OF(X509) *candidates = sk_X509_new_null();

@@ -11,7 +11,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-/* No sane chain is longer; the limit also ends circles of cross-signed authorities. */
+/* No sane chain is longer; the limit also ends circles of cross-signed CAs. */
 #define CHAIN_LENGTH_MAX 8
 
 static X509 *issuer_of(X509 *cert, const STACK_OF(X509) * candidates)

@@ -61,7 +61,7 @@ static enum q_err add(struct finder *f, const ASN1_STRING *string)
     return printable_is_plain(bytes, (size_t)length) ? Q_OK : reject(f, "contains a control character");
 }
 
-/* The first one counts. A malformed one is ignored: another authority may put anything there. */
+/* The first one counts. A malformed one is ignored: another CA may put anything there. */
 static void note_identity(struct finder *f, const ASN1_IA5STRING *uri)
 {
     if (!cluster_identity_is_set(&f->cluster))

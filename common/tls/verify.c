@@ -34,7 +34,7 @@ static void explain(X509_STORE_CTX *store_ctx, X509 *cert, const char *reason)
 
 /*
  * OpenSSL's text, after a plainer one for the errors that mean that certificates were recreated or their
- * authority was dropped.
+ * CA was dropped.
  */
 static const char *reason_of(int code)
 {
@@ -44,7 +44,7 @@ static const char *reason_of(int code)
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-        return "it was not issued by a trusted authority: ";
+        return "it was not issued by a trusted CA: ";
     default:
         return "";
     }

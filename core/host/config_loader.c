@@ -49,17 +49,17 @@ static enum q_err read_uidgid_dir(struct config_loaded *loaded, const char *conf
     int length = slash == NULL ? 0 : (int)(slash - config_path) + 1;
     struct dirent **entries;
     enum q_err result = Q_OK;
-    char *folder;
+    char *directory;
     int count;
 
-    if (asprintf(&folder, "%.*s" UIDGID_DIR, length, config_path) < 0)
+    if (asprintf(&directory, "%.*s" UIDGID_DIR, length, config_path) < 0)
         return Q_ERR_NO_MEMORY;
-    count = scandir(folder, &entries, NULL, alphasort);
+    count = scandir(directory, &entries, NULL, alphasort);
     for (int i = 0; i < count; i++) {
         struct stat st;
         char *path;
         enum q_err err = Q_OK;
-        if (asprintf(&path, "%s/%s", folder, entries[i]->d_name) < 0) {
+        if (asprintf(&path, "%s/%s", directory, entries[i]->d_name) < 0) {
             err = Q_ERR_NO_MEMORY;
         } else {
             if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
@@ -72,7 +72,7 @@ static enum q_err read_uidgid_dir(struct config_loaded *loaded, const char *conf
     }
     if (count >= 0)
         free(entries);
-    free(folder);
+    free(directory);
     return result;
 }
 

@@ -26,22 +26,22 @@ char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts 
                           const struct revocations *revoked)
 {
     const struct arbiter_settings *s = arbiter_settings(arbiter);
-    struct q_buf authority = {0}, revocations = {0}, settings = {0};
+    struct q_buf ca = {0}, revocations = {0}, settings = {0};
     char host[HOST_NAME_MAX + 1] = "", *text;
     json_t *value;
 
     gethostname(host, sizeof(host));
     printable_disarm(host, strlen(host), false);
     for (size_t i = 0; i < facts->ca_count; i++)
-        q_buf_append(&authority, facts->ca[i].fingerprint, sizeof(facts->ca[i].fingerprint));
+        q_buf_append(&ca, facts->ca[i].fingerprint, sizeof(facts->ca[i].fingerprint));
     revocations_encode(revoked, &revocations);
     text_append(&settings, "%u %u %d %u %d %u %u", s->heartbeat_ms_min, s->heartbeat_ms_max, s->dpd_enabled,
                 s->dpd_coefficient_permille, s->keep_active_partition, s->lease_margin_ms,
                 s->nodes_per_cluster_max);
     value = json_pack("{s:s, s:I, s:I, s:o, s:o, s:o}", "host", host, "clusters",
                       (json_int_t)arbiter_cluster_count(arbiter), "clients",
-                      (json_int_t)arbiter_client_count(arbiter), "authority", digest(&authority),
-                      "revocations", digest(&revocations), "settings", digest(&settings));
+                      (json_int_t)arbiter_client_count(arbiter), "authority", digest(&ca), "revocations",
+                      digest(&revocations), "settings", digest(&settings));
     text = json_dumps(value, JSON_COMPACT);
     json_decref(value);
     return text;
@@ -53,7 +53,7 @@ static void read_arbiter(struct group_arbiter *arbiter, const struct q_buf *text
     static const char *const shared[][2] = {
         {"settings", "has other settings for votes: give all arbiters the same options"},
         {"revocations", "has another list of revoked certificates: copy the newest list to all arbiters"},
-        {"authority", "trusts other certificate authorities: copy the same certificates to all arbiters"},
+        {"authority", "trusts other CAs: copy the same certificates to all arbiters"},
     };
     json_t *value = json_loadb((const char *)q_buf_bytes(text), text->size, 0, NULL);
     const char *host = json_string_value(json_object_get(value, "host"));

@@ -136,7 +136,7 @@ void identity_warn_of_expiry(const struct identity *identity)
         log_line(LOG_WARNING, "TLS: %s", warning);
     warn_one("certificate", &facts->own, now);
     for (size_t i = 0; i < facts->ca_count; i++)
-        warn_one("certificate authority", &facts->ca[i], now);
+        warn_one("CA", &facts->ca[i], now);
 }
 
 void identity_warn_of_peer(const struct tls_peer_names *peer, const char *address)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's own certificate and the authorities it trusts: loaded at start, loaded again on SIGHUP (the
+ * The arbiter's own certificate and the CAs it trusts: loaded at start, loaded again on SIGHUP (the
  * old ones stay in use if that fails), and watched for expiry. Embedded in main's daemon; without TLS (-s
  * off) it stays empty.
  */

@@ -76,16 +76,16 @@ static json_t *tls_value(const struct status_source *source)
     bool required = settings->logic.tls != WIRE_TLS_UNSUPPORTED && settings->logic.client_cert_required;
     json_t *object =
         json_pack("{s:s, s:b}", "mode", modes[settings->logic.tls], "client_certificate_required", required);
-    json_t *authorities = json_array();
+    json_t *ca_certs = json_array();
     const struct tls_facts *facts;
 
     if (identity == NULL || identity->credentials == NULL)
-        return with(object, json_pack("{s:o, s:o}", "certificate", json_null(), "authorities", authorities));
+        return with(object, json_pack("{s:o, s:o}", "certificate", json_null(), "authorities", ca_certs));
     facts = tls_credentials_facts(identity->credentials);
     for (size_t i = 0; i < facts->ca_count; i++)
-        q_json_append(&authorities, certificate_value(&facts->ca[i]));
+        q_json_append(&ca_certs, certificate_value(&facts->ca[i]));
     return with(object, json_pack("{s:o, s:o, s:o}", "source", text_value(facts->source), "certificate",
-                                  certificate_value(&facts->own), "authorities", authorities));
+                                  certificate_value(&facts->own), "authorities", ca_certs));
 }
 
 static json_t *state_value(const struct state_dir *state)

@@ -127,5 +127,5 @@ void status_warnings(const struct status_source *source, struct status_warnings 
     facts = tls_credentials_facts(source->identity->credentials);
     warn_of_expiry(warnings, "Certificate", &facts->own);
     for (size_t i = 0; i < facts->ca_count; i++)
-        warn_of_expiry(warnings, "Certificate authority", &facts->ca[i]);
+        warn_of_expiry(warnings, "CA", &facts->ca[i]);
 }

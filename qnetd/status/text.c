@@ -62,7 +62,7 @@ static void put_own_lines(const struct status_source *source, struct q_buf *out)
 
         put_certificate(out, "Certificate:\t\t", &facts->own);
         for (size_t i = 0; i < facts->ca_count; i++)
-            put_certificate(out, "Certificate authority:\t", &facts->ca[i]);
+            put_certificate(out, "CA:\t", &facts->ca[i]);
     }
     put_group(source->group, out);
     status_warnings(source, &found);

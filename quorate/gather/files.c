@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "certs/logic/conf_value.h"
-#include "certs/store/authority.h"
-#include "certs/store/folder.h"
+#include "certs/store/ca.h"
+#include "certs/store/directory.h"
 #include "certs/tools/probe.h"
 #include "quorate/gather/gather.h"
 
@@ -129,13 +129,13 @@ static void gather_node_certificate(struct facts *facts)
 /* Writes the expiry time of the arbiter's certificate to standard output, if there is a certificate. */
 static _Noreturn void write_arbiter_expiry(void)
 {
-    struct certs_authority *authority;
+    struct certs_ca *ca;
     struct certs_place place;
     struct tm end;
 
     certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &place);
-    if (certs_authority_open(&place, CERTS_READ, &authority, NULL) == Q_OK) {
-        const X509 *cert = certs_authority_identity(authority)->cert;
+    if (certs_ca_open(&place, CERTS_READ, &ca, NULL) == Q_OK) {
+        const X509 *cert = certs_ca_identity(ca)->cert;
 
         if (cert != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1)
             (void)!write(STDOUT_FILENO, &(int64_t){timegm(&end)}, sizeof(int64_t));

@@ -84,20 +84,20 @@ static int open_listener(const struct options *options)
 }
 
 /*
- * An empty folder that no longer has a name becomes all of the file system, and a network without
+ * An empty directory that no longer has a name becomes all of the file system, and a network without
  * interfaces all of the network: also the sockets of Corosync, which have names there. What is open stays
  * open.
  */
 static int give_up_everything(const char *user)
 {
     const struct passwd *entry = getpwnam(user);
-    char folder[] = "/tmp/quorate-XXXXXX";
+    char directory[] = "/tmp/quorate-XXXXXX";
 
     if (entry == NULL)
         return fail(user, "There is no such user. Run systemd-sysusers, or name another one with --user");
     if (entry->pw_uid == 0)
         return fail(user, "The HTTP process must not run as root. Name another user with --user");
-    if (mkdtemp(folder) == NULL || chdir(folder) != 0 || rmdir(folder) != 0 || chroot(".") != 0 ||
+    if (mkdtemp(directory) == NULL || chdir(directory) != 0 || rmdir(directory) != 0 || chroot(".") != 0 ||
         unshare(CLONE_NEWNET) != 0 || setgroups(0, NULL) != 0 ||
         setresgid(entry->pw_gid, entry->pw_gid, entry->pw_gid) != 0 ||
         setresuid(entry->pw_uid, entry->pw_uid, entry->pw_uid) != 0 ||

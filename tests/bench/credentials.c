@@ -30,7 +30,7 @@
 #define VALID_DAYS 3650
 #define FIRST_SERIAL 101
 
-struct authority {
+struct ca {
     EVP_PKEY *key;
     X509 *cert;
     long serial; /* of the next certificate */
@@ -69,8 +69,8 @@ static void add_ca_extension(X509 *cert)
     X509_EXTENSION_free(ext);
 }
 
-/* A certificate for `key`; signed by itself, as a CA, while the authority has no certificate yet. */
-static X509 *issue(struct authority *ca, const char *common_name, EVP_PKEY *key)
+/* A certificate for `key`; signed by itself, as a CA, while the CA has no certificate yet. */
+static X509 *issue(struct ca *ca, const char *common_name, EVP_PKEY *key)
 {
     X509 *cert = X509_new();
     bool is_ca = ca->cert == NULL;
@@ -116,7 +116,7 @@ static void write_key(const char *dir, const char *name, EVP_PKEY *key)
     close_written(file);
 }
 
-static void write_server(const char *dir, struct authority *ca, EVP_PKEY *key)
+static void write_server(const char *dir, struct ca *ca, EVP_PKEY *key)
 {
     X509 *cert = issue(ca, "Qnetd Server", key);
     PKCS12 *p12 = PKCS12_create("", "QNetd Cert", key, cert, NULL, 0, 0, 0, 0, 0);
@@ -132,7 +132,7 @@ static void write_server(const char *dir, struct authority *ca, EVP_PKEY *key)
     EVP_PKEY_free(key);
 }
 
-static void write_clusters(const char *dir, struct authority *ca, unsigned count, EVP_PKEY *key)
+static void write_clusters(const char *dir, struct ca *ca, unsigned count, EVP_PKEY *key)
 {
     FILE *file = create(dir, "clusters.der");
     char name[BENCH_NAME_SIZE];
@@ -157,7 +157,7 @@ int main(int argc, char **argv)
     if (count == 0 || count > BENCH_CLUSTERS_MAX)
         die("cluster count out of range");
 
-    struct authority ca = {.key = make_key("RSA"), .serial = FIRST_SERIAL};
+    struct ca ca = {.key = make_key("RSA"), .serial = FIRST_SERIAL};
     ca.cert = issue(&ca, "QNet CA", ca.key);
     write_cert(argv[1], "ca.pem", ca.cert);
     write_server(argv[1], &ca, make_key(argc > 3 ? argv[3] : "RSA"));

@@ -26,9 +26,9 @@ static void certificates(const uint8_t *bytes, size_t size)
 
     if (certs_decode_certificates("file", bytes, size, &list, &why) != Q_OK)
         return;
-    (void)chain_check_authorities(list, &why);
+    (void)chain_check_ca_certs(list, &why);
     identity.cert = sk_X509_value(list, 0);
-    identity.authorities = list;
+    identity.ca_certs = list;
     (void)chain_check_client(&identity, &why);
     (void)chain_check_server(&identity, &why);
     certs_name_field(X509_get_subject_name(identity.cert), NID_commonName, name, sizeof(name));

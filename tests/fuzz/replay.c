@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The main function of a fuzz target that is not linked with libFuzzer: passes every file on the command
- * line, or in folders named there, to LLVMFuzzerTestOneInput, in the order of their names, and reports in
+ * line, or in directories named there, to LLVMFuzzerTestOneInput, in the order of their names, and reports in
  * TAP. A crash is the failure; the file that caused it is the last one named on standard output.
  */
 #include <dirent.h>
@@ -37,7 +37,7 @@ static unsigned replay_file(const char *path)
     return 1;
 }
 
-static unsigned replay_folder(const char *path)
+static unsigned replay_directory(const char *path)
 {
     struct dirent **names;
     unsigned count = 0;
@@ -72,7 +72,7 @@ int main(int argc, char **argv)
             perror(argv[i]);
             return 1;
         }
-        count = S_ISDIR(st.st_mode) ? replay_folder(argv[i]) : replay_file(argv[i]);
+        count = S_ISDIR(st.st_mode) ? replay_directory(argv[i]) : replay_file(argv[i]);
         printf("ok %d - %u inputs replayed without a finding\n", i, count);
     }
     return 0;

@@ -450,10 +450,10 @@ SEEDS = {
 
 def main():
     for target, make in SEEDS.items():
-        folder = os.path.join(sys.argv[1], target)
-        os.makedirs(folder, exist_ok=True)
+        directory = os.path.join(sys.argv[1], target)
+        os.makedirs(directory, exist_ok=True)
         for index, data in enumerate(make()):
-            with open(os.path.join(folder, "seed-%03d" % index), "wb") as file:
+            with open(os.path.join(directory, "seed-%03d" % index), "wb") as file:
                 file.write(data)
 
 

@@ -61,14 +61,14 @@ class Step:
     """Contents of a complete database; empty: PEM."""
     before: pathlib.Path = None
     former: frozenset = frozenset()
-    """Contents of the arbiter's database before a step in the change of authorities; every certificate in it has its key, before and after."""
+    """Contents of the arbiter's database before a step in the change of CAs; every certificate in it has its key, before and after."""
     calls: dict = None
     asks: int = 0
     """An arbiter that has certificates and must not lose them; those with the same number are one and the same."""
 
 
-AUTHORITY = frozenset({"QNet CA", "QNetd Cert"})
-BOTH = AUTHORITY | {"/CN=QNet CA"}
+CA = frozenset({"QNet CA", "QNetd Cert"})
+BOTH = CA | {"/CN=QNet CA"}
 TRUST = frozenset({"QNet CA"})
 CLUSTER = frozenset({"QNet CA", "Cluster Cert"})
 
@@ -97,13 +97,13 @@ def own_place():
 class Arbiter:
     """The daemon, for the duration of the with statement, with the present contents of its database."""
 
-    def __init__(self, folder):
-        self.folder = folder
+    def __init__(self, directory):
+        self.directory = directory
         self.process = None
 
     def __enter__(self):
-        files = ",".join(f"{name}={self.folder}/{name}" for name in ("lock_file", "local_socket_file"))
-        log = open(self.folder / "arbiter.log", "wb")  # pylint: disable=consider-using-with
+        files = ",".join(f"{name}={self.directory}/{name}" for name in ("lock_file", "local_socket_file"))
+        log = open(self.directory / "arbiter.log", "wb")  # pylint: disable=consider-using-with
         with log:
             # Not with a preexec_fn: the queue already has its thread here, so Python may block for ever before it gets to it.
             self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", DAEMON, "-f", "-S", f"enrol_program={ENROL},{files}"],
@@ -122,7 +122,7 @@ class Arbiter:
                 socket.create_connection(("127.0.0.1", 5403)).close()
                 return
             except ConnectionRefusedError:
-                assert time.monotonic() < end and self.process.poll() is None, (self.folder / "arbiter.log").read_text()
+                assert time.monotonic() < end and self.process.poll() is None, (self.directory / "arbiter.log").read_text()
                 time.sleep(0.02)
 
 
@@ -162,19 +162,19 @@ def listed(database):
 
 
 def keys_match(database):
-    """Whether the node's PEM certificate has its key beside it, and the node has the authority it should trust."""
-    own, authorities = database / "node.pem", database / "ca.pem"
+    """Whether the node's PEM certificate has its key beside it, and the node has the CA it should trust."""
+    own, ca_certs = database / "node.pem", database / "ca.pem"
     certificate = quiet(["openssl", "x509", "-in", own, "-noout", "-pubkey"]).stdout
     if quiet(["openssl", "pkey", "-in", own, "-pubout"]).stdout != certificate or "BEGIN PUBLIC KEY" not in certificate:
         return False
-    return not authorities.exists() or quiet(["openssl", "verify", "-CAfile", authorities, own]).returncode == 0
+    return not ca_certs.exists() or quiet(["openssl", "verify", "-CAfile", ca_certs, own]).returncode == 0
 
 
 def server_verifies():
-    """Whether the arbiter's PEM certificate has its key and comes from a stored authority; likewise the authority that signs."""
-    own, authority, trusted = ARBITER_PEM / "server.pem", ARBITER_PEM / "ca.key", ARBITER_PEM / "ca.pem"
+    """Whether the arbiter's PEM certificate has its key and comes from a stored CA; likewise the CA that signs."""
+    own, ca, trusted = ARBITER_PEM / "server.pem", ARBITER_PEM / "ca.key", ARBITER_PEM / "ca.pem"
     return all(quiet(["openssl", "pkey", "-in", one, "-pubout"]).stdout == quiet(["openssl", "x509", "-in", one, "-noout", "-pubkey"]).stdout
-               and quiet(["openssl", "verify", "-CAfile", trusted, one]).returncode == 0 for one in (own, authority))
+               and quiet(["openssl", "verify", "-CAfile", trusted, one]).returncode == 0 for one in (own, ca))
 
 
 def loose():
@@ -208,10 +208,10 @@ def check_whole(step, after_all):
             return f"{state[1]} keys"
         return None
     if step.database == ARBITER_PEM and not server_verifies():
-        return "an arbiter's certificate that does not go with its key, or with its authorities and theirs"
+        return "an arbiter's certificate that does not go with its key, or with its CAs and theirs"
     if (step.database / "node.pem").exists() and not keys_match(step.database):
-        return "a certificate that does not go with its key, or with the authorities"
-    return "no authority" if after_all and not (step.database / "ca.pem").exists() else None
+        return "a certificate that does not go with its key, or with the CAs"
+    return "no CA" if after_all and not (step.database / "ca.pem").exists() else None
 
 
 def try_point(step, call, number):
@@ -247,7 +247,7 @@ def try_point(step, call, number):
 def points(step):
     if sys.argv[1:] and step.name not in sys.argv[1:]:
         return
-    # Commands that ask an arbiter take the same steps as -m, and a change of authorities those of -i; they differ in which file
+    # Commands that ask an arbiter take the same steps as -m, and a change of CAs those of -i; they differ in which file
     # gets its name when.
     few = step.asks or step.former
     visible = ("renameat",) if few else VISIBLE
@@ -277,12 +277,12 @@ def prepare(states):
         stored = re.findall(r"stored in (.+)", must([DEVICE, "-r", "-n", "c", *form]))[-1]
         shutil.copy(re.findall(r"stored in (.+)", must([QNETD, "-s", "-c", stored, "-n", "c", *form]))[-1], PLACE / "qnetd/signed")
 
-    step("-i on the arbiter", [QNETD, "-i"], ARBITER, AUTHORITY)
+    step("-i on the arbiter", [QNETD, "-i"], ARBITER, CA)
     step("-i on a node", [DEVICE, "-i", "-c", ARBITER / "qnetd-cacert.crt"], NODE, TRUST)
     step("-r", [DEVICE, "-r", "-n", "c"], NODE, TRUST)
-    step("-s", [QNETD, "-s", "-c", NODE / "qdevice-net-node.crq", "-n", "c"], ARBITER, AUTHORITY)
-    step("--invite", [QNETD, "--invite", "c", "--node", "n1", "--node", "n2"], ARBITER, AUTHORITY)
-    step("--revoke", [QNETD, "--revoke", "c"], ARBITER, AUTHORITY)
+    step("-s", [QNETD, "-s", "-c", NODE / "qdevice-net-node.crq", "-n", "c"], ARBITER, CA)
+    step("--invite", [QNETD, "--invite", "c", "--node", "n1", "--node", "n2"], ARBITER, CA)
+    step("--revoke", [QNETD, "--revoke", "c"], ARBITER, CA)
     step("-M", [DEVICE, "-M", "-c", ARBITER / "cluster-c.crt"], NODE, CLUSTER)
     # Another node, whose certificate is replaced.
     shutil.copy(NODE / "qdevice-net-node.p12", PLACE / "qnetd/packed")
@@ -307,11 +307,11 @@ def prepare(states):
         shutil.rmtree(PLACE / "qdevice")
         (PLACE / "qdevice/net").mkdir(parents=True)
         step("--join --pem", [DEVICE, "--join", codes[1], "--host", "127.0.0.1", "--pem"], NODE_PEM, frozenset(), asks=1)
-    step("--renew of the arbiter", [QNETD, "--renew"], ARBITER, AUTHORITY, former=AUTHORITY)
-    step("--roll-over begin", [QNETD, "--roll-over", "begin"], ARBITER, BOTH, former=AUTHORITY)
+    step("--renew of the arbiter", [QNETD, "--renew"], ARBITER, CA, former=CA)
+    step("--roll-over begin", [QNETD, "--roll-over", "begin"], ARBITER, BOTH, former=CA)
     with Arbiter(states):
-        step("--renew --pem, of two authorities", [DEVICE, "--renew", "--host", "127.0.0.1", "--pem"], NODE_PEM, frozenset(), asks=2)
-    step("--roll-over finish", [QNETD, "--roll-over", "finish", "--force"], ARBITER, AUTHORITY, former=BOTH)
+        step("--renew --pem, of two CAs", [DEVICE, "--renew", "--host", "127.0.0.1", "--pem"], NODE_PEM, frozenset(), asks=2)
+    step("--roll-over finish", [QNETD, "--roll-over", "finish", "--force"], ARBITER, CA, former=BOTH)
     for name in ("begin", "finish"):
         step(f"--roll-over {name} --pem", [QNETD, "--pem", "--roll-over", name, "--force"], ARBITER_PEM, frozenset())
     return steps
@@ -336,7 +336,7 @@ def worker(steps, number, results):
         if not asking:
             continue
         restore(steps[asking[0][0]].before)
-        with tempfile.TemporaryDirectory() as folder, Arbiter(pathlib.Path(folder)):
+        with tempfile.TemporaryDirectory() as directory, Arbiter(pathlib.Path(directory)):
             try_points(steps, asking, results)
     results.put(None)
 
@@ -375,12 +375,12 @@ def main():
     foreign = runner.foreign_paths(BUILD)
     if foreign:
         skip_all("needs " + foreign)
-    with Tap() as tap, tempfile.TemporaryDirectory() as folder:
+    with Tap() as tap, tempfile.TemporaryDirectory() as directory:
         if not EVERYTHING:
-            runner.compile_c("quick-keys.c", f"{folder}/quick-keys.so", "-shared", "-fPIC")
-            os.environ["LD_PRELOAD"] = f"{folder}/quick-keys.so"
+            runner.compile_c("quick-keys.c", f"{directory}/quick-keys.so", "-shared", "-fPIC")
+            os.environ["LD_PRELOAD"] = f"{directory}/quick-keys.so"
         results = multiprocessing.Queue()
-        child = in_child(prepare_in_child, pathlib.Path(folder), results)
+        child = in_child(prepare_in_child, pathlib.Path(directory), results)
         steps = next_word(results, [child])
         child.join()
         children = [in_child(worker, steps, number, results) for number in range(WORKERS)]

@@ -305,17 +305,17 @@ def check_cmap(files):
 # ---- files of uidgid.d ----
 
 def check_uidgid_dir(files):
-    folder = CONF.parent / "uidgid.d"
-    folder.mkdir()
+    directory = CONF.parent / "uidgid.d"
+    directory.mkdir()
     write(cases.conf(), files)
     for text in ("uidgid {\nuid: 7\n}\n", "uidgid {\nfoo: 1\n}\n", "totem {\nversion: 2\n}\n", "uidgid {\nuid: nosuch\n}\n",
                  "foo: 1\n", "uid: 5\n", "uidgid {\nsub {\n}\n}\n", "uidgid {\nuid: 5\n", "}\n", "{\n", ""):
-        write(text, files, folder / "one")
+        write(text, files, directory / "one")
         status, errors, _ = upstream(CONF)
         our_status, our_errors, _, _ = ours(CONF)
         assert status == our_status, (text, errors, our_errors)
         assert not errors or our_errors[0].startswith(errors[0]), (errors, our_errors)
-    shutil.rmtree(folder)
+    shutil.rmtree(directory)
 
 
 def check_missing_file():

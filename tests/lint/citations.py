@@ -18,9 +18,9 @@ FOLD = re.compile(r"\n[ \t]*(?:\*(?!/)|#|//)?[ \t]*")
 
 
 def find_page(path, name):
-    """A page is cited by its path from the top, by its path from the citing file's folder, or by its name alone."""
-    for folder in ("", os.path.dirname(path), "docs", SPEC):
-        found = os.path.normpath(os.path.join(folder, name))
+    """A page is cited by its path from the top, by its path from the citing file's directory, or by its name alone."""
+    for directory in ("", os.path.dirname(path), "docs", SPEC):
+        found = os.path.normpath(os.path.join(directory, name))
         if os.path.isfile(os.path.join(tree.SRC, found)):
             return found
     return None

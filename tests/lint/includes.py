@@ -3,7 +3,7 @@
 """Includes point one way: main -> shell -> logic -> common/wire, and components never at one another; but certs/, which
 itself uses no other component, is a library to all of them.
 
-Pure files (common/wire, common/base, every logic folder) see each other and a short list
+Pure files (common/wire, common/base, every logic directory) see each other and a short list
 of C's headers; the time, descriptors, and the libraries that do I/O are out of their sight.
 
 The entries of a directory, its subdirectories and its modules (X.c with X.h), do not include each other in a cycle. What the files
@@ -26,15 +26,15 @@ INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)
 
 
-def folder(path):
+def directory(path):
     return path.rsplit("/", 1)[0] if "/" in path else ""
 
 
 def layer(path):
     """wire, pure (common/base), logic (of one component), or shell."""
-    if folder(path) == "common/wire":
+    if directory(path) == "common/wire":
         return "wire"
-    if folder(path) == "common/base":
+    if directory(path) == "common/base":
         return "pure"
     if path.startswith(LOGIC):
         return "logic"
@@ -62,8 +62,8 @@ def check(path, text, known):
                 wrong = "depends on common, not the other way round"
             elif own != "tests" and other == "tests":
                 wrong = "belongs to the tests"
-            elif own != "tests" and INSIDES.search(header) and not path.startswith(folder(header) + "/"):
-                wrong = "is for the files of its folder"
+            elif own != "tests" and INSIDES.search(header) and not path.startswith(directory(header) + "/"):
+                wrong = "is for the files of its directory"
             elif mine in ("wire", "pure") and layer(header) not in ("wire", "pure"):
                 wrong = "is not pure"
             elif mine == "logic" and layer(header) == "shell":
@@ -103,7 +103,7 @@ def check_cycles(texts):
     graph = {}
     for path, text in texts.items():
         for kind, header in INCLUDE.findall(text):
-            if kind == "<" or path.startswith("tests/") or INSIDES.search(path) and folder(path) == folder(header):
+            if kind == "<" or path.startswith("tests/") or INSIDES.search(path) and directory(path) == directory(header):
                 continue
             entry, other = siblings(path, header)
             if entry != other:
@@ -119,7 +119,7 @@ def main():
         for path, text in sources.items():
             findings += check(path, text, known)
         tree.tell(tap, "includes point from main to shell to logic to common/wire", findings)
-        tree.tell(tap, "neither modules nor folders include one another in a cycle", check_cycles(sources))
+        tree.tell(tap, "neither modules nor directories include one another in a cycle", check_cycles(sources))
 
         samples = [
             ("the time in logic", "qnetd/logic/a.c", "#include <time.h>"),
@@ -136,8 +136,8 @@ def main():
             ("a component in another", "qdevice/main.c", '#include "qnetd/shell.h"'),
             ("a component in certs", "certs/main.c", '#include "qnetd/shell.h"'),
             ("tests in a program", "qnetd/main.c", '#include "tests/a.h"'),
-            ("a path from the folder", "qnetd/main.c", '#include "shell.h"'),
-            ("the insides of another folder's machine", "qnetd/main.c", '#include "qnetd/logic/a_machine.h"'),
+            ("a path from the directory", "qnetd/main.c", '#include "shell.h"'),
+            ("the insides of another directory's machine", "qnetd/main.c", '#include "qnetd/logic/a_machine.h"'),
         ]
         known = {"qnetd/logic/a_machine.h", "common/base/err.h", "common/shell.h", "qnetd/shell.h", "qnetd/logic/a.h", "tests/a.h"}
         for name, path, text in samples:
@@ -149,8 +149,8 @@ def main():
         cycles = [
             ("two modules that need each other", {"a/b.h": '#include "a/c.h"', "a/c.c": '#include "a/b.h"'}),
             ("three modules in a cycle", {"a/b.c": '#include "a/c.h"', "a/c.c": '#include "a/d.h"', "a/d.h": '#include "a/b.h"'}),
-            ("two folders that need each other", {"a/b.c": '#include "c/d.h"', "c/e.c": '#include "a/f.h"'}),
-            ("a module and a folder that need each other", {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/b.h"'}),
+            ("two directories that need each other", {"a/b.c": '#include "c/d.h"', "c/e.c": '#include "a/f.h"'}),
+            ("a module and a directory that need each other", {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/b.h"'}),
         ]
         for name, texts in cycles:
             tree.tell_sample(tap, name, check_cycles(texts))

@@ -69,14 +69,14 @@ def check_overrides(paths):
 
 
 def installed(top):
-    return {os.path.join(folder, name)[len(top):]
-            for folder, _, names in os.walk(top) for name in names}
+    return {os.path.join(directory, name)[len(top):]
+            for directory, _, names in os.walk(top) for name in names}
 
 
 def main():
     if os.environ.get("Q_SANITIZED"):
         tree.skip_all("programs with sanitizers are not installed")
-    build = os.path.dirname(os.path.realpath(os.path.join(tree.BUILD, "Makefile")))  # BUILD may be a folder of links to it
+    build = os.path.dirname(os.path.realpath(os.path.join(tree.BUILD, "Makefile")))  # BUILD may be a directory of links to it
     with open(os.path.join(build, "Makefile")) as makefile:
         prefix = re.search(r"^prefix = (.*)$", makefile.read(), re.M).group(1)
     env = {key: value for key, value in os.environ.items() if not key.startswith(("MAKE", "MFLAGS"))}

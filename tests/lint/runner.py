@@ -66,7 +66,7 @@ def check_paths(tap, build):
     usual = "prefix = /usr/local\nsysconfdir = ${prefix}/etc\nlocalstatedir = ${prefix}/var\nrunstatedir = ${localstatedir}/run\n"
     for name, lines, wanted in (("the upstream paths", upstream, ""),
                                 ("configure's own", usual, "runstatedir=/usr/local/var/run"),
-                                ("another folder for the configuration", upstream.replace("/etc", "/opt/etc"), "sysconfdir=/opt/etc"),
+                                ("another directory for the configuration", upstream.replace("/etc", "/opt/etc"), "sysconfdir=/opt/etc"),
                                 ("no paths", "", "prefix=?")):
         with open(os.path.join(build, "Makefile"), "w") as file:
             file.write(lines)

@@ -50,9 +50,9 @@ def check_settings(path):
         "%s must not be there" % line for line in sorted(unwanted & lines)]
 
 
-def write(folder, text, name=SANDBOXED[0]):
+def write(directory, text, name=SANDBOXED[0]):
     """Write the text as a unit with this name; its program need not be installed here."""
-    path = os.path.join(folder, name)
+    path = os.path.join(directory, name)
     with open(path, "w") as file:
         file.write(re.sub(r"^ExecStart=\S+", "ExecStart=/bin/true", text, flags=re.M))
     return path
@@ -61,14 +61,14 @@ def write(folder, text, name=SANDBOXED[0]):
 def main():
     if not shutil.which("systemd-analyze"):
         tree.skip_all("systemd-analyze is not installed")
-    with tree.Tap() as tap, tempfile.TemporaryDirectory() as folder:
+    with tree.Tap() as tap, tempfile.TemporaryDirectory() as directory:
         text = sandboxed = device = core = ""
         for unit in sorted(glob.glob(os.path.join(tree.BUILD, "init", "*.service"))):
             name = os.path.basename(unit)
             with open(unit) as file:
                 text = file.read()
             tree.tell(tap, "%s has no placeholder left" % name, re.findall(r"@\w+@", text))
-            path = write(folder, text, name)
+            path = write(directory, text, name)
             tree.tell(tap, "%s is understood by systemd" % name, check_syntax(path))
             if name in SANDBOXED:
                 tree.tell(tap, "%s is sandboxed" % name, check_sandbox(path))
@@ -81,19 +81,19 @@ def main():
         tap.ok(text != "", "there is a unit to check")
         text = sandboxed
 
-        tree.tell_sample(tap, "an unknown setting", check_syntax(write(folder, text + "\n[Service]\nRestarts=no\n")))
+        tree.tell_sample(tap, "an unknown setting", check_syntax(write(directory, text + "\n[Service]\nRestarts=no\n")))
         loose = re.sub(r"^(?:Protect|Restrict|SystemCall|Capability|Private|Memory).*$", "", text, flags=re.M)
-        tree.tell_sample(tap, "a weak sandbox", check_sandbox(write(folder, loose)))
+        tree.tell_sample(tap, "a weak sandbox", check_sandbox(write(directory, loose)))
         tree.tell_sample(tap, "a unit that is not restarted",
-                         check_settings(write(folder, text.replace("Restart=on-failure", "Restart=on-abnormal"))))
+                         check_settings(write(directory, text.replace("Restart=on-failure", "Restart=on-abnormal"))))
         tree.tell_sample(tap, "a core that is restarted before its node is fenced",
-                         check_settings(write(folder, core.replace("Restart=no", "Restart=on-failure"), CORE)))
+                         check_settings(write(directory, core.replace("Restart=no", "Restart=on-failure"), CORE)))
         tree.tell_sample(tap, "a core without a directory for its ring",
-                         check_settings(write(folder, core.replace("StateDirectory=corosync", ""), CORE)))
+                         check_settings(write(directory, core.replace("StateDirectory=corosync", ""), CORE)))
         tree.tell_sample(tap, "a device that may not run in real time",
-                         check_settings(write(folder, device + "\n[Service]\nRestrictRealtime=yes\n", DEVICE)))
+                         check_settings(write(directory, device + "\n[Service]\nRestrictRealtime=yes\n", DEVICE)))
         tree.tell_sample(tap, "a voter that is killed with its daemon",
-                         check_settings(write(folder, device.replace("KillMode=process", "KillMode=mixed"), DEVICE)))
+                         check_settings(write(directory, device.replace("KillMode=process", "KillMode=mixed"), DEVICE)))
 
 
 main()

@@ -42,9 +42,9 @@ def check(archives):
             if name not in defined | ALLOWED | FORTIFIED]
 
 
-def sample(folder, name, text):
+def sample(directory, name, text):
     """Compiles text into an archive."""
-    source, archive = (os.path.join(folder, name + ending) for ending in (".c", ".a"))
+    source, archive = (os.path.join(directory, name + ending) for ending in (".c", ".a"))
     with open(source, "w") as file:
         file.write(text)
     subprocess.run(["cc", "-O2", "-c", "-o", source + ".o", source], check=True)
@@ -58,16 +58,16 @@ def main():
     with tree.Tap() as tap:
         tree.tell(tap, "pure code calls only other pure code and a short list",
                   check([os.path.join(tree.BUILD, name) for name in LIBRARIES]))
-        with tempfile.TemporaryDirectory() as folder:
+        with tempfile.TemporaryDirectory() as directory:
             for name, text in (
                     ("the clock", "#include <time.h>\nlong f(void) { return (long)time(0); }\n"),
                     ("randomness", "#include <stdlib.h>\nint f(void) { return rand(); }\n"),
                     ("output", '#include <stdio.h>\nvoid f(int i) { printf("%d", i); }\n'),
                     ("the end of the process", "#include <stdlib.h>\nvoid f(void) { exit(1); }\n"),
                     ("a library", "int SSL_read(void *);\nint f(void) { return SSL_read(0); }\n")):
-                tree.tell_sample(tap, name, check([sample(folder, "bad", text)]))
-            one = sample(folder, "one", "int other(void);\nint f(void) { return other(); }\n")
-            two = sample(folder, "two", "int other(void) { return 1; }\n")
+                tree.tell_sample(tap, name, check([sample(directory, "bad", text)]))
+            one = sample(directory, "one", "int other(void);\nint f(void) { return other(); }\n")
+            two = sample(directory, "two", "int other(void) { return 1; }\n")
             tree.tell(tap, "accepts calls between pure libraries", check([one, two]))
 
 

@@ -27,8 +27,8 @@ def files(*endings):
         found = [path for path in git.stdout.decode().split("\0") if path]
     else:  # an unpacked tarball, or no git
         found = []
-        for top, folders, names in os.walk(SRC):
-            folders[:] = [f for f in folders if not f.startswith(("build", "_build", ".", "autom4te", "__"))]
+        for top, directories, names in os.walk(SRC):
+            directories[:] = [f for f in directories if not f.startswith(("build", "_build", ".", "autom4te", "__"))]
             found += [os.path.relpath(os.path.join(top, name), SRC) for name in names
                       if name not in GENERATED and not name.endswith("~")]
     return sorted(path for path in found

@@ -56,9 +56,9 @@ goes_on() {
     docker restart quorate
     has_vote
 }
-needs_its_folder() {
+needs_its_directory() {
     mkdir /closed
-    { docker run --rm -v /closed:/var/lib/corosync-qnetd quorate-arbiter || true; } 2>&1 | grep "give its folder to user 5403"
+    { docker run --rm -v /closed:/var/lib/corosync-qnetd quorate-arbiter || true; } 2>&1 | grep "give its directory to user 5403"
 }
 
 unshare --net sleep infinity &
@@ -89,7 +89,7 @@ ok "the node has its vote again" has_vote
 ok "without its keys it ends, and makes no others" ends_without_a_key
 ok "without any certificates, too" ends_without_certificates
 ok "with them again, the node has its vote" goes_on
-ok "it says whose a folder must be" needs_its_folder
+ok "it says whose a directory must be" needs_its_directory
 
 there killall corosync-qdevice corosync
 docker rm -f quorate >/dev/null

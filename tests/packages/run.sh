@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-3-Clause
 # Usage: .ci/debian bookworm|trixie make check-packages|check-image
-# Tests what `make packages` and `make image` have made, as people use it: runs the parts (files of this folder) that it is given.
+# Tests what `make packages` and `make image` have made, as people use it: runs the parts (files of this directory) that it is given.
 # Only for a machine that is thrown away afterwards, without systemd: tests/vm has that.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1

@@ -317,9 +317,9 @@ def arbiter():
     journal = Journal()
     does("systemctl enable --now corosync-qnetd", "systemctl enable --now corosync-qnetd")
     does("corosync-qnetd-tool -s")
-    for folder in ("/run/corosync-qnetd", "/var/lib/corosync-qnetd"):
-        check("coroqnetd" in output(f"stat -c '%U %a' {folder}"), f"{folder} is its own", output(f"stat -c '%U %a' {folder}"))
-        note(folder + " " + output(f"stat -c '%U:%G %a' {folder}"))
+    for directory in ("/run/corosync-qnetd", "/var/lib/corosync-qnetd"):
+        check("coroqnetd" in output(f"stat -c '%U %a' {directory}"), f"{directory} is its own", output(f"stat -c '%U %a' {directory}"))
+        note(directory + " " + output(f"stat -c '%U:%G %a' {directory}"))
     reloads("corosync-qnetd")
     quiet("corosync-qnetd", journal)
     code = re.search(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", output("corosync-qnetd-certutil --invite trial"))

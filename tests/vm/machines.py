@@ -15,7 +15,7 @@ import sys
 import time
 import traceback
 
-from trees import FOLDER, Failure, base, call, need, ours_depend
+from trees import DIRECTORY, Failure, base, call, need, ours_depend
 
 BOOT = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "sudo"]
 SSH = ["openssh-server", "openssh-client"]
@@ -87,17 +87,17 @@ class Machine:
     def __init__(self, play, name, tree, config=CONFIG):
         self.name = name
         self.port = "vb-" + name.split(".", maxsplit=1)[0]
-        self.folder = FOLDER / f"run-{play}-{name}"
-        self.tree = self.folder / "root"
-        self.console = FOLDER / f"console-{play}-{name}.log"
+        self.directory = DIRECTORY / f"run-{play}-{name}"
+        self.tree = self.directory / "root"
+        self.console = DIRECTORY / f"console-{play}-{name}.log"
         self.process = None
         # Without control groups of their own, the machines would share those of their units, and remove each other's.
         mounts = [pathlib.Path("/sys/fs/cgroup", part) for part in ("", "systemd", "unified")]
         self.cgroups = [mount / f"qr-{play}-{name}" for mount in mounts if (mount / "cgroup.procs").exists()]
-        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
         for part in ("root", "changes", "work"):
-            (self.folder / part).mkdir(parents=True)
-        call("mount", "-t", "overlay", "-o", f"lowerdir={tree},upperdir={self.folder}/changes,workdir={self.folder}/work,volatile", "overlay",
+            (self.directory / part).mkdir(parents=True)
+        call("mount", "-t", "overlay", "-o", f"lowerdir={tree},upperdir={self.directory}/changes,workdir={self.directory}/work,volatile", "overlay",
              self.tree, log=self.console)
         etc = self.tree / "etc"
         (etc / "hostname").write_text(name + "\n")
@@ -192,13 +192,13 @@ class Machine:
                     os.rmdir(directory)
 
 
-def copy_packages(folder, machines):
-    """Each machine gets those of our packages that it needs, in the folder packages of root's home."""
+def copy_packages(directory, machines):
+    """Each machine gets those of our packages that it needs, in the directory packages of root's home."""
     for name, machine in machines.items():
         call("rm", "-rf", machine.tree / "root/packages")
         (machine.tree / "root/packages").mkdir()
         for package in OURS[name]:
-            shutil.copy(next(folder.glob(f"quorate-{package}_*.deb")), machine.tree / "root/packages")
+            shutil.copy(next(directory.glob(f"quorate-{package}_*.deb")), machine.tree / "root/packages")
 
 
 def debians_left(machine):
@@ -266,5 +266,5 @@ def run_play(trees, play):
             machine.end()
             if "--keep" not in sys.argv:
                 call("umount", "--lazy", machine.tree)
-                shutil.rmtree(machine.folder, ignore_errors=True)
+                shutil.rmtree(machine.directory, ignore_errors=True)
     print("end")

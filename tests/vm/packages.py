@@ -12,7 +12,7 @@ import pvecm
 from machines import (NODES, OURS, Machine, allow_ssh, check, copy_packages, debian_trees, debians_left, holds, quorate, reboot, run_play,
                       wait_three_votes)
 from pvecm import ARBITER_DB
-from trees import FOLDER, PACKAGES, blocks, call, say
+from trees import DIRECTORY, PACKAGES, blocks, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
 DEBIANS["n2"] = DEBIANS["n1"]
@@ -101,16 +101,16 @@ def first_cluster(machines):
 
 def newer():
     """The same packages with a higher version."""
-    folder = FOLDER / "newer"
-    shutil.rmtree(folder, ignore_errors=True)
-    folder.mkdir()
+    directory = DIRECTORY / "newer"
+    shutil.rmtree(directory, ignore_errors=True)
+    directory.mkdir()
     for path in PACKAGES.glob("*.deb"):
-        call("dpkg-deb", "-R", path, folder / "tree")
-        control = folder / "tree/DEBIAN/control"
+        call("dpkg-deb", "-R", path, directory / "tree")
+        control = directory / "tree/DEBIAN/control"
         control.write_text(re.sub(r"^Version: .*", r"\g<0>+newer", control.read_text(), flags=re.M))
-        call("dpkg-deb", "--root-owner-group", "-b", folder / "tree", folder)
-        shutil.rmtree(folder / "tree")
-    return folder
+        call("dpkg-deb", "--root-owner-group", "-b", directory / "tree", directory)
+        shutil.rmtree(directory / "tree")
+    return directory
 
 
 def daemons(machine):
@@ -125,7 +125,7 @@ def play(machines):
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     reboot(machines.values())
     first_cluster(machines)
-    authority = arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt")
+    ca = arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt")
 
     say("our packages take the place of Debian's")
     copy_packages(PACKAGES, machines)
@@ -163,7 +163,7 @@ def play(machines):
         machine.play("dpkg --purge " + " ".join(f"quorate-{package}" for package in OURS[name]))
     reboot(machines.values())
     settle(nodes, "after a reboot")
-    check(arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt") == authority, "the authority is the first one")
+    check(arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt") == ca, "the CA is the first one")
 
 
 run_play(debian_trees, play)

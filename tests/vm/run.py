@@ -17,7 +17,7 @@ import sys
 import time
 
 sys.dont_write_bytecode = True
-from trees import BUILD, FOLDER, Failure, base, call, need, say
+from trees import BUILD, DIRECTORY, Failure, base, call, need, say
 
 HERE = pathlib.Path(__file__).resolve().parent
 
@@ -46,7 +46,7 @@ Environment=LC_ALL=C.UTF-8 PYTHONUNBUFFERED=1
 
 def prepare(tree, play, machine):
     """Our programs are in /opt/ours, as installed by `make install`; the guest copies them over its own."""
-    log = FOLDER / "install.log"
+    log = DIRECTORY / "install.log"
     log.unlink(missing_ok=True)
     call("make", "-s", "-C", BUILD, "install", f"DESTDIR={tree}/opt/ours", log=log)
     trial = tree / "opt/trial"
@@ -113,8 +113,8 @@ def follow(process, answers, limit_s):
 
 
 def play_one(play, machine, keep):
-    tree = FOLDER / f"run-{play}-{os.getpid()}"
-    console = FOLDER / f"console-{play}-{machine}.log"
+    tree = DIRECTORY / f"run-{play}-{os.getpid()}"
+    console = DIRECTORY / f"console-{play}-{machine}.log"
     process = None
     try:
         packages = PLAYS[play] + (KERNEL if machine == "qemu" else [])
@@ -178,7 +178,7 @@ def main():
     if any(PLAYS[play] for play in options.only or PLAYS) and not (BUILD / "corosync-core").exists():
         sys.exit(f"{BUILD} has no programs: make")
     signal.signal(signal.SIGTERM, on_terminate)
-    FOLDER.mkdir(exist_ok=True)
+    DIRECTORY.mkdir(exist_ok=True)
     good, bad = 0, []
     for play in options.only or PLAYS:
         try:

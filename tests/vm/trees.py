@@ -9,7 +9,7 @@ import subprocess
 
 SRC = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("Q_BUILD") or SRC / "build").resolve()
-FOLDER = SRC / "build-vm"
+DIRECTORY = SRC / "build-vm"
 PACKAGES = SRC / "build" / ("packages-" + os.environ["Q_RELEASE"] if os.environ.get("Q_RELEASE") else "packages")  # make soak-packages
 RELEASE = os.environ.get("Q_RELEASE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
 
@@ -56,7 +56,7 @@ def ours_depend():
 
 def base(name, packages, also_as_files=()):
     """A tree with these Debian packages but none of our programs. With `also_as_files`, apt can install these again without a network."""
-    tree = FOLDER / f"base-{RELEASE}-{name}"
+    tree = DIRECTORY / f"base-{RELEASE}-{name}"
     made_of = tree.with_suffix(".packages")
     wanted = [*packages, *also_as_files]
     if made_of.exists() and made_of.read_text().split() == wanted:
@@ -64,7 +64,7 @@ def base(name, packages, also_as_files=()):
     need("mmdebstrap", "mmdebstrap")
     say(f"{tree.name}: installing {len(packages)} packages and what they need, once; two minutes")
     shutil.rmtree(tree, ignore_errors=True)
-    log = FOLDER / f"{tree.name}.log"
+    log = DIRECTORY / f"{tree.name}.log"
     log.unlink(missing_ok=True)
     keep = ["--skip=cleanup/apt/lists,cleanup/apt/cache", "--customize-hook=chroot \"$1\" apt-get install -y --download-only "
             + " ".join(also_as_files)] if also_as_files else []

@@ -15,7 +15,7 @@
  *   yes           | any      | unseen                     | no
  *   yes           | ACTIVATE | at once; -> no             | always
  *
- * A node is the authority for its own vote. The upstream daemon takes its own flags, even that of a vote cast
+ * A node is the CA for its own vote. The upstream daemon takes its own flags, even that of a vote cast
  * by the device, from its own broadcasts as they come back; one that waited for the token when the ring was
  * cut comes back on the next ring and turns a withdrawn vote on again (docs/observed.md, "relapse"). Here
  * only local events, a poll, a timeout or the end of the device, change this node's flags; its own broadcast

@@ -70,7 +70,7 @@ class Hands:
         first, ca, answer = self.nodes[0], "/etc/corosync/ca.crt", "/etc/corosync/answer"
         made = self.qnetd(arbiter_tool, "-i", *options)
         exported = re.search(r"^QNetd CA certificate is exported as (/.+)$", made.out, re.M)
-        check(exported, f"where the authority is: {made}")
+        check(exported, f"where the CA is: {made}")
         for node in self.nodes:
             self.carry(self.arbiter.host, exported[1], node, ca)
             self.device(node, node_tool, "-i", "-c", ca, *options)

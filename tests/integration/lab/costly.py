@@ -69,15 +69,15 @@ def records(certificates):
     return _in_records(b"\x0b" + _sized(_sized(b"".join(_sized(one) for one in certificates))))
 
 
-def hello(groups, shares, authorities=1):
-    """A ClientHello of TLS 1.3 with these supported groups and (group, key share), which names so many authorities."""
+def hello(groups, shares, ca_certs=1):
+    """A ClientHello of TLS 1.3 with these supported groups and (group, key share), which names so many CAs."""
     def vector(data):
         return struct.pack(">H", len(data)) + data
 
     def tagged(pairs):
         return vector(b"".join(struct.pack(">H", tag) + vector(data) for tag, data in pairs))
     extensions = tagged([(10, vector(struct.pack(f">{len(groups)}H", *groups))), (13, vector(b"\4\3\x08\4")), (43, b"\2\3\4"),
-                         (47, vector(vector(_sequence()) * authorities)), (51, tagged(shares))])
+                         (47, vector(vector(_sequence()) * ca_certs)), (51, tagged(shares))])
     return _in_records(b"\1" + _sized(b"\3\3" + bytes(33) + vector(b"\x13\1") + b"\1\0" + extensions))
 
 

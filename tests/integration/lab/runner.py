@@ -30,11 +30,11 @@ NEEDS = {
 
 
 PATHS = {"prefix": "/usr", "sysconfdir": "/etc", "localstatedir": "/var", "runstatedir": "/run"}
-"""Paths for which the build must be configured; each host has its own copy of these folders."""
+"""Paths for which the build must be configured; each host has its own copy of these directories."""
 
 
 def foreign_paths(build):
-    """Why the programs in the folder `build` cannot be used: with other paths they would change the machine's own files. Empty if they can."""
+    """Why the programs in the directory `build` cannot be used: with other paths they would change the machine's own files. Empty if they can."""
     try:
         lines = (pathlib.Path(build) / "Makefile").read_text(encoding="utf-8").splitlines()
     except OSError as error:
@@ -89,7 +89,7 @@ def certificates_path(scratch):
 
 
 def compile_c(source, target, *options):
-    """Compile one file of this folder."""
+    """Compile one file of this directory."""
     done = subprocess.run([os.environ.get("CC", "cc").split()[0], "-std=gnu17", "-O2", "-Wall", "-o", target, HERE / source,
                            *options], capture_output=True, text=True, check=False)
     if done.returncode != 0:

@@ -154,7 +154,7 @@ def play_again(arbiter, data):
 
 
 def forge(directory):
-    """Make an authority and an arbiter's certificate that look like the real ones; returns the file for `Middle`."""
+    """Make a CA and an arbiter's certificate that look like the real ones; returns the file for `Middle`."""
     def openssl(*words):
         subprocess.run(["/usr/bin/openssl", *words], cwd=directory, check=True, capture_output=True)
     openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "ca.key", "-out", "ca.pem", "-subj", "/CN=QNet CA",

@@ -23,7 +23,7 @@
 
 #define NOW ((int64_t)time(NULL))
 
-/* An authority, and a key that wants a certificate. */
+/* A CA, and a key that wants a certificate. */
 struct world {
     EVP_PKEY *ca_key;
     X509 *ca;
@@ -45,10 +45,10 @@ static int set_up(void **state)
 {
     static struct world w;
     struct certs_order order = {
-        .kind = CERTS_KIND_AUTHORITY, .common_name = CERTS_AUTHORITY_NAME, .serial = 101, .now = NOW};
+        .kind = CERTS_KIND_CA, .common_name = CERTS_CA_NAME, .serial = 101, .now = NOW};
     struct certs_signer self;
 
-    assert_int_equal(certs_key_new(CERTS_KIND_AUTHORITY, &w.ca_key, &why), Q_OK);
+    assert_int_equal(certs_key_new(CERTS_KIND_CA, &w.ca_key, &why), Q_OK);
     assert_int_equal(certs_key_new(CERTS_KIND_CLIENT, &w.key, &why), Q_OK);
     order.public_key = w.ca_key;
     self = (struct certs_signer){.key = w.ca_key};
@@ -97,9 +97,9 @@ static void servers_keep_the_name_that_devices_look_for(void **state)
                                                 .public_key = w->key,
                                                 .serial = 102,
                                                 .now = NOW});
-    struct certs_identity identity = {.cert = cert, .authorities = sk_X509_new_null()};
+    struct certs_identity identity = {.cert = cert, .ca_certs = sk_X509_new_null()};
 
-    sk_X509_push(identity.authorities, w->ca);
+    sk_X509_push(identity.ca_certs, w->ca);
     assert_int_equal(X509_check_host(cert, "arbiter.example.org", 0, 0, NULL), 1);
     assert_int_equal(X509_check_ip_asc(cert, "fd00::1", 0), 1);
     assert_int_equal(X509_get_extended_key_usage(cert), XKU_SSL_SERVER);
@@ -107,7 +107,7 @@ static void servers_keep_the_name_that_devices_look_for(void **state)
     /* Nobody can use the arbiter's certificate as a client, or a client's as the arbiter. */
     assert_int_equal(chain_check_client(&identity, &why), Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "extendedKeyUsage"));
-    sk_X509_free(identity.authorities);
+    sk_X509_free(identity.ca_certs);
     X509_free(cert);
 }
 
@@ -138,7 +138,7 @@ static X509_REQ *new_request(void)
     return request;
 }
 
-/* certificates.md, pain point 1: a request for an authority with the arbiter's name gives neither. */
+/* certificates.md, pain point 1: a request for a CA with the arbiter's name gives neither. */
 static void of_a_request_only_the_key_is_taken(void **state)
 {
     const struct world *w = *state;
@@ -239,7 +239,7 @@ static void the_identity_of_a_cluster_is_no_name_of_it(void **state)
     }
 }
 
-static void an_authority_that_has_ended_signs_nothing(void **state)
+static void a_ca_that_has_ended_signs_nothing(void **state)
 {
     const struct world *w = *state;
     const struct certs_signer signer = {.cert = w->ca, .key = w->ca_key};
@@ -256,26 +256,25 @@ static void an_authority_that_has_ended_signs_nothing(void **state)
 
 /* --- Judging ---------------------------------------------------------------------------------------- */
 
-static void a_foreign_authority_is_named_as_the_field_at_fault(void **state)
+static void a_foreign_ca_is_named_as_the_field_at_fault(void **state)
 {
     const struct world *w = *state;
-    struct certs_order order = {
-        .kind = CERTS_KIND_AUTHORITY, .common_name = "Other CA", .serial = 1, .now = NOW};
-    struct certs_identity identity = {.cert = client(w, "alpha"), .authorities = sk_X509_new_null()};
+    struct certs_order order = {.kind = CERTS_KIND_CA, .common_name = "Other CA", .serial = 1, .now = NOW};
+    struct certs_identity identity = {.cert = client(w, "alpha"), .ca_certs = sk_X509_new_null()};
     struct certs_signer self = {.key = w->key};
     X509 *other;
 
     order.public_key = w->key;
     assert_int_equal(certs_issue(&order, &self, &other, &why), Q_OK);
-    sk_X509_push(identity.authorities, other);
-    assert_int_equal(chain_check_authorities(identity.authorities, &why), Q_OK);
+    sk_X509_push(identity.ca_certs, other);
+    assert_int_equal(chain_check_ca_certs(identity.ca_certs, &why), Q_OK);
     assert_int_equal(chain_check_client(&identity, &why), Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "field issuer"));
-    /* A certificate that is not an authority is not accepted as one. */
-    sk_X509_push(identity.authorities, identity.cert);
-    assert_int_equal(chain_check_authorities(identity.authorities, &why), Q_ERR_INVALID);
+    /* A certificate that is not a CA is not accepted as one. */
+    sk_X509_push(identity.ca_certs, identity.cert);
+    assert_int_equal(chain_check_ca_certs(identity.ca_certs, &why), Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "basicConstraints"));
-    sk_X509_free(identity.authorities);
+    sk_X509_free(identity.ca_certs);
     X509_free(identity.cert);
     X509_free(other);
 }
@@ -283,13 +282,13 @@ static void a_foreign_authority_is_named_as_the_field_at_fault(void **state)
 static void a_client_s_certificate_does_not_pass_for_the_arbiter_s(void **state)
 {
     const struct world *w = *state;
-    struct certs_identity identity = {.cert = client(w, "alpha"), .authorities = sk_X509_new_null()};
+    struct certs_identity identity = {.cert = client(w, "alpha"), .ca_certs = sk_X509_new_null()};
 
-    sk_X509_push(identity.authorities, w->ca);
+    sk_X509_push(identity.ca_certs, w->ca);
     assert_int_equal(chain_check_client(&identity, &why), Q_OK);
     assert_int_equal(chain_check_server(&identity, &why), Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "Qnetd Server"));
-    sk_X509_free(identity.authorities);
+    sk_X509_free(identity.ca_certs);
     X509_free(identity.cert);
 }
 
@@ -372,23 +371,23 @@ static void what_is_packed_can_be_unpacked(void **state)
 {
     const struct world *w = *state;
     struct certs_identity packed = {
-        .cert = client(w, "alpha"), .key = w->key, .authorities = sk_X509_new_null()};
+        .cert = client(w, "alpha"), .key = w->key, .ca_certs = sk_X509_new_null()};
     struct certs_identity unpacked;
     struct q_buf bytes;
 
-    sk_X509_push(packed.authorities, w->ca);
+    sk_X509_push(packed.ca_certs, w->ca);
     q_buf_init(&bytes);
     assert_int_equal(certs_encode_pkcs12(&packed, &bytes, &why), Q_OK);
     assert_int_equal(certs_decode_pkcs12("FILE", q_buf_bytes(&bytes), bytes.size, &unpacked, &why), Q_OK);
     assert_int_equal(X509_cmp(unpacked.cert, packed.cert), 0);
     assert_int_equal(EVP_PKEY_eq(unpacked.key, w->key), 1);
-    assert_int_equal(sk_X509_num(unpacked.authorities), 1);
+    assert_int_equal(sk_X509_num(unpacked.ca_certs), 1);
     certs_identity_fini(&unpacked);
     bytes.data[bytes.size / 2] ^= 1;
     assert_int_equal(certs_decode_pkcs12("FILE", q_buf_bytes(&bytes), bytes.size, &unpacked, &why),
                      Q_ERR_INVALID);
     certs_buf_clean(&bytes);
-    sk_X509_free(packed.authorities);
+    sk_X509_free(packed.ca_certs);
     X509_free(packed.cert);
 }
 
@@ -417,8 +416,8 @@ int main(void)
         cmocka_unit_test(weak_and_odd_keys_are_refused),
         cmocka_unit_test(names_of_any_allowed_length_and_letters_come_out_as_they_went_in),
         cmocka_unit_test(the_identity_of_a_cluster_is_no_name_of_it),
-        cmocka_unit_test(an_authority_that_has_ended_signs_nothing),
-        cmocka_unit_test(a_foreign_authority_is_named_as_the_field_at_fault),
+        cmocka_unit_test(a_ca_that_has_ended_signs_nothing),
+        cmocka_unit_test(a_foreign_ca_is_named_as_the_field_at_fault),
         cmocka_unit_test(a_client_s_certificate_does_not_pass_for_the_arbiter_s),
         cmocka_unit_test(certificates_are_read_in_every_form_that_is_about),
         cmocka_unit_test(a_wrong_file_is_called_what_it_is),

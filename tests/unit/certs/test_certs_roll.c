@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A change of an arbiter's authority, in both forms of stores: what each step leaves, and that handshakes
+ * A change of an arbiter's CA, in both forms of stores: what each step leaves, and that handshakes
  * between the stores, as loaded by the daemons, succeed as long as they should; and a new certificate for the
  * arbiter.
  */
@@ -17,7 +17,7 @@
 #include <openssl/x509v3.h>
 
 #include "certs/logic/name.h"
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 #include "certs/store/node_store.h"
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
@@ -44,7 +44,7 @@ static struct q_failure why;
 static int set_up(void **state, enum certs_form form)
 {
     static const char *const names[NODES] = {"n0/store", "n1/store", "n2/store"};
-    const struct certs_authority_params wish = {0};
+    const struct certs_ca_params wish = {0};
     struct world *w = calloc(1, sizeof(*w));
 
     w->dir = test_dir_make();
@@ -54,7 +54,7 @@ static int set_up(void **state, enum certs_form form)
         w->node_dirs[i] = test_path(w->dir, names[i]);
         w->nodes[i] = (struct certs_place){.form = form, .dir = w->node_dirs[i]};
     }
-    good(certs_authority_create(&w->arbiter, &wish, &why));
+    good(certs_ca_create(&w->arbiter, &wish, &why));
     *state = w;
     return 0;
 }
@@ -81,11 +81,11 @@ static int tear_down(void **state)
     return 0;
 }
 
-static struct certs_authority *arbiter_of(const struct world *w)
+static struct certs_ca *arbiter_of(const struct world *w)
 {
-    struct certs_authority *a;
+    struct certs_ca *a;
 
-    good(certs_authority_open(&w->arbiter, CERTS_CHANGE, &a, &why));
+    good(certs_ca_open(&w->arbiter, CERTS_CHANGE, &a, &why));
     return a;
 }
 
@@ -93,8 +93,8 @@ enum step { RENEW, BEGIN, FINISH };
 
 static enum q_err take_step(const struct world *w, enum step step, const char *const *names)
 {
-    const struct certs_authority_params wish = {.alternatives = names};
-    struct certs_authority *a = arbiter_of(w);
+    const struct certs_ca_params wish = {.alternatives = names};
+    struct certs_ca *a = arbiter_of(w);
     enum q_err err = Q_OK;
 
     switch (step) {
@@ -108,16 +108,16 @@ static enum q_err take_step(const struct world *w, enum step step, const char *c
         err = roll_over_finish(a, &wish, &why);
         break;
     }
-    certs_authority_close(a);
+    certs_ca_close(a);
     return err;
 }
 
 static bool has_begun(const struct world *w)
 {
-    struct certs_authority *a = arbiter_of(w);
+    struct certs_ca *a = arbiter_of(w);
     bool begun = roll_over_has_begun(a);
 
-    certs_authority_close(a);
+    certs_ca_close(a);
     return begun;
 }
 
@@ -125,17 +125,17 @@ static bool has_begun(const struct world *w)
 static void enrol(const struct world *w, int number)
 {
     struct certs_order order = {.common_name = "alpha", .node_name = "n1"};
-    struct certs_authority *a = arbiter_of(w);
-    struct certs_identity identity = {.authorities = certs_authority_identity(a)->authorities};
+    struct certs_ca *a = arbiter_of(w);
+    struct certs_identity identity = {.ca_certs = certs_ca_identity(a)->ca_certs};
 
     identity.key = EVP_EC_gen("P-256"); /* quick to make */
     assert_non_null(identity.key);
     order.public_key = identity.key;
-    good(certs_authority_issue(a, &order, &identity.cert, &why));
-    good(certs_node_install(&w->nodes[number], &identity, CERTS_REPLACE_AUTHORITIES, &why));
-    identity.authorities = NULL; /* borrowed */
+    good(certs_ca_issue(a, &order, &identity.cert, &why));
+    good(certs_node_install(&w->nodes[number], &identity, CERTS_REPLACE_CA_CERTS, &why));
+    identity.ca_certs = NULL; /* borrowed */
     certs_identity_fini(&identity);
-    certs_authority_close(a);
+    certs_ca_close(a);
 }
 
 /* ---- as the daemons load them -------------------------------------------------------------------------- */
@@ -144,7 +144,7 @@ static struct tls_credentials *load(const struct certs_place *place, enum tls_ro
 {
     bool server = role == TLS_ROLE_SERVER;
     char *own = test_path(place->dir, server ? CERTS_PEM_SERVER : CERTS_PEM_NODE);
-    char *ca = test_path(place->dir, CERTS_PEM_AUTHORITY);
+    char *ca = test_path(place->dir, CERTS_PEM_CA);
     struct tls_credentials_source source = {.client_cert_required = server,
                                             .peer_name = server ? NULL : "Qnetd Server"};
     struct tls_credentials *out;
@@ -178,8 +178,8 @@ static enum outcome meet(const struct world *w, int number)
         bool here = strstr(tls_channel_error(&pair.client), "the peer's certificate") != NULL;
 
         outcome = here ? NODE_REFUSES : ARBITER_REFUSES;
-        assert_non_null(strstr(tls_channel_error(here ? &pair.client : &pair.server),
-                               "not issued by a trusted authority"));
+        assert_non_null(
+            strstr(tls_channel_error(here ? &pair.client : &pair.server), "not issued by a trusted CA"));
     }
     tls_pair_fini(&pair);
     tls_credentials_unref(arbiter);
@@ -190,16 +190,16 @@ static enum outcome meet(const struct world *w, int number)
 /* An administrator adds another anchor on a node by hand. */
 static void trust_more(const struct world *w, int number)
 {
-    struct certs_authority *a = arbiter_of(w);
+    struct certs_ca *a = arbiter_of(w);
     struct certs_identity identity;
 
     good(certs_node_load(&w->nodes[number], &identity, &why));
-    sk_X509_pop_free(identity.authorities, X509_free);
-    identity.authorities = certs_authority_identity(a)->authorities;
-    good(certs_node_install(&w->nodes[number], &identity, CERTS_REPLACE_AUTHORITIES, &why));
-    identity.authorities = NULL;
+    sk_X509_pop_free(identity.ca_certs, X509_free);
+    identity.ca_certs = certs_ca_identity(a)->ca_certs;
+    good(certs_node_install(&w->nodes[number], &identity, CERTS_REPLACE_CA_CERTS, &why));
+    identity.ca_certs = NULL;
     certs_identity_fini(&identity);
-    certs_authority_close(a);
+    certs_ca_close(a);
 }
 
 static void nobody_who_goes_along_is_ever_refused(void **state)
@@ -228,12 +228,12 @@ static void nobody_who_goes_along_is_ever_refused(void **state)
 
 /* ---- what the steps leave ------------------------------------------------------------------------------ */
 
-/* How many authorities there are; a new node gets them in a file, the one by which it must know the arbiter
+/* How many CAs there are; a new node gets them in a file, the one by which it must know the arbiter
  * first. */
-static void check_authorities(const struct world *w, int count)
+static void check_ca_certs(const struct world *w, int count)
 {
-    const char *name = w->arbiter.form == CERTS_PEM ? CERTS_PEM_AUTHORITY : CERTS_EXPORTED_AUTHORITY;
-    struct certs_authority *a = arbiter_of(w);
+    const char *name = w->arbiter.form == CERTS_PEM ? CERTS_PEM_CA : CERTS_EXPORTED_CA;
+    struct certs_ca *a = arbiter_of(w);
     char *path = test_path(w->arbiter_dir, name), *bytes;
     STACK_OF(X509) * list;
     size_t size;
@@ -241,21 +241,20 @@ static void check_authorities(const struct world *w, int count)
     good(certs_file_read(path, &bytes, &size, &why));
     good(certs_decode_certificates(name, bytes, size, &list, &why));
     assert_int_equal(sk_X509_num(list), count);
-    assert_int_equal(sk_X509_num(certs_authority_identity(a)->authorities), count);
-    assert_int_equal(X509_verify(certs_authority_identity(a)->cert, X509_get0_pubkey(sk_X509_value(list, 0))),
-                     1);
+    assert_int_equal(sk_X509_num(certs_ca_identity(a)->ca_certs), count);
+    assert_int_equal(X509_verify(certs_ca_identity(a)->cert, X509_get0_pubkey(sk_X509_value(list, 0))), 1);
     sk_X509_pop_free(list, X509_free);
     free(bytes);
     free(path);
-    certs_authority_close(a);
+    certs_ca_close(a);
 }
 
 static X509 *signing(const struct world *w)
 {
-    struct certs_authority *a = arbiter_of(w);
-    X509 *cert = X509_dup(certs_authority_certificate(a));
+    struct certs_ca *a = arbiter_of(w);
+    X509 *cert = X509_dup(certs_ca_certificate(a));
 
-    certs_authority_close(a);
+    certs_ca_close(a);
     return cert;
 }
 
@@ -264,11 +263,11 @@ static void steps_can_be_repeated(void **state)
     const struct world *w = *state;
     X509 *old = signing(w), *new, *after;
 
-    check_authorities(w, 1);
+    check_ca_certs(w, 1);
     for (int i = 0; i < 2; i++) {
         good(take_step(w, BEGIN, NULL));
         assert_true(has_begun(w));
-        check_authorities(w, 2);
+        check_ca_certs(w, 2);
     }
     new = signing(w);
     assert_false(certs_same(old, new));
@@ -277,12 +276,12 @@ static void steps_can_be_repeated(void **state)
     for (int i = 0; i < 2; i++) {
         good(take_step(w, FINISH, NULL));
         assert_false(has_begun(w));
-        check_authorities(w, 1);
+        check_ca_certs(w, 1);
     }
     after = signing(w);
     assert_true(certs_same(new, after));
     good(take_step(w, BEGIN, NULL));
-    check_authorities(w, 2);
+    check_ca_certs(w, 2);
     X509_free(after);
     X509_free(old);
     X509_free(new);
@@ -300,12 +299,12 @@ static void a_change_under_way_survives_conversion(void **state)
     test_write_text(list, "not to be forgotten");
     converted.arbiter.form = w->arbiter.form == CERTS_PEM ? CERTS_NSS : CERTS_PEM;
     converted.arbiter.dir = converted.arbiter_dir = other;
-    good(certs_authority_convert(&w->arbiter, &converted.arbiter, &why));
+    good(certs_ca_convert(&w->arbiter, &converted.arbiter, &why));
     assert_true(has_begun(&converted));
-    check_authorities(&converted, 2);
+    check_ca_certs(&converted, 2);
     assert_int_equal(revoked_read(other, &revoked, &why), Q_ERR_INVALID);
     good(take_step(&converted, FINISH, NULL));
-    check_authorities(&converted, 1);
+    check_ca_certs(&converted, 1);
     free(list);
     free(other);
 }
@@ -347,7 +346,7 @@ static void a_database_is_good_between_its_two_renames(void **state)
             enrol(w, 0);
             copy_file(w->node_dirs[0], "kept", "cert9.db");
             good(certs_node_load(&w->nodes[0], &loaded, &why));
-            assert_int_equal(sk_X509_num(loaded.authorities), 1);
+            assert_int_equal(sk_X509_num(loaded.ca_certs), 1);
             certs_identity_fini(&loaded);
             enrol(w, 0);
         }
@@ -366,23 +365,22 @@ static void the_arbiter_s_own_is_renewed_with_its_names(void **state)
 {
     static const char *const names[] = {"DNS:arbiter.example", "IP:10.0.0.1", NULL};
     const struct world *w = *state;
-    struct certs_authority *a;
+    struct certs_ca *a;
     X509 *before = NULL;
 
     enrol(w, 0);
     for (int round = 0; round < 2; round++) {
         good(take_step(w, RENEW, round == 0 ? names : NULL));
         a = arbiter_of(w);
-        assert_true(has_name(certs_authority_identity(a)->cert, "Qnetd Server"));
-        assert_true(has_name(certs_authority_identity(a)->cert, "arbiter.example"));
-        assert_true(has_name(certs_authority_identity(a)->cert, "10.0.0.1"));
+        assert_true(has_name(certs_ca_identity(a)->cert, "Qnetd Server"));
+        assert_true(has_name(certs_ca_identity(a)->cert, "arbiter.example"));
+        assert_true(has_name(certs_ca_identity(a)->cert, "10.0.0.1"));
         if (before != NULL)
             assert_int_not_equal(
-                EVP_PKEY_eq(X509_get0_pubkey(before), X509_get0_pubkey(certs_authority_identity(a)->cert)),
-                1);
+                EVP_PKEY_eq(X509_get0_pubkey(before), X509_get0_pubkey(certs_ca_identity(a)->cert)), 1);
         X509_free(before);
-        before = X509_dup(certs_authority_identity(a)->cert);
-        certs_authority_close(a);
+        before = X509_dup(certs_ca_identity(a)->cert);
+        certs_ca_close(a);
         assert_int_equal(meet(w, 0), ACCEPTED);
     }
     X509_free(before);

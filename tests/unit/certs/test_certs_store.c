@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 #include "certs/logic/serial.h"
-#include "certs/store/authority.h"
-#include "certs/store/folder.h"
+#include "certs/store/ca.h"
+#include "certs/store/directory.h"
 #include "certs/store/node_store.h"
 #include "common/os/clock.h"
 #include "tests/unit/support/certs.h"
@@ -67,25 +67,25 @@ static int tear_down(void **state)
 
 static enum q_err create(const struct world *w)
 {
-    const struct certs_authority_params wish = {0};
+    const struct certs_ca_params wish = {0};
 
-    return certs_authority_create(&w->arbiter, &wish, &why);
+    return certs_ca_create(&w->arbiter, &wish, &why);
 }
 
-static struct certs_authority *open_arbiter(const struct world *w, enum certs_access access)
+static struct certs_ca *open_arbiter(const struct world *w, enum certs_access access)
 {
-    struct certs_authority *a;
+    struct certs_ca *a;
 
-    if (certs_authority_open(&w->arbiter, access, &a, &why) != Q_OK)
+    if (certs_ca_open(&w->arbiter, access, &a, &why) != Q_OK)
         fail_msg("%s", why.text);
     return a;
 }
 
-static enum q_err issue(struct certs_authority *a, const char *name, EVP_PKEY *key, X509 **cert)
+static enum q_err issue(struct certs_ca *a, const char *name, EVP_PKEY *key, X509 **cert)
 {
     const struct certs_order order = {.common_name = name, .public_key = key};
 
-    return certs_authority_issue(a, &order, cert, &why);
+    return certs_ca_issue(a, &order, cert, &why);
 }
 
 static int64_t made_ms(X509 *cert)
@@ -119,20 +119,20 @@ static unsigned mode_of(const char *dir, const char *name)
 static void an_arbiter_s_store_is_made_once(void **state)
 {
     const struct world *w = *state;
-    struct certs_authority *a;
-    X509 *ca;
+    struct certs_ca *a;
+    X509 *root;
 
     assert_int_equal(create(w), Q_OK);
     a = open_arbiter(w, CERTS_READ);
-    ca = X509_dup(certs_authority_certificate(a));
-    assert_non_null(certs_authority_identity(a)->cert);
-    certs_authority_close(a);
+    root = X509_dup(certs_ca_certificate(a));
+    assert_non_null(certs_ca_identity(a)->cert);
+    certs_ca_close(a);
     assert_int_equal(create(w), Q_ERR_BUSY);
     assert_non_null(strstr(why.text, "already exists"));
     a = open_arbiter(w, CERTS_READ);
-    assert_int_equal(X509_cmp(certs_authority_certificate(a), ca), 0);
-    certs_authority_close(a);
-    X509_free(ca);
+    assert_int_equal(X509_cmp(certs_ca_certificate(a), root), 0);
+    certs_ca_close(a);
+    X509_free(root);
 }
 
 static void others_read_nothing_and_the_group_writes_nothing(void **state)
@@ -154,7 +154,7 @@ static void what_is_made_is_newer_than_every_revocation(void **state)
     char *revoked = test_path(w->arbiter_dir, CERTS_REVOKED);
     EVP_PKEY *key = some_key();
     int64_t before_ms = clock_wall_ms();
-    struct certs_authority *a;
+    struct certs_ca *a;
     X509 *cert, *later;
 
     assert_int_equal(create(w), Q_OK);
@@ -168,7 +168,7 @@ static void what_is_made_is_newer_than_every_revocation(void **state)
     X509_free(later);
     test_write_text(revoked, "damaged\n");
     assert_int_equal(issue(a, "alpha", key, &later), Q_ERR_INVALID);
-    certs_authority_close(a);
+    certs_ca_close(a);
     X509_free(cert);
     EVP_PKEY_free(key);
     free(revoked);
@@ -178,13 +178,13 @@ static void a_daemon_signs_and_leaves_nothing(void **state)
 {
     const struct world *w = *state;
     EVP_PKEY *key = some_key();
-    struct certs_authority *a;
+    struct certs_ca *a;
     X509 *cert;
 
     assert_int_equal(create(w), Q_OK);
     a = open_arbiter(w, CERTS_READ);
     assert_int_equal(issue(a, "alpha", key, &cert), Q_OK);
-    certs_authority_close(a);
+    certs_ca_close(a);
     assert_int_equal(mode_of(w->arbiter_dir, "issued"), 0);
     X509_free(cert);
     EVP_PKEY_free(key);
@@ -194,7 +194,7 @@ static void names_that_others_have_in_other_letters_are_refused(void **state)
 {
     const struct world *w = *state;
     EVP_PKEY *key = some_key();
-    struct certs_authority *a;
+    struct certs_ca *a;
     X509 *cert, *none;
 
     assert_int_equal(create(w), Q_OK);
@@ -204,7 +204,7 @@ static void names_that_others_have_in_other_letters_are_refused(void **state)
     assert_non_null(strstr(why.text, "\"Alpha\""));
     assert_int_equal(issue(a, "Qnetd Server", key, &none), Q_ERR_INVALID);
     assert_int_equal(issue(a, "a/b", key, &none), Q_ERR_INVALID);
-    certs_authority_close(a);
+    certs_ca_close(a);
     X509_free(cert);
     EVP_PKEY_free(key);
 }
@@ -215,7 +215,7 @@ static void signers_take_turns(void **state)
     enum { SIGNERS = 4, EACH = 3 };
     const struct world *w = *state;
     EVP_PKEY *key = some_key();
-    struct certs_authority *a;
+    struct certs_ca *a;
     STACK_OF(X509) * issued;
     size_t unreadable;
 
@@ -228,10 +228,10 @@ static void signers_take_turns(void **state)
         for (int k = 0; k < EACH; k++) {
             X509 *cert;
 
-            if (certs_authority_open(&w->arbiter, CERTS_CHANGE, &a, &why) != Q_OK ||
+            if (certs_ca_open(&w->arbiter, CERTS_CHANGE, &a, &why) != Q_OK ||
                 issue(a, "alpha", key, &cert) != Q_OK)
                 _exit(1);
-            certs_authority_close(a);
+            certs_ca_close(a);
         }
         _exit(0);
     }
@@ -242,11 +242,11 @@ static void signers_take_turns(void **state)
         assert_int_equal(status, 0);
     }
     a = open_arbiter(w, CERTS_READ);
-    assert_int_equal(certs_authority_issued(a, &issued, &unreadable, &why), Q_OK);
+    assert_int_equal(certs_ca_issued(a, &issued, &unreadable, &why), Q_OK);
     assert_int_equal(sk_X509_num(issued), SIGNERS * EACH);
     assert_int_equal(unreadable, 0);
     sk_X509_pop_free(issued, X509_free);
-    certs_authority_close(a);
+    certs_ca_close(a);
     EVP_PKEY_free(key);
 }
 
@@ -254,21 +254,21 @@ static void a_tool_that_hangs_is_named(void **state)
 {
     const struct world *w = *state;
     char *parent = test_path(w->dir, "qnetd");
-    struct certs_authority *a;
+    struct certs_ca *a;
     char holder[64];
     int fd;
 
     assert_int_equal(create(w), Q_OK);
     fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_EX), 0);
-    certs_folder_patience_ms = 100;
+    certs_directory_patience_ms = 100;
     assert_int_equal(prctl(PR_SET_NAME, "a\033[m"), 0); /* the holder chooses its name */
-    assert_int_equal(certs_authority_open(&w->arbiter, CERTS_CHANGE, &a, &why), Q_ERR_BUSY);
+    assert_int_equal(certs_ca_open(&w->arbiter, CERTS_CHANGE, &a, &why), Q_ERR_BUSY);
     snprintf(holder, sizeof(holder), "a?[m (process %d) has been working on", getpid());
     if (strstr(why.text, holder) == NULL)
         fail_msg("%s in: %s", holder, why.text);
     close(fd);
-    certs_authority_close(open_arbiter(w, CERTS_CHANGE));
+    certs_ca_close(open_arbiter(w, CERTS_CHANGE));
     free(parent);
 }
 
@@ -283,7 +283,7 @@ static void files_that_only_root_can_reach_are_opened_as_root(void **state)
     certs = test_path(w->arbiter_dir, "cert9.db");
     assert_int_equal(create(w), Q_OK);
     assert_int_equal(chown(w->arbiter_dir, 0, 0) | chown(certs, 65534, 0), 0);
-    certs_authority_close(open_arbiter(w, CERTS_READ));
+    certs_ca_close(open_arbiter(w, CERTS_READ));
     assert_int_equal(geteuid(), 0);
     free(certs);
 }
@@ -293,26 +293,26 @@ static void files_that_only_root_can_reach_are_opened_as_root(void **state)
 /* A certificate of this arbiter for the key. */
 static X509 *certificate_for(const struct world *w, const char *name, EVP_PKEY *key)
 {
-    struct certs_authority *a = open_arbiter(w, CERTS_CHANGE);
+    struct certs_ca *a = open_arbiter(w, CERTS_CHANGE);
     X509 *cert;
 
     if (issue(a, name, key, &cert) != Q_OK)
         fail_msg("%s", why.text);
-    certs_authority_close(a);
+    certs_ca_close(a);
     return cert;
 }
 
 static void create_node(const struct world *w)
 {
-    struct certs_authority *a = open_arbiter(w, CERTS_READ);
-    STACK_OF(X509) *authorities = sk_X509_new_null();
+    struct certs_ca *a = open_arbiter(w, CERTS_READ);
+    STACK_OF(X509) *ca_certs = sk_X509_new_null();
 
-    sk_X509_push(authorities, certs_authority_certificate(a));
-    if (certs_node_create(&w->node, authorities, &why) != Q_OK)
+    sk_X509_push(ca_certs, certs_ca_certificate(a));
+    if (certs_node_create(&w->node, ca_certs, &why) != Q_OK)
         fail_msg("%s", why.text);
-    assert_int_equal(certs_node_create(&w->node, authorities, &why), Q_ERR_BUSY);
-    sk_X509_free(authorities);
-    certs_authority_close(a);
+    assert_int_equal(certs_node_create(&w->node, ca_certs, &why), Q_ERR_BUSY);
+    sk_X509_free(ca_certs);
+    certs_ca_close(a);
 }
 
 static void a_node_takes_the_answer_to_its_request_and_replaces_the_former(void **state)
@@ -335,7 +335,7 @@ static void a_node_takes_the_answer_to_its_request_and_replaces_the_former(void 
         assert_int_equal(certs_node_load(&w->node, &loaded, &why), Q_OK);
         assert_int_equal(X509_cmp(loaded.cert, cert), 0);
         assert_int_equal(EVP_PKEY_eq(loaded.key, keys[i]), 1);
-        assert_int_equal(sk_X509_num(loaded.authorities), 1);
+        assert_int_equal(sk_X509_num(loaded.ca_certs), 1);
         certs_identity_fini(&loaded);
         X509_free(cert);
     }
@@ -346,7 +346,7 @@ static void a_node_takes_the_answer_to_its_request_and_replaces_the_former(void 
 static void a_node_refuses_what_its_arbiter_did_not_sign(void **state)
 {
     const struct world *w = *state;
-    struct test_cert foreign_ca = test_cert_authority("QNet CA");
+    struct test_cert foreign_ca = test_cert_ca("QNet CA");
     struct test_cert foreign = test_cert_leaf("alpha", &foreign_ca);
     struct certs_identity identity = {.cert = foreign.cert, .key = foreign.key};
 
@@ -354,15 +354,15 @@ static void a_node_refuses_what_its_arbiter_did_not_sign(void **state)
     create_node(w);
     assert_int_equal(certs_node_add_key(&w->node, foreign.key, &why), Q_OK);
     assert_int_equal(certs_node_accept(&w->node, foreign.cert, NULL, NULL, &why), Q_ERR_INVALID);
-    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_AUTHORITIES, &why), Q_ERR_INVALID);
-    identity.authorities = sk_X509_new_null();
-    sk_X509_push(identity.authorities, foreign_ca.cert);
-    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_AUTHORITIES, &why), Q_ERR_BUSY);
-    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_REPLACE_AUTHORITIES, &why), Q_OK);
-    sk_X509_free(identity.authorities);
+    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_CA_CERTS, &why), Q_ERR_INVALID);
+    identity.ca_certs = sk_X509_new_null();
+    sk_X509_push(identity.ca_certs, foreign_ca.cert);
+    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_CA_CERTS, &why), Q_ERR_BUSY);
+    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_REPLACE_CA_CERTS, &why), Q_OK);
+    sk_X509_free(identity.ca_certs);
     assert_int_equal(certs_node_load(&w->node, &identity, &why), Q_OK);
-    assert_int_equal(sk_X509_num(identity.authorities), 1);
-    assert_int_equal(X509_cmp(sk_X509_value(identity.authorities, 0), foreign_ca.cert), 0);
+    assert_int_equal(sk_X509_num(identity.ca_certs), 1);
+    assert_int_equal(X509_cmp(sk_X509_value(identity.ca_certs, 0), foreign_ca.cert), 0);
     certs_identity_fini(&identity);
     test_cert_free(&foreign);
     test_cert_free(&foreign_ca);
@@ -371,35 +371,35 @@ static void a_node_refuses_what_its_arbiter_did_not_sign(void **state)
 static void a_whole_identity_makes_its_store(void **state)
 {
     const struct world *w = *state;
-    struct test_cert ca = test_cert_authority("Other CA");
-    struct test_cert own = test_cert_leaf("alpha", &ca);
-    X509 *cert = X509_dup(own.cert), *authority = X509_dup(ca.cert); /* as they come from files */
-    struct certs_identity identity = {.cert = cert, .key = own.key, .authorities = sk_X509_new_null()};
+    struct test_cert root = test_cert_ca("Other CA");
+    struct test_cert own = test_cert_leaf("alpha", &root);
+    X509 *cert = X509_dup(own.cert), *ca = X509_dup(root.cert); /* as they come from files */
+    struct certs_identity identity = {.cert = cert, .key = own.key, .ca_certs = sk_X509_new_null()};
     struct certs_identity loaded;
 
-    sk_X509_push(identity.authorities, authority);
+    sk_X509_push(identity.ca_certs, ca);
     assert_int_equal(certs_node_load(&w->node, &loaded, &why), Q_ERR_NOT_FOUND);
     for (int i = 0; i < 2; i++)
-        assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_AUTHORITIES, &why), Q_OK);
+        assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_CA_CERTS, &why), Q_OK);
     assert_int_equal(certs_node_load(&w->node, &loaded, &why), Q_OK);
     assert_int_equal(X509_cmp(loaded.cert, own.cert), 0);
     certs_identity_fini(&loaded);
-    identity.key = ca.key;
-    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_AUTHORITIES, &why), Q_ERR_INVALID);
-    sk_X509_free(identity.authorities);
+    identity.key = root.key;
+    assert_int_equal(certs_node_install(&w->node, &identity, CERTS_KEEP_CA_CERTS, &why), Q_ERR_INVALID);
+    sk_X509_free(identity.ca_certs);
     X509_free(cert);
-    X509_free(authority);
+    X509_free(ca);
     test_cert_free(&own);
-    test_cert_free(&ca);
+    test_cert_free(&root);
 }
 
 /* --- Repair -------------------------------------------------------------------------------------------- */
 
 /* certificates.md, pain point 3: what the upstream script leaves behind when it fails half way. */
-static void a_store_without_authority_is_completed(void **state)
+static void a_store_without_ca_is_completed(void **state)
 {
     const struct world *w = *state;
-    struct certs_authority *a;
+    struct certs_ca *a;
     char *parent = test_path(w->dir, "qnetd"), *words = test_path(w->arbiter_dir, "pwdfile.txt");
     const char *const make[] = {"certutil", "-N", "-d", w->arbiter_dir, "-f", words, NULL};
 
@@ -408,28 +408,28 @@ static void a_store_without_authority_is_completed(void **state)
     test_write_text(words, "");
     if (access("/usr/bin/certutil", X_OK) != 0 || !test_run(make, "/dev/null"))
         skip();
-    assert_int_equal(certs_authority_open(&w->arbiter, CERTS_READ, &a, &why), Q_ERR_NOT_FOUND);
+    assert_int_equal(certs_ca_open(&w->arbiter, CERTS_READ, &a, &why), Q_ERR_NOT_FOUND);
     assert_non_null(strstr(why.text, "-i"));
     assert_int_equal(create(w), Q_OK);
     assert_int_equal(mode_of(w->arbiter_dir, "."), 0700);
     a = open_arbiter(w, CERTS_READ);
-    certs_authority_close(a);
+    certs_ca_close(a);
     free(parent);
     free(words);
 }
 
-static void a_lost_authority_that_has_signed_is_not_replaced(void **state)
+static void a_lost_ca_that_has_signed_is_not_replaced(void **state)
 {
     const struct world *w = *state;
-    const char *names[] = {"cert9.db", "key4.db", CERTS_PEM_AUTHORITY};
-    struct certs_authority *a;
+    const char *names[] = {"cert9.db", "key4.db", CERTS_PEM_CA};
+    struct certs_ca *a;
     EVP_PKEY *key = some_key();
     X509 *cert;
 
     assert_int_equal(create(w), Q_OK);
     a = open_arbiter(w, CERTS_CHANGE);
     assert_int_equal(issue(a, "alpha", key, &cert), Q_OK);
-    certs_authority_close(a);
+    certs_ca_close(a);
     X509_free(cert);
     EVP_PKEY_free(key);
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -443,7 +443,7 @@ static void a_lost_authority_that_has_signed_is_not_replaced(void **state)
         free(path);
         free(kept);
     }
-    certs_authority_close(open_arbiter(w, CERTS_CHANGE));
+    certs_ca_close(open_arbiter(w, CERTS_CHANGE));
 }
 
 int main(void)
@@ -464,8 +464,8 @@ int main(void)
         BOTH(a_node_takes_the_answer_to_its_request_and_replaces_the_former),
         BOTH(a_node_refuses_what_its_arbiter_did_not_sign),
         BOTH(a_whole_identity_makes_its_store),
-        cmocka_unit_test_setup_teardown(a_store_without_authority_is_completed, set_up_nss, tear_down),
-        BOTH(a_lost_authority_that_has_signed_is_not_replaced),
+        cmocka_unit_test_setup_teardown(a_store_without_ca_is_completed, set_up_nss, tear_down),
+        BOTH(a_lost_ca_that_has_signed_is_not_replaced),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -21,7 +21,7 @@
 #include "certs/enrol/invitations.h"
 #include "certs/enrol/serve.h"
 #include "certs/logic/serial.h"
-#include "certs/store/authority.h"
+#include "certs/store/ca.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
 #include "common/tls/peer_names.h"
@@ -96,21 +96,21 @@ static void a_slip_is_found_before_the_arbiter_hears_of_it(void **state)
 struct world {
     char *dir, *store, *invitations;
     struct certs_place place;
-    struct certs_authority *authority;
+    struct certs_ca *ca;
     EVP_PKEY *key, *other_key;
 };
 
 static int set_up(void **state)
 {
-    const struct certs_authority_params wish = {0};
+    const struct certs_ca_params wish = {0};
     struct world *w = calloc(1, sizeof(*w));
 
     w->dir = test_dir_make();
     w->store = test_path(w->dir, "qnetd/pem");
     w->invitations = test_path(w->dir, "lib/invitations");
     w->place = (struct certs_place){CERTS_PEM, w->store};
-    good(certs_authority_create(&w->place, &wish, &why));
-    good(certs_authority_open(&w->place, CERTS_CHANGE, &w->authority, &why));
+    good(certs_ca_create(&w->place, &wish, &why));
+    good(certs_ca_open(&w->place, CERTS_CHANGE, &w->ca, &why));
     w->key = EVP_EC_gen("P-256");
     w->other_key = EVP_EC_gen("P-256");
     *state = w;
@@ -121,7 +121,7 @@ static int tear_down(void **state)
 {
     struct world *w = *state;
 
-    certs_authority_close(w->authority);
+    certs_ca_close(w->ca);
     EVP_PKEY_free(w->key);
     EVP_PKEY_free(w->other_key);
     test_dir_remove(w->dir);
@@ -182,13 +182,13 @@ static void invite(const struct world *w, int64_t expires_s, char code[CODE_SIZE
 {
     struct invitation one = {
         .cluster = "alpha", .identity = {{1}}, .created_ms = NOW * 1000, .expires_s = expires_s};
-    struct certs_folder folder;
+    struct certs_directory directory;
 
     assert_true(code_new(one.code));
     code_id(one.code, one.id);
-    good(certs_folder_open(&folder, w->invitations, CERTS_CREATE, NULL, &why));
-    good(invitation_write(&folder, &one, &why));
-    certs_folder_close(&folder);
+    good(certs_directory_open(&directory, w->invitations, CERTS_CREATE, NULL, &why));
+    good(invitation_write(&directory, &one, &why));
+    certs_directory_close(&directory);
     memcpy(code, one.code, CODE_SIZE);
 }
 
@@ -234,15 +234,15 @@ static void an_invitation_that_would_write_to_a_terminal_is_damaged(void **state
 {
     const struct world *w = *state;
     struct invitation one = {.id = "0123456789abcdef", .cluster = "alpha", .used_from = "192.0.2.1:5"}, read;
-    struct certs_folder folder;
+    struct certs_directory directory;
 
-    good(certs_folder_open(&folder, w->invitations, CERTS_CREATE, NULL, &why));
-    good(invitation_write(&folder, &one, &why));
-    good(invitation_read(&folder, one.id, &read, &why));
+    good(certs_directory_open(&directory, w->invitations, CERTS_CREATE, NULL, &why));
+    good(invitation_write(&directory, &one, &why));
+    good(invitation_read(&directory, one.id, &read, &why));
     strcpy(one.used_from, "\033]0;title\a");
-    good(invitation_write(&folder, &one, &why));
-    assert_int_equal(invitation_read(&folder, one.id, &read, &why), Q_ERR_INVALID);
-    certs_folder_close(&folder);
+    good(invitation_write(&directory, &one, &why));
+    assert_int_equal(invitation_read(&directory, one.id, &read, &why), Q_ERR_INVALID);
+    certs_directory_close(&directory);
 }
 
 static void an_expired_code_is_told_from_an_unknown_one(void **state)
@@ -283,26 +283,26 @@ static void what_is_revoked_is_not_granted(void **state)
     free(revoked);
 }
 
-/* --check continues if clocks differ, but not with an arbiter whose authority merely has the same name. */
-static void nobody_poses_as_an_arbiter_whose_authority_has_ended(void **state)
+/* --check continues if clocks differ, but not with an arbiter whose CA merely has the same name. */
+static void nobody_poses_as_an_arbiter_whose_ca_has_ended(void **state)
 {
     const struct world *w = *state;
     const struct test_cert_wish wish = {
-        .common_name = CERTS_AUTHORITY_NAME, .is_authority = true, .not_after_offset_s = -60};
+        .common_name = CERTS_CA_NAME, .is_ca = true, .not_after_offset_s = -60};
     struct test_cert another = test_cert_make(&wish, NULL);
-    struct certs_identity trust = {.authorities = sk_X509_new_null()};
+    struct certs_identity trust = {.ca_certs = sk_X509_new_null()};
     const struct exchange_side side = {.own = &trust, .any_time = true};
-    X509 *its = X509_dup(certs_authority_certificate(w->authority));
+    X509 *its = X509_dup(certs_ca_certificate(w->ca));
     struct ask_answer answer;
 
     X509_gmtime_adj(X509_getm_notAfter(its), -60);
-    sk_X509_push(trust.authorities, its);
+    sk_X509_push(trust.ca_certs, its);
     good(ask(w, &side, NULL, "", &answer));
     ask_answer_fini(&answer);
-    sk_X509_set(trust.authorities, 0, another.cert);
+    sk_X509_set(trust.ca_certs, 0, another.cert);
     assert_int_equal(ask(w, &side, NULL, "", &answer), Q_ERR_INVALID);
     assert_non_null(strstr(why.text, "another one signed it"));
-    sk_X509_free(trust.authorities);
+    sk_X509_free(trust.ca_certs);
     X509_free(its);
     test_cert_free(&another);
 }
@@ -313,10 +313,9 @@ static void nobody_poses_as_an_arbiter_whose_authority_has_ended(void **state)
 static struct certs_identity member(const struct world *w, int64_t lifetime_s)
 {
     const struct certs_order order = {.common_name = "gamma", .public_key = w->key, .lifetime_s = lifetime_s};
-    struct certs_identity own = {.key = w->key,
-                                 .authorities = certs_authority_identity(w->authority)->authorities};
+    struct certs_identity own = {.key = w->key, .ca_certs = certs_ca_identity(w->ca)->ca_certs};
 
-    good(certs_authority_issue(w->authority, &order, &own.cert, &why));
+    good(certs_ca_issue(w->ca, &order, &own.cert, &why));
     return own;
 }
 
@@ -341,7 +340,7 @@ static void a_renewed_certificate_lives_no_longer_than_the_one_before(void **sta
     good(ask(w, &side, NULL, "", &answer));
     assert_int_equal(answer.outcome, ASK_GRANTED);
     assert_in_range(answer.arbiter_ms, answer.before_ms, answer.after_ms);
-    assert_true(certs_same(answer.arbiter, certs_authority_identity(w->authority)->cert));
+    assert_true(certs_same(answer.arbiter, certs_ca_identity(w->ca)->cert));
     ask_answer_fini(&answer);
     X509_free(own.cert);
 }
@@ -360,19 +359,19 @@ static void a_member_cannot_fill_the_disk(void **state)
     const struct world *w = *state;
     struct certs_identity own = member(w, DAY_S);
     const struct exchange_side side = {.own = &own};
-    struct certs_folder folder;
+    struct certs_directory directory;
     struct invitation *list;
     struct ask_answer answer;
 
     for (unsigned i = 0; i < 3; i++) {
         good(ask(w, &side, w->other_key, "gamma", &answer));
         assert_int_equal(answer.outcome, ASK_GRANTED);
-        good(certs_folder_open(&folder, w->invitations, CERTS_READ, NULL, &why));
-        good(invitations_read(&folder, &list, &why));
+        good(certs_directory_open(&directory, w->invitations, CERTS_READ, NULL, &why));
+        good(invitations_read(&directory, &list, &why));
         assert_null(list->next);
         assert_true(certs_same(list->certificate, sk_X509_value(answer.certificates, 0)));
         invitations_free(list);
-        certs_folder_close(&folder);
+        certs_directory_close(&directory);
         ask_answer_fini(&answer);
     }
     X509_free(own.cert);
@@ -405,13 +404,12 @@ static void a_renewal_is_no_younger_than_its_predecessor(void **state)
     free(revoked);
 }
 
-/* Whatever numbers the authority has used before: NSS makes some of 32 bits. */
+/* Whatever numbers the CA has used before: NSS makes some of 32 bits. */
 static void a_renewed_certificate_can_be_revoked(void **state)
 {
     const struct world *w = *state;
     char *revoked = test_path(w->store, CERTS_REVOKED), text[128];
-    struct certs_identity own = member(w, DAY_S),
-                          renewed = {.key = w->other_key, .authorities = own.authorities};
+    struct certs_identity own = member(w, DAY_S), renewed = {.key = w->other_key, .ca_certs = own.ca_certs};
     const struct exchange_side side = {.own = &own}, side_after = {.own = &renewed};
     struct ask_answer answer;
 
@@ -431,24 +429,23 @@ static void a_renewed_certificate_can_be_revoked(void **state)
 static void strangers_certificates_renew_nothing(void **state)
 {
     const struct world *w = *state;
-    struct test_cert authority = test_cert_authority("QNet CA"), leaf = test_cert_leaf("gamma", &authority);
-    struct certs_identity own = {.cert = leaf.cert,
-                                 .key = leaf.key,
-                                 .authorities = certs_authority_identity(w->authority)->authorities};
+    struct test_cert ca = test_cert_ca("QNet CA"), leaf = test_cert_leaf("gamma", &ca);
+    struct certs_identity own = {
+        .cert = leaf.cert, .key = leaf.key, .ca_certs = certs_ca_identity(w->ca)->ca_certs};
     const struct exchange_side side = {.own = &own};
     struct certs_identity trusting = own;
     struct ask_answer answer;
 
     assert_refused(ask(w, &side, w->key, "gamma", &answer), &answer, "field issuer");
-    /* Nor does a node continue with an arbiter of another authority. */
-    trusting.authorities = sk_X509_new_null();
-    sk_X509_push(trusting.authorities, authority.cert);
+    /* Nor does a node continue with an arbiter of another CA. */
+    trusting.ca_certs = sk_X509_new_null();
+    sk_X509_push(trusting.ca_certs, ca.cert);
     assert_int_equal(ask(w, &(struct exchange_side){.own = &trusting}, w->key, "gamma", &answer),
                      Q_ERR_INVALID);
     assert_int_equal(answer.before_ms, 0);
-    sk_X509_free(trusting.authorities);
+    sk_X509_free(trusting.ca_certs);
     test_cert_free(&leaf);
-    test_cert_free(&authority);
+    test_cert_free(&ca);
 }
 
 #define WITH_ARBITER(test) cmocka_unit_test_setup_teardown(test, set_up, tear_down)
@@ -462,7 +459,7 @@ int main(void)
         WITH_ARBITER(an_invitation_that_would_write_to_a_terminal_is_damaged),
         WITH_ARBITER(an_expired_code_is_told_from_an_unknown_one),
         WITH_ARBITER(what_is_revoked_is_not_granted),
-        WITH_ARBITER(nobody_poses_as_an_arbiter_whose_authority_has_ended),
+        WITH_ARBITER(nobody_poses_as_an_arbiter_whose_ca_has_ended),
         WITH_ARBITER(a_renewed_certificate_lives_no_longer_than_the_one_before),
         WITH_ARBITER(a_member_cannot_fill_the_disk),
         WITH_ARBITER(a_renewal_is_no_younger_than_its_predecessor),

@@ -27,7 +27,7 @@ static struct tls_credentials *client_creds;
 
 static int make_credentials(void **state)
 {
-    struct test_cert ca = test_cert_authority("QNet CA");
+    struct test_cert ca = test_cert_ca("QNet CA");
     struct test_cert server = test_cert_leaf("Qnetd Server", &ca);
     struct test_cert client = test_cert_leaf("alpha", &ca);
 

@@ -20,15 +20,15 @@
 
 #define DAY_S (24L * 60 * 60)
 
-/* One authority and the certificates it signed, made once, because keys take time. */
+/* One CA and the certificates it signed, made once, because keys take time. */
 static struct test_cert ca, foreign_ca, server_cert, client_cert;
 static struct tls_credentials *server_creds;
 
 static int make_world(void **state)
 {
     (void)state;
-    ca = test_cert_authority("QNet CA");
-    foreign_ca = test_cert_authority("QNet CA"); /* same name, as each arbiter's has */
+    ca = test_cert_ca("QNet CA");
+    foreign_ca = test_cert_ca("QNet CA"); /* same name, as each arbiter's has */
     server_cert = test_cert_leaf("Qnetd Server", &ca);
     client_cert = test_cert_leaf("alpha", &ca);
     server_creds = test_credentials(&(struct tls_credentials_source){.client_cert_required = true},
@@ -245,15 +245,14 @@ static void a_foreign_certificate_is_refused(void **state)
 
 static void an_unknown_issuer_is_named(void **state)
 {
-    struct test_cert other_ca = test_cert_authority("Other CA");
+    struct test_cert other_ca = test_cert_ca("Other CA");
     struct test_cert foreign = test_cert_leaf("alpha", &other_ca);
     struct bare b;
 
     (void)state;
     bare_init(&b, server_creds, &foreign, TLS1_3_VERSION);
-    expect_refusal(
-        &b, "CN=alpha (issued by CN=Other CA): it was not issued by a trusted authority: unable to get "
-            "local issuer certificate");
+    expect_refusal(&b, "CN=alpha (issued by CN=Other CA): it was not issued by a trusted CA: unable to get "
+                       "local issuer certificate");
     assert_int_equal(alert_seen(&b), SSL_AD_UNKNOWN_CA);
     bare_fini(&b);
     test_cert_free(&other_ca);
@@ -539,7 +538,7 @@ static void the_device_refuses_expired_arbiters_unless_told(void **state)
 
 static void the_device_learns_that_the_arbiter_refused_it(void **state)
 {
-    struct test_cert other_ca = test_cert_authority("Other CA");
+    struct test_cert other_ca = test_cert_ca("Other CA");
     struct test_cert foreign = test_cert_leaf("alpha", &other_ca);
     struct tls_credentials *client;
     struct tls_pair pair;
@@ -585,10 +584,10 @@ static void a_channel_outlives_the_reload_of_its_credentials(void **state)
     tls_pair_fini(&pair);
 }
 
-static void intermediate_authorities_are_sent_and_followed(void **state)
+static void intermediate_cas_are_sent_and_followed(void **state)
 {
-    struct test_cert_wish root_wish = {.common_name = "Root", .is_authority = true, .path_length = 1};
-    struct test_cert_wish middle_wish = {.common_name = "Middle", .is_authority = true};
+    struct test_cert_wish root_wish = {.common_name = "Root", .is_ca = true, .path_length = 1};
+    struct test_cert_wish middle_wish = {.common_name = "Middle", .is_ca = true};
     struct test_cert root = test_cert_make(&root_wish, NULL);
     struct test_cert middle = test_cert_make(&middle_wish, &root);
     struct test_cert server_leaf = test_cert_leaf("Qnetd Server", &middle);
@@ -653,7 +652,7 @@ int main(void)
         cmocka_unit_test(the_device_refuses_expired_arbiters_unless_told),
         cmocka_unit_test(the_device_learns_that_the_arbiter_refused_it),
         cmocka_unit_test(a_channel_outlives_the_reload_of_its_credentials),
-        cmocka_unit_test(intermediate_authorities_are_sent_and_followed),
+        cmocka_unit_test(intermediate_cas_are_sent_and_followed),
     };
 
     return cmocka_run_group_tests_name("tls_handshake", tests, make_world, drop_world);

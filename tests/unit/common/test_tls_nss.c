@@ -17,7 +17,7 @@
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/tls_pair.h"
 
-/* Two databases: the arbiter's, with the authority, and a device's. */
+/* Two databases: the arbiter's, with the CA, and a device's. */
 struct world {
     const char *format; /* "sql:" or, of old, "dbm:" */
     char *dir;
@@ -25,7 +25,7 @@ struct world {
     char *device;
     char *password;
     char *noise;
-    char *answers; /* to certutil -2: an authority, path length 0, critical */
+    char *answers; /* to certutil -2: a CA, path length 0, critical */
 };
 
 static struct q_failure why;
@@ -314,7 +314,7 @@ static void an_expired_certificate_needs_permission(void **state)
     remove_world(&w);
 }
 
-static void intermediate_authorities_are_sent_along(void **state)
+static void intermediate_cas_are_sent_along(void **state)
 {
     struct test_cert own = test_cert_leaf("alpha", NULL);
     struct tls_credentials *server, *client;
@@ -425,7 +425,7 @@ static void what_is_missing_is_named(void **state)
     assert_non_null(strstr(why.text, "\"Other Cert\""));
     assert_non_null(strstr(why.text, w.arbiter));
 
-    /* The device's database has no key for the authority. */
+    /* The device's database has no key for the CA. */
     make_device_database(&w, RSA_KEY);
     src = device_source(&w, NULL);
     src.nss.nickname = "QNet CA";
@@ -483,7 +483,7 @@ int main(void)
         cmocka_unit_test(several_certificates_of_one_nickname_work),
         cmocka_unit_test(databases_of_the_old_format_work),
         cmocka_unit_test(an_expired_certificate_needs_permission),
-        cmocka_unit_test(intermediate_authorities_are_sent_along),
+        cmocka_unit_test(intermediate_cas_are_sent_along),
         cmocka_unit_test(facts_describe_the_database),
         cmocka_unit_test(a_reload_sees_a_changed_database),
         cmocka_unit_test(what_is_missing_is_named),

@@ -31,7 +31,7 @@ struct files {
 static int make_certs(void **state)
 {
     (void)state;
-    ca = test_cert_authority("QNet CA");
+    ca = test_cert_ca("QNet CA");
     own = test_cert_leaf("Qnetd Server", &ca);
     return 0;
 }
@@ -188,7 +188,7 @@ static void files_that_are_not_pem_are_refused(void **state)
     remove_files(&f);
 }
 
-/* As corosync-qnetd-certutil exports its authority: text first, lines ending CR LF. */
+/* As corosync-qnetd-certutil exports its CA: text first, lines ending CR LF. */
 static void text_around_the_certificate_does_not_matter(void **state)
 {
     struct files f = make_files();
@@ -256,10 +256,10 @@ static void a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning(void **
     remove_files(&f);
 }
 
-static void authorities_that_have_all_expired_are_refused(void **state)
+static void cas_that_have_all_expired_are_refused(void **state)
 {
     struct test_cert_wish wish = {.common_name = "Old CA",
-                                  .is_authority = true,
+                                  .is_ca = true,
                                   .key = ca.key,
                                   .not_before_offset_s = -9 * DAY_S,
                                   .not_after_offset_s = -DAY_S};
@@ -319,7 +319,7 @@ int main(void)
         cmocka_unit_test(text_around_the_certificate_does_not_matter),
         cmocka_unit_test(an_expired_certificate_needs_permission),
         cmocka_unit_test(a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning),
-        cmocka_unit_test(authorities_that_have_all_expired_are_refused),
+        cmocka_unit_test(cas_that_have_all_expired_are_refused),
         cmocka_unit_test(a_failed_reload_leaves_the_old_credentials_usable),
         cmocka_unit_test(the_reason_may_be_ignored),
     };

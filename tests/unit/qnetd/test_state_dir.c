@@ -274,7 +274,7 @@ static void a_record_that_cannot_be_written_is_never_trusted(void **state)
     (void)state;
     begin_knowing_life();
     assert_int_equal(persist(name_a), ARBITER_PERSIST_DONE);
-    /* A folder in place of the temporary file makes every write fail, for root too. */
+    /* A directory in place of the temporary file makes every write fail, for root too. */
     snprintf(path, sizeof(path), "%s/writing", state_path);
     assert_int_equal(mkdir(path, 0700), 0);
     assert_int_equal(persist(name_b), ARBITER_PERSIST_VOLATILE);

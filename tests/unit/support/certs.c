@@ -171,7 +171,7 @@ struct test_cert test_cert_make(const struct test_cert_wish *wish, const struct 
     must(X509_set_issuer_name(made.cert, X509_get_subject_name(by->cert)) == 1 &&
              X509_set_pubkey(made.cert, made.key) == 1,
          "issuer and key");
-    if (wish->is_authority) {
+    if (wish->is_ca) {
         snprintf(constraints, sizeof(constraints), "critical,CA:TRUE,pathlen:%d", wish->path_length);
         add_extension(made.cert, NID_basic_constraints, constraints);
     }
@@ -181,9 +181,9 @@ struct test_cert test_cert_make(const struct test_cert_wish *wish, const struct 
     return made;
 }
 
-struct test_cert test_cert_authority(const char *common_name)
+struct test_cert test_cert_ca(const char *common_name)
 {
-    return test_cert_make(&(struct test_cert_wish){.common_name = common_name, .is_authority = true}, NULL);
+    return test_cert_make(&(struct test_cert_wish){.common_name = common_name, .is_ca = true}, NULL);
 }
 
 struct test_cert test_cert_leaf(const char *common_name, const struct test_cert *issuer)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Certificates for tests and benchmarks, made with OpenSSL: authorities and leaves with chosen names,
+ * Certificates for tests and benchmarks, made with OpenSSL: CAs and leaves with chosen names,
  * keys and validity, written as PEM files or put into an NSS database the way the upstream certificate
  * scripts do it. Any failure here ends the program, since a test without certificates proves nothing.
  */
@@ -32,15 +32,15 @@ struct test_cert_wish {
     EVP_PKEY *key;            /* use this key instead of making one */
     long not_before_offset_s; /* from now; 0: yesterday */
     long not_after_offset_s;  /* from now; 0: in ten years */
-    bool is_authority;
-    int path_length; /* of an authority; 0 as upstream's */
+    bool is_ca;
+    int path_length; /* of a CA; 0 as upstream's */
 };
 
 /* issuer NULL: self-signed. */
 struct test_cert test_cert_make(const struct test_cert_wish *wish, const struct test_cert *issuer);
 
-/* An authority "QNet CA" and a leaf, both with the upstream kind of names and keys. */
-struct test_cert test_cert_authority(const char *common_name);
+/* A CA "QNet CA" and a leaf, both with the upstream kind of names and keys. */
+struct test_cert test_cert_ca(const char *common_name);
 struct test_cert test_cert_leaf(const char *common_name, const struct test_cert *issuer);
 
 void test_cert_free(struct test_cert *cert);

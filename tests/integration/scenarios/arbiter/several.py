@@ -128,7 +128,7 @@ def several_etcd_troubles(lab):
 
 @scenario(ours_only=True)
 def several_secured(lab):
-    """etcd demands TLS, a client certificate and a password. Status names a wrong authority, a wrong password, and an arbiter with
+    """etcd demands TLS, a client certificate and a password. Status names a wrong CA, a wrong password, and an arbiter with
     other settings. Arbiters log in again when etcd has revoked their tokens."""
     group = Group(lab, members=1, scheme="https")
     member, (good, other) = group.members[0], group.arbiters
@@ -148,7 +148,7 @@ def several_secured(lab):
                f"etcd_ca_file={cert},etcd_cert_file={cert},etcd_key_file={key},etcd_user=quorate,etcd_password_file={password}"]
     good.start(options=[*options, "-S", f"etcd_ca_file={lab.certificates}/qnetd-pem/ca.pem"])
     other.start(options=[*options, "-S", f"etcd_password_file={wrong}"])
-    wait_for("the wrong authority to be named", lambda: "SSL certificate" in good.tool("-s").out, 10)
+    wait_for("the wrong CA to be named", lambda: "SSL certificate" in good.tool("-s").out, 10)
     wait_for("the wrong password to be named", lambda: "invalid user ID or password" in other.tool("-s").out, 10)
     for arbiter, more in ((good, []), (other, ["-S", "lease_margin=2000"])):
         arbiter.stop()

@@ -26,7 +26,7 @@ def _problems(result):
 def certs_check(lab):
     """In a cluster with votes, --check finds nothing, does not disturb the device, and leaves the arbiter's clients unchanged. Then it
     finds: the node's clock ahead and behind, loose permissions, the wrong cluster, the wrong port, no arbiter, an upstream arbiter, a
-    revoked certificate, another arbiter's authority, nothing there at all."""
+    revoked certificate, another arbiter's CA, nothing there at all."""
     hands = Hands(lab)
     hands.upstream_flow("ours", "ours")
     hands.start()
@@ -74,7 +74,7 @@ def certs_check(lab):
     # The daemon uses other certificates than the ones that are checked.
     hands.qnetd("ours", "-i", "--pem")
     found = _problems(hands.qnetd("ours", "--check", "--pem", "--format=json", status=1))
-    check("does not show a certificate of this authority" in found["daemon"], f"another authority's daemon: {found}")
+    check("does not show a certificate of this CA" in found["daemon"], f"another CA's daemon: {found}")
 
     # An upstream arbiter cannot be asked; ours knows what is revoked.
     hands.arbiter.stop()
@@ -95,7 +95,7 @@ def certs_check(lab):
     shutil.rmtree(seen_from_outside(arbiter, ARBITER_DB))
     hands.qnetd("ours", "-i")
     hands.arbiter.start()
-    check("new authority" in node_check()["TLS"], "another authority at the arbiter")
+    check("new CA" in node_check()["TLS"], "another CA at the arbiter")
     wait_for("the plain status of the arbiter to mention its nodes", lambda: "refused in the last" in hands.arbiter.tool("-s").out, 30)
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
     check("corosync-qdevice-net-certutil --check shows what to do" in found["clients"], f"nodes that the arbiter turns away: {found}")

@@ -86,7 +86,7 @@ def certs_requests_refused(lab):
     for path in (ca, signed):
         hands.carry(arbiter, path, node, f"/etc/corosync/{path.rsplit('/', 1)[1]}")
     _refused(hands.device(node, "ours", "-i", "-c", "/etc/passwd", status=None), 255, "does not contain a certificate")
-    check(not seen_from_outside(node, f"{NODE_DB}/cert9.db").exists(), "a database without authority")
+    check(not seen_from_outside(node, f"{NODE_DB}/cert9.db").exists(), "a database without CA")
     _refused(hands.device(node, "ours", "-i", "-c", "/etc/corosync/cluster-alpha.crt", status=None), 1, "basicConstraints")
     hands.device(node, "ours", "-i", "-c", "/etc/corosync/qnetd-cacert.crt")
     _refused(hands.device(node, "ours", "-m", "-c", "/etc/passwd", status=None), 18, "PKCS #12")
@@ -194,7 +194,7 @@ def certs_links(lab):
     parent, victim = arbiter.path("etc", "qnetd"), arbiter.path("etc", "victim")
     user = int(run(arbiter, "/usr/bin/id", "-u", "coroqnetd").out)
 
-    def attack(name, folder=False):
+    def attack(name, directory=False):
         """Make a link of that name to another user's directory, or to a file in it."""
         victim.mkdir(exist_ok=True)
         (victim / "file").write_text("precious")
@@ -204,7 +204,7 @@ def certs_links(lab):
         if link.is_dir() and not link.is_symlink():
             shutil.rmtree(link)
         link.unlink(missing_ok=True)
-        link.symlink_to("/etc/corosync/victim" + ("" if folder else "/file"))
+        link.symlink_to("/etc/corosync/victim" + ("" if directory else "/file"))
 
     def check_victim(what):
         found = [(path.name, stat.S_IMODE(path.stat().st_mode), path.stat().st_uid) for path in (victim, *victim.iterdir())]
@@ -215,22 +215,22 @@ def certs_links(lab):
         for path in (parent, *parent.rglob("*")):
             os.chown(path, user, user, follow_symlinks=False)
     own()
-    attack(".nssdb.new", folder=True)
+    attack(".nssdb.new", directory=True)
     hands.qnetd("ours", "-i", status=None)
     check_victim(".nssdb.new")
     (parent / ".nssdb.new").unlink(missing_ok=True)
     hands.qnetd("ours", "-i")
     run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null", "-subj", "/CN=x", "-out",
         "/etc/corosync/request")
-    for name, folder in (("nssdb/.new", True), ("nssdb/issued", True), ("nssdb/serial.txt", False), ("nssdb/revoked", False),
+    for name, directory in (("nssdb/.new", True), ("nssdb/issued", True), ("nssdb/serial.txt", False), ("nssdb/revoked", False),
                          ("nssdb/cluster-alpha.crt", False), ("nssdb/qnetd-cacert.crt", False), ("nssdb/key4.db-journal", False)):
         own()
-        attack(name, folder)
+        attack(name, directory)
         for command in (["-s", "-c", "/etc/corosync/request", "-n", "alpha"], ["--renew"], ["--revoke", "alpha"], ["--list"]):
             hands.qnetd("ours", *command, status=None)
             check_victim(f"{name} after {command[0]}")
         (parent / name).unlink(missing_ok=True)
-    attack("nssdb", folder=True)
+    attack("nssdb", directory=True)
     hands.qnetd("ours", "-i", status=None)
     check_victim("nssdb")
 

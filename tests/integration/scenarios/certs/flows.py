@@ -111,7 +111,7 @@ def certs_pcs_calls(lab):
         check(f'Subject: "CN={hands.name}"' in shown, shown)
         exported = run(node, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "QNet CA", "-a").out
         pem = re.compile(r"-----BEGIN CERTIFICATE-----\s+(.*?)\s+-----END CERTIFICATE-----", re.S)
-        check_equal(pem.search(exported)[1], pem.search(ca.decode().replace("\r", ""))[1], "authority as certutil exports it, and in the file")
+        check_equal(pem.search(exported)[1], pem.search(ca.decode().replace("\r", ""))[1], "CA as certutil exports it, and in the file")
     hands.start()
 
 
@@ -210,55 +210,55 @@ def certs_converted(lab):
     hands.cluster.wait_all()
 
 
-def _foreign_certificates(folder, cluster):
-    """Root, issuing authority, and certificates of arbiter and cluster, as from a company's authority; also faulty ones that
-    must be refused: no name, another purpose, without the issuing authority."""
+def _foreign_certificates(directory, cluster):
+    """Root, issuing CA, and certificates of arbiter and cluster, as from a company's CA; also faulty ones that
+    must be refused: no name, another purpose, without the issuing CA."""
     def openssl(*argv):
-        subprocess.run(["/usr/bin/openssl", *argv], cwd=folder, check=True, stdin=subprocess.DEVNULL, capture_output=True)
+        subprocess.run(["/usr/bin/openssl", *argv], cwd=directory, check=True, stdin=subprocess.DEVNULL, capture_output=True)
 
     def sign(name, subject, extensions, issuer):
         openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{name}.key", "-out",
                 f"{name}.csr", "-subj", subject)
-        (folder / "extensions").write_text(extensions, encoding="ascii")
+        (directory / "extensions").write_text(extensions, encoding="ascii")
         openssl("x509", "-req", "-in", f"{name}.csr", "-CA", f"{issuer}.crt", "-CAkey", f"{issuer}.key", "-CAcreateserial", "-days",
                 "90", "-extfile", "extensions", "-out", f"{name}.crt")
 
-    folder.mkdir()
+    directory.mkdir()
     openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "root.key", "-out", "root.crt", "-days", "90", "-subj",
             "/O=Company/CN=Company Root")
     sign("issuing", "/O=Company/CN=Issuing", "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign\n", "root")
-    issuing = (folder / "issuing.crt").read_text()
+    issuing = (directory / "issuing.crt").read_text()
     for name, subject, purpose in (("arbiter", "/CN=Qnetd Server", "serverAuth"), ("node", f"/O=Company/CN={cluster}", "clientAuth"),
                                    ("no-name", "/CN=arbiter.example.org", "serverAuth"), ("purpose", "/CN=Qnetd Server", "clientAuth")):
         sign(name, subject, f"extendedKeyUsage={purpose}\n", "issuing")
-        (folder / f"{name}-alone.crt").write_text((folder / f"{name}.crt").read_text(), encoding="ascii")
-        (folder / f"{name}.crt").write_text((folder / f"{name}.crt").read_text() + issuing, encoding="ascii")
+        (directory / f"{name}-alone.crt").write_text((directory / f"{name}.crt").read_text(), encoding="ascii")
+        (directory / f"{name}.crt").write_text((directory / f"{name}.crt").read_text() + issuing, encoding="ascii")
 
 
 @scenario(ours_only=True, no_device=True)
-def certs_issuing_authority_stays_trusted(lab):
-    """A node trusts only an issuing authority, and an archive repeats that and the node's own certificate: both keep their roles."""
+def certs_issuing_ca_stays_trusted(lab):
+    """A node trusts only an issuing CA, and an archive repeats that and the node's own certificate: both keep their roles."""
     hands = Hands(lab)
-    node, folder = hands.nodes[0], "/etc/corosync/company"
+    node, directory = hands.nodes[0], "/etc/corosync/company"
     _foreign_certificates(node.path("etc", "company"), hands.name)
-    run(node, "/usr/bin/openssl", "pkcs12", "-export", "-passout", "pass:", "-inkey", f"{folder}/node.key", "-in", f"{folder}/node.crt",
-        "-certfile", f"{folder}/node.crt", "-out", f"{folder}/node.p12")
-    hands.device(node, "ours", "-i", "-c", f"{folder}/issuing.crt")
-    hands.device(node, "ours", "-m", "-c", f"{folder}/node.p12")
+    run(node, "/usr/bin/openssl", "pkcs12", "-export", "-passout", "pass:", "-inkey", f"{directory}/node.key", "-in", f"{directory}/node.crt",
+        "-certfile", f"{directory}/node.crt", "-out", f"{directory}/node.p12")
+    hands.device(node, "ours", "-i", "-c", f"{directory}/issuing.crt")
+    hands.device(node, "ours", "-m", "-c", f"{directory}/node.p12")
     listed = run(node, "/usr/bin/certutil", "-L", "-d", NODE_DB).out
-    check("CT,c,c" in listed, f"no authority is trusted: {listed}")
+    check("CT,c,c" in listed, f"no CA is trusted: {listed}")
     check("Cluster Cert" in listed, f"the node has no certificate: {listed}")
 
 
 @scenario(ours_only=True)
 def certs_of_a_company(lab):
-    """Certificates from another authority, with an issuing one between: those that devices would not accept are refused with the name
+    """Certificates from another CA, with an issuing one between: those that devices would not accept are refused with the name
     of the faulty field; the others serve our arbiter and the upstream device."""
     hands = Hands(lab, device="upstream")
-    arbiter, folder = hands.arbiter.host, lab.scratch / "company"
-    _foreign_certificates(folder, hands.name)
+    arbiter, directory = hands.arbiter.host, lab.scratch / "company"
+    _foreign_certificates(directory, hands.name)
     for host in (arbiter, *hands.nodes):
-        shutil.copytree(folder, host.path("etc", "company"))
+        shutil.copytree(directory, host.path("etc", "company"))
 
     def files(name, key=None, ca="root.crt"):
         return ["--import", "--cert", f"/etc/corosync/company/{name}.crt", "--key", f"/etc/corosync/company/{key or name}.key",

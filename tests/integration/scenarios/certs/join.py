@@ -272,7 +272,7 @@ def certs_renewal_with_explicit_curve(lab):
 
 
 @scenario(ours_only=True)
-def certs_costly_authority(lab):
+def certs_costly_ca(lab):
     """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to --join and --renew take the same
     way as this file."""
     door = Door(lab)
@@ -293,7 +293,7 @@ def certs_costly_authority(lab):
 
 @scenario(ours_only=True)
 def certs_arbiter_made_anew(lab):
-    """The certificates of a running arbiter are replaced, as after a theft. Codes of the former authority no longer work,
+    """The certificates of a running arbiter are replaced, as after a theft. Codes of the former CA no longer work,
     its certificates are listed as dropped; a node that joins again is on record, and can be revoked within a second."""
     door = Door(lab)
     first = door.invite(nodes=["n1", "n2"])[0]
@@ -302,7 +302,7 @@ def certs_arbiter_made_anew(lab):
     run(door.arbiter.host, "/usr/bin/rm", "-r", "/etc/corosync/qnetd/nssdb")
     door.hands.qnetd("ours", "-i")
     wait_for("the arbiter to load them", lambda: "new connections use the credentials just loaded" in door.arbiter.log[before:], 20)
-    check_equal(len(_invitations(door)), 1, "codes of the former authority, but for the used one")
+    check_equal(len(_invitations(door)), 1, "codes of the former CA, but for the used one")
     for host, code in zip(door.nodes, door.invite(nodes=["n2", "n1"])):
         door.join(host, code, "--replace")
     door.start_cluster()

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The arbiter's certificate, and then its authority, are changed while clusters vote (docs/certificates.md, "When the authority
+"""The arbiter's certificate, and then its CA, are changed while clusters vote (docs/certificates.md, "When the CA
 ends")."""
 
 import json
@@ -41,8 +41,8 @@ class _Arbiter:
 
 
 def _issuers(hands):
-    """{node: roles of the authorities that signed its certificates, the current one last}, by fingerprint, because both
-    authorities have the same name."""
+    """{node: roles of the CAs that signed its certificates, the current one last}, by fingerprint, because both
+    CAs have the same name."""
     listed = json.loads(hands.qnetd("ours", "--list", "--format=json").out)
     roles = {one["sha256"]: one["role"] for one in listed if one["role"] in ("authority", "former")}
     found = {}
@@ -54,7 +54,7 @@ def _issuers(hands):
 
 @scenario(ours_only=True)
 def certs_roll_over(lab):
-    """A new certificate for the arbiter, then another authority, with nodes renewing in between: no vote is lost and no
+    """A new certificate for the arbiter, then another CA, with nodes renewing in between: no vote is lost and no
     lease ends. The second step, which would lock out a node, is refused and names it. At the end a node with a former
     certificate is refused, and the log says why; the others come back after a restart."""
     door = Door(lab)
@@ -86,7 +86,7 @@ def certs_roll_over(lab):
 
     refused = door.hands.device(guest, "ours", "--check", "--host", door.arbiter.address, "-n", "guests", status=1)
     check("problem" in refused.out, str(refused))
-    wait_for("the reason in the arbiter's log", lambda: "not issued by a trusted authority" in door.arbiter.log, 20)
+    wait_for("the reason in the arbiter's log", lambda: "not issued by a trusted CA" in door.arbiter.log, 20)
     door.arbiter.stop()
     door.arbiter.start()
     wait_for("both nodes to be back", lambda: door.arbiter.nodes_connected(door.name) == [1, 2], 40)
@@ -95,7 +95,7 @@ def certs_roll_over(lab):
 
 @scenario(ours_only=True)
 def certs_roll_over_upstream(lab):
-    """Upstream tools and devices on the nodes: the new authority is installed by hand, then a new certificate by the upstream flow.
+    """Upstream tools and devices on the nodes: the new CA is installed by hand, then a new certificate by the upstream flow.
     At each step the devices, restarted, are accepted."""
     hands = Hands(lab, device="upstream")
     arbiter, address = _Arbiter(hands), "/etc/corosync/answer"

@@ -195,9 +195,9 @@ def _access(lab):
     node.host.run(["/usr/sbin/corosync-cmapctl", "-d", "uidgid.gid.65534"], ok=True)
     check(not connects(), "a group that was taken out again is served")
 
-    folder = node.host.path("etc", "uidgid.d")
-    folder.mkdir()
-    (folder / "somebody").write_text("uidgid {\n    uid: 65534\n}\n", encoding="ascii")
+    directory = node.host.path("etc", "uidgid.d")
+    directory.mkdir()
+    (directory / "somebody").write_text("uidgid {\n    uid: 65534\n}\n", encoding="ascii")
     node.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
     wait_for("the user of a file in uidgid.d to be served", connects, 5)
     node.stop_corosync()

@@ -108,13 +108,13 @@ better: corosync-cmapctl -p /none
 The first line undoes what the others leave behind."""
 
 
-def _folder(flavour):
+def _directory(flavour):
     return os.path.dirname(program("corosync-core", flavour))
 
 
 def _run(node, flavour):
     """{line: (status, stdout, stderr)}, all in one shell."""
-    script = [f"export PATH={_folder(flavour)}:/usr/sbin:/usr/bin:/bin conf=/etc/corosync/corosync.conf"]
+    script = [f"export PATH={_directory(flavour)}:/usr/sbin:/usr/bin:/bin conf=/etc/corosync/corosync.conf"]
     lines = LINES.strip().splitlines()
     for line in lines:
         command = line.removeprefix("words: ").removeprefix("better: ")
@@ -163,7 +163,7 @@ def _compare(lab, node, state):
 
 def _follow(node, *command):
     """The upstream tool and ours at the same time."""
-    return [Follower(node, *command, folder=_folder(flavour)) for flavour in ("upstream", "ours")]
+    return [Follower(node, *command, directory=_directory(flavour)) for flavour in ("upstream", "ours")]
 
 
 def _check_keys(node):
@@ -187,7 +187,7 @@ def _check_monitors(monitors):
 def _check_json(node):
     """The upstream tools have no JSON to compare with. This is node 1 of two, with devices and groups."""
     def ask(tool, *words):
-        return json.loads(node.host.run([f"{_folder('ours')}/corosync-{tool}", "--format=json", *words], ok=True).out)
+        return json.loads(node.host.run([f"{_directory('ours')}/corosync-{tool}", "--format=json", *words], ok=True).out)
     quorum = ask("quorumtool")
     check_equal((quorum["quorate"], quorum["expected_votes"], [member["local"] for member in quorum["nodes"]]), (True, 3, [True, False]), "quorum")
     check_equal([peer["links"][0]["connected"] for peer in ask("cfgtool", "-n")["nodes"] if not peer["local"]], [True], "links")
@@ -197,8 +197,8 @@ def _check_json(node):
 
 def _check_blackbox(node, core):
     """Only the upstream core keeps one. It grows with every question, so no two answers are the same."""
-    for flavour, folder in (("upstream", "/usr/bin"), ("ours", _folder("ours"))):
-        said = node.host.run([f"{folder}/corosync-blackbox"], env={"PATH": "/usr/sbin:/usr/bin:/bin"})
+    for flavour, directory in (("upstream", "/usr/bin"), ("ours", _directory("ours"))):
+        said = node.host.run([f"{directory}/corosync-blackbox"], env={"PATH": "/usr/sbin:/usr/bin:/bin"})
         if core == "upstream":
             check(said.status == 0 and "Corosync Cluster Engine" in said.out, f"the black box, by the {flavour} tool: {said}")
         elif flavour == "ours":
@@ -220,14 +220,14 @@ def _hold_next_ring(cluster):
 
 
 def _unregister(node, flavour):
-    said = repr(node.host.run([f"{_folder(flavour)}/corosync-quorumtool", "-f"]))
+    said = repr(node.host.run([f"{_directory(flavour)}/corosync-quorumtool", "-f"]))
     wait_for(f"node {node.id} without a device",
              lambda: re.search(r"^Flags:(?!.*Qdevice)", node.host.run(["/usr/sbin/corosync-quorumtool"]).out, re.MULTILINE), SETTLED_S)
     return said
 
 
 def _shut_down(node, flavour):
-    said = repr(node.host.run([f"{_folder(flavour)}/corosync-cfgtool", "-H"])), node.corosync.wait(SETTLED_S)
+    said = repr(node.host.run([f"{_directory(flavour)}/corosync-cfgtool", "-H"])), node.corosync.wait(SETTLED_S)
     node.watch.update().died(now_ns())
     return said
 
@@ -277,7 +277,7 @@ def _tools(core):
 def _end_nodes(cluster, flavour):
     """Node 1 kills node 2, and then shuts itself down against the will of a client. Returns what the tool said and how the cores ended."""
     one, two = cluster.nodes.values()
-    tool = f"{_folder(flavour)}/corosync-cfgtool"
+    tool = f"{_directory(flavour)}/corosync-cfgtool"
     one.start_corosync()
     two.start_corosync()
     cluster.wait_belief(1, [1, 2])

@@ -71,8 +71,8 @@ def _run(node, *command):
 class Follower:
     """A tool that runs for a while; `end` returns its output. Some end with their input, so that stays open."""
 
-    def __init__(self, node, *command, folder="/usr/sbin"):
-        line = " ".join([f"{folder}/corosync-{command[0]}", *command[1:]])
+    def __init__(self, node, *command, directory="/usr/sbin"):
+        line = " ".join([f"{directory}/corosync-{command[0]}", *command[1:]])
         self.process = node.host.start(["/bin/sh", "-c", f"/usr/bin/sleep infinity | /usr/bin/stdbuf -oL {line}"], log="follower")
         self.line = line
         self.mark = ""

@@ -111,7 +111,7 @@ def hostile_costly_hellos(lab):
     x25519, ffdhe8192, unknown = (29, b"\x09" + bytes(31)), (260, bytes(1023) + b"\4"), (0x7778, b"x")
     for words, hello in (("", costly.hello([0x7778, 29], [(0x7778, bytes(4500)), x25519])),
                          ("ClientHello is too long", costly.hello([0x7777] * 800 + [29], [x25519])),
-                         ("ClientHello is too long", costly.hello([29], [x25519], authorities=1000)),
+                         ("ClientHello is too long", costly.hello([29], [x25519], ca_certs=1000)),
                          ("ClientHello is too long", costly.hello([0x7778, 29], [(0x7778, bytes(6200)), x25519])),
                          ("finite-field", costly.hello([0x7778, 260, 23], [unknown, ffdhe8192]))):
         with siege.probe() as probe:

@@ -30,7 +30,7 @@ mount -t overlay none -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /et
 mount --bind /run/corosync-etc /etc/corosync
 mkdir -p /etc/quorate/hooks.d
 """
-"""Gives a host, which otherwise shares /etc with the machine, a folder for hooks."""
+"""Gives a host, which otherwise shares /etc with the machine, a directory for hooks."""
 
 _DASHBOARDS = ("ha_cluster_corosync_quorate{instance='n1'}", "ha_cluster_corosync_ring_errors{instance='n1'}",
                *(f"ha_cluster_corosync_quorum_votes{{instance='n1',type='{kind}'}}"
@@ -206,7 +206,7 @@ def _secrets(host):
 
 
 def _lay_links(host, target):
-    """As a user who may write into the folder and knows when root will make an archive there."""
+    """As a user who may write into the directory and knows when root will make an archive there."""
     name = host.run(["/usr/bin/uname", "-n"]).out.strip()
     for second in range(120):
         when = time.strftime("%Y%m%d-%H%M%S", time.localtime(time.time() + second))

@@ -77,7 +77,7 @@ def _http_pid(serve):
 
 
 def start(host, *options):
-    """Start it; returns the `Process`. This host's /usr/libexec is the folder in which our HTTP process was built."""
+    """Start it; returns the `Process`. This host's /usr/libexec is the directory in which our HTTP process was built."""
     if host.run(["/usr/bin/mountpoint", "-q", "/usr/libexec"]).status != 0:
         host.run(["/usr/bin/mount", "--bind", os.path.dirname(program("quorate/quorate-http", "ours")), "/usr/libexec"], ok=True)
     return host.start([program("quorate/quorate", "ours"), "serve", "--user=nobody", *options])
@@ -243,10 +243,10 @@ class CrowdedArbiter:
 
 
 def _keep_screenshot(browser, name):
-    """With Q_SCREENSHOTS=FOLDER, as docs/ shows it."""
-    folder = os.environ.get("Q_SCREENSHOTS")
-    if folder:
-        browser.screenshot(pathlib.Path(folder, name))
+    """With Q_SCREENSHOTS=DIRECTORY, as docs/ shows it."""
+    directory = os.environ.get("Q_SCREENSHOTS")
+    if directory:
+        browser.screenshot(pathlib.Path(directory, name))
 
 
 @scenario(ours_only=True)

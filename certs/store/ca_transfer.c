@@ -1,26 +1,26 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whole arbiters' stores: from someone else's authority, and from one form to the other. */
+/* Whole arbiters' stores: from someone else's CA, and from one form to the other. */
 #include <stdlib.h>
 
-#include "certs/store/authority_internal.h"
-#include "certs/x509/chain.h"
+#include "certs/store/ca_internal.h"
 #include "certs/store/issued.h"
+#include "certs/x509/chain.h"
 
-enum q_err certs_authority_import(const struct certs_place *place, const struct certs_identity *server,
-                                  struct q_failure *why)
+enum q_err certs_ca_import(const struct certs_place *place, const struct certs_identity *server,
+                           struct q_failure *why)
 {
     struct store_material material = {.own = *server};
     struct certs_store store;
-    enum q_err err = chain_check_authorities(server->authorities, why);
+    enum q_err err = chain_check_ca_certs(server->ca_certs, why);
 
     if (err == Q_OK)
         err = chain_check_server(server, why);
     if (err != Q_OK)
         return err;
-    err = store_load(&store, place, &authority_owner, CERTS_CREATE, why);
-    if (err == Q_OK && store.material.authority_key != NULL)
+    err = store_load(&store, place, &ca_owner, CERTS_CREATE, why);
+    if (err == Q_OK && store.material.ca_key != NULL)
         err = q_fail(why, Q_ERR_BUSY,
-                     "The arbiter has an authority of its own in %s, whose certificates its clusters use. To "
+                     "The arbiter has a CA of its own in %s, whose certificates its clusters use. To "
                      "change to another one, move that directory away first; every cluster then needs a "
                      "certificate of the new one.",
                      place->dir);
@@ -32,24 +32,24 @@ enum q_err certs_authority_import(const struct certs_place *place, const struct 
 /* --- Conversion ------------------------------------------------------------------------------------- */
 
 /* Copies a file, or removes it from the target if the source does not have it. */
-static enum q_err copy_file(const struct certs_folder *from, struct certs_folder *to, const char *name,
+static enum q_err copy_file(const struct certs_directory *from, struct certs_directory *to, const char *name,
                             struct q_failure *why)
 {
     enum q_err err;
     char *bytes;
     size_t size;
 
-    if (!certs_folder_has(from, name))
-        return certs_folder_remove(to, name, why);
-    err = certs_folder_read(from, name, &bytes, &size, why);
+    if (!certs_directory_has(from, name))
+        return certs_directory_remove(to, name, why);
+    err = certs_directory_read(from, name, &bytes, &size, why);
     if (err == Q_OK)
-        err = certs_folder_write(to, name, bytes, size, CERTS_MODE_SHARED, why);
+        err = certs_directory_write(to, name, bytes, size, CERTS_MODE_SHARED, why);
     free(bytes);
     return err;
 }
 
 /* Revoked certificates must stay revoked in the other form. */
-static enum q_err copy_records(const struct certs_folder *from, struct certs_folder *to,
+static enum q_err copy_records(const struct certs_directory *from, struct certs_directory *to,
                                struct q_failure *why)
 {
     STACK_OF(X509) * issued;
@@ -63,20 +63,20 @@ static enum q_err copy_records(const struct certs_folder *from, struct certs_fol
     return err == Q_OK ? copy_file(from, to, CERTS_UPSTREAM_COUNT, why) : err;
 }
 
-enum q_err certs_authority_convert(const struct certs_place *source, const struct certs_place *target,
-                                   struct q_failure *why)
+enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
+                            struct q_failure *why)
 {
-    struct certs_store from, to = {.folder = CERTS_FOLDER_CLOSED};
-    enum q_err err = store_open(&from, source, &authority_owner, CERTS_READ, why);
+    struct certs_store from, to = {.directory = CERTS_DIRECTORY_CLOSED};
+    enum q_err err = store_open(&from, source, &ca_owner, CERTS_READ, why);
 
     if (err == Q_OK)
-        err = store_open(&to, target, &authority_owner, CERTS_CREATE, why);
+        err = store_open(&to, target, &ca_owner, CERTS_CREATE, why);
     if (err == Q_OK) /* only now: the target's lock, in the parent directory, covers both */
-        err = from.form->load(&from.folder, &authority_owner, &from.material, why);
-    if (err == Q_OK && (sk_X509_num(from.material.own.authorities) < 1 || from.material.own.cert == NULL))
+        err = from.form->load(&from.directory, &ca_owner, &from.material, why);
+    if (err == Q_OK && (sk_X509_num(from.material.own.ca_certs) < 1 || from.material.own.cert == NULL))
         err = q_fail(why, Q_ERR_NOT_FOUND, "The certificates in %s are not complete.", source->dir);
     if (err == Q_OK)
-        err = copy_records(&from.folder, &to.folder, why);
+        err = copy_records(&from.directory, &to.directory, why);
     if (err == Q_OK)
         err = store_save(&to, &from.material, why);
     store_close(&to, err);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "certs/store/folder.h"
+#include "certs/store/directory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,14 +26,14 @@
 /* A database has 40 KB; room for somebody who keeps more in it. */
 #define DATABASE_SIZE_MAX ((size_t)64 << 20)
 
-unsigned certs_folder_patience_ms = 20000;
+unsigned certs_directory_patience_ms = 20000;
 
-static enum q_err fail_at(const struct certs_folder *folder, const char *what, const char *name,
+static enum q_err fail_at(const struct certs_directory *directory, const char *what, const char *name,
                           struct q_failure *why)
 {
     char path[CERTS_PATH_SIZE];
 
-    return certs_fail_errno(why, what, certs_path(folder->path, name, path));
+    return certs_fail_errno(why, what, certs_path(directory->path, name, path));
 }
 
 /* --- Opening ---------------------------------------------------------------------------------------- */
@@ -46,7 +46,7 @@ static const char *leaf(const char *name)
     return slash != NULL ? slash + 1 : name;
 }
 
-/* mkdir -p. New ones are visible to all, whatever the umask: the secret is in the folder below. */
+/* mkdir -p. New ones are visible to all, whatever the umask: the secret is in the directory below. */
 static enum q_err make_parents(const char *path, struct q_failure *why)
 {
     enum q_err err = Q_OK;
@@ -71,19 +71,19 @@ static int flag_for_links(const struct stat *st)
     return st->st_uid != 0 || (st->st_mode & others) != 0 ? O_NOFOLLOW : 0;
 }
 
-static void choose_owner(struct certs_folder *folder, int parent, const char *reader_group)
+static void choose_owner(struct certs_directory *directory, int parent, const char *reader_group)
 {
     struct stat st;
     struct group *group;
 
     if (geteuid() != 0 || fstat(parent, &st) != 0)
         return;
-    folder->give = true;
-    folder->no_follow = flag_for_links(&st);
-    folder->uid = st.st_uid;
-    folder->gid = st.st_gid;
+    directory->give = true;
+    directory->no_follow = flag_for_links(&st);
+    directory->uid = st.st_uid;
+    directory->gid = st.st_gid;
     if (st.st_gid == 0 && reader_group != NULL && (group = getgrnam(reader_group)) != NULL)
-        folder->gid = group->gr_gid;
+        directory->gid = group->gr_gid;
 }
 
 /* Names the holder of the lock on a file, "NAME (process PID)", as far as the kernel tells. */
@@ -116,23 +116,23 @@ static void find_holder(int fd, char text[HOLDER_SIZE])
 }
 
 /* Times out, in case the holder hangs. */
-static enum q_err take_lock(const struct certs_folder *folder, struct q_failure *why)
+static enum q_err take_lock(const struct certs_directory *directory, struct q_failure *why)
 {
     const struct timespec pause = {.tv_nsec = LOCK_RETRY_MS * 1000000L};
     char holder[HOLDER_SIZE];
 
-    for (unsigned waited_ms = 0; flock(folder->lock, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_RETRY_MS) {
+    for (unsigned waited_ms = 0; flock(directory->lock, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_RETRY_MS) {
         if (errno != EWOULDBLOCK && errno != EINTR)
-            return certs_fail_errno(why, "Cannot lock the directory above", folder->path);
-        find_holder(folder->lock, holder);
-        if (waited_ms >= certs_folder_patience_ms)
+            return certs_fail_errno(why, "Cannot lock the directory above", directory->path);
+        find_holder(directory->lock, holder);
+        if (waited_ms >= certs_directory_patience_ms)
             return q_fail(
                 why, Q_ERR_BUSY,
                 "%s has been working on %s for more than %u s. Run this again when it has ended; if it "
                 "hangs, end it.",
-                holder, folder->path, certs_folder_patience_ms / 1000);
+                holder, directory->path, certs_directory_patience_ms / 1000);
         if (waited_ms == 0)
-            fprintf(stderr, "Waiting for %s, which works on %s\n", holder, folder->path);
+            fprintf(stderr, "Waiting for %s, which works on %s\n", holder, directory->path);
         nanosleep(&pause, NULL);
     }
     return Q_OK;
@@ -150,16 +150,16 @@ static DIR *open_listing(int at, const char *name, int flags)
 }
 
 /* Removes ".new", which has no subdirectories, and closes its descriptor. */
-static void remove_stage(const struct certs_folder *folder, int stage)
+static void remove_stage(const struct certs_directory *directory, int stage)
 {
     DIR *dir = open_listing(stage, ".", 0);
 
-    for (const char *name; (name = certs_folder_next(dir, "*")) != NULL;) {
+    for (const char *name; (name = certs_directory_next(dir, "*")) != NULL;) {
         if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
             unlinkat(stage, name, 0);
     }
     close(stage);
-    unlinkat(folder->fd, CERTS_STAGE, AT_REMOVEDIR);
+    unlinkat(directory->fd, CERTS_STAGE, AT_REMOVEDIR);
 }
 
 /* A directory of ours below `at`, open; -1 with errno: somebody else has put something in its place. */
@@ -177,21 +177,21 @@ static int open_own(int at, const char *name)
 
 /* A new one each time: what lies there was left by an interrupted run, or by somebody who would like to see
  * what we write. */
-static enum q_err open_stage(struct certs_folder *folder, struct q_failure *why)
+static enum q_err open_stage(struct certs_directory *directory, struct q_failure *why)
 {
-    int left = openat(folder->fd, CERTS_STAGE, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    int left = openat(directory->fd, CERTS_STAGE, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 
     if (left >= 0)
-        remove_stage(folder, left);
-    if (mkdirat(folder->fd, CERTS_STAGE, 0700) != 0)
-        return fail_at(folder, "Cannot create", CERTS_STAGE, why);
-    folder->stage = open_own(folder->fd, CERTS_STAGE);
-    return folder->stage >= 0 ? Q_OK : fail_at(folder, "Cannot open", CERTS_STAGE, why);
+        remove_stage(directory, left);
+    if (mkdirat(directory->fd, CERTS_STAGE, 0700) != 0)
+        return fail_at(directory, "Cannot create", CERTS_STAGE, why);
+    directory->stage = open_own(directory->fd, CERTS_STAGE);
+    return directory->stage >= 0 ? Q_OK : fail_at(directory, "Cannot open", CERTS_STAGE, why);
 }
 
 /* A directory `name` in `at`, unless it is there: it has its owner and mode before it has its name, or there
  * is none. */
-static enum q_err make_directory(const struct certs_folder *folder, int at, const char *name,
+static enum q_err make_directory(const struct certs_directory *directory, int at, const char *name,
                                  struct q_failure *why)
 {
     enum q_err err = Q_OK;
@@ -206,7 +206,7 @@ static enum q_err make_directory(const struct certs_folder *folder, int at, cons
     fd = mkdirat(at, early, 0700) == 0 ? open_own(at, early) : -1;
     /* Losing the owner is not worth failing: the upstream script ignores it too, on file systems without
      * owners. */
-    if (fd >= 0 && folder->give && fchown(fd, folder->uid, folder->gid) != 0)
+    if (fd >= 0 && directory->give && fchown(fd, directory->uid, directory->gid) != 0)
         errno = 0;
     if (fd < 0 || fchmod(fd, CERTS_MODE_DIR) != 0 || renameat(at, early, at, name) != 0)
         err = certs_fail_errno(why, "Cannot create the directory", name);
@@ -215,85 +215,85 @@ static enum q_err make_directory(const struct certs_folder *folder, int at, cons
     return err;
 }
 
-static enum q_err prepare_change(struct certs_folder *folder, const char *parent, enum certs_access access,
-                                 const char *reader_group, struct q_failure *why)
+static enum q_err prepare_change(struct certs_directory *directory, const char *parent,
+                                 enum certs_access access, const char *reader_group, struct q_failure *why)
 {
     int fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     enum q_err err;
 
     if (fd < 0)
         return certs_fail_errno(why, "Cannot open the directory", parent);
-    choose_owner(folder, fd, reader_group);
-    folder->lock = fd;
-    err = take_lock(folder, why);
+    choose_owner(directory, fd, reader_group);
+    directory->lock = fd;
+    err = take_lock(directory, why);
     if (err == Q_OK && access == CERTS_CREATE)
-        err = make_directory(folder, fd, leaf(folder->path), why);
+        err = make_directory(directory, fd, leaf(directory->path), why);
     return err;
 }
 
-static enum q_err open_parts(struct certs_folder *folder, const char *parent, enum certs_access access,
+static enum q_err open_parts(struct certs_directory *directory, const char *parent, enum certs_access access,
                              const char *reader_group, struct q_failure *why)
 {
     enum q_err err = access == CERTS_CREATE ? make_parents(parent, why) : Q_OK;
     struct stat st;
 
     if (err == Q_OK && access != CERTS_READ)
-        err = prepare_change(folder, parent, access, reader_group, why);
+        err = prepare_change(directory, parent, access, reader_group, why);
     else if (err == Q_OK && geteuid() == 0 && stat(parent, &st) == 0)
-        folder->no_follow = flag_for_links(&st);
+        directory->no_follow = flag_for_links(&st);
     if (err != Q_OK)
         return err;
-    folder->fd = open(folder->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | folder->no_follow);
-    if (folder->fd < 0)
-        return certs_fail_errno(why, "Cannot open the directory", folder->path);
-    if (geteuid() == 0 && fstat(folder->fd, &st) == 0)
-        folder->no_follow |= flag_for_links(&st);
-    return access == CERTS_READ ? Q_OK : open_stage(folder, why);
+    directory->fd = open(directory->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | directory->no_follow);
+    if (directory->fd < 0)
+        return certs_fail_errno(why, "Cannot open the directory", directory->path);
+    if (geteuid() == 0 && fstat(directory->fd, &st) == 0)
+        directory->no_follow |= flag_for_links(&st);
+    return access == CERTS_READ ? Q_OK : open_stage(directory, why);
 }
 
-enum q_err certs_folder_open(struct certs_folder *folder, const char *path, enum certs_access access,
-                             const char *reader_group, struct q_failure *why)
+enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
+                                const char *reader_group, struct q_failure *why)
 {
     char copy[CERTS_PATH_SIZE];
     enum q_err err;
 
-    *folder = (struct certs_folder){.path = path, .fd = -1, .stage = -1, .lock = -1};
+    *directory = (struct certs_directory){.path = path, .fd = -1, .stage = -1, .lock = -1};
     snprintf(copy, sizeof(copy), "%s", path);
-    err = open_parts(folder, dirname(copy), access, reader_group, why);
+    err = open_parts(directory, dirname(copy), access, reader_group, why);
     if (err != Q_OK)
-        certs_folder_close(folder);
+        certs_directory_close(directory);
     return err;
 }
 
-void certs_folder_close(struct certs_folder *folder)
+void certs_directory_close(struct certs_directory *directory)
 {
-    if (folder->stage >= 0)
-        remove_stage(folder, folder->stage);
-    if (folder->fd >= 0)
-        close(folder->fd);
-    if (folder->lock >= 0)
-        close(folder->lock);
-    *folder = (struct certs_folder){.fd = -1, .stage = -1, .lock = -1};
+    if (directory->stage >= 0)
+        remove_stage(directory, directory->stage);
+    if (directory->fd >= 0)
+        close(directory->fd);
+    if (directory->lock >= 0)
+        close(directory->lock);
+    *directory = (struct certs_directory){.fd = -1, .stage = -1, .lock = -1};
 }
 
 /* --- Reading ---------------------------------------------------------------------------------------- */
 
-bool certs_folder_has(const struct certs_folder *folder, const char *name)
+bool certs_directory_has(const struct certs_directory *directory, const char *name)
 {
     struct stat st;
 
-    return fstatat(folder->fd, name, &st, folder->no_follow != 0 ? AT_SYMLINK_NOFOLLOW : 0) == 0 &&
+    return fstatat(directory->fd, name, &st, directory->no_follow != 0 ? AT_SYMLINK_NOFOLLOW : 0) == 0 &&
            S_ISREG(st.st_mode);
 }
 
-enum q_err certs_folder_list(const struct certs_folder *folder, const char *sub, DIR **dir,
-                             struct q_failure *why)
+enum q_err certs_directory_list(const struct certs_directory *directory, const char *sub, DIR **dir,
+                                struct q_failure *why)
 {
-    *dir = open_listing(folder->fd, sub, folder->no_follow);
-    return *dir != NULL || errno == ENOENT ? Q_OK : certs_fail_errno(why, "Cannot list", folder->path);
+    *dir = open_listing(directory->fd, sub, directory->no_follow);
+    return *dir != NULL || errno == ENOENT ? Q_OK : certs_fail_errno(why, "Cannot list", directory->path);
 }
 
-const char *certs_folder_next(DIR *dir, const char *pattern)
+const char *certs_directory_next(DIR *dir, const char *pattern)
 {
     if (dir == NULL)
         return NULL;
@@ -321,34 +321,34 @@ static bool read_all(int fd, size_t limit, char **bytes, size_t *size)
     return true;
 }
 
-static enum q_err read_up_to(const struct certs_folder *folder, const char *name, size_t limit, char **bytes,
-                             size_t *size, struct q_failure *why)
+static enum q_err read_up_to(const struct certs_directory *directory, const char *name, size_t limit,
+                             char **bytes, size_t *size, struct q_failure *why)
 {
-    int fd = openat(folder->fd, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | folder->no_follow);
+    int fd = openat(directory->fd, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | directory->no_follow);
 
     *bytes = NULL;
     if (fd >= 0 && read_all(fd, limit, bytes, size))
         return Q_OK;
-    return fail_at(folder, "Cannot read", name, why);
+    return fail_at(directory, "Cannot read", name, why);
 }
 
-enum q_err certs_folder_read(const struct certs_folder *folder, const char *name, char **bytes, size_t *size,
-                             struct q_failure *why)
+enum q_err certs_directory_read(const struct certs_directory *directory, const char *name, char **bytes,
+                                size_t *size, struct q_failure *why)
 {
-    return read_up_to(folder, name, CERTS_FILE_SIZE_MAX, bytes, size, why);
+    return read_up_to(directory, name, CERTS_FILE_SIZE_MAX, bytes, size, why);
 }
 
-enum q_err certs_folder_read_pem(const struct certs_folder *folder, const char *name, STACK_OF(X509) * *certs,
-                                 EVP_PKEY **key, struct q_failure *why)
+enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,
+                                    STACK_OF(X509) * *certs, EVP_PKEY **key, struct q_failure *why)
 {
     char path[CERTS_PATH_SIZE], *bytes;
     size_t size = 0;
     enum q_err err;
 
-    if (!certs_folder_has(folder, name))
+    if (!certs_directory_has(directory, name))
         return Q_OK;
-    certs_path(folder->path, name, path);
-    err = certs_folder_read(folder, name, &bytes, &size, why);
+    certs_path(directory->path, name, path);
+    err = certs_directory_read(directory, name, &bytes, &size, why);
     if (err == Q_OK && certs != NULL)
         err = certs_decode_certificates(path, bytes, size, certs, why);
     if (err == Q_OK && key != NULL)
@@ -372,32 +372,32 @@ enum q_err certs_file_read(const char *path, char **bytes, size_t *size, struct 
 /* --- Writing ---------------------------------------------------------------------------------------- */
 
 /* The directory that a file of that name is in, not through a link; -1 with errno. */
-static int open_holder(const struct certs_folder *folder, const char *name)
+static int open_holder(const struct certs_directory *directory, const char *name)
 {
     const char *slash = strrchr(name, '/');
     char sub[64];
 
     snprintf(sub, sizeof(sub), "%.*s", slash == NULL ? 1 : (int)(slash - name), slash == NULL ? "." : name);
-    return openat(folder->fd, sub, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
+    return openat(directory->fd, sub, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
 }
 
-static bool complete(const struct certs_folder *folder, int fd, mode_t mode)
+static bool complete(const struct certs_directory *directory, int fd, mode_t mode)
 {
-    if (folder->give && fchown(fd, folder->uid, folder->gid) != 0)
+    if (directory->give && fchown(fd, directory->uid, directory->gid) != 0)
         errno = 0; /* as for the directory */
     return fchmod(fd, mode) == 0 && fsync(fd) == 0;
 }
 
-enum q_err certs_folder_publish(struct certs_folder *folder, const char *name, mode_t mode,
-                                struct q_failure *why)
+enum q_err certs_directory_publish(struct certs_directory *directory, const char *name, mode_t mode,
+                                   struct q_failure *why)
 {
-    int fd = openat(folder->stage, leaf(name), O_RDONLY | O_CLOEXEC | O_NOFOLLOW),
-        holder = open_holder(folder, name);
+    int fd = openat(directory->stage, leaf(name), O_RDONLY | O_CLOEXEC | O_NOFOLLOW),
+        holder = open_holder(directory, name);
     enum q_err err = Q_OK;
 
-    if (fd < 0 || holder < 0 || !complete(folder, fd, mode) ||
-        renameat(folder->stage, leaf(name), holder, leaf(name)) != 0)
-        err = fail_at(folder, "Cannot replace", name, why);
+    if (fd < 0 || holder < 0 || !complete(directory, fd, mode) ||
+        renameat(directory->stage, leaf(name), holder, leaf(name)) != 0)
+        err = fail_at(directory, "Cannot replace", name, why);
     else
         fsync(holder); /* some file systems do not do this for directories */
     if (fd >= 0)
@@ -407,16 +407,16 @@ enum q_err certs_folder_publish(struct certs_folder *folder, const char *name, m
     return err;
 }
 
-enum q_err certs_folder_write(struct certs_folder *folder, const char *name, const void *bytes, size_t size,
-                              mode_t mode, struct q_failure *why)
+enum q_err certs_directory_write(struct certs_directory *directory, const char *name, const void *bytes,
+                                 size_t size, mode_t mode, struct q_failure *why)
 {
-    if (!file_write(folder->stage, leaf(name), bytes, size))
-        return fail_at(folder, "Cannot write", name, why);
-    return certs_folder_publish(folder, name, mode, why);
+    if (!file_write(directory->stage, leaf(name), bytes, size))
+        return fail_at(directory, "Cannot write", name, why);
+    return certs_directory_publish(directory, name, mode, why);
 }
 
-enum q_err certs_folder_write_pem(struct certs_folder *folder, const char *name, struct certs_identity what,
-                                  mode_t mode, struct q_failure *why)
+enum q_err certs_directory_write_pem(struct certs_directory *directory, const char *name,
+                                     struct certs_identity what, mode_t mode, struct q_failure *why)
 {
     struct q_buf text = {0};
     enum q_err err = what.cert != NULL ? certs_encode_pem(what.cert, &text, why) : Q_OK;
@@ -426,36 +426,38 @@ enum q_err certs_folder_write_pem(struct certs_folder *folder, const char *name,
     if (err == Q_OK && what.key != NULL)
         err = certs_encode_pem_key(what.key, &text, why);
     if (err == Q_OK)
-        err = certs_folder_write(folder, name, q_buf_bytes(&text), text.size, mode, why);
+        err = certs_directory_write(directory, name, q_buf_bytes(&text), text.size, mode, why);
     certs_buf_clean(&text);
     return err;
 }
 
-enum q_err certs_folder_stage_copy(const struct certs_folder *folder, const char *name, struct q_failure *why)
+enum q_err certs_directory_stage_copy(const struct certs_directory *directory, const char *name,
+                                      struct q_failure *why)
 {
     char *bytes;
     size_t size;
     enum q_err err;
 
-    if (!certs_folder_has(folder, name))
+    if (!certs_directory_has(directory, name))
         return Q_OK;
-    err = read_up_to(folder, name, DATABASE_SIZE_MAX, &bytes, &size, why);
-    if (err == Q_OK && !file_write(folder->stage, leaf(name), bytes, size))
-        err = fail_at(folder, "Cannot write", name, why);
+    err = read_up_to(directory, name, DATABASE_SIZE_MAX, &bytes, &size, why);
+    if (err == Q_OK && !file_write(directory->stage, leaf(name), bytes, size))
+        err = fail_at(directory, "Cannot write", name, why);
     if (bytes != NULL)
         explicit_bzero(bytes, size);
     free(bytes);
     return err;
 }
 
-enum q_err certs_folder_remove(struct certs_folder *folder, const char *name, struct q_failure *why)
+enum q_err certs_directory_remove(struct certs_directory *directory, const char *name, struct q_failure *why)
 {
-    if (unlinkat(folder->fd, name, 0) != 0 && errno != ENOENT)
-        return fail_at(folder, "Cannot remove", name, why);
+    if (unlinkat(directory->fd, name, 0) != 0 && errno != ENOENT)
+        return fail_at(directory, "Cannot remove", name, why);
     return Q_OK;
 }
 
-enum q_err certs_folder_make_sub(struct certs_folder *folder, const char *name, struct q_failure *why)
+enum q_err certs_directory_make_sub(struct certs_directory *directory, const char *name,
+                                    struct q_failure *why)
 {
-    return make_directory(folder, folder->fd, name, why);
+    return make_directory(directory, directory->fd, name, why);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include "certs/store/authority.h"
+#include "certs/store/ca.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -12,13 +12,13 @@
 
 #include "certs/logic/name.h"
 #include "certs/logic/serial.h"
-#include "certs/store/authority_internal.h"
+#include "certs/store/ca_internal.h"
 #include "certs/store/issued.h"
 #include "certs/store/revoked.h"
 #include "certs/x509/encode.h"
 #include "common/os/clock.h"
 
-const struct store_owner authority_owner = {
+const struct store_owner ca_owner = {
     .nickname = CERTS_NICK_SERVER,
     .file = CERTS_PEM_SERVER,
     .reader_group = "coroqnetd",
@@ -26,10 +26,10 @@ const struct store_owner authority_owner = {
     .trust = 'T',
     .signs = true};
 
-/* The signing authority, or NULL. */
-static X509 *authority_signing(const struct store_material *m)
+/* The signing CA, or NULL. */
+static X509 *ca_signing(const struct store_material *m)
 {
-    return sk_X509_num(m->own.authorities) > 0 ? sk_X509_value(m->own.authorities, 0) : NULL;
+    return sk_X509_num(m->own.ca_certs) > 0 ? sk_X509_value(m->own.ca_certs, 0) : NULL;
 }
 
 /* --- New certificates ------------------------------------------------------------------------------ */
@@ -66,11 +66,11 @@ static enum q_err new_certificate(struct certs_order *order, const struct certs_
     return err;
 }
 
-enum q_err authority_new_signer(struct store_material *m, const struct certs_authority_params *params,
-                                bool another, struct q_failure *why)
+enum q_err ca_new_signer(struct store_material *m, const struct certs_ca_params *params, bool another,
+                         struct q_failure *why)
 {
-    struct certs_order order = {.kind = CERTS_KIND_AUTHORITY,
-                                .common_name = CERTS_AUTHORITY_NAME,
+    struct certs_order order = {.kind = CERTS_KIND_CA,
+                                .common_name = CERTS_CA_NAME,
                                 .numbered = another,
                                 .lifetime_s = params->lifetime_s};
     EVP_PKEY *key;
@@ -79,20 +79,20 @@ enum q_err authority_new_signer(struct store_material *m, const struct certs_aut
 
     if (err != Q_OK)
         return err;
-    EVP_PKEY_free(m->authority_key);
-    m->authority_key = key;
-    if (m->own.authorities == NULL)
-        m->own.authorities = sk_X509_new_null();
-    if (m->own.authorities != NULL && sk_X509_unshift(m->own.authorities, cert) > 0)
+    EVP_PKEY_free(m->ca_key);
+    m->ca_key = key;
+    if (m->own.ca_certs == NULL)
+        m->own.ca_certs = sk_X509_new_null();
+    if (m->own.ca_certs != NULL && sk_X509_unshift(m->own.ca_certs, cert) > 0)
         return Q_OK;
     X509_free(cert);
     return certs_fail_memory(why);
 }
 
-enum q_err authority_new_server(struct store_material *m, const struct certs_authority_params *params,
-                                struct q_failure *why)
+enum q_err ca_new_server(struct store_material *m, const struct certs_ca_params *params,
+                         struct q_failure *why)
 {
-    const struct certs_signer signer = {.cert = authority_signing(m), .key = m->authority_key};
+    const struct certs_signer signer = {.cert = ca_signing(m), .key = m->ca_key};
     struct certs_order order = {.kind = CERTS_KIND_SERVER,
                                 .common_name = CERTS_SERVER_NAME,
                                 .alternatives = params->alternatives,
@@ -113,12 +113,12 @@ enum q_err authority_new_server(struct store_material *m, const struct certs_aut
 
 /* --- Making a store -------------------------------------------------------------------------------- */
 
-/* A new authority would lock out every node with a certificate from the lost one. */
-static enum q_err check_nothing_issued(const struct certs_folder *folder, struct q_failure *why)
+/* A new CA would lock out every node with a certificate from the lost one. */
+static enum q_err check_nothing_issued(const struct certs_directory *directory, struct q_failure *why)
 {
     STACK_OF(X509) * issued;
     size_t count = 0; /* of unreadable ones first */
-    enum q_err err = issued_all(folder, &issued, &count, why);
+    enum q_err err = issued_all(directory, &issued, &count, why);
 
     if (err != Q_OK)
         return err;
@@ -128,42 +128,42 @@ static enum q_err check_nothing_issued(const struct certs_folder *folder, struct
         return Q_OK;
     return q_fail(
         why, Q_ERR_BUSY,
-        "The certificates in %s are damaged: the authority that signed those on record is missing, or "
-        "its key is. Restore the folder from a backup. To start over, which locks out all nodes, "
+        "The certificates in %s are damaged: the CA that signed those on record is missing, or "
+        "its key is. Restore the directory from a backup. To start over, which locks out all nodes, "
         "delete it first",
-        folder->path);
+        directory->path);
 }
 
-static enum q_err complete(struct store_material *m, const struct certs_folder *folder,
-                           const struct certs_authority_params *params, struct q_failure *why)
+static enum q_err complete(struct store_material *m, const struct certs_directory *directory,
+                           const struct certs_ca_params *params, struct q_failure *why)
 {
-    bool signs = authority_signing(m) != NULL && m->authority_key != NULL;
+    bool signs = ca_signing(m) != NULL && m->ca_key != NULL;
     enum q_err err = Q_OK;
 
-    if (authority_signing(m) != NULL && m->own.cert != NULL && m->own.key != NULL)
+    if (ca_signing(m) != NULL && m->own.cert != NULL && m->own.key != NULL)
         return q_fail(
             why, Q_ERR_BUSY,
             "Certificate database (%s) already exists. Delete it to initialize new db, which locks out all "
             "nodes. To let a node join, go on with --invite",
-            folder->path);
+            directory->path);
     if (!signs)
-        err = check_nothing_issued(folder, why);
+        err = check_nothing_issued(directory, why);
     if (err == Q_OK && !signs) {
         /* A key without certificate, or a server's certificate without issuer, is of no use. */
         store_material_fini(m);
-        err = authority_new_signer(m, params, false, why);
+        err = ca_new_signer(m, params, false, why);
     }
-    return err == Q_OK ? authority_new_server(m, params, why) : err;
+    return err == Q_OK ? ca_new_server(m, params, why) : err;
 }
 
-enum q_err certs_authority_create(const struct certs_place *place,
-                                  const struct certs_authority_params *params, struct q_failure *why)
+enum q_err certs_ca_create(const struct certs_place *place, const struct certs_ca_params *params,
+                           struct q_failure *why)
 {
     struct certs_store store;
-    enum q_err err = store_load(&store, place, &authority_owner, CERTS_CREATE, why);
+    enum q_err err = store_load(&store, place, &ca_owner, CERTS_CREATE, why);
 
     if (err == Q_OK)
-        err = complete(&store.material, &store.folder, params, why);
+        err = complete(&store.material, &store.directory, params, why);
     if (err == Q_OK)
         err = store_save(&store, &store.material, why);
     return store_close(&store, err);
@@ -171,55 +171,55 @@ enum q_err certs_authority_create(const struct certs_place *place,
 
 /* --- Using a store --------------------------------------------------------------------------------- */
 
-enum q_err certs_authority_open(const struct certs_place *place, enum certs_access access,
-                                struct certs_authority **out, struct q_failure *why)
+enum q_err certs_ca_open(const struct certs_place *place, enum certs_access access, struct certs_ca **out,
+                         struct q_failure *why)
 {
-    struct certs_authority *a = calloc(1, sizeof(*a));
+    struct certs_ca *a = calloc(1, sizeof(*a));
     enum q_err err;
 
     *out = NULL;
     if (a == NULL)
         return certs_fail_memory(why);
     a->access = access;
-    err = store_load(&a->store, place, &authority_owner, access, why);
-    if (err == Q_OK && authority_signing(&a->store.material) == NULL)
+    err = store_load(&a->store, place, &ca_owner, access, why);
+    if (err == Q_OK && ca_signing(&a->store.material) == NULL)
         err = q_fail(why, Q_ERR_NOT_FOUND,
-                     "The certificates in %s are not complete: there is no authority. Run "
+                     "The certificates in %s are not complete: there is no CA. Run "
                      "corosync-qnetd-certutil -i to complete them.",
                      place->dir);
     if (err != Q_OK) {
-        certs_authority_close(a);
+        certs_ca_close(a);
         return err;
     }
     *out = a;
     return Q_OK;
 }
 
-void certs_authority_close(struct certs_authority *authority)
+void certs_ca_close(struct certs_ca *ca)
 {
-    if (authority != NULL)
-        store_close(&authority->store, Q_OK);
-    free(authority);
+    if (ca != NULL)
+        store_close(&ca->store, Q_OK);
+    free(ca);
 }
 
-bool certs_authority_can_sign(const struct certs_authority *authority)
+bool certs_ca_can_sign(const struct certs_ca *ca)
 {
-    return authority->store.material.authority_key != NULL;
+    return ca->store.material.ca_key != NULL;
 }
 
-X509 *certs_authority_certificate(const struct certs_authority *authority)
+X509 *certs_ca_certificate(const struct certs_ca *ca)
 {
-    return authority_signing(&authority->store.material);
+    return ca_signing(&ca->store.material);
 }
 
-const struct certs_identity *certs_authority_identity(const struct certs_authority *authority)
+const struct certs_identity *certs_ca_identity(const struct certs_ca *ca)
 {
-    return &authority->store.material.own;
+    return &ca->store.material.own;
 }
 
-bool certs_authority_trusts(const struct certs_authority *authority, X509 *cert)
+bool certs_ca_trusts(const struct certs_ca *ca, X509 *cert)
 {
-    STACK_OF(X509) *trusted = authority->store.material.own.authorities;
+    STACK_OF(X509) *trusted = ca->store.material.own.ca_certs;
     bool found = false;
 
     for (int i = 0; !found && i < sk_X509_num(trusted); i++)
@@ -230,27 +230,26 @@ bool certs_authority_trusts(const struct certs_authority *authority, X509 *cert)
 
 /* --- Issuing --------------------------------------------------------------------------------------- */
 
-enum q_err certs_authority_now_ms(const struct certs_authority *a, int64_t *now_ms, struct q_failure *why)
+enum q_err certs_ca_now_ms(const struct certs_ca *a, int64_t *now_ms, struct q_failure *why)
 {
     struct revocations revoked;
-    enum q_err err = revoked_read(a->store.folder.path, &revoked, why);
+    enum q_err err = revoked_read(a->store.directory.path, &revoked, why);
 
     *now_ms = revocations_next_ms(&revoked, clock_wall_ms());
     revocations_fini(&revoked);
     if (err == Q_OK && *now_ms > CERTS_SERIAL_MS_MAX)
         return q_fail(why, Q_ERR_INVALID,
                       "The clock, or a time in %s/" CERTS_REVOKED ", is after the year 2248. Correct it.",
-                      a->store.folder.path);
+                      a->store.directory.path);
     return err;
 }
 
-enum q_err certs_authority_check_case(const struct certs_authority *a, const char *cluster_name,
-                                      struct q_failure *why)
+enum q_err certs_ca_check_case(const struct certs_ca *a, const char *cluster_name, struct q_failure *why)
 {
-    return issued_check_case(&a->store.folder, cluster_name, why);
+    return issued_check_case(&a->store.directory, cluster_name, why);
 }
 
-static enum q_err check_order(const struct certs_authority *a, const struct certs_order *order,
+static enum q_err check_order(const struct certs_ca *a, const struct certs_order *order,
                               struct q_failure *why)
 {
     const char *fault = certs_name_fault(order->common_name);
@@ -263,20 +262,19 @@ static enum q_err check_order(const struct certs_authority *a, const struct cert
         (order->lifetime_s < CERTS_LIFETIME_MIN_S || order->lifetime_s > CERTS_LIFETIME_MAX_S))
         return q_fail(why, Q_ERR_INVALID, "A certificate cannot be valid for %lld seconds.",
                       (long long)order->lifetime_s);
-    if (a->store.material.authority_key == NULL)
-        return q_fail(
-            why, Q_ERR_NOT_FOUND,
-            "The private key of the certificate authority is not in %s: it signs elsewhere. Have the request "
-            "signed there, as docs/certificates.md says under \"Someone else's authority\".",
-            a->store.folder.path);
-    return certs_authority_check_case(a, order->common_name, why);
+    if (a->store.material.ca_key == NULL)
+        return q_fail(why, Q_ERR_NOT_FOUND,
+                      "The private key of the CA is not in %s: it signs elsewhere. Have the request "
+                      "signed there, as docs/certificates.md says under \"Someone else's CA\".",
+                      a->store.directory.path);
+    return certs_ca_check_case(a, order->common_name, why);
 }
 
-enum q_err certs_authority_issue(struct certs_authority *a, const struct certs_order *client, X509 **out,
-                                 struct q_failure *why)
+enum q_err certs_ca_issue(struct certs_ca *a, const struct certs_order *client, X509 **out,
+                          struct q_failure *why)
 {
-    const struct certs_signer signer = {.cert = authority_signing(&a->store.material),
-                                        .key = a->store.material.authority_key};
+    const struct certs_signer signer = {.cert = ca_signing(&a->store.material),
+                                        .key = a->store.material.ca_key};
     struct certs_order order = *client;
     int64_t made_ms = 0;
     enum q_err err = check_order(a, client, why);
@@ -285,9 +283,9 @@ enum q_err certs_authority_issue(struct certs_authority *a, const struct certs_o
     order.kind = CERTS_KIND_CLIENT;
     order.now = time(NULL);
     if (err == Q_OK)
-        err = certs_authority_now_ms(a, &made_ms, why);
+        err = certs_ca_now_ms(a, &made_ms, why);
     /* A node's renewals share the time in their numbers, so a number may come up again. */
-    while (err == Q_OK && (*out == NULL || certs_authority_has_record(a, *out))) {
+    while (err == Q_OK && (*out == NULL || certs_ca_has_record(a, *out))) {
         X509_free(*out);
         *out = NULL;
         err = draw_serial(made_ms, client->former, &order.serial, why);
@@ -295,7 +293,7 @@ enum q_err certs_authority_issue(struct certs_authority *a, const struct certs_o
             err = certs_issue(&order, &signer, out, why);
     }
     if (err == Q_OK && a->access == CERTS_CHANGE)
-        err = certs_authority_record(a, *out, why);
+        err = certs_ca_record(a, *out, why);
     if (err != Q_OK) {
         X509_free(*out);
         *out = NULL;
@@ -303,37 +301,36 @@ enum q_err certs_authority_issue(struct certs_authority *a, const struct certs_o
     return err;
 }
 
-enum q_err certs_authority_record(struct certs_authority *a, X509 *cert, struct q_failure *why)
+enum q_err certs_ca_record(struct certs_ca *a, X509 *cert, struct q_failure *why)
 {
     assert(a->access == CERTS_CHANGE);
-    return certs_authority_has_record(a, cert) ? Q_OK : issued_add(&a->store.folder, cert, why);
+    return certs_ca_has_record(a, cert) ? Q_OK : issued_add(&a->store.directory, cert, why);
 }
 
-bool certs_authority_has_record(const struct certs_authority *a, const X509 *cert)
+bool certs_ca_has_record(const struct certs_ca *a, const X509 *cert)
 {
-    return issued_has_number(&a->store.folder, cert);
+    return issued_has_number(&a->store.directory, cert);
 }
 
-enum q_err certs_authority_write(struct certs_authority *a, const char *name, const void *bytes, size_t size,
-                                 struct q_failure *why)
+enum q_err certs_ca_write(struct certs_ca *a, const char *name, const void *bytes, size_t size,
+                          struct q_failure *why)
 {
     assert(a->access == CERTS_CHANGE);
-    return certs_folder_write(&a->store.folder, name, bytes, size, CERTS_MODE_SHARED, why);
+    return certs_directory_write(&a->store.directory, name, bytes, size, CERTS_MODE_SHARED, why);
 }
 
 /* Nodes may use the certificate in the file for years, so it must be on record. */
-static enum q_err keep_exported(struct certs_authority *a, const char *name, struct q_failure *why)
+static enum q_err keep_exported(struct certs_ca *a, const char *name, struct q_failure *why)
 {
-    X509 *cert = issued_read(&a->store.folder, name);
-    enum q_err err =
-        cert != NULL && certs_authority_trusts(a, cert) ? certs_authority_record(a, cert, why) : Q_OK;
+    X509 *cert = issued_read(&a->store.directory, name);
+    enum q_err err = cert != NULL && certs_ca_trusts(a, cert) ? certs_ca_record(a, cert, why) : Q_OK;
 
     X509_free(cert);
     return err;
 }
 
-enum q_err certs_authority_export(struct certs_authority *a, const char *cluster_name, X509 *cert,
-                                  char path[CERTS_PATH_SIZE], struct q_failure *why)
+enum q_err certs_ca_export(struct certs_ca *a, const char *cluster_name, X509 *cert,
+                           char path[CERTS_PATH_SIZE], struct q_failure *why)
 {
     bool pem = a->store.form == &store_form_pem;
     struct q_buf bytes = {0};
@@ -342,19 +339,19 @@ enum q_err certs_authority_export(struct certs_authority *a, const char *cluster
 
     assert(a->access == CERTS_CHANGE && certs_name_fault(cluster_name) == NULL);
     snprintf(name, sizeof(name), "cluster-%s%s", cluster_name, pem ? ".pem" : ".crt");
-    certs_path(a->store.folder.path, name, path);
+    certs_path(a->store.directory.path, name, path);
     err = keep_exported(a, name, why);
     if (err == Q_OK)
         err = pem ? certs_encode_pem(cert, &bytes, why) : certs_encode_der(cert, &bytes, why);
     if (err == Q_OK)
-        err = certs_folder_write(&a->store.folder, name, q_buf_bytes(&bytes), bytes.size, CERTS_MODE_SHARED,
-                                 why);
+        err = certs_directory_write(&a->store.directory, name, q_buf_bytes(&bytes), bytes.size,
+                                    CERTS_MODE_SHARED, why);
     q_buf_fini(&bytes);
     return err;
 }
 
-enum q_err certs_authority_issued(const struct certs_authority *a, STACK_OF(X509) * *out, size_t *unreadable,
-                                  struct q_failure *why)
+enum q_err certs_ca_issued(const struct certs_ca *a, STACK_OF(X509) * *out, size_t *unreadable,
+                           struct q_failure *why)
 {
-    return issued_all(&a->store.folder, out, unreadable, why);
+    return issued_all(&a->store.directory, out, unreadable, why);
 }

@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The arbiter's store of certificates: its CA (certificate and key), its own server certificate, and a
+ * copy of every certificate it has issued. In one of two forms with the same operations: the NSS database
+ * that the upstream programs know, or PEM files. Changes are made under a lock on its parent; every file is
+ * complete, and has its owner and mode, before it gets its name; the one that makes the store exist comes
+ * last.
+ *
+ * Called by corosync-qnetd-certutil and by enrolment. With CERTS_READ nothing is locked or written, and read
+ * permission on the store is enough (the arbiter's daemon, in its group): it can issue certificates, of which
+ * root's next command takes a copy. NSS is initialised and left within certs_ca_open and
+ * certs_ca_create: an open store is objects of OpenSSL in memory, and a descriptor that holds the
+ * lock.
+ */
+#ifndef QUORATE_CERTS_STORE_CA_H
+#define QUORATE_CERTS_STORE_CA_H
+
+#include <stdbool.h>
+
+#include <openssl/x509.h>
+
+#include "certs/failure.h"
+#include "certs/store/directory.h"
+#include "certs/store/place.h"
+#include "certs/x509/identity.h"
+#include "certs/x509/issue.h"
+
+struct certs_ca;
+
+/* Settings for the arbiter's new certificates. */
+struct certs_ca_params {
+    /* more names of the server, see struct certs_order; NULL: those that it has */
+    const char *const *alternatives;
+    int64_t lifetime_s; /* 0: the default */
+};
+
+/*
+ * Make the store: key and certificate of the CA, of the server, exported CA. Q_ERR_BUSY: there
+ * is one already, complete, and it is left alone. One that an interrupted or failed run (ours or the upstream
+ * script's) left without CA or server certificate is completed; a complete CA in it is kept.
+ */
+enum q_err certs_ca_create(const struct certs_place *place, const struct certs_ca_params *params,
+                           struct q_failure *why);
+
+/*
+ * Make a store of certificates from someone else's CA, or replace those in one: server's certificate,
+ * key, intermediates and the CAs to trust (all borrowed). Q_ERR_BUSY: the store has a CA of
+ * its own. Q_ERR_INVALID: devices would not accept it; the sentence names the field.
+ */
+enum q_err certs_ca_import(const struct certs_place *place, const struct certs_identity *server,
+                           struct q_failure *why);
+
+/* Everything of one store, in the other form too; the target must not exist yet (certs_place_exists). */
+enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
+                            struct q_failure *why);
+
+/* Q_ERR_NOT_FOUND: no store there, or one without CA. Borrows place->dir until it is closed. */
+enum q_err certs_ca_open(const struct certs_place *place, enum certs_access access, struct certs_ca **out,
+                         struct q_failure *why);
+
+/* Drops the lock and all keys. NULL is allowed. */
+void certs_ca_close(struct certs_ca *ca);
+
+/* Whether it has a CA of its own, with its key. */
+bool certs_ca_can_sign(const struct certs_ca *ca);
+
+/* The certificate of the CA that signs; lives until closed. */
+X509 *certs_ca_certificate(const struct certs_ca *ca);
+
+/* The arbiter's own certificate (NULL: it has none), and all that it trusts; lives until closed. */
+const struct certs_identity *certs_ca_identity(const struct certs_ca *ca);
+
+/* Whether one of those that the arbiter trusts has signed it. */
+bool certs_ca_trusts(const struct certs_ca *ca, X509 *cert);
+
+/* The time to note in what is made now, so that no revocation covers it (revocations_next_ms). The caller
+ * must hold a lock that excludes --revoke. */
+enum q_err certs_ca_now_ms(const struct certs_ca *ca, int64_t *now_ms, struct q_failure *why);
+
+/*
+ * Sign a certificate for a cluster, or for a node of it. Uses the order's common_name (the cluster),
+ * node_name, cluster, former, public_key and lifetime_s. With CERTS_CHANGE a copy is kept as
+ * issued/SERIAL.crt before this returns; with CERTS_READ nothing is written, and the caller must record it
+ * (certs_ca_record, by somebody who may write). *out is the caller's. Q_ERR_INVALID: name, key or
+ * lifetime not allowed. Q_ERR_EXPIRED: the CA itself has ended.
+ */
+enum q_err certs_ca_issue(struct certs_ca *ca, const struct certs_order *client, X509 **out,
+                          struct q_failure *why);
+
+/*
+ * Q_ERR_INVALID: certs_ca_issue would refuse this name, since there is a certificate for one that
+ * differs in the case of letters only.
+ */
+enum q_err certs_ca_check_case(const struct certs_ca *ca, const char *cluster_name, struct q_failure *why);
+
+/* Keep a copy of an issued certificate as issued/SERIAL.crt (DER), unless there is one. Needs
+ * CERTS_CHANGE. */
+enum q_err certs_ca_record(struct certs_ca *ca, X509 *cert, struct q_failure *why);
+bool certs_ca_has_record(const struct certs_ca *ca, const X509 *cert);
+
+/* Write a file of that name into the store, readable for the daemon. Needs CERTS_CHANGE. */
+enum q_err certs_ca_write(struct certs_ca *ca, const char *name, const void *bytes, size_t size,
+                          struct q_failure *why);
+
+/*
+ * Write cluster-NAME.crt (DER; PEM stores: cluster-NAME.pem), which the upstream flow carries on; `path` gets
+ * its absolute path. A former one is replaced: its copy stays in issued/, or gets there if the
+ * upstream script has signed it. Needs CERTS_CHANGE.
+ */
+enum q_err certs_ca_export(struct certs_ca *ca, const char *cluster_name, X509 *cert,
+                           char path[CERTS_PATH_SIZE], struct q_failure *why);
+
+/*
+ * Every certificate in issued/, oldest first, and the newest cluster-NAME.crt of clusters that
+ * the upstream script signed. The list is the caller's to free. Unreadable files are skipped and counted in
+ * *unreadable (may be NULL).
+ */
+enum q_err certs_ca_issued(const struct certs_ca *ca, STACK_OF(X509) * *out, size_t *unreadable,
+                           struct q_failure *why);
+
+#endif

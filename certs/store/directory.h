@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A directory of certificates whose files are replaced as wholes. Everything is written into the directory's
+ * own subdirectory ".new" (mode 0700, without subdirectories), gets owner and mode there, reaches the disk,
+ * and is then renamed to its name; a reader sees the old file or the new one. A lock keeps programs from
+ * working at the same time: it is on the parent directory, which outlives replacement of the directory
+ * itself. Opening the directory for change removes anything that an interrupted run left in ".new". Used by
+ * the stores; a value that is initialised by certs_directory_open and freed by certs_directory_close.
+ */
+#ifndef QUORATE_CERTS_STORE_DIRECTORY_H
+#define QUORATE_CERTS_STORE_DIRECTORY_H
+
+#include <dirent.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <sys/types.h>
+
+#include "certs/failure.h"
+#include "certs/store/place.h"
+#include "certs/x509/identity.h"
+
+#define CERTS_STAGE ".new"
+
+/* Modes of files. Nobody outside of owner and group sees a private key; the group reads, since a daemon has
+ * to. */
+#define CERTS_MODE_PUBLIC 0644
+#define CERTS_MODE_SHARED 0640
+#define CERTS_MODE_SECRET 0600
+#define CERTS_MODE_DIR 0750
+
+struct certs_directory {
+    const char *path; /* borrowed until the directory is closed */
+    int fd;           /* of the directory; -1: not open */
+    int stage;        /* of ".new"; -1: read only */
+    int lock;         /* locked; -1: read only */
+    /* O_NOFOLLOW: others than root can put links there, or into its parent; else 0 */
+    int no_follow;
+    bool give; /* new files get this owner and group */
+    uid_t uid;
+    gid_t gid;
+};
+
+/* Can be given to certs_directory_close. */
+#define CERTS_DIRECTORY_CLOSED                                                                               \
+    {                                                                                                        \
+        .fd = -1, .stage = -1, .lock = -1                                                                    \
+    }
+
+enum certs_access {
+    CERTS_READ,   /* Q_ERR_NOT_FOUND if it is not there; nothing is locked or written */
+    CERTS_CHANGE, /* the same, but locked */
+    CERTS_CREATE /* made if missing, with CERTS_MODE_DIR, parents with 0755; an existing one keeps its mode */
+};
+
+/*
+ * If run as root, new files get owner and group of the parent directory, as with the upstream script
+ * (certificates.md 3.1); where that group is root's too and a group named reader_group exists (NULL: none),
+ * they get that, so that the daemon can read them. Waits for the lock, and says so on stderr. Q_ERR_BUSY:
+ * somebody holds it for longer than certs_directory_patience_ms; the sentence says who.
+ */
+enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
+                                const char *reader_group, struct q_failure *why);
+
+/* Tests lower it. */
+extern unsigned certs_directory_patience_ms;
+
+/* Removes ".new" and drops the lock. Also allowed after a failed open, and a second time. */
+void certs_directory_close(struct certs_directory *directory);
+
+/*
+ * Starts to list a subdirectory ("." for the directory itself). *dir is NULL if it is missing, or on failure.
+ */
+enum q_err certs_directory_list(const struct certs_directory *directory, const char *sub, DIR **dir,
+                                struct q_failure *why);
+/* The next name that matches the extended glob. Call it until it returns NULL, which closes dir. */
+const char *certs_directory_next(DIR *dir, const char *pattern);
+
+/* Whether there is a regular file of that name. */
+bool certs_directory_has(const struct certs_directory *directory, const char *name);
+
+/* The whole of a file, at most CERTS_FILE_SIZE_MAX bytes, on the heap, with a NUL after it that does not
+ * count. */
+enum q_err certs_directory_read(const struct certs_directory *directory, const char *name, char **bytes,
+                                size_t *size, struct q_failure *why);
+
+/* The same for any file, with messages of the upstream scripts' kind; not for files of a directory. */
+enum q_err certs_file_read(const char *path, char **bytes, size_t *size, struct q_failure *why);
+
+/* Decodes a file's certificates and key (NULL: not wanted). Leaves both untouched if there is no file. */
+enum q_err certs_directory_read_pem(const struct certs_directory *directory, const char *name,
+                                    STACK_OF(X509) * *certs, EVP_PKEY **key, struct q_failure *why);
+
+/* Replace or make a file. Needs a directory open for change, as all below. */
+enum q_err certs_directory_write(struct certs_directory *directory, const char *name, const void *bytes,
+                                 size_t size, mode_t mode, struct q_failure *why);
+
+/* For files that NSS writes: copies the file of that name, if there is one, into ".new". */
+enum q_err certs_directory_stage_copy(const struct certs_directory *directory, const char *name,
+                                      struct q_failure *why);
+/* Moves a file from ".new" into the directory. */
+enum q_err certs_directory_publish(struct certs_directory *directory, const char *name, mode_t mode,
+                                   struct q_failure *why);
+
+/* Writes certificate, intermediates and key (each optional) into one file, so that they change together. */
+enum q_err certs_directory_write_pem(struct certs_directory *directory, const char *name,
+                                     struct certs_identity what, mode_t mode, struct q_failure *why);
+
+/* Remove a file; fine if there is none. */
+enum q_err certs_directory_remove(struct certs_directory *directory, const char *name, struct q_failure *why);
+
+/* Make a subdirectory (CERTS_MODE_DIR) unless it is there. Names above may then be "SUB/NAME". */
+enum q_err certs_directory_make_sub(struct certs_directory *directory, const char *name,
+                                    struct q_failure *why);
+
+#endif
