@@ -175,7 +175,7 @@ soak-accidents: packages-test
 soak-etcd: packages-test-all
 	+@$(SUB) build/Makefile
 	+@$(SUB) -C build all
-	@$(SCRIPT_ENV) Q_CHAOS_S=$${Q_CHAOS_S:-3600} Q_CHAOS_SEED=$${Q_CHAOS_SEED:-$$RANDOM} tests/integration/run.py --only several_chaos --story
+	@$(SCRIPT_ENV) Q_CHAOS_S=$${Q_CHAOS_S:-3600} Q_CHAOS_SEED=$${Q_CHAOS_SEED:-$$RANDOM} tests/integration/run.py --only several_chaos --timeline
 
 soak-crash: packages-test
 	+@$(SUB) build/Makefile
@@ -220,7 +220,7 @@ soak-starved: packages-test
 soak-rush: packages-test
 	+@$(SUB) build/Makefile
 	+@$(SUB) -C build check-build
-	@$(SCRIPT_ENV) Q_CLIENTS=18000 tests/integration/run.py --only hostile_rush --story
+	@$(SCRIPT_ENV) Q_CLIENTS=18000 tests/integration/run.py --only hostile_rush --timeline
 
 bench: packages-test
 	+@$(SUB) build/Makefile

@@ -112,7 +112,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
             follow_up(device, AGENT_EV_DISCONNECTED, action->conn, why.text);
         return;
     case AGENT_ACT_CLOSE:
-        arbiter_link_close(&device->link, action->goodbye);
+        arbiter_link_close(&device->link, action->clean_shutdown);
         return;
     case AGENT_ACT_CAST:
         cast(device, action);

@@ -92,7 +92,7 @@ static void restore(struct daemon *daemon)
 
 static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
 {
-    /* The caution lasts from the moment since which every vote is known. */
+    /* The startup grace period lasts from the moment since which every vote is known. */
     uint64_t start_ms =
         daemon->state.unknown_since_ms != 0 ? daemon->state.unknown_since_ms : clock_monotonic_ms();
     struct server *server = &daemon->server;

@@ -106,7 +106,7 @@ static bool collect(struct collector *collector, uint64_t patience_ms, struct q_
     put_summary(now, &parts[SNAPSHOT_SUMMARY]);
 
     snapshot.version = collector->version;
-    snapshot.trouble = findings_worst(&findings) == SEVERITY_TROUBLE;
+    snapshot.problem = findings_worst(&findings) == SEVERITY_PROBLEM;
     q_buf_reset(out);
     for (int i = 0; i < SNAPSHOT_PARTS; i++) {
         snapshot.parts[i] = (struct snapshot_text){.bytes = q_buf_bytes(&parts[i]), .size = parts[i].size};

@@ -25,7 +25,8 @@ static void note(struct identities *to, const char *name, const struct cluster_i
 {
     struct identities_entry *grown;
 
-    if (!cluster_identity_is_set(identity) || certs_name_fault(name) != NULL || name_of(to, identity) != NULL)
+    if (!cluster_identity_is_set(identity) || certs_name_problem(name) != NULL ||
+        name_of(to, identity) != NULL)
         return;
     grown = realloc(to->items, (to->count + 1) * sizeof(*grown));
     if (grown == NULL) {

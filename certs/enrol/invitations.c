@@ -112,8 +112,8 @@ static bool decode(const json_t *json, struct invitation *out)
                     &expires, "used", &used, "used_from", &from, "certificate", &pem) != 0 ||
         !copy(out->code, sizeof(out->code), code) || !copy(out->cluster, sizeof(out->cluster), cluster) ||
         !copy(out->node, sizeof(out->node), node) || !copy(out->used_from, sizeof(out->used_from), from) ||
-        !printable_is_plain(from, strlen(from)) || certs_name_fault(cluster) != NULL ||
-        (node[0] != '\0' && certs_node_name_fault(node) != NULL))
+        !printable_is_plain(from, strlen(from)) || certs_name_problem(cluster) != NULL ||
+        (node[0] != '\0' && certs_node_name_problem(node) != NULL))
         return false;
     (void)cluster_identity_parse(identity, strlen(identity), &out->identity);
     out->created_ms = created;

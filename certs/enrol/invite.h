@@ -20,10 +20,10 @@
 
 struct invite_params {
     const struct certs_place *place;
-    const char *cluster;      /* checked: certs_name_fault */
+    const char *cluster;      /* checked: certs_name_problem */
     const char *identity;     /* of several of that name: how its identity begins; may be NULL */
     bool another;             /* another cluster of a name that there is already */
-    const char *const *nodes; /* checked: certs_node_name_fault */
+    const char *const *nodes; /* checked: certs_node_name_problem */
     size_t node_count;        /* 0: one invitation, for whichever node has the code */
     int64_t valid_s;          /* 1 to INVITE_VALID_MAX_S */
 };

@@ -15,8 +15,8 @@
 
 struct revoke_params {
     const struct certs_place *place;
-    const char *cluster; /* checked: certs_name_fault */
-    const char *node;    /* checked: certs_node_name_fault; NULL: the whole cluster */
+    const char *cluster; /* checked: certs_name_problem */
+    const char *node;    /* checked: certs_node_name_problem; NULL: the whole cluster */
     /* of several of that name: how its identity begins, IDENTITY_ALL or IDENTITY_NONE; NULL: the only one */
     const char *identity;
 };

@@ -97,7 +97,7 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
         return err == Q_ERR_NOT_FOUND ? REFUSE(v, "the code has just been withdrawn") : err;
     certs_name_field(says, NID_commonName, cluster, sizeof(cluster));
     certs_name_field(says, NID_organizationalUnitName, node, sizeof(node));
-    if (one->node[0] == '\0' && certs_node_name_fault(node) == NULL)
+    if (one->node[0] == '\0' && certs_node_name_problem(node) == NULL)
         memcpy(one->node, node, sizeof(node));
     set_who(v, one->cluster, one->node);
     if (cluster[0] != '\0' && strcmp(cluster, one->cluster) != 0)
@@ -160,7 +160,7 @@ static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
     enum q_err err = check_certificate(v, &names);
 
     *one = (struct invitation){.created_ms = clock_wall_ms(), .expires_s = time(NULL)};
-    if (err == Q_OK && (names->count != 1 || certs_name_fault(names->names[0]) != NULL))
+    if (err == Q_OK && (names->count != 1 || certs_name_problem(names->names[0]) != NULL))
         err = REFUSE(v, "the certificate that the node has shown is not a cluster's");
     if (err == Q_OK) {
         set_who(v, names->names[0], names->node);

@@ -7,7 +7,7 @@
 #include "common/base/printable.h"
 
 /* The rules for both kinds of name. */
-static const char *text_fault(const char *name)
+static const char *text_problem(const char *name)
 {
     size_t length = strlen(name);
 
@@ -24,12 +24,12 @@ static const char *text_fault(const char *name)
     return NULL;
 }
 
-const char *certs_name_fault(const char *name)
+const char *certs_name_problem(const char *name)
 {
-    const char *fault = text_fault(name);
+    const char *problem = text_problem(name);
 
-    if (fault != NULL)
-        return fault;
+    if (problem != NULL)
+        return problem;
     if (strlen(name) > CERTS_CLUSTER_NAME_LENGTH_MAX)
         return "is longer than 200 bytes";
     if (certs_name_same(name, CERTS_SERVER_NAME))
@@ -39,12 +39,12 @@ const char *certs_name_fault(const char *name)
     return NULL;
 }
 
-const char *certs_node_name_fault(const char *name)
+const char *certs_node_name_problem(const char *name)
 {
-    const char *fault = text_fault(name);
+    const char *problem = text_problem(name);
 
-    if (fault != NULL)
-        return fault;
+    if (problem != NULL)
+        return problem;
     return strlen(name) > CERTS_NODE_NAME_LENGTH_MAX ? "is longer than 64 bytes" : NULL;
 }
 

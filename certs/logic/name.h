@@ -29,7 +29,7 @@
  * CERTS_CLUSTER_NAME_LENGTH_MAX bytes, invalid UTF-8, control characters, slashes, blanks at either end,
  * asterisks (the upstream arbiter takes them for wildcards), and the arbiter's own names in any case.
  */
-const char *certs_name_fault(const char *name);
+const char *certs_name_problem(const char *name);
 
 /* Whether the upstream arbiter takes one name for the other: it ignores the case of ASCII letters. */
 bool certs_name_same(const char *a, const char *b);
@@ -38,6 +38,6 @@ bool certs_name_same(const char *a, const char *b);
 
 /* The same for the name of a node (it becomes the organizational unit of the certificate): 1 to 64 bytes;
  * NULL if it is good. */
-const char *certs_node_name_fault(const char *name);
+const char *certs_node_name_problem(const char *name);
 
 #endif

@@ -125,8 +125,8 @@ static bool read_line(const char *line, struct revocation *one)
     one->narrow = strcmp(identity, anybody) != 0;
     (void)cluster_identity_parse(identity, strlen(identity), &one->identity);
     (void)write_line(one, again);
-    return one->until_ms > 0 && strcmp(line, again) == 0 && certs_name_fault(one->cluster) == NULL &&
-           (one->node[0] == '\0' || certs_node_name_fault(one->node) == NULL);
+    return one->until_ms > 0 && strcmp(line, again) == 0 && certs_name_problem(one->cluster) == NULL &&
+           (one->node[0] == '\0' || certs_node_name_problem(one->node) == NULL);
 }
 
 static enum q_err read_lines(const char *at, const char *end, struct revocations *out)

@@ -252,12 +252,12 @@ enum q_err certs_ca_check_case(const struct certs_ca *a, const char *cluster_nam
 static enum q_err check_order(const struct certs_ca *a, const struct certs_order *order,
                               struct q_failure *why)
 {
-    const char *fault = certs_name_fault(order->common_name);
+    const char *problem = certs_name_problem(order->common_name);
 
-    if (fault != NULL)
-        return q_fail(why, Q_ERR_INVALID, "The cluster name %s.", fault);
-    if (order->node_name != NULL && (fault = certs_node_name_fault(order->node_name)) != NULL)
-        return q_fail(why, Q_ERR_INVALID, "The name of the node %s.", fault);
+    if (problem != NULL)
+        return q_fail(why, Q_ERR_INVALID, "The cluster name %s.", problem);
+    if (order->node_name != NULL && (problem = certs_node_name_problem(order->node_name)) != NULL)
+        return q_fail(why, Q_ERR_INVALID, "The name of the node %s.", problem);
     if (order->lifetime_s != 0 &&
         (order->lifetime_s < CERTS_LIFETIME_MIN_S || order->lifetime_s > CERTS_LIFETIME_MAX_S))
         return q_fail(why, Q_ERR_INVALID, "A certificate cannot be valid for %lld seconds.",
@@ -337,7 +337,7 @@ enum q_err certs_ca_export(struct certs_ca *a, const char *cluster_name, X509 *c
     char name[CERTS_CLUSTER_NAME_LENGTH_MAX + sizeof("cluster-.pem")];
     enum q_err err;
 
-    assert(a->access == CERTS_CHANGE && certs_name_fault(cluster_name) == NULL);
+    assert(a->access == CERTS_CHANGE && certs_name_problem(cluster_name) == NULL);
     snprintf(name, sizeof(name), "cluster-%s%s", cluster_name, pem ? ".pem" : ".crt");
     certs_path(a->store.directory.path, name, path);
     err = keep_exported(a, name, why);

@@ -230,7 +230,7 @@ static const char *own_name(const struct node_certutil *call, char name[256])
 {
     if (call->node != NULL)
         return call->node;
-    if (gethostname(name, 255) != 0 || certs_node_name_fault(name) != NULL)
+    if (gethostname(name, 255) != 0 || certs_node_name_problem(name) != NULL)
         return NULL;
     return name;
 }
@@ -254,8 +254,8 @@ static int enrol(const struct node_certutil *call)
         return tool_fail_text(TOOL_ARGUMENT, "Name the arbiter with --host.");
     if (call->name != NULL && !tool_check_name(call->name))
         return TOOL_ARGUMENT;
-    if (call->node != NULL && certs_node_name_fault(call->node) != NULL)
-        return tool_fail_text(TOOL_ARGUMENT, "The node name %s.", certs_node_name_fault(call->node));
+    if (call->node != NULL && certs_node_name_problem(call->node) != NULL)
+        return tool_fail_text(TOOL_ARGUMENT, "The node name %s.", certs_node_name_problem(call->node));
     if (params.code != NULL && strcmp(params.code, "-") == 0) {
         if (!read_code(typed))
             return tool_fail_text(TOOL_ARGUMENT, "There is no code on standard input.");

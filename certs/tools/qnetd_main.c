@@ -439,11 +439,11 @@ static void take_server_name(void *call, const char *argument)
 
 static void take_node(void *context, const char *argument)
 {
-    const char *fault = certs_node_name_fault(argument);
+    const char *problem = certs_node_name_problem(argument);
     struct qnetd_certutil *call = context;
 
-    if (fault != NULL)
-        exit(tool_fail_text(TOOL_ARGUMENT, "The node name %s.", fault));
+    if (problem != NULL)
+        exit(tool_fail_text(TOOL_ARGUMENT, "The node name %s.", problem));
     if (call->node_count == INVITE_NODES_MAX)
         exit(
             tool_fail_text(TOOL_ARGUMENT, "No more than %d nodes can be invited at once.", INVITE_NODES_MAX));

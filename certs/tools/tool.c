@@ -103,18 +103,18 @@ int tool_decode_file(const char *path, STACK_OF(X509) * *certs, EVP_PKEY **key)
 
 bool tool_check_name(const char *name)
 {
-    const char *fault;
+    const char *problem;
 
     if (name == NULL || name[0] == '\0') {
         fputs("You have to specify cluster name\n", stderr);
         return false;
     }
-    fault = certs_name_fault(name);
-    if (fault != NULL)
+    problem = certs_name_problem(name);
+    if (problem != NULL)
         fprintf(stderr,
                 "The cluster name %s. Give the name that totem.cluster_name has in corosync.conf; if it is "
                 "this one, "
                 "change it there first.\n",
-                fault);
-    return fault == NULL;
+                problem);
+    return problem == NULL;
 }

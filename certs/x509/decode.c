@@ -99,12 +99,12 @@ static enum q_err wrong(const char *name, const char *wanted, const void *bytes,
 /* The daemons will load what the tools accept, and someone else may have chosen it. Either may be NULL. */
 static enum q_err vet(const char *name, const X509 *first, STACK_OF(X509) * others, struct q_failure *why)
 {
-    const char *fault = first == NULL ? NULL : tls_vetting_certificate(first, &(int){0});
+    const char *problem = first == NULL ? NULL : tls_vetting_certificate(first, &(int){0});
 
-    for (int i = 0; i < sk_X509_num(others) && fault == NULL; i++)
-        fault = tls_vetting_certificate(sk_X509_value(others, i), &(int){0});
+    for (int i = 0; i < sk_X509_num(others) && problem == NULL; i++)
+        problem = tls_vetting_certificate(sk_X509_value(others, i), &(int){0});
     ERR_clear_error();
-    return fault == NULL ? Q_OK : q_fail(why, Q_ERR_INVALID, "%s is refused: %s.", name, fault);
+    return problem == NULL ? Q_OK : q_fail(why, Q_ERR_INVALID, "%s is refused: %s.", name, problem);
 }
 
 static enum q_err push(STACK_OF(X509) * list, X509 *cert, struct q_failure *why)

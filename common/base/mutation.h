@@ -27,9 +27,9 @@ enum {
     MUTATION_persist_first, /* ACKs are sent before the grant is recorded */
 
     /* A group of arbiters. */
-    MUTATION_living_owner, /* a cluster is taken over although its arbiter is alive */
-    MUTATION_ghosts,       /* after a takeover, the recorded holders are not waited for */
-    MUTATION_given_back,   /* a cluster is served while its record is being released */
+    MUTATION_living_owner,    /* a cluster is taken over although its arbiter is alive */
+    MUTATION_expiring_grants, /* after a takeover, the recorded holders are not waited for */
+    MUTATION_given_back,      /* a cluster is served while its record is being released */
 
     /* The device. */
     MUTATION_echo_pacing, /* echoes are sent too rarely to renew the lease */

@@ -130,7 +130,7 @@ const struct tls_peer_names *tls_channel_peer(const struct tls_channel *ch);
 /* "TLSv1.3" or "TLSv1.2" once the handshake has succeeded, also when the channel has ended since; else "". */
 const char *tls_channel_version(const struct tls_channel *ch);
 
-/* Say goodbye (close_notify) as far as the socket takes it right now. Never blocks, never fails. */
+/* Shut down cleanly (close_notify) as far as the socket takes it right now. Never blocks, never fails. */
 void tls_channel_shutdown(struct tls_channel *ch);
 
 /* Free everything but the descriptor. Allowed in every state after init, and once more after itself. */

@@ -60,9 +60,9 @@ static int on_read(BIO *bio, char *buf, size_t size, size_t *count)
 }
 
 /*
- * A peer that has said goodbye and gone breaks the next write, while the goodbye still lies unread in the
- * socket. So once the channel is secure a broken connection only stops writing: reading on gives what was
- * said, and then the end.
+ * A peer that has shut down cleanly and gone breaks the next write, while the clean shutdown still lies
+ * unread in the socket. So once the channel is secure a broken connection only stops writing: reading on
+ * gives what was said, and then the end.
  */
 static bool only_stops_writing(const struct tls_channel *ch, int reason)
 {

@@ -126,15 +126,15 @@ static bool is_trusted(const CERTCertificate *cert, enum tls_role role)
 /* *cert is a copy of `original`. If it is refused, it is freed and set to NULL. */
 static enum q_err vet(struct nss_load *l, const CERTCertificate *original, X509 **cert)
 {
-    const char *fault = tls_vetting_certificate(*cert, &(int){0});
+    const char *problem = tls_vetting_certificate(*cert, &(int){0});
 
-    if (fault == NULL)
+    if (problem == NULL)
         return Q_OK;
     X509_free(*cert);
     *cert = NULL;
     return q_fail(l->why, Q_ERR_INVALID,
                   "The certificate \"%s\" in the database %s is refused: %s. Remove it with certutil -D.",
-                  original->nickname != NULL ? original->nickname : "", l->src->dir, fault);
+                  original->nickname != NULL ? original->nickname : "", l->src->dir, problem);
 }
 
 static enum q_err copy_trusted(struct nss_load *l, enum tls_role role, struct tls_material *m)

@@ -69,14 +69,14 @@ static enum q_err read_certificates(const char *path, const char *kind, STACK_OF
     if (err != Q_OK)
         return err;
     while ((cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
-        const char *fault = tls_vetting_certificate(cert, &(int){0});
+        const char *problem = tls_vetting_certificate(cert, &(int){0});
 
-        if (fault != NULL || sk_X509_push(list, cert) <= 0) {
+        if (problem != NULL || sk_X509_push(list, cert) <= 0) {
             X509_free(cert);
             BIO_free(bio);
-            if (fault != NULL)
+            if (problem != NULL)
                 return q_fail(why, Q_ERR_INVALID, "Certificate %d in the %s file %s is refused: %s.",
-                              sk_X509_num(list) + 1, kind, path, fault);
+                              sk_X509_num(list) + 1, kind, path, problem);
             return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory while reading %s.", path);
         }
     }

@@ -31,13 +31,14 @@ static void discard_input(int fd)
             return;
 }
 
-void message_stream_close(struct message_stream *stream, bool goodbye)
+void message_stream_close(struct message_stream *stream, bool clean_shutdown)
 {
     enum tls_channel_state state = tls_channel_state(&stream->channel);
     bool works = state == TLS_CHANNEL_PLAIN || state == TLS_CHANNEL_SECURE;
 
     assert(stream->fd >= 0);
-    if (goodbye && works && message_stream_flush(stream) == Q_OK && !message_stream_has_output(stream)) {
+    if (clean_shutdown && works && message_stream_flush(stream) == Q_OK &&
+        !message_stream_has_output(stream)) {
         tls_channel_shutdown(&stream->channel);
         discard_input(stream->fd);
     }

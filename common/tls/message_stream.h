@@ -38,10 +38,10 @@ struct message_stream {
 void message_stream_init(struct message_stream *stream, int fd, const struct message_stream_limits *limits);
 
 /*
- * Closes the descriptor. `goodbye`: first sends what the socket accepts right now and, under TLS,
+ * Closes the descriptor. `clean_shutdown`: first sends what the socket accepts right now and, under TLS,
  * close_notify, and drops unread input; without it, the peer just sees the connection end.
  */
-void message_stream_close(struct message_stream *stream, bool goodbye);
+void message_stream_close(struct message_stream *stream, bool clean_shutdown);
 
 /* Frees the rest; after message_stream_close. */
 void message_stream_fini(struct message_stream *stream);

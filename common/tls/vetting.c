@@ -88,13 +88,13 @@ static const char *vet_certificate(const uint8_t *bytes, size_t size, int *parts
 {
     OSSL_LIB_CTX *context = without_algorithms();
     X509 *cert = context == NULL ? NULL : X509_new_ex(context, NULL);
-    const char *fault;
+    const char *problem;
 
     if (cert == NULL)
         return "out of memory";
-    fault = d2i_X509(&cert, &bytes, (long)size) == NULL ? malformed : tls_vetting_certificate(cert, parts);
+    problem = d2i_X509(&cert, &bytes, (long)size) == NULL ? malformed : tls_vetting_certificate(cert, parts);
     X509_free(cert);
-    return fault;
+    return problem;
 }
 
 /* ---- the message Certificate (RFC 5246 7.4.2, RFC 8446 4.4.2) ---- */
@@ -123,19 +123,19 @@ static bool take_vector(struct tls_span *rest, size_t width, struct tls_span *ve
 static const char *vet_message(struct tls_span body, bool is_tls13)
 {
     struct tls_span list, cert, ignored;
-    const char *fault = NULL;
+    const char *problem = NULL;
     int parts = 0;
 
     if ((is_tls13 && !take_vector(&body, 1, &ignored)) || !take_vector(&body, 3, &list))
         return malformed;
-    for (unsigned count = 0; list.size > 0 && fault == NULL; count++) {
+    for (unsigned count = 0; list.size > 0 && problem == NULL; count++) {
         if (count == CERTS_MAX)
             return "it sent too many certificates";
         if (!take_vector(&list, 3, &cert) || (is_tls13 && !take_vector(&list, 2, &ignored)))
             return malformed;
-        fault = vet_certificate(cert.bytes, cert.size, &parts);
+        problem = vet_certificate(cert.bytes, cert.size, &parts);
     }
-    return fault;
+    return problem;
 }
 
 /* ---- the message ClientHello (RFC 8446 4.2.8) ---- */

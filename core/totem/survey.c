@@ -135,7 +135,7 @@ void survey_on_report(struct totem *m, const struct totem_report *report, uint64
         if (report->rows[i].node_id != m->me)
             flags |= report->rows[i].flags;
     }
-    if (report->rows[0].node_id == m->me || (s->count == 0 && !(flags & TOTEM_ROW_TROUBLED)) || !start(m))
+    if (report->rows[0].node_id == m->me || (s->count == 0 && !(flags & TOTEM_ROW_DEGRADED)) || !start(m))
         return;
     for (uint32_t i = 0; i < report->row_count; i++)
         bits[i] = bit_of(s, report->rows[i].node_id);
@@ -186,10 +186,10 @@ static void update_own_row(struct totem *m)
             own->hears |= SURVEY_BIT(i);
     }
     own->flags = 0;
-    if (s->troubled_until_ms > m->now_ms || s->ignored != 0 || backoff_is_active(m))
-        own->flags |= TOTEM_ROW_TROUBLED;
+    if (s->degraded_until_ms > m->now_ms || s->ignored != 0 || backoff_is_active(m))
+        own->flags |= TOTEM_ROW_DEGRADED;
     if (s->stalled_until_ms > m->now_ms || (s->ignored != 0 && (s->flags & TOTEM_ROW_STALLED)))
-        own->flags |= TOTEM_ROW_TROUBLED | TOTEM_ROW_STALLED;
+        own->flags |= TOTEM_ROW_DEGRADED | TOTEM_ROW_STALLED;
     if (find_unreported(m) || s->overflowed)
         own->flags |= TOTEM_ROW_INCOMPLETE;
     if (blame_misses_member(m))
@@ -262,12 +262,12 @@ void survey_on_timer(struct totem *m)
     struct survey *s = &m->survey;
 
     if (m->state != TOTEM_OPERATIONAL && m->now_ms - m->gather_ms >= ticks_ms(m, START_TICKS) && start(m))
-        s->troubled_until_ms = m->now_ms + ticks_ms(m, SURVEY_TICKS);
+        s->degraded_until_ms = m->now_ms + ticks_ms(m, SURVEY_TICKS);
     if (s->count == 0)
         return;
     update_own_row(m);
     sum_up(m);
-    if (!(s->flags & TOTEM_ROW_TROUBLED) && m->state == TOTEM_OPERATIONAL) {
+    if (!(s->flags & TOTEM_ROW_DEGRADED) && m->state == TOTEM_OPERATIONAL) {
         *s = (struct survey){0};
         return;
     }

@@ -35,7 +35,7 @@ struct survey {
     struct survey_node nodes[TOTEM_REPORT_ROWS_MAX]; /* the first is this node */
     uint32_t count;                                  /* 0: no survey is running */
     bool overflowed;                                 /* there are more nodes than that */
-    uint64_t troubled_until_ms;
+    uint64_t degraded_until_ms;
     uint64_t stalled_until_ms;
     survey_set joining; /* sent a JOIN since the last tick */
 

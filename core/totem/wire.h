@@ -167,7 +167,7 @@ struct totem_commit {
 };
 
 enum totem_row_flag {
-    TOTEM_ROW_TROUBLED = 1,   /* it asks all nodes for reports */
+    TOTEM_ROW_DEGRADED = 1,   /* it asks all nodes for reports */
     TOTEM_ROW_STALLED = 2,    /* its ring's messages are stuck: it asks for padded reports, too */
     TOTEM_ROW_INCOMPLETE = 4, /* it knows of a node that does not report */
     TOTEM_ROW_MISSING = 8     /* it gathers, and a member of its ring has not answered */

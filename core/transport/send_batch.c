@@ -10,14 +10,14 @@
 
 #define QUIET_MS 10000 /* between log lines about datagrams that could not be sent */
 
-static void note_fault(struct send_batch *batch, int fault)
+static void note_error(struct send_batch *batch, int error)
 {
     uint64_t left_out;
 
     if (log_budget_take(&batch->budget, 1, QUIET_MS, clock_monotonic_ms(), &left_out))
         logging_line(LOGGING_TOTEM, LOG_WARNING,
                      "transport: a datagram could not be sent and was dropped (%" PRIu64 " so far): %s",
-                     batch->dropped, strerror(fault));
+                     batch->dropped, strerror(error));
 }
 
 void send_batch_flush(struct send_batch *batch)
@@ -27,22 +27,22 @@ void send_batch_flush(struct send_batch *batch)
     while (done < batch->count && batch->fd >= 0) {
         int sent =
             sendmmsg(batch->fd, batch->messages + done, batch->count - done, MSG_DONTWAIT | MSG_NOSIGNAL);
-        int fault = errno;
+        int error = errno;
         unsigned lost;
         if (sent > 0) {
             done += (unsigned)sent;
             continue;
         }
-        if (sent < 0 && fault == EINTR)
+        if (sent < 0 && error == EINTR)
             continue;
         /*
          * If the buffer is full, none can be sent; otherwise only the first one failed, and the others may
          * have different destinations.
          */
-        lost = fault == EAGAIN || fault == ENOBUFS ? batch->count - done : 1;
+        lost = error == EAGAIN || error == ENOBUFS ? batch->count - done : 1;
         batch->dropped += lost;
         done += lost;
-        note_fault(batch, fault);
+        note_error(batch, error);
     }
     batch->count = 0;
 }

@@ -320,13 +320,13 @@ enum q_err arbiter_link_send(struct arbiter_link *link, const uint8_t *bytes, si
     return err;
 }
 
-void arbiter_link_close(struct arbiter_link *link, bool goodbye)
+void arbiter_link_close(struct arbiter_link *link, bool clean_shutdown)
 {
     resolver_cancel(&link->resolver);
     if (link->state == ARBITER_LINK_NONE)
         return;
     qb_loop_poll_del(link->loop, link->stream.fd);
-    message_stream_close(&link->stream, goodbye);
+    message_stream_close(&link->stream, clean_shutdown);
     message_stream_fini(&link->stream);
     tls_credentials_unref(link->credentials);
     link->credentials = NULL;

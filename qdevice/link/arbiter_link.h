@@ -60,7 +60,7 @@ enum q_err arbiter_link_send(struct arbiter_link *link, const uint8_t *bytes, si
                              struct q_failure *why);
 /* Begins the handshake; SECURED or DISCONNECTED follows. */
 void arbiter_link_start_tls(struct arbiter_link *link, struct tls_credentials *credentials);
-void arbiter_link_close(struct arbiter_link *link, bool goodbye);
+void arbiter_link_close(struct arbiter_link *link, bool clean_shutdown);
 
 /* "192.0.2.1:5403" of the present connection; "" without one. */
 const char *arbiter_link_peer(const struct arbiter_link *link);

@@ -38,9 +38,9 @@ void agent_act_start_tls(struct agent *a)
     add_action(a, AGENT_ACT_START_TLS);
 }
 
-void agent_act_close(struct agent *a, bool goodbye)
+void agent_act_close(struct agent *a, bool clean_shutdown)
 {
-    add_action(a, AGENT_ACT_CLOSE)->goodbye = goodbye;
+    add_action(a, AGENT_ACT_CLOSE)->clean_shutdown = clean_shutdown;
 }
 
 void agent_act_cast(struct agent *a, bool poll)

@@ -196,7 +196,7 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
 
 /*
  * The ring ended with the core; the next nodelist notification starts afresh. A core whose process has ended
- * casts no vote any longer: saying goodbye spares the other nodes the rest of the lease.
+ * casts no vote any longer: a clean shutdown spares the other nodes the rest of the lease.
  */
 static void on_core_lost(struct agent *a, bool ended)
 {

@@ -36,8 +36,8 @@
  *   link lost, new ring                    | ride: nothing until the lease ends, then NO; otherwise NO
  *
  * While the core hangs, the agent stays away from the arbiter: what it could report is out of date, and the
- * healthy nodes would have to wait for this one. It leaves without a goodbye, since votequorum cannot take a
- * NO: the vote counts until its lease ends.
+ * healthy nodes would have to wait for this one. It leaves without a clean shutdown, since votequorum cannot
+ * take a NO: the vote counts until its lease ends.
  *
  * (docs/spec/qdevice-daemon.md sections 9 to 13 describe the upstream device, qnet-protocol.md section 11
  * what arbiters expect.)
@@ -165,7 +165,7 @@ enum agent_action_type {
     AGENT_ACT_CONNECT,
     AGENT_ACT_START_TLS, /* flush, then handshake as client; answer SECURED or DISCONNECTED */
     AGENT_ACT_SEND,
-    /* no event of that connection or lookup may follow; `goodbye` tells to send close_notify */
+    /* no event of that connection or lookup may follow; `clean_shutdown` tells to send close_notify */
     AGENT_ACT_CLOSE,
     AGENT_ACT_CAST,       /* to the voter; answer CAST_DONE when it is carried out (voting.h) */
     AGENT_ACT_HEURISTICS, /* run them now; answer HEURISTICS with the sequence */
@@ -180,7 +180,7 @@ struct agent_action {
     uint64_t conn;
     size_t host;
     uint32_t address;
-    bool goodbye;
+    bool clean_shutdown;
     struct span data;            /* SEND: bytes; NOTE: terminated text (size without the terminator) */
     enum agent_cast cast;        /* CAST */
     bool poll;                   /* CAST: poll votequorum now; false: only until_ms has moved */

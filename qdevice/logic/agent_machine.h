@@ -9,7 +9,7 @@
 #include "qdevice/logic/agent.h"
 
 #define ECHOES_MAX 16                       /* in flight: more than fit into a lease at H/4 each */
-#define TROUBLE_SIZE (AGENT_TEXT_SIZE - 96) /* likewise */
+#define PROBLEM_SIZE (AGENT_TEXT_SIZE - 96) /* likewise */
 #define REASON_SIZE (AGENT_TEXT_SIZE - 48)  /* the sentence around it fits too */
 
 /* How many reported problems are remembered: enough for a few arbiters with a few addresses. */
@@ -18,7 +18,7 @@
 #define TOLD_AGAIN_MS 600000
 
 struct told {
-    uint64_t trouble; /* a digest of its words; 0: none */
+    uint64_t problem; /* a digest of its words; 0: none */
     uint64_t at_ms;
 };
 
@@ -57,9 +57,9 @@ struct agent {
     size_t resolved_host;       /* the host that they belong to; AGENT_HOSTS_MAX: unknown */
     bool remembering;           /* this attempt uses the result of an earlier lookup */
     bool patient;               /* wait for the next lookup all the same, unless there is a vote to lose */
-    char trouble[TROUBLE_SIZE]; /* why no arbiter can be reached, in words; "": nothing has failed */
+    char problem[PROBLEM_SIZE]; /* why no arbiter can be reached, in words; "": nothing has failed */
     bool refused;               /* the problem was that an arbiter refuses this node */
-    size_t lookup_trouble_size; /* the part of it that is about the lookup, while `remembering` */
+    size_t lookup_problem_size; /* the part of it that is about the lookup, while `remembering` */
     /* problems logged as warnings since the last working session, so that they are not repeated each time */
     struct told told[TOLD_MAX];
     uint64_t idle_until_ms; /* AGENT_IDLE */
@@ -139,7 +139,7 @@ void agent_act_send(struct agent *a, const struct wire_message *message);
 void agent_act_resolve(struct agent *a);
 void agent_act_connect(struct agent *a);
 void agent_act_start_tls(struct agent *a);
-void agent_act_close(struct agent *a, bool goodbye);
+void agent_act_close(struct agent *a, bool clean_shutdown);
 void agent_act_cast(struct agent *a, bool poll);
 void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_ms);
 void agent_act_stop(struct agent *a);
@@ -162,7 +162,7 @@ bool link_has_detour(const struct agent *a);
 /* Ends the session and tries that address, without a pause. */
 void link_take_detour(struct agent *a);
 /* Ends the present connection, or attempt; no other follows before link_begin or link_return. */
-void link_leave(struct agent *a, bool goodbye);
+void link_leave(struct agent *a, bool clean_shutdown);
 /* Reconnects to the same host after link_leave. */
 void link_return(struct agent *a);
 /* The configuration names other arbiters, or changes what this node tells them about itself. */
@@ -202,7 +202,7 @@ void vote_on_cast_done(struct agent *a, uint64_t sequence);
 bool vote_is_carried_out(const struct agent *a);
 /* The core has ended, and every vote with it. */
 void vote_on_core_lost(struct agent *a);
-/* Withdraws the vote, then says goodbye and stops. */
+/* Withdraws the vote, then shuts down cleanly and stops. */
 void vote_begin_stop(struct agent *a);
 void vote_on_time(struct agent *a);
 /* The session is over: what it granted lives on as far as the lease reaches, or ends. */

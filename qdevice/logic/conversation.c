@@ -191,7 +191,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->knows_kap = lists_u16(reply->supported_options, WIRE_TLV_KEEP_ACTIVE_PARTITION);
     a->lists_sent = false;
     a->reason[0] = '\0';
-    a->trouble[0] = '\0';
+    a->problem[0] = '\0';
     a->remembering = false;
     a->echo_count = 0;
     a->echo_seq = 0;

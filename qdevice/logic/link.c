@@ -21,11 +21,11 @@ static const char *host_name(const struct agent *a)
 }
 
 /* Kept to explain why there is no vote. An attempt without the name service has two problems. */
-static void remember_trouble(struct agent *a, const char *text)
+static void remember_problem(struct agent *a, const char *text)
 {
-    size_t used = a->remembering ? a->lookup_trouble_size : 0;
+    size_t used = a->remembering ? a->lookup_problem_size : 0;
 
-    snprintf(a->trouble + used, sizeof(a->trouble) - used, "%s%s",
+    snprintf(a->problem + used, sizeof(a->problem) - used, "%s%s",
              used > 0 ? "; at its last known address: " : "", text);
     a->refused = false;
 }
@@ -45,23 +45,23 @@ static void forget_told(struct agent *a)
 /* Whether to log this as a warning now: many attempts fail for the same reason. */
 static bool is_to_be_told(struct agent *a, const char *text)
 {
-    uint64_t trouble =
+    uint64_t problem =
         hash_bytes(hash_bytes(HASH_START, host_name(a), strlen(host_name(a))), text, strlen(text));
     struct told *place = &a->told[0];
 
     for (size_t i = 0; i < TOLD_MAX; i++) {
-        if (a->told[i].trouble == trouble && a->now_ms - a->told[i].at_ms < TOLD_AGAIN_MS)
+        if (a->told[i].problem == problem && a->now_ms - a->told[i].at_ms < TOLD_AGAIN_MS)
             return false;
-        if (a->told[i].trouble == trouble || (place->trouble != trouble && a->told[i].at_ms < place->at_ms))
+        if (a->told[i].problem == problem || (place->problem != problem && a->told[i].at_ms < place->at_ms))
             place = &a->told[i];
     }
-    *place = (struct told){trouble, a->now_ms};
+    *place = (struct told){problem, a->now_ms};
     return true;
 }
 
-static void note_trouble(struct agent *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void note_problem(struct agent *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
-static void note_trouble(struct agent *a, const char *format, ...)
+static void note_problem(struct agent *a, const char *format, ...)
 {
     char text[AGENT_TEXT_SIZE];
     va_list arguments;
@@ -72,7 +72,7 @@ static void note_trouble(struct agent *a, const char *format, ...)
     if (works(a))
         forget_told(a);
     agent_act_note(a, is_to_be_told(a, text) ? LOG_WARNING : LOG_DEBUG, "arbiter %s: %s", host_name(a), text);
-    remember_trouble(a, text);
+    remember_problem(a, text);
 }
 
 /* ---- from one attempt to the next ---- */
@@ -195,7 +195,7 @@ void link_begin(struct agent *a)
     if (a->hung)
         return;
     a->host = 0;
-    a->trouble[0] = '\0';
+    a->problem[0] = '\0';
     forget_told(a);
     a->failures = 0;
     a->pause_ms = a->config.timing.pause_ms_min;
@@ -203,10 +203,10 @@ void link_begin(struct agent *a)
     resolve(a);
 }
 
-void link_leave(struct agent *a, bool goodbye)
+void link_leave(struct agent *a, bool clean_shutdown)
 {
     if (a->link != AGENT_IDLE)
-        agent_act_close(a, goodbye);
+        agent_act_close(a, clean_shutdown);
     end_session(a);
     a->link = AGENT_IDLE;
     a->idle_until_ms = AGENT_NEVER;
@@ -230,7 +230,7 @@ void link_drop(struct agent *a, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    note_trouble(a, "%s", text);
+    note_problem(a, "%s", text);
     agent_act_close(a, false);
     resume_or_fail(a);
 }
@@ -243,9 +243,9 @@ bool link_has_detour(const struct agent *a)
 void link_take_detour(struct agent *a)
 {
     if (has_other_hosts_in_group(a))
-        note_trouble(a, "no answer; trying the next host");
+        note_problem(a, "no answer; trying the next host");
     else
-        note_trouble(a, "no answer at address %u of %u; trying the next one", a->address + 1,
+        note_problem(a, "no answer at address %u of %u; trying the next one", a->address + 1,
                      a->address_count);
     agent_act_close(a, false);
     end_session(a);
@@ -280,7 +280,7 @@ static void do_without_lookup(struct agent *a)
     agent_act_note(a, LOG_INFO, "arbiter %s: trying the address that its name last resolved to",
                    host_name(a));
     a->remembering = true;
-    a->lookup_trouble_size = strlen(a->trouble);
+    a->lookup_problem_size = strlen(a->problem);
     connect_first(a, 0);
 }
 
@@ -289,7 +289,7 @@ void link_on_resolved(struct agent *a, uint32_t address_count, const char *text)
     if (a->link != AGENT_RESOLVING)
         return;
     if (address_count == 0) {
-        note_trouble(a, "name cannot be resolved: %s", text);
+        note_problem(a, "name cannot be resolved: %s", text);
         do_without_lookup(a);
         return;
     }
@@ -325,8 +325,8 @@ static void note_refusal(struct agent *a, const char *text)
     char words[AGENT_TEXT_SIZE];
 
     snprintf(words, sizeof(words), "corosync-qdevice-net-certutil --check tells why; %s", text);
-    note_trouble(a, "it refuses this node: %s", words);
-    remember_trouble(a, words);
+    note_problem(a, "it refuses this node: %s", words);
+    remember_problem(a, words);
     a->refused = true;
 }
 
@@ -335,19 +335,19 @@ void link_on_disconnected(struct agent *a, const char *text)
     if (a->link == AGENT_IDLE || a->link == AGENT_RESOLVING)
         return;
     if (a->link == AGENT_INIT && a->secured && a->addresses_left > 1)
-        note_trouble(a,
+        note_problem(a,
                      "not accepted at address %u of %u (%s); another arbiter may serve this cluster: trying "
                      "the next one",
                      a->address + 1, a->address_count, text);
     else if (a->link == AGENT_INIT && a->secured && a->failures + 1 < a->config.host_count)
-        note_trouble(a, "not accepted (%s); another arbiter may serve this cluster: trying the next host",
+        note_problem(a, "not accepted (%s); another arbiter may serve this cluster: trying the next host",
                      text);
     else if (a->link == AGENT_INIT && a->secured)
         note_refusal(a, text);
     else if (a->link == AGENT_SECURING)
-        note_trouble(a, "%s; corosync-qdevice-net-certutil --check tells you more", text);
+        note_problem(a, "%s; corosync-qdevice-net-certutil --check tells you more", text);
     else
-        note_trouble(a, "%s", text);
+        note_problem(a, "%s", text);
     resume_or_fail(a);
 }
 
@@ -359,7 +359,7 @@ static void give_address_up(struct agent *a)
     if (a->session == 0)
         a->attempt_ms = a->attempt_ms * 2 < longest ? a->attempt_ms * 2 : longest;
     a->pause_ms = a->config.timing.pause_ms_min; /* waiting for the answer was a long enough pause */
-    remember_trouble(a, "it does not answer");
+    remember_problem(a, "it does not answer");
     agent_act_note(a, LOG_INFO, "arbiter %s: address %u does not answer", host_name(a), a->address + 1);
     agent_act_close(a, false);
     fail(a);
@@ -379,7 +379,7 @@ void link_on_time(struct agent *a)
     case AGENT_RESOLVING:
         if (a->now_ms < a->lookup_until_ms)
             return;
-        note_trouble(a, "the name service does not answer");
+        note_problem(a, "the name service does not answer");
         agent_act_close(a, false); /* later answers are ignored */
         do_without_lookup(a);
         return;

@@ -257,7 +257,7 @@ void vote_on_ring(struct agent *a)
         a->confirm_pending = false;
 }
 
-/* A goodbye tells the arbiter that the vote is withdrawn: only sent when the voter has done that. */
+/* A clean shutdown tells the arbiter that the vote is withdrawn: only sent when the voter has done that. */
 static void stop(struct agent *a, bool withdrawn)
 {
     a->stop_pending = false;
@@ -367,16 +367,16 @@ uint64_t vote_deadline_ms(const struct agent *a)
 
 static void explain_absence(const struct agent *a, char *text, size_t size)
 {
-    const char *open = a->trouble[0] != '\0' ? " (" : "";
-    const char *close = a->trouble[0] != '\0' ? ")" : "";
+    const char *open = a->problem[0] != '\0' ? " (" : "";
+    const char *close = a->problem[0] != '\0' ? ")" : "";
 
     if (a->cast == AGENT_CAST_YES)
         snprintf(text, size, "Yes, for another %llu ms: the arbiter %s%s%s%s, its grant still holds",
                  (unsigned long long)(a->cast_until_ms - a->now_ms),
-                 a->refused ? "refuses this node" : "cannot be reached", open, a->trouble, close);
+                 a->refused ? "refuses this node" : "cannot be reached", open, a->problem, close);
     else
         snprintf(text, size, "No: %s%s%s%s",
-                 a->refused ? "the arbiter refuses this node" : "no arbiter can be reached", open, a->trouble,
+                 a->refused ? "the arbiter refuses this node" : "no arbiter can be reached", open, a->problem,
                  close);
 }
 

@@ -15,8 +15,8 @@
 
 struct etcd_client;
 
-/* Each lane carries one request at a time, so a pulse never waits for records. */
-enum etcd_lane { ETCD_LANE_PULSE, ETCD_LANE_WRITE, ETCD_LANE_COUNT };
+/* Each lane carries one request at a time, so a keep-alive never waits for records. */
+enum etcd_lane { ETCD_LANE_KEEPALIVE, ETCD_LANE_WRITE, ETCD_LANE_COUNT };
 
 /*
  * `answer` is borrowed. NULL: an error, or no answer within OWNER_PATIENCE_MS; `error` then says which. etcd

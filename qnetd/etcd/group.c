@@ -21,11 +21,11 @@
 #define VIEW_INTERVAL_MS 1000
 #define BATCH_BYTES (256u << 10) /* of records; etcd accepts requests of 1.5 MiB */
 
-/* An OWNER_ACT_WRITE or OWNER_ACT_BURY that waits to be sent in a batch, or for etcd's answer. */
+/* An OWNER_ACT_WRITE or OWNER_ACT_EVICT that waits to be sent in a batch, or for etcd's answer. */
 struct write {
     STAILQ_ENTRY(write) link;
     json_t *txn; /* NULL once it is sent */
-    bool is_burial;
+    bool is_eviction;
     size_t record_size;
     size_t name_size;
     uint8_t name[];
@@ -44,7 +44,7 @@ struct etcd_group {
     struct rate_limit batches;
 
     uint64_t failing_since_ms[ETCD_LANE_COUNT]; /* 0: the newest request of that lane was answered */
-    uint64_t pulse_sent_ms;
+    uint64_t keepalive_sent_ms;
     uint64_t next_view_ms;
     char *description; /* the value that each keep-alive writes */
     struct group_view view;
@@ -71,22 +71,22 @@ static bool keeps_failing(const struct etcd_group *group, enum etcd_lane lane)
 
 bool group_is_cut_off(const struct etcd_group *group)
 {
-    return keeps_failing(group, ETCD_LANE_PULSE);
+    return keeps_failing(group, ETCD_LANE_KEEPALIVE);
 }
 
 static void note_success(struct etcd_group *group, enum etcd_lane lane)
 {
     group->failing_since_ms[lane] = 0;
-    if (group->view.trouble[0] == '\0' || group_is_cut_off(group) || keeps_failing(group, ETCD_LANE_WRITE))
+    if (group->view.problem[0] == '\0' || group_is_cut_off(group) || keeps_failing(group, ETCD_LANE_WRITE))
         return;
-    group->view.trouble[0] = '\0';
+    group->view.problem[0] = '\0';
     log_line(LOG_NOTICE, "etcd works again");
 }
 
 static void note_failure(struct etcd_group *group, enum etcd_lane lane, const char *error)
 {
     struct group_view *view = &group->view;
-    bool is_known = view->trouble[0] != '\0';
+    bool is_known = view->problem[0] != '\0';
 
     view->member = etcd_client_member(group->etcd);
     log_line(LOG_DEBUG, "etcd: %s", error);
@@ -94,13 +94,13 @@ static void note_failure(struct etcd_group *group, enum etcd_lane lane, const ch
         group->failing_since_ms[lane] = clock_monotonic_ms();
     if (!keeps_failing(group, lane))
         return;
-    snprintf(view->trouble, sizeof(view->trouble), "%s (%s)",
-             lane == ETCD_LANE_PULSE
+    snprintf(view->problem, sizeof(view->problem), "%s (%s)",
+             lane == ETCD_LANE_KEEPALIVE
                  ? "This arbiter cannot write to etcd and gives no votes"
                  : "Some clusters get no votes because their records cannot be written to etcd",
              error);
     if (!is_known)
-        log_line(LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster", view->trouble);
+        log_line(LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster", view->problem);
 }
 
 /* ---- keep-alives and writes ---------------------------------------------------------------------------- */
@@ -112,19 +112,19 @@ static void describe(struct etcd_group *group)
     require(group->description != NULL);
 }
 
-static void on_pulsed(void *data, const json_t *answer, const char *error)
+static void on_keepalive_done(void *data, const json_t *answer, const char *error)
 {
     struct etcd_group *group = data;
     struct owner_peer peers[ETCD_TXN_ARBITERS_MAX];
-    struct owner_event event = etcd_txn_pulsed(answer, peers);
+    struct owner_event event = etcd_txn_keepalive_done(answer, peers);
     uint64_t now_ms = clock_monotonic_ms();
 
     if (event.answer == OWNER_UNANSWERED)
-        note_failure(group, ETCD_LANE_PULSE, answer == NULL ? error : "its answer cannot be read");
+        note_failure(group, ETCD_LANE_KEEPALIVE, answer == NULL ? error : "its answer cannot be read");
     if (event.answer == OWNER_DONE) {
-        note_success(group, ETCD_LANE_PULSE);
+        note_success(group, ETCD_LANE_KEEPALIVE);
         group->writes_paused = false;
-        group->view.pulse_ms = now_ms - group->pulse_sent_ms;
+        group->view.keepalive_ms = now_ms - group->keepalive_sent_ms;
         if (group->group_id == 0)
             group->group_id = etcd_txn_group(answer, group->view.id);
     }
@@ -143,9 +143,9 @@ static void queue_write(struct etcd_group *group, const struct owner_action *act
     struct write *write = malloc(sizeof(*write) + action->name.size);
 
     require(write != NULL);
-    write->is_burial = action->type == OWNER_ACT_BURY;
-    write->txn = write->is_burial ? etcd_txn_bury(prefix, action->absent, action->revision)
-                                  : etcd_txn_write(prefix, group->view.id, action, list);
+    write->is_eviction = action->type == OWNER_ACT_EVICT;
+    write->txn = write->is_eviction ? etcd_txn_evict(prefix, action->absent, action->revision)
+                                    : etcd_txn_write(prefix, group->view.id, action, list);
     write->record_size = action->record.size;
     write->name_size = action->name.size;
     if (write->name_size > 0)
@@ -178,11 +178,11 @@ static void on_written(void *data, const json_t *answer, const char *error)
         struct owner_event event = etcd_txn_written(answer, i, &value);
 
         event.name = (struct wire_bytes){write->name, write->name_size};
-        if (!write->is_burial && event.answer == OWNER_UNANSWERED) {
+        if (!write->is_eviction && event.answer == OWNER_UNANSWERED) {
             printable_text(write->name, write->name_size, unreadable + used, sizeof(unreadable) - used);
             group->writes_paused = true;
         }
-        if (!write->is_burial)
+        if (!write->is_eviction)
             step(group, &event);
         free(write);
     }
@@ -223,17 +223,17 @@ static void send_batch(struct etcd_group *group, uint64_t now_ms)
 
 /* ---- registration, each time under a new ID ------------------------------------------------------------ */
 
-static void begin_registration(struct etcd_group *group, uint64_t first_pulse_ms)
+static void begin_registration(struct etcd_group *group, uint64_t first_keepalive_ms)
 {
     do
         require(RAND_bytes((unsigned char *)&group->view.id, sizeof(group->view.id)) == 1);
     while (group->view.id == 0);
-    group->owner = owner_new(group->view.id, first_pulse_ms);
+    group->owner = owner_new(group->view.id, first_keepalive_ms);
     require(group->owner != NULL);
     group->group_id = 0;
     group->next_view_ms = 0;
     describe(group);
-    loop_timer_set(&group->timer, first_pulse_ms);
+    loop_timer_set(&group->timer, first_keepalive_ms);
     log_line(LOG_INFO, "Registering in etcd as arbiter %016" PRIx64, group->view.id);
 }
 
@@ -260,7 +260,7 @@ static void register_again(struct etcd_group *group)
     group->view.rejoined++;
     group->callbacks.on_evicted(group->callbacks.data);
     end_registration(group);
-    begin_registration(group, clock_monotonic_ms() + OWNER_PULSE_MS);
+    begin_registration(group, clock_monotonic_ms() + OWNER_KEEPALIVE_MS);
 }
 
 /* ---- the owner's steps --------------------------------------------------------------------------------- */
@@ -292,12 +292,13 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
     json_t *txn;
 
     switch (action->type) {
-    case OWNER_ACT_PULSE:
-        txn = etcd_txn_pulse(group->settings->etcd_prefix, group->view.id, action->made, group->description);
-        group->pulse_sent_ms = clock_monotonic_ms();
-        require(etcd_client_send(group->etcd, ETCD_LANE_PULSE, txn, on_pulsed, group));
+    case OWNER_ACT_KEEPALIVE:
+        txn = etcd_txn_keepalive(group->settings->etcd_prefix, group->view.id, action->made,
+                                 group->description);
+        group->keepalive_sent_ms = clock_monotonic_ms();
+        require(etcd_client_send(group->etcd, ETCD_LANE_KEEPALIVE, txn, on_keepalive_done, group));
         break;
-    case OWNER_ACT_BURY:
+    case OWNER_ACT_EVICT:
         if (action->absent == 0) /* a stray key */
             break;
         log_line(LOG_NOTICE, "Arbiter %016" PRIx64 " is silent: declaring it dead", action->absent);
@@ -307,7 +308,7 @@ static void carry_out(struct etcd_group *group, const struct owner_action *actio
         queue_write(group, action, list);
         break;
     case OWNER_ACT_PROVEN:
-        group->callbacks.on_proven(group->callbacks.data, action->pulse);
+        group->callbacks.on_proven(group->callbacks.data, action->keepalive);
         break;
     case OWNER_ACT_CLAIMED:
         report_claimed(group, action, list);
@@ -358,7 +359,7 @@ void group_carry_out(struct etcd_group *group, const struct arbiter_action *acti
 
 uint64_t group_next_keepalive(const struct etcd_group *group)
 {
-    return owner_next_pulse(group->owner);
+    return owner_next_keepalive(group->owner);
 }
 
 void group_hurry(struct etcd_group *group)
@@ -400,7 +401,7 @@ void group_close(struct etcd_group *group)
         return;
     if (group->owner != NULL) {
         end_registration(group);
-        etcd_client_send_last(group->etcd, etcd_txn_bury(group->settings->etcd_prefix, group->view.id, 0));
+        etcd_client_send_last(group->etcd, etcd_txn_evict(group->settings->etcd_prefix, group->view.id, 0));
     }
     etcd_client_free(group->etcd);
     loop_timer_close(&group->timer);

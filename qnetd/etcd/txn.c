@@ -82,7 +82,7 @@ static json_t *join_group(const char *prefix, uint64_t id)
         "success", put(json_incref(key), encode(digits, "", "", 0)), "failure", "request_range", "key", key);
 }
 
-json_t *etcd_txn_pulse(const char *prefix, uint64_t id, uint64_t made, const char *value)
+json_t *etcd_txn_keepalive(const char *prefix, uint64_t id, uint64_t made, const char *value)
 {
     /* '0' is the character after '/'. */
     json_t *read_all =
@@ -113,7 +113,7 @@ json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_actio
                      put(json_incref(key), value), "failure", "request_range", "key", key);
 }
 
-json_t *etcd_txn_bury(const char *prefix, uint64_t id, uint64_t revision)
+json_t *etcd_txn_evict(const char *prefix, uint64_t id, uint64_t revision)
 {
     json_t *conditions = json_array();
 
@@ -177,9 +177,10 @@ static const json_t *arbiters_of(const json_t *answer)
     return json_object_get(response(answer, 1, "response_range"), "kvs");
 }
 
-struct owner_event etcd_txn_pulsed(const json_t *answer, struct owner_peer peers[ETCD_TXN_ARBITERS_MAX])
+struct owner_event etcd_txn_keepalive_done(const json_t *answer,
+                                           struct owner_peer peers[ETCD_TXN_ARBITERS_MAX])
 {
-    struct owner_event event = {.type = OWNER_EV_PULSED, .answer = OWNER_UNANSWERED, .peers = peers};
+    struct owner_event event = {.type = OWNER_EV_KEEPALIVE_DONE, .answer = OWNER_UNANSWERED, .peers = peers};
     size_t count = json_array_size(arbiters_of(answer));
     bool readable = count > 0 && count <= ETCD_TXN_ARBITERS_MAX;
     struct q_buf key = {0};

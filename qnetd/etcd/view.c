@@ -72,17 +72,18 @@ static void read_arbiter(struct group_arbiter *arbiter, const struct q_buf *text
 }
 
 void group_view_update(struct group_view *view, const char *own, const json_t *answer,
-                       const struct owner_event *pulsed)
+                       const struct owner_event *keepalive_done)
 {
     json_t *own_value = json_loads(own, 0, NULL);
     char warning[GROUP_VIEW_TEXT_SIZE] = "";
     struct q_buf text = {0};
 
     view->arbiter_count = 0;
-    for (size_t i = 0; i < pulsed->peer_count; i++) {
-        if (pulsed->peers[i].id == 0 || !etcd_txn_peer_value(answer, i, &text))
+    for (size_t i = 0; i < keepalive_done->peer_count; i++) {
+        if (keepalive_done->peers[i].id == 0 || !etcd_txn_peer_value(answer, i, &text))
             continue;
-        view->arbiters[view->arbiter_count] = (struct group_arbiter){.id = pulsed->peers[i].id, .host = "?"};
+        view->arbiters[view->arbiter_count] =
+            (struct group_arbiter){.id = keepalive_done->peers[i].id, .host = "?"};
         read_arbiter(&view->arbiters[view->arbiter_count++], &text, own_value, warning);
     }
     if (view->arbiter_count == 1)

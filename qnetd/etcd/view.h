@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What one of several arbiters knows about etcd and the others, for status and log; no vote depends on it.
- * Each arbiter describes itself in the value of its pulse. group.c keeps the view up to date.
+ * Each arbiter describes itself in the value of its keep-alive. group.c keeps the view up to date.
  */
 #ifndef QUORATE_QNETD_ETCD_VIEW_H
 #define QUORATE_QNETD_ETCD_VIEW_H
@@ -24,20 +24,26 @@ struct group_arbiter {
 struct group_view {
     uint64_t id;                        /* of this arbiter */
     const char *member;                 /* URL of the etcd member in use */
-    uint64_t pulse_ms;                  /* how long the newest successful pulse took */
+    uint64_t keepalive_ms;              /* how long the newest successful keep-alive took */
     uint64_t rejoined;                  /* how often this arbiter was declared dead since its start */
-    char trouble[GROUP_VIEW_TEXT_SIZE]; /* why pulses or writes keep failing; "": they do not */
+    char problem[GROUP_VIEW_TEXT_SIZE]; /* why keep-alives or writes keep failing; "": they do not */
     char warning[GROUP_VIEW_TEXT_SIZE]; /* this arbiter is alone, or another one differs; "": neither */
     size_t arbiter_count;               /* this one included; 0: etcd has not answered yet */
     struct group_arbiter arbiters[ETCD_TXN_ARBITERS_MAX];
 };
 
-/* The value for this arbiter's pulse, to be freed; NULL without memory. Linear in the number of clusters. */
+/*
+ * The value for this arbiter's keep-alive, to be freed; NULL without memory. Linear in the number of
+ * clusters.
+ */
 char *group_view_describe(const struct arbiter *arbiter, const struct tls_facts *facts,
                           const struct revocations *revoked);
 
-/* Reads the arbiters from a successful pulse, and logs a new warning. `own` is the value of that pulse. */
+/*
+ * Reads the arbiters from a successful keep-alive, and logs a new warning. `own` is the value of that
+ * keep-alive.
+ */
 void group_view_update(struct group_view *view, const char *own, const json_t *answer,
-                       const struct owner_event *pulsed);
+                       const struct owner_event *keepalive_done);
 
 #endif

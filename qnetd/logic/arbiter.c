@@ -83,8 +83,8 @@ static enum q_err restore_holder(struct arbiter *a, struct cluster *cluster,
 
     if (member == NULL)
         return Q_ERR_NO_MEMORY;
-    cluster->ghost_count += member->grant.state != GRANT_GHOST;
-    member->grant.state = GRANT_GHOST;
+    cluster->expiring_count += member->grant.state != GRANT_EXPIRING;
+    member->grant.state = GRANT_EXPIRING;
     member->grant.restored = true;
     member->grant.until_ms = a->now_ms + holder->lease_ms;
     member->grant.lease_ms = holder->lease_ms;
@@ -105,7 +105,7 @@ static enum q_err restore_cluster(struct arbiter *a, struct cluster *cluster,
         node_set_copy(&cluster->record.active, &record->active) != Q_OK ||
         node_set_copy(&cluster->record.config, &record->config) != Q_OK)
         return Q_ERR_NO_MEMORY;
-    for (uint32_t i = 0; i < record->holder_count && err == Q_OK && !MUTATION(ghosts); i++) {
+    for (uint32_t i = 0; i < record->holder_count && err == Q_OK && !MUTATION(expiring_grants); i++) {
         uint64_t end = a->now_ms + record->holders[i].lease_ms;
 
         err = restore_holder(a, cluster, &record->holders[i]);
@@ -322,7 +322,7 @@ uint32_t arbiter_cluster_count(const struct arbiter *arbiter)
 
 uint64_t arbiter_cautious_until_ms(const struct arbiter *arbiter, const struct cluster *cluster)
 {
-    return delivery_is_cautious(arbiter, cluster) ? delivery_caution_end_ms(arbiter, cluster) : 0;
+    return delivery_is_cautious(arbiter, cluster) ? delivery_grace_period_end_ms(arbiter, cluster) : 0;
 }
 
 uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter)
@@ -375,7 +375,7 @@ uint64_t arbiter_oldest_uninitialised(const struct arbiter *arbiter)
 static void check_member(const struct arbiter *a, const struct cluster *cluster, const struct member *member)
 {
     assert(member->next == NULL || member->next->node_id > member->node_id);
-    assert(member->conn != 0 || member->grant.state == GRANT_GHOST);
+    assert(member->conn != 0 || member->grant.state == GRANT_EXPIRING);
     if (member->conn != 0) {
         const struct session *session = session_find(a, member->conn);
 
@@ -405,17 +405,17 @@ void arbiter_check(const struct arbiter *arbiter)
 
     for (const struct cluster *c = arbiter->first_cluster; c != NULL; c = c->next) {
         uint32_t connected = 0;
-        uint32_t ghosts = 0;
+        uint32_t expiring_grants = 0;
 
         clusters++;
         for (const struct member *m = c->members; m != NULL; m = m->next) {
             check_member(arbiter, c, m);
             check_exclusive(arbiter, c, m);
             connected += m->conn != 0;
-            ghosts += m->grant.state == GRANT_GHOST;
+            expiring_grants += m->grant.state == GRANT_EXPIRING;
         }
-        assert(connected == c->connected_count && ghosts == c->ghost_count);
-        assert(connected + ghosts > 0);
+        assert(connected == c->connected_count && expiring_grants == c->expiring_count);
+        assert(connected + expiring_grants > 0);
     }
     assert(clusters == arbiter->cluster_total);
 }

@@ -67,7 +67,7 @@ struct arbiter_settings {
     uint32_t lease_margin_ms; /* added to an upstream device's bounds */
     uint32_t init_timeout_ms; /* a connection must have completed INIT within this */
     uint32_t clients_max;     /* -m; 0: no limit */
-    /* clients of one cluster, ghosts included, and nodes in one list; at least 1 */
+    /* clients of one cluster, expiring grants included, and nodes in one list; at least 1 */
     uint32_t nodes_per_cluster_max;
     /* Several arbiters share the records (owner.h): a cluster is claimed before its first node joins. Needs
      * `strict`. */
@@ -186,7 +186,7 @@ struct arbiter_action {
 
 /* ---- the machine --------------------------------------------------------------------------------------- */
 
-/* NULL without memory. `now_ms` is the start of the daemon: start-up caution is counted from it. */
+/* NULL without memory. `now_ms` is the start of the daemon: startup grace period is counted from it. */
 struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t now_ms);
 void arbiter_free(struct arbiter *arbiter);
 
@@ -215,7 +215,7 @@ uint32_t arbiter_cluster_count(const struct arbiter *arbiter); /* clusters with 
 uint64_t arbiter_cautious_until_ms(const struct arbiter *arbiter, const struct cluster *cluster);
 uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter);
 
-/* Clusters in the order in which they appeared; NULL ends. Includes those that only have ghosts. See
+/* Clusters in the order in which they appeared; NULL ends. Includes those that only have expiring grants. See
  * cluster.h. */
 const struct cluster *arbiter_first_cluster(const struct arbiter *arbiter);
 const struct cluster *arbiter_next_cluster(const struct cluster *cluster);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One cluster as the arbiter knows it: its members (connected clients, and ghosts of clients that vanished
- * holding a vote), what they reported, and what was granted to whom. Owned by the arbiter; created at the
- * first INIT or from a grant record, freed when the last client has left and the last ghost has ended. The
- * shell reads these structs for status and never writes them. Nobody outside qnetd/logic may keep a pointer
- * across a step.
+ * One cluster as the arbiter knows it: its members (connected clients, and expiring grants of clients that
+ * vanished holding a vote), what they reported, and what was granted to whom. Owned by the arbiter; created
+ * at the first INIT or from a grant record, freed when the last client has left and the last expiring grant
+ * has ended. The shell reads these structs for status and never writes them. Nobody outside qnetd/logic may
+ * keep a pointer across a step.
  */
 #ifndef QUORATE_QNETD_LOGIC_CLUSTER_H
 #define QUORATE_QNETD_LOGIC_CLUSTER_H
@@ -53,18 +53,18 @@ struct member_vote {
 };
 
 enum grant_state {
-    GRANT_NONE, /* the node cannot be casting an ACK of ours */
-    GRANT_HELD, /* connected; an ACK is in force, or its revocation is not confirmed yet */
-    GRANT_GHOST /* disconnected; the ACK may be in force until until_ms */
+    GRANT_NONE,    /* the node cannot be casting an ACK of ours */
+    GRANT_HELD,    /* connected; an ACK is in force, or its revocation is not confirmed yet */
+    GRANT_EXPIRING /* disconnected; the ACK may be in force until until_ms */
 };
 
 /* Whether a node may be casting an ACK of ours, connected or not, and what the record on disk says about
  * it. */
 struct grant {
     enum grant_state state;
-    uint64_t until_ms;          /* GRANT_GHOST */
-    uint32_t lease_ms;          /* GRANT_GHOST: the whole lease it was given, for the record */
-    bool restored;              /* this ghost was read from a record */
+    uint64_t until_ms;          /* GRANT_EXPIRING */
+    uint32_t lease_ms;          /* GRANT_EXPIRING: the whole lease it was given, for the record */
+    bool restored;              /* this expiring grant was read from a record */
     uint32_t recorded_lease_ms; /* 0: the record does not name the node */
 };
 
@@ -133,9 +133,9 @@ struct cluster {
 
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
-    struct member *members; /* connected clients and ghosts, ascending node id */
+    struct member *members; /* connected clients and expiring grants, ascending node id */
     uint32_t connected_count;
-    uint32_t ghost_count;
+    uint32_t expiring_count;
     uint64_t since_ms;      /* this arbiter serves it since then, */
     bool restored_complete; /* and knows every grant from before */
 

@@ -161,7 +161,7 @@ static void unlink_cluster(struct arbiter *a, struct cluster *cluster)
 
 void clusters_collect(struct arbiter *a, struct cluster *cluster)
 {
-    if (cluster->connected_count > 0 || cluster->ghost_count > 0)
+    if (cluster->connected_count > 0 || cluster->expiring_count > 0)
         return;
     if (cluster->record.is_written ||
         cluster->record.generation > 0) /* a record may still be on its way to the disk */

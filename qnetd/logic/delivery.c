@@ -48,9 +48,9 @@ static uint32_t longest_heartbeat_ms(const struct cluster *cluster)
     return longest;
 }
 
-/* ---- start-up caution ---- */
+/* ---- startup grace period ---- */
 
-uint64_t delivery_caution_end_ms(const struct arbiter *a, const struct cluster *cluster)
+uint64_t delivery_grace_period_end_ms(const struct arbiter *a, const struct cluster *cluster)
 {
     uint32_t longest = 0;
 
@@ -66,7 +66,7 @@ uint64_t delivery_caution_end_ms(const struct arbiter *a, const struct cluster *
 bool delivery_is_early(const struct arbiter *a, const struct cluster *cluster)
 {
     return a->settings.strict && !cluster->restored_complete && !MUTATION(quarantine) &&
-           a->now_ms < delivery_caution_end_ms(a, cluster);
+           a->now_ms < delivery_grace_period_end_ms(a, cluster);
 }
 
 bool delivery_is_cautious(const struct arbiter *a, const struct cluster *cluster)
@@ -93,7 +93,7 @@ static void note_accounted(struct arbiter *a, struct cluster *cluster, const str
         node_set_equal(&cluster->accounted, &storage->config))
         return;
     if (node_set_copy(&cluster->accounted, &storage->config) != Q_OK)
-        a->out->failed = true; /* the caution runs its full time */
+        a->out->failed = true; /* the startup grace period runs its full time */
 }
 
 /* ---- which side a node is on ---- */
@@ -187,7 +187,7 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     uint64_t at = ARBITER_NEVER;
 
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (m->grant.state == GRANT_GHOST)
+        if (m->grant.state == GRANT_EXPIRING)
             at = earliest(at, m->grant.until_ms);
         if (m->vote.withdrawing)
             at = earliest(at, m->vote.withdrawing_until_ms);
@@ -195,15 +195,15 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     if (cluster->phase == CLUSTER_UNSTABLE)
         at = earliest(at, cluster->unstable_until_ms);
     if (cluster->phase == CLUSTER_WAITING) {
-        uint64_t caution_end = delivery_caution_end_ms(a, cluster);
+        uint64_t grace_period_end = delivery_grace_period_end_ms(a, cluster);
 
-        if (caution_end > a->now_ms)
-            at = earliest(at, caution_end);
+        if (grace_period_end > a->now_ms)
+            at = earliest(at, grace_period_end);
     }
     if (cluster->phase == CLUSTER_PERSISTING)
         at = earliest(at, cluster->record.retry_ms);
     if (cluster->record.incomplete && delivery_is_early(a, cluster)) /* then it can be completed */
-        at = earliest(at, delivery_caution_end_ms(a, cluster));
+        at = earliest(at, delivery_grace_period_end_ms(a, cluster));
     deadline_set(&a->deadlines, &cluster->deadline, at);
 }
 
@@ -311,7 +311,7 @@ static void add_obstacle(const struct arbiter *a, struct obstacles *obstacles, c
     size_t room = sizeof(obstacles->text) - used;
     const char *comma = used > 0 ? ", " : "";
 
-    if (member->grant.state == GRANT_GHOST) {
+    if (member->grant.state == GRANT_EXPIRING) {
         snprintf(text, room, "%snode %u (disconnected, may hold a vote for another %.1f s)", comma,
                  member->node_id,
                  (double)(member->grant.until_ms - earliest(a->now_ms, member->grant.until_ms)) / 1000.0);
@@ -331,9 +331,9 @@ static bool is_obstacle(const struct cluster *cluster, const struct member *memb
 {
     if (!conflicts(cluster, member))
         return false;
-    if (MUTATION(losers_first) && member->grant.state != GRANT_GHOST)
+    if (MUTATION(losers_first) && member->grant.state != GRANT_EXPIRING)
         return false;
-    return !(MUTATION(lease_wait) && member->grant.state == GRANT_GHOST);
+    return !(MUTATION(lease_wait) && member->grant.state == GRANT_EXPIRING);
 }
 
 /*
@@ -387,7 +387,7 @@ static void find_obstacles(const struct arbiter *a, const struct cluster *cluste
         !delivery_is_cautious(a, cluster))
         return;
     obstacles->any = true;
-    obstacles->until_ms = delivery_caution_end_ms(a, cluster);
+    obstacles->until_ms = delivery_grace_period_end_ms(a, cluster);
     snprintf(obstacles->text, sizeof(obstacles->text),
              "votes granted before the arbiter started, of which it has no record, to expire in %.1f s",
              (double)(obstacles->until_ms - a->now_ms) / 1000.0);
@@ -589,7 +589,7 @@ void delivery_on_lost_quorum(struct arbiter *a, struct session *session)
         !delivery_is_due(cluster, session->member))
         return;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (m->grant.state == GRANT_GHOST && m->grant.lease_ms > longest_ms)
+        if (m->grant.state == GRANT_EXPIRING && m->grant.lease_ms > longest_ms)
             longest_ms = m->grant.lease_ms;
     if (longest_ms == 0)
         return;
@@ -636,9 +636,9 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
     uint64_t until = 0;
 
     if (member->grant.state != GRANT_NONE)
-        until = lease_ghost_until_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
+        until = lease_expiry_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
     if (member->grant.state ==
-        GRANT_GHOST) /* reconnected and left without a report: the older bound applies too */
+        GRANT_EXPIRING) /* reconnected and left without a report: the older bound applies too */
         until = latest(until, member->grant.until_ms);
     if (member->grant.state == GRANT_HELD &&
         member->vote.withdrawing) /* whatever its device said, its votequorum keeps running */
@@ -646,12 +646,12 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
     member->conn = 0;
     cluster->connected_count--;
     if (until <= a->now_ms) {
-        cluster->ghost_count -= member->grant.state == GRANT_GHOST;
+        cluster->expiring_count -= member->grant.state == GRANT_EXPIRING;
         cluster_remove_member(cluster, member);
         return;
     }
-    cluster->ghost_count += member->grant.state != GRANT_GHOST;
-    member->grant.state = GRANT_GHOST;
+    cluster->expiring_count += member->grant.state != GRANT_EXPIRING;
+    member->grant.state = GRANT_EXPIRING;
     member->grant.until_ms = until;
     member->grant.lease_ms = lease_bound_ms(member, &a->settings);
     if (until - a->now_ms > member->grant.lease_ms)
@@ -660,18 +660,18 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
 }
 
 /* Ends the grants that have expired. True if a waiting winner may now be granted the vote. */
-static bool end_ghosts(struct arbiter *a, struct cluster *cluster)
+static bool drop_expired_grants(struct arbiter *a, struct cluster *cluster)
 {
     struct member *next;
     bool ended = false;
 
     for (struct member *m = cluster->members; m != NULL; m = next) {
         next = m->next;
-        if (m->grant.state != GRANT_GHOST || m->grant.until_ms > a->now_ms)
+        if (m->grant.state != GRANT_EXPIRING || m->grant.until_ms > a->now_ms)
             continue;
         m->grant.state = GRANT_NONE;
         m->grant.restored = false;
-        cluster->ghost_count--;
+        cluster->expiring_count--;
         ended = true;
         emit_cluster_note(a, LOG_INFO, cluster, m->node_id, "its vote must have expired");
         if (m->conn == 0)
@@ -690,7 +690,7 @@ static void end_withdrawals(struct arbiter *a, struct cluster *cluster)
 void delivery_on_deadline(struct arbiter *a, struct cluster *cluster)
 {
     end_withdrawals(a, cluster);
-    if (end_ghosts(a, cluster) && cluster->connected_count == 0) {
+    if (drop_expired_grants(a, cluster) && cluster->connected_count == 0) {
         schedule(a, cluster);
         clusters_collect(a, cluster);
         return;

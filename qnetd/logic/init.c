@@ -163,8 +163,8 @@ static void replace_former_connection(struct arbiter *a, struct session *session
 }
 
 /*
- * Ghosts count too: otherwise one member could make as many as it likes. A node that is already known keeps
- * its place.
+ * Expiring grants count too: otherwise one member could make as many as it likes. A node that is already
+ * known keeps its place.
  */
 static bool is_full(const struct arbiter *a, struct cluster *cluster, uint32_t node_id)
 {

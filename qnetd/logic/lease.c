@@ -50,16 +50,16 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
     return own > upstream ? own : upstream;
 }
 
-uint64_t lease_ghost_until_ms(const struct member *member, const struct arbiter_settings *settings,
-                              enum wire_algorithm algorithm, enum arbiter_disconnect how, uint64_t now_ms)
+uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_settings *settings,
+                         enum wire_algorithm algorithm, enum arbiter_disconnect how, uint64_t now_ms)
 {
     uint64_t silent_end = member->heard_ms + lease_bound_ms(member, settings);
     uint64_t killed_end = now_ms + (uint64_t)member->heartbeat_ms_longest * 5 / 4 + settings->lease_margin_ms;
-    bool votes_on_after_goodbye = algorithm_table[algorithm].votes_after_goodbye && !member->has_lease;
+    bool votes_on_after_shutdown = algorithm_table[algorithm].votes_after_shutdown && !member->has_lease;
 
     if (!settings->strict)
         return 0;
-    if (how == ARBITER_GONE_CLOSE_NOTIFY && !votes_on_after_goodbye)
+    if (how == ARBITER_GONE_CLOSE_NOTIFY && !votes_on_after_shutdown)
         return 0;
     if (member->has_lease || how == ARBITER_GONE_SEND_FAILED)
         return silent_end;

@@ -5,13 +5,13 @@
  *
  * An upstream device with heartbeat H (0.8 x quorum.device.timeout, so that timeout = 1.25 H):
  *  - on a silent path it gives up at the echo tick 2 H after it sent the last echo that was answered;
- *  - stopped or killed without a goodbye it may have polled just before the next echo was due, H after the
- *    last message, and votequorum keeps that vote for another 1.25 H: 2.25 H, which also covers the first
+ *  - stopped or killed without a clean shutdown it may have polled just before the next echo was due, H after
+ *    the last message, and votequorum keeps that vote for another 1.25 H: 2.25 H, which also covers the first
  *    case;
  *  - killed with its connection closed by the kernel, the vote stays 1.25 H after the last poll;
- *  - it says goodbye over TLS after it has cast NACK (ffsplit, lms), or, as lms with wait_for_all, just
- *    before it leaves votequorum; a 2nodelms device may say goodbye, keep its vote and come back.
- * A device of ours states its own bounds, and says goodbye only after it has withdrawn its vote.
+ *  - it shuts down cleanly over TLS after it has cast NACK (ffsplit, lms), or, as lms with wait_for_all, just
+ *    before it leaves votequorum; a 2nodelms device may shut down cleanly, keep its vote and come back.
+ * A device of ours states its own bounds, and shuts down cleanly only after it has withdrawn its vote.
  */
 #ifndef QUORATE_QNETD_LOGIC_LEASE_H
 #define QUORATE_QNETD_LOGIC_LEASE_H
@@ -48,7 +48,7 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
  * stream may mean that the device was killed just now; ARBITER_GONE_SEND_FAILED stands for all ends that are
  * the arbiter's own doing (dead peer included) and prove nothing about the device.
  */
-uint64_t lease_ghost_until_ms(const struct member *member, const struct arbiter_settings *settings,
-                              enum wire_algorithm algorithm, enum arbiter_disconnect how, uint64_t now_ms);
+uint64_t lease_expiry_ms(const struct member *member, const struct arbiter_settings *settings,
+                         enum wire_algorithm algorithm, enum arbiter_disconnect how, uint64_t now_ms);
 
 #endif

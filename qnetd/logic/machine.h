@@ -23,7 +23,7 @@ enum session_state {
 
 /*
  * A client without a certificate can name any cluster, so this many are allowed from one place at a time,
- * ghosts included.
+ * expiring grants included.
  */
 #define UNVERIFIED_CLUSTERS_MAX 256u
 #define ORIGIN_BUCKETS 1024u
@@ -158,7 +158,7 @@ struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
 struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
 /* NULL without memory. */
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);
-/* Frees the cluster if nobody is connected and no ghost is left. */
+/* Frees the cluster if nobody is connected and no expiring grant is left. */
 void clusters_collect(struct arbiter *a, struct cluster *cluster);
 void clusters_free_all(struct arbiter *a);
 
@@ -213,7 +213,10 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
 void delivery_on_deadline(struct arbiter *a, struct cluster *cluster);
 /* Emits the PERSIST actions of the step. */
 void delivery_finish_step(struct arbiter *a);
-/* A member's connection has ended: its grant becomes a ghost or ends. The caller evaluates afterwards. */
+/*
+ * A member's connection has ended: its grant becomes an expiring grant or ends. The caller evaluates
+ * afterwards.
+ */
 void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);
 /* When an unconfirmed NACK makes the arbiter give this member's connection up; ARBITER_NEVER: none. */
@@ -232,7 +235,7 @@ bool delivery_is_cautious_about(const struct arbiter *a, const struct cluster *c
  * When all of them have expired, judging by the heartbeat intervals of the connected clients; the start, if
  * there are none.
  */
-uint64_t delivery_caution_end_ms(const struct arbiter *a, const struct cluster *cluster);
+uint64_t delivery_grace_period_end_ms(const struct arbiter *a, const struct cluster *cluster);
 
 /* ---- record.c: what must be on disk before ACKs leave ---- */
 

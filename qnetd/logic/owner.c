@@ -11,8 +11,8 @@
 #include "common/base/mutation.h"
 #include "common/base/rate_limit.h"
 
-/* Another arbiter counts as dead when it has been silent for this many regular pulses of ours. */
-#define SILENT_PULSES 6
+/* Another arbiter counts as dead when it has been silent for this many regular keep-alives of ours. */
+#define SILENT_KEEPALIVES 6
 
 /*
  * etcd keeps old versions for minutes and stops when it is full, so each cluster may write only 50 KB a
@@ -27,7 +27,7 @@
 struct peer {
     uint64_t id;
     uint64_t revision;
-    unsigned silent; /* regular pulses of ours since it was written */
+    unsigned silent; /* regular keep-alives of ours since it was written */
 };
 
 enum holding_state {
@@ -58,24 +58,24 @@ struct holding {
     LIST_ENTRY(holding) postponed;
 
     /* CLAIMED: is the arbiter that the record names alive? */
-    uint64_t asked;       /* our newest pulse when the record was read: only later ones tell */
-    uint64_t owner_pulse; /* the revision of its key in the first of those; 0: none yet */
+    uint64_t asked;           /* our newest keep-alive when the record was read: only later ones tell */
+    uint64_t owner_keepalive; /* the revision of its key in the first of those; 0: none yet */
 };
 
 struct owner {
     uint64_t id;
-    uint64_t made;     /* revision at which arbiters/ID was made; 0: it is not known to be there */
-    uint64_t revision; /* of its newest pulse */
-    uint64_t pulse;    /* number of the newest that has left */
-    bool pulsing;      /* which has not been answered */
-    bool is_regular;   /* and left because it was time */
-    bool is_urgent;    /* the next one must not wait */
-    uint64_t next_ms;  /* of the regular ones */
-    struct rate_limit pulses;
+    uint64_t made;      /* revision at which arbiters/ID was made; 0: it is not known to be there */
+    uint64_t revision;  /* of its newest keep-alive */
+    uint64_t keepalive; /* number of the newest that has left */
+    bool pulsing;       /* which has not been answered */
+    bool is_regular;    /* and left because it was time */
+    bool is_urgent;     /* the next one must not wait */
+    uint64_t next_ms;   /* of the regular ones */
+    struct rate_limit keepalives;
     struct peer *peers;
     size_t peer_count;
     void *holdings;                         /* by name, a tsearch tree */
-    LIST_HEAD(, holding) claims, postponed; /* each pulse gives them another try */
+    LIST_HEAD(, holding) claims, postponed; /* each keep-alive gives them another try */
     bool has_ended;
     uint64_t now_ms;
     struct actions *out;
@@ -183,7 +183,7 @@ static bool is_free(const struct owner *o, const struct holding *h)
     return h->owner == 0 || h->owner == o->id;
 }
 
-/* False: the cluster has written too much lately, and a later pulse will try again. */
+/* False: the cluster has written too much lately, and a later keep-alive will try again. */
 static bool pay_for_write(struct owner *o, struct holding *h)
 {
     uint64_t tolerated_ms = h->state == RELEASED ? RELEASE_DEBT_MS_MAX : DEBT_MS_MAX;
@@ -233,12 +233,12 @@ static void write_postponed(struct owner *o)
 
 /*
  * Takes the cluster if it is free. At first nothing is known, so that this reads its record. If it names an
- * arbiter, the next pulses show whether that one lives.
+ * arbiter, the next keep-alives show whether that one lives.
  */
 static void claim(struct owner *o, struct holding *h)
 {
-    h->asked = o->pulse;
-    h->owner_pulse = 0;
+    h->asked = o->keepalive;
+    h->owner_keepalive = 0;
     if (is_free(o, h) && o->made != 0)
         write_record(o, h);
     else
@@ -275,17 +275,17 @@ static const struct peer *find_peer(const struct owner *o, uint64_t id)
     return NULL;
 }
 
-/* After a pulse that left later than the record was read. */
+/* After a keep-alive that left later than the record was read. */
 static void pursue_claim(struct owner *o, struct holding *h)
 {
     const struct peer *peer = is_free(o, h) ? NULL : find_peer(o, h->owner);
 
     if (peer == NULL || MUTATION(living_owner)) {
         write_record(o, h);
-    } else if (h->owner_pulse != 0 && h->owner_pulse != peer->revision) {
+    } else if (h->owner_keepalive != 0 && h->owner_keepalive != peer->revision) {
         end_claim(o, h, false);
     } else {
-        h->owner_pulse = peer->revision;
+        h->owner_keepalive = peer->revision;
         o->is_urgent = true; /* the node needs the rest of its lease to go back */
     }
 }
@@ -298,7 +298,7 @@ static void pursue_claims(struct owner *o)
         next = LIST_NEXT(h, claim);
         if (MUTATION(given_back) && h->in_flight && h->written == RELEASED)
             end_claim(o, h, true);
-        else if (!h->in_flight && h->asked < o->pulse)
+        else if (!h->in_flight && h->asked < o->keepalive)
             pursue_claim(o, h);
     }
 }
@@ -350,7 +350,7 @@ static void after_record(struct owner *o, struct holding *h, const struct owner_
 {
     struct owner_action *action;
 
-    if (h->owner != o->id) { /* somebody has taken the cluster, so this arbiter is buried */
+    if (h->owner != o->id) { /* somebody has taken the cluster, so this arbiter is evicted */
         end(o);
         return;
     }
@@ -399,7 +399,7 @@ static void on_written(struct owner *o, const struct owner_event *event)
     }
 }
 
-/* Updates the list of arbiters, and buries those that have been silent for too long. */
+/* Updates the list of arbiters, and evicts those that have been silent for too long. */
 static void see_peers(struct owner *o, const struct owner_event *event)
 {
     struct peer *peers = calloc(event->peer_count + 1, sizeof(*peers));
@@ -414,8 +414,8 @@ static void see_peers(struct owner *o, const struct owner_event *event)
         peers[i] = (struct peer){.id = event->peers[i].id, .revision = event->peers[i].revision};
         if (known != NULL && known->revision == peers[i].revision)
             peers[i].silent = known->silent + o->is_regular;
-        if (peers[i].silent >= SILENT_PULSES && peers[i].id != o->id) {
-            struct owner_action *action = act(o, OWNER_ACT_BURY);
+        if (peers[i].silent >= SILENT_KEEPALIVES && peers[i].id != o->id) {
+            struct owner_action *action = act(o, OWNER_ACT_EVICT);
 
             action->absent = peers[i].id;
             action->revision = peers[i].revision;
@@ -427,12 +427,12 @@ static void see_peers(struct owner *o, const struct owner_event *event)
     o->peer_count = event->peer_count;
 }
 
-static void on_pulsed(struct owner *o, const struct owner_event *event)
+static void on_keepalive_done(struct owner *o, const struct owner_event *event)
 {
     o->pulsing = false;
     if (event->answer == OWNER_UNANSWERED)
         return;
-    /* Refused: buried. An older revision: an older copy of the store. */
+    /* Refused: evicted. An older revision: an older copy of the store. */
     if (event->answer == OWNER_REFUSED || event->revision <= o->revision) {
         end(o);
         return;
@@ -440,7 +440,7 @@ static void on_pulsed(struct owner *o, const struct owner_event *event)
     o->revision = event->revision;
     if (o->made == 0)
         o->made = event->revision;
-    act(o, OWNER_ACT_PROVEN)->pulse = o->pulse;
+    act(o, OWNER_ACT_PROVEN)->keepalive = o->keepalive;
     see_peers(o, event);
     pursue_claims(o);
     write_postponed(o);
@@ -448,18 +448,18 @@ static void on_pulsed(struct owner *o, const struct owner_event *event)
 
 /* ---- the step ---- */
 
-static void pulse(struct owner *o)
+static void keepalive(struct owner *o)
 {
     if (o->now_ms < owner_deadline_ms(o))
         return;
-    rate_limit_charge(&o->pulses, OWNER_PACE_MS, o->now_ms);
+    rate_limit_charge(&o->keepalives, OWNER_PACE_MS, o->now_ms);
     o->is_regular = o->now_ms >= o->next_ms;
     if (o->is_regular)
-        o->next_ms = o->now_ms + OWNER_PULSE_MS;
+        o->next_ms = o->now_ms + OWNER_KEEPALIVE_MS;
     o->is_urgent = false;
     o->pulsing = true;
-    o->pulse++;
-    act(o, OWNER_ACT_PULSE)->made = o->made;
+    o->keepalive++;
+    act(o, OWNER_ACT_KEEPALIVE)->made = o->made;
 }
 
 enum q_err owner_step(struct owner *owner, const struct owner_event *event, struct actions *out)
@@ -479,8 +479,8 @@ enum q_err owner_step(struct owner *owner, const struct owner_event *event, stru
     case OWNER_EV_URGENT:
         o->is_urgent = true;
         break;
-    case OWNER_EV_PULSED:
-        on_pulsed(o, event);
+    case OWNER_EV_KEEPALIVE_DONE:
+        on_keepalive_done(o, event);
         break;
     case OWNER_EV_WRITTEN:
         on_written(o, event);
@@ -489,21 +489,21 @@ enum q_err owner_step(struct owner *owner, const struct owner_event *event, stru
         break;
     }
     if (!o->has_ended)
-        pulse(o);
+        keepalive(o);
     o->out = NULL;
     return actions_result(out);
 }
 
 uint64_t owner_deadline_ms(const struct owner *owner)
 {
-    uint64_t urgent_ms = rate_limit_due_ms(&owner->pulses, OWNER_BURST_MS);
+    uint64_t urgent_ms = rate_limit_due_ms(&owner->keepalives, OWNER_BURST_MS);
 
     if (owner->pulsing || owner->has_ended)
         return UINT64_MAX;
     return owner->is_urgent && urgent_ms < owner->next_ms ? urgent_ms : owner->next_ms;
 }
 
-uint64_t owner_next_pulse(const struct owner *owner)
+uint64_t owner_next_keepalive(const struct owner *owner)
 {
-    return owner->pulse + 1;
+    return owner->keepalive + 1;
 }

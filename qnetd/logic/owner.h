@@ -7,24 +7,25 @@
  *
  * The store keeps two kinds of keys. Each has the revision at which it was last written; revisions only grow.
  *
- *   arbiters/ID     an arbiter's pulse, written every 100 ms. ID is random, and new with every start
+ *   arbiters/ID     an arbiter's keep-alive, written every 100 ms. ID is random, and new with every start
  *   clusters/NAME   the ID of the arbiter that serves the cluster, or 0, and the grant record. Never deleted
  *
  * The rules (docs/safety.md says why they suffice):
  *  - No clock says whether an arbiter may speak. The shell keeps back all that it has to say to a node that
- *    has sent INIT, in order, until a pulse that left later has been taken: owner_next_pulse() when it is
- *    queued, OWNER_ACT_PROVEN when it may leave.
- *  - Who has had six pulses of its own taken since the last one of another arbiter deletes that one's key. An
- *    arbiter whose key is gone learns it from its next pulse, ends, and starts over under another ID.
+ *    has sent INIT, in order, until a keep-alive that left later has been taken: owner_next_keepalive() when
+ *    it is queued, OWNER_ACT_PROVEN when it may leave.
+ *  - Who has had six keep-alives of its own taken since the last one of another arbiter deletes that one's
+ *    key. An arbiter whose key is gone learns it from its next keep-alive, ends, and starts over under
+ *    another ID.
  *  - A cluster is taken only if its record names nobody, this arbiter, or one whose key is gone. Then follows
  *    what follows a restart: all holders on record may hold a vote until their leases have passed.
  *  - A record is written only over the one that is known, one write at a time, and by nobody whose key is
  *    gone. Only a write that succeeds is reported: one that was refused or not answered says nothing, and is
  *    repeated.
  *
- * Contract of the shell: each PULSE and WRITE is answered exactly once, by PULSED and WRITTEN; without an
- * answer of the store after OWNER_PATIENCE_MS by OWNER_UNANSWERED, and the next goes to another member. The
- * store may still carry out what it has not answered, at any time, even twice.
+ * Contract of the shell: each KEEPALIVE and WRITE is answered exactly once, by KEEPALIVE_DONE and WRITTEN;
+ * without an answer of the store after OWNER_PATIENCE_MS by OWNER_UNANSWERED, and the next goes to another
+ * member. The store may still carry out what it has not answered, at any time, even twice.
  */
 #ifndef QUORATE_QNETD_LOGIC_OWNER_H
 #define QUORATE_QNETD_LOGIC_OWNER_H
@@ -38,11 +39,11 @@
 
 struct owner;
 
-#define OWNER_PULSE_MS 100
+#define OWNER_KEEPALIVE_MS 100
 #define OWNER_PATIENCE_MS 250
 /*
  * A transaction costs the store far more than an operation in it. So a busy arbiter lets work gather: after a
- * burst of ten, it sends 40 pulses a second, and its shell as many batches of writes (group commit).
+ * burst of ten, it sends 40 keep-alives a second, and its shell as many batches of writes (group commit).
  */
 #define OWNER_PACE_MS 25
 #define OWNER_BURST_MS 225
@@ -51,8 +52,8 @@ enum owner_event_type {
     OWNER_EV_CLAIM,   /* ARBITER_ACT_CLAIM */
     OWNER_EV_PERSIST, /* ARBITER_ACT_PERSIST */
     OWNER_EV_FORGET,  /* ARBITER_ACT_FORGET */
-    OWNER_EV_URGENT,  /* something other than an echo is kept back: a pulse leaves as soon as possible */
-    OWNER_EV_PULSED,
+    OWNER_EV_URGENT,  /* something other than an echo is kept back: a keep-alive leaves as soon as possible */
+    OWNER_EV_KEEPALIVE_DONE,
     OWNER_EV_WRITTEN,
     OWNER_EV_TIME
 };
@@ -75,23 +76,23 @@ struct owner_event {
     struct wire_bytes record; /* PERSIST, FORGET; WRITTEN, refused: what is there */
     uint64_t cluster_id;      /* PERSIST: as in the arbiter's action */
     uint64_t generation;
-    enum owner_answer answer;       /* PULSED, WRITTEN */
+    enum owner_answer answer;       /* KEEPALIVE_DONE, WRITTEN */
     uint64_t revision;              /* done: of the key now; WRITTEN, refused: of what is there, 0: nothing */
     uint64_t owner;                 /* WRITTEN, refused: whom it names */
-    const struct owner_peer *peers; /* PULSED, done: all keys below arbiters/, the own one included */
+    const struct owner_peer *peers; /* KEEPALIVE_DONE, done: all keys below arbiters/, the own one included */
     size_t peer_count;
 };
 
 enum owner_action_type {
     /* If arbiters/ID was made at `made` (0: if it is not there), write it, and read all of arbiters/. */
-    OWNER_ACT_PULSE,
+    OWNER_ACT_KEEPALIVE,
     /*
      * If arbiters/ID was made at `made`, clusters/NAME has `revision` (0: is not there), and arbiters/ABSENT
      * is not there (0: no such condition), write `owner` and `record`; otherwise read it.
      */
     OWNER_ACT_WRITE,
-    OWNER_ACT_BURY,      /* if arbiters/ABSENT has `revision`, delete it; no answer */
-    OWNER_ACT_PROVEN,    /* what was kept back for this `pulse`, or an earlier one, may leave */
+    OWNER_ACT_EVICT,     /* if arbiters/ABSENT has `revision`, delete it; no answer */
+    OWNER_ACT_PROVEN,    /* what was kept back for this `keepalive`, or an earlier one, may leave */
     OWNER_ACT_CLAIMED,   /* ARBITER_EV_CLAIMED: `owner` is 0 if another arbiter serves the cluster */
     OWNER_ACT_PERSISTED, /* ARBITER_EV_PERSISTED, done */
     OWNER_ACT_END        /* others may serve the clusters: close all connections, start over */
@@ -105,7 +106,7 @@ struct owner_action {
     uint64_t revision;
     uint64_t owner;
     uint64_t absent;
-    uint64_t pulse;
+    uint64_t keepalive;
     uint64_t cluster_id; /* PERSISTED */
     uint64_t generation;
 };
@@ -123,7 +124,7 @@ enum q_err owner_step(struct owner *owner, const struct owner_event *event, stru
 /* When OWNER_EV_TIME is due; UINT64_MAX: no timer needed. */
 uint64_t owner_deadline_ms(const struct owner *owner);
 
-/* The pulse that proves what is said now: the next to leave. */
-uint64_t owner_next_pulse(const struct owner *owner);
+/* The keep-alive that proves what is said now: the next to leave. */
+uint64_t owner_next_keepalive(const struct owner *owner);
 
 #endif

@@ -13,7 +13,10 @@ static uint32_t lease_to_record(const struct arbiter *a, const struct member *me
 {
     if (member->conn != 0)
         return lease_bound_ms(member, &a->settings);
-    /* A ghost: what is left of it is less than what was recorded, or than the whole of what it was given. */
+    /*
+     * An expiring grant: what is left of it is less than what was recorded, or than the whole of what it was
+     * given.
+     */
     return member->grant.recorded_lease_ms > member->grant.lease_ms ? member->grant.recorded_lease_ms
                                                                     : member->grant.lease_ms;
 }

@@ -119,16 +119,16 @@ static enum q_err list_to_set(const struct wire_node_list *list, struct node_set
 }
 
 /*
- * The first report after INIT. A ghost of this node has come back: from here on a confirmed NACK ends its
- * grant, no longer time alone. After a start without records a node that comes for the first time may still
- * hold a vote of an earlier arbiter's.
+ * The first report after INIT. An expiring grant of this node has come back: from here on a confirmed NACK
+ * ends its grant, no longer time alone. After a start without records a node that comes for the first time
+ * may still hold a vote of an earlier arbiter's.
  */
 static void on_reporting(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
-    if (member->grant.state == GRANT_GHOST) {
+    if (member->grant.state == GRANT_EXPIRING) {
         member->grant.state = GRANT_HELD;
         member->grant.restored = false;
-        cluster->ghost_count--;
+        cluster->expiring_count--;
     }
     if (member->grant.state == GRANT_NONE && delivery_is_cautious_about(a, cluster, member))
         member->grant.state = GRANT_HELD;

@@ -19,7 +19,7 @@ const struct algorithm algorithm_table[WIRE_ALGORITHM_COUNT] = {
     [WIRE_ALGORITHM_2NODELMS] = {.decide = lms_decide,
                                  .two_nodes_only = true,
                                  .asks_again = true,
-                                 .votes_after_goodbye = true},
+                                 .votes_after_shutdown = true},
     [WIRE_ALGORITHM_LMS] = {.decide = lms_decide, .votes_on_quorum = true},
 };
 

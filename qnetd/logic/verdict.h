@@ -94,7 +94,7 @@ struct algorithm {
     bool asks_again;
     /* the reply to a quorum list carries the vote, although that list changes nothing */
     bool votes_on_quorum;
-    bool votes_after_goodbye; /* an upstream device may say goodbye, keep its vote and come back */
+    bool votes_after_shutdown; /* an upstream device may shut down cleanly, keep its vote and come back */
 };
 
 /* By enum wire_algorithm. */

@@ -194,7 +194,7 @@ static void keep_configured(struct view_storage *storage)
 static bool is_recovering(const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (m->grant.state == GRANT_GHOST && m->grant.restored)
+        if (m->grant.state == GRANT_EXPIRING && m->grant.restored)
             return true;
     return false;
 }

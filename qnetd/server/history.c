@@ -139,7 +139,7 @@ static bool is_settled(const struct cluster *cluster, const struct member *membe
 /* Whether all nodes are connected, agree, and have the vote. */
 static bool is_whole(const struct cluster *cluster)
 {
-    if (cluster->phase != CLUSTER_SETTLED || cluster->ghost_count > 0 || cluster->members == NULL)
+    if (cluster->phase != CLUSTER_SETTLED || cluster->expiring_count > 0 || cluster->members == NULL)
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (!is_settled(cluster, m))
@@ -168,7 +168,7 @@ static void put_cluster(struct q_buf *out, const struct arbiter_settings *settin
         text_append(out, "%s\n", cluster->tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST ? "lowest" : "highest");
 }
 
-static void begin_story(struct history *history, const struct arbiter *arbiter, const struct cluster *cluster,
+static void begin_trace(struct history *history, const struct arbiter *arbiter, const struct cluster *cluster,
                         uint64_t now_ms)
 {
     struct q_buf text;
@@ -227,7 +227,7 @@ void history_before_step(struct history *history, const struct arbiter *arbiter,
                          const struct arbiter_event *event)
 {
     static const char *const ends[] = {[ARBITER_GONE_EOF] = "eof",
-                                       [ARBITER_GONE_CLOSE_NOTIFY] = "goodbye",
+                                       [ARBITER_GONE_CLOSE_NOTIFY] = "shutdown",
                                        [ARBITER_GONE_SEND_FAILED] = "unsendable"};
     const struct cluster *cluster;
     const struct member *member = is_echo(event) ? NULL : arbiter_member(arbiter, event->conn, &cluster);
@@ -290,7 +290,7 @@ void history_after_step(struct history *history, const struct arbiter *arbiter,
     }
     if (event->type == ARBITER_EV_MESSAGE && arbiter_member(arbiter, event->conn, &cluster) != NULL &&
         (!history->was_whole || is_report(event)) && is_whole(cluster))
-        begin_story(history, arbiter, cluster, event->now_ms);
+        begin_trace(history, arbiter, cluster, event->now_ms);
 }
 
 /* ---- reading ---- */

@@ -55,14 +55,14 @@ static int take_directory(const char *path)
 {
     bool exists = mkdir(path, 0700) == 0 || errno == EEXIST;
     int fd = exists ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW) : -1;
-    const char *fault = fd < 0 ? strerror(errno) : check_and_lock(fd);
+    const char *problem = fd < 0 ? strerror(errno) : check_and_lock(fd);
 
-    if (fault == NULL)
+    if (problem == NULL)
         return fd;
     log_line(LOG_WARNING,
              "State directory %s cannot be used (%s): every restart will make clusters wait. Make it "
              "writable for this daemon's user only, or set state_dir",
-             path, fault);
+             path, problem);
     if (fd >= 0)
         close(fd);
     return -1;

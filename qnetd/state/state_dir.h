@@ -5,8 +5,8 @@
  * file is exactly as the marker's writer left it, so that no other arbiter ran in between, (c) the writer was
  * alive not longer ago than a vote can last, and (d) the writer knew everything itself and could write every
  * record. In any other case the arbiter is told that its knowledge is incomplete, which only costs time. If
- * only the writer's own knowledge was incomplete, the caution is counted from when that began: a restart
- * changes nothing.
+ * only the writer's own knowledge was incomplete, the startup grace period is counted from when that began: a
+ * restart changes nothing.
  *
  * Nothing is synced to the disk: what a killed process wrote is in the kernel's page cache and is found by
  * its successor; after a crash of the machine the boot id differs, and the votes have run out anyway.

@@ -125,8 +125,8 @@ static json_t *group_value(const struct group_view *group)
                                 number(one->clients), "differs", text_or_null(one->differs)));
     }
     return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "id", json_sprintf("%016" PRIx64, group->id),
-                     "etcd_member", text_value(group->member), "pulse_ms", number(group->pulse_ms),
-                     "rejoined", number(group->rejoined), "trouble", text_or_null(group->trouble), "warning",
+                     "etcd_member", text_value(group->member), "pulse_ms", number(group->keepalive_ms),
+                     "rejoined", number(group->rejoined), "trouble", text_or_null(group->problem), "warning",
                      text_or_null(group->warning), "arbiters", arbiters);
 }
 
@@ -225,13 +225,13 @@ static json_t *with_connection(json_t *object, const struct status_source *sourc
 static json_t *member_value(const struct status_source *source, const struct cluster *cluster,
                             const struct member *member)
 {
-    bool is_ghost = member->grant.state == GRANT_GHOST;
+    bool is_expiring = member->grant.state == GRANT_EXPIRING;
     json_t *object =
         json_pack("{s:o, s:b, s:b, s:s, s:s, s:o, s:b}", "node_id", number(member->node_id), "connected",
                   member->conn != 0, "reporting", member_is_reporting(cluster, member), "effective_vote",
                   member->grant.state == GRANT_NONE ? "NACK" : "ACK", "grant",
                   status_grant_text((int)member->grant.state), "ghost_until",
-                  is_ghost ? moment_value(source, member->grant.until_ms) : json_null(),
+                  is_expiring ? moment_value(source, member->grant.until_ms) : json_null(),
                   "from_before_restart", member->grant.restored);
 
     return member->conn != 0 ? with_connection(object, source, member) : object;

@@ -22,7 +22,7 @@ const char *status_grant_text(int grant_state)
         return "none";
     case GRANT_HELD:
         return "held";
-    case GRANT_GHOST:
+    case GRANT_EXPIRING:
         return "ghost";
     }
     return "unknown";

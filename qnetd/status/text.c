@@ -32,11 +32,11 @@ static void put_group(const struct group_view *group, struct q_buf *out)
 {
     if (group == NULL)
         return;
-    if (group->trouble[0] != '\0' || group->arbiter_count == 0) {
-        text_append(out, "etcd:\t\t\t\t%s\n", group->trouble[0] != '\0' ? group->trouble : "connecting");
+    if (group->problem[0] != '\0' || group->arbiter_count == 0) {
+        text_append(out, "etcd:\t\t\t\t%s\n", group->problem[0] != '\0' ? group->problem : "connecting");
         return;
     }
-    text_append(out, "etcd:\t\t\t\t%s, answers in %" PRIu64 " ms\n", group->member, group->pulse_ms);
+    text_append(out, "etcd:\t\t\t\t%s, answers in %" PRIu64 " ms\n", group->member, group->keepalive_ms);
     for (size_t i = 0; i < group->arbiter_count; i++) {
         const struct group_arbiter *one = &group->arbiters[i];
 
@@ -195,7 +195,7 @@ static void put_decision(const struct status_source *source, struct q_buf *out, 
     for (const struct member *member = cluster->members; member != NULL; member = member->next) {
         char until[CLOCK_TEXT_SIZE];
 
-        if (member->grant.state != GRANT_GHOST)
+        if (member->grant.state != GRANT_EXPIRING)
             continue;
         clock_text(status_wall_ms(source, member->grant.until_ms), until);
         text_append(out, "    Vote left with:\tnode %" PRIu32 " until %s\n", member->node_id, until);

@@ -223,8 +223,8 @@ void gather_arbiter(struct facts *facts)
                      json_string_value(warning));
         }
         printable_disarm(arbiter->warnings, strlen(arbiter->warnings), false);
-        take_text(json_object_get(status, "group"), "trouble", arbiter->etcd_trouble,
-                  sizeof(arbiter->etcd_trouble));
+        take_text(json_object_get(status, "group"), "trouble", arbiter->etcd_problem,
+                  sizeof(arbiter->etcd_problem));
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,
                   sizeof(arbiter->group_warning));
         (void)read_clusters(facts->patience_ms, arbiter);

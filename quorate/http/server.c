@@ -173,14 +173,14 @@ bool http_server_update(struct http_server *server, const struct snapshot *snaps
     const struct snapshot_text *parts = snapshot->parts, *summary = &parts[SNAPSHOT_SUMMARY];
 
     server->news_ms = clock_monotonic_ms();
-    server->state.trouble = snapshot->trouble;
+    server->state.problem = snapshot->problem;
     snprintf(server->etag, sizeof(server->etag), "\"%" PRIx64 "\"", snapshot->version);
     return set_response(server, SITE_JSON, parts[SNAPSHOT_JSON].bytes, parts[SNAPSHOT_JSON].size) &&
            set_response(server, SITE_METRICS, parts[SNAPSHOT_METRICS].bytes, parts[SNAPSHOT_METRICS].size) &&
            set_response(server, SITE_OPENMETRICS, parts[SNAPSHOT_OPENMETRICS].bytes,
                         parts[SNAPSHOT_OPENMETRICS].size) &&
            set_response(server, SITE_HEALTH, summary->bytes, summary->size) &&
-           set_response(server, SITE_HEALTH_TROUBLE, summary->bytes, summary->size) &&
+           set_response(server, SITE_HEALTH_PROBLEM, summary->bytes, summary->size) &&
            set_response(server, SITE_UNCHANGED, "", 0);
 }
 

@@ -13,7 +13,7 @@
 #include "quorate/logic/words.h"
 
 /* In this order they are exit statuses, too. */
-enum severity { SEVERITY_GOOD, SEVERITY_WARNING, SEVERITY_TROUBLE };
+enum severity { SEVERITY_GOOD, SEVERITY_WARNING, SEVERITY_PROBLEM };
 
 struct finding {
     const char *name; /* "no_quorum": for programs, never changed */

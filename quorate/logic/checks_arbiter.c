@@ -72,10 +72,10 @@ bool check_clusters_partly(const struct facts *facts, struct finding *f)
 
 bool check_arbiter_etcd(const struct facts *facts, struct finding *f)
 {
-    if (facts->arbiter.etcd_trouble[0] == '\0')
+    if (facts->arbiter.etcd_problem[0] == '\0')
         return false;
     SAY(f->what, "The arbiter on this host cannot use etcd, which it needs for every vote.");
-    SAY(f->evidence, "%s.", facts->arbiter.etcd_trouble);
+    SAY(f->evidence, "%s.", facts->arbiter.etcd_problem);
     SAY(f->remedy, "Run etcdctl endpoint health --cluster and etcdctl alarm list on this host. If etcd is "
                    "healthy, check the etcd settings in /etc/default/corosync-qnetd.");
     return true;
@@ -84,7 +84,7 @@ bool check_arbiter_etcd(const struct facts *facts, struct finding *f)
 bool check_arbiter_group(const struct facts *facts, struct finding *f)
 {
     /* Without etcd, what the arbiter knows about the others is out of date. */
-    if (facts->arbiter.group_warning[0] == '\0' || facts->arbiter.etcd_trouble[0] != '\0')
+    if (facts->arbiter.group_warning[0] == '\0' || facts->arbiter.etcd_problem[0] != '\0')
         return false;
     SAY(f->what, "If the arbiter on this host fails, its clusters may not be served as before.");
     SAY(f->evidence, "%s.", facts->arbiter.group_warning);

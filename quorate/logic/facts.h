@@ -166,7 +166,7 @@ struct arbiter_facts {
     enum source state;
     bool is_set_up; /* there are an arbiter's certificates */
     char warnings[FACTS_WHY_SIZE];
-    char etcd_trouble[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
+    char etcd_problem[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
     char group_warning[FACTS_WHY_SIZE]; /* and what is wrong with the others */
     bool is_ours;                       /* else it does not say how many */
     uint64_t decisions;                 /* it has made since its start */

@@ -11,17 +11,17 @@ static const struct {
     enum severity severity;
     check_function *check;
 } checks[] = {
-    {"two_node_with_device", SEVERITY_TROUBLE, check_two_node_with_device},
-    {"corosync", SEVERITY_TROUBLE, check_core},
-    {"loopback_address", SEVERITY_TROUBLE, check_loopback},
-    {"no_quorum", SEVERITY_TROUBLE, check_quorum},
-    {"unequal_votes", SEVERITY_TROUBLE, check_unequal_votes},
-    {"device", SEVERITY_TROUBLE, check_device},
-    {"certificate_ended", SEVERITY_TROUBLE, check_certificate_ended},
-    {"arbiter", SEVERITY_TROUBLE, check_arbiter},
-    {"arbiter_daemon", SEVERITY_TROUBLE, check_arbiter_daemon},
-    {"arbiter_etcd", SEVERITY_TROUBLE, check_arbiter_etcd},
-    {"clusters_without_vote", SEVERITY_TROUBLE, check_clusters_without_vote},
+    {"two_node_with_device", SEVERITY_PROBLEM, check_two_node_with_device},
+    {"corosync", SEVERITY_PROBLEM, check_core},
+    {"loopback_address", SEVERITY_PROBLEM, check_loopback},
+    {"no_quorum", SEVERITY_PROBLEM, check_quorum},
+    {"unequal_votes", SEVERITY_PROBLEM, check_unequal_votes},
+    {"device", SEVERITY_PROBLEM, check_device},
+    {"certificate_ended", SEVERITY_PROBLEM, check_certificate_ended},
+    {"arbiter", SEVERITY_PROBLEM, check_arbiter},
+    {"arbiter_daemon", SEVERITY_PROBLEM, check_arbiter_daemon},
+    {"arbiter_etcd", SEVERITY_PROBLEM, check_arbiter_etcd},
+    {"clusters_without_vote", SEVERITY_PROBLEM, check_clusters_without_vote},
     {"node_missing", SEVERITY_WARNING, check_missing},
     {"neighbour_device", SEVERITY_WARNING, check_neighbours},
     {"certificate_ends", SEVERITY_WARNING, check_certificate_ends},
@@ -58,7 +58,7 @@ _Static_assert(CHECK_COUNT <= FINDINGS_MAX, "there is room for every finding");
 void findings_find(const struct facts *facts, struct findings *findings)
 {
     findings->count = 0;
-    for (enum severity severity = SEVERITY_TROUBLE; severity > SEVERITY_GOOD; severity--) {
+    for (enum severity severity = SEVERITY_PROBLEM; severity > SEVERITY_GOOD; severity--) {
         for (size_t i = 0; i < CHECK_COUNT; i++) {
             struct finding *finding = &findings->list[findings->count];
 
@@ -77,11 +77,11 @@ enum severity findings_worst(const struct findings *findings)
 
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
 {
-    bool trouble = finding->severity == SEVERITY_TROUBLE;
+    bool problem = finding->severity == SEVERITY_PROBLEM;
 
     if (colour)
-        text_append(out, "\033[1;%sm", trouble ? "31" : "33");
-    words_wrap(out, trouble ? "TROUBLE  " : "WARNING  ", finding->what);
+        text_append(out, "\033[1;%sm", problem ? "31" : "33");
+    words_wrap(out, problem ? "PROBLEM  " : "WARNING  ", finding->what);
     if (colour)
         text_append(out, "\033[0m");
     if (finding->evidence[0] != '\0')

@@ -200,7 +200,7 @@ static void put_findings(const struct findings *findings, bool colour, struct q_
 
     if (findings->count == 0)
         text_append(out, "\nNo problems found.\n");
-    while (shown < findings->count && (shown == 0 || findings->list[shown].severity == SEVERITY_TROUBLE)) {
+    while (shown < findings->count && (shown == 0 || findings->list[shown].severity == SEVERITY_PROBLEM)) {
         text_append(out, "\n");
         findings_put(&findings->list[shown++], colour, out);
     }

@@ -12,7 +12,7 @@ const struct site_row site_rows[SITE_CONTENTS] = {
     [SITE_METRICS] = {200, "text/plain; version=0.0.4; charset=utf-8", NULL},
     [SITE_OPENMETRICS] = {200, "application/openmetrics-text; version=1.0.0; charset=utf-8", NULL},
     [SITE_HEALTH] = {200, TEXT, NULL},
-    [SITE_HEALTH_TROUBLE] = {503, TEXT, NULL},
+    [SITE_HEALTH_PROBLEM] = {503, TEXT, NULL},
     [SITE_UNCHANGED] = {304, "application/json", ""},
     [SITE_NOT_FOUND] = {404, TEXT, "Not found. Try /, /health, /metrics and /status.json.\n"},
     [SITE_METHOD] = {405, TEXT, "Only GET and HEAD are allowed.\n"},
@@ -58,8 +58,8 @@ enum site_content site_choose(const struct site_request *request, const struct s
         return content;
     if (!state->has_news)
         return SITE_NO_NEWS;
-    if (content == SITE_HEALTH && state->trouble)
-        return SITE_HEALTH_TROUBLE;
+    if (content == SITE_HEALTH && state->problem)
+        return SITE_HEALTH_PROBLEM;
     if (content == SITE_JSON && request->if_none_match != NULL &&
         strstr(request->if_none_match, state->etag) != NULL)
         return SITE_UNCHANGED;

@@ -14,7 +14,7 @@ enum site_content {
     SITE_METRICS,
     SITE_OPENMETRICS,
     SITE_HEALTH,
-    SITE_HEALTH_TROUBLE,
+    SITE_HEALTH_PROBLEM,
     SITE_UNCHANGED, /* the JSON that the client already has */
     SITE_NOT_FOUND,
     SITE_METHOD,
@@ -41,7 +41,7 @@ struct site_request {
 
 struct site_state {
     bool has_news; /* there is a snapshot, and it is fresh */
-    bool trouble;
+    bool problem;
     bool any_host;    /* requests may name this host as they like */
     const char *etag; /* of the JSON */
 };

@@ -16,7 +16,7 @@ static uint64_t number(const uint8_t *bytes, size_t size)
 void snapshot_write(const struct snapshot *snapshot, struct q_buf *out)
 {
     q_buf_append_u64(out, snapshot->version);
-    q_buf_append_u8(out, snapshot->trouble);
+    q_buf_append_u8(out, snapshot->problem);
     for (int i = 0; i < SNAPSHOT_PARTS; i++)
         q_buf_append_u32(out, (uint32_t)snapshot->parts[i].size);
     for (int i = 0; i < SNAPSHOT_PARTS; i++)
@@ -37,7 +37,7 @@ enum q_err snapshot_read(const uint8_t *bytes, size_t size, struct snapshot *sna
     if (*length > size)
         return Q_ERR_AGAIN;
     snapshot->version = number(bytes, 8);
-    snapshot->trouble = bytes[8] != 0;
+    snapshot->problem = bytes[8] != 0;
     bytes += HEAD_SIZE;
     for (int i = 0; i < SNAPSHOT_PARTS; i++) {
         snapshot->parts[i].bytes = bytes;

@@ -25,7 +25,7 @@ enum snapshot_part {
 
 struct snapshot {
     uint64_t version; /* the same as long as nothing but the time has changed */
-    bool trouble;     /* quorate doctor would end with status 2 */
+    bool problem;     /* quorate doctor would end with status 2 */
     struct snapshot_text {
         const uint8_t *bytes; /* not terminated */
         size_t size;

@@ -14,7 +14,7 @@ void device_init(struct device *device, struct cluster *cluster, uint32_t node_i
 void device_fini(struct device *device);
 
 void device_start(struct fleet *fleet, struct device *device); /* begins to connect */
-void device_leave(struct device *device);                      /* without a goodbye; it may start again */
+void device_leave(struct device *device); /* without a clean shutdown; it may start again */
 void device_on_event(struct fleet *fleet, struct device *device);
 
 void device_send_echo(struct fleet *fleet, struct device *device);

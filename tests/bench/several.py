@@ -126,7 +126,7 @@ def measure_crowd(group, count, split, key):
     pause_ms(10000)
     idle = 10 * (second.process.threads_in_user_s() - before[0]), 10 * (etcd_s() - before[1])
     load = play(first, f"takeover={split}", "echo=100", "echo=100")
-    pause_ms(22000)  # the caution for new clusters
+    pause_ms(22000)  # the startup grace period for new clusters
     first.kill()
     load.kill()
     os.sched_setscheduler(second.process.pid, os.SCHED_RR, os.sched_param(1))  # as if it had a host of its own

@@ -68,8 +68,8 @@ static void texts(const uint8_t *bytes, size_t size)
         return;
     memcpy(name, bytes, size);
     name[size] = '\0';
-    (void)certs_name_fault(name);
-    (void)certs_node_name_fault(name);
+    (void)certs_name_problem(name);
+    (void)certs_node_name_problem(name);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

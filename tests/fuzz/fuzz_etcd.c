@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* An answer from etcd, read as that to a pulse and as that to a batch of writes. */
+/* An answer from etcd, read as that to a keep-alive and as that to a batch of writes. */
 #include <assert.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     json_t *answer = json_loadb((const char *)data, size, 0, NULL);
     struct owner_peer peers[ETCD_TXN_ARBITERS_MAX];
-    struct owner_event event = etcd_txn_pulsed(answer, peers);
+    struct owner_event event = etcd_txn_keepalive_done(answer, peers);
     struct q_buf value = {0};
 
     check(&event, data, size);

@@ -710,10 +710,10 @@ static void confirm_all(struct state *state)
 
 /* A vote may still be outstanding only while a node that has left may hold one, for whatever time it
  * claimed. */
-static bool waits_for_a_ghost(const struct state *state, const struct cluster *cluster)
+static bool waits_for_an_expiring_grant(const struct state *state, const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (m->grant.state == GRANT_GHOST && m->grant.until_ms > state->now_ms) {
+        if (m->grant.state == GRANT_EXPIRING && m->grant.until_ms > state->now_ms) {
             return true;
         }
     }
@@ -758,7 +758,7 @@ static void check_liveness(struct state *state)
         const struct cluster *cluster = device->ready ? cluster_of(state, device) : NULL;
 
         assert(cluster == NULL || cluster->algorithm == WIRE_ALGORITHM_TEST || device->node_id == 0 ||
-               device->vote != WIRE_VOTE_UNDEFINED || waits_for_a_ghost(state, cluster));
+               device->vote != WIRE_VOTE_UNDEFINED || waits_for_an_expiring_grant(state, cluster));
     }
 }
 

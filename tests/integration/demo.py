@@ -263,7 +263,7 @@ class Play:
             self.show("arbiter", "corosync-qnetd-tool --what-if --nodes 2", self.arbiter.tool("--what-if", "--nodes", "2").out)
 
 
-def story(lab, screen, flavour):
+def perform(lab, screen, flavour):
     """All acts, and the result."""
     play = Play(lab, screen, flavour)
     play.link_cut()
@@ -288,7 +288,7 @@ def inside(scratch, arbiter, device, core):
     runner.prepare(scratch, arbiter)
     with Lab(scratch / "lab", runner.certificates_path(scratch), device, runner.watcher_path(scratch), core) as lab:
         try:
-            story(lab, screen, arbiter)
+            perform(lab, screen, arbiter)
         except Failure as failure:
             screen.line(f"This did not go as it should: {failure}", "bad")
             return 1

@@ -56,11 +56,11 @@ def parse_arguments():
     parser.add_argument("--jobs", type=int, default=DEFAULT_JOBS, help="scenarios at a time (default %(default)s)")
     parser.add_argument("--repeat", type=int, default=1, help="run everything this often")
     parser.add_argument("--keep", action="store_true", help="keep the logs of successful scenarios too")
-    parser.add_argument("--story", action="store_true", help="print every scenario's timeline")
+    parser.add_argument("--timeline", action="store_true", help="print every scenario's timeline")
     return parser.parse_args()
 
 
-def work_inside(work, cast, scratch, story):
+def work_inside(work, cast, scratch, timeline):
     """In the child: one scenario, or the preparation. The exit status is the outcome."""
     isolate.enter()
     if work == "prepare":
@@ -78,8 +78,8 @@ def work_inside(work, cast, scratch, story):
         except Exception:  # pylint: disable=broad-except
             traceback.print_exc(file=sys.stdout)
             failed = True
-        if failed or story:
-            print(lab.story())
+        if failed or timeline:
+            print(lab.report())
     return 1 if failed else 0
 
 
@@ -169,7 +169,7 @@ class Running:
 
     def play(self, scratch, arguments):
         """What the child does; returns its exit status."""
-        return work_inside(self.work, self.cast, scratch, arguments.story)
+        return work_inside(self.work, self.cast, scratch, arguments.timeline)
 
     def wait(self, options=0):
         """Collect its status and its processor time once it has ended."""
@@ -216,7 +216,7 @@ def report(number, running, arguments):
     """One TAP line, and on failure what happened; returns True if it passed."""
     good = running.good
     say(f"{'ok' if good else 'not ok'} {number} - {running.work} # {running.seconds:.1f} s, CPU {running.cpu_s:.1f} s")
-    if not good or arguments.story:
+    if not good or arguments.timeline:
         for line in running.output().splitlines():
             say(f"# {line}")
     if not good:

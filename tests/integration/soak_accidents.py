@@ -75,7 +75,7 @@ class Round(Running):
             record = play.play(lab, plan.draw(self.seed), self.cast.arbiter)
             for at_ns, text in findings(record):
                 lab.timeline.add(at_ns, text)
-            print(lab.story())
+            print(lab.report())
         (self.scratch / _RECORD).write_bytes(pickle.dumps(record))
         return 0 if accounting.passes(record) else 1
 
@@ -141,7 +141,7 @@ def print_table(rows):
 
 def soak(scratch, arguments):
     """Returns how many rounds passed and how many failed."""
-    preparing = Running("prepare", PLAIN, 1, scratch, argparse.Namespace(story=False))
+    preparing = Running("prepare", PLAIN, 1, scratch, argparse.Namespace(timeline=False))
     preparing.wait()
     if not preparing.good:
         say(f"Cannot prepare the lab: {preparing.output()}")

@@ -29,7 +29,7 @@ joins() {
     local code
     code=$(eval "$(block invite)") && there bash -ec "$(block join | sed "s/^/echo $code | /; s/NAS/127.0.0.1/")"
 }
-# By another way, after a death without a goodbye.
+# By another way, after a death without a clean shutdown.
 is_recreated() {
     docker rm -f quorate
     mkdir /arbiter

@@ -155,7 +155,7 @@ static void test_mutations(bool is_short)
     test_several_mutation("compare", 200);
     test_several_mutation("bare_forget", 200);
     test_several_mutation("living_owner", 200);
-    test_several_mutation("ghosts", 200);
+    test_several_mutation("expiring grants", 200);
     test_several_mutation("given_back", 1000);
     test_several_mutation("persist_first", 200);
     test_core_mutation("order_gap", 100);

@@ -284,7 +284,7 @@ static bool do_eof(const struct act *act)
     return true;
 }
 
-static bool do_goodbye(const struct act *act)
+static bool do_shutdown(const struct act *act)
 {
     world_gone(act->world, act->conn, ARBITER_GONE_CLOSE_NOTIFY);
     return true;
@@ -342,7 +342,7 @@ static const struct {
     {"hex", do_hex},
     {"skipped", do_skipped},
     {"eof", do_eof},
-    {"goodbye", do_goodbye},
+    {"shutdown", do_shutdown},
     {"unsendable", do_unsendable},
     {"silent", do_silent},
     {"told", do_told},

@@ -66,7 +66,7 @@ static int find_destination(void *context, const unsigned char *bytes, ssize_t s
 }
 
 /* Errors of the socket between libknet and this process; neither end closes it before shutdown. */
-static void on_socket_fault(void *context, int fd, int8_t channel, uint8_t direction, int error,
+static void on_socket_error(void *context, int fd, int8_t channel, uint8_t direction, int error,
                             int error_number)
 {
     const struct knet *k = context;
@@ -365,20 +365,20 @@ static knet_handle_t open_handle(struct knet *k, const struct core_config *confi
 static enum q_err new_handle(struct knet *k, const struct core_config *config, struct q_failure *why)
 {
     sigset_t all, before;
-    int fault;
+    int error;
 
     sigfillset(&all);
     pthread_sigmask(SIG_SETMASK, &all, &before);
     k->handle = open_handle(k, config);
-    fault = errno;
+    error = errno;
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     if (k->handle != NULL)
         return Q_OK;
-    if (fault == ENAMETOOLONG)
+    if (error == ENAMETOOLONG)
         return q_fail(why, Q_ERR_IO,
                       "libknet cannot make its socket buffers large enough: run the daemon as root, raise "
                       "net.core.rmem_max and wmem_max, or set system.allow_knet_handle_fallback: yes");
-    return q_fail(why, Q_ERR_IO, "libknet cannot be started: %s", strerror(fault));
+    return q_fail(why, Q_ERR_IO, "libknet cannot be started: %s", strerror(error));
 }
 
 /* Must be called before links are added. */
@@ -405,7 +405,7 @@ static enum q_err open_data(struct knet *k, struct q_failure *why)
     int fd = 0;
 
     if (knet_handle_enable_filter(k->handle, k, find_destination) != 0 ||
-        knet_handle_enable_sock_notify(k->handle, k, on_socket_fault) != 0 ||
+        knet_handle_enable_sock_notify(k->handle, k, on_socket_error) != 0 ||
         knet_handle_add_datafd(k->handle, &fd, &channel) != 0)
         return fail("open its data socket", why);
     k->data_fd = fd;

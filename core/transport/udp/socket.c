@@ -26,10 +26,10 @@ static void set_buffer(int fd, int option, int forced)
 
 static int close_failed(int fd)
 {
-    int fault = errno;
+    int error = errno;
 
     close(fd);
-    errno = fault;
+    errno = error;
     return -1;
 }
 

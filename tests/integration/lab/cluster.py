@@ -208,7 +208,7 @@ class Arbiter:
         def known():
             return json.loads(self.tool("-s", "--format=json").out)["quarantine_until"] is None
         if self.flavour == "ours":
-            wait_for("the end of the caution after the arbiter's start", known, KNOWN_S)
+            wait_for("the end of the startup grace period after the arbiter's start", known, KNOWN_S)
 
     def listing(self, cluster_name, *options):
         """What it lists for a cluster: {node id: {field: text}}."""
@@ -348,7 +348,7 @@ class Node:
         self.lab.note(f"node {self.id} killed (SIGKILL)")
 
     def crash_corosync(self):
-        """SIGKILL corosync; the device notices, says goodbye to the arbiter and ends (ours waits for corosync to return)."""
+        """SIGKILL corosync; the device notices, shuts down cleanly to the arbiter and ends (ours waits for corosync to return)."""
         self.corosync.kill()
         self.watch.update().died(now_ns())
         self.lab.note(f"corosync of node {self.id} killed (SIGKILL)")
@@ -690,7 +690,7 @@ class Lab:
         return (f"longest contradiction {self.worst_ms():.0f} ms, of settled beliefs {self.worst_ms(False):.0f} ms; "
                 f"relapses of votequorum: {', '.join(relapses) or 'none'}")
 
-    def story(self):
+    def report(self):
         """The timeline with the nodes' beliefs, as text, and when nothing could happen (stall-witness.c)."""
         for stall in stalls.read(self.scratch / STALLS):
             self.timeline.add(stall.end_ns, str(stall))

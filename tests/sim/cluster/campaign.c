@@ -49,7 +49,7 @@ static const struct {
     {"unanswered", MUTATION_unanswered},
     {"bare_forget", MUTATION_bare_forget},
     {"living_owner", MUTATION_living_owner},
-    {"ghosts", MUTATION_ghosts},
+    {"expiring grants", MUTATION_expiring_grants},
     {"given_back", MUTATION_given_back},
     {"former_stream", MUTATION_former_stream},
 };

@@ -30,7 +30,7 @@ static uint64_t ledger_end_ms(const struct node *node)
     uint64_t silent_end_ms;
     uint64_t killed_end_ms;
 
-    if (ledger->goodbye || (!ledger->gone && ledger->stuck_until_ms != 0)) {
+    if (ledger->clean_shutdown || (!ledger->gone && ledger->stuck_until_ms != 0)) {
         return ledger->stuck_until_ms;
     }
     if (!ledger->gone) {
@@ -142,7 +142,7 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
     struct node *node = conn->node;
     struct ledger *ledger = &node->ledger;
 
-    if (!conn->host->is_buried) {
+    if (!conn->host->is_evicted) {
         conn->heard_ms = node->world->now_ms;
     }
     if (message->type != WIRE_INIT && ledger->now_conn != conn) {
@@ -240,7 +240,7 @@ static void on_verdict(struct conn *conn, const struct wire_vote_message *vote, 
         check_order(node);
         ledger->held = true;
         ledger->conn = conn;
-        ledger->gone = ledger->goodbye = false;
+        ledger->gone = ledger->clean_shutdown = false;
         ledger->stuck_until_ms = 0;
         ledger->revoking = false;
         check_on_record(node->cluster);
@@ -259,7 +259,7 @@ void check_on_sent(struct conn *conn, const struct wire_message *message)
 {
     struct node *node = conn->node;
 
-    if (conn->host->is_buried) {
+    if (conn->host->is_evicted) {
         return; /* it will never leave: check_on_proof */
     }
     if (conn->host->owner != NULL && conn->introduced && store_serving(node->cluster) != conn->host &&
@@ -308,13 +308,13 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
     ledger->held = ledger_in_force(node);
 
     /*
-     * A clean goodbye: an upstream device has cast NACK before it (lms: unless wait_for_all, which is not
-     * modelled). It applies to the node, whichever connection the ACK came on.
+     * A clean clean shutdown: an upstream device has cast NACK before it (lms: unless wait_for_all, which is
+     * not modelled). It applies to the node, whichever connection the ACK came on.
      */
     if (how == ARBITER_GONE_CLOSE_NOTIFY && ledger->now_conn == conn &&
         (node->ops->ours || node->cluster->settings.algorithm != WIRE_ALGORITHM_2NODELMS)) {
         ledger->held = ledger->held && ledger->stuck_until_ms != 0;
-        ledger->goodbye = ledger->held;
+        ledger->clean_shutdown = ledger->held;
     }
     if (ledger->now_conn == conn) {
         ledger->now_conn = NULL;
@@ -335,8 +335,8 @@ void check_on_arbiter_start(struct world *world)
         for (unsigned j = 0; j < world->clusters[i].node_count; j++) {
             struct ledger *ledger = &world->clusters[i].nodes[j].ledger;
 
-            ledger->held = ledger_in_force(&world->clusters[i].nodes[j]) && !ledger->goodbye;
-            ledger->goodbye = false;
+            ledger->held = ledger_in_force(&world->clusters[i].nodes[j]) && !ledger->clean_shutdown;
+            ledger->clean_shutdown = false;
             ledger->stuck_until_ms = 0;
         }
     }
@@ -345,9 +345,9 @@ void check_on_arbiter_start(struct world *world)
 /* ---- several arbiters ---------------------------------------------------------------------------------- */
 
 /* Its answers prolong nothing any more. What nodes tell it remains true, until another takes the cluster. */
-void check_on_burial(struct arbiter_host *host)
+void check_on_eviction(struct arbiter_host *host)
 {
-    host->is_buried = true;
+    host->is_evicted = true;
     for (unsigned i = 0; i < SIM_SLOTS_MAX; i++) {
         struct node *node = host->slots[i] != NULL ? host->slots[i]->node : NULL;
 
@@ -364,8 +364,8 @@ void check_on_takeover(struct sim_cluster *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         struct ledger *ledger = &cluster->nodes[i].ledger;
 
-        ledger->held = ledger_in_force(&cluster->nodes[i]) && !ledger->goodbye;
-        ledger->goodbye = false;
+        ledger->held = ledger_in_force(&cluster->nodes[i]) && !ledger->clean_shutdown;
+        ledger->clean_shutdown = false;
         ledger->stuck_until_ms = 0;
         ledger->now_conn = NULL;
         ledger->reported = ledger->configured = false;
@@ -373,10 +373,10 @@ void check_on_takeover(struct sim_cluster *cluster)
     follow_reports(cluster);
 }
 
-void check_on_proof(const struct conn *conn, bool was_buried)
+void check_on_proof(const struct conn *conn, bool was_evicted)
 {
-    if (was_buried && !conn->node->world->only_safety) {
-        world_fail(conn->node->world, "PROOF", "%s: %s, buried when it said so, tells node %u something",
+    if (was_evicted && !conn->node->world->only_safety) {
+        world_fail(conn->node->world, "PROOF", "%s: %s, evicted when it said so, tells node %u something",
                    conn->node->cluster->name, conn->host->name, conn->node->id);
     }
 }

@@ -34,9 +34,9 @@ void check_on_arbiter_start(struct world *world);
 
 /* Several arbiters: one's key was deleted: what it does from now on is void; a record names another one;
  * something leaves for a node; the record was written. */
-void check_on_burial(struct arbiter_host *host);
+void check_on_eviction(struct arbiter_host *host);
 void check_on_takeover(struct sim_cluster *cluster);
-void check_on_proof(const struct conn *conn, bool was_buried);
+void check_on_proof(const struct conn *conn, bool was_evicted);
 void check_on_record(const struct sim_cluster *cluster);
 
 /* Whether the arbiter must still expect this node's vote to be in force. */

@@ -22,7 +22,7 @@ void core_stack_client_give_up(struct node *node);
 /* Sends so many messages; fewer if the node cannot accept them. */
 void core_stack_client_send(struct node *node, unsigned count);
 
-/* The machine is shut down cleanly: its core says goodbye, then it is off. */
+/* The machine is shut down cleanly: its core shuts down cleanly, then it is off. */
 void core_stack_leave(struct node *node);
 
 /* The running nodes on the same side of all cuts, whatever single paths are broken. */

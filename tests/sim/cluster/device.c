@@ -58,18 +58,18 @@ void device_send_bytes(struct node *node, const uint8_t *bytes, size_t size)
     }
 }
 
-void device_close(struct node *node, bool goodbye)
+void device_close(struct node *node, bool clean_shutdown)
 {
     struct conn *conn = node->conn;
 
-    if (goodbye && node->ops->voter && node->view.cast && !node->view.relapsed) {
-        world_fail(node->world, "VOTE", "%s: node %u says goodbye while its votequorum counts YES",
+    if (clean_shutdown && node->ops->voter && node->view.cast && !node->view.relapsed) {
+        world_fail(node->world, "VOTE", "%s: node %u shuts down cleanly while its votequorum counts YES",
                    node->cluster->name, node->id);
     }
     if (conn != NULL) {
         node->conn = NULL;
         NOTE(node->world, node, "closes its connection");
-        network_device_close(conn, goodbye && !waits_for_core(node));
+        network_device_close(conn, clean_shutdown && !waits_for_core(node));
     }
 }
 

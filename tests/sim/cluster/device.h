@@ -71,7 +71,7 @@ void device_start_tls(struct node *node);
 void device_send(struct node *node, const struct wire_message *message);
 void device_send_bytes(struct node *node, const uint8_t *bytes,
                        size_t size); /* one encoded message, or several */
-void device_close(struct node *node, bool goodbye);
+void device_close(struct node *node, bool clean_shutdown);
 /* False: votequorum is on another ring. Or its core hangs: then the device stands still from this call on
  * until there is an answer. */
 bool device_poll(struct node *node, bool cast, struct wire_ring_id ring);

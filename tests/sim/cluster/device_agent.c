@@ -121,7 +121,7 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         device_send_bytes(node, data, action->data.size);
         break;
     case AGENT_ACT_CLOSE:
-        device_close(node, action->goodbye);
+        device_close(node, action->clean_shutdown);
         break;
     case AGENT_ACT_CAST:
         tell_voter(device, action);

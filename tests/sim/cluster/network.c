@@ -122,12 +122,12 @@ void network_arbiter_send(struct conn *conn, enum chunk_kind kind, const void *b
     }
 }
 
-void network_device_close(struct conn *conn, bool goodbye)
+void network_device_close(struct conn *conn, bool clean_shutdown)
 {
     if (!conn->device_open) {
         return;
     }
-    if (goodbye && conn->tls) {
+    if (clean_shutdown && conn->tls) {
         append(conn, true, CHUNK_CLOSE_NOTIFY, NULL, 0, 0);
     }
     append(conn, true, CHUNK_FIN, NULL, 0, 0);

@@ -2,7 +2,7 @@
 /*
  * TCP between the devices and the arbiter: bytes arrive in order, late, in any pieces, or not at all while a
  * direction is down (then they are repeated once it is up again); a connection ends by FIN, by reset, or
- * unnoticed. TLS is a handshake of markers and a goodbye. Bytes pass through the real
+ * unnoticed. TLS is a handshake of markers and a clean shutdown. Bytes pass through the real
  * framer and codec at both ends. Called by node.h for the device's end and by arbiter_host.h for the other.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_NETWORK_H
@@ -33,8 +33,8 @@ struct chunk {
 /* The device's end. */
 struct conn *network_connect(struct node *node, struct arbiter_host *host);
 void network_device_send(struct conn *conn, enum chunk_kind kind, const void *bytes, size_t size);
-/* `goodbye`: TLS close_notify first, if TLS is on. */
-void network_device_close(struct conn *conn, bool goodbye);
+/* `clean_shutdown`: TLS close_notify first, if TLS is on. */
+void network_device_close(struct conn *conn, bool clean_shutdown);
 /* The process died; its kernel closes. */
 void network_device_died(struct conn *conn);
 

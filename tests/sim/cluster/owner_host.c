@@ -14,17 +14,17 @@
 
 struct held_back {
     struct held_back *next;
-    uint64_t pulse;  /* that proves it */
-    bool was_buried; /* the arbiter, when it said this */
+    uint64_t keepalive; /* that proves it */
+    bool was_evicted;   /* the arbiter, when it said this */
     size_t size;
     uint8_t bytes[];
 };
 
 static void step(struct arbiter_host *host, struct owner_event *event);
 
-static void leave(struct conn *conn, const uint8_t *bytes, size_t size, bool was_buried)
+static void leave(struct conn *conn, const uint8_t *bytes, size_t size, bool was_evicted)
 {
-    check_on_proof(conn, was_buried);
+    check_on_proof(conn, was_evicted);
     network_arbiter_send(conn, CHUNK_DATA, bytes, size);
 }
 
@@ -36,13 +36,13 @@ void owner_host_send(struct conn *conn, const struct wire_message *message, cons
     struct held_back *held;
 
     if (MUTATION(proof) || (MUTATION(overtaking) && nack)) {
-        leave(conn, bytes, size, host->is_buried && !nack);
+        leave(conn, bytes, size, host->is_evicted && !nack);
         return;
     }
     held = malloc(sizeof *held + size);
     assert(held != NULL);
     *held = (struct held_back){
-        .pulse = owner_next_pulse(host->owner), .was_buried = host->is_buried, .size = size};
+        .keepalive = owner_next_keepalive(host->owner), .was_evicted = host->is_evicted, .size = size};
     memcpy(held->bytes, bytes, size);
     if (conn->held_last != NULL) {
         conn->held_last->next = held;
@@ -55,16 +55,16 @@ void owner_host_send(struct conn *conn, const struct wire_message *message, cons
     }
 }
 
-static void release(struct conn *conn, uint64_t pulse)
+static void release(struct conn *conn, uint64_t keepalive)
 {
-    while (conn->held_first != NULL && conn->held_first->pulse <= pulse) {
+    while (conn->held_first != NULL && conn->held_first->keepalive <= keepalive) {
         struct held_back *held = conn->held_first;
 
         conn->held_first = held->next;
         if (held->next == NULL) {
             conn->held_last = NULL;
         }
-        leave(conn, held->bytes, held->size, held->was_buried);
+        leave(conn, held->bytes, held->size, held->was_evicted);
         free(held);
     }
 }
@@ -117,15 +117,15 @@ static void carry_out(struct arbiter_host *host, const struct owner_action *acti
                       const struct actions *list)
 {
     switch (action->type) {
-    case OWNER_ACT_PULSE:
+    case OWNER_ACT_KEEPALIVE:
     case OWNER_ACT_WRITE:
-    case OWNER_ACT_BURY:
+    case OWNER_ACT_EVICT:
         store_submit(host, action, list);
         break;
     case OWNER_ACT_PROVEN:
         for (unsigned i = 0; i < SIM_SLOTS_MAX; i++) {
             if (host->slots[i] != NULL) {
-                release(host->slots[i], action->pulse);
+                release(host->slots[i], action->keepalive);
             }
         }
         break;
@@ -136,7 +136,7 @@ static void carry_out(struct arbiter_host *host, const struct owner_action *acti
         persisted(host, action);
         break;
     case OWNER_ACT_END:
-        NOTE(host->world, NULL, "%s learns that it is buried", host->name);
+        NOTE(host->world, NULL, "%s learns that it is evicted", host->name);
         arbiter_host_restart(host);
         break;
     }
@@ -193,7 +193,7 @@ void owner_host_start(struct arbiter_host *host)
     struct owner_event event = {.type = OWNER_EV_TIME};
 
     host->id = prng_next(&host->world->prng) | 1;
-    host->has_key = host->is_buried = false;
+    host->has_key = host->is_evicted = false;
     host->owner = owner_new(host->id, arbiter_host_clock(host));
     assert(host->owner != NULL);
     timer_init(&host->owner_timer, &host->world->schedule, on_timer, host);
@@ -209,7 +209,7 @@ void owner_host_end(struct arbiter_host *host)
 
 void owner_host_leave(struct arbiter_host *host)
 {
-    struct owner_action action = {.type = OWNER_ACT_BURY, .absent = host->id};
+    struct owner_action action = {.type = OWNER_ACT_EVICT, .absent = host->id};
 
     store_submit(host, &action, NULL);
 }
@@ -232,15 +232,15 @@ void owner_host_on_action(struct arbiter_host *host, const struct arbiter_action
 
 void owner_host_on_answer(struct store_request *request)
 {
-    bool pulse = request->action.type == OWNER_ACT_PULSE;
+    bool keepalive = request->action.type == OWNER_ACT_KEEPALIVE;
     struct owner_event event = {
-        .type = pulse ? OWNER_EV_PULSED : OWNER_EV_WRITTEN,
+        .type = keepalive ? OWNER_EV_KEEPALIVE_DONE : OWNER_EV_WRITTEN,
         .answer = request->answer,
         .revision = request->revision,
         .owner = request->owner,
     };
 
-    if (pulse) {
+    if (keepalive) {
         if (!request->host->has_key) {
             request->host->group = 1 + request->wipes;
         }

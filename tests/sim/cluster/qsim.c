@@ -34,7 +34,7 @@ static void usage(FILE *out)
         "hung_vote,\n"
         "             consensus_wait, order_gap, recovered, sync_barrier, stale_poll, device_gone, parting;\n"
         "             with --several proof, overtaking, compare, unanswered, bare_forget, living_owner, "
-        "ghosts,\n"
+        "expiring grants,\n"
         "             given_back, former_stream\n"
         "  --only-safety  leave the ledger out: find only two halves that believe in quorum\n"
         "  --several  in each run two or three arbiters share a store\n"

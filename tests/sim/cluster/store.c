@@ -54,7 +54,7 @@ static void *read_into(struct store_request *request, size_t size)
     return request->read;
 }
 
-static enum owner_answer pulse(struct store *store, struct store_request *request)
+static enum owner_answer keepalive(struct store *store, struct store_request *request)
 {
     struct store_arbiter *arbiter = find_arbiter(store, request->id);
     struct owner_peer *peers;
@@ -67,7 +67,7 @@ static enum owner_answer pulse(struct store *store, struct store_request *reques
         arbiter = &store->arbiters[store->arbiter_count++];
         *arbiter = (struct store_arbiter){.id = request->id, .made = store->revision + 1};
         if (request->host->id == request->id && !request->host->has_key) {
-            request->host->is_buried = false; /* it had not heard of its first key */
+            request->host->is_evicted = false; /* it had not heard of its first key */
         }
     }
     arbiter->revision = request->revision = ++store->revision;
@@ -78,7 +78,7 @@ static enum owner_answer pulse(struct store *store, struct store_request *reques
     return OWNER_DONE;
 }
 
-static void bury(struct world *world, const struct store_request *request)
+static void evict(struct world *world, const struct store_request *request)
 {
     struct store *store = &world->store;
     struct store_arbiter *arbiter = find_arbiter(store, request->action.absent);
@@ -90,8 +90,8 @@ static void bury(struct world *world, const struct store_request *request)
         struct arbiter_host *host = &world->hosts[i];
 
         if (host->id == arbiter->id) {
-            NOTE(world, NULL, "%s is buried", host->name);
-            check_on_burial(host);
+            NOTE(world, NULL, "%s is evicted", host->name);
+            check_on_eviction(host);
         }
     }
     store->revision++;
@@ -105,7 +105,7 @@ void store_wipe(struct world *world)
     NOTE(world, NULL, "the store has lost everything");
     for (unsigned i = 0; i < world->host_count; i++) {
         if (find_arbiter(store, world->hosts[i].id) != NULL) {
-            check_on_burial(&world->hosts[i]);
+            check_on_eviction(&world->hosts[i]);
         }
     }
     for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
@@ -165,10 +165,10 @@ static void on_commit(const struct occurrence *occurrence)
 
     if (request->wipes != world->store.wipes) {
         request->answer = OWNER_UNANSWERED;
-    } else if (request->action.type == OWNER_ACT_PULSE) {
-        request->answer = pulse(&world->store, request);
-    } else if (request->action.type == OWNER_ACT_BURY) {
-        bury(world, request);
+    } else if (request->action.type == OWNER_ACT_KEEPALIVE) {
+        request->answer = keepalive(&world->store, request);
+    } else if (request->action.type == OWNER_ACT_EVICT) {
+        evict(world, request);
     } else {
         request->answer = write_key(world, request);
         NOTE(world, NULL, "%s %s the record of c%d%s", request->host->name,
@@ -222,7 +222,7 @@ void store_submit(struct arbiter_host *host, const struct owner_action *action, 
     struct store *store = &world->store;
     struct store_request *request = calloc(1, sizeof *request);
     uint64_t commit_ms = world->now_ms + travel_ms(world);
-    uint64_t answer_ms = commit_ms + 1 + travel_ms(world); /* time passes between two pulses */
+    uint64_t answer_ms = commit_ms + 1 + travel_ms(world); /* time passes between two keep-alives */
     bool late = prng_chance(&world->prng, store->late_permille);
     bool down = commit_ms < store->down_until_ms;
 
@@ -262,7 +262,7 @@ void store_submit(struct arbiter_host *host, const struct owner_action *action, 
     } else {
         late = true;
     }
-    if (action->type == OWNER_ACT_BURY) {
+    if (action->type == OWNER_ACT_EVICT) {
         return;
     }
     if (late || down || prng_chance(&world->prng, store->lose_permille)) {

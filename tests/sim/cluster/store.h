@@ -23,7 +23,7 @@ struct store_request {
     enum owner_answer answer;
     uint64_t revision; /* as in struct owner_event */
     uint64_t owner;
-    void *read; /* PULSE, done: struct owner_peer; WRITE, refused: the record */
+    void *read; /* KEEPALIVE, done: struct owner_peer; WRITE, refused: the record */
     size_t read_size;
 };
 
@@ -34,7 +34,7 @@ void store_fini(struct world *world);
 /* All keys are lost, and whatever is under way. */
 void store_wipe(struct world *world);
 
-/* PULSE, WRITE or BURY of `host`. Answered by owner_host_on_answer. */
+/* KEEPALIVE, WRITE or EVICT of `host`. Answered by owner_host_on_answer. */
 void store_submit(struct arbiter_host *host, const struct owner_action *action, const struct actions *list);
 
 /* Who serves the cluster according to its record: an arbiter whose key is there. NULL: nobody. */

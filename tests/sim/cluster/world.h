@@ -25,7 +25,7 @@
 #define SIM_FAILURE_SIZE 768
 #define SIM_SLOTS_MAX 256 /* connections the arbiter may have at one time */
 #define SIM_ARBITERS_MAX 3
-#define STORE_ARBITERS_MAX 64 /* keys: lives of arbiters that nobody has buried yet */
+#define STORE_ARBITERS_MAX 64 /* keys: lives of arbiters that nobody has evicted yet */
 
 struct world;
 struct sim_cluster;
@@ -145,7 +145,7 @@ struct ledger {
     bool quorate;                    /* as its quorum list said last on the present connection */
     /* its NACK is confirmed, but it has not said yet that it is not quorate any more; 0: no */
     uint64_t stuck_until_ms;
-    bool goodbye; /* it has left so: nothing but stuck_until_ms counts any more */
+    bool clean_shutdown; /* it has left so: nothing but stuck_until_ms counts any more */
 };
 
 struct node {
@@ -299,11 +299,11 @@ struct arbiter_host {
     struct owner *owner;
     struct timer owner_timer;
     uint64_t id;
-    uint64_t group; /* ID of the store at its first pulse */
-    bool has_key;   /* it has heard so, */
-    bool is_buried; /* and the key is gone, whether it knows or not */
-    bool store_cut; /* it does not reach the store */
-    bool nodes_cut; /* no node reaches it */
+    uint64_t group;  /* ID of the store at its first keep-alive */
+    bool has_key;    /* it has heard so, */
+    bool is_evicted; /* and the key is gone, whether it knows or not */
+    bool store_cut;  /* it does not reach the store */
+    bool nodes_cut;  /* no node reaches it */
 };
 
 /* The store that several arbiters share (store.h). */

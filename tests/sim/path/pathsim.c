@@ -4,7 +4,7 @@
  * direction, as an MTU problem does; meanwhile nodes restart. Unlike the random loss of qsim, a fault begins
  * at a chosen message, typically while a new ring synchronises.
  *
- *   pathsim FIRST_SEED COUNT [--story]
+ *   pathsim FIRST_SEED COUNT [--timeline]
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -53,7 +53,7 @@ static struct {
     } seen[STACK_NODES_MAX + 1];
     const char *failure;
 } run;
-static bool story;
+static bool timeline;
 int mutation_active = MUTATION_none;
 
 #define EACH_NODE(id) for (uint32_t id = 1; id <= run.nodes; id++)
@@ -178,7 +178,7 @@ static void pass_ms(uint32_t ms)
     EACH_NODE (id) {
         struct stack_host *host = &cluster.hosts[id];
 
-        if (story && host->notes[0] != '\0')
+        if (timeline && host->notes[0] != '\0')
             printf("# %.2f s, node %u:\n%s", (double)cluster.now_us / 1e6, id, host->notes);
         host->notes[0] = '\0';
         if (host->died)
@@ -293,12 +293,12 @@ int main(int argc, char **argv)
     bool found;
 
     if (argc < 3) {
-        fputs("Usage: pathsim FIRST_SEED COUNT [--story]\n", stderr);
+        fputs("Usage: pathsim FIRST_SEED COUNT [--timeline]\n", stderr);
         return 2;
     }
     first = strtoull(argv[1], NULL, 10);
     count = strtoull(argv[2], NULL, 10);
-    story = argc > 3;
+    timeline = argc > 3;
     for (uint64_t seed = first; seed < first + count; seed++) {
         const char *failure = play(seed);
 
@@ -307,7 +307,7 @@ int main(int argc, char **argv)
         failures += failure != NULL;
     }
     printf("1..2\n%sok 1 - %" PRIu64 " runs with faults on the path\n", failures == 0 ? "" : "not ", count);
-    story = false;
+    timeline = false;
     found = finds_mutation();
     printf("%sok 2 - the mutation overdue_sync is found\n", found ? "" : "not ");
     return failures != 0 || !found;

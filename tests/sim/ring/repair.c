@@ -142,11 +142,11 @@ void repair_link(struct ring_world *world, uint64_t *whole_us)
  * Is one of the troubled nodes upstream, and one of the others too? Then the second believes whatever the
  * first says about healthy nodes, and no JOIN can take that back (docs/ring.md).
  */
-static bool has_upstream_believer(const struct ring_world *world, uint32_t troubled)
+static bool has_upstream_believer(const struct ring_world *world, uint32_t degraded)
 {
     const uint32_t upstream = world->upstream & ((UINT32_C(2) << world->node_count) - 2);
 
-    return (upstream & troubled) != 0 && (upstream & ~troubled) != 0;
+    return (upstream & degraded) != 0 && (upstream & ~degraded) != 0;
 }
 
 void repair_start(struct ring_world *world, uint64_t *whole_us)
@@ -450,28 +450,28 @@ static bool passes_token(const struct ring_world *world)
 void repair_deaf(struct ring_world *world, uint64_t *whole_us)
 {
     const uint32_t one = prng_between(&world->prng, 1, world->node_count);
-    const uint32_t story = prng_below(&world->prng, 5);
+    const uint32_t variant = prng_below(&world->prng, 5);
     const size_t rings = world->nodes[1].log->stay_count;
     bool is_harmless = false;
 
     world->jitter_us = prng_below(&world->prng, JITTER_US_MAX);
     pass_for(world, false, prng_below(&world->prng, SECOND_US));
-    if (story == 0) { /* a node returns behind a filter */
+    if (variant == 0) { /* a node returns behind a filter */
         world->healthy = ~(UINT32_C(1) << one);
         ring_world_leave(world, one);
         pass_for(world, false, SECOND_US);
         deafen_some(world, one);
         ring_world_boot(world, one);
-    } else if (story == 1) { /* the fault moves */
+    } else if (variant == 1) { /* the fault moves */
         deafen_some(world, 0);
         pass_for(world, false, prng_below(&world->prng, CUT_US_MAX));
         memset(world->cut, 0, sizeof(world->cut));
         deafen_some(world, 0);
     } else {
-        deafen_some(world, story == 2 ? one : 0);
+        deafen_some(world, variant == 2 ? one : 0);
         is_harmless = passes_token(world);
     }
-    *whole_us = settle_and_repair(world, REUNION_US, story > 1);
+    *whole_us = settle_and_repair(world, REUNION_US, variant > 1);
     if (is_harmless && world->nodes[1].log->stay_count != rings)
         check_fail(&world->check, "SURVIVE: the ring broke although its token could pass");
 }

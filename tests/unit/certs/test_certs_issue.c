@@ -208,7 +208,7 @@ static void names_of_any_allowed_length_and_letters_come_out_as_they_went_in(voi
     memset(name, 'n', sizeof(name) - 1);
     memcpy(name, "a,\"+=\xc3\xa4", 7);
     name[sizeof(name) - 1] = '\0';
-    assert_null(certs_name_fault(name));
+    assert_null(certs_name_problem(name));
     cert = client(*state, name);
     length = ASN1_STRING_to_UTF8(
         &utf8, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(X509_get_subject_name(cert), 0)));

@@ -20,10 +20,10 @@ static void names_that_clusters_have_are_accepted(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++)
-        assert_null(certs_name_fault(good[i]));
+        assert_null(certs_name_problem(good[i]));
     memset(longest, 'x', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';
-    assert_null(certs_name_fault(longest));
+    assert_null(certs_name_problem(longest));
 }
 
 static void names_that_could_be_taken_for_others_are_refused(void **state)
@@ -36,14 +36,14 @@ static void names_that_could_be_taken_for_others_are_refused(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
-        if (certs_name_fault(bad[i]) == NULL)
+        if (certs_name_problem(bad[i]) == NULL)
             fail_msg("accepted: %s", bad[i]);
     }
     memset(too_long, 'x', sizeof(too_long) - 1);
     too_long[sizeof(too_long) - 1] = '\0';
-    assert_non_null(certs_name_fault(too_long));
-    assert_non_null(certs_node_name_fault("a/b"));
-    assert_null(certs_node_name_fault("node-1.example.org"));
+    assert_non_null(certs_name_problem(too_long));
+    assert_non_null(certs_node_name_problem("a/b"));
+    assert_null(certs_node_name_problem("node-1.example.org"));
 }
 
 static void the_case_of_letters_does_not_tell_names_apart(void **state)

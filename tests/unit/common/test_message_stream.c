@@ -19,7 +19,7 @@ static const struct message_stream_limits limits = {
 static const uint8_t message[6] = {0, 1, 0, 0, 0, 0};
 
 /* Closing a socket with unread bytes resets the connection, and the last bytes sent may never arrive. */
-static void a_goodbye_over_unread_input_is_no_reset(void **state)
+static void a_clean_shutdown_over_unread_input_is_no_reset(void **state)
 {
     struct message_stream stream;
     uint8_t got[sizeof(message)];
@@ -38,9 +38,11 @@ static void a_goodbye_over_unread_input_is_no_reset(void **state)
     close(peer);
 }
 
-/* So that nobody mistakes a crash for a clean exit: without a goodbye nothing is read, and nothing queued is
- * sent. */
-static void an_end_without_goodbye_sends_nothing_more(void **state)
+/*
+ * So that nobody mistakes a crash for a clean exit: without a clean shutdown nothing is read, and nothing
+ * queued is sent.
+ */
+static void an_end_without_clean_shutdown_sends_nothing_more(void **state)
 {
     struct message_stream stream;
     uint8_t got[sizeof(message)];
@@ -83,8 +85,8 @@ static void an_endless_message_does_not_prolong_a_turn(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(a_goodbye_over_unread_input_is_no_reset),
-        cmocka_unit_test(an_end_without_goodbye_sends_nothing_more),
+        cmocka_unit_test(a_clean_shutdown_over_unread_input_is_no_reset),
+        cmocka_unit_test(an_end_without_clean_shutdown_sends_nothing_more),
         cmocka_unit_test(an_endless_message_does_not_prolong_a_turn),
     };
 

@@ -411,7 +411,7 @@ static void what_a_small_read_leaves_is_pending(void **state)
 
 /* --- Ends ----------------------------------------------------------------------------------------- */
 
-static void goodbye_is_told_from_silence_and_reset(void **state)
+static void clean_shutdown_is_told_from_silence_and_reset(void **state)
 {
     struct tls_channel server, client;
     struct tls_pair pair;
@@ -455,7 +455,7 @@ static void goodbye_is_told_from_silence_and_reset(void **state)
     close(one);
 }
 
-/* A goodbye may be unread when writing fails: it must not be lost, because a vote depends on it. */
+/* A clean shutdown may be unread when writing fails: it must not be lost, because a vote depends on it. */
 static void what_a_peer_said_before_it_went_is_read_after_a_failed_write(void **state)
 {
     struct tls_pair pair;
@@ -547,7 +547,7 @@ int main(void)
         cmocka_unit_test(a_peer_that_never_reads_only_blocks_itself),
         cmocka_unit_test(reading_goes_on_while_writing_is_blocked),
         cmocka_unit_test(what_a_small_read_leaves_is_pending),
-        cmocka_unit_test(goodbye_is_told_from_silence_and_reset),
+        cmocka_unit_test(clean_shutdown_is_told_from_silence_and_reset),
         cmocka_unit_test(what_a_peer_said_before_it_went_is_read_after_a_failed_write),
         cmocka_unit_test(a_peer_that_goes_without_a_word_is_an_end_after_a_failed_write),
         cmocka_unit_test(a_peer_that_goes_during_the_handshake_is_an_end),

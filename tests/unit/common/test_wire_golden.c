@@ -76,7 +76,7 @@ static void captured_messages_have_what_is_required(void **state)
 }
 
 /* The bytes left of the body, as a message of their own: valid iff the cut is between two TLVs. */
-static void every_truncation_is_judged_by_the_tlv_boundaries(void **state)
+static void every_truncation_is_checked_by_the_tlv_boundaries(void **state)
 {
     (void)state;
     for (size_t i = 0; i < WIRE_VECTOR_COUNT; i++) {
@@ -182,7 +182,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(captured_messages_decode_to_what_they_say, set_up, tear_down),
         cmocka_unit_test_setup_teardown(captured_messages_encode_to_the_same_bytes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(captured_messages_have_what_is_required, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(every_truncation_is_judged_by_the_tlv_boundaries, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(every_truncation_is_checked_by_the_tlv_boundaries, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_size_that_differs_from_the_header_is_a_fault, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_view_without_data_sends_all_we_know, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_empty_array_stays_empty, set_up, tear_down),

@@ -53,7 +53,7 @@ static void fill_value(uint8_t *value, size_t size)
     }
 }
 
-static void every_length_of_every_tlv_is_judged_in_every_message(void **state)
+static void every_length_of_every_tlv_is_checked_in_every_message(void **state)
 {
     uint8_t value[1100];
 
@@ -87,7 +87,7 @@ static void a_cluster_name_may_fill_a_tlv(void **state)
     assert_memory_equal(decoded.u.preinit.cluster_name.data, name, sizeof(name));
 }
 
-static void every_first_byte_of_every_limited_value_is_judged_in_every_message(void **state)
+static void every_first_byte_of_every_limited_value_is_checked_in_every_message(void **state)
 {
     static const struct {
         uint32_t tlv;
@@ -486,10 +486,10 @@ static void a_reason_is_cut_at_a_character(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(every_length_of_every_tlv_is_judged_in_every_message, set_up,
+        cmocka_unit_test_setup_teardown(every_length_of_every_tlv_is_checked_in_every_message, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_cluster_name_may_fill_a_tlv, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(every_first_byte_of_every_limited_value_is_judged_in_every_message,
+        cmocka_unit_test_setup_teardown(every_first_byte_of_every_limited_value_is_checked_in_every_message,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(unknown_tlvs_are_ignored, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_unknown_tlv_must_fit_too, set_up, tear_down),

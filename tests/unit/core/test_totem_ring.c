@@ -153,7 +153,7 @@ static bool heeds_report(uint64_t ring_seq)
 
     message.header = (struct totem_header){TOTEM_ORDER_OURS, TOTEM_HOLD_CANCEL, TOTEM_NOT_MCAST, 2, 0};
     message.u.hold_cancel = (struct totem_hold_cancel){
-        .ring = {0, ring_seq}, .report = {.row_count = 1, .rows = {{2, 1, 1, TOTEM_ROW_TROUBLED, 255}}}};
+        .ring = {0, ring_seq}, .report = {.row_count = 1, .rows = {{2, 1, 1, TOTEM_ROW_DEGRADED, 255}}}};
     totem_encode(bytes, &message);
     receive_bytes(bytes, totem_encoded_size(&message));
     step((struct totem_event){.type = TOTEM_EV_TIME});

@@ -271,7 +271,7 @@ static void every_cut_of_every_cluster_ends_as_the_rules_say(void **state)
 }
 
 /* Divides four nodes; `choice` has two bits for each node's side. */
-static void divide(const struct combination *c, uint32_t choice, uint32_t story)
+static void divide(const struct combination *c, uint32_t choice, uint32_t variant)
 {
     uint32_t sides[4] = {0}, quorate_sides = 0;
 
@@ -282,7 +282,7 @@ static void divide(const struct combination *c, uint32_t choice, uint32_t story)
     for (size_t i = 0; i < 4; i++)
         quorate_sides += (vq_cluster_quorate(&cluster) & sides[i]) != 0;
     if (quorate_sides > 1)
-        tell(c, "two sides", story, choice);
+        tell(c, "two sides", variant, choice);
 }
 
 /* Three divisions in a row, each in every way; before the last one a node may be restarted. */
@@ -295,19 +295,19 @@ static void no_series_of_cuts_lets_both_halves_win_the_tie(void **state)
 
     (void)state;
     for (size_t t = 0; t < 4; t++)
-        for (uint32_t story = 0; story < count * count * count * 5; story++) {
+        for (uint32_t variant = 0; variant < count * count * count * 5; variant++) {
             struct combination c = {.n = 4, .tie_breaker = tie_breakers[t]};
-            uint32_t restarted = story / (count * count * count); /* 0: none */
+            uint32_t restarted = variant / (count * count * count); /* 0: none */
 
             make(&c);
             vq_cluster_start_all(&cluster, everybody(&c));
-            divide(&c, divisions[story % count], story);
-            divide(&c, divisions[story / count % count], story);
+            divide(&c, divisions[variant % count], variant);
+            divide(&c, divisions[variant / count % count], variant);
             if (restarted != 0) {
                 vq_cluster_kill(&cluster, restarted);
                 vq_cluster_start(&cluster, restarted);
             }
-            divide(&c, divisions[story / count / count % count], story);
+            divide(&c, divisions[variant / count / count % count], variant);
             vq_cluster_fini(&cluster);
         }
 }

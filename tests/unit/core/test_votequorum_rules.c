@@ -413,7 +413,7 @@ static void for_each_partition(void (*check_one)(struct rule_case *c))
                 }
 }
 
-static void every_partition_without_a_device_is_judged_as_the_rules_say(void **state)
+static void every_partition_without_a_device_follows_the_rules(void **state)
 {
     (void)state;
     case_count = 0;
@@ -421,7 +421,7 @@ static void every_partition_without_a_device_is_judged_as_the_rules_say(void **s
     print_message("# %lu cases\n", case_count);
 }
 
-static void every_partition_with_a_device_is_judged_as_the_rules_say(void **state)
+static void every_partition_with_a_device_follows_the_rules(void **state)
 {
     (void)state;
     case_count = 0;
@@ -547,8 +547,8 @@ static void votes_do_not_wrap(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_partition_without_a_device_is_judged_as_the_rules_say),
-        cmocka_unit_test(every_partition_with_a_device_is_judged_as_the_rules_say),
+        cmocka_unit_test(every_partition_without_a_device_follows_the_rules),
+        cmocka_unit_test(every_partition_with_a_device_follows_the_rules),
         cmocka_unit_test(of_two_sides_of_a_whole_cluster_at_most_one_is_quorate),
         cmocka_unit_test(the_window_starts_after_a_loss_that_is_survived),
         cmocka_unit_test(votes_do_not_wrap),

@@ -112,7 +112,7 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
         on_send(driver, actions, action);
         return;
     case AGENT_ACT_CLOSE:
-        print(driver, action->goodbye ? "GOODBYE" : "CLOSE");
+        print(driver, action->clean_shutdown ? "CLEAN_SHUTDOWN" : "CLOSE");
         return;
     case AGENT_ACT_CAST:
         on_cast(driver, action);

@@ -82,7 +82,7 @@ static void fail_for_ms(uint64_t ms)
 }
 
 /* A log that repeats itself twice a second for days hides everything else. */
-static void the_same_trouble_is_warned_of_once(void **state)
+static void the_same_problem_is_warned_of_once(void **state)
 {
     (void)state;
     agent_driver_init(&d, OURS);
@@ -479,7 +479,7 @@ int main(void)
         cmocka_unit_test(pauses_grow_and_differ),
         cmocka_unit_test(silence_is_pause_enough),
         cmocka_unit_test(a_silent_address_never_uses_up_the_time_of_the_next),
-        cmocka_unit_test(the_same_trouble_is_warned_of_once),
+        cmocka_unit_test(the_same_problem_is_warned_of_once),
         cmocka_unit_test(what_ends_a_session_is_always_warned_of),
         cmocka_unit_test(half_of_the_lease_is_for_the_next_address),
         cmocka_unit_test(without_another_address_the_whole_lease_is_waited_for),

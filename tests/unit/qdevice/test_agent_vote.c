@@ -549,13 +549,13 @@ static void results_of_heuristics_end_with_them_whatever_else_has_changed(void *
     agent_driver_fini(&d);
 }
 
-static void the_end_withdraws_the_vote_before_the_goodbye(void **state)
+static void the_end_withdraws_the_vote_before_the_clean_shutdown(void **state)
 {
     (void)state;
     granted(OURS);
     d.hold_casts = true;
     assert_string_equal(agent_driver_event(&d, AGENT_EV_SHUTDOWN), "NO");
-    assert_string_equal(agent_driver_cast_done(&d), "GOODBYE; STOP");
+    assert_string_equal(agent_driver_cast_done(&d), "CLEAN_SHUTDOWN; STOP");
     agent_driver_fini(&d);
 }
 
@@ -582,7 +582,7 @@ static void the_end_waits_for_the_ring_that_overtakes_it(void **state)
     d.cast_sequence = former;
     assert_string_equal(agent_driver_cast_done(&d), "");
     d.cast_sequence = former + 1;
-    assert_string_equal(agent_driver_cast_done(&d), "GOODBYE; STOP");
+    assert_string_equal(agent_driver_cast_done(&d), "CLEAN_SHUTDOWN; STOP");
     agent_driver_fini(&d);
 }
 
@@ -608,21 +608,21 @@ static void the_core_takes_the_vote_with_it(void **state)
 
 /* When a core's process has ended, its vote and its clients' answers have ended, too: nobody need wait for
  * either. */
-static void a_core_that_has_ended_is_a_goodbye(void **state)
+static void a_core_that_has_ended_is_a_clean_shutdown(void **state)
 {
     (void)state;
     granted(OURS);
     agent_driver_quorum(&d, false);
-    assert_string_equal(agent_driver_core_ended(&d), "GOODBYE; NOTHING");
+    assert_string_equal(agent_driver_core_ended(&d), "CLEAN_SHUTDOWN; NOTHING");
     agent_driver_fini(&d);
 
     granted(OURS);
     agent_driver_quorum(&d, true);
-    assert_string_equal(agent_driver_core_ended(&d), "SEND NODE_LIST 3; GOODBYE; NOTHING");
+    assert_string_equal(agent_driver_core_ended(&d), "SEND NODE_LIST 3; CLEAN_SHUTDOWN; NOTHING");
     agent_driver_fini(&d);
 }
 
-/* Nobody can withdraw its vote, so there is no goodbye; and while it hangs, nobody is told its old
+/* Nobody can withdraw its vote, so there is no clean shutdown; and while it hangs, nobody is told its old
  * membership. */
 static void a_core_that_hangs_is_no_business_of_the_arbiter(void **state)
 {
@@ -700,12 +700,12 @@ int main(void)
         cmocka_unit_test(sessions_that_end_at_once_are_failures),
         cmocka_unit_test(another_port_is_another_arbiter),
         cmocka_unit_test(results_of_heuristics_end_with_them_whatever_else_has_changed),
-        cmocka_unit_test(the_end_withdraws_the_vote_before_the_goodbye),
+        cmocka_unit_test(the_end_withdraws_the_vote_before_the_clean_shutdown),
         cmocka_unit_test(the_end_does_not_wait_for_a_dead_voter_for_ever),
         cmocka_unit_test(the_end_waits_for_the_ring_that_overtakes_it),
         cmocka_unit_test(the_end_does_not_wait_for_a_core_that_has_gone),
         cmocka_unit_test(the_core_takes_the_vote_with_it),
-        cmocka_unit_test(a_core_that_has_ended_is_a_goodbye),
+        cmocka_unit_test(a_core_that_has_ended_is_a_clean_shutdown),
         cmocka_unit_test(a_core_that_hangs_is_no_business_of_the_arbiter),
         cmocka_unit_test(a_core_that_answers_again_within_the_lease_keeps_the_vote),
         cmocka_unit_test(yes_is_repeated_when_votequorum_is_not_quorate),

@@ -212,7 +212,7 @@ static void u12_losers_are_told_when_the_winner_has_left(void **state)
     (void)state;
     for (int i = 0; i < 2; i++) {
         driver_init(&d);
-        d.instance = 77; /* ours: a goodbye ends the vote under either */
+        d.instance = 77; /* ours: a clean shutdown ends the vote under either */
         whole_cluster(algorithms[i], 2, U);
         driver_membership(&d, 2, "2", 2, 12, U);
         driver_membership(&d, 1, "1", 1, 12, U);
@@ -499,7 +499,7 @@ static void u19_p05_a_failed_send_costs_whom_it_was_for(void **state)
     driver_membership(&d, 2, "2", 2, 12, U);
     driver_membership(&d, 1, "1", 1, 12, U); /* NACK to node 2, whose queue is full */
     assert_string_equal(driver_disconnect(&d, 2, ARBITER_GONE_SEND_FAILED), "");
-    assert_int_equal(driver_grant(&d, 2), GRANT_GHOST);
+    assert_int_equal(driver_grant(&d, 2), GRANT_EXPIRING);
     assert_non_null(strstr(pass_alive(19000, "1"), "1<VOTE_INFO ACK 1.12"));
     assert_int_equal(d.closed, 0);
     driver_fini(&d);

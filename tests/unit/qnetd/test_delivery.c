@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Losers before winners, leases, ghosts, records: the order in which votes leave the arbiter.
+ * Losers before winners, leases, expiring grants, records: the order in which votes leave the arbiter.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -146,7 +146,7 @@ static void a_loser_and_a_node_that_starts_are_no_reason_to_warn(void **state)
     driver_fini(&d);
 }
 
-static void a_goodbye_over_tls_ends_the_grant_at_once_under_ffsplit(void **state)
+static void a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit(void **state)
 {
     (void)state;
     driver_init(&d);
@@ -156,7 +156,7 @@ static void a_goodbye_over_tls_ends_the_grant_at_once_under_ffsplit(void **state
     driver_fini(&d);
 }
 
-static void a_goodbye_over_tls_ends_the_grant_at_once_under_lms(void **state)
+static void a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms(void **state)
 {
     (void)state;
     driver_init(&d);
@@ -166,18 +166,18 @@ static void a_goodbye_over_tls_ends_the_grant_at_once_under_lms(void **state)
     driver_fini(&d);
 }
 
-static void a_goodbye_proves_nothing_under_2nodelms(void **state)
+static void a_clean_shutdown_proves_nothing_under_2nodelms(void **state)
 {
     (void)state;
     driver_init(&d);
     two_nodes(WIRE_ALGORITHM_2NODELMS);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "");
-    assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+    assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     driver_fini(&d);
 }
 
-static void upstream_timing_waits_for_no_ghost(void **state)
+static void upstream_timing_waits_for_no_expiring_grant(void **state)
 {
     struct arbiter_settings settings;
 
@@ -266,7 +266,7 @@ static void a_majority_of_a_changed_configuration_waits(void **state)
                 driver_echo(&d, node);
         }
         if (gone) {
-            assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+            assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
             driver_pass(&d, 3000);
         } else {
             assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
@@ -279,7 +279,7 @@ static void a_majority_of_a_changed_configuration_waits(void **state)
     }
 }
 
-static void a_returning_ghost_is_served_and_its_rival_waits(void **state)
+static void a_returning_holder_is_served_and_its_rival_waits(void **state)
 {
     (void)state;
     driver_init(&d);
@@ -482,7 +482,7 @@ static void a_device_of_ours_takes_its_own_place(void **state)
     driver_connect(&d, 3);
     driver_preinit(&d, 3, "C");
     assert_string_equal(driver_init_message(&d, 3, 1, FF), "1<CLOSE; 3<INIT_REPLY 0");
-    assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+    assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     driver_config(&d, 3, "1,2");
     assert_non_null(strstr(driver_membership(&d, 3, "1,2", 1, 8, U), "3<VOTE_INFO ACK 1.8"));
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
@@ -529,15 +529,15 @@ int main(void)
         cmocka_unit_test(a_killed_holder_is_waited_for_as_long_as_it_can_vote),
         cmocka_unit_test(a_winner_that_loses_its_quorum_in_the_wait_is_told_of),
         cmocka_unit_test(a_loser_and_a_node_that_starts_are_no_reason_to_warn),
-        cmocka_unit_test(a_goodbye_over_tls_ends_the_grant_at_once_under_ffsplit),
-        cmocka_unit_test(a_goodbye_over_tls_ends_the_grant_at_once_under_lms),
-        cmocka_unit_test(a_goodbye_proves_nothing_under_2nodelms),
-        cmocka_unit_test(upstream_timing_waits_for_no_ghost),
+        cmocka_unit_test(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_ffsplit),
+        cmocka_unit_test(a_clean_shutdown_over_tls_ends_the_grant_at_once_under_lms),
+        cmocka_unit_test(a_clean_shutdown_proves_nothing_under_2nodelms),
+        cmocka_unit_test(upstream_timing_waits_for_no_expiring_grant),
         cmocka_unit_test(a_silent_holder_is_dropped_and_waited_for),
         cmocka_unit_test(a_loser_that_never_confirms_is_given_up),
         cmocka_unit_test(a_majority_does_not_wait),
         cmocka_unit_test(a_majority_of_a_changed_configuration_waits),
-        cmocka_unit_test(a_returning_ghost_is_served_and_its_rival_waits),
+        cmocka_unit_test(a_returning_holder_is_served_and_its_rival_waits),
         cmocka_unit_test(no_ack_before_the_grant_is_recorded),
         cmocka_unit_test(no_ack_while_the_record_cannot_be_written),
         cmocka_unit_test(an_outdated_answer_to_a_record_releases_nobody),

@@ -58,9 +58,9 @@ static void test_conditions(void **state)
                       "[{'key':<p/arbiters/0000000000000001>,'target':'CREATE','create_revision':'3'},"
                       "{'key':<p/clusters/C>,'target':'MOD','mod_revision':'5'},"
                       "{'key':<p/arbiters/0000000000000002>,'target':'CREATE','create_revision':'0'}]");
-    assert_conditions(etcd_txn_pulse("p", 1, 3, "x"),
+    assert_conditions(etcd_txn_keepalive("p", 1, 3, "x"),
                       "[{'key':<p/arbiters/0000000000000001>,'target':'CREATE','create_revision':'3'}]");
-    assert_conditions(etcd_txn_bury("p", 2, 9),
+    assert_conditions(etcd_txn_evict("p", 2, 9),
                       "[{'key':<p/arbiters/0000000000000002>,'target':'MOD','mod_revision':'9'}]");
     actions_fini(&list);
 }

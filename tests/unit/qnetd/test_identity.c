@@ -187,7 +187,7 @@ static void a_vote_left_behind_keeps_the_name(void **state)
     driver_membership(&d, 1, "1", 1, 8, U);
     assert_non_null(strstr(d.record, "identity 11111111-1111-1111-1111-111111111111\n"));
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
-    assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+    assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     assert_false(joins(2, 1, B));
     driver_pass(&d, 20000);
     assert_null(driver_cluster(&d));

@@ -93,7 +93,7 @@ static int expected_code(bool preinit)
     return code;
 }
 
-static void every_combination_of_faults_gets_the_upstream_code(void **state)
+static void every_combination_of_errors_gets_the_upstream_code(void **state)
 {
     static const uint32_t heartbeats[] = {0, 999, 1000, 120000, 120001, UINT32_MAX};
     static const uint32_t algorithms[] = {0, 1, 2, 3, 4, 65535};
@@ -255,8 +255,8 @@ static void a_cluster_is_forgotten_when_the_last_leaves(void **state)
     driver_fini(&d);
 }
 
-/* Only ghosts are left: the next client defines the cluster, and waits for them. */
-static void ghosts_have_no_say_in_the_algorithm_but_are_waited_for(void **state)
+/* Only expiring grants are left: the next client defines the cluster, and waits for them. */
+static void expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for(void **state)
 {
     (void)state;
     driver_init(&d);
@@ -315,8 +315,8 @@ static void p10_a_cluster_has_a_largest_size(void **state)
     driver_fini(&d);
 }
 
-/* One member after the other gets the vote and vanishes: its ghosts must not pile up. */
-static void p10_ghosts_count_as_nodes(void **state)
+/* One member after the other gets the vote and vanishes: its expiring grants must not pile up. */
+static void p10_expiring_grants_count_as_nodes(void **state)
 {
     struct arbiter_settings settings;
     uint32_t members = 0;
@@ -382,7 +382,7 @@ static void no_device_can_make_its_cluster_wait_for_weeks(void **state)
     driver_membership(&d, 1, "1", 1, 8, U);
     driver_disconnect(&d, 1, ARBITER_GONE_EOF);
     driver_pass(&d, 272749); /* 2.25 x 120 s, 1 % and 50 ms */
-    assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+    assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     driver_pass(&d, 1);
     assert_null(driver_cluster(&d));
     driver_fini(&d);
@@ -391,17 +391,17 @@ static void no_device_can_make_its_cluster_wait_for_weeks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_combination_of_faults_gets_the_upstream_code),
+        cmocka_unit_test(every_combination_of_errors_gets_the_upstream_code),
         cmocka_unit_test(the_reply_carries_what_was_asked_for_whatever_the_code),
         cmocka_unit_test(node_id_zero_is_accepted_and_does_no_harm),
         cmocka_unit_test(tie_breaker_then_algorithm_then_node_id_must_fit),
         cmocka_unit_test(the_existing_connection_of_a_node_wins_until_it_is_gone),
         cmocka_unit_test(clusters_of_different_names_do_not_meet),
         cmocka_unit_test(a_cluster_is_forgotten_when_the_last_leaves),
-        cmocka_unit_test(ghosts_have_no_say_in_the_algorithm_but_are_waited_for),
+        cmocka_unit_test(expiring_grants_have_no_say_in_the_algorithm_but_are_waited_for),
         cmocka_unit_test(the_default_of_keep_active_partition_is_a_setting),
         cmocka_unit_test(p10_a_cluster_has_a_largest_size),
-        cmocka_unit_test(p10_ghosts_count_as_nodes),
+        cmocka_unit_test(p10_expiring_grants_count_as_nodes),
         cmocka_unit_test(the_bounds_a_device_states_come_back_as_they_are_honoured),
         cmocka_unit_test(no_device_can_make_its_cluster_wait_for_weeks),
     };

@@ -42,7 +42,7 @@ static struct member ours(uint32_t lease_ms, uint32_t hold_ms, uint64_t heard_ms
 
 static uint64_t ends(const struct member *member, enum arbiter_disconnect how)
 {
-    return lease_ghost_until_ms(member, &settings, WIRE_ALGORITHM_FFSPLIT, how, NOW);
+    return lease_expiry_ms(member, &settings, WIRE_ALGORITHM_FFSPLIT, how, NOW);
 }
 
 static void an_upstream_device_can_vote_for_two_and_a_quarter_heartbeats(void **state)
@@ -117,21 +117,19 @@ static void the_wait_is_not_longer_than_that_and_the_margin(void **state)
     assert_int_equal(ends(&m, ARBITER_GONE_SEND_FAILED), NOW + 4100);
 }
 
-static void a_goodbye_is_believed_where_the_vote_is_gone_before_it(void **state)
+static void a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it(void **state)
 {
     struct member m = upstream(8000, NOW);
 
     (void)state;
     assert_int_equal(ends(&m, ARBITER_GONE_CLOSE_NOTIFY), 0);
-    assert_int_equal(lease_ghost_until_ms(&m, &settings, WIRE_ALGORITHM_LMS, ARBITER_GONE_CLOSE_NOTIFY, NOW),
-                     0);
+    assert_int_equal(lease_expiry_ms(&m, &settings, WIRE_ALGORITHM_LMS, ARBITER_GONE_CLOSE_NOTIFY, NOW), 0);
     /* The upstream 2nodelms device keeps its vote when it leaves. */
-    assert_int_equal(
-        lease_ghost_until_ms(&m, &settings, WIRE_ALGORITHM_2NODELMS, ARBITER_GONE_CLOSE_NOTIFY, NOW),
-        NOW + 19000);
+    assert_int_equal(lease_expiry_ms(&m, &settings, WIRE_ALGORITHM_2NODELMS, ARBITER_GONE_CLOSE_NOTIFY, NOW),
+                     NOW + 19000);
     m = ours(4000, 1000, NOW);
-    assert_int_equal(
-        lease_ghost_until_ms(&m, &settings, WIRE_ALGORITHM_2NODELMS, ARBITER_GONE_CLOSE_NOTIFY, NOW), 0);
+    assert_int_equal(lease_expiry_ms(&m, &settings, WIRE_ALGORITHM_2NODELMS, ARBITER_GONE_CLOSE_NOTIFY, NOW),
+                     0);
 }
 
 /* quorum.device.timeout unset: 8 s in an upstream device, 2 s in ours. Set: the same in both. */
@@ -213,7 +211,7 @@ int main(void)
         cmocka_unit_test(a_device_of_ours_is_taken_at_its_word_and_a_little_more),
         cmocka_unit_test(u01_u21_the_wait_is_longer_than_any_vote_can_last),
         cmocka_unit_test(the_wait_is_not_longer_than_that_and_the_margin),
-        cmocka_unit_test(a_goodbye_is_believed_where_the_vote_is_gone_before_it),
+        cmocka_unit_test(a_clean_shutdown_is_believed_where_the_vote_is_gone_before_it),
         cmocka_unit_test(an_unknown_holder_may_be_upstream_and_have_its_default_heartbeat),
         cmocka_unit_test(upstream_timing_waits_for_nothing),
         cmocka_unit_test(bounds_saturate),

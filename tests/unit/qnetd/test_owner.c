@@ -25,7 +25,7 @@
 static struct owner *owner;
 static uint64_t now_ms;
 static char output[1024];
-static uint64_t proven; /* newest pulse that was taken */
+static uint64_t proven; /* newest keep-alive that was taken */
 
 static void print(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
@@ -47,8 +47,8 @@ static void print_action(const struct owner_action *a, const struct actions *lis
     const char *record = (const char *)actions_bytes(list, a->record);
 
     switch (a->type) {
-    case OWNER_ACT_PULSE:
-        print("pulse@%u", (unsigned)a->made);
+    case OWNER_ACT_KEEPALIVE:
+        print("keep-alive@%u", (unsigned)a->made);
         break;
     case OWNER_ACT_WRITE:
         print("write@%u owner %u [%.*s]", (unsigned)a->revision, (unsigned)a->owner, size, record);
@@ -56,11 +56,11 @@ static void print_action(const struct owner_action *a, const struct actions *lis
         if (a->absent != 0)
             print("if %u is gone", (unsigned)a->absent);
         break;
-    case OWNER_ACT_BURY:
-        print("bury %u@%u", (unsigned)a->absent, (unsigned)a->revision);
+    case OWNER_ACT_EVICT:
+        print("evict %u@%u", (unsigned)a->absent, (unsigned)a->revision);
         break;
     case OWNER_ACT_PROVEN:
-        proven = a->pulse;
+        proven = a->keepalive;
         break;
     case OWNER_ACT_CLAIMED:
         print(a->owner == ME ? "ours [%.*s]" : "another's", size, record);
@@ -94,20 +94,22 @@ static struct wire_bytes bytes(const char *text)
     return (struct wire_bytes){(const uint8_t *)text, strlen(text)};
 }
 
-/* The pulse is taken; the other arbiter's key is at `other`, 0: it is gone. */
-static const char *pulsed(uint64_t revision, uint64_t other)
+/* The keep-alive is taken; the other arbiter's key is at `other`, 0: it is gone. */
+static const char *keepalive_done(uint64_t revision, uint64_t other)
 {
     struct owner_peer peers[] = {{ME, revision}, {OTHER, other}};
 
-    return step((struct owner_event){
-        .type = OWNER_EV_PULSED, .revision = revision, .peers = peers, .peer_count = other != 0 ? 2 : 1});
+    return step((struct owner_event){.type = OWNER_EV_KEEPALIVE_DONE,
+                                     .revision = revision,
+                                     .peers = peers,
+                                     .peer_count = other != 0 ? 2 : 1});
 }
 
-static const char *next_pulse(uint64_t revision, uint64_t other)
+static const char *next_keepalive(uint64_t revision, uint64_t other)
 {
-    now_ms += OWNER_PULSE_MS;
+    now_ms += OWNER_KEEPALIVE_MS;
     step((struct owner_event){.type = OWNER_EV_TIME});
-    return pulsed(revision, other);
+    return keepalive_done(revision, other);
 }
 
 static const char *written(enum owner_answer answer, uint64_t revision, uint64_t by, const char *record)
@@ -130,8 +132,8 @@ static int begin(void **state)
     (void)state;
     now_ms = 1000;
     owner = owner_new(ME, now_ms);
-    assert_string_equal(step((struct owner_event){.type = OWNER_EV_TIME}), "pulse@0");
-    assert_string_equal(pulsed(10, 9), "");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_TIME}), "keep-alive@0");
+    assert_string_equal(keepalive_done(10, 9), "");
     return 0;
 }
 
@@ -180,20 +182,20 @@ static void test_cluster_cannot_fill_the_store(void **state)
     own();
     assert_int_equal(flood(&revision), 500);
     assert_string_equal(persist("newest", 1000), "");
-    assert_non_null(strstr(next_pulse(++revision, 0), "owner 1 [newest]"));
+    assert_non_null(strstr(next_keepalive(++revision, 0), "owner 1 [newest]"));
     assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "persisted 1000");
     assert_in_range(flood(&revision), 4, 5);
 
     /* Its nodes leave and return: the debt stays. */
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_CLAIM}), "");
-    assert_non_null(strstr(next_pulse(++revision, 0), "owner 1 []"));
+    assert_non_null(strstr(next_keepalive(++revision, 0), "owner 1 []"));
     assert_string_equal(written(OWNER_DONE, ++revision, 0, ""), "ours []");
     assert_in_range(flood(&revision), 4, 5);
 
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_FORGET}), "");
     forgotten_ms = now_ms;
-    while (strstr(next_pulse(++revision, 0), "owner 0") == NULL)
+    while (strstr(next_keepalive(++revision, 0), "owner 0") == NULL)
         assert_true(now_ms - forgotten_ms < 10100);
     assert_true(now_ms - forgotten_ms >= 9900);
 }
@@ -214,10 +216,10 @@ static void test_living_owner(void **state)
 {
     (void)state;
     step((struct owner_event){.type = OWNER_EV_CLAIM});
-    assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "pulse@10");
-    assert_string_equal(pulsed(12, 9), "pulse@10"); /* it was there, but is it still? */
-    assert_string_equal(pulsed(13, 9), "pulse@10");
-    assert_string_equal(pulsed(15, 14), "another's");
+    assert_string_equal(written(OWNER_REFUSED, 5, OTHER, "x"), "keep-alive@10");
+    assert_string_equal(keepalive_done(12, 9), "keep-alive@10"); /* it was there, but is it still? */
+    assert_string_equal(keepalive_done(13, 9), "keep-alive@10");
+    assert_string_equal(keepalive_done(15, 14), "another's");
 }
 
 static void test_dead_owner(void **state)
@@ -225,11 +227,11 @@ static void test_dead_owner(void **state)
     (void)state;
     step((struct owner_event){.type = OWNER_EV_CLAIM});
     written(OWNER_REFUSED, 5, OTHER, "x");
-    /* Pulses follow each other as fast as they may, but only one in 100 ms counts. */
-    for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_PULSE_MS; now_ms += OWNER_PACE_MS)
-        assert_string_equal(pulsed(revision++, 9), "pulse@10");
-    assert_string_equal(pulsed(98, 9), "bury 2@9; pulse@10");
-    assert_string_equal(pulsed(100, 0), "write@5 owner 1 [x]; if 2 is gone");
+    /* Keep-alives follow each other as fast as they may, but only one in 100 ms counts. */
+    for (uint64_t revision = 12; now_ms <= 1000 + 6 * OWNER_KEEPALIVE_MS; now_ms += OWNER_PACE_MS)
+        assert_string_equal(keepalive_done(revision++, 9), "keep-alive@10");
+    assert_string_equal(keepalive_done(98, 9), "evict 2@9; keep-alive@10");
+    assert_string_equal(keepalive_done(100, 0), "write@5 owner 1 [x]; if 2 is gone");
     assert_string_equal(written(OWNER_DONE, 101, 0, ""), "ours [x]");
 }
 
@@ -246,38 +248,40 @@ static void test_given_back(void **state)
     assert_string_equal(written(OWNER_DONE, 17, 0, ""), "ours [-]");
 }
 
-/* A pulse proves what was said before it left. */
+/* A keep-alive proves what was said before it left. */
 static void test_proof(void **state)
 {
-    uint64_t first = owner_next_pulse(owner);
+    uint64_t first = owner_next_keepalive(owner);
     uint64_t second;
 
     (void)state;
-    assert_string_equal(step((struct owner_event){.type = OWNER_EV_URGENT}), "pulse@10");
-    second = owner_next_pulse(owner);
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_URGENT}), "keep-alive@10");
+    second = owner_next_keepalive(owner);
     assert_string_equal(step((struct owner_event){.type = OWNER_EV_URGENT}), ""); /* one at a time */
-    assert_string_equal(pulsed(11, 9), "pulse@10");
+    assert_string_equal(keepalive_done(11, 9), "keep-alive@10");
     assert_true(proven >= first && proven < second);
-    assert_string_equal(pulsed(12, 9), "");
+    assert_string_equal(keepalive_done(12, 9), "");
     assert_true(proven >= second);
 }
 
-static void test_burial(void **state)
+static void test_eviction(void **state)
 {
     (void)state;
-    now_ms += OWNER_PULSE_MS;
+    now_ms += OWNER_KEEPALIVE_MS;
     step((struct owner_event){.type = OWNER_EV_TIME});
-    assert_string_equal(step((struct owner_event){.type = OWNER_EV_PULSED, .answer = OWNER_UNANSWERED}), "");
-    now_ms += OWNER_PULSE_MS;
+    assert_string_equal(
+        step((struct owner_event){.type = OWNER_EV_KEEPALIVE_DONE, .answer = OWNER_UNANSWERED}), "");
+    now_ms += OWNER_KEEPALIVE_MS;
     step((struct owner_event){.type = OWNER_EV_TIME});
-    assert_string_equal(step((struct owner_event){.type = OWNER_EV_PULSED, .answer = OWNER_REFUSED}), "end");
+    assert_string_equal(step((struct owner_event){.type = OWNER_EV_KEEPALIVE_DONE, .answer = OWNER_REFUSED}),
+                        "end");
 }
 
 /* A copy of the store from yesterday. */
 static void test_old_store(void **state)
 {
     (void)state;
-    assert_string_equal(next_pulse(9, 0), "end");
+    assert_string_equal(next_keepalive(9, 0), "end");
 }
 
 static void test_taken_away(void **state)
@@ -288,7 +292,7 @@ static void test_taken_away(void **state)
     assert_string_equal(written(OWNER_REFUSED, 20, OTHER, "x"), "end");
 }
 
-static void test_buried_writer(void **state)
+static void test_evicted_writer(void **state)
 {
     (void)state;
     own();
@@ -459,15 +463,15 @@ static void test_crowd_of_claims(void **state)
     assert_in_range(for_all_claims(OWNER_EV_WRITTEN), 0, 20 * claimed);
 }
 
-/* Each pulse is a write, and any member can ask for one. */
-static void test_urgent_pulses_are_limited(void **state)
+/* Each keep-alive is a write, and any member can ask for one. */
+static void test_urgent_keepalives_are_limited(void **state)
 {
     unsigned count = 0;
 
     (void)state;
     for (int i = 0; i < 10000; i++, now_ms++)
-        if (strstr(step((struct owner_event){.type = OWNER_EV_URGENT}), "pulse") != NULL)
-            pulsed(11 + count++, 0);
+        if (strstr(step((struct owner_event){.type = OWNER_EV_URGENT}), "keep-alive") != NULL)
+            keepalive_done(11 + count++, 0);
     assert_in_range(count, 400, 420);
     assert_true(owner_deadline_ms(owner) <= now_ms + 2 * OWNER_PACE_MS);
 }
@@ -481,11 +485,11 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_dead_owner, begin, finish),
         cmocka_unit_test_setup_teardown(test_given_back, begin, finish),
         cmocka_unit_test_setup_teardown(test_proof, begin, finish),
-        cmocka_unit_test_setup_teardown(test_burial, begin, finish),
+        cmocka_unit_test_setup_teardown(test_eviction, begin, finish),
         cmocka_unit_test_setup_teardown(test_old_store, begin, finish),
         cmocka_unit_test_setup_teardown(test_taken_away, begin, finish),
         cmocka_unit_test_setup_teardown(test_cluster_cannot_fill_the_store, begin, finish),
-        cmocka_unit_test_setup_teardown(test_buried_writer, begin, finish),
+        cmocka_unit_test_setup_teardown(test_evicted_writer, begin, finish),
         cmocka_unit_test_setup_teardown(test_anothers_cluster, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_take_over, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_new_cluster, begin_arbiter, finish_arbiter),
@@ -493,7 +497,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_nobody_waits, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_crowd_of_nodes, begin_arbiter, finish_arbiter),
         cmocka_unit_test_setup_teardown(test_crowd_of_claims, begin, finish),
-        cmocka_unit_test_setup_teardown(test_urgent_pulses_are_limited, begin, finish),
+        cmocka_unit_test_setup_teardown(test_urgent_keepalives_are_limited, begin, finish),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -113,7 +113,7 @@ static void records_delay_nobody_else(void **state)
     driver_fini(&d);
 }
 
-static void a_cluster_of_ghosts_is_forgotten_when_the_last_has_ended(void **state)
+static void a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended(void **state)
 {
     (void)state;
     start(true);
@@ -151,7 +151,7 @@ static void a_record_read_twice_counts_once(void **state)
     driver_fini(&d);
 }
 
-/* The former algorithm is not on record: ghosts count under the cluster's present one. */
+/* The former algorithm is not on record: expiring grants count under the cluster's present one. */
 static void a_cluster_may_come_back_with_another_algorithm(void **state)
 {
     (void)state;
@@ -246,7 +246,7 @@ static void the_record_names_winner_and_holders_before_an_ack_leaves(void **stat
     driver_fini(&d);
 }
 
-static void a_ghost_stays_on_record(void **state)
+static void an_expiring_grant_stays_on_record(void **state)
 {
     (void)state;
     start(true);
@@ -342,7 +342,7 @@ static void without_records_the_first_half_to_come_waits(void **state)
 }
 
 /* All are connected, so all can be asked to withdraw what they may hold: no need to wait. */
-static void without_records_everybody_reporting_ends_the_caution(void **state)
+static void without_records_everybody_reporting_ends_the_grace_period(void **state)
 {
     (void)state;
     start(false);
@@ -479,7 +479,7 @@ static void without_records_who_has_reported_is_known(void **state)
         start_without_records_and_have_all_report(algorithms[i]);
         assert_int_equal(arbiter_cautious_until_ms(d.arbiter, driver_cluster(&d)), 0);
         driver_disconnect(&d, 1, ARBITER_GONE_SEND_FAILED);
-        assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+        assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
         assert_null(strstr(driver_membership(&d, 2, "2", 2, 12, U), "VOTE_INFO ACK"));
         assert_non_null(strstr(driver_cluster(&d)->waiting_for, "node 1 (disconnected"));
         assert_string_equal(driver_pass(&d, 2000), "");
@@ -504,7 +504,7 @@ static void without_records_one_report_does_not_speak_for_all(void **state)
 
 /* A node that was not configured when all reported: nothing is known about it, nor about other changes made
  * with it. */
-static void without_records_a_node_configured_later_brings_the_caution_back(void **state)
+static void without_records_a_node_configured_later_brings_the_grace_period_back(void **state)
 {
     uint64_t start_ms;
 
@@ -546,7 +546,7 @@ int main(void)
         cmocka_unit_test(the_old_holders_win_even_against_the_tie_breaker_until_all_are_back),
         cmocka_unit_test(a_rival_waits_for_exactly_what_the_record_says),
         cmocka_unit_test(records_delay_nobody_else),
-        cmocka_unit_test(a_cluster_of_ghosts_is_forgotten_when_the_last_has_ended),
+        cmocka_unit_test(a_cluster_of_expiring_grants_is_forgotten_when_the_last_has_ended),
         cmocka_unit_test(a_record_without_holders_leaves_nothing_behind),
         cmocka_unit_test(a_record_read_twice_counts_once),
         cmocka_unit_test(a_cluster_may_come_back_with_another_algorithm),
@@ -554,13 +554,13 @@ int main(void)
         cmocka_unit_test(with_upstream_timing_records_are_not_asked),
         cmocka_unit_test(a_majority_of_a_changed_configuration_waits_after_a_restart_too),
         cmocka_unit_test(the_record_names_winner_and_holders_before_an_ack_leaves),
-        cmocka_unit_test(a_ghost_stays_on_record),
+        cmocka_unit_test(an_expiring_grant_stays_on_record),
         cmocka_unit_test(a_record_on_its_way_is_not_written_again_for_the_same),
         cmocka_unit_test(a_record_that_is_written_meanwhile_is_used),
         cmocka_unit_test(a_longer_heartbeat_is_put_on_record),
         cmocka_unit_test(a_cluster_that_is_gone_is_gone_from_the_disk),
         cmocka_unit_test(without_records_the_first_half_to_come_waits),
-        cmocka_unit_test(without_records_everybody_reporting_ends_the_caution),
+        cmocka_unit_test(without_records_everybody_reporting_ends_the_grace_period),
         cmocka_unit_test(without_records_a_majority_does_not_wait),
         cmocka_unit_test(without_records_a_bare_majority_of_an_odd_number_waits),
         cmocka_unit_test(without_records_the_unknown_holder_is_taken_for_an_upstream_device),
@@ -570,7 +570,7 @@ int main(void)
         cmocka_unit_test(without_records_a_cluster_of_unknown_size_waits),
         cmocka_unit_test(without_records_who_has_reported_is_known),
         cmocka_unit_test(without_records_one_report_does_not_speak_for_all),
-        cmocka_unit_test(without_records_a_node_configured_later_brings_the_caution_back),
+        cmocka_unit_test(without_records_a_node_configured_later_brings_the_grace_period_back),
         cmocka_unit_test(without_records_a_newcomer_is_taken_for_a_holder_and_others_are_not_again),
     };
 

@@ -113,7 +113,7 @@ static void a_damaged_list_leaves_the_former_one_in_force(void **state)
     revocation_close(&watch);
 }
 
-static void at_the_start_a_damaged_list_lets_nobody_in_until_it_is_mended(void **state)
+static void at_the_start_a_damaged_list_lets_nobody_in_until_it_is_fixed(void **state)
 {
     (void)state;
     put(DAMAGED);
@@ -169,7 +169,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(no_file_revokes_nobody),
         cmocka_unit_test(a_damaged_list_leaves_the_former_one_in_force),
-        cmocka_unit_test(at_the_start_a_damaged_list_lets_nobody_in_until_it_is_mended),
+        cmocka_unit_test(at_the_start_a_damaged_list_lets_nobody_in_until_it_is_fixed),
         cmocka_unit_test(what_is_done_about_a_damaged_list_is_seen_at_once),
     };
 

@@ -403,7 +403,9 @@ static void p12_the_certificate_must_name_the_cluster_or_the_log_says_why_not(vo
     }
 }
 
-/* Otherwise it could report as node 1 and say goodbye, and node 2 would get the vote that node 1 holds. */
+/*
+ * Otherwise it could report as node 1 and shut down cleanly, and node 2 would get the vote that node 1 holds.
+ */
 static void a_certificate_must_spell_the_name_exactly(void **state)
 {
     (void)state;
@@ -411,7 +413,7 @@ static void a_certificate_must_spell_the_name_exactly(void **state)
     driver_restore(&d, "1", 19000);
     assert_string_equal(present("C", (const char *const[]){"c"}, 1), "1<CLOSE");
     assert_non_null(strstr(d.notes, "exactly as it is spelled"));
-    assert_int_equal(driver_grant(&d, 1), GRANT_GHOST);
+    assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
     driver_fini(&d);
 }
 

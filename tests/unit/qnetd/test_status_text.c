@@ -187,7 +187,7 @@ static void the_filter_is_exact(void **state)
     assert_string_not_equal(list(false, "C"), "");
 }
 
-static void a_cluster_of_ghosts_is_not_listed_as_connected(void **state)
+static void a_cluster_of_expiring_grants_is_not_listed_as_connected(void **state)
 {
     (void)state;
     two_nodes_with_votes();
@@ -327,7 +327,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(heuristics_show_once_there_are_any, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_keep_active_suffix_needs_all_nodes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_filter_is_exact, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_cluster_of_ghosts_is_not_listed_as_connected, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_cluster_of_expiring_grants_is_not_listed_as_connected, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(json_tells_votes_and_reasons, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_overview_counts_nodes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(json_comes_in_pages, set_up, tear_down),

@@ -397,34 +397,34 @@ static void clock_free(void)
 
 /* On two nodes with ffsplit, unless the function makes another cluster. The first finding, its severity, and
  * words of its text. */
-static const struct trouble {
+static const struct problem {
     void (*cause)(void);
     const char *name;
     enum severity severity;
     const char *words;
-} troubles[] = {
-    {alone, "no_quorum", SEVERITY_TROUBLE, "switch n2 on, or bring the arbiter back"},
-    {alone_and_refused, "no_quorum", SEVERITY_TROUBLE, "Do not force quorum on this node"},
-    {three_without_two, "no_quorum", SEVERITY_TROUBLE, "switch n2 or n3 on."},
-    {five_without_four, "no_quorum", SEVERITY_TROUBLE, "until 2 more votes are here"},
-    {waits_for_all, "no_quorum", SEVERITY_TROUBLE,
+} problems[] = {
+    {alone, "no_quorum", SEVERITY_PROBLEM, "switch n2 on, or bring the arbiter back"},
+    {alone_and_refused, "no_quorum", SEVERITY_PROBLEM, "Do not force quorum on this node"},
+    {three_without_two, "no_quorum", SEVERITY_PROBLEM, "switch n2 or n3 on."},
+    {five_without_four, "no_quorum", SEVERITY_PROBLEM, "until 2 more votes are here"},
+    {waits_for_all, "no_quorum", SEVERITY_PROBLEM,
      "Only if you have seen for yourself that they are switched off"},
-    {waits_for_all_and_refused, "no_quorum", SEVERITY_TROUBLE, "Do not force quorum on this node"},
-    {removed_nodes_count, "no_quorum", SEVERITY_TROUBLE, "corosync-quorumtool -e 2."},
+    {waits_for_all_and_refused, "no_quorum", SEVERITY_PROBLEM, "Do not force quorum on this node"},
+    {removed_nodes_count, "no_quorum", SEVERITY_PROBLEM, "corosync-quorumtool -e 2."},
     {one_lost, "node_missing", SEVERITY_WARNING, "n2 is missing"},
-    {two_node_in_file, "two_node_with_device", SEVERITY_TROUBLE, "systemctl restart corosync"},
-    {device_on_neighbour_only, "two_node_with_device", SEVERITY_TROUBLE, "This node runs with two_node"},
-    {core_absent, "corosync", SEVERITY_TROUBLE, "systemctl start corosync"},
-    {core_silent, "corosync", SEVERITY_TROUBLE, "systemctl restart corosync"},
-    {core_denied, "corosync", SEVERITY_TROUBLE, "sudo"},
-    {device_absent, "device", SEVERITY_TROUBLE, "systemctl enable --now corosync-qdevice"},
-    {device_silent, "device", SEVERITY_TROUBLE, "systemctl restart corosync-qdevice"},
-    {device_silent_while_its_vote_counts, "device", SEVERITY_TROUBLE, "while all nodes are online"},
+    {two_node_in_file, "two_node_with_device", SEVERITY_PROBLEM, "systemctl restart corosync"},
+    {device_on_neighbour_only, "two_node_with_device", SEVERITY_PROBLEM, "This node runs with two_node"},
+    {core_absent, "corosync", SEVERITY_PROBLEM, "systemctl start corosync"},
+    {core_silent, "corosync", SEVERITY_PROBLEM, "systemctl restart corosync"},
+    {core_denied, "corosync", SEVERITY_PROBLEM, "sudo"},
+    {device_absent, "device", SEVERITY_PROBLEM, "systemctl enable --now corosync-qdevice"},
+    {device_silent, "device", SEVERITY_PROBLEM, "systemctl restart corosync-qdevice"},
+    {device_silent_while_its_vote_counts, "device", SEVERITY_PROBLEM, "while all nodes are online"},
     {device_not_at_boot, "device_boot", SEVERITY_WARNING, "systemctl enable corosync-qdevice"},
-    {arbiter_unreachable, "arbiter", SEVERITY_TROUBLE, "arbiter:5403"},
-    {arbiter_refuses, "arbiter", SEVERITY_TROUBLE, "corosync-qnetd-certutil --invite alpha"},
-    {device_says_refused, "arbiter", SEVERITY_TROUBLE, "corosync-qnetd-certutil --invite alpha"},
-    {certificate_ended, "certificate_ended", SEVERITY_TROUBLE, "3 days ago"},
+    {arbiter_unreachable, "arbiter", SEVERITY_PROBLEM, "arbiter:5403"},
+    {arbiter_refuses, "arbiter", SEVERITY_PROBLEM, "corosync-qnetd-certutil --invite alpha"},
+    {device_says_refused, "arbiter", SEVERITY_PROBLEM, "corosync-qnetd-certutil --invite alpha"},
+    {certificate_ended, "certificate_ended", SEVERITY_PROBLEM, "3 days ago"},
     {certificate_ends, "certificate_ends", SEVERITY_WARNING, "in 9 days"},
     {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "is not running on n2"},
     {link_left_out, "link_down", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) could not be set up"},
@@ -433,8 +433,8 @@ static const struct trouble {
     {two_without_device, "even_without_device", SEVERITY_WARNING, "neither has quorum"},
     {two_node_without_device, "even_without_device", SEVERITY_WARNING, "only fencing"},
     {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_WARNING, "algorithm: lms"},
-    {unequal_votes, "unequal_votes", SEVERITY_TROUBLE, "n2 has 2 votes"},
-    {loopback, "loopback_address", SEVERITY_TROUBLE, "/etc/hosts"},
+    {unequal_votes, "unequal_votes", SEVERITY_PROBLEM, "n2 has 2 votes"},
+    {loopback, "loopback_address", SEVERITY_PROBLEM, "/etc/hosts"},
     {file_not_read, "file_not_read", SEVERITY_WARNING,
      "totem.config_version is 8 in the file, and not set in corosync"},
     {not_encrypted, "not_encrypted", SEVERITY_WARNING, "corosync-keygen"},
@@ -457,25 +457,25 @@ static const struct trouble {
     {clock_free, "clock", SEVERITY_WARNING, "chrony"},
 };
 
-static void each_trouble_is_named_first(void **state)
+static void each_problem_is_named_first(void **state)
 {
     struct findings findings;
 
     (void)state;
-    for (size_t i = 0; i < ARRAY_COUNT(troubles); i++) {
-        const struct trouble *trouble = &troubles[i];
+    for (size_t i = 0; i < ARRAY_COUNT(problems); i++) {
+        const struct problem *problem = &problems[i];
         const struct finding *first = &findings.list[0];
 
         healthy(2, "ffsplit");
-        trouble->cause();
+        problem->cause();
         findings_find(&facts, &findings);
         assert_true(findings.count > 0);
-        assert_string_equal(first->name, trouble->name);
-        assert_int_equal(first->severity, trouble->severity);
+        assert_string_equal(first->name, problem->name);
+        assert_int_equal(first->severity, problem->severity);
         assert_true(first->what[0] != '\0' && first->remedy[0] != '\0');
-        if (strstr(first->what, trouble->words) == NULL && strstr(first->evidence, trouble->words) == NULL &&
-            strstr(first->remedy, trouble->words) == NULL)
-            fail_msg("%s: no \"%s\" in: %s %s %s", trouble->name, trouble->words, first->what,
+        if (strstr(first->what, problem->words) == NULL && strstr(first->evidence, problem->words) == NULL &&
+            strstr(first->remedy, problem->words) == NULL)
+            fail_msg("%s: no \"%s\" in: %s %s %s", problem->name, problem->words, first->what,
                      first->evidence, first->remedy);
     }
 }
@@ -674,12 +674,12 @@ static void all_is_within_80_columns(void **state)
     struct findings findings;
 
     (void)state;
-    for (size_t i = 0; i < ARRAY_COUNT(troubles); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(problems); i++) {
         struct q_buf out;
 
         q_buf_init(&out);
         healthy(2, "ffsplit");
-        troubles[i].cause();
+        problems[i].cause();
         findings_find(&facts, &findings);
         screen_put(&facts, &findings, false, &out);
         for (unsigned k = 0; k < findings.count; k++)
@@ -751,7 +751,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_cluster_has_none),
-        cmocka_unit_test(each_trouble_is_named_first),
+        cmocka_unit_test(each_problem_is_named_first),
         cmocka_unit_test(each_change_is_one_event),
         cmocka_unit_test(all_is_within_80_columns),
         cmocka_unit_test(the_first_sentence),

@@ -20,7 +20,7 @@
 static void a_snapshot_arrives_in_any_pieces(void **state)
 {
     static const char *const texts[SNAPSHOT_PARTS] = {"{}", "", "# EOF\n", "all is well\n"};
-    struct snapshot sent = {.version = 0x123456789abcdef, .trouble = true}, got;
+    struct snapshot sent = {.version = 0x123456789abcdef, .problem = true}, got;
     struct q_buf pipe;
     size_t length;
 
@@ -35,7 +35,7 @@ static void a_snapshot_arrives_in_any_pieces(void **state)
     snapshot_write(&sent, &pipe); /* the next one */
     assert_int_equal(snapshot_read(q_buf_bytes(&pipe), pipe.size, &got, &length), Q_OK);
     assert_int_equal(length, pipe.size / 2);
-    assert_true(got.version == sent.version && got.trouble);
+    assert_true(got.version == sent.version && got.problem);
     for (int i = 0; i < SNAPSHOT_PARTS; i++) {
         assert_int_equal(got.parts[i].size, strlen(texts[i]));
         assert_memory_equal(got.parts[i].bytes, texts[i], strlen(texts[i]));
@@ -119,14 +119,14 @@ static void nothing_stale_is_served(void **state)
     }
 }
 
-static void trouble_and_names_of_this_host(void **state)
+static void problem_and_names_of_this_host(void **state)
 {
-    struct site_state site = {.has_news = true, .trouble = true, .any_host = true, .etag = "\"7\""};
+    struct site_state site = {.has_news = true, .problem = true, .any_host = true, .etag = "\"7\""};
     struct site_request request = {.method = "GET", .path = "/health", .host = "n1.example.com"};
 
     (void)state;
-    assert_int_equal(site_choose(&request, &site), SITE_HEALTH_TROUBLE);
-    assert_int_equal(site_rows[SITE_HEALTH_TROUBLE].status, 503);
+    assert_int_equal(site_choose(&request, &site), SITE_HEALTH_PROBLEM);
+    assert_int_equal(site_rows[SITE_HEALTH_PROBLEM].status, 503);
 }
 
 int main(void)
@@ -136,7 +136,7 @@ int main(void)
         cmocka_unit_test(only_the_heads_of_counters_change),
         cmocka_unit_test(requests_and_their_answers),
         cmocka_unit_test(nothing_stale_is_served),
-        cmocka_unit_test(trouble_and_names_of_this_host),
+        cmocka_unit_test(problem_and_names_of_this_host),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

@@ -306,7 +306,7 @@ def upstream_timing_on_request(lab):
 
 @scenario(ours_only=True)
 def corosync_crashes_beside_holder(lab):
-    """Four nodes split two and two; in the half that holds the vote one corosync crashes. Its device says goodbye, and the
+    """Four nodes split two and two; in the half that holds the vote one corosync crashes. Its device shuts down cleanly, and the
     vote moves to the other half. The node left behind casts NACK at once, but its votequorum learns of that only when
     the ring, which has just lost a member, has re-formed: until then it goes on, and the other half has to wait."""
     lab.arbiter(lab.flavour)

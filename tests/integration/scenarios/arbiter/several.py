@@ -83,7 +83,7 @@ def several_rivals(lab):
 
 
 @scenario(ours_only=True)
-def several_etcd_troubles(lab):
+def several_etcd_problems(lab):
     """While etcd stands still, no answer leaves, a client cannot pile answers up, and newcomers are sent on. A key of an unknown format
     stops only its cluster. After etcd has lost its data, the arbiter distrusts every cluster. Without etcd, libcurl is not loaded."""
     group = Group(lab, arbiters=1, members=1).start()
@@ -168,7 +168,7 @@ def several_secured(lab):
 
 @scenario(ours_only=True)
 def several_strangers(lab):
-    """Clients outside any cluster cannot pile up answers that wait for a pulse: sending them all at once would hold up every vote."""
+    """Clients outside any cluster cannot pile up answers that wait for a keep-alive: sending them all at once would hold up every vote."""
     group = Group(lab, arbiters=1, members=1).start()
     lab.wires.attach("arb", 200)
     stranger, refused = (_probe(lab, group.arbiters[0]) for _ in range(2))

@@ -204,7 +204,7 @@ def _orderly_stop(arbiter_flavour):
         lab.note("device of node 1 stopped (SIGTERM)")
         cluster.wait_quorate([2], not_quorate=[1])
         took_ms = (now_ns() - start) / 1e6
-        lab.check_took("the rival's wait for the vote of a device that said goodbye", took_ms, cluster.config.heartbeat_ms, start)
+        lab.check_took("the rival's wait for the vote of a device that shut down cleanly", took_ms, cluster.config.heartbeat_ms, start)
         check_no_overlap(lab)
         cluster.nodes[1].start_device()
         cluster.wait_votes({1: "NACK", 2: "ACK"})
@@ -216,7 +216,7 @@ def _orderly_stop(arbiter_flavour):
 
 for _arbiter in ("ours", "upstream"):
     register(f"device_orderly_stop_{_arbiter}",
-             f"{_arbiter} arbiter, two nodes split: the holder's device is stopped cleanly: it casts NO, then says goodbye, "
+             f"{_arbiter} arbiter, two nodes split: the holder's device is stopped cleanly: it casts NO, then shuts down cleanly, "
              "so the rival has the vote at once.",
              _orderly_stop(_arbiter), ours_only=True)
 

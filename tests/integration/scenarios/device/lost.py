@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Whole nodes lost with our device: killed without a goodbye, halves cut off, our device beside upstream's."""
+"""Whole nodes lost with our device: killed without a clean shutdown, halves cut off, our device beside upstream's."""
 
 from lab.our_device import DEFAULT_LEASE_MS, HOLD_MS, check_no_overlap, lost_after_ms, our_cluster, wait_cast
 from lab.wait import now_ns, wait_for
@@ -27,7 +27,7 @@ def _node_killed(arbiter):
 
 for _arbiter in ("ours", "upstream"):
     register(f"device_node_killed_{_arbiter}",
-             f"{_arbiter} arbiter, default times: device and core of the favourite are killed, no goodbye; the survivor is "
+             f"{_arbiter} arbiter, default times: device and core of the favourite are killed, no clean shutdown; the survivor is "
              "settled in seconds.",
              _node_killed(_arbiter), ours_only=True)
 

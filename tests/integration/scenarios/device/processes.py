@@ -181,7 +181,7 @@ def device_core_ended(lab):
     node.watch.update().died(now_ns())
     lab.note("corosync of node 1 killed")
     cluster.wait_quorate([2])
-    check(re.search(r" node 1\b.*: disconnected with a goodbye", arbiter.log), "the device has said goodbye")
+    check(re.search(r" node 1\b.*: disconnected with a clean shutdown", arbiter.log), "the device has shut down cleanly")
     check("waiting for node 1 (disconnected" not in arbiter.log, "nobody waits for its lease")
     check_no_overlap(lab)
 

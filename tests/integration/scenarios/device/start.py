@@ -99,7 +99,7 @@ for _core in ("ours", "upstream"):
 
 
 @scenario(ours_only=True)
-def device_words(lab):
+def device_log_messages(lab):
     """The log says correctly what is wrong with a connection: refused, or a certificate of another cluster."""
     lab.device_flavour = "ours"
     arbiter = lab.arbiter("ours", start=False)
