@@ -131,7 +131,7 @@ static uint32_t turn_ms(const struct totem *m)
     return 2 * m->settings.join_ms + turn * (m->settings.consensus_ms / TURNS_PER_TIMEOUT);
 }
 
-static bool is_upstream_stranger(const struct totem *m, uint32_t node_id)
+static bool is_upstream_non_member(const struct totem *m, uint32_t node_id)
 {
     return !totem_nodes_has(&m->members, node_id) && !reports(m, node_id);
 }
@@ -142,13 +142,13 @@ static bool is_upstream_stranger(const struct totem *m, uint32_t node_id)
  */
 static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
-    if (!is_late_by_now(m) || !is_mixed(m) || !is_upstream_stranger(m, sender))
+    if (!is_late_by_now(m) || !is_mixed(m) || !is_upstream_non_member(m, sender))
         return false;
     for (uint32_t i = 0; i < m->heard_count; i++) {
         const uint32_t id = m->heard[i].node_id;
 
         if (id < sender && totem_nodes_has(failed, id) && !totem_nodes_has(&m->failed, id) &&
-            is_upstream_stranger(m, id) && m->heard[i].at_ms >= m->blame.since_ms)
+            is_upstream_non_member(m, id) && m->heard[i].at_ms >= m->blame.since_ms)
             return true;
     }
     return false;

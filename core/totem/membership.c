@@ -361,7 +361,7 @@ static bool dooms_commit(const struct totem *m, uint32_t sender, const struct to
  * hear it from there. Giving them up in return, as the upstream daemon does, would delay that until the next
  * timeout, and nodes whose timers run in step would separate and merge over and over.
  */
-static bool is_hostile_stranger(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
+static bool is_hostile_non_member(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {
     return totem_nodes_has(failed, m->me) && !totem_nodes_has(&m->members, sender);
 }
@@ -377,7 +377,7 @@ static bool concerns_me(const struct totem *m, const struct totem_join *join, co
         return !totem_nodes_has(failed, m->me) &&
                !(totem_nodes_has(&m->members, join->system_from) && is_old);
     case TOTEM_GATHER:
-        return !is_hostile_stranger(m, join->system_from, failed);
+        return !is_hostile_non_member(m, join->system_from, failed);
     case TOTEM_COMMITTING:
     case TOTEM_RECOVERY:
         return totem_nodes_has(&m->new_members, join->system_from) &&
@@ -436,7 +436,7 @@ void membership_on_join(struct totem *m, const struct totem_header *header, cons
         act_note(m, LOG_NOTICE, "node %u leaves", join->system_from);
     else
         hurry_if_useless(m, join, &proc, &failed);
-    if (!is_hostile_stranger(m, join->system_from, &failed) &&
+    if (!is_hostile_non_member(m, join->system_from, &failed) &&
         !(totem_nodes_is_subset(&proc, &m->proc) && totem_nodes_is_subset(&failed, &m->failed)) &&
         !totem_nodes_has(&m->failed, join->system_from))
         learn(m, join->system_from, &proc, &failed);

@@ -69,7 +69,7 @@ static bool keeps_failing(const struct etcd_group *group, enum etcd_lane lane)
     return since_ms != 0 && clock_monotonic_ms() - since_ms >= OUTAGE_MS;
 }
 
-bool group_is_cut_off(const struct etcd_group *group)
+bool group_is_isolated(const struct etcd_group *group)
 {
     return keeps_failing(group, ETCD_LANE_KEEPALIVE);
 }
@@ -77,7 +77,7 @@ bool group_is_cut_off(const struct etcd_group *group)
 static void note_success(struct etcd_group *group, enum etcd_lane lane)
 {
     group->failing_since_ms[lane] = 0;
-    if (group->view.problem[0] == '\0' || group_is_cut_off(group) || keeps_failing(group, ETCD_LANE_WRITE))
+    if (group->view.problem[0] == '\0' || group_is_isolated(group) || keeps_failing(group, ETCD_LANE_WRITE))
         return;
     group->view.problem[0] = '\0';
     log_line(LOG_NOTICE, "etcd works again");

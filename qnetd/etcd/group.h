@@ -57,7 +57,7 @@ uint64_t group_next_keepalive(const struct etcd_group *group);
 void group_hurry(struct etcd_group *group);
 
 /* Whether keep-alives have failed for so long that new clients should try another arbiter. */
-bool group_is_cut_off(const struct etcd_group *group);
+bool group_is_isolated(const struct etcd_group *group);
 
 /* For status output; valid until group_close(). */
 const struct group_view *group_get_view(const struct etcd_group *group);

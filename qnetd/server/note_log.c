@@ -16,10 +16,10 @@ void note_log_init(struct note_log *log)
     memset(log, 0, sizeof(*log));
 }
 
-static bool strangers_may(struct note_log *log, uint64_t now_ms)
+static bool unauthenticated_may(struct note_log *log, uint64_t now_ms)
 {
     uint64_t left_out = 0;
-    bool may = log_budget_take(&log->strangers, NOTE_LOG_BURST, NOTE_LOG_REFILL_MS, now_ms, &left_out);
+    bool may = log_budget_take(&log->unauthenticated, NOTE_LOG_BURST, NOTE_LOG_REFILL_MS, now_ms, &left_out);
 
     if (left_out > 0)
         log_line(LOG_WARNING, "%" PRIu64 " lines about clients outside any cluster were left out", left_out);
@@ -82,7 +82,7 @@ bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const s
     write_prefix(arbiter, actions, action, peer, prefix);
     if (action->cluster_id != 0 && !cluster_may(log, cluster_name_hash(name), prefix, now_ms))
         return false;
-    if (action->cluster_id == 0 && action->conn != 0 && !strangers_may(log, now_ms))
+    if (action->cluster_id == 0 && action->conn != 0 && !unauthenticated_may(log, now_ms))
         return false;
     if (shown)
         log_line(action->priority, "%s%s%s", prefix,
@@ -93,6 +93,6 @@ bool note_log_write(struct note_log *log, const struct arbiter *arbiter, const s
 
 void note_log_closed(struct note_log *log, const char *peer, const char *why, uint64_t now_ms)
 {
-    if (strangers_may(log, now_ms))
+    if (unauthenticated_may(log, now_ms))
         log_line(LOG_WARNING, "client %s: connection closed: %s", peer, why);
 }

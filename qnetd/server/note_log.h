@@ -28,7 +28,7 @@ struct note_log_cluster {
 };
 
 struct note_log {
-    struct log_budget strangers;
+    struct log_budget unauthenticated;
     struct note_log_cluster clusters[NOTE_LOG_CLUSTERS]; /* by hash, modulo; the most recent one */
 };
 

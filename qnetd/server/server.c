@@ -438,7 +438,7 @@ static void on_accepted(struct server *server, int fd, const struct listener_pee
     struct arbiter_event event = {.type = ARBITER_EV_CONNECTED};
     struct connection *connection;
 
-    if (server->group != NULL && group_is_cut_off(server->group)) {
+    if (server->group != NULL && group_is_isolated(server->group)) {
         close(fd);
         return;
     }

@@ -18,9 +18,9 @@
 #define WHAT_IF_PARTITIONS_MAX 4
 
 enum what_if_state {
-    WHAT_IF_REACHES, /* the partition's nodes run and reach the arbiter */
-    WHAT_IF_CUT_OFF, /* they run and do not reach it */
-    WHAT_IF_DOWN     /* they do not run */
+    WHAT_IF_REACHES,     /* the partition's nodes run and reach the arbiter */
+    WHAT_IF_UNREACHABLE, /* they run and do not reach it */
+    WHAT_IF_DOWN         /* they do not run */
 };
 
 struct what_if_cluster {

@@ -23,8 +23,8 @@
 struct client {
     TAILQ_ENTRY(client) link;
     int fd;
-    uint64_t since_ms; /* of its latest request, or of its arrival */
-    bool is_cut_off;   /* and no longer in the list */
+    uint64_t since_ms;    /* of its latest request, or of its arrival */
+    bool is_disconnected; /* and no longer in the list */
 };
 
 struct http_server {
@@ -46,10 +46,10 @@ static void remove_client(struct http_server *server, struct client *client)
 }
 
 /* libmicrohttpd notices that the connection has ended, and closes it. */
-static void cut_off(struct http_server *server, struct client *client)
+static void disconnect(struct http_server *server, struct client *client)
 {
     remove_client(server, client);
-    client->is_cut_off = true;
+    client->is_disconnected = true;
     /* Or the kernel would keep what is unsent. */
     (void)setsockopt(client->fd, SOL_SOCKET, SO_LINGER, &(struct linger){.l_onoff = 1},
                      sizeof(struct linger));
@@ -70,7 +70,7 @@ static void on_connection(void *context, struct MHD_Connection *connection, void
     struct client *client = *socket_context;
 
     if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
-        if (client != NULL && !client->is_cut_off)
+        if (client != NULL && !client->is_disconnected)
             remove_client(server, client);
         free(client);
         return;
@@ -81,7 +81,7 @@ static void on_connection(void *context, struct MHD_Connection *connection, void
         return; /* its request will be refused */
     client->fd = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
     if (server->client_count == CLIENTS_MAX)
-        cut_off(server, TAILQ_FIRST(&server->clients));
+        disconnect(server, TAILQ_FIRST(&server->clients));
     add_client(server, client);
 }
 
@@ -94,7 +94,7 @@ static int end_idle_clients(struct http_server *server)
     while ((client = TAILQ_FIRST(&server->clients)) != NULL) {
         if (client->since_ms + CLIENT_LIFE_MS > now_ms)
             return (int)(client->since_ms + CLIENT_LIFE_MS - now_ms);
-        cut_off(server, client);
+        disconnect(server, client);
     }
     return -1;
 }
@@ -121,7 +121,7 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
     (void)version;
     (void)upload;
     (void)upload_size;
-    if (client == NULL || client->is_cut_off)
+    if (client == NULL || client->is_disconnected)
         return MHD_NO;
     /* No request needs a body, and a long line in a chunked one makes libmicrohttpd 0.9.75 spin. */
     if (MHD_lookup_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_TRANSFER_ENCODING) != NULL)

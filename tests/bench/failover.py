@@ -55,7 +55,7 @@ def observe(lab):
 def favourite_isolated(lab, cluster):
     """Favourite half loses LAN and arbiter: the other half quorate."""
     start = now_ns()
-    cluster.cut_host(1)
+    cluster.isolate_host(1)
     took = (became_quorate_ns(cluster, 2, [2], start) - start) / 1e6
     return took, observe(lab)
 
@@ -67,18 +67,18 @@ def favourite_killed(lab, cluster):
     return (became_quorate_ns(cluster, 2, [2], start) - start) / 1e6, both_quorate_ms(lab)
 
 
-def lan_cut(lab, cluster):
+def lan_partition(lab, cluster):
     """LAN cut: winner settled, beyond the core's own detection."""
     start = now_ns()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     settled = became_quorate_ns(cluster, 1, [1], start)
     ring = max(at for at, members in cluster.nodes[1].watch.rings if members == frozenset([1]) and at > start)
     return (settled - ring) / 1e6, both_quorate_ms(lab)
 
 
-def lan_cut_short_hold(lab, cluster):
+def lan_partition_short_hold(lab, cluster):
     """LAN cut with a core that does not hold the token for long when it is alone."""
-    return lan_cut(lab, cluster)
+    return lan_partition(lab, cluster)
 
 
 def arbiter_restarted_under_last_node(lab, cluster):
@@ -111,7 +111,7 @@ def arbiter_restarted(lab, cluster):
 
 def arbiter_vanished(lab, cluster):
     """Arbiter host vanished for 20 s and back: votes back."""
-    cluster.cut_arbiter(1, 2)
+    cluster.block_arbiter(1, 2)
     pause_ms(20000)
     wait_for("the arbiter to have noticed", lambda: not lab.the_arbiter.nodes_connected("alpha"), SETTLE_S)
     cluster.heal_arbiter(1, 2)
@@ -123,8 +123,8 @@ def arbiter_vanished(lab, cluster):
 CASES = {
     "favourite half loses LAN and arbiter: the other half quorate": favourite_isolated,
     "agent and core of the favourite killed with -9: the survivor settled": favourite_killed,
-    "LAN cut: winner settled, beyond the core's own detection": lan_cut,
-    "the same with totem.hold 30 ms instead of 180": lan_cut_short_hold,
+    "LAN cut: winner settled, beyond the core's own detection": lan_partition,
+    "the same with totem.hold 30 ms instead of 180": lan_partition_short_hold,
     "arbiter killed and back at once, one node lives on its vote: time without quorum": arbiter_restarted_under_last_node,
     "arbiter killed and restarted 2 s later: votes back, from its return": arbiter_restarted,
     "arbiter's host vanished for 20 s and back: votes back": arbiter_vanished,
@@ -139,7 +139,7 @@ def measure_inside(index, flavour, scratch, far):
              device_flavour=flavour, watcher=runner.watcher_path(scratch), core_flavour=far.core) as lab:
         arbiter = lab.arbiter(flavour, quiet=True)
         arbiter.know_all()
-        cluster = lab.cluster(start=False, timeout_ms=0, totem={"hold": 30} if case is lan_cut_short_hold else {})
+        cluster = lab.cluster(start=False, timeout_ms=0, totem={"hold": 30} if case is lan_partition_short_hold else {})
         lines = cluster.bad_lines(far.delay_ms, (far.seed, far.seed + 1)) if far.delay_ms else {}
         cluster.start()
         cluster.wait_all()

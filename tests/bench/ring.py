@@ -105,7 +105,7 @@ def healed(nodes):
         half = list(cluster.nodes)[:nodes // 2]
         rest = list(cluster.nodes)[nodes // 2:]
         began = now_ns()
-        cluster.cut(half, rest)
+        cluster.partition(half, rest)
         for i in cluster.nodes:
             ring_of(cluster, i, half if i in half else rest, began)
         pause_ms(3000)

@@ -86,7 +86,7 @@ CROWD = ("nodes that live on the vote and keep it", "the slowest of those that l
 def measure_fault(group, fault, flavour):
     """(time in which no node was quorate, time in which both were)"""
     cluster = group.start().cluster(flavour, **({"host": group.host_list} if flavour == "ours" else {}))
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     arbiter = group.serving()
     pause_ms(1000 + random.randrange(500 if flavour == "ours" else 8000))  # anywhere between two echoes

@@ -148,12 +148,12 @@ def session():
         up = b"".join(op(n, 5, cluster + 2) for n in nodes)
         up += b"".join(lists(n, membership + 4, everybody) for n in nodes) + answer(2)
         up += b"".join(confirm(n) for n in nodes)
-        cut = b"".join(lists(n, membership + 8, half if half >> n & 1 else everybody - half) for n in nodes)
-        cut += b"".join(confirm(n) for n in nodes) + answer(2) + b"".join(confirm(n) for n in nodes)
+        split = b"".join(lists(n, membership + 8, half if half >> n & 1 else everybody - half) for n in nodes)
+        split += b"".join(confirm(n) for n in nodes) + answer(2) + b"".join(confirm(n) for n in nodes)
         die = op(0, 11, 0) + lists(1, membership + 12, everybody - 1) + op(0, 14, 200) * 3 + answer()
         again = op(0, 16, 255) + op(0, 14, 2) + up
         for settings in (0, 1):
-            programs += [bytes([settings]) + program for program in (up, up + cut, up + cut + die, up + again + cut)]
+            programs += [bytes([settings]) + program for program in (up, up + split, up + split + die, up + again + split)]
     return programs
 
 

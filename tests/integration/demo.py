@@ -194,10 +194,10 @@ class Play:
             answer = "\n".join(line for line in status if line.startswith(f"{wanted}:"))
             self.show(f"node {i}", f"corosync-qdevice-tool -s -v | grep '^{wanted}:'", answer)
 
-    def link_cut(self):
+    def link_down(self):
         self.narrator.chapter("The link between the nodes is cut. The arbiter hears both: it takes the vote from one before "
                               "it gives it to the other.")
-        self.cluster.cut([1], [2])
+        self.cluster.partition([1], [2])
         self.cluster.wait_quorate([1], not_quorate=[2])
         self.cluster.wait_votes({1: "ACK", 2: "NACK"})
         self.cluster.hold("node 1 goes on", [1], 1)
@@ -235,7 +235,7 @@ class Play:
         self.narrator.chapter("Node 1, the tie-breaker's favourite, loses LAN and arbiter at once. Perhaps it is dead, perhaps "
                               "it still runs and votes:\nnobody can ask it. Its vote must have ended before node 2 may go on.")
         start = now_ns()
-        self.cluster.cut_host(1)
+        self.cluster.isolate_host(1)
         self.cluster.wait_quorate([2], not_quorate=[1])
         self.cluster.hold("node 2 goes on", [2], 1)
         self.narrator.tell()
@@ -266,7 +266,7 @@ class Play:
 def perform(lab, screen, flavour):
     """All acts, and the result."""
     play = Play(lab, screen, flavour)
-    play.link_cut()
+    play.link_down()
     play.arbiter_restarted()
     play.link_repaired()
     play.favourite_lost()

@@ -105,7 +105,7 @@ SHORT = tuple("""
     certs_join_from_nothing certs_ours_for_upstream_daemons hostile_certificates
     two_ffsplit_lowest two_ffsplit_highest+all_ours two_lms_highest+upstream_core four_ffsplit_lowest+all_ours four_lms_2
     arbiter_killed_in_split_ffsplit+all_ours swapped_in_split frozen_arbiter
-    device_core_hung_ffsplit_2 device_frozen_in_split+all_ours device_killed_ours device_cut_off_ours_ffsplit
+    device_core_hung_ffsplit_2 device_frozen_in_split+all_ours device_killed_ours device_isolated_ours_ffsplit
     core_reload_token hostile_truncated_messages tls_req_device_required tools_crossed
 """.split())
 """What `make check` runs, the longest first: each algorithm, each of our programs alone and together, killed, frozen and replaced;

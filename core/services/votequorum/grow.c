@@ -63,20 +63,20 @@ static void wait_if_outvoted(struct votequorum *vq)
     votequorum_set_waiting(vq, true);
 }
 
-void votequorum_expect_newcomers(struct votequorum *vq)
+void votequorum_expect_new_nodes(struct votequorum *vq)
 {
     struct votequorum_node *own = votequorum_own(vq);
-    bool has_newcomer;
+    bool has_new_node;
 
     wait_if_outvoted(vq);
     node_set_intersect(&vq->counted, &vq->listed);
     if (own->expected_votes < counted_votes(vq)) /* they were lowered in the previous ring */
         node_set_intersect(&vq->counted, &vq->previous);
-    has_newcomer = !node_set_is_subset(&vq->members, &vq->counted);
+    has_new_node = !node_set_is_subset(&vq->members, &vq->counted);
     if (node_set_unite(&vq->counted, &vq->members) != Q_OK)
         vq->out->list.failed = true;
     /* If no node is missing, the ordinary count raises them when the newcomer reports. */
-    if (!has_newcomer || node_set_equal(&vq->counted, &vq->members) ||
+    if (!has_new_node || node_set_equal(&vq->counted, &vq->members) ||
         own->expected_votes >= counted_votes(vq))
         return;
     own->expected_votes = counted_votes(vq);

@@ -145,7 +145,7 @@ void votequorum_settle_shrink(struct votequorum *vq);
 /* ---- grow.c: nodes join that were not expected ---- */
 
 /* A synchronisation begins. Call it before this node reports its expected votes, which newcomers adopt. */
-void votequorum_expect_newcomers(struct votequorum *vq);
+void votequorum_expect_new_nodes(struct votequorum *vq);
 
 /* ---- the others ---------------------------------------------------------------------------------------- */
 

@@ -199,7 +199,7 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
         vq->window_end_ms = vq->now_ms + vq->settings.last_man_standing_window_ms;
     if (!vq->out->list.failed)
         mark_dead(vq);
-    votequorum_expect_newcomers(vq);
+    votequorum_expect_new_nodes(vq);
     votequorum_await_device(vq);
 }
 

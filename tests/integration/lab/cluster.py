@@ -407,7 +407,7 @@ class Cluster:
     def _hosts(self, ids):
         return [self.nodes[i].host.name for i in ids]
 
-    def cut(self, *groups):
+    def partition(self, *groups):
         """LAN cut: only nodes in the same group hear each other."""
         self.lab.wires.split("lan", [self._hosts(group) for group in groups])
         self.lab.note("LAN cut: " + " | ".join(",".join(map(str, group)) for group in groups))
@@ -430,7 +430,7 @@ class Cluster:
             self.lab.wires.undeafen("lan", *self._hosts(pair))
         self.lab.note("the paths are repaired")
 
-    def cut_arbiter(self, *ids):
+    def block_arbiter(self, *ids):
         """Cut these nodes off from the arbiter; packets vanish."""
         self.lab.wires.unplug("arb", *self._hosts(ids))
         self.lab.note(f"arbiter unreachable from {','.join(map(str, ids))} (silent)")
@@ -439,7 +439,7 @@ class Cluster:
         self.lab.wires.heal("arb", *self._hosts(ids))
         self.lab.note(f"arbiter reachable again from {','.join(map(str, ids))}")
 
-    def cut_host(self, node_id):
+    def isolate_host(self, node_id):
         """Power failure as the others see it: neither LAN nor arbiter."""
         self.lab.wires.unplug("arb", *self._hosts([node_id]))
         self.lab.wires.unplug("lan", *self._hosts([node_id]))

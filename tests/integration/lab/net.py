@@ -38,7 +38,7 @@ class Wires:
         self.plugs = {net: {} for net in self.NETS}
         self.hosts = {}
         self.numbers = {}
-        self.cut_cables = []
+        self.unplug_cables = []
         _ip("link set lo up")
 
     def _bridge(self, net, index):
@@ -147,8 +147,8 @@ class Wires:
         """Cut a host's cable in two. Returns both ends, (host's, net's), between which nothing passes unless it is carried; from
         now on `split`, `unplug` and `heal` move the net's part. Neither end merges segments."""
         near = self.plugs[net][name]
-        plug, far = f"qr-{len(self.cut_cables)}-plug", f"qr-{len(self.cut_cables)}-end"
-        self.cut_cables.append(near)
+        plug, far = f"qr-{len(self.unplug_cables)}-plug", f"qr-{len(self.unplug_cables)}-end"
+        self.unplug_cables.append(near)
         _ip(f"link set {near} nomaster",
             f"link add {plug} type veth peer name {far}",
             f"link set {plug} gso_max_segs 1 master {self._bridge(net, 0)} up",

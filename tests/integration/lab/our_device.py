@@ -63,7 +63,7 @@ def reconnections(node):
 def split(cluster, holder, other):
     """Cut two nodes apart; from here on `holder` depends on the arbiter's vote. Returns the time of the cut."""
     start = now_ns()
-    cluster.cut([holder], [other])
+    cluster.partition([holder], [other])
     cluster.wait_quorate([holder], not_quorate=[other])
     cluster.check_quorate_since([holder], start)
     return start

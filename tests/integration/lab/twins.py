@@ -162,9 +162,9 @@ class Twins:
         self._gone(cluster, i)
         return repr(result), status
 
-    def _cut(self, cluster, rest):
+    def _partition(self, cluster, rest):
         groups = [_ids(group) for group in rest.split("|")]
-        cluster.cut(*groups)
+        cluster.partition(*groups)
         self.groups = [set(group) for group in groups]
 
     def _heal(self, cluster, _):

@@ -23,10 +23,10 @@
 #define QUICK_RESTART_MS 100
 
 enum kind {
-    KIND_CUT,      /* the arbiter dies while it decides a fresh split */
-    KIND_RESTART,  /* it is restarted during a settled split, and dies again while it decides that */
-    KIND_UNDERDOG, /* the same, where the side that holds the votes would lose the tie-breaker */
-    KIND_RIDE      /* it is restarted twice in quick succession during a settled split: nobody is to notice */
+    KIND_PARTITION, /* the arbiter dies while it decides a fresh split */
+    KIND_RESTART,   /* it is restarted during a settled split, and dies again while it decides that */
+    KIND_UNDERDOG,  /* the same, where the side that holds the votes would lose the tie-breaker */
+    KIND_RIDE /* it is restarted twice in quick succession during a settled split: nobody is to notice */
 };
 
 static const struct family {
@@ -37,15 +37,17 @@ static const struct family {
     bool agent; /* ours, else upstream devices */
     bool real;  /* the real core */
 } families[] = {
-    {"S2 two nodes cut, ffsplit, upstream devices", KIND_CUT, 2, WIRE_ALGORITHM_FFSPLIT, false, false},
-    {"S2 two nodes cut, ffsplit, our agent", KIND_CUT, 2, WIRE_ALGORITHM_FFSPLIT, true, false},
-    {"S2 two nodes cut, lms, upstream devices", KIND_CUT, 2, WIRE_ALGORITHM_LMS, false, false},
-    {"S2 two nodes cut, lms, our agent", KIND_CUT, 2, WIRE_ALGORITHM_LMS, true, false},
-    {"S2 two nodes cut, 2nodelms, upstream devices", KIND_CUT, 2, WIRE_ALGORITHM_2NODELMS, false, false},
-    {"S4 two against two, ffsplit, upstream devices", KIND_CUT, 4, WIRE_ALGORITHM_FFSPLIT, false, false},
-    {"S4 two against two, ffsplit, our agent", KIND_CUT, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
-    {"S4 two against two, lms, upstream devices", KIND_CUT, 4, WIRE_ALGORITHM_LMS, false, false},
-    {"S4 two against two, lms, our agent", KIND_CUT, 4, WIRE_ALGORITHM_LMS, true, false},
+    {"S2 two nodes cut, ffsplit, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, false, false},
+    {"S2 two nodes cut, ffsplit, our agent", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, true, false},
+    {"S2 two nodes cut, lms, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_LMS, false, false},
+    {"S2 two nodes cut, lms, our agent", KIND_PARTITION, 2, WIRE_ALGORITHM_LMS, true, false},
+    {"S2 two nodes cut, 2nodelms, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_2NODELMS, false,
+     false},
+    {"S4 two against two, ffsplit, upstream devices", KIND_PARTITION, 4, WIRE_ALGORITHM_FFSPLIT, false,
+     false},
+    {"S4 two against two, ffsplit, our agent", KIND_PARTITION, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
+    {"S4 two against two, lms, upstream devices", KIND_PARTITION, 4, WIRE_ALGORITHM_LMS, false, false},
+    {"S4 two against two, lms, our agent", KIND_PARTITION, 4, WIRE_ALGORITHM_LMS, true, false},
     {"S8 restart during a split, ffsplit, upstream devices", KIND_RESTART, 4, WIRE_ALGORITHM_FFSPLIT, false,
      false},
     {"S8 restart during a split, ffsplit, our agent", KIND_RESTART, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
@@ -58,8 +60,9 @@ static const struct family {
      false},
     {"quick restarts pass unnoticed, ffsplit, our agent", KIND_RIDE, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
     {"quick restarts pass unnoticed, lms, our agent", KIND_RIDE, 2, WIRE_ALGORITHM_LMS, true, false},
-    {"S2 two nodes cut, ffsplit, our agent, real core", KIND_CUT, 2, WIRE_ALGORITHM_FFSPLIT, true, true},
-    {"S4 two against two, lms, our agent, real core", KIND_CUT, 4, WIRE_ALGORITHM_LMS, true, true},
+    {"S2 two nodes cut, ffsplit, our agent, real core", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, true,
+     true},
+    {"S4 two against two, lms, our agent, real core", KIND_PARTITION, 4, WIRE_ALGORITHM_LMS, true, true},
     {"quick restarts pass unnoticed, ffsplit, our agent, real core", KIND_RIDE, 4, WIRE_ALGORITHM_FFSPLIT,
      true, true},
 };
@@ -287,7 +290,7 @@ static void begin_test(struct run *run)
 static bool run_case(struct run *run, bool tracing)
 {
     struct world *world = run->world;
-    bool restart = run->family->kind != KIND_CUT;
+    bool restart = run->family->kind != KIND_PARTITION;
 
     build(run, tracing);
     if (!run_until_good(run, 4000)) {

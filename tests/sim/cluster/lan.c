@@ -57,7 +57,7 @@ static void send_to(struct node *from, struct node *to, const uint8_t *bytes, si
     const struct lan *lan = &from->cluster->lan;
     struct prng *prng = &from->world->prng;
 
-    if (!to->up || to->color != from->color || (lan->cut[from->index] & node_bit(to)) ||
+    if (!to->up || to->color != from->color || (lan->blocked[from->index] & node_bit(to)) ||
         (size > NARROW_SIZE && (lan->narrow[from->index] & node_bit(to))) ||
         (lan->loss_permille > 0 && prng_chance(prng, lan->loss_permille))) {
         return;

@@ -17,7 +17,8 @@ static bool path_up(const struct conn *conn, bool to_arbiter)
     if (to_arbiter && conn->node->connect_held && !conn->accepted) {
         return false;
     }
-    return !conn->host->nodes_cut && (to_arbiter ? conn->node->path_to_arbiter : conn->node->path_to_device);
+    return !conn->host->nodes_blocked &&
+           (to_arbiter ? conn->node->path_to_arbiter : conn->node->path_to_device);
 }
 
 static struct pipe *pipe_of(struct conn *conn, bool to_arbiter)
@@ -321,7 +322,7 @@ void network_reset(struct conn *conn)
 void network_host_path(struct arbiter_host *host, bool up)
 {
     NOTE(host->world, NULL, "%s %s", host->name, up ? "reaches the nodes again" : "reaches no node");
-    host->nodes_cut = !up;
+    host->nodes_blocked = !up;
     for (struct conn *conn = host->world->conns; up && conn != NULL; conn = conn->next) {
         if (conn->host == host) {
             queue_head(conn, true);

@@ -48,7 +48,7 @@ static void stands_still_for_long(struct arbiter_host *host)
 
 static void loses_store(struct arbiter_host *host)
 {
-    host->store_cut = true;
+    host->store_blocked = true;
 }
 
 static void loses_nodes(struct arbiter_host *host)

@@ -138,7 +138,7 @@ static void join_all(struct sim_cluster *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         cluster->nodes[i].color = 0;
     }
-    memset(cluster->lan.cut, 0, sizeof cluster->lan.cut);
+    memset(cluster->lan.blocked, 0, sizeof cluster->lan.blocked);
     cluster->core->topology_changed(cluster);
 }
 

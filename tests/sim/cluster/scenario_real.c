@@ -60,7 +60,7 @@ void scenario_real_look(struct world *world)
 void scenario_real_calm(struct sim_cluster *cluster)
 {
     cluster->lan.loss_permille = cluster->lan.late_permille = 0;
-    memset(cluster->lan.cut, 0, sizeof cluster->lan.cut);
+    memset(cluster->lan.blocked, 0, sizeof cluster->lan.blocked);
     memset(cluster->lan.narrow, 0, sizeof cluster->lan.narrow);
 }
 
@@ -85,11 +85,11 @@ static void on_heard_again(const struct occurrence *occurrence)
 {
     struct sim_cluster *cluster = occurrence->who;
 
-    cluster->lan.cut[occurrence->a] &= ~(node_mask)occurrence->b;
+    cluster->lan.blocked[occurrence->a] &= ~(node_mask)occurrence->b;
     cluster->lan.narrow[occurrence->a] &= ~(node_mask)occurrence->b;
     for (unsigned i = 0; i < cluster->node_count; i++) {
         if (occurrence->b & node_bit(&cluster->nodes[i])) {
-            cluster->lan.cut[i] &= ~node_bit(&cluster->nodes[occurrence->a]);
+            cluster->lan.blocked[i] &= ~node_bit(&cluster->nodes[occurrence->a]);
         }
     }
     cluster->core->topology_changed(cluster);
@@ -108,10 +108,10 @@ static void fault_deaf(struct sim_cluster *cluster, struct node *node)
     char text[64];
 
     NOTE(world, node, "%s {%s}", words[kind], mask_text(cluster, deaf, text));
-    (kind == BY_SIZE ? cluster->lan.narrow : cluster->lan.cut)[node->index] |= deaf;
+    (kind == BY_SIZE ? cluster->lan.narrow : cluster->lan.blocked)[node->index] |= deaf;
     for (unsigned i = 0; kind == BOTH_WAYS && i < cluster->node_count; i++) {
         if (deaf & node_bit(&cluster->nodes[i])) {
-            cluster->lan.cut[i] |= node_bit(node);
+            cluster->lan.blocked[i] |= node_bit(node);
         }
     }
     cluster->core->topology_changed(cluster);
@@ -166,8 +166,8 @@ static void on_stay_deaf(const struct occurrence *occurrence)
 
     NOTE(world, from, "is not heard by node %u until the faults end", to->id);
     scenario_real_calm(cluster);
-    cluster->lan.cut[from->index] = node_bit(to);
-    cluster->lan.cut[to->index] = prng_chance(dice(world), 500) ? node_bit(from) : 0;
+    cluster->lan.blocked[from->index] = node_bit(to);
+    cluster->lan.blocked[to->index] = prng_chance(dice(world), 500) ? node_bit(from) : 0;
     cluster->core->topology_changed(cluster);
     for (uint64_t ms = 0; ms < WATCH_TIMEOUTS * (uint64_t)cluster->settings.consensus_ms;
          ms += RING_LOOK_MS) {

@@ -32,7 +32,7 @@ static void on_store_back(const struct occurrence *occurrence)
     struct arbiter_host *host = occurrence->who;
 
     NOTE(host->world, NULL, "%s reaches the store again", host->name);
-    host->store_cut = false;
+    host->store_blocked = false;
 }
 
 static void on_nodes_back(const struct occurrence *occurrence)
@@ -54,7 +54,7 @@ void scenario_several_fault(struct sim_cluster *cluster)
     case 2:
     case 3:
         NOTE(world, NULL, "%s does not reach the store", host->name);
-        host->store_cut = true;
+        host->store_blocked = true;
         schedule_add(&world->schedule, until_ms, on_store_back, host, 0, 0, 0);
         break;
     case 4:
@@ -77,9 +77,9 @@ void scenario_several_calm(struct world *world)
     world->store.lose_permille = world->store.late_permille = 0;
     world->store.down_until_ms = 0;
     for (unsigned i = 0; i < world->host_count; i++) {
-        world->hosts[i].store_cut = false;
+        world->hosts[i].store_blocked = false;
         world->hosts[i].crash_at_point = 0;
-        if (world->hosts[i].nodes_cut) {
+        if (world->hosts[i].nodes_blocked) {
             network_host_path(&world->hosts[i], true);
         }
     }

@@ -193,7 +193,7 @@ static void on_answer(const struct occurrence *occurrence)
         schedule_add(&host->world->schedule, host->resume_ms, on_answer, request, occurrence->a, 0, 0);
         return;
     }
-    if (occurrence->a != 0 || host->store_cut) {
+    if (occurrence->a != 0 || host->store_blocked) {
         request->answer = OWNER_UNANSWERED;
     }
     owner_host_on_answer(request);
@@ -252,7 +252,7 @@ void store_submit(struct arbiter_host *host, const struct owner_action *action, 
         commit_ms += prng_below(&world->prng, prng_chance(&world->prng, 700) ? 1000 : 20000);
         commit_ms = commit_ms < store->down_until_ms ? store->down_until_ms + travel_ms(world) : commit_ms;
     }
-    if (!host->store_cut && !prng_chance(&world->prng, store->lose_permille)) {
+    if (!host->store_blocked && !prng_chance(&world->prng, store->lose_permille)) {
         schedule_add(&world->schedule, commit_ms, on_commit, request, 0, 0, 0);
         if (prng_chance(&world->prng, store->lose_permille)) {
             /* the connection broke, and the sender's library has repeated it */

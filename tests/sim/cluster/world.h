@@ -233,9 +233,9 @@ struct lan {
     uint32_t duplicate_permille;
     uint32_t late_permille; /* so many take up to late_ms_max, the others 0 or 1 ms */
     uint32_t late_ms_max;
-    node_mask cut[SIM_NODES_MAX];    /* by sender: who does not hear it */
-    node_mask narrow[SIM_NODES_MAX]; /* by sender: who receives only its small datagrams */
-    uint32_t idle_visits;            /* of the token, before it is held; 0: the default */
+    node_mask blocked[SIM_NODES_MAX]; /* by sender: who does not hear it */
+    node_mask narrow[SIM_NODES_MAX];  /* by sender: who receives only its small datagrams */
+    uint32_t idle_visits;             /* of the token, before it is held; 0: the default */
 };
 
 struct sim_cluster {
@@ -299,11 +299,11 @@ struct arbiter_host {
     struct owner *owner;
     struct timer owner_timer;
     uint64_t id;
-    uint64_t group;  /* ID of the store at its first keep-alive */
-    bool has_key;    /* it has heard so, */
-    bool is_evicted; /* and the key is gone, whether it knows or not */
-    bool store_cut;  /* it does not reach the store */
-    bool nodes_cut;  /* no node reaches it */
+    uint64_t group;     /* ID of the store at its first keep-alive */
+    bool has_key;       /* it has heard so, */
+    bool is_evicted;    /* and the key is gone, whether it knows or not */
+    bool store_blocked; /* it does not reach the store */
+    bool nodes_blocked; /* no node reaches it */
 };
 
 /* The store that several arbiters share (store.h). */

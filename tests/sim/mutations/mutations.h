@@ -59,7 +59,7 @@ enum {
 
     /* quorum.patch */
     MUTATION_device_gone,
-    MUTATION_newcomers,
+    MUTATION_new_nodes,
     MUTATION_odd_device,
     MUTATION_overdue_sync,
     MUTATION_shrink_wait,

@@ -18,7 +18,7 @@
 
 #define MS_US UINT64_C(1000)
 #define SECOND_US UINT64_C(1000000)
-#define CUT_US_MAX (6 * SECOND_US)
+#define PARTITION_US_MAX (6 * SECOND_US)
 #define AFTER_US (2 * SECOND_US)
 #define WHOLE_US (10 * SECOND_US)
 #define SEND_US (100 * MS_US)
@@ -92,24 +92,24 @@ static uint64_t wait_until_whole(struct ring_world *world, bool busy, uint64_t b
     return world->now_us - start_us;
 }
 
-static void cut_off(struct ring_world *world, uint32_t group)
+static void isolate(struct ring_world *world, uint32_t group)
 {
     for (uint32_t from = 1; from <= world->node_count; from++)
         for (uint32_t to = 1; to <= world->node_count; to++)
-            world->cut[from][to] = (group >> from & 1) != (group >> to & 1);
+            world->blocked[from][to] = (group >> from & 1) != (group >> to & 1);
     tell(world, "a cut");
 }
 
-void repair_cut(struct ring_world *world, uint64_t *whole_us)
+void repair_partition(struct ring_world *world, uint64_t *whole_us)
 {
     const uint32_t minority = any_minority(world);
-    const uint64_t cut_us = prng_below(&world->prng, CUT_US_MAX);
+    const uint64_t partition_us = prng_below(&world->prng, PARTITION_US_MAX);
     const bool busy = prng_chance(&world->prng, 500);
 
     world->healthy = ~minority;
-    cut_off(world, minority);
-    pass_for(world, busy, cut_us);
-    memset(world->cut, 0, sizeof(world->cut));
+    isolate(world, minority);
+    pass_for(world, busy, partition_us);
+    memset(world->blocked, 0, sizeof(world->blocked));
     world->loss_permille = prng_chance(&world->prng, 500) ? prng_below(&world->prng, LOSS_PERMILLE_MAX) : 0;
     *whole_us = wait_until_whole(world, busy, WHOLE_US);
     world->loss_permille = 0;
@@ -123,9 +123,9 @@ void repair_link(struct ring_world *world, uint64_t *whole_us)
     struct totem_status status;
     uint64_t up_ms;
 
-    world->cut[from][to] = true;
+    world->blocked[from][to] = true;
     pass_for(world, true, prng_between(&world->prng, 300 * MS_US, 600 * MS_US));
-    world->cut[from][to] = false;
+    world->blocked[from][to] = false;
     up_ms = world->now_us / MS_US;
     ring_world_reachable(world, prng_chance(&world->prng, 500) ? from : to);
     pass_for(world, false, 2 * MS_US);
@@ -166,7 +166,7 @@ void repair_start(struct ring_world *world, uint64_t *whole_us)
 /* As with knet, each end of each link decides by itself when the link is up. */
 static void bring_links_up(struct ring_world *world, uint32_t id, uint32_t skew_us)
 {
-    memset(world->cut, 0, sizeof(world->cut));
+    memset(world->blocked, 0, sizeof(world->blocked));
     for (uint32_t other = 1; other <= world->node_count; other++) {
         world->up_at_us[id][other] = world->now_us + prng_below(&world->prng, skew_us);
         world->up_at_us[other][id] = world->now_us + prng_below(&world->prng, skew_us);
@@ -209,7 +209,7 @@ static void take_away(struct ring_world *world, uint32_t id, bool busy, uint32_t
         pass_for(world, busy, away_us);
         return;
     case 1:
-        cut_off(world, UINT32_C(1) << id);
+        isolate(world, UINT32_C(1) << id);
         break;
     case 2:
         ring_world_crash(world, id);
@@ -313,8 +313,8 @@ void repair_hiccup(struct ring_world *world, uint64_t *whole_us)
 /* ways: 1 from a to b, 2 from b to a, 3 both. */
 static void deafen(struct ring_world *world, uint32_t a, uint32_t b, uint32_t ways)
 {
-    world->cut[a][b] |= (ways & 1) != 0;
-    world->cut[b][a] |= (ways & 2) != 0;
+    world->blocked[a][b] |= (ways & 1) != 0;
+    world->blocked[b][a] |= (ways & 2) != 0;
     if (world->verbose)
         printf("%12.3f     ** %u %s-x-%s %u\n", (double)world->now_us / 1000, a, ways & 2 ? "<" : "",
                ways & 1 ? ">" : "", b);
@@ -330,7 +330,7 @@ static int largest_group(const struct ring_world *world)
 
         for (uint32_t a = 1; a <= world->node_count; a++)
             for (uint32_t b = 1; b <= world->node_count; b++)
-                if (a != b && (group >> a & group >> b & 1) && (world->cut[a][b] || world->narrow[a][b]))
+                if (a != b && (group >> a & group >> b & 1) && (world->blocked[a][b] || world->narrow[a][b]))
                     works = false;
         if (works && __builtin_popcount(group) > largest)
             largest = __builtin_popcount(group);
@@ -404,7 +404,7 @@ static uint64_t repair(struct ring_world *world, bool busy, uint64_t bound_us)
 {
     uint64_t whole_us;
 
-    memset(world->cut, 0, sizeof(world->cut));
+    memset(world->blocked, 0, sizeof(world->blocked));
     memset(world->narrow, 0, sizeof(world->narrow));
     whole_us = wait_until_whole(world, busy, bound_us);
     pass_for(world, false, AFTER_US);
@@ -441,7 +441,7 @@ static void deafen_some(struct ring_world *world, uint32_t one)
 static bool passes_token(const struct ring_world *world)
 {
     for (uint32_t id = 1; id <= world->node_count; id++) {
-        if (world->cut[id][id % world->node_count + 1])
+        if (world->blocked[id][id % world->node_count + 1])
             return false;
     }
     return true;
@@ -464,8 +464,8 @@ void repair_deaf(struct ring_world *world, uint64_t *whole_us)
         ring_world_boot(world, one);
     } else if (variant == 1) { /* the fault moves */
         deafen_some(world, 0);
-        pass_for(world, false, prng_below(&world->prng, CUT_US_MAX));
-        memset(world->cut, 0, sizeof(world->cut));
+        pass_for(world, false, prng_below(&world->prng, PARTITION_US_MAX));
+        memset(world->blocked, 0, sizeof(world->blocked));
         deafen_some(world, 0);
     } else {
         deafen_some(world, variant == 2 ? one : 0);

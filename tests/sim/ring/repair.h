@@ -9,7 +9,7 @@
 #include "tests/sim/ring/world.h"
 
 /* Fewer than half of the nodes are cut off. *whole_us: from the repair until all are one ring. */
-void repair_cut(struct ring_world *world, uint64_t *whole_us);
+void repair_partition(struct ring_world *world, uint64_t *whole_us);
 
 /* A link swallows the token for a moment; one of its ends learns when it is up again. */
 void repair_link(struct ring_world *world, uint64_t *whole_us);

@@ -37,7 +37,7 @@
 enum happening {
     HAPPENS_SEND,
     HAPPENS_BURST,
-    HAPPENS_CUT,
+    HAPPENS_PARTITION,
     HAPPENS_HEAL,
     HAPPENS_CRASH,
     HAPPENS_BOOT,
@@ -50,7 +50,7 @@ enum happening {
 /* What a run consists of. */
 enum plot {
     PLOT_LIFE,
-    PLOT_CUT,
+    PLOT_PARTITION,
     PLOT_LINK,
     PLOT_START,
     PLOT_RESTART,
@@ -68,7 +68,7 @@ static const struct {
     uint64_t tap_seeds;
 } plots[PLOT_COUNT] = {
     {"life", NULL, TAP_SEEDS},
-    {"cut", repair_cut, TAP_SEEDS},
+    {"cut", repair_partition, TAP_SEEDS},
     {"link", repair_link, TAP_SEEDS / 10},
     {"start", repair_start, TAP_SEEDS / 3},
     {"restart", repair_restarts, TAP_SEEDS / 2},
@@ -92,7 +92,7 @@ static const struct {
     {"ring_claims", MUTATION_ring_claims, PLOT_LIFE, 12},
     {"begin_again", MUTATION_begin_again, PLOT_LIFE, 1},
     {"reminder", MUTATION_reminder, PLOT_LINK, 1},
-    {"consensus_wait", MUTATION_consensus_wait, PLOT_CUT, 1},
+    {"consensus_wait", MUTATION_consensus_wait, PLOT_PARTITION, 1},
     {"receive_time", MUTATION_receive_time, PLOT_HICCUP, 10},
     {"other_repeats", MUTATION_other_repeats, PLOT_DEAF, 1},
     {"part_in_time", MUTATION_part_in_time, PLOT_DEAF, 1},
@@ -151,12 +151,12 @@ static uint32_t any_node(struct ring_world *world)
 
 static void heal(struct ring_world *world)
 {
-    memset(world->cut, 0, sizeof(world->cut));
+    memset(world->blocked, 0, sizeof(world->blocked));
     memset(world->narrow, 0, sizeof(world->narrow));
 }
 
 /* Two halves, one node apart, or a single direction. */
-static void cut(struct ring_world *world)
+static void blocked(struct ring_world *world)
 {
     uint32_t group = prng_below(&world->prng, UINT32_C(1) << world->node_count);
     bool one_way = prng_chance(&world->prng, 200);
@@ -165,7 +165,7 @@ static void cut(struct ring_world *world)
         for (uint32_t to = 1; to <= world->node_count; to++) {
             bool apart = (group >> (from - 1) & 1) != (group >> (to - 1) & 1);
 
-            world->cut[from][to] = apart && (!one_way || from < to);
+            world->blocked[from][to] = apart && (!one_way || from < to);
         }
     }
 }
@@ -177,7 +177,7 @@ static void deafen(struct ring_world *world)
 
     for (uint32_t from = 1; from <= world->node_count; from++)
         for (uint32_t to = 1; to <= world->node_count; to++)
-            (by_size ? world->narrow : world->cut)[from][to] = prng_chance(&world->prng, 200);
+            (by_size ? world->narrow : world->blocked)[from][to] = prng_chance(&world->prng, 200);
 }
 
 static void weather(struct ring_world *world)
@@ -275,11 +275,11 @@ static void happen(struct ring_world *world, const struct ring_occurrence *what)
         for (uint32_t i = prng_between(&world->prng, 2, 200); i > 0; i--)
             ring_world_send(world, what->node, any_size(world));
         break;
-    case HAPPENS_CUT:
+    case HAPPENS_PARTITION:
         if (prng_chance(&world->prng, 300))
             deafen(world);
         else
-            cut(world);
+            blocked(world);
         break;
     case HAPPENS_HEAL:
         heal(world);
@@ -314,9 +314,9 @@ static void plan_some_time(struct ring_world *world, uint64_t life_us, enum happ
  * the order of arguments. */
 static void plan_life(struct ring_world *world, uint64_t life_us)
 {
-    static const enum happening faults[] = {HAPPENS_CUT,     HAPPENS_HEAL,    HAPPENS_CRASH,
-                                            HAPPENS_BOOT,    HAPPENS_BOOT,    HAPPENS_PAUSE,
-                                            HAPPENS_WEATHER, HAPPENS_WEATHER, HAPPENS_LEAVE};
+    static const enum happening faults[] = {HAPPENS_PARTITION, HAPPENS_HEAL,    HAPPENS_CRASH,
+                                            HAPPENS_BOOT,      HAPPENS_BOOT,    HAPPENS_PAUSE,
+                                            HAPPENS_WEATHER,   HAPPENS_WEATHER, HAPPENS_LEAVE};
     uint32_t sends = prng_between(&world->prng, 0, 300);
     uint32_t fault_count = prng_between(&world->prng, 0, 25);
 

@@ -101,7 +101,7 @@ static void send_to(struct ring_world *world, uint32_t from, uint32_t to, struct
 {
     if (world->narrow[from][to] && datagram->size > RING_NARROW_SIZE)
         return;
-    if (world->cut[from][to] || world->now_us < world->up_at_us[from][to] ||
+    if (world->blocked[from][to] || world->now_us < world->up_at_us[from][to] ||
         prng_chance(&world->prng, world->loss_permille))
         return;
     put_on_wire(world, to, datagram);

@@ -60,7 +60,7 @@ struct ring_world {
     struct totem_settings settings;
     uint32_t node_count;
     struct ring_node nodes[CHECK_NODES_MAX + 1];                 /* by id, from 1 */
-    bool cut[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1];          /* from, to */
+    bool blocked[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1];      /* from, to */
     uint64_t up_at_us[CHECK_NODES_MAX + 1][CHECK_NODES_MAX + 1]; /* from, to: nothing passes before */
     uint32_t jitter_us; /* every datagram takes up to this much longer */
     uint32_t upstream;  /* nodes that gather like the upstream daemon, as bits of their ids */

@@ -115,27 +115,27 @@ static void reload(bool two_node)
     reloaded = listed & ring;
 }
 
-static void cut_at(enum step now, enum step wanted, uint32_t cut)
+static void partition_at(enum step now, enum step wanted, uint32_t partition)
 {
     if (now != wanted)
         return;
-    side = cut;
+    side = partition;
     form_rings();
     look_for_two_quorate_rings("after the first cut");
 }
 
-static void shrink(uint32_t count, uint32_t stay, enum step step, uint32_t cut)
+static void shrink(uint32_t count, uint32_t stay, enum step step, uint32_t partition)
 {
     start(count, stay);
-    cut_at(STEP_RELOAD, step, cut);
+    partition_at(STEP_RELOAD, step, partition);
     reload(__builtin_popcount(stay) == 2);
-    cut_at(STEP_TELL, step, cut);
+    partition_at(STEP_TELL, step, partition);
     vq_cluster_run(&cluster);
     look_for_two_quorate_rings("told");
-    cut_at(STEP_PART, step, cut);
+    partition_at(STEP_PART, step, partition);
     form_rings();
     look_for_two_quorate_rings("parted");
-    cut_at(STEP_PARTED, step, cut);
+    partition_at(STEP_PARTED, step, partition);
     for (uint32_t next = 0; next < 1u << (count - 1); next++) {
         side = next;
         form_rings();
@@ -150,11 +150,11 @@ static void shrink_in_every_way(void)
     for (uint32_t count = 2; count <= VQ_NODES_MAX; count++)
         for (uint32_t stay = 1; stay < (1u << count) - 1; stay++)
             for (int step = 0; step < STEP_COUNT; step++)
-                for (uint32_t cut = 0; cut < 1u << (count - 1); cut++)
-                    shrink(count, stay, (enum step)step, cut);
+                for (uint32_t partition = 0; partition < 1u << (count - 1); partition++)
+                    shrink(count, stay, (enum step)step, partition);
 }
 
-static void no_cut_makes_two_rings_quorate(void **state)
+static void no_partition_causes_split_brain(void **state)
 {
     (void)state;
     shrink_in_every_way();
@@ -274,7 +274,7 @@ static void start_without_last(uint32_t count, enum device device, enum growth g
 /* The last node joins `side`, which may not have noticed the cut yet. The other side keeps the vote. */
 static void grow(uint32_t count, enum device device, enum growth growth, bool is_noticed)
 {
-    uint32_t newcomer = 1u << (count - 1);
+    uint32_t new_node = 1u << (count - 1);
 
     start_without_last(count, device, growth);
     vq_cluster_lose_token(&cluster, running);
@@ -287,12 +287,12 @@ static void grow(uint32_t count, enum device device, enum growth growth, bool is
             vq_cluster_reload(&cluster, id);
         }
     vq_cluster_start(&cluster, count);
-    form_and_vote(side | newcomer, false);
+    form_and_vote(side | new_node, false);
     look_for_two_quorate_rings("a node has joined");
-    form_and_vote(side | newcomer, false);
+    form_and_vote(side | new_node, false);
     look_for_two_quorate_rings("its ring has formed again");
-    form_and_vote(running | newcomer, false);
-    assert_int_equal(vq_cluster_quorate(&cluster), running | newcomer);
+    form_and_vote(running | new_node, false);
+    assert_int_equal(vq_cluster_quorate(&cluster), running | new_node);
     vq_cluster_fini(&cluster);
 }
 
@@ -311,16 +311,16 @@ static unsigned grow_in_every_way(int mutation)
     return split_brains;
 }
 
-static void no_newcomer_makes_two_rings_quorate(void **state)
+static void no_new_node_causes_split_brain(void **state)
 {
     (void)state;
     assert_int_equal(grow_in_every_way(MUTATION_none), 0);
 }
 
-static void without_either_rule_a_newcomer_does(void **state)
+static void without_either_rule_a_new_node_does(void **state)
 {
     (void)state;
-    assert_int_not_equal(grow_in_every_way(MUTATION_newcomers), 0);
+    assert_int_not_equal(grow_in_every_way(MUTATION_new_nodes), 0);
     assert_int_not_equal(grow_in_every_way(MUTATION_odd_device), 0);
 }
 
@@ -342,7 +342,7 @@ static void nodes_that_the_administrator_gave_up_are_not_expected_again(void **s
     vq_cluster_fini(&cluster);
 }
 
-static void a_newcomer_without_votes_raises_nothing(void **state)
+static void a_new_node_without_votes_raises_nothing(void **state)
 {
     (void)state;
     vq_cluster_init(&cluster, 4);
@@ -358,15 +358,15 @@ static void a_newcomer_without_votes_raises_nothing(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(no_cut_makes_two_rings_quorate),
+        cmocka_unit_test(no_partition_causes_split_brain),
         cmocka_unit_test(without_the_wait_two_rings_are_quorate),
         cmocka_unit_test(a_cluster_that_shrinks_by_half_stays_quorate),
         cmocka_unit_test(who_stopped_in_order_is_not_waited_for),
         cmocka_unit_test(the_administrator_can_end_the_wait),
-        cmocka_unit_test(no_newcomer_makes_two_rings_quorate),
-        cmocka_unit_test(without_either_rule_a_newcomer_does),
+        cmocka_unit_test(no_new_node_causes_split_brain),
+        cmocka_unit_test(without_either_rule_a_new_node_does),
         cmocka_unit_test(nodes_that_the_administrator_gave_up_are_not_expected_again),
-        cmocka_unit_test(a_newcomer_without_votes_raises_nothing),
+        cmocka_unit_test(a_new_node_without_votes_raises_nothing),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

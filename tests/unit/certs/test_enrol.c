@@ -426,7 +426,7 @@ static void a_renewed_certificate_can_be_revoked(void **state)
     free(revoked);
 }
 
-static void strangers_certificates_renew_nothing(void **state)
+static void foreign_certificates_renew_nothing(void **state)
 {
     const struct world *w = *state;
     struct test_cert ca = test_cert_ca("QNet CA"), leaf = test_cert_leaf("gamma", &ca);
@@ -464,7 +464,7 @@ int main(void)
         WITH_ARBITER(a_member_cannot_fill_the_disk),
         WITH_ARBITER(a_renewal_is_no_younger_than_its_predecessor),
         WITH_ARBITER(a_renewed_certificate_can_be_revoked),
-        WITH_ARBITER(strangers_certificates_renew_nothing),
+        WITH_ARBITER(foreign_certificates_renew_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

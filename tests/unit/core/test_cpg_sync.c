@@ -69,7 +69,7 @@ static void lost_nodes_leave_all_at_once(void **state)
     cluster_free(cluster);
 }
 
-static void both_halves_of_a_split_lose_and_find_one_another(void **state)
+static void both_partitions_lose_and_find_one_another(void **state)
 {
     struct cluster *cluster = three_together();
 
@@ -773,7 +773,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(nodes_that_meet_tell_one_another_their_members),
         cmocka_unit_test(lost_nodes_leave_all_at_once),
-        cmocka_unit_test(both_halves_of_a_split_lose_and_find_one_another),
+        cmocka_unit_test(both_partitions_lose_and_find_one_another),
         cmocka_unit_test(who_comes_and_who_goes_in_one_change),
         cmocka_unit_test(a_node_that_was_restarted_within_one_change_leaves_and_joins),
         cmocka_unit_test(a_change_that_comes_to_nothing_is_not_told),

@@ -167,24 +167,24 @@ static void a_node_that_hears_nobody_still_leaves(void **state)
 {
     (void)state;
     start_all(2, "");
-    stack_cluster_cut(&cluster, 1);
+    stack_cluster_partition(&cluster, 1);
     stack_cluster_run_ms(&cluster, 100);
     stack_cluster_step(&cluster, 1, &(struct stack_event){.type = STACK_EV_SHUTDOWN});
     stack_cluster_run_ms(&cluster, 5000);
     assert_true(cluster.hosts[1].left);
 }
 
-static void halves_meet_again(void **state)
+static void partitions_meet_again(void **state)
 {
     (void)state;
     start_all(4, "");
-    stack_cluster_cut(&cluster, 3);
+    stack_cluster_partition(&cluster, 3);
     stack_cluster_run_ms(&cluster, 5000);
     for (uint32_t id = 1; id <= 4; id++) {
         expect_members(id, 2);
         assert_false(quorate(id));
     }
-    stack_cluster_cut(&cluster, 0);
+    stack_cluster_partition(&cluster, 0);
     stack_cluster_run_ms(&cluster, 2000);
     for (uint32_t id = 1; id <= 4; id++) {
         expect_members(id, 4);
@@ -216,7 +216,7 @@ static uint32_t poll_device(uint32_t id, uint64_t conn, bool casts)
 
 /* The requirement after a LAN cut: once the device has answered for the new ring, its vote counts at once,
  * not only after the token's hold time. */
-static void a_vote_settles_a_cut_at_once(void **state)
+static void a_vote_settles_a_partition_at_once(void **state)
 {
     uint64_t conn[3];
     uint64_t polled_us;
@@ -229,7 +229,7 @@ static void a_vote_settles_a_cut_at_once(void **state)
         assert_int_equal(poll_device(id, conn[id], true), CS_ERROR_OK);
     }
     stack_cluster_run_ms(&cluster, 500);
-    stack_cluster_cut(&cluster, 1);
+    stack_cluster_partition(&cluster, 1);
     /* The ring has formed, and its synchronisation waits for the device. */
     for (int i = 0; i < 4000 && !(members(1) == 1 && members(2) == 1); i++)
         stack_cluster_run_ms(&cluster, 1);
@@ -715,8 +715,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_nodelist_comes_before_the_verdict, set_up, tear_down),
         cmocka_unit_test_setup_teardown(who_leaves_in_order_is_not_waited_for, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_node_that_hears_nobody_still_leaves, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(halves_meet_again, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(a_vote_settles_a_cut_at_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(partitions_meet_again, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_vote_settles_a_partition_at_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_vote_that_waited_beyond_its_timeout_does_not_count, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_shorter_pause_does_not_cost_the_vote, set_up, tear_down),

@@ -85,7 +85,7 @@ static void keep_gathering(uint64_t duration_ms)
 
     join.u.join.ring_seq = ring_of(2).ring.seq;
     totem_encode(bytes, &join);
-    stack_cluster_cut(&cluster, 1);
+    stack_cluster_partition(&cluster, 1);
     for (uint64_t ms = 0; ms < duration_ms; ms += 100) {
         stack_cluster_step(&cluster, 2, &event);
         stack_cluster_run_ms(&cluster, 100);
@@ -115,7 +115,7 @@ static void endless_gathering_suspends_the_quorum_until_the_next_ring(void **sta
         warning = strstr(cluster.hosts[2].notes, WARNING);
         assert_non_null(warning);
         assert_null(strstr(warning + 1, WARNING));
-        stack_cluster_cut(&cluster, 0);
+        stack_cluster_partition(&cluster, 0);
         stack_cluster_run_ms(&cluster, 5000);
         expect_quorate(true);
     }
@@ -162,12 +162,12 @@ static void add_device(uint32_t id, bool yes)
 }
 
 /* Four nodes whose devices say yes split in the middle. Returns when node 2 has the new ring. */
-static void split_in_halves(void)
+static void split_evenly(void)
 {
     start(4, "token: 1000\ntoken_coefficient: 0\n", DEVICE);
     add_device(1, true);
     add_device(2, true);
-    stack_cluster_cut(&cluster, 3);
+    stack_cluster_partition(&cluster, 3);
     while (ring_of(2).members->count != 2) {
         cluster.now_us += 50;
         stack_cluster_run_ms(&cluster, 0);
@@ -185,7 +185,7 @@ static void keep_voting(uint32_t id, bool yes, uint32_t seconds)
 static void a_node_may_wait_for_its_own_device(void **state)
 {
     (void)state;
-    split_in_halves();
+    split_evenly();
     stack_cluster_run_ms(&cluster, 55000);
     assert_true(ring_of(2).synchronising);
     expect_quorate(true);
@@ -200,7 +200,7 @@ static void only_a_node_with_the_vote_may_wait_for_another_device(void **state)
 {
     (void)state;
     for (int yes = 0; yes < 2; yes++) {
-        split_in_halves();
+        split_evenly();
         keep_voting(2, yes, 50);
         assert_true(ring_of(2).synchronising);
         expect_quorate(yes);
@@ -242,7 +242,7 @@ static void lost_messages_keep_only_the_winner_quorate(void **state)
     (void)state;
     for (messages_to_pass = 0; is_stuck; messages_to_pass++) {
         for (int yes = 0; yes < 2; yes++) {
-            split_in_halves();
+            split_evenly();
             cluster.loses = loses_later_messages;
             stack_cluster_run_ms(&cluster, 10);
             vote(1, yes);
@@ -282,13 +282,13 @@ static void a_ring_that_is_gone_makes_nobody_quorate(void **state)
             size_t first_message;
 
             start(4, "token: 1000\ntoken_coefficient: 0\n", "");
-            stack_cluster_cut(&cluster, was_alone ? 2 : 8);
+            stack_cluster_partition(&cluster, was_alone ? 2 : 8);
             stack_cluster_run_ms(&cluster, 5000);
             cluster.loses = loses_later_messages;
-            stack_cluster_cut(&cluster, 0);
+            stack_cluster_partition(&cluster, 0);
             stack_cluster_run_ms(&cluster, 2000);
             is_stuck = ring_of(2).synchronising;
-            stack_cluster_cut(&cluster, 3);
+            stack_cluster_partition(&cluster, 3);
             cluster.loses = loses_tokens_too;
             stack_cluster_run_ms(&cluster, was_alone && is_stuck ? 5000 : 32000);
             expect_quorate(false);
@@ -303,11 +303,11 @@ static void a_ring_that_is_gone_makes_nobody_quorate(void **state)
     assert_in_range(messages_to_pass, 16, 40);
 }
 
-static uint32_t deaf_half; /* bit id - 1 */
+static uint32_t deaf_partition; /* bit id - 1 */
 
-static bool half_loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
+static bool partition_loses_later_messages(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size)
 {
-    return (deaf_half >> (to - 1) & 1) != 0 && loses_later_messages(from, 2, bytes, size);
+    return (deaf_partition >> (to - 1) & 1) != 0 && loses_later_messages(from, 2, bytes, size);
 }
 
 /* Node `before` is cut off, then node `after` instead (0: none). That ring splits while it synchronises. */
@@ -316,28 +316,28 @@ static void interrupt_ring(uint32_t before, uint32_t after)
     uint32_t quorate = 0;
 
     start(4, "token: 1000\ntoken_coefficient: 0\n", "auto_tie_breaker: 1\n");
-    stack_cluster_cut(&cluster, 1u << before >> 1);
+    stack_cluster_partition(&cluster, 1u << before >> 1);
     stack_cluster_run_ms(&cluster, 4000);
-    cluster.loses = half_loses_later_messages;
-    stack_cluster_cut(&cluster, 1u << after >> 1);
+    cluster.loses = partition_loses_later_messages;
+    stack_cluster_partition(&cluster, 1u << after >> 1);
     stack_cluster_run_ms(&cluster, 3000);
     cluster.loses = NULL;
-    stack_cluster_cut(&cluster, deaf_half);
+    stack_cluster_partition(&cluster, deaf_partition);
     stack_cluster_run_ms(&cluster, 6000);
     for (uint32_t id = 1; id <= 4; id++)
         quorate |= (uint32_t)stack_is_quorate(cluster.hosts[id].stack) << (id - 1);
-    assert_true((quorate & deaf_half) == 0 || (quorate & ~deaf_half) == 0);
+    assert_true((quorate & deaf_partition) == 0 || (quorate & ~deaf_partition) == 0);
     stack_cluster_fini(&cluster);
 }
 
 /* Only the other half learns that the ring is a majority, which moves auto_tie_breaker's node. */
-static void an_interrupted_ring_does_not_let_both_halves_win_the_tie(void **state)
+static void an_interrupted_ring_does_not_let_both_partitions_win_the_tie(void **state)
 {
-    static const uint32_t halves[] = {3, 5, 6, 9, 10, 12};
+    static const uint32_t sides[] = {3, 5, 6, 9, 10, 12};
 
     (void)state;
-    for (size_t half = 0; half < sizeof(halves) / sizeof(halves[0]); half++) {
-        deaf_half = halves[half];
+    for (size_t side = 0; side < sizeof(sides) / sizeof(sides[0]); side++) {
+        deaf_partition = sides[side];
         for (messages_to_pass = 0; messages_to_pass < 30; messages_to_pass++) {
             interrupt_ring(0, 1);
             interrupt_ring(1, 0);
@@ -351,9 +351,9 @@ static void an_odd_cluster_has_no_ties(void **state)
 {
     (void)state;
     start(3, "token: 1000\n", "auto_tie_breaker: 1\nwait_for_all: 1\n");
-    stack_cluster_cut(&cluster, 3);
+    stack_cluster_partition(&cluster, 3);
     stack_cluster_run_ms(&cluster, 10000);
-    stack_cluster_cut(&cluster, 1);
+    stack_cluster_partition(&cluster, 1);
     stack_cluster_run_ms(&cluster, 10000);
     expect_quorate(true);
     assert_false(stack_is_quorate(cluster.hosts[1].stack));
@@ -371,7 +371,7 @@ static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **stat
     keep_gathering(5000);
     messages_to_pass = 0;
     cluster.loses = loses_later_messages;
-    stack_cluster_cut(&cluster, 0);
+    stack_cluster_partition(&cluster, 0);
     stack_cluster_run_ms(&cluster, 20000);
     assert_int_equal(ring_of(2).members->count, 2);
     assert_true(ring_of(2).synchronising);
@@ -387,7 +387,7 @@ static void a_no_for_the_former_ring_ends_the_patience(void **state)
 
     (void)state;
     messages_to_pass = 0;
-    split_in_halves();
+    split_evenly();
     cluster.loses = loses_later_messages;
     assert_int_equal(stack_cluster_ask(&cluster, 2, device_conns[2], VOTEQUORUM_POLL, body, sizeof(body)),
                      CS_ERROR_MESSAGE_ERROR);
@@ -431,9 +431,9 @@ static void a_ring_that_is_gone_does_not_lower_the_quorum(void **state)
 {
     (void)state;
     start(4, "token: 1000\ntoken_coefficient: 0\n", "last_man_standing: 1\n");
-    stack_cluster_cut(&cluster, 8);
+    stack_cluster_partition(&cluster, 8);
     stack_cluster_run_ms(&cluster, 5000);
-    stack_cluster_cut(&cluster, 3);
+    stack_cluster_partition(&cluster, 3);
     cluster.loses = loses_tokens_too;
     stack_cluster_run_ms(&cluster, 15000);
     cluster.loses = NULL;
@@ -446,11 +446,11 @@ static void a_ring_that_is_gone_does_not_lower_the_quorum(void **state)
 static void new_rings_do_not_prolong_the_wait_for_the_device(void **state)
 {
     (void)state;
-    split_in_halves();
+    split_evenly();
     for (uint32_t round = 0; round < 3; round++) {
         expect_quorate(true);
         stack_cluster_run_ms(&cluster, 30000);
-        stack_cluster_cut(&cluster, round % 2 == 0 ? 2 : 3);
+        stack_cluster_partition(&cluster, round % 2 == 0 ? 2 : 3);
     }
     assert_true(ring_of(2).synchronising);
     expect_quorate(false);
@@ -473,7 +473,7 @@ static void a_ring_that_does_not_synchronise_does_not_reset_the_clock(void **sta
 static void stall_synchronisation(uint32_t count)
 {
     start(count, "token: 1000\n", "");
-    stack_cluster_cut(&cluster, 3);
+    stack_cluster_partition(&cluster, 3);
     while (ring_of(2).members->count != 2) {
         cluster.now_us += 50;
         stack_cluster_run_ms(&cluster, 0);
@@ -547,7 +547,7 @@ static void a_shorter_pause_does_not_delay_the_detection_of_a_partition(void **s
 {
     (void)state;
     start(3, PAUSE_TOTEM, "");
-    stack_cluster_cut(&cluster, 2);
+    stack_cluster_partition(&cluster, 2);
     pause_ms(1800);
     expect_quorate(true);
     stack_cluster_run_ms(&cluster, 400);
@@ -568,7 +568,7 @@ static void a_node_that_needs_no_other_keeps_its_quorum_after_a_pause(void **sta
         stack_cluster_fini(&cluster);
     }
     start(2, PAUSE_TOTEM, DEVICE);
-    stack_cluster_cut(&cluster, 2);
+    stack_cluster_partition(&cluster, 2);
     stack_cluster_run_ms(&cluster, 5000);
     add_device(2, true);
     stack_cluster_run_ms(&cluster, 100);
@@ -590,7 +590,7 @@ int main(void)
         cmocka_unit_test_teardown(a_no_for_the_former_ring_ends_the_patience, tear_down),
         cmocka_unit_test_teardown(a_stuck_synchronisation_does_not_prolong_a_losers_quorum, tear_down),
         cmocka_unit_test_teardown(rings_that_send_nothing_may_fill_the_queue, tear_down),
-        cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_halves_win_the_tie, tear_down),
+        cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_partitions_win_the_tie, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_does_not_lower_the_quorum, tear_down),
         cmocka_unit_test_teardown(new_rings_do_not_prolong_the_wait_for_the_device, tear_down),
         cmocka_unit_test_teardown(a_ring_that_does_not_synchronise_does_not_reset_the_clock, tear_down),

@@ -326,7 +326,7 @@ static void upstream_receive(struct upstream_receiver *receiver, const struct to
  * changes twice, and nodes join. All must receive every message once: present members and newcomers, ours
  * and upstream.
  */
-static void pass_a_newcomer(size_t first_size, const size_t *sizes, size_t count, size_t frames)
+static void pass_a_new_member(size_t first_size, const size_t *sizes, size_t count, size_t frames)
 {
     struct upstream_receiver upstream[2] = {0}; /* present, newcomer */
     struct datagram_queue sent = {0};
@@ -364,7 +364,7 @@ static void pass_a_newcomer(size_t first_size, const size_t *sizes, size_t count
     }
 }
 
-static void a_message_under_way_reaches_newcomers_too(void **state)
+static void a_message_under_way_reaches_new_members_too(void **state)
 {
     static const size_t followers[] = {100, 2000, 1500, 1400, 50, 3000, 20};
     const size_t count = sizeof(followers) / sizeof(followers[0]);
@@ -373,7 +373,7 @@ static void a_message_under_way_reaches_newcomers_too(void **state)
     for (size_t frames = 1; frames <= 3; frames++)
         for (size_t size = 1400 * frames + 1; size < 1400 * 5; size += 331)
             for (size_t n = 0; n <= count; n++)
-                pass_a_newcomer(size, followers, n, frames);
+                pass_a_new_member(size, followers, n, frames);
 }
 
 /* The numbers of a message's frames restart with 1 after 255. */
@@ -384,7 +384,7 @@ static void numbers_that_wrap_confuse_nobody(void **state)
     (void)state;
     for (size_t frames = 254; frames < 260; frames++)
         for (size_t sent = frames - 4; sent < frames; sent++)
-            pass_a_newcomer(1400 * frames - 100, followers, 3, sent);
+            pass_a_new_member(1400 * frames - 100, followers, 3, sent);
 }
 
 static void what_begins_with_a_message_is_left_as_it_is(void **state)
@@ -406,7 +406,7 @@ static void what_begins_with_a_message_is_left_as_it_is(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_message_under_way_reaches_newcomers_too, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_message_under_way_reaches_new_members_too, set_up, tear_down),
         cmocka_unit_test_setup_teardown(numbers_that_wrap_confuse_nobody, set_up, tear_down),
         cmocka_unit_test_setup_teardown(what_begins_with_a_message_is_left_as_it_is, set_up, tear_down),
         cmocka_unit_test_setup_teardown(small_messages_share_a_frame, set_up, tear_down),

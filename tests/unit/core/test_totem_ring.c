@@ -692,7 +692,7 @@ static void the_token_number_wraps_around(void **state)
     assert_int_equal(sent_count, 0);
 }
 
-static void frames_of_strangers_are_not_assembled(void **state)
+static void frames_of_non_members_are_not_assembled(void **state)
 {
     (void)state;
     be_the_captured_node();
@@ -735,7 +735,7 @@ int main(void)
         TEST(a_join_after_a_pause_drains_what_arrived),
         TEST(a_token_that_lay_in_the_socket_for_too_long_is_none),
         TEST(the_token_number_wraps_around),
-        TEST(frames_of_strangers_are_not_assembled),
+        TEST(frames_of_non_members_are_not_assembled),
     };
 
     return cmocka_run_group_tests_name("totem_ring", tests, NULL, NULL);

@@ -94,7 +94,7 @@ static void test_many_in_one_batch(void **state)
 }
 
 /* A stranger on the same machine; the datagram looks as if node 2 had sent it. */
-static void stranger_sends(uint8_t last_byte, uint32_t number)
+static void unknown_host_sends(uint8_t last_byte, uint32_t number)
 {
     struct conf_address from, to;
     struct sockaddr_storage endpoint;
@@ -113,7 +113,7 @@ static void stranger_sends(uint8_t last_byte, uint32_t number)
     close(fd);
 }
 
-static uint8_t stranger(void)
+static uint8_t unknown_host(void)
 {
     struct conf_address own;
 
@@ -125,19 +125,19 @@ static void test_unlisted_source(void **state)
 {
     (void)state;
     lab_start_all(2);
-    stranger_sends(stranger(), 1);
+    unknown_host_sends(unknown_host(), 1);
     lab_send(2, 1, 2, 100);
     assert_true(lab_wait_heard(1, 2, 2));
     assert_int_equal(lab_nodes[1].heard_count, 1);
 
     lab_nodes[1].config.totem.block_unlisted_ips = false;
     lab_reconfigure(1);
-    stranger_sends(stranger(), 3);
+    unknown_host_sends(unknown_host(), 3);
     assert_true(lab_wait_heard(1, 2, 3));
 
     lab_nodes[1].config.totem.block_unlisted_ips = true;
     lab_reconfigure(1);
-    stranger_sends(stranger(), 4);
+    unknown_host_sends(unknown_host(), 4);
     lab_send(2, 1, 5, 100);
     assert_true(lab_wait_heard(1, 2, 5));
     assert_int_equal(lab_heard(1, 2, 4), 0);
@@ -151,7 +151,7 @@ static void test_own_address_is_nobody_else(void **state)
     lab_nodes[1].config.totem.block_unlisted_ips = false;
     lab_start_all(2);
     lab_address(1, 0, &own);
-    stranger_sends(own.bytes[3], 1);
+    unknown_host_sends(own.bytes[3], 1);
     lab_send(2, 1, 2, 100);
     assert_true(lab_wait_heard(1, 2, 2));
     assert_int_equal(lab_nodes[1].heard_count, 1);

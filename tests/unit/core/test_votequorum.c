@@ -428,7 +428,7 @@ static void last_man_standing_needs_equal_nodes(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->expected_votes, 4);
 }
 
-static void of_two_halves_the_tie_breakers_is_quorate(void **state)
+static void of_two_equal_partitions_the_tie_breakers_is_quorate(void **state)
 {
     (void)state;
     bring_up(2, tie_breaker);
@@ -445,7 +445,7 @@ static void of_two_halves_the_tie_breakers_is_quorate(void **state)
 
 /* The upstream daemon's node 1 becomes quorate here, beside node 2 (auto_tie_breaker_node "2 1",
  * runtime.force_gather). */
-static void a_half_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again(void **state)
+static void a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again(void **state)
 {
     (void)state;
     bring_up(2, tie_breaker_list);
@@ -767,8 +767,8 @@ int main(void)
         cmocka_unit_test_teardown(a_node_that_changes_sides_does_not_wait_in_a_quorate_ring, tear_down),
         cmocka_unit_test_teardown(nodes_that_were_given_up_do_not_outvote_the_last_ones, tear_down),
         cmocka_unit_test_teardown(last_man_standing_needs_equal_nodes, tear_down),
-        cmocka_unit_test_teardown(of_two_halves_the_tie_breakers_is_quorate, tear_down),
-        cmocka_unit_test_teardown(a_half_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again,
+        cmocka_unit_test_teardown(of_two_equal_partitions_the_tie_breakers_is_quorate, tear_down),
+        cmocka_unit_test_teardown(a_partition_that_lost_the_tie_does_not_win_it_by_forming_its_ring_again,
                                   tear_down),
         cmocka_unit_test_teardown(expected_votes_are_set_for_everybody_if_they_keep_quorum, tear_down),
         cmocka_unit_test_teardown(tracked_expected_votes_rise_only, tear_down),

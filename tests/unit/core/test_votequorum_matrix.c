@@ -186,7 +186,7 @@ static void check_boot(const struct combination *c, uint32_t part)
     vq_cluster_fini(&cluster);
 }
 
-static void bring_up_and_cut(const struct combination *c, uint32_t part)
+static void bring_up_and_partition(const struct combination *c, uint32_t part)
 {
     make(c);
     vq_cluster_start_all(&cluster, everybody(c));
@@ -204,11 +204,11 @@ static void check_heal(const struct combination *c, uint32_t first, uint32_t sec
     vq_cluster_fini(&cluster);
 }
 
-static void check_cut(const struct combination *c, uint32_t part)
+static void check_partition(const struct combination *c, uint32_t part)
 {
     uint32_t rest = everybody(c) & ~part;
 
-    bring_up_and_cut(c, part);
+    bring_up_and_partition(c, part);
     if (!is_as_wanted(part, survives(c, part, everybody(c))) ||
         (rest != 0 && !is_as_wanted(rest, survives(c, rest, everybody(c)))))
         tell(c, "cut", part, 0);
@@ -218,9 +218,9 @@ static void check_cut(const struct combination *c, uint32_t part)
     check_heal(c, part, 0);
 }
 
-static void check_second_cut(const struct combination *c, uint32_t quorate, uint32_t part)
+static void check_second_partition(const struct combination *c, uint32_t quorate, uint32_t part)
 {
-    bring_up_and_cut(c, quorate);
+    bring_up_and_partition(c, quorate);
     vq_cluster_advance(&cluster, 10000);
     vq_cluster_form(&cluster, part);
     vq_cluster_form(&cluster, quorate & ~part);
@@ -233,12 +233,12 @@ static void check_combination(const struct combination *c)
 {
     for (uint32_t part = 1; part <= everybody(c); part++) {
         check_boot(c, part);
-        check_cut(c, part);
+        check_partition(c, part);
         if (!survives_window(c, part))
             continue;
         for (uint32_t second = 1; second < part; second++)
             if ((second & part) == second)
-                check_second_cut(c, part, second);
+                check_second_partition(c, part, second);
     }
 }
 
@@ -250,7 +250,7 @@ static bool is_valid(const struct combination *c)
     return c->tie_breaker == NULL || c->n % 2 == 0 || c->wait_for_all;
 }
 
-static void every_cut_of_every_cluster_ends_as_the_rules_say(void **state)
+static void every_partition_of_every_cluster_ends_as_the_rules_say(void **state)
 {
     static const char *const tie_breakers[] = {NULL, "lowest", "highest", LIST};
     unsigned combinations = 0;
@@ -286,7 +286,7 @@ static void divide(const struct combination *c, uint32_t choice, uint32_t varian
 }
 
 /* Three divisions in a row, each in every way; before the last one a node may be restarted. */
-static void no_series_of_cuts_lets_both_halves_win_the_tie(void **state)
+static void no_series_of_partitions_lets_both_sides_win_the_tie(void **state)
 {
     static const char *const tie_breakers[] = {"lowest", "highest", LIST, "3"};
     static const uint8_t divisions[] = {0x00, 0x40, 0x10, 0x04, 0x54, 0x50, 0x44, 0x14,
@@ -313,12 +313,12 @@ static void no_series_of_cuts_lets_both_halves_win_the_tie(void **state)
 }
 
 /* The other site is down, and the second node of this one is restarted. */
-static void a_half_whose_rival_cannot_win_gets_the_tie_back(void **state)
+static void a_partition_whose_rival_cannot_win_gets_the_tie_back(void **state)
 {
     const struct combination c = {.n = 4, .tie_breaker = "lowest"};
 
     (void)state;
-    bring_up_and_cut(&c, 3);
+    bring_up_and_partition(&c, 3);
     vq_cluster_kill(&cluster, 2);
     vq_cluster_form(&cluster, 1);
     vq_cluster_start(&cluster, 2);
@@ -423,9 +423,9 @@ static void every_vote_of_a_device_counts_as_the_rules_say(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(every_cut_of_every_cluster_ends_as_the_rules_say),
-        cmocka_unit_test(no_series_of_cuts_lets_both_halves_win_the_tie),
-        cmocka_unit_test(a_half_whose_rival_cannot_win_gets_the_tie_back),
+        cmocka_unit_test(every_partition_of_every_cluster_ends_as_the_rules_say),
+        cmocka_unit_test(no_series_of_partitions_lets_both_sides_win_the_tie),
+        cmocka_unit_test(a_partition_whose_rival_cannot_win_gets_the_tie_back),
         cmocka_unit_test(every_vote_of_a_device_counts_as_the_rules_say),
     };
 

@@ -444,7 +444,7 @@ static bool side_is_quorate(struct rule_case *c, uint32_t here)
 
 /* The purpose of the rules: of two sides of a cluster that was whole, at most one is quorate (two_node
  * aside). */
-static void check_cut(struct rule_case *c)
+static void check_partition(struct rule_case *c)
 {
     const uint32_t all = (1u << c->node_count) - 1;
     const uint32_t here = c->here;
@@ -477,7 +477,7 @@ static void check_cut(struct rule_case *c)
 static void of_two_sides_of_a_whole_cluster_at_most_one_is_quorate(void **state)
 {
     (void)state;
-    for_each_partition(check_cut);
+    for_each_partition(check_partition);
 }
 
 /* ---- last_man_standing --------------------------------------------------------------------------------- */

@@ -58,7 +58,7 @@ static void whole_cluster(enum wire_algorithm algorithm, int count, enum wire_he
 
 /* A 2/2 split of four nodes under ffsplit, tie-breaker lowest: 1 and 2 have the vote, 3 and 4 confirmed their
  * NACK. */
-static void split_in_halves(enum wire_algorithm algorithm, enum wire_heuristics heuristics)
+static void split_evenly(enum wire_algorithm algorithm, enum wire_heuristics heuristics)
 {
     whole_cluster(algorithm, 4, heuristics);
     for (int node = 4; node >= 1; node--)
@@ -72,7 +72,7 @@ static void split_in_halves(enum wire_algorithm algorithm, enum wire_heuristics 
 /* ---- safety ---- */
 
 /* Upstream's: ACK to node 2 after 1.5 H, while node 1 keeps its own until 2 H. */
-static void u01_the_other_half_waits_until_the_silent_holder_has_given_up(void **state)
+static void u01_the_other_partition_waits_until_the_silent_holder_has_given_up(void **state)
 {
     (void)state;
     driver_init(&d);
@@ -90,7 +90,7 @@ static void u07_lms_grants_exclude_one_another_when_a_holder_leaves(void **state
 {
     (void)state;
     driver_init(&d);
-    split_in_halves(LMS, U);
+    split_evenly(LMS, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_int_equal(driver_grant(&d, 3), GRANT_NONE);
     assert_string_equal(driver_quorum(&d, 3, "3,4", false), "3<NODE_LIST_REPLY NACK 3.12");
@@ -148,7 +148,7 @@ static void u02_heuristics_count_for_all_from_the_moment_they_are_reported(void 
 {
     (void)state;
     driver_init(&d);
-    split_in_halves(FF, PASS);
+    split_evenly(FF, PASS);
     assert_string_equal(
         driver_heuristics(&d, 1, FAIL),
         "1<VOTE_INFO NACK 1.12; 2<VOTE_INFO NACK 1.12; 1<HEURISTICS_CHANGE_REPLY NO_CHANGE 1.12");
@@ -162,7 +162,7 @@ static void u03_who_leaves_does_not_count_any_more(void **state)
 {
     (void)state;
     driver_init(&d);
-    split_in_halves(FF, U);
+    split_evenly(FF, U);
     assert_string_equal(driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY), "2<VOTE_INFO NACK 1.12");
     assert_string_equal(driver_confirm(&d, 2), "3<VOTE_INFO ACK 3.12; 4<VOTE_INFO ACK 3.12");
     driver_fini(&d);
@@ -447,7 +447,7 @@ static void u17_active_is_remembered_when_nobody_wins(void **state)
 {
     (void)state;
     driver_init(&d);
-    split_in_halves(FF, U);
+    split_evenly(FF, U);
     for (int node = 1; node <= 4; node++)
         driver_keep_active(&d, node, true);
     driver_membership(&d, 1, "1", 1, 16, U);
@@ -526,7 +526,7 @@ static void p05_a_message_too_large_for_its_receiver_ends_that_one_alone(void **
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(u01_the_other_half_waits_until_the_silent_holder_has_given_up),
+        cmocka_unit_test(u01_the_other_partition_waits_until_the_silent_holder_has_given_up),
         cmocka_unit_test(u02_heuristics_count_for_all_from_the_moment_they_are_reported),
         cmocka_unit_test(u03_who_leaves_does_not_count_any_more),
         cmocka_unit_test(u04_a_late_confirmation_swallows_no_ack),

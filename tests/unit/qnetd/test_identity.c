@@ -141,7 +141,7 @@ static void of_two_clusters_of_one_name_the_first_is_served(void **state)
     driver_fini(&d);
 }
 
-static void a_stranger_does_not_replace_a_connection(void **state)
+static void an_unauthenticated_client_does_not_replace_a_connection(void **state)
 {
     (void)state;
     start();
@@ -292,7 +292,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(text_is_read_back_and_nothing_else_is_one),
         cmocka_unit_test(of_two_clusters_of_one_name_the_first_is_served),
-        cmocka_unit_test(a_stranger_does_not_replace_a_connection),
+        cmocka_unit_test(an_unauthenticated_client_does_not_replace_a_connection),
         cmocka_unit_test(a_certificate_without_identity_takes_part_in_either),
         cmocka_unit_test(the_name_is_free_when_nobody_is_left),
         cmocka_unit_test(a_vote_left_behind_keeps_the_name),

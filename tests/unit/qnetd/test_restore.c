@@ -328,7 +328,7 @@ static void a_cluster_that_is_gone_is_gone_from_the_disk(void **state)
 
 /* ---- without records ---- */
 
-static void without_records_the_first_half_to_come_waits(void **state)
+static void without_records_the_first_partition_to_come_waits(void **state)
 {
     (void)state;
     start(false);
@@ -521,7 +521,7 @@ static void without_records_a_node_configured_later_brings_the_grace_period_back
     driver_fini(&d);
 }
 
-static void without_records_a_newcomer_is_taken_for_a_holder_and_others_are_not_again(void **state)
+static void without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again(void **state)
 {
     (void)state;
     start_without_records_and_have_all_report(LMS);
@@ -559,7 +559,7 @@ int main(void)
         cmocka_unit_test(a_record_that_is_written_meanwhile_is_used),
         cmocka_unit_test(a_longer_heartbeat_is_put_on_record),
         cmocka_unit_test(a_cluster_that_is_gone_is_gone_from_the_disk),
-        cmocka_unit_test(without_records_the_first_half_to_come_waits),
+        cmocka_unit_test(without_records_the_first_partition_to_come_waits),
         cmocka_unit_test(without_records_everybody_reporting_ends_the_grace_period),
         cmocka_unit_test(without_records_a_majority_does_not_wait),
         cmocka_unit_test(without_records_a_bare_majority_of_an_odd_number_waits),
@@ -571,7 +571,7 @@ int main(void)
         cmocka_unit_test(without_records_who_has_reported_is_known),
         cmocka_unit_test(without_records_one_report_does_not_speak_for_all),
         cmocka_unit_test(without_records_a_node_configured_later_brings_the_grace_period_back),
-        cmocka_unit_test(without_records_a_newcomer_is_taken_for_a_holder_and_others_are_not_again),
+        cmocka_unit_test(without_records_a_new_node_is_taken_for_a_holder_and_others_are_not_again),
     };
 
     return cmocka_run_group_tests_name("restore", tests, NULL, NULL);

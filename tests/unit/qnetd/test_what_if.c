@@ -270,15 +270,15 @@ static void two_nodes_by_heart(void **state)
         uint32_t quorate; /* mask of groups */
     } expected[] = {
         {1, {WHAT_IF_REACHES}, 1},
-        {1, {WHAT_IF_CUT_OFF}, 1}, /* together they need nobody */
+        {1, {WHAT_IF_UNREACHABLE}, 1}, /* together they need nobody */
         {2, {WHAT_IF_REACHES, WHAT_IF_REACHES}, 1},
-        {2, {WHAT_IF_REACHES, WHAT_IF_CUT_OFF}, 1},
+        {2, {WHAT_IF_REACHES, WHAT_IF_UNREACHABLE}, 1},
         {2, {WHAT_IF_REACHES, WHAT_IF_DOWN}, 1},
-        {2, {WHAT_IF_CUT_OFF, WHAT_IF_REACHES}, 2},
-        {2, {WHAT_IF_CUT_OFF, WHAT_IF_CUT_OFF}, 0},
-        {2, {WHAT_IF_CUT_OFF, WHAT_IF_DOWN}, 0},
+        {2, {WHAT_IF_UNREACHABLE, WHAT_IF_REACHES}, 2},
+        {2, {WHAT_IF_UNREACHABLE, WHAT_IF_UNREACHABLE}, 0},
+        {2, {WHAT_IF_UNREACHABLE, WHAT_IF_DOWN}, 0},
         {2, {WHAT_IF_DOWN, WHAT_IF_REACHES}, 2},
-        {2, {WHAT_IF_DOWN, WHAT_IF_CUT_OFF}, 0},
+        {2, {WHAT_IF_DOWN, WHAT_IF_UNREACHABLE}, 0},
     };
     struct what_if_cluster cluster = make(FF, 2, 2);
     struct what_if_table table;

@@ -577,7 +577,7 @@ static void the_outlook_is_what_the_arbiter_decides(void **state)
                 assert_int_equal(outlook_without_node(&facts, i + 1),
                                  survives(find_case(&table, 1U << i, WHAT_IF_REACHES)));
             assert_int_equal(outlook_without_arbiter(&facts),
-                             survives(find_case(&table, 0, WHAT_IF_CUT_OFF)));
+                             survives(find_case(&table, 0, WHAT_IF_UNREACHABLE)));
             what_if_table_fini(&table);
         }
     }
@@ -610,12 +610,12 @@ static void the_winner_is_the_one_the_arbiter_prefers(void **state)
         assert_int_equal(outlook_split(&facts, &winner), SPLIT_ONE);
         assert_int_equal(what_if_enumerate(&cluster, true, &table), Q_OK);
         for (uint32_t k = 0; k < table.count; k++) {
-            const struct what_if_partition *halves = table.cases[k].partitions;
+            const struct what_if_partition *sides = table.cases[k].partitions;
 
-            if (table.cases[k].partition_count != 2 || halves[0].state != WHAT_IF_REACHES ||
-                halves[1].state != WHAT_IF_REACHES)
+            if (table.cases[k].partition_count != 2 || sides[0].state != WHAT_IF_REACHES ||
+                sides[1].state != WHAT_IF_REACHES)
                 continue;
-            assert_int_equal(halves[0].quorate ? halves[0].nodes : halves[1].nodes, 1U << (winner->id - 1));
+            assert_int_equal(sides[0].quorate ? sides[0].nodes : sides[1].nodes, 1U << (winner->id - 1));
         }
         what_if_table_fini(&table);
     }

@@ -30,7 +30,7 @@ class _Chaos:
 
     def step(self):
         """Cause one fault."""
-        draws = ((self.cut, 5), (self.heal, 2), (self.cut_arbiter, 5), (self.restart_arbiter, 2),
+        draws = ((self.partition, 5), (self.heal, 2), (self.block_arbiter, 5), (self.restart_arbiter, 2),
                  (self.freeze_arbiter, 1), (self.restart_device, 4), (self.restart_node, 1))
         self.random.choices([what for what, _ in draws], [weight for _, weight in draws])[0]()
         pause_ms(self.random.choice(_PAUSES_MS))
@@ -38,18 +38,18 @@ class _Chaos:
     def node(self):
         return self.random.choice(list(self.cluster.nodes))
 
-    def cut(self):
+    def partition(self):
         ids = list(self.cluster.nodes)
         self.random.shuffle(ids)
         at = self.random.randrange(1, len(ids))
-        self.cluster.cut(sorted(ids[:at]), sorted(ids[at:]))
+        self.cluster.partition(sorted(ids[:at]), sorted(ids[at:]))
 
     def heal(self):
         self.cluster.heal()
 
-    def cut_arbiter(self):
+    def block_arbiter(self):
         node = self.node()
-        self.cluster.cut_arbiter(node)
+        self.cluster.block_arbiter(node)
         pause_ms(self.random.choice(_PAUSES_MS))
         if self.random.random() < 0.7:
             self.cluster.heal_arbiter(node)

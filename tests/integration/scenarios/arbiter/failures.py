@@ -43,7 +43,7 @@ def _heuristics(groups, failing, winner, **config):
         cluster.start()
         cluster.wait_all()
         _wait_heuristics(lab, cluster, {i: "Fail" if i in failing else "Pass" for i in cluster.nodes})
-        cluster.cut(*groups)
+        cluster.partition(*groups)
         losers = [i for index, group in enumerate(groups) if index != winner for i in group]
         cluster.wait_quorate(groups[winner], not_quorate=losers)
         cluster.heal()
@@ -71,7 +71,7 @@ def heuristics_move_the_vote(lab):
     cluster.start()
     cluster.wait_all()
     _wait_heuristics(lab, cluster, {1: "Pass", 2: "Pass"})
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     _set_health(cluster, 1, False)
     lab.note("heuristics of node 1 fail from here")
@@ -108,12 +108,12 @@ def _favourite_stopped(algorithm):
     return run
 
 
-def _favourite_cut_off(algorithm):
+def _favourite_isolated(algorithm):
     def run(lab):
         lab.arbiter(lab.flavour)
         cluster = lab.cluster(algorithm=algorithm, **_LONG_LEASE)
         start = now_ns()
-        cluster.cut_host(1)
+        cluster.isolate_host(1)
         cluster.wait_quorate([2], not_quorate=[1])
         cluster.check_quorate_since([2], start)
         cluster.heal()
@@ -128,32 +128,32 @@ for _algorithm in ("ffsplit", "lms"):
     register(f"favourite_stopped_{_algorithm}",
              f"{_algorithm}: the favourite is stopped cleanly; the other node stays quorate.",
              _favourite_stopped(_algorithm))
-    register(f"favourite_cut_off_{_algorithm}",
+    register(f"favourite_isolated_{_algorithm}",
              f"{_algorithm}: the favourite loses LAN and arbiter at once (as in a power failure, but it keeps running and "
              "considers itself quorate): the other takes over, but never while the first is still quorate.",
-             _favourite_cut_off(_algorithm))
+             _favourite_isolated(_algorithm))
 
 
 @scenario()
-def favourite_half_cut_off(lab):
+def favourite_partition_isolated(lab):
     """Four nodes: the favourite half is cut off from the other half and from the arbiter; the other half takes over."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4, **_LONG_LEASE)
-    cluster.cut_arbiter(1, 2)
-    cluster.cut([1, 2], [3, 4])
+    cluster.block_arbiter(1, 2)
+    cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([3, 4], not_quorate=[1, 2])
     cluster.heal()
     cluster.wait_all()
 
 
 @scenario()
-def one_of_four_cut_off(lab):
+def one_of_four_isolated(lab):
     """Four nodes: one is cut off from everything. The majority goes on without the arbiter; the single node gives up when its
     device notices, at most two heartbeat intervals later."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4)
     lab.frozen_allowed_ms = 2 * cluster.config.heartbeat_ms + TOLERANCE_MS
-    cluster.cut_host(1)
+    cluster.isolate_host(1)
     cluster.wait_quorate([2, 3, 4], not_quorate=[1])
     cluster.heal()
     cluster.wait_all()
@@ -165,7 +165,7 @@ def device_killed_in_split(lab):
     other node may get it only after that."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.nodes[1].kill_device()
     cluster.wait_quorate([2], not_quorate=[1])
@@ -180,7 +180,7 @@ def device_frozen_briefly_in_split(lab):
     """Two nodes split, SIGSTOP of the holder's device for less than its lease, or its heartbeat interval: nobody notices."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(**_LONG_LEASE)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
     cluster.nodes[1].freeze_device()
@@ -198,7 +198,7 @@ def device_frozen_in_split(lab):
     with ours, the voter casts NO when the lease has ended.)"""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
     cluster.nodes[1].freeze_device()
@@ -220,7 +220,7 @@ def device_killed_outside_split(lab):
     cluster.nodes[1].kill_device()
     cluster.wait_listed([2])
     cluster.hold("a device is dead", [1, 2], 2)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.heal()
     cluster.wait_quorate([1, 2])
@@ -232,10 +232,10 @@ def arbiter_unreachable_from_favourite(lab):
     lab.arbiter(lab.flavour)
     cluster = lab.cluster()
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     cluster.wait_listed([2])
     cluster.hold("one node without arbiter", [1, 2], 2)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.heal()
     cluster.wait_all()
@@ -251,7 +251,7 @@ def arbiter_refused_to_favourite(lab):
     lab.note("arbiter unreachable from 1 (refused)")
     cluster.wait_listed([2])
     cluster.hold("one node without arbiter", [1, 2], 2)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     lab.wires.accept("n1", [arbiter.address])
     cluster.heal()
@@ -263,9 +263,9 @@ def holder_loses_arbiter_in_split(lab):
     """Two nodes split, then the holder loses the arbiter: the vote moves, but not before the holder has given up."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.heal_arbiter(1)
     cluster.wait_listed([1, 2])
@@ -278,10 +278,10 @@ def short_arbiter_outage_in_split(lab):
     """Two nodes split, the holder's path to the arbiter is silent for less than the device's patience: nothing moves."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(timeout_ms=5000)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     cluster.hold("a short outage", [1], 2)
     cluster.heal_arbiter(1)
     cluster.hold("after a short outage", [1], 3)
@@ -295,7 +295,7 @@ def upstream_timing_on_request(lab):
     lab.safety_demanded = False
     arbiter = lab.arbiter(lab.flavour, ["-S", "vote_lease=packaged"])
     cluster = lab.cluster(**_LONG_LEASE)
-    cluster.cut_host(1)
+    cluster.isolate_host(1)
     start = now_ns()
     cluster.wait_belief(2, {2})
     took_ms = (now_ns() - start) / 1e6
@@ -311,7 +311,7 @@ def corosync_crashes_beside_holder(lab):
     the ring, which has just lost a member, has re-formed: until then it goes on, and the other half has to wait."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4)
-    cluster.cut([1, 2], [3, 4])
+    cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])
     cluster.hold("settled", [1, 2], 1)
     cluster.nodes[2].crash_corosync()

@@ -35,7 +35,7 @@ def hung_core_of_holder(lab):
     """Two nodes split, the holder's core hangs: the other takes over. When it continues, the former holder no longer has the vote."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(**_PATIENT)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.nodes[1].hang_corosync()
     cluster.wait_quorate([2])
@@ -47,11 +47,11 @@ def hung_core_of_holder(lab):
 
 
 @scenario()
-def hung_core_in_losing_half(lab):
+def hung_core_in_losing_partition(lab):
     """Four nodes split two and two; a core in the half without the vote hangs: the other half does not notice."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4, **_PATIENT)
-    cluster.cut([1, 2], [3, 4])
+    cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])
     start = now_ns()
     cluster.nodes[4].hang_corosync()

@@ -23,7 +23,7 @@ def _killed_before(number):
              "-e", f"inject={_CALLS}:signal=KILL:when={number}", "-p", arbiter.process.pid])
         wait_for("strace to attach", lambda: "attached" in tracer.text(), _ATTACHED_S)
         arbiter.meant_to_run = False
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         try:
             wait_for("the arbiter to reach its end", lambda: not arbiter.process.running, _DECISION_S)
             lab.note(f"arbiter killed before call {number}")

@@ -27,7 +27,7 @@ def _outside_split(how, algorithm):
         arbiter.start()
         cluster.wait_all()
         cluster.check_quorate_since([1, 2], start)
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
     return run
 
@@ -39,7 +39,7 @@ def _in_split(how, **config):
         ids = list(cluster.nodes)
         half = len(ids) // 2
         winners, losers = ids[:half], ids[half:]
-        cluster.cut(winners, losers)
+        cluster.partition(winners, losers)
         cluster.wait_quorate(winners, not_quorate=losers)
         start = now_ns()
         _end(arbiter, how)
@@ -74,9 +74,9 @@ def restart_serves_the_old_holder_at_once(lab):
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=20000)
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     cluster.wait_listed([2])
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.heal_arbiter(1)
     cluster.wait_votes({1: "NACK", 2: "ACK"})
@@ -94,9 +94,9 @@ def restart_with_the_holder_gone(lab):
     other half, but only when the vanished holder must have given up."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     arbiter.kill()
     arbiter.start()
     cluster.wait_quorate([2], not_quorate=[1])
@@ -107,7 +107,7 @@ def frozen_arbiter_briefly(lab):
     """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's patience: nobody notices."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=20000)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
     arbiter.freeze()
@@ -124,7 +124,7 @@ def frozen_arbiter(lab):
     both halves are never quorate, and the split is decided again."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     arbiter.freeze()
     cluster.wait_quorate([], not_quorate=[1, 2])
@@ -143,7 +143,7 @@ def swapped_outside_split(lab):
         arbiter.start(flavour)
         cluster.wait_all()
         cluster.check_quorate_since([1, 2], start)
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
         cluster.heal()
         cluster.wait_all()
@@ -154,7 +154,7 @@ def swapped_in_split(lab):
     """The upstream arbiter is replaced by ours during a split: the same half is quorate again, the other never."""
     arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
     arbiter.stop()
@@ -174,7 +174,7 @@ def killed_again_and_again(lab):
     recording. When it is finally left alone, it serves the half that had the vote; the other never had it."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
     for life_ms in (700, 500, 350, 250, 180, 120, 80, 50, 30, 20, 10, 5):
@@ -195,7 +195,7 @@ def relapse_repaired(lab):
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster(timeout_ms=5000, token_ms=3000, sync_timeout_ms=20000, net={"connect_timeout": 1000})
     arbiter.stop()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     arbiter.start()
     cluster.wait_votes({1: "ACK", 2: "ACK"})
     lab.note("both devices have ACK for the old ring")
@@ -215,10 +215,10 @@ def two_clusters_apart(lab):
     alpha.wait_all()
     beta.wait_all()
     start = now_ns()
-    alpha.cut([1], [2])
+    alpha.partition([1], [2])
     alpha.wait_quorate([1], not_quorate=[2])
     beta.check_quorate_since([1, 2], start)
-    beta.cut([1], [2])
+    beta.partition([1], [2])
     beta.wait_quorate([2], not_quorate=[1])
     alpha.heal()
     alpha.wait_all()

@@ -167,17 +167,17 @@ def several_secured(lab):
 
 
 @scenario(ours_only=True)
-def several_strangers(lab):
+def several_unauthenticated(lab):
     """Clients outside any cluster cannot pile up answers that wait for a keep-alive: sending them all at once would hold up every vote."""
     group = Group(lab, arbiters=1, members=1).start()
     lab.wires.attach("arb", 200)
-    stranger, refused = (_probe(lab, group.arbiters[0]) for _ in range(2))
-    stranger.introduce("alpha")
+    unauthenticated, refused = (_probe(lab, group.arbiters[0]) for _ in range(2))
+    unauthenticated.introduce("alpha")
     refused.secure("alpha")
     group.members[0].process.signal(signal.SIGSTOP)
-    stranger.send(qnet.init(1), qnet.message(99))
-    stranger.expect_error(qnet.Error.TLS_REQUIRED)
-    stranger.expect_error(qnet.Error.UNSUPPORTED_MESSAGE)
+    unauthenticated.send(qnet.init(1), qnet.message(99))
+    unauthenticated.expect_error(qnet.Error.TLS_REQUIRED)
+    unauthenticated.expect_error(qnet.Error.UNSUPPORTED_MESSAGE)
     refused.send(qnet.init(1, heartbeat_ms=1), qnet.message(99))
     refused.expect_closed("a request before the refusal of INIT was sent")
 
@@ -253,7 +253,7 @@ class _Chaos:
         one.process.signal(signal.SIGCONT)
 
     @contextlib.contextmanager
-    def cut_from_etcd(self, one):
+    def block_etcd(self, one):
         self.lab.wires.unplug("arb2", one.host.name)
         yield
         self.lab.wires.heal("arb2", one.host.name)
@@ -264,7 +264,7 @@ class _Chaos:
         paths = [(arbiter, node) for node in cluster.nodes.values()
                  for arbiter in self.random.sample(self.group.arbiters, self.random.randrange(len(self.group.arbiters)))]
         if self.random.random() < 0.85:
-            cluster.cut([1], [2])
+            cluster.partition([1], [2])
         for arbiter, node in paths:
             self.group.set_path(arbiter, node, False)
             self.lab.note(f"{arbiter.host.name} does not reach {node.host.name}")
@@ -282,7 +282,7 @@ class _Chaos:
         for broken in [broken for broken in self.active if broken is one or self.random.random() < 0.4]:
             self.repair(broken)
         check(one.process.running, f"{one.process.name} has ended by itself")
-        fault = self.random.choice((self.kill, self.stop, self.pause, self.cut_from_etcd))
+        fault = self.random.choice((self.kill, self.stop, self.pause, self.block_etcd))
         self.lab.note(f"{fault.__name__}: {one.host.name}")
         self.active[one] = contextlib.ExitStack()
         self.active[one].enter_context(fault(one))

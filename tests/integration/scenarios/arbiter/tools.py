@@ -47,7 +47,7 @@ def _compare_daemons(wanted, got, what):
 
 
 def _in_split(cluster):
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.wait_votes({1: "ACK", 2: "NACK"})
 
@@ -141,7 +141,7 @@ def json_and_decisions(lab):
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster(tie_breaker="highest")
     watching = arbiter.start_tool("--watch")
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.wait_votes({1: "NACK", 2: "ACK"})
     reason = "ffsplit: 1 against 1, tie-breaker highest=2: node 2 gets the vote, node 1 does not"

@@ -14,7 +14,7 @@ _PEEK = pathlib.Path(certs.__file__).with_name("peek.py")
 
 
 def _split_once(cluster):
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
 
 

@@ -9,7 +9,7 @@ import ssl
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
 from lab.cluster import program
 from lab.enrolment import Door
-from lab.strangers import Relay
+from lab.attackers import Relay
 from lab.wait import check, check_equal, wait_for
 
 from .. import scenario
@@ -113,7 +113,7 @@ def certs_check(lab):
 
 
 @scenario(ours_only=True, no_device=True)
-def certs_check_of_a_newcomer(lab):
+def certs_check_of_a_new_node(lab):
     """What newcomers run into: the tool of the other machine, also without the core's libraries; missing root
     privileges; a closed firewall; certificates that only --list knew of; a core that is down."""
     door = Door(lab)

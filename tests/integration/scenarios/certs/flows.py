@@ -191,7 +191,7 @@ def certs_converted(lab):
             run(node, "/bin/mv", f"/etc/corosync/qdevice/net/{gone}", f"/etc/corosync/{gone}.old")
         if to_form == "pem":
             hands.start()
-            hands.cluster.cut([1], [2])
+            hands.cluster.partition([1], [2])
             hands.cluster.wait_quorate([1], not_quorate=[2])
             start = now_ns()
     for log in (lambda: hands.arbiter.log, hands.cluster.nodes[1].device.text):

@@ -8,13 +8,13 @@ import socket
 import ssl
 import time
 
-from lab import certs, costly, strangers
+from lab import certs, costly, attackers
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, run, seen_from_outside
 from lab.cluster import program
 from lab.enrolment import Door
 from lab.our_device import leases_ended, processes
 from lab.qnet import PORT
-from lab.strangers import Flood, Middle, Relay, attach, forge, guess, say
+from lab.attackers import Flood, Middle, Relay, attach, forge, guess, say
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
 from .. import scenario
@@ -132,7 +132,7 @@ def certs_join_interrupted(lab):
 
 
 @scenario(ours_only=True)
-def certs_join_stranger(lab):
+def certs_join_without_code(lab):
     """Without a code nobody gets anything, and every attempt is logged: guessed codes, a known invitation with another code, a request
     without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes get in meanwhile."""
     door = Door(lab)
@@ -169,16 +169,16 @@ def certs_join_member_asks_without_end(lab):
 
 
 @scenario(ours_only=True)
-def certs_join_after_strangers(lab):
+def certs_join_after_flood(lab):
     """Two strangers use both places of an address, and leave. Three seconds later the next one from there is served, although nobody
     has connected meanwhile."""
     door = Door(lab)
     arbiter, here = door.arbiter.address, attach(lab, 240)
-    strangers_there = [socket.create_connection((arbiter, PORT), 10, (here, 0)) for _ in range(2)]
-    for one in strangers_there:
+    attackers_there = [socket.create_connection((arbiter, PORT), 10, (here, 0)) for _ in range(2)]
+    for one in attackers_there:
         one.sendall(b"\x16")
     check_equal(say(arbiter, b"", here), "", "answer while both places are taken")
-    for one in strangers_there:
+    for one in attackers_there:
         one.close()
     wait_for("the arbiter to notice", lambda: door.arbiter.log.count("the peer closed the connection") == 2, 20)
     # The penalty begins when the processes that served them have ended; the one that started them stays.
@@ -203,7 +203,7 @@ def certs_join_man_in_the_middle(lab):
         check(len(relay.noted) > 1000, "the relay has noted the bytes")
         before = [path.read_bytes() for path in _invitations(door)]
         for _ in range(3):
-            back = strangers.play_again(door.arbiter.address, relay.noted)
+            back = attackers.play_again(door.arbiter.address, relay.noted)
             check(back[:1] in (b"", b"\x16", b"\x15"), f"what comes back of a replay: {back[:40]!r}")
         check_equal([path.read_bytes() for path in _invitations(door)], before, "invitations after the replay")
     check("refused: TLS failed" in door.arbiter.log, "the replay is logged")
@@ -336,7 +336,7 @@ def certs_join_flood(lab):
     guest = lab.host("guest", {"arb": 77})
     guest.path("etc", "qdevice", "net").mkdir(parents=True)
     code = door.invite("guests")[0]
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
     with Flood(lab, door.arbiter.address) as flood:

@@ -92,7 +92,7 @@ def certs_pvecm(lab):
     cluster.wait_all()
     for node in hands.nodes:
         check("problem" not in run(node, program("corosync-qdevice-net-certutil", "ours"), "--check").out, "--check finds nothing")
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.heal()
     cluster.wait_all()

@@ -18,7 +18,7 @@ def _busy_partition(device, busy):
         client = groups.add(busy, "load", 65536, 200)
         groups.settle()
         start = now_ns()
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         client.talk()
         host = cluster.nodes[busy].host
         wait_for("the application to be refused", lambda: "flow_control (u32) = 2" in
@@ -44,7 +44,7 @@ def _long_pause(lab):
     paused = cluster.nodes[1]
     paused.hang_corosync()
     cluster.wait_quorate([2])
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     tool = paused.host.start(["/usr/sbin/corosync-quorumtool", "-s"])
     paused.wake_corosync()
     wait_for("quorumtool to get an answer", lambda: not tool.running, 20)

@@ -153,7 +153,7 @@ register("core_guest", "An admitted user who is not root, such as Pacemaker's gr
          "cannot name a file, admit anybody, cast a vote or stop a node.", _guest)
 
 
-register("core_crowd_of_strangers", "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
+register("core_crowd_of_users", "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
          "the log stays short.", _crowd(10000))
 register("core_crowd_of_an_admitted_user", "A user with access connects 1,100 times: there is still room for others.",
          _crowd(1100, admitted=True))

@@ -46,7 +46,7 @@ def _come_and_go(letters, transport):
         groups.settle()
         groups.talk(100)
 
-        cluster.cut([1, 2], [3])
+        cluster.partition([1, 2], [3])
         cluster.wait_quorate([1, 2], not_quorate=[3])
         groups.talk(50)
         cluster.heal()
@@ -157,7 +157,7 @@ def _outdated_leaves(letters):
             text = path.read_text(encoding="ascii")
             version = 3 if node.id == 3 else 4
             path.write_text(text.replace("version: 2\n", f"version: 2\n    config_version: {version}\n", 1), encoding="ascii")
-        cluster.cut([1, 2], [3])
+        cluster.partition([1, 2], [3])
         for node in cluster.nodes.values():
             node.start_corosync()
         cluster.wait_quorate([1, 2], not_quorate=[3])

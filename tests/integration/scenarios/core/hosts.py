@@ -37,9 +37,9 @@ def _pid_namespaces(core):
                     node.host.run([*prefix, path, *options], ok=True)
             said = node.host.run([*prefix, program("quorate/quorate", "ours")])
             check("is quorate" in said.out, f"quorate on node {node.id}: {said}")
-        stranger = one.host.run([*_CONTAINER, "/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "/usr/sbin/corosync-cmapctl"])
-        check("CS_ERR_ACCESS" in stranger.err, f"a user without access, in a container: {stranger}")
-        cluster.cut([1], [2])
+        refused = one.host.run([*_CONTAINER, "/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "/usr/sbin/corosync-cmapctl"])
+        check("CS_ERR_ACCESS" in refused.err, f"a user without access, in a container: {refused}")
+        cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
     return run
 

@@ -81,7 +81,7 @@ def _pacemaker(lab):
 
     # A host loses its network: the others have quorum and take over; it has none and stops its service.
     rest = [i for i in nodes if i != holder]
-    cluster.cut([holder], rest)
+    cluster.partition([holder], rest)
     cluster.wait_quorate(rest, not_quorate=[holder])
     wait_for("the half without quorum to stop the service", lambda: holder not in _holders(nodes), MOVE_S)
     second = _wait_running(nodes, rest)
@@ -94,7 +94,7 @@ def _pacemaker(lab):
     second = _wait_running(nodes, list(nodes))
     rest = [i for i in nodes if i != second]
     nodes[second].kill_corosync()
-    cluster.cut([second], rest)
+    cluster.partition([second], rest)
     daemons[second].kill()
     cluster.wait_quorate(rest, not_quorate=[second])
     third = _wait_running({i: nodes[i] for i in rest}, rest)

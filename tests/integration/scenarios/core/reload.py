@@ -133,7 +133,7 @@ def _two_node(lab):
     for node in cluster.nodes.values():
         node.host.run([_CMAPCTL, "-s", "quorum.two_node", "u8", "1"], ok=True)
         wait_for("the log to say that two_node is ignored", lambda node=node: "two_node is ignored" in node.corosync.text(), 5)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
 
 

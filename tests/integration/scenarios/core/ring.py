@@ -57,7 +57,7 @@ def _life(letters, transport):
         _tools_agree(cluster)
 
         start = now_ns()
-        cluster.cut([1], [2, 3])
+        cluster.partition([1], [2, 3])
         cluster.wait_quorate([2, 3], not_quorate=[1])
         cluster.heal()
         cluster.wait_all()
@@ -196,7 +196,7 @@ def _shrink_by_more(lab):
     cluster = _cluster(lab, "ooooo", "knet")
     _take_out(cluster, (3, 4, 5))
     wait_for("node 1 to refuse while they are members", lambda: "n3 is still running and could" in cluster.nodes[1].corosync.text(), 10)
-    cluster.cut([1, 2], [3, 4, 5])
+    cluster.partition([1, 2], [3, 4, 5])
     cluster.wait_quorate([3, 4, 5], members=[3, 4, 5], not_quorate=[1, 2])
     check_equal(_take_out(cluster, (3, 4, 5)).status, 0, "status of the reload in a partition")
     wait_for("node 1 to say what to do", lambda: "run corosync-quorumtool -e 2" in cluster.nodes[1].corosync.text(), 10)

@@ -259,7 +259,7 @@ def _tools(core):
         monitors = _follow(one, "quorumtool", "-m")
         for monitor in monitors:
             monitor.printed(1, "Membership information")
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
         _check_monitors(monitors)
         _compare(lab, one, "alone, with the device's vote")

@@ -52,7 +52,7 @@ def _kind(letters, transport, **options):
     """A scenario function: a ring forms, is cut, heals, and one of its nodes restarts."""
     def run(lab):
         cluster = _cluster(lab, letters, transport, **options)
-        cluster.cut([1], [2, 3])
+        cluster.partition([1], [2, 3])
         cluster.wait_quorate([2, 3], not_quorate=[1])
         cluster.heal()
         cluster.wait_all()
@@ -380,7 +380,7 @@ def _key_taken_back(lab):
         wait_for("the reload", lambda turn=turn: all(each.corosync.text().count("has been reloaded") > turn for each in _ours(cluster)), 10)
     wait_for("node 2 to wait for node 1", lambda: "node 1 has not loaded it" in two.corosync.text(), 20)
     _was_quiet_since(cluster, start)
-    cluster.cut([2, 3], [1])
+    cluster.partition([2, 3], [1])
     wait_for("the others to finish the change", lambda: "are discarded" in two.corosync.text(), 30)
     check("are used for sending" not in one.corosync.text(), "node 1 reports a change of its key")
 
@@ -414,8 +414,8 @@ def _node_comes_and_goes(transport, letters):
     def run(lab):
         cluster = _cluster(lab, letters, transport, start=False)
         full = cluster.nodes[1].host.path("etc", "corosync.conf").read_text(encoding="ascii")
-        cut = full.rindex("    node {")
-        short = full[:cut] + full[full.index("    }\n", cut) + 6:]
+        last = full.rindex("    node {")
+        short = full[:last] + full[full.index("    }\n", last) + 6:]
         both = (cluster.nodes[1], cluster.nodes[2])
 
         def write(text):
@@ -484,7 +484,7 @@ def _stuck_in_split(lab):
     # Votequorum's part of each synchronisation contains the device's name.
     cluster.nodes[4].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-p", "udp", "-m", "string", "--algo", "bm", "--string", "Qdevice",
                                "-j", "DROP"], ok=True)
-    cluster.cut([1, 2], [3, 4])
+    cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4], deadline_s=45)
     wait_for("the reason in the log", lambda: "no ring was completed" in cluster.nodes[4].corosync.text(), 10)
 

@@ -27,7 +27,7 @@ def _vote(node):
 def _restart_in_ring_change(cluster, node, members):
     """Isolate the last node, and restart the device before the others have formed their new ring."""
     wait_cast(node, "yes")
-    cluster.cut(members, [cluster.config.nodes])
+    cluster.partition(members, [cluster.config.nodes])
     cluster.hold("the partition is not detected yet", cluster.config.node_ids, 0.5)
     check_equal(node.device.stop(), 0, "exit status")
     node.start_device_alone()
@@ -66,7 +66,7 @@ def device_restarted_behind_full_queue(lab):
     client = groups.add(1, "load", 65536, 200)
     groups.settle()
     wait_cast(node, "yes")
-    cluster.cut([1, 2, 3], [4])
+    cluster.partition([1, 2, 3], [4])
     client.talk()
     wait_for("the queue to be full", lambda: "flow_control (u32) = 2" in
              node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out, 5)

@@ -116,7 +116,7 @@ def _slow_split(arbiter):
         _wait_result(cluster, "pass")
         cluster.nodes[1].host.path("etc", "flag").write_text(f"#!/bin/sh\nexec /usr/bin/sleep {_HANG}\n", encoding="ascii")
         start = now_ns()
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         cluster.wait_quorate([2], not_quorate=[1])
         took_ms = (now_ns() - start) / 1e6
         lab.check_took("time to settle", took_ms, 9000, start)

@@ -33,14 +33,14 @@ for _arbiter in ("ours", "upstream"):
 
 
 @scenario(ours_only=True)
-def device_half_cut_off(lab):
+def device_two_of_four_isolated(lab):
     """Four nodes, default times: the favourite half loses the other half and the arbiter; the other half takes over in
     seconds, and the two never both believe in quorum."""
     arbiter, cluster = our_cluster(lab, nodes=4, timeout_ms=0)
     arbiter.wait_all_known()
     start = now_ns()
-    cluster.cut_arbiter(1, 2)
-    cluster.cut([1, 2], [3, 4])
+    cluster.block_arbiter(1, 2)
+    cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([3, 4], not_quorate=[1, 2])
     took_ms = (now_ns() - start) / 1e6
     limit_ms = DEFAULT_LEASE_MS + HOLD_MS + _SLACK_MS
@@ -51,14 +51,14 @@ def device_half_cut_off(lab):
 
 
 @scenario(ours_only=True)
-def device_killed_before_cut(lab):
+def device_killed_before_partition(lab):
     """The favourite's device is killed right before the LAN is cut: its voter, which outlives it, answers for the new ring
     at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
     _, cluster = our_cluster(lab, timeout_ms=10000, sync_timeout_ms=30000)
     wait_cast(cluster.nodes[1], "yes")
     cluster.nodes[1].kill_device()
     start = now_ns()
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
     lost_ms = lost_after_ms(cluster, 1, start)
     lab.check_took("node 1 stayed quorate", lost_ms, 2200 + _SLACK_MS, start)
@@ -76,11 +76,11 @@ def _mixed(arbiter):
             lab.device_flavour = flavour
             cluster.nodes[i].start_device()
         cluster.wait_all()
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
         cluster.heal()
         cluster.wait_all()
-        cluster.cut_host(1)
+        cluster.isolate_host(1)
         cluster.wait_quorate([2], not_quorate=[1])
         cluster.heal()
         cluster.wait_all()
@@ -102,7 +102,7 @@ def device_corosync_crashes_default_token(lab):
     waits for it."""
     arbiter, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, totem={"token_coefficient": 650})
     arbiter.wait_all_known()
-    cluster.cut([1, 2], [3, 4])
+    cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])
     cluster.hold("settled", [1, 2], 1)
     cluster.nodes[2].corosync.kill()  # its device waits for the next one

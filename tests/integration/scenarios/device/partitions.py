@@ -11,13 +11,13 @@ from .. import register
 _SLACK_MS = 1500
 
 
-def _cut_off(arbiter, **config):
+def _isolated(arbiter, **config):
     """The favourite loses LAN and arbiter; all times are defaults."""
     def run(lab):
         the_arbiter, cluster = our_cluster(lab, arbiter, timeout_ms=0, **config)
         the_arbiter.wait_all_known()
         start = now_ns()
-        cluster.cut_host(1)
+        cluster.isolate_host(1)
         cluster.wait_quorate([2], not_quorate=[1])
         took_ms = (now_ns() - start) / 1e6
         lab.note(f"settled after {took_ms:.0f} ms")
@@ -33,18 +33,18 @@ def _cut_off(arbiter, **config):
 
 for _arbiter in ("ours", "upstream"):
     for _algorithm in ("ffsplit", "lms"):
-        register(f"device_cut_off_{_arbiter}_{_algorithm}",
+        register(f"device_isolated_{_arbiter}_{_algorithm}",
                  f"Our device, {_arbiter} arbiter, {_algorithm}, default times: the favourite loses LAN and arbiter at "
                  "once; the other takes over in seconds, and the two never both believe in quorum.",
-                 _cut_off(_arbiter, algorithm=_algorithm), ours_only=True)
+                 _isolated(_arbiter, algorithm=_algorithm), ours_only=True)
 
 
-def _holder_cut_off(arbiter):
+def _holder_isolated(arbiter):
     def run(lab):
         _, cluster = our_cluster(lab, arbiter, timeout_ms=0)
-        cluster.cut([1], [2])
+        cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
-        cluster.cut_arbiter(1)
+        cluster.block_arbiter(1)
         cluster.wait_quorate([2], not_quorate=[1])
         check_no_overlap(lab)
         cluster.heal_arbiter(1)
@@ -59,4 +59,4 @@ for _arbiter in ("ours", "upstream"):
     register(f"device_holder_loses_{_arbiter}",
              f"Our device, {_arbiter} arbiter: two nodes split, then packets between holder and arbiter vanish; the vote "
              "moves only when the holder has given it up.",
-             _holder_cut_off(_arbiter), ours_only=True)
+             _holder_isolated(_arbiter), ours_only=True)

@@ -193,7 +193,7 @@ def _under_load(arbiter, groups, changes):
             for one in cluster.nodes.values():
                 cluster.write_config(one)
             reload_without_waiting()
-            cluster.cut(*groups)
+            cluster.partition(*groups)
             while set(others) & set(cluster.quorate()):
                 reload_without_waiting()
                 pause_ms(200)

@@ -32,23 +32,23 @@ def _stop_agent(lab, cluster):
 
 
 @scenario(ours_only=True)
-def device_stopped_before_cut(lab):
+def device_stopped_before_partition(lab):
     """The favourite's device is stopped, then the LAN is cut: its voter, which knows when the lease ends and sees the new
     ring itself, answers votequorum; the other node wins."""
     _, cluster = our_cluster(lab, timeout_ms=0)
     wait_cast(cluster.nodes[1], "yes")
     _stop_agent(lab, cluster)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     _goes_on(lab, cluster)
 
 
 @scenario(ours_only=True)
-def device_stopped_after_cut(lab):
+def device_stopped_after_partition(lab):
     """The same, with the device stopped between the cut and the new ring."""
     _, cluster = our_cluster(lab, timeout_ms=0)
     wait_cast(cluster.nodes[1], "yes")
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.hold("the LAN is cut, Totem has not noticed", [1, 2], 1)
     _stop_agent(lab, cluster)
     cluster.wait_quorate([2], not_quorate=[1])
@@ -76,30 +76,30 @@ def device_stopped_in_sync(lab):
     told its voter to cast nothing yet, and even that expires."""
     cluster, flags = _with_heuristics(lab)
     flags[1].write_text("#!/bin/sh\nexec /usr/bin/sleep 864215\n", encoding="ascii")
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     wait_for("node 1 to synchronise", lambda: status(cluster.nodes[1]).get("synchronising"), 10)
     _stop_agent(lab, cluster)
     cluster.wait_quorate([2], not_quorate=[1])
     check_no_overlap(lab)
 
 
-def _voter_stopped(cut_first):
+def _voter_stopped(partition_first):
     def run(lab):
         _, cluster = our_cluster(lab, timeout_ms=0)
         node = cluster.nodes[1]
         split(cluster, 1, 2)
         voter, start = helper(node, _VOTER), now_ns()
-        if cut_first:
-            cluster.cut_arbiter(1)
+        if partition_first:
+            cluster.block_arbiter(1)
         os.kill(voter, signal.SIGSTOP)
         lab.note("voter of node 1 stopped (SIGSTOP)")
         wait_for("another voter", lambda: helper(node, _VOTER) not in (None, voter), 3)
         check("The voter has not answered" in node.device.text(), "the log says so")
-        if not cut_first:
+        if not partition_first:
             wait_cast(node, "yes")
             cluster.hold("the voter was stopped", [1], 1)
             cluster.check_quorate_since([1], start)
-            cluster.cut_arbiter(1)
+            cluster.block_arbiter(1)
         cluster.wait_quorate([2], not_quorate=[1])
         check(status(node)["vote"]["cast"] == "no", "status tells what was carried out")
         check_no_overlap(lab)
@@ -120,7 +120,7 @@ def device_voter_stopped_as_lease_ends(lab):
     node = cluster.nodes[1]
     split(cluster, 1, 2)
     voter = helper(node, _VOTER)
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     wait_for("the lease to be nearly over", lambda: status(node)["vote"]["lease_left_ms"] < 400, 10)
     os.kill(voter, signal.SIGSTOP)
     lab.note("voter of node 1 stopped (SIGSTOP)")
@@ -129,7 +129,7 @@ def device_voter_stopped_as_lease_ends(lab):
 
 
 @scenario(ours_only=True)
-def device_voter_stopped_before_cut(lab):
+def device_voter_stopped_before_partition(lab):
     """The favourite's voter is stopped in a healthy cluster, and the LAN is cut at once: the favourite still keeps quorum,
     and the other never has it."""
     _, cluster = our_cluster(lab, timeout_ms=0)
@@ -137,7 +137,7 @@ def device_voter_stopped_before_cut(lab):
     start = now_ns()
     os.kill(helper(cluster.nodes[1], _VOTER), signal.SIGSTOP)
     lab.note("voter of node 1 stopped (SIGSTOP)")
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.check_quorate_since([1], start)
     check_no_overlap(lab)
@@ -150,7 +150,7 @@ def device_voter_stopped_in_sync(lab):
     node, start = cluster.nodes[1], now_ns()
     flags[1].write_text("#!/bin/sh\nexec /usr/bin/sleep 2\n", encoding="ascii")
     voter = helper(node, _VOTER)
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     wait_for("node 1 to synchronise", lambda: status(node).get("synchronising"), 10)
     os.kill(voter, signal.SIGSTOP)
     lab.note("voter of node 1 stopped (SIGSTOP)")
@@ -173,7 +173,7 @@ def device_voter_without_successor(lab):
     wait_for("the voter's silence", lambda: "The voter has not answered" in node.device.text(), 10)
     node.corosync.signal(signal.SIGCONT)
     cluster.hold("the core has paused", [1], 1)
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     cluster.wait_quorate([2], not_quorate=[1])
     check_no_overlap(lab)
     check(helper(node, _VOTER) == voter, "the voter was replaced")

@@ -75,7 +75,7 @@ def device_tool_json(lab):
     """The JSON status says what the text says, and more: timing, lease, and in one sentence why there is, or is not, a
     vote, on both sides of a split and without an arbiter."""
     arbiter, cluster = our_cluster(lab, timeout_ms=5000, tie_breaker="highest")
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.wait_votes({1: "NACK", 2: "ACK"})
     found = {i: json.loads(_tool(cluster.nodes[i], "ours", "-s", "--format=json").out) for i in (1, 2)}

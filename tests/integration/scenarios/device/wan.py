@@ -17,10 +17,10 @@ def _check_round_trip(cluster):
         check(fastest_ms >= 50, f"the fastest round trip of node {node.id} was {fastest_ms} ms")
 
 
-def _cut_off(cluster):
+def _isolated(cluster):
     """The favourite loses LAN and arbiter; returns how long it takes from the cut until the other half is quorate."""
     start = now_ns()
-    cluster.cut_host(1)
+    cluster.isolate_host(1)
     cluster.wait_quorate([2], not_quorate=[1])
     took_ms = (now_ns() - start) / 1e6
     cluster.lab.note(f"settled after {took_ms:.0f} ms")
@@ -36,7 +36,7 @@ def _wan(flavour):
         cluster.wait_all()
         cluster.check_quorate_since([1], start)
         arbiter.wait_all_known()
-        _cut_off(cluster)
+        _isolated(cluster)
         check_no_overlap(lab)
     return run
 
@@ -88,7 +88,7 @@ def device_lossy(lab):
     arbiter.wait_all_known()
     _check_no_alarm(cluster, start)
     failover = now_ns()
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     cluster.wait_quorate([2], not_quorate=[1])
     took_ms = (now_ns() - failover) / 1e6
     lab.check_took("time to settle", took_ms, FAILOVER_MS, failover)

@@ -51,13 +51,13 @@ def hostile_silent_crowd(lab):
 def hostile_socket_memory(lab):
     """A stranger sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
     siege = Siege(lab)
-    with socket.socket() as stranger:
-        stranger.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
-        stranger.connect((siege.address, 5403))
-        stranger.settimeout(1)
+    with socket.socket() as unauthenticated:
+        unauthenticated.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+        unauthenticated.connect((siege.address, 5403))
+        unauthenticated.settimeout(1)
         with contextlib.suppress(TimeoutError):
             for _ in range(1000):
-                stranger.sendall(qnet.message(Type.ECHO_REQUEST) * 4000)
+                unauthenticated.sendall(qnet.message(Type.ECHO_REQUEST) * 4000)
         sockets = siege.arbiter.host.run(["/usr/bin/ss", "-tmn"], ok=True).out
         most = max(int(received) + int(unsent) for received, unsent in re.findall(r"skmem:\(r(\d+),.*?,w(\d+),", sockets))
         check(most < 100000, f"a socket holds {most} bytes")
@@ -191,7 +191,7 @@ def hostile_deaf_members(lab):
 
 
 @scenario(ours_only=True)
-def hostile_deaf_strangers(lab):
+def hostile_clients_that_never_read(lab):
     """Peers without INIT that provoke tens of thousands of error replies and never read them."""
     siege = Siege(lab)
 
@@ -345,7 +345,7 @@ def hostile_rush(lab):
 
 
 @scenario(ours_only=True)
-def hostile_no_descriptors_for_newcomers(lab):
+def hostile_no_descriptors_for_new_connections(lab):
     """The arbiter serves only members and has no descriptor left when another client comes: it sleeps until there is something to do,
     and admits the client as soon as a member has left."""
     siege = Siege(lab, "-s", "req")
@@ -355,13 +355,13 @@ def hostile_no_descriptors_for_newcomers(lab):
         next_free = min(set(range(len(used) + 1)) - used)
         former = resource.prlimit(process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(process.pid, resource.RLIMIT_NOFILE, (next_free, former[1]))
-        with siege.probe("beta") as newcomer:
-            newcomer.send(qnet.preinit("beta"))
+        with siege.probe("beta") as new_client:
+            new_client.send(qnet.preinit("beta"))
             wait_for("a word about it in the log", lambda: "Clients are refused" in siege.arbiter.log, 10)
             woken = process.times_woken()
             watch_for("the arbiter wakes up for a client that it cannot serve", lambda: process.times_woken() - woken > 50, 2)
             second.close()
-            newcomer.expect(Type.PREINIT_REPLY)
+            new_client.expect(Type.PREINIT_REPLY)
         resource.prlimit(process.pid, resource.RLIMIT_NOFILE, former)
     siege.unharmed()
 

@@ -39,7 +39,7 @@ def _check_overtakes(siege, crowd, request):
 
 
 @scenario(ours_only=True)
-def hostile_fairness_newcomers(lab):
+def hostile_fairness_new_connections(lab):
     """A member does not wait behind thousands of connections that have not joined a cluster."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     siege = Siege(lab)

@@ -11,7 +11,7 @@ import tempfile
 import threading
 import time
 
-from lab import costly, libssl, qnet, strangers
+from lab import costly, libssl, qnet, attackers
 from lab.qnet import Error, Option, Type
 from lab.siege import GOOD_NUMBER, Siege
 from lab.wait import Failure, check, check_equal, wait_for
@@ -97,10 +97,10 @@ def hostile_costly_certificates(lab):
     good = lab.certificates / "probe" / "alpha.pem"
     with tempfile.NamedTemporaryFile("w", encoding="ascii") as chain:
         print(good.read_text(encoding="ascii"), ssl.DER_cert_to_PEM_cert(costly.own_curve()), sep="\n", file=chain, flush=True)
-        siege.contexts["costly", None] = strangers.trusting_context(chain.name)
+        siege.contexts["costly", None] = attackers.trusting_context(chain.name)
         _refused(siege, "costly", "alpha", None)
-        check("granted" in strangers.say(siege.address, b"", certificate=good), "enrolment does not accept the good certificate")
-        check_equal(strangers.say(siege.address, b"", certificate=chain.name), "", "the answer of enrolment")
+        check("granted" in attackers.say(siege.address, b"", certificate=good), "enrolment does not accept the good certificate")
+        check_equal(attackers.say(siege.address, b"", certificate=chain.name), "", "the answer of enrolment")
     siege.served("after costly certificates")
 
 

@@ -44,7 +44,7 @@ def doctor_two_nodes(lab):
 
     lab.the_arbiter.stop()
     wait_first(one, "arbiter", "onnection refused")
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     wait_first(one, "arbiter", "does not answer")
     lab.wires.unplug("lan", "n2")
     wait_first(one, "no_quorum", "cannot reach any other host")
@@ -93,7 +93,7 @@ def doctor_three_nodes(lab):
     cluster = lab.cluster(nodes=3)
     three = cluster.nodes[3]
     wait_names(three, ["odd_with_ffsplit", "one_link", "not_encrypted"])
-    cluster.cut([1, 2], [3])
+    cluster.partition([1, 2], [3])
     cluster.wait_quorate([1, 2], not_quorate=[3])
     wait_first(three, "no_quorum", "Do not force quorum on this node")
     wait_first(cluster.nodes[1], "node_missing", "n3 is missing")

@@ -117,7 +117,7 @@ def metrics_and_alerts(lab):
     ends = int(float(_metrics(one)['quorate_certificate_expiry_timestamp_seconds{of="node"}']))
     prometheus.scrape(now=ends - 13 * 86400)
 
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     lab.wires.unplug("lan", "n2")
     cluster.wait_quorate([], not_quorate=[1])
     wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
@@ -225,7 +225,7 @@ def report_without_secrets(lab):
     invited = lab.the_arbiter.host.run([program("corosync-qnetd-certutil", "ours"), "--invite", "beta", "--node", "x"])
     codes = re.findall(r"\b[A-Za-z0-9]{4,}(?:-[A-Za-z0-9]{4,})+\b", invited.out)
     check(codes, f"a code in {invited}")
-    cluster.cut([1], [2])
+    cluster.partition([1], [2])
     cluster.wait_one_quorate()
     cluster.heal()
     cluster.wait_all()

@@ -114,7 +114,7 @@ def serve_node(lab):
     watches = [one.host.start([program("quorate/quorate", "ours"), "watch", *options], log="watch-events") for options in ([], ["--format=json"])]
     two.kill()
     wait_for("an event", lambda: "node_left" in [event["name"] for event in serve.status()["events"]], _NOTICED_S * 4)
-    cluster.cut_arbiter(1)
+    cluster.block_arbiter(1)
     wait_for("no quorum in metrics", lambda: serve.metrics().get("ha_cluster_corosync_quorate") == "0", _NOTICED_S * 4)
     for watch in watches:
         wait_for("quorate watch to tell", lambda watch=watch: "lost quorum" in watch.text(), _NOTICED_S)

@@ -86,7 +86,7 @@ static void launch(struct stack_cluster *cluster, uint32_t from, uint32_t to, co
 {
     struct stack_flight *flight;
 
-    if (to == from || cluster->cut[from][to] ||
+    if (to == from || cluster->blocked[from][to] ||
         (cluster->loses != NULL && cluster->loses(from, to, bytes, size)))
         return;
     flight = malloc(sizeof(*flight) + size);
@@ -303,7 +303,7 @@ static void land(struct stack_cluster *cluster)
     struct stack_flight *flight = cluster->first;
 
     cluster->first = flight->next;
-    if (cluster->hosts[flight->to].stack != NULL && !cluster->cut[flight->from][flight->to])
+    if (cluster->hosts[flight->to].stack != NULL && !cluster->blocked[flight->from][flight->to])
         stack_cluster_step(cluster, flight->to,
                            &(struct stack_event){
                                .type = STACK_EV_DATAGRAM,
@@ -351,11 +351,11 @@ void stack_cluster_run_until_ready(struct stack_cluster *cluster, uint32_t id)
     assert_true(cluster->hosts[id].ready);
 }
 
-void stack_cluster_cut(struct stack_cluster *cluster, uint32_t mask)
+void stack_cluster_partition(struct stack_cluster *cluster, uint32_t mask)
 {
     for (uint32_t from = 1; from <= STACK_NODES_MAX; from++)
         for (uint32_t to = 1; to <= STACK_NODES_MAX; to++)
-            cluster->cut[from][to] = (mask >> (from - 1) & 1) != (mask >> (to - 1) & 1);
+            cluster->blocked[from][to] = (mask >> (from - 1) & 1) != (mask >> (to - 1) & 1);
 }
 
 /* ---- clients ------------------------------------------------------------------------------------------- */

@@ -40,7 +40,7 @@ struct stack_host {
 struct stack_cluster {
     uint64_t now_us;
     uint64_t last_conn;
-    bool cut[STACK_NODES_MAX + 1][STACK_NODES_MAX + 1];
+    bool blocked[STACK_NODES_MAX + 1][STACK_NODES_MAX + 1];
     /* NULL, or whether a datagram is lost although its path is not cut */
     bool (*loses)(uint32_t from, uint32_t to, const uint8_t *bytes, size_t size);
     struct stack_flight *first, *last;            /* datagrams under way */
@@ -62,7 +62,7 @@ void stack_cluster_run_ms(struct stack_cluster *cluster, uint64_t ms);
 /* Until the node is ready; fails the test after 20 s. */
 void stack_cluster_run_until_ready(struct stack_cluster *cluster, uint32_t id);
 /* Nodes of the mask (bit id - 1) hear only one another, and so do the others. */
-void stack_cluster_cut(struct stack_cluster *cluster, uint32_t mask);
+void stack_cluster_partition(struct stack_cluster *cluster, uint32_t mask);
 
 /* The node's files say this now: read, compared and handed over, as the daemon answers OUTBOX_RELOAD. */
 void stack_cluster_reload(struct stack_cluster *cluster, uint32_t id, const char *config);
