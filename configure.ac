@@ -31,6 +31,9 @@ AC_ARG_ENABLE([sanitizers],
 AC_ARG_ENABLE([fuzzing],
     [AS_HELP_STRING([--enable-fuzzing], [link the fuzz targets with libFuzzer (needs clang)])],
     [], [enable_fuzzing=no])
+AC_ARG_WITH([etcd],
+    [AS_HELP_STRING([--without-etcd], [no groups of arbiters, and no need for libcurl])],
+    [], [with_etcd=yes])
 AC_ARG_WITH([systemd],
     [AS_HELP_STRING([--without-systemd], [no readiness and watchdog notification])],
     [], [with_systemd=auto])
@@ -67,8 +70,10 @@ PKG_CHECK_MODULES([NSS], [nss >= 3.60])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
 PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common])
 PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71])
-# Only its headers: the arbiter loads the library when it is told to use etcd.
-PKG_CHECK_MODULES([CURL], [libcurl >= 7.87])
+AS_IF([test "$with_etcd" != no],
+    [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [],
+        [AC_MSG_ERROR([$CURL_PKG_ERRORS. Install libcurl's headers, or configure with --without-etcd.])])])
+AM_CONDITIONAL([WITH_ETCD], [test "$with_etcd" != no])
 PKG_CHECK_MODULES([KNET], [libknet >= 1.16])
 q_save_CFLAGS=$CFLAGS
 CFLAGS="$CFLAGS $KNET_CFLAGS"
@@ -182,6 +187,7 @@ AC_MSG_NOTICE([
     sanitizers        $enable_sanitizers
     libFuzzer         $enable_fuzzing
     unit tests        $have_cmocka
+    etcd              $with_etcd
     systemd notify    $have_systemd
     prefix            $prefix
 ])

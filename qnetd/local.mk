@@ -37,7 +37,6 @@ libqnetd_logic_a_SOURCES = \
 noinst_LIBRARIES += libqnetd.a
 
 libqnetd_a_SOURCES = \
-	qnetd/etcd/client.c \
 	qnetd/etcd/client.h \
 	qnetd/etcd/group.c \
 	qnetd/etcd/group.h \
@@ -79,10 +78,15 @@ libqnetd_a_SOURCES = \
 	qnetd/status/status.c \
 	qnetd/status/status.h \
 	qnetd/status/text.c
+if WITH_ETCD
+libqnetd_a_SOURCES += qnetd/etcd/client.c
+else
+libqnetd_a_SOURCES += qnetd/etcd/no_client.c
+endif
 
 bin_PROGRAMS += corosync-qnetd
 corosync_qnetd_SOURCES = qnetd/main.c
-corosync_qnetd_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS)
+corosync_qnetd_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS) $(CURL_LIBS)
 
 bin_PROGRAMS += corosync-qnetd-tool
 corosync_qnetd_tool_SOURCES = \

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qnetd/etcd/client.h"
 
-#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -17,7 +16,6 @@
 #include "common/os/loop_timer.h"
 #include "qnetd/logic/owner.h"
 
-#define LIBCURL "libcurl.so.4"
 #define ANSWER_SIZE_MAX (32u << 20)
 #define PASSWORD_SIZE_MAX 1024
 #define ERROR_SIZE 256
@@ -30,19 +28,6 @@
  * its leader, and nobody can log in then.
  */
 #define LOGIN_RENEWAL_MS 60000
-
-/* clang-format off */
-#define CURL_FUNCTIONS(X) \
-    X(easy_cleanup) X(easy_getinfo) X(easy_init) X(easy_perform) X(easy_setopt) X(easy_strerror) \
-    X(global_init) X(multi_add_handle) X(multi_cleanup) X(multi_info_read) X(multi_init) \
-    X(multi_remove_handle) X(multi_setopt) X(multi_socket_action) X(slist_append) X(slist_free_all)
-/* clang-format on */
-#define DECLARE(name) __typeof__(curl_##name) *name;
-#define RESOLVE(name) found = found && (curl.name = dlsym(library, "curl_" #name)) != NULL;
-
-static struct {
-    CURL_FUNCTIONS(DECLARE)
-} curl;
 
 struct etcd_request {
     CURL *easy; /* NULL: idle */
@@ -91,10 +76,10 @@ static bool prepare(struct etcd_client *client, struct etcd_request *request, co
              is_login ? "auth/authenticate" : "kv/txn");
     request->member = client->member;
     request->body = json_dumps(body, JSON_COMPACT);
-    request->easy = curl.easy_init();
+    request->easy = curl_easy_init();
     if (!is_login && client->authorization != NULL)
-        request->headers = curl.slist_append(NULL, json_string_value(client->authorization));
-#define SET(option, value) (curl.easy_setopt(request->easy, CURLOPT_##option, value) == CURLE_OK)
+        request->headers = curl_slist_append(NULL, json_string_value(client->authorization));
+#define SET(option, value) (curl_easy_setopt(request->easy, CURLOPT_##option, value) == CURLE_OK)
     return request->body != NULL && request->easy != NULL && SET(URL, url) && SET(PROXY, "") &&
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && SET(HTTPHEADER, request->headers) &&
            SET(POSTFIELDS, request->body) && SET(PRIVATE, request) && SET(ERRORBUFFER, request->error) &&
@@ -109,10 +94,10 @@ static bool prepare(struct etcd_client *client, struct etcd_request *request, co
 static void release(struct etcd_client *client, struct etcd_request *request)
 {
     if (request->easy != NULL) {
-        curl.multi_remove_handle(client->multi, request->easy);
-        curl.easy_cleanup(request->easy);
+        curl_multi_remove_handle(client->multi, request->easy);
+        curl_easy_cleanup(request->easy);
     }
-    curl.slist_free_all(request->headers);
+    curl_slist_free_all(request->headers);
     free(request->body);
     q_buf_fini(&request->answer);
     *request = (struct etcd_request){0};
@@ -123,7 +108,7 @@ static bool start(struct etcd_client *client, struct etcd_request *request, cons
 {
     request->on_answer = on_answer;
     request->data = data;
-    if (prepare(client, request, body) && curl.multi_add_handle(client->multi, request->easy) == CURLM_OK)
+    if (prepare(client, request, body) && curl_multi_add_handle(client->multi, request->easy) == CURLM_OK)
         return true;
     release(client, request);
     return false;
@@ -156,7 +141,7 @@ static void describe_failure(const struct etcd_client *client, const struct etcd
     const char *message = json_string_value(json_object_get(answer, "message"));
 
     if (result != CURLE_OK)
-        message = request->error[0] != '\0' ? request->error : curl.easy_strerror(result);
+        message = request->error[0] != '\0' ? request->error : curl_easy_strerror(result);
     if (message != NULL)
         snprintf(error, ERROR_SIZE, "%.80s: %.170s", member, message);
     else
@@ -172,7 +157,7 @@ static void finish(struct etcd_client *client, struct etcd_request *request, CUR
     char error[ERROR_SIZE] = "";
     long status = 0;
 
-    curl.easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
+    curl_easy_getinfo(request->easy, CURLINFO_RESPONSE_CODE, &status);
     if (result != CURLE_OK || status != 200 || json_object_get(answer, "header") == NULL) {
         /* 400: no token, or one from before the users were changed. 401: it has expired. */
         bool needs_login =
@@ -214,7 +199,7 @@ void etcd_client_send_last(struct etcd_client *client, json_t *txn)
 
     etcd_client_cancel(client);
     if (prepare(client, &request, txn))
-        (void)curl.easy_perform(request.easy);
+        (void)curl_easy_perform(request.easy);
     release(client, &request);
     json_decref(txn);
 }
@@ -231,11 +216,11 @@ static void advance(struct etcd_client *client, curl_socket_t fd)
     const CURLMsg *done;
     int count;
 
-    curl.multi_socket_action(client->multi, fd, 0, &count);
-    while ((done = curl.multi_info_read(client->multi, &count)) != NULL) {
+    curl_multi_socket_action(client->multi, fd, 0, &count);
+    while ((done = curl_multi_info_read(client->multi, &count)) != NULL) {
         char *request = NULL;
 
-        curl.easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &request);
+        curl_easy_getinfo(done->easy_handle, CURLINFO_PRIVATE, &request);
         finish(client, (struct etcd_request *)request, done->data.result);
     }
 }
@@ -288,20 +273,6 @@ static int set_timer(CURLM *multi, long delay_ms, void *data)
 
 /* ---- start and end ------------------------------------------------------------------------------------- */
 
-static enum q_err load_libcurl(struct q_failure *why)
-{
-    void *library = dlopen(LIBCURL, RTLD_NOW);
-    bool found = library != NULL;
-
-    CURL_FUNCTIONS(RESOLVE)
-    if (!found)
-        return q_fail(why, Q_ERR_NOT_FOUND,
-                      "The setting etcd needs libcurl (%s). Install the package libcurl4", dlerror());
-    if (curl.global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-        return q_fail(why, Q_ERR_IO, "Can't initialise libcurl");
-    return Q_OK;
-}
-
 static enum q_err check_files(const struct settings *settings, struct q_failure *why)
 {
     const char *paths[] = {settings->etcd_ca_file, settings->etcd_cert_file, settings->etcd_key_file,
@@ -340,22 +311,24 @@ enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, str
     enum q_err err;
 
     *out = NULL;
-    if ((err = check_files(settings, why)) != Q_OK || (err = load_libcurl(why)) != Q_OK)
+    if ((err = check_files(settings, why)) != Q_OK)
         return err;
+    if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
+        return q_fail(why, Q_ERR_IO, "Can't initialise libcurl");
     *out = client = malloc(sizeof(*client));
     if (client == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
     *client = (struct etcd_client){.loop = loop, .settings = settings, .timer.fd = -1};
-    client->multi = curl.multi_init();
+    client->multi = curl_multi_init();
     client->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     if (client->multi == NULL || client->epoll_fd < 0 ||
         loop_timer_open(&client->timer, loop, QB_LOOP_HIGH, on_timer, client) != Q_OK ||
         qb_loop_poll_add(loop, QB_LOOP_HIGH, client->epoll_fd, EPOLLIN, client, on_sockets) != 0)
         return q_fail(why, Q_ERR_IO, "Can't create the client for etcd: %s", strerror(errno));
-    curl.multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
-    curl.multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
-    curl.multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, set_timer);
-    curl.multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
+    curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
+    curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
+    curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+    curl_multi_setopt(client->multi, CURLMOPT_TIMERDATA, client);
     return settings->etcd_user != NULL ? read_credentials(client, why) : Q_OK;
 }
 
@@ -365,7 +338,7 @@ void etcd_client_free(struct etcd_client *client)
         return;
     etcd_client_cancel(client);
     release(client, &client->login);
-    curl.multi_cleanup(client->multi);
+    curl_multi_cleanup(client->multi);
     loop_timer_close(&client->timer);
     if (client->epoll_fd >= 0) {
         qb_loop_poll_del(client->loop, client->epoll_fd);

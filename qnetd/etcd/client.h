@@ -3,7 +3,7 @@
  * Sends transactions to etcd's JSON gateway without blocking the loop. It uses one member until a request
  * fails there, then the next one, and logs in whenever etcd demands it. It does not look into transactions.
  *
- * libcurl is loaded by etcd_client_new, so a single arbiter needs neither it nor its thirty libraries.
+ * client.c implements this with libcurl. A build with --without-etcd has no_client.c instead.
  */
 #ifndef QUORATE_QNETD_ETCD_CLIENT_H
 #define QUORATE_QNETD_ETCD_CLIENT_H

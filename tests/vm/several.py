@@ -9,7 +9,7 @@ from trees import PACKAGES, base, blocks, ours_depend
 
 
 def tree():
-    return base("etcd", BOOT + SSH + ours_depend(), ["libcurl4", "etcd-server", "etcd-client", "openssl", "rsync"])
+    return base("etcd", BOOT + SSH + ours_depend(), ["etcd-server", "etcd-client", "openssl", "rsync"])
 
 
 def follow(machine, step):

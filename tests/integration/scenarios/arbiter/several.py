@@ -3,7 +3,6 @@
 
 import contextlib
 import os
-import pathlib
 import random
 import select
 import signal
@@ -85,7 +84,7 @@ def several_rivals(lab):
 @scenario(ours_only=True)
 def several_etcd_problems(lab):
     """While etcd stands still, no answer leaves, a client cannot pile answers up, and newcomers are sent on. A key of an unknown format
-    stops only its cluster. After etcd has lost its data, the arbiter distrusts every cluster. Without etcd, libcurl is not loaded."""
+    stops only its cluster. After etcd has lost its data, the arbiter distrusts every cluster."""
     group = Group(lab, arbiters=1, members=1).start()
     arbiter, member = group.arbiters[0], group.members[0]
     lab.wires.attach("arb", 200)
@@ -116,13 +115,9 @@ def several_etcd_problems(lab):
     with _probe(lab, arbiter).join("alpha", 1):
         check("earlier arbiter are not known" in arbiter.tool("-s", "-v").out, "a cluster without a record is distrusted")
 
-    def has_libcurl():
-        return "libcurl" in pathlib.Path(f"/proc/{arbiter.process.pid}/maps").read_text(encoding="utf-8")
-    check(has_libcurl(), "libcurl is loaded")
     arbiter.stop()
     wait_for("its key to be deleted", lambda: not member.ctl("get", "--prefix", "/quorate/arbiters/").out, 10)
     arbiter.start(options=[])
-    check(not has_libcurl(), "libcurl is not loaded without etcd")
     check("are not known for certain" in arbiter.log, "a single arbiter distrusts the state directory that one of several left")
 
 
