@@ -53,27 +53,39 @@ FUZZERS =
 PROGRAM_TESTS =
 INTEGRATION_TESTS =
 LINT_TESTS =
+SIM_BINARIES =
 
 include common/local.mk
 include qnetd/local.mk
+if BUILD_DEVICE
 include qdevice/local.mk
+endif
+if BUILD_CORE
 include core/local.mk
 include core/tools/local.mk
+endif
 include certs/local.mk
 include certs/x509/local.mk
 include certs/store/local.mk
 include certs/tools/local.mk
 include certs/enrol/local.mk
+if BUILD_QUORATE
 include quorate/local.mk
+endif
 include init/local.mk
 include docs/local.mk
 include tests/unit/local.mk
 include tests/trace/local.mk
-include tests/sim/local.mk
 include tests/fuzz/local.mk
+include tests/lint/local.mk
+# These play whole clusters.
+if BUILD_EVERYTHING
+include tests/sim/local.mk
 include tests/integration/local.mk
 include tests/bench/local.mk
-include tests/lint/local.mk
+else
+CLUSTER_SKIP = the simulators and the scenarios need core, device and etcd support
+endif
 
 # -- running the tests ----------------------------------------------------------------------------
 # tests.list is what tests/run.py reads: lines of suite, path (in the build or
@@ -88,6 +100,7 @@ tests.list: Makefile
 	for t in $(PROGRAM_TESTS); do echo "program $$t"; done; \
 	for t in $(INTEGRATION_TESTS); do echo "integration $$t"; done; \
 	for t in $(LINT_TESTS); do echo "lint $$t"; done; \
+	test -z "$(CLUSTER_SKIP)" || echo "integration tests/integration/run.py $(CLUSTER_SKIP)"; \
 	} > $@.tmp && mv $@.tmp $@
 CLEANFILES += tests.list
 
@@ -102,7 +115,7 @@ check_PROGRAMS += $(SIM_BINARIES) $(FUZZERS)
 check-build: all-am $(check_PROGRAMS) tests.list
 check-local: check-build
 	$(PYTHON3) $(top_srcdir)/tests/run.py $(if $(SUITES),--suites "$(SUITES)") .
-.PHONY: check-build
+.PHONY: bench-build check-build install-core-tools uninstall-core-tools
 
 # -- distribution ---------------------------------------------------------------------------------
 # Tests, documents and unit files are taken as directories, so that nobody needs to list samples and corpora.

@@ -23,6 +23,13 @@ AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-define no-dependencies dist-xz 
 AM_SILENT_RULES([yes])
 
 # -- options --------------------------------------------------------------------------------------
+AC_ARG_ENABLE([core],
+    [AS_HELP_STRING([--disable-core], [do not build corosync-core and its tools, which need libknet])],
+    [], [enable_core=yes])
+AC_ARG_ENABLE([device],
+    [AS_HELP_STRING([--disable-device], [do not build corosync-qdevice and its tools. Together with --disable-core
+        this leaves only the arbiter, which needs none of Corosync's libraries])],
+    [], [enable_device=yes])
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])],
     [], [enable_werror=no])
 AC_ARG_ENABLE([sanitizers],
@@ -68,17 +75,29 @@ PKG_CHECK_MODULES([LIBQB], [libqb >= 2.0])
 PKG_CHECK_MODULES([OPENSSL], [openssl >= 3.0])
 PKG_CHECK_MODULES([NSS], [nss >= 3.60])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
-PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common])
-PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71])
+# The command quorate is built with either of a node's daemons.
+enable_quorate=no
+AS_IF([test "$enable_core" != no || test "$enable_device" != no],
+    [enable_quorate=yes
+     q_hint="Install the missing headers, or build only the arbiter with --disable-core --disable-device."
+     PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common], [],
+        [AC_MSG_ERROR([$COROSYNC_PKG_ERRORS. $q_hint])])
+     PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71], [], [AC_MSG_ERROR([$MICROHTTPD_PKG_ERRORS. $q_hint])])])
 AS_IF([test "$with_etcd" != no],
     [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [],
         [AC_MSG_ERROR([$CURL_PKG_ERRORS. Install libcurl's headers, or configure with --without-etcd.])])])
+AS_IF([test "$enable_core" != no],
+    [PKG_CHECK_MODULES([KNET], [libknet >= 1.16], [],
+        [AC_MSG_ERROR([$KNET_PKG_ERRORS. Install libknet's headers, or configure with --disable-core.])])
+     q_save_CFLAGS=$CFLAGS
+     CFLAGS="$CFLAGS $KNET_CFLAGS"
+     AC_CHECK_DECLS([knet_handle_setprio_dscp], [], [], [[#include <libknet.h>]])
+     CFLAGS=$q_save_CFLAGS])
+AM_CONDITIONAL([BUILD_CORE], [test "$enable_core" != no])
+AM_CONDITIONAL([BUILD_DEVICE], [test "$enable_device" != no])
+AM_CONDITIONAL([BUILD_QUORATE], [test "$enable_quorate" != no])
 AM_CONDITIONAL([WITH_ETCD], [test "$with_etcd" != no])
-PKG_CHECK_MODULES([KNET], [libknet >= 1.16])
-q_save_CFLAGS=$CFLAGS
-CFLAGS="$CFLAGS $KNET_CFLAGS"
-AC_CHECK_DECLS([knet_handle_setprio_dscp], [], [], [[#include <libknet.h>]])
-CFLAGS=$q_save_CFLAGS
+AM_CONDITIONAL([BUILD_EVERYTHING], [test "$enable_core" != no && test "$enable_device" != no && test "$with_etcd" != no])
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes],
     [have_cmocka=no
      AC_MSG_WARN([cmocka was not found: the unit and trace tests will be skipped])])
@@ -182,12 +201,15 @@ AC_OUTPUT
 
 AC_MSG_NOTICE([
     $PACKAGE_NAME $PACKAGE_VERSION
+    arbiter           yes (etcd: $with_etcd)
+    device            $enable_device
+    core              $enable_core
+    quorate           $enable_quorate
     compiler          $CC $CFLAGS
     warnings          errors: $enable_werror
     sanitizers        $enable_sanitizers
     libFuzzer         $enable_fuzzing
     unit tests        $have_cmocka
-    etcd              $with_etcd
     systemd notify    $have_systemd
     prefix            $prefix
 ])

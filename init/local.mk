@@ -1,7 +1,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Service files: units, sysusers.d, example defaults files.
 
-UNITS = init/corosync-qnetd.service init/corosync-qdevice.service init/corosync-core.service init/quorate.service
+SERVICES = corosync-qnetd
+USERS = corosync-qnetd
+if BUILD_DEVICE
+SERVICES += corosync-qdevice
+endif
+if BUILD_CORE
+SERVICES += corosync-core
+endif
+if BUILD_QUORATE
+SERVICES += quorate
+USERS += quorate
+endif
+
+UNITS = $(SERVICES:%=init/%.service)
 noinst_DATA = $(UNITS)
 CLEANFILES += $(UNITS)
 
@@ -28,13 +41,11 @@ endif
 if INSTALL_SYSUSERS
 install-data-hook:
 	$(MKDIR_P) '$(DESTDIR)$(sysusersdir)'
-	$(INSTALL_DATA) $(srcdir)/init/corosync-qnetd.sysusers '$(DESTDIR)$(sysusersdir)/corosync-qnetd.conf'
-	$(INSTALL_DATA) $(srcdir)/init/quorate.sysusers '$(DESTDIR)$(sysusersdir)/quorate.conf'
+	for name in $(USERS); do $(INSTALL_DATA) $(srcdir)/init/$$name.sysusers '$(DESTDIR)$(sysusersdir)'/$$name.conf || exit; done
 uninstall-hook:
-	rm -f '$(DESTDIR)$(sysusersdir)/corosync-qnetd.conf' '$(DESTDIR)$(sysusersdir)/quorate.conf'
+	for name in $(USERS); do rm -f '$(DESTDIR)$(sysusersdir)'/$$name.conf; done
 endif
 
 # Installed only as an example, so that an administrator's own defaults file is never overwritten.
 exampledir = $(docdir)/examples
-dist_example_DATA = init/corosync-qnetd.default init/corosync-qdevice.default init/corosync-core.default init/quorate.default \
-	docs/monitoring/alerts.yml docs/monitoring/grafana-arbiter.json
+example_DATA = $(SERVICES:%=init/%.default) docs/monitoring/alerts.yml docs/monitoring/grafana-arbiter.json

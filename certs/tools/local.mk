@@ -18,6 +18,7 @@ bin_PROGRAMS += corosync-qnetd-certutil
 corosync_qnetd_certutil_SOURCES = certs/tools/qnetd_main.c certs/tools/check_arbiter.c certs/tools/roll_tool.c certs/tools/roll_tool.h $(certs_tool)
 corosync_qnetd_certutil_LDADD = $(CERTS_LIBS)
 
+if BUILD_DEVICE
 sbin_PROGRAMS += corosync-qdevice-net-certutil
 corosync_qdevice_net_certutil_SOURCES = \
 	certs/tools/check_device_section.c \
@@ -27,9 +28,9 @@ corosync_qdevice_net_certutil_SOURCES = \
 	certs/tools/probe.h \
 	$(certs_tool)
 nodist_corosync_qdevice_net_certutil_SOURCES = certs/tools/quick_start_script.c
-EXTRA_DIST += certs/tools/quick-start.sh
 CLEANFILES += certs/tools/quick_start_script.c
 certs/tools/quick_start_script.c: certs/tools/quick-start.sh
-	$(AM_V_GEN){ echo 'extern const char quick_start_script[];'; echo 'const char quick_start_script[] ='; \
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && { echo 'extern const char quick_start_script[];'; echo 'const char quick_start_script[] ='; \
 	sed -e '/^ *#/d' -e 's/[\\"]/\\&/g' -e 's/.*/"&\\n"/' $<; echo ';'; } > $@
 corosync_qdevice_net_certutil_LDADD = $(CERTS_LIBS)
+endif

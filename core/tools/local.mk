@@ -47,4 +47,3 @@ install-core-tools: $(CORE_TOOLS)
 uninstall-core-tools:
 	cd '$(DESTDIR)$(sbindir)' && rm -f $(CORE_TOOLS) && { test ! -L corosync || rm -f corosync; }
 	cd '$(DESTDIR)$(man8dir)' && rm -f $(notdir $(CORE_TOOL_MANS))
-.PHONY: install-core-tools uninstall-core-tools

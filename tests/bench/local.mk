@@ -41,4 +41,3 @@ tests_bench_bench_load_LDADD = $(PURE_LIBS) $(OPENSSL_LIBS)
 
 EXTRA_PROGRAMS = $(BENCH_BINARIES)
 bench-build: all-am $(BENCH_BINARIES) tests/bench/bench-credentials tests/bench/bench-load
-.PHONY: bench-build

@@ -42,6 +42,34 @@ tests_fuzz_fuzz_control_SOURCES = tests/fuzz/fuzz_control.c $(fuzz_main)
 tests_fuzz_fuzz_control_LDADD = libshell.a $(PURE_LIBS)
 tests_fuzz_fuzz_control_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
+FUZZERS += tests/fuzz/fuzz_enrol
+tests_fuzz_fuzz_enrol_SOURCES = tests/fuzz/fuzz_enrol.c $(fuzz_main)
+tests_fuzz_fuzz_enrol_LDADD = $(CERTS_LIBS)
+tests_fuzz_fuzz_enrol_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
+
+FUZZERS += tests/fuzz/fuzz_certs
+tests_fuzz_fuzz_certs_SOURCES = tests/fuzz/fuzz_certs.c $(fuzz_main)
+tests_fuzz_fuzz_certs_LDADD = $(CERTS_LIBS)
+tests_fuzz_fuzz_certs_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
+
+if BUILD_DEVICE
+FUZZERS += tests/fuzz/fuzz_agent
+tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/fuzz/agent_model.c tests/fuzz/agent_model.h $(fuzz_main)
+tests_fuzz_fuzz_agent_LDADD = libqdevice_logic.a $(PURE_LIBS)
+tests_fuzz_fuzz_agent_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
+
+FUZZERS += tests/fuzz/fuzz_device_config
+tests_fuzz_fuzz_device_config_SOURCES = tests/fuzz/fuzz_device_config.c $(fuzz_main)
+tests_fuzz_fuzz_device_config_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS)
+tests_fuzz_fuzz_device_config_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
+
+FUZZERS += tests/fuzz/fuzz_heuristics
+tests_fuzz_fuzz_heuristics_SOURCES = tests/fuzz/fuzz_heuristics.c $(fuzz_main)
+tests_fuzz_fuzz_heuristics_LDADD = libqdevice_logic.a $(PURE_LIBS)
+tests_fuzz_fuzz_heuristics_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
+endif
+
+if BUILD_CORE
 FUZZERS += tests/fuzz/fuzz_core_config
 tests_fuzz_fuzz_core_config_SOURCES = tests/fuzz/fuzz_core_config.c tests/unit/core/support/config_host.h $(fuzz_main)
 tests_fuzz_fuzz_core_config_LDADD = libcore_logic.a $(PURE_LIBS)
@@ -78,21 +106,6 @@ tests_fuzz_fuzz_cpg_SOURCES = tests/fuzz/fuzz_cpg.c $(fuzz_main)
 tests_fuzz_fuzz_cpg_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_cpg_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
-FUZZERS += tests/fuzz/fuzz_agent
-tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/fuzz/agent_model.c tests/fuzz/agent_model.h $(fuzz_main)
-tests_fuzz_fuzz_agent_LDADD = libqdevice_logic.a $(PURE_LIBS)
-tests_fuzz_fuzz_agent_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
-
-FUZZERS += tests/fuzz/fuzz_device_config
-tests_fuzz_fuzz_device_config_SOURCES = tests/fuzz/fuzz_device_config.c $(fuzz_main)
-tests_fuzz_fuzz_device_config_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS)
-tests_fuzz_fuzz_device_config_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
-
-FUZZERS += tests/fuzz/fuzz_heuristics
-tests_fuzz_fuzz_heuristics_SOURCES = tests/fuzz/fuzz_heuristics.c $(fuzz_main)
-tests_fuzz_fuzz_heuristics_LDADD = libqdevice_logic.a $(PURE_LIBS)
-tests_fuzz_fuzz_heuristics_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
-
 FUZZERS += tests/fuzz/fuzz_votequorum
 tests_fuzz_fuzz_votequorum_SOURCES = tests/fuzz/fuzz_votequorum.c tests/unit/core/support/votequorum_request.h $(fuzz_main)
 tests_fuzz_fuzz_votequorum_LDADD = libcore_logic.a $(PURE_LIBS)
@@ -102,18 +115,11 @@ FUZZERS += tests/fuzz/fuzz_quorum_ipc
 tests_fuzz_fuzz_quorum_ipc_SOURCES = tests/fuzz/fuzz_quorum_ipc.c $(fuzz_main)
 tests_fuzz_fuzz_quorum_ipc_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_quorum_ipc_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
+endif
 
-FUZZERS += tests/fuzz/fuzz_enrol
-tests_fuzz_fuzz_enrol_SOURCES = tests/fuzz/fuzz_enrol.c $(fuzz_main)
-tests_fuzz_fuzz_enrol_LDADD = $(CERTS_LIBS)
-tests_fuzz_fuzz_enrol_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
-
+if BUILD_QUORATE
 FUZZERS += tests/fuzz/fuzz_http
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c $(fuzz_main)
 tests_fuzz_fuzz_http_LDADD = $(HTTP_LIBS)
 tests_fuzz_fuzz_http_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
-
-FUZZERS += tests/fuzz/fuzz_certs
-tests_fuzz_fuzz_certs_SOURCES = tests/fuzz/fuzz_certs.c $(fuzz_main)
-tests_fuzz_fuzz_certs_LDADD = $(CERTS_LIBS)
-tests_fuzz_fuzz_certs_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
+endif

@@ -7,12 +7,16 @@ LINT_TESTS += \
 	tests/lint/citations.py \
 	tests/lint/documents.py \
 	tests/lint/includes.py \
-	tests/lint/install.py \
 	tests/lint/manpages.py \
 	tests/lint/options.py \
 	tests/lint/promises.py \
 	tests/lint/runner.py \
 	tests/lint/scripts.py \
+	tests/lint/style.py
+
+if BUILD_EVERYTHING
+LINT_TESTS += \
+	tests/lint/install.py \
 	tests/lint/services.py \
-	tests/lint/style.py \
 	tests/lint/symbols.py
+endif

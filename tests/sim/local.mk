@@ -19,7 +19,7 @@ $(PATCHED_COPIES): .patched/%: % tests/sim/mutations/apply.py $(MUTATION_PATCHES
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(PYTHON3) $(srcdir)/tests/sim/mutations/apply.py $(srcdir) $* > $@.tmp && mv $@.tmp $@
 CLEANFILES += libmutable_logic.a $(PATCHED_COPIES) $(PATCHED_COPIES:.c=.mutable.o)
 
-SIM_BINARIES = tests/sim/qsim
+SIM_BINARIES += tests/sim/qsim
 SIM_TESTS += tests/sim/cluster/check.sh
 
 tests_sim_qsim_SOURCES = \

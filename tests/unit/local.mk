@@ -10,7 +10,13 @@ TLS_TEST_SOURCES = tests/unit/support/certs.c tests/unit/support/certs.h tests/u
 
 include tests/unit/common/local.mk
 include tests/unit/qnetd/local.mk
+if BUILD_DEVICE
 include tests/unit/qdevice/local.mk
+endif
+if BUILD_CORE
 include tests/unit/core/local.mk
+endif
 include tests/unit/certs/local.mk
+if BUILD_QUORATE
 include tests/unit/quorate/local.mk
+endif
