@@ -36,7 +36,6 @@ noinst_LIBRARIES =
 noinst_PROGRAMS =
 check_PROGRAMS =
 CLEANFILES =
-EXTRA_DIST = autogen.sh GNUmakefile .ci/run .ci/packages .ci/debian .ci/mirror .clang-format LICENSE CHANGELOG.md HACKING.md
 man_MANS =
 
 # What to link: the libraries from the top of the dependency order to its bottom.
@@ -90,7 +89,8 @@ endif
 # -- running the tests ----------------------------------------------------------------------------
 # tests.list is what tests/run.py reads: lines of suite, path (in the build or
 # the source tree) and, if it cannot be run, why.
-# `make check` in a build directory runs all suites of this build; SUITES="unit sim" chooses.
+# `make check` runs the same tests as in GNUmakefile, and skips those that need root or upstream's daemons if it lacks them.
+# SUITES="unit sim" chooses.
 tests.list: Makefile
 	$(AM_V_GEN){ \
 	for t in $(UNIT_TESTS); do echo "unit $$t $(CMOCKA_SKIP)"; done; \
@@ -114,15 +114,15 @@ check_PROGRAMS += $(SIM_BINARIES) $(FUZZERS)
 
 check-build: all-am $(check_PROGRAMS) tests.list
 check-local: check-build
-	$(PYTHON3) $(top_srcdir)/tests/run.py $(if $(SUITES),--suites "$(SUITES)") .
+	$(PYTHON3) $(top_srcdir)/tests/run.py --set check $(if $(SUITES),--suites "$(SUITES)") .
 .PHONY: bench-build check-build install-core-tools uninstall-core-tools
 
 # -- distribution ---------------------------------------------------------------------------------
-# Tests, documents and unit files are taken as directories, so that nobody needs to list samples and corpora.
+# The tarball has every source file, whichever parts are enabled, and nothing that was built.
 dist-hook:
-	(cd $(srcdir) && tar cf - --exclude=__pycache__ --exclude='*.pyc' common qnetd qdevice core certs quorate tests docs init debian container) | \
-	    (cd $(distdir) && tar xf -)
-	find $(distdir) \( -name '*.[oa]' -o -name .deps -o -name .dirstamp \) -prune -exec rm -rf {} +
+	Q_SRC='$(abs_srcdir)' $(PYTHON3) -B $(srcdir)/tests/lint/tree.py >$(distdir).list
+	tar -C $(srcdir) -cf - -T - <$(distdir).list | tar -C $(distdir) -xf -
+	rm $(distdir).list
 AM_DISTCHECK_CONFIGURE_FLAGS = \
 	--with-systemdsystemunitdir='$${prefix}/lib/systemd/system' \
 	--with-sysusersdir='$${prefix}/lib/sysusers.d'
