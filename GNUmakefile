@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# For a fresh clone on Debian 12 or 13: `sudo make demo`, `sudo make check`, `make`. Installs the packages that
-# are missing (as root; otherwise says which), runs autogen.sh and configure with the upstream paths, and
-# builds outside of the source tree, one directory per kind of build:
+# For a fresh clone on Debian 12 or 13: `sudo make demo`, `sudo make check`, `make`. The demo, the tests and the packaging
+# targets install the Debian packages that they need (as root; otherwise they say which); a plain `make` never does.
+# This runs autogen.sh and configure with upstream's paths, and builds outside the source tree, one directory per kind of build:
 #   build/       the programs as they are installed (gcc)
 #   build-asan/  AddressSanitizer and UndefinedBehaviorSanitizer (clang)
 #   build-fuzz/  the fuzz targets with libFuzzer (clang)
@@ -40,7 +40,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all packages image packages-arm64 packages-cross help packages-build packages-debian packages-test packages-test-all quick check check-all check-packages check-image check-arm64 check-armhf soak-sim soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
+.PHONY: all packages image packages-arm64 packages-cross help deps packages-debian packages-test packages-test-all quick check check-all check-packages check-arbiter-only check-image check-arm64 check-armhf soak-sim soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
     asan format clean distclean FORCE
 
 all: build/Makefile
@@ -67,6 +67,7 @@ packages-cross:
 	@container/build build/packages-arm64/quorate-arbiter_*.deb
 
 help:
+	@echo 'sudo make deps            install the Debian packages that the build needs'
 	@echo 'make                      build the programs into build/'
 	@echo 'make packages             build Debian packages into build/packages/'
 	@echo 'make image                build the arbiter'\''s container image, for docker load (docs/container.md)'
@@ -97,7 +98,7 @@ help:
 	@echo 'make dist, distcheck, ... what automake offers, run in build/'
 
 # -- packages, configure ---------------------------------------------------------------------------
-packages-build:
+deps:
 	@.ci/packages build
 packages-debian:
 	@.ci/packages build debian
@@ -106,18 +107,20 @@ packages-test:
 packages-test-all:
 	@.ci/packages build test test-all
 
-configure: configure.ac Makefile.am autogen.sh $(wildcard */local.mk */*/local.mk */*/*/local.mk) | packages-build
-	@./autogen.sh
+DEPS_HINT = { echo 'On Debian, `sudo make deps` installs what the build needs.' >&2; exit 1; }
+
+configure: configure.ac Makefile.am autogen.sh $(wildcard */local.mk */*/local.mk */*/*/local.mk)
+	@./autogen.sh || $(DEPS_HINT)
 	@touch $@
 
 build/Makefile: configure
-	@mkdir -p build && cd build && ../configure -q CC='$(CC_MAIN)' $(CONFIGURE_FLAGS)
+	@(mkdir -p build && cd build && ../configure -q CC='$(CC_MAIN)' $(CONFIGURE_FLAGS)) || $(DEPS_HINT)
 
-build-asan/Makefile: configure | packages-test-all
+build-asan/Makefile: configure
 	@mkdir -p build-asan && cd build-asan && \
 	    ../configure -q CC='$(CC_ASAN)' CFLAGS='-O1 -g1' $(CONFIGURE_FLAGS) --enable-sanitizers
 
-build-fuzz/Makefile: configure | packages-test-all
+build-fuzz/Makefile: configure
 	@mkdir -p build-fuzz && cd build-fuzz && \
 	    ../configure -q CC=clang CFLAGS='-O1 -g' $(CONFIGURE_FLAGS) --enable-sanitizers --enable-fuzzing
 
@@ -126,7 +129,8 @@ format:
 	@git ls-files '*.c' '*.h' | xargs clang-format -i
 
 # -- tests -----------------------------------------------------------------------------------------
-asan: build-asan/Makefile
+asan: packages-test-all
+	+@$(SUB) build-asan/Makefile
 	+@$(SUB) -C build-asan all
 
 RUN_TESTS = tests/run.py --jobs $(JOBS) $(if $(SUITES),--suites "$(SUITES)")
@@ -193,6 +197,14 @@ check-packages: image
 	@.ci/packages debian-test
 	@tests/packages/run.sh install image
 
+# The arbiter alone, from nothing but the packages that it needs.
+check-arbiter-only:
+	@.ci/packages arbiter
+	@! pkg-config --list-all | grep -E '^(libknet|libcorosync_common|libcurl|libmicrohttpd) '
+	@./autogen.sh
+	@./configure -q --enable-werror --disable-core --disable-device --without-etcd
+	+@$(SUB) check
+
 check-image: image
 	@tests/packages/run.sh image
 
@@ -208,7 +220,8 @@ endif
 	@.ci/packages machine
 	@tests/vm/run.py --only readme --only packages --only pcs --only crm --only pvecm --only several
 
-soak-fuzz: build-fuzz/Makefile
+soak-fuzz: packages-test-all
+	+@$(SUB) build-fuzz/Makefile
 	+@$(SUB) -C build-fuzz check-build
 	@Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build-fuzz' tests/fuzz/run.sh $(or $(MINUTES),10)
 
