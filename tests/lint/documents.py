@@ -63,6 +63,20 @@ def check_scenarios(path, text, names):
             for name in sorted(set(named)) if not fnmatch.filter(names, name)]
 
 
+def check_tour(text, sources):
+    """The architecture tour draws exactly the directories that have C files, and the C files that it names exist."""
+    drawn, parents = set(), []
+    for indent, name in re.findall(r"^( *)(\w+)/ ", text.split("```")[1], re.MULTILINE):
+        parents[len(indent) // 2:] = [name]
+        drawn.add("/".join(parents))
+    real = {os.path.dirname(path) for path in sources if not path.startswith("tests/")}
+    real |= {path.split("/")[0] for path in real}
+    return (["the tour does not draw %s/" % name for name in sorted(real - drawn)] +
+            ["the tour draws %s/, which does not exist" % name for name in sorted(drawn - real)] +
+            ["the tour names %s, which does not exist" % name for name in re.findall(r"`([\w/*]+\.[ch])`", text)
+             if not fnmatch.filter(["/" + path for path in sources], "*/" + name)])
+
+
 def main():
     with tree.Tap() as tap:
         targets = STANDARD | {name for line in re.findall(r"^([a-z][a-z -]*):", tree.read("GNUmakefile"), re.MULTILINE)
@@ -77,6 +91,10 @@ def main():
         names = scenario_names()
         tree.tell(tap, "documents name scenarios that exist",
                   [finding for path in documents for finding in check_scenarios(path, tree.read(path), names)])
+        tour, sources = tree.read("docs/architecture.md"), tree.files(".c", ".h")
+        tree.tell(tap, "the architecture tour matches the tree", check_tour(tour, sources))
+        tree.tell_sample(tap, "a directory that the tour lacks", check_tour(tour, sources + ["qnetd/new/a.c"]))
+        tree.tell_sample(tap, "a file of the tour that does not exist", check_tour(tour + "`nothing.c`", sources))
         tree.tell_sample(tap, "a test that does not exist", check_tests("a.md", "`test_lease.c:nobody_wrote_this`"))
         tree.tell_sample(tap, "a trace that does not exist", check_tests("a.md", "`S99_nothing.trace`"))
         tree.tell_sample(tap, "a scenario that does not exist", check_scenarios("docs/a.md", "`device_dances`", names))
