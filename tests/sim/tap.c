@@ -105,7 +105,7 @@ static void run_mutation(const char *mutation, struct campaign *campaign)
     (void)campaign_run(campaign);
     mutation_active = MUTATION_none;
     (void)snprintf(name, sizeof name, "without %s %s (seed %llu)", mutation,
-                   campaign->only_safety ? "two halves are quorate" : "a rule is seen broken",
+                   campaign->only_safety ? "there is split brain" : "a rule is seen broken",
                    (unsigned long long)campaign->first_failure);
     result(campaign->failures > 0, name, "nothing was found");
     if (campaign->failures > 0) {
@@ -155,7 +155,7 @@ static void test_mutations(bool is_short)
     test_several_mutation("compare", 200);
     test_several_mutation("bare_forget", 200);
     test_several_mutation("living_owner", 200);
-    test_several_mutation("expiring grants", 200);
+    test_several_mutation("expiring_grants", 200);
     test_several_mutation("given_back", 1000);
     test_several_mutation("persist_first", 200);
     test_core_mutation("order_gap", 100);

@@ -3,7 +3,7 @@
 and after each of them the upstream tools and clients must say the same about both.
 
     twins = Twins(lab, nodes=2, quorum={"two_node": 1})
-    twins.play((("boot 1", "1: no 2 1 1"), ("boot 2", "1,2: yes 2 2 1"), ("cut 1 | 2", "1,2: yes 2 1 1")))
+    twins.play((("boot 1", "1: no 2 1 1"), ("boot 2", "1,2: yes 2 2 1"), ("partition 1 | 2", "1,2: yes 2 1 1")))
 
 A step is an event, and what `corosync-quorumtool -s` must then say about the live nodes: quorate, expected votes, total
 votes, quorum, and perhaps the state of their quorum device (the column "Qdevice" of its own line). The test waits until both clusters
@@ -19,14 +19,14 @@ the state is temporary, so the next step comes at once, and is compared.)
 
 Of expected votes, only which were reported counts, and which last: an upstream node believes its own message from before its expected
 votes rose, when that comes back to it, and then they rise once more; and where several nodes reload their configuration, each announces
-what it finds, in any order. They have no fixed place among the rings either: a newcomer's first message is sent at its
+what it finds, in any order. They have no fixed place among the rings either: a new node's first message is sent at its
 start, and arrives before the ring if the ring is quick, else after it. A ring that re-forms with the same members because the
 machine was busy does not count as an event.
 
 What can happen:
 
     boot IDS           kill IDS (SIGKILL)       leave IDS (SIGTERM)      shutdown ID (corosync-cfgtool -H)
-    order ID from ID   (corosync-cfgtool -k)    cut GROUP | GROUP        heal
+    order ID from ID   (corosync-cfgtool -k)    partition GROUP | GROUP  heal
     tool ID: OPTIONS   corosync-quorumtool      key ID: KEY TYPE VALUE   corosync-cmapctl -s
         reload [ID]: OLD -> NEW (from ID, if any)   hold SECONDS (nothing may change)
         reload-late IDS by ID: OLD -> NEW           (from ID, when the files of IDS are changed, and when all are)

@@ -49,7 +49,7 @@ static const struct {
     {"unanswered", MUTATION_unanswered},
     {"bare_forget", MUTATION_bare_forget},
     {"living_owner", MUTATION_living_owner},
-    {"expiring grants", MUTATION_expiring_grants},
+    {"expiring_grants", MUTATION_expiring_grants},
     {"given_back", MUTATION_given_back},
     {"former_stream", MUTATION_former_stream},
 };
@@ -325,7 +325,7 @@ bool campaign_run(struct campaign *campaign)
     if (!campaign->quiet) {
         (void)printf(
             "%llu runs, %llu events, %llu faults, %llu hours of virtual time, %llu ACKs; slowest recovery "
-            "%llu %% of its bound; runs with two quorate halves by an upstream device beyond its bounds: "
+            "%llu %% of its bound; runs with split brain caused by an upstream device beyond its bounds: "
             "%llu, by an upstream core: %llu; with real cores %llu runs, %llu rings, %llu messages "
             "told, slowest re-formation %llu %% of its bound; %llu failures\n",
             (unsigned long long)campaign->runs, (unsigned long long)campaign->events,

@@ -34,12 +34,12 @@ static void usage(FILE *out)
         "hung_vote,\n"
         "             consensus_wait, order_gap, recovered, sync_barrier, stale_poll, device_gone, parting;\n"
         "             with --several proof, overtaking, compare, unanswered, bare_forget, living_owner, "
-        "expiring grants,\n"
+        "expiring_grants,\n"
         "             given_back, former_stream\n"
-        "  --only-safety  leave the ledger out: find only two halves that believe in quorum\n"
+        "  --only-safety  leave the ledger out: find only split brain\n"
         "  --several  in each run two or three arbiters share a store\n"
         "  --canon    the canonical decisions, the arbiter killed at every point of each\n"
-        "  --ride     what a fault of one of several arbiters costs the node that lives on its vote\n"
+        "  --ride     what a fault of one of several arbiters costs the node that depends on its vote\n"
         "  --tap      what make check runs\n"
         "  --verbose  print the timeline of every run\n");
 }

@@ -13,12 +13,12 @@ def _case(name, doc, steps, **config):
     register(f"core_options_{name}", f"Side by side with the upstream core: {doc}", run)
 
 
-_case("two_node", "two_node, which implies wait_for_all: a start alone, a crash, a cut, clean exits, a restart alone.", (
+_case("two_node", "two_node, which implies wait_for_all: a start alone, a crash, a partition, clean exits, a restart alone.", (
     ("boot 1", "1: no 2 1 1"),
     ("boot 2", "1,2: yes 2 2 1"),
     ("kill 2", "1: yes 2 1 1"),
     ("boot 2", "1,2: yes 2 2 1"),
-    ("cut 1 | 2", "1,2: yes 2 1 1"),
+    ("partition 1 | 2", "1,2: yes 2 1 1"),
     ("heal", "1,2: yes 2 2 1"),
     ("leave 1", "2: yes 2 1 1"),
     ("leave 2", ""),
@@ -43,7 +43,7 @@ _case("wait_for_all", "wait_for_all: the first start, fewer than all after quoru
           ("kill 3", "1,2: yes 3 2 2"),
           ("boot 3", "1,2,3: yes 3 3 2"),
           ("leave 3", "1,2: yes 3 2 2"),
-          ("cut 1 | 2", "1,2: no 3 1 2"),
+          ("partition 1 | 2", "1,2: no 3 1 2"),
           ("heal", "1,2: no 3 2 2"),
           ("boot 3", "1,2,3: yes 3 3 2"),
           ("kill 1 2 3", ""),
@@ -92,19 +92,19 @@ _case("last_man_standing_votes", "last_man_standing is switched off where a node
     ("hold 4", "1,2: yes 4 3 3"),
 ), nodes=3, votes={1: 2}, quorum=_WINDOW)
 
-_case("tie_breaker_lowest", "auto_tie_breaker, lowest: halves, less than half, the favourites crash.", (
+_case("tie_breaker_lowest", "auto_tie_breaker, lowest: an even split, less than half, the favourites crash.", (
     ("boot 1 2 3 4", "1,2,3,4: yes 4 4 3"),
-    ("cut 1 2 | 3 4", "1,2: yes 4 2 3; 3,4: no 4 2 3"),
+    ("partition 1 2 | 3 4", "1,2: yes 4 2 3; 3,4: no 4 2 3"),
     ("heal", "1,2,3,4: yes 4 4 3"),
-    ("cut 1 | 2 3 4", "1: no 4 1 3; 2,3,4: yes 4 3 3"),
+    ("partition 1 | 2 3 4", "1: no 4 1 3; 2,3,4: yes 4 3 3"),
     ("heal", "1,2,3,4: yes 4 4 3"),
     ("kill 1 2", "3,4: no 4 2 3"),
 ), nodes=4, quorum={"auto_tie_breaker": 1})
 
-_case("tie_breaker_highest", "auto_tie_breaker, highest: two nodes, a cut, crashes, restarts alone.", (
+_case("tie_breaker_highest", "auto_tie_breaker, highest: two nodes, a partition, crashes, restarts alone.", (
     ("boot 1", "1: no 2 1 2"),
     ("boot 2", "1,2: yes 2 2 2"),
-    ("cut 1 | 2", "1: no 2 1 2; 2: yes 2 1 2"),
+    ("partition 1 | 2", "1: no 2 1 2; 2: yes 2 1 2"),
     ("heal", "1,2: yes 2 2 2"),
     ("kill 1", "2: yes 2 1 2"),
     ("boot 1", "1,2: yes 2 2 2"),
@@ -113,12 +113,12 @@ _case("tie_breaker_highest", "auto_tie_breaker, highest: two nodes, a cut, crash
 
 _case("tie_breaker_list", "auto_tie_breaker with a list of nodes: the first listed node that was present decides.", (
     ("boot 1 2 3 4", "1,2,3,4: yes 4 4 3"),
-    ("cut 1 2 | 3 4", "1,2: yes 4 2 3; 3,4: no 4 2 3"),
+    ("partition 1 2 | 3 4", "1,2: yes 4 2 3; 3,4: no 4 2 3"),
     ("heal", "1,2,3,4: yes 4 4 3"),
-    ("cut 1 3 | 2 4", "1,3: no 4 2 3; 2,4: yes 4 2 3"),
+    ("partition 1 3 | 2 4", "1,3: no 4 2 3; 2,4: yes 4 2 3"),
     ("heal", "1,2,3,4: yes 4 4 3"),
     ("leave 2", "1,3,4: yes 4 3 3"),
-    ("cut 1 | 3 4", "1: no 4 1 3; 3,4: yes 4 2 3"),
+    ("partition 1 | 3 4", "1: no 4 1 3; 3,4: yes 4 2 3"),
 ), nodes=4, quorum={"auto_tie_breaker": 1, "auto_tie_breaker_node": "2 3"})
 
 _case("tie_breaker_odd", "auto_tie_breaker is switched off where the sum of the votes is odd.", (
@@ -190,7 +190,7 @@ _case("votes", "votes in the configuration, also none; changed by reload.", (
     ("boot 1 2", "1,2: yes 5 4 3"),
     ("boot 3", "1,2,3: yes 5 5 3"),
     ("boot 4", "1,2,3,4: yes 5 5 3"),
-    ("cut 1 | 2 3 4", "1: yes 5 3 3; 2,3,4: no 5 2 3"),
+    ("partition 1 | 2 3 4", "1: yes 5 3 3; 2,3,4: no 5 2 3"),
     ("heal", "1,2,3,4: yes 5 5 3"),
     ("reload 4: quorum_votes: 0 -> quorum_votes: 2", "1,2,3,4: yes 7 7 4"),
     ("leave 1", "2,3,4: yes 7 4 4"),

@@ -18,11 +18,11 @@ def _case(name, doc, steps, **config):
     register(f"core_options_device_{name}", f"Side by side with the upstream core, Debian's device: {doc}", run)
 
 
-_case("ffsplit", "a cut, a device that stops polling, one that leaves cleanly and comes back, a node that crashes.", (
+_case("ffsplit", "a partition, a device that stops polling, one that leaves cleanly and comes back, a node that crashes.", (
     ("boot 1", "1: no 2 1 2"),
     ("boot 2", "1,2: yes 3 2 2"),
     ("device 1 2", "1,2: yes 3 3 2 A,V,NMW"),
-    ("cut 1 | 2", "1: yes 3 2 2 A,V,NMW; 2: no 3 1 2 A,NV,NMW"),
+    ("partition 1 | 2", "1: yes 3 2 2 A,V,NMW; 2: no 3 1 2 A,NV,NMW"),
     ("heal", "1,2: yes 3 3 2 A,V,NMW"),
     ("device-freezes 1", "1: yes 3 2 2 NA,NV,NMW; 2: yes 3 3 2 A,V,NMW"),
     ("device-thaws 1", "1,2: yes 3 3 2 A,V,NMW"),
@@ -36,14 +36,14 @@ _case("silent", "if a device is silent while a ring forms, the nodes wait for it
     ("boot 1 2", "1,2: yes 3 2 2"),
     ("device 1 2", "1,2: yes 3 3 2 A,V,NMW"),
     ("device-freezes 2", None),
-    ("cut 1 | 2", "1: yes 3 2 2 A,V,NMW; 2: no 3 1 2 NA,NV,NMW"),
+    ("partition 1 | 2", "1: yes 3 2 2 A,V,NMW; 2: no 3 1 2 NA,NV,NMW"),
     ("heal", "1: yes 3 3 2 A,V,NMW; 2: yes 3 2 2 NA,NV,NMW"),
-), nodes=2, timeout_ms=5000, sync_timeout_ms=2000)  # the wait ends 4.2 s after the cut; the arbiter votes after 6 to 10 s
+), nodes=2, timeout_ms=5000, sync_timeout_ms=2000)  # the wait ends 4.2 s after the partition; the arbiter votes after 6 to 10 s
 
 _case("lms", "a vote that counts as much as all other nodes: a part against one, the last one.", (
     ("boot 1 2 3", "1,2,3: yes 5 3 3"),
     ("device 1 2 3", "1,2,3: yes 5 5 3 A,V,NMW"),
-    ("cut 1 | 2 3", "1: no 5 1 3 A,NV,NMW; 2,3: yes 5 4 3 A,V,NMW"),
+    ("partition 1 | 2 3", "1: no 5 1 3 A,NV,NMW; 2,3: yes 5 4 3 A,V,NMW"),
     ("heal", "1,2,3: yes 5 5 3 A,V,NMW"),
     ("kill 1 2", "3: yes 5 3 3 A,V,NMW"),
 ), nodes=3, algorithm="lms", **_TIMEOUT)
