@@ -11,9 +11,8 @@
  *
  * There are no callbacks. Notifications are appended to struct cmap_changes, in the order in which they are
  * to be sent: each change once, with its old and new value, and a notice for each tracker concerned. Code
- * that reacts by changing more keys does so afterwards, so that changes never nest (and avoids the upstream
- * daemon's crash on quorum.cancel_wait_for_all, section 11 no. 1). A change that fails leaves store and
- * changes as they were.
+ * that reacts by changing more keys does so afterwards, so that changes never nest (section 11 no. 1).
+ * A change that fails leaves store and changes as they were.
  *
  * Lookups take logarithmic time; a change also takes time for each of its trackers.
  */

@@ -8,8 +8,8 @@
  *
  *  - A client's change results, in this order, in events for all its trackers, the answer, and an
  *    OUTBOX_KEY_CHANGED for each key, to which the stack reacts. Further changes by the stack come back
- *    through cmap_service_tell. All notifications of one change are sent before the next change begins (the
- *    upstream daemon crashes over that, spec section 11 no. 1).
+ *    through cmap_service_tell. All notifications of one change are sent before the next change begins
+ *    (spec section 11 no. 1).
  *  - Statistics: the stack fills the map of cmap_service_statistics whenever cmap_service_wants_statistics of
  *    the connection, right before its request, and before each SERVICE_EV_TIME. Trackers of statistics are
  *    notified of new, deleted and changed keys by sampling: one every CMAP_SAMPLE_INTERVAL_MS, and one soon

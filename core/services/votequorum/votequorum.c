@@ -204,8 +204,8 @@ static void on_init(struct votequorum *vq, const struct service_event *event)
 }
 
 /*
- * This node's own information first: upstream peers abort if they receive device information from an unknown
- * node.
+ * This node's own information first: upstream peers must know a node before they receive its device
+ * information.
  */
 static void on_process(struct votequorum *vq)
 {

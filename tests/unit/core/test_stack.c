@@ -214,8 +214,8 @@ static uint32_t poll_device(uint32_t id, uint64_t conn, bool casts)
     return stack_cluster_ask(&cluster, id, conn, VOTEQUORUM_POLL, body, sizeof(body));
 }
 
-/* The requirement after a LAN cut: once the device has answered for the new ring, its vote counts at once,
- * not only after the token's hold time. */
+/* The requirement after a LAN partition: once the device has answered for the new ring, its vote counts at
+ * once, not only after the token's hold time. */
 static void a_vote_settles_a_partition_at_once(void **state)
 {
     uint64_t conn[3];
@@ -500,7 +500,7 @@ static void votes_follow_keys(void **state)
     assert_false(quorate(2));
 }
 
-/* Clients that track the key are told of the 1 and then of the 0; the upstream daemon crashes. */
+/* Clients that track the key are told of the 1 and then of the 0. */
 static void waiting_is_cancelled_under_a_tracker(void **state)
 {
     const char *key = "quorum.cancel_wait_for_all";

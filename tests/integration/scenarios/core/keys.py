@@ -57,7 +57,7 @@ def _keys_take_effect(lab):
     _wait_logged(one, " debug   [KNET  ] ")
 
     ask = ["/usr/bin/setpriv", "--reuid", NOBODY, "--regid", NOBODY, "--clear-groups", "/usr/sbin/corosync-cmapctl", "-g", "totem.version"]
-    check(one.host.run(ask).status != 0, "a stranger is let in")
+    check(one.host.run(ask).status != 0, "an unauthorised user is let in")
     _set(one, f"uidgid.uid.{NOBODY}", "u8", "1")
     result = one.host.run(ask)
     check(result.status == 0, f"an admitted user is refused: {result}")
@@ -68,7 +68,7 @@ def _keys_take_effect(lab):
     _wait_value(one, "runtime.force_gather", "no")
     cluster.wait_all()
 
-    # The upstream core crashes here (docs/spec/corosync-ipc.md section 11).
+    # A tracker is told of the change, and then of the reset.
     tracker = Follower(one, "cmapctl", "-T", "quorum.").marked(one, "quorum.mark")
     _set(one, "quorum.cancel_wait_for_all", "u8", "1")
     _wait_value(one, "quorum.cancel_wait_for_all", "0")
