@@ -151,7 +151,7 @@ soak-sim: build/Makefile
 
 soak-ring: build/Makefile
 	+@$(SUB) -C build tests/sim/ringsim
-	@echo narrow life deaf hiccup mixed-any race restart mixed start cut link | \
+	@echo narrow life deaf hiccup mixed-any race restart mixed start partition link | \
 	    xargs -n 1 -P $(JOBS) build/tests/sim/ringsim --seeds $(RING_SEEDS) --plot
 	@build/tests/sim/ringsim --compare --seeds 1000
 	@echo "# with the mutation third_upstream, which must fail:"; \

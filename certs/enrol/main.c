@@ -32,8 +32,8 @@
 #define PLACES_PER_ORIGIN 2
 /* A hard limit on the life of each process. */
 #define LIFE_S 20
-/* After a stranger its place stays empty for a while, so that nobody can keep the machine busy by starting
- * processes. */
+/* After an unauthenticated client, its slot stays empty for a while, so that nobody can keep the machine busy
+ * by starting processes. */
 #define PENALTY_MS 3000
 /* So does a member's, beyond this many at once and one more per second: each connection is logged. */
 #define MEMBERS_BURST 100

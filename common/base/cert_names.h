@@ -5,7 +5,7 @@
  * first name exactly; the arbiter's may match any, apart from ASCII case. There are no wildcards. Pure.
  *
  * A node names its cluster before TLS begins. If its certificate allowed two names, someone on the path could
- * move it to a cluster of its own, and both halves of the real one would get a vote.
+ * move it to a cluster of its own, and both partitions of the real one would get a vote.
  */
 #ifndef QUORATE_COMMON_BASE_CERT_NAMES_H
 #define QUORATE_COMMON_BASE_CERT_NAMES_H

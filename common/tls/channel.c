@@ -106,10 +106,9 @@ static enum q_err die_of_ssl(struct tls_channel *ch, int ssl_error)
     if (ch->socket_errno != 0)
         return die_of_socket(ch, ch->socket_errno);
     if (ch->eof) {
-        tls_explain(&ch->error,
-                    ch->state == TLS_CHANNEL_HANDSHAKE
-                        ? "the peer closed the connection during the TLS handshake"
-                        : "the peer closed the connection without a clean shutdown (close_notify)");
+        tls_explain(&ch->error, ch->state == TLS_CHANNEL_HANDSHAKE
+                                    ? "the peer closed the connection during the TLS handshake"
+                                    : "the peer closed the connection without a TLS close_notify");
         return die(ch, TLS_END_EOF);
     }
     return die_of_tls(ch);

@@ -60,7 +60,7 @@ static int on_read(BIO *bio, char *buf, size_t size, size_t *count)
 }
 
 /*
- * A peer that has shut down cleanly and gone breaks the next write, while the clean shutdown still lies
+ * A peer that has shut down cleanly and gone breaks the next write, while its close_notify still lies
  * unread in the socket. So once the channel is secure a broken connection only stops writing: reading on
  * gives what was said, and then the end.
  */

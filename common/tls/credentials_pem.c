@@ -142,7 +142,7 @@ enum q_err tls_material_from_pem(const struct tls_source_pem *src, struct tls_ma
     err = read_key(src->key_file, &m->key, why);
     if (err != Q_OK)
         return err;
-    err = read_certificates(src->ca_file, "CA (CA)", m->trusted, why);
+    err = read_certificates(src->ca_file, "CA", m->trusted, why);
     if (err != Q_OK)
         return err;
     if (X509_check_private_key(m->cert, m->key) != 1)

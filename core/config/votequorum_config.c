@@ -127,7 +127,7 @@ static void take_votes(struct votequorum_settings *settings, const struct votequ
     } else if (device_votes == 1 && expected % 2 == 1) {
         /*
          * The upstream daemon expects this vote only after it has seen all nodes. Until then a bare majority
-         * is quorate without it, even beside a half of the previous, even node list that still holds it.
+         * is quorate without it, even beside one half of the previous, even node list that still holds it.
          */
         expected += device_votes;
     }
@@ -342,7 +342,7 @@ enum q_err votequorum_settings_update(struct votequorum_settings *settings,
     if (config->has_device) {
         struct conflict conflict = device_conflict(config, &settings->options, &sum);
 
-        /* Never the other way around: with two_node and without the device both halves of a split are
+        /* Never the other way around: with two_node and without the device both sides of a partition are
          * quorate. */
         if (settings->options.two_node) {
             settings->options.two_node = false;

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Two members have not heard each other by the consensus timeout, and no survey settles it: one of them is
- * just returning, or some nodes are upstream. Each accuses the other: it names it as failed in its JOIN. In
- * plain Totem the rest believes both, and the accused accuse the believers, so healthy nodes are expelled.
- * These rules make a single node go instead (docs/ring.md).
+ * just returning, or some nodes run the upstream daemon. Each accuses the other: it names it as failed in its
+ * JOIN. In plain Totem the rest believes both, and the accused accuse the believers, so healthy nodes are
+ * expelled. These rules make a single node go instead (docs/ring.md).
  *
  * Safety: a node is given up only after a whole consensus timeout, or because of its own JOIN, which shows
  * that it no longer serves the old ring.
@@ -137,8 +137,9 @@ static bool is_upstream_non_member(const struct totem *m, uint32_t node_id)
 }
 
 /*
- * Two upstream strangers can accuse each other in return for ever, even on a healthy network, and neither
- * agrees with this node meanwhile. If the higher id goes, the lower one joins the ring, which ends the feud.
+ * Two upstream nodes outside the ring can accuse each other in return for ever, even on a healthy network,
+ * and neither agrees with this node meanwhile. If the higher id goes, the lower one joins the ring, which
+ * ends the feud.
  */
 static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {

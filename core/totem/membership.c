@@ -235,10 +235,10 @@ static void give_up_all(struct totem *m, const struct totem_nodes *nodes)
 }
 
 /*
- * Beyond docs/spec/totem-protocol.md section 7.2: if a stranger has given up a node that this one had also
- * given up and not heard since, there is no need to wait for it again. Otherwise nodes that know the same
- * dead ones, but whose timers are out of step, would give them up at different times, and separate and merge
- * over and over.
+ * Beyond docs/spec/totem-protocol.md section 7.2: if a foreign node has given up a node that this one had
+ * also given up and not heard since, there is no need to wait for it again. Otherwise nodes that know the
+ * same dead ones, but whose timers are out of step, would give them up at different times, and separate and
+ * merge over and over.
  */
 static void give_up_again(struct totem *m, const struct totem_nodes *failed)
 {
@@ -357,7 +357,7 @@ static bool dooms_commit(const struct totem *m, uint32_t sender, const struct to
 }
 
 /*
- * Also beyond it: strangers that have given up this node are about to form a ring without it, and will
+ * Also beyond it: foreign nodes that have given up this node are about to form a ring without it, and will
  * hear it from there. Giving them up in return, as the upstream daemon does, would delay that until the next
  * timeout, and nodes whose timers run in step would separate and merge over and over.
  */

@@ -7,10 +7,10 @@
  * Ignoring is all that happens here. To the membership protocol it looks like lost datagrams: no timeout is
  * cut short, so its safety does not depend on this file.
  *
- * After any restart or cut, links come up one by one, and the network is half deaf for a moment. So nothing
- * is ignored unless all nodes report, the result has been the same for STABLE_TICKS, and
+ * After any restart or partition, links come up one by one, and the network is half deaf for a moment. So
+ * nothing is ignored unless all nodes report, the result has been the same for STABLE_TICKS, and
  *  - members of one ring have lost each other and are about to give each other up anyway, or
- *  - the trouble has lasted for PATIENCE_TICKS.
+ *  - the problem has lasted for PATIENCE_TICKS.
  */
 #include "core/totem/machine.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Finds out who hears whom, as link-state routing does. While some node is in trouble, all send a report
+ * Finds out who hears whom, as link-state routing does. While some node has a problem, all send a report
  * every tick: a row that says whose reports they receive, and the rows they have from others. So nodes that
  * are connected at all have the same picture. A row expires within a fraction of the consensus timeout.
  *
@@ -9,7 +9,7 @@
 #include "core/totem/machine.h"
 
 #define TICK_MS_MIN 10
-/* Forming a ring is trouble if it takes longer than this. */
+/* Forming a ring counts as a problem if it takes longer than this. */
 #define START_TICKS 2
 /* A node counts as heard for this long after its report. */
 #define HEARD_TICKS 5

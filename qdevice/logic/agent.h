@@ -69,7 +69,7 @@ enum agent_tls { AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED };
 struct agent_config {
     const char *cluster_name;
     uint32_t node_id;
-    /* random, constant for the life of the process: distinguishes our own reconnection from a stranger's */
+    /* random, constant for the life of the process: tells our own reconnection from another device's */
     uint64_t instance;
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;

@@ -205,7 +205,7 @@ void vote_on_core_lost(struct agent *a);
 /* Withdraws the vote, then shuts down cleanly and stops. */
 void vote_begin_stop(struct agent *a);
 void vote_on_time(struct agent *a);
-/* The session is over: what it granted lives on as far as the lease reaches, or ends. */
+/* The session is over: what it granted lasts until the lease expires, or ends. */
 void vote_on_session_end(struct agent *a);
 /* Called before INIT is sent to a host: a vote granted by another arbiter must not be used at the same time.
  * Sets init_pending if that vote has yet to be withdrawn. The vote of a group stays: see vote_is_foreign. */

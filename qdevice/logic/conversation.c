@@ -80,7 +80,7 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
         link_drop(a, "it does not offer TLS, but quorum.device.net.tls is required: start it with TLS");
         return;
     }
-    /* Anyone on the path could claim this, and grant the vote to each half of a split cluster. */
+    /* Anyone on the path could claim this, and grant the vote to each partition of a split cluster. */
     if (a->config.tls == AGENT_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->has_certificate) {
         link_drop(
             a,

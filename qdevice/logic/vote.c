@@ -257,7 +257,7 @@ void vote_on_ring(struct agent *a)
         a->confirm_pending = false;
 }
 
-/* A clean shutdown tells the arbiter that the vote is withdrawn: only sent when the voter has done that. */
+/* A clean shutdown tells the arbiter that the vote is withdrawn: it waits until the voter has done that. */
 static void stop(struct agent *a, bool withdrawn)
 {
     a->stop_pending = false;

@@ -320,9 +320,9 @@ uint32_t arbiter_cluster_count(const struct arbiter *arbiter)
     return count;
 }
 
-uint64_t arbiter_cautious_until_ms(const struct arbiter *arbiter, const struct cluster *cluster)
+uint64_t arbiter_grace_period_end_ms(const struct arbiter *arbiter, const struct cluster *cluster)
 {
-    return delivery_is_cautious(arbiter, cluster) ? delivery_grace_period_end_ms(arbiter, cluster) : 0;
+    return delivery_in_grace_period(arbiter, cluster) ? delivery_grace_period_end_ms(arbiter, cluster) : 0;
 }
 
 uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter)
@@ -330,10 +330,10 @@ uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter)
     uint64_t end_ms = 0;
 
     for (const struct cluster *c = arbiter->first_cluster; c != NULL; c = c->next) {
-        uint64_t cautious_until_ms = arbiter_cautious_until_ms(arbiter, c);
+        uint64_t grace_period_end_ms = arbiter_grace_period_end_ms(arbiter, c);
 
-        if (cautious_until_ms > end_ms)
-            end_ms = cautious_until_ms;
+        if (grace_period_end_ms > end_ms)
+            end_ms = grace_period_end_ms;
     }
     return end_ms;
 }

@@ -101,7 +101,7 @@ enum arbiter_disconnect {
 
 enum arbiter_persist_result {
     ARBITER_PERSIST_DONE, /* the record is in place: a restart will find it */
-    /* not written, but the old knowledge was destroyed: a restart will be cautious */
+    /* not written, but the old knowledge was destroyed: a restart will have a grace period */
     ARBITER_PERSIST_VOLATILE,
     ARBITER_PERSIST_FAILED /* not written, and a restart would trust outdated knowledge: do not grant */
 };
@@ -186,7 +186,7 @@ struct arbiter_action {
 
 /* ---- the machine --------------------------------------------------------------------------------------- */
 
-/* NULL without memory. `now_ms` is the start of the daemon: startup grace period is counted from it. */
+/* NULL without memory. `now_ms` is the start of the daemon: the startup grace period is counted from it. */
 struct arbiter *arbiter_new(const struct arbiter_settings *settings, uint64_t now_ms);
 void arbiter_free(struct arbiter *arbiter);
 
@@ -212,7 +212,7 @@ uint32_t arbiter_cluster_count(const struct arbiter *arbiter); /* clusters with 
  * Until when unknown grants from before the start may still be in force: in this cluster, as far as its
  * clients tell, and in any cluster. 0: none are. The second takes time linear in the number of clients.
  */
-uint64_t arbiter_cautious_until_ms(const struct arbiter *arbiter, const struct cluster *cluster);
+uint64_t arbiter_grace_period_end_ms(const struct arbiter *arbiter, const struct cluster *cluster);
 uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter);
 
 /* Clusters in the order in which they appeared; NULL ends. Includes those that only have expiring grants. See

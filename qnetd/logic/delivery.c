@@ -69,7 +69,7 @@ bool delivery_is_early(const struct arbiter *a, const struct cluster *cluster)
            a->now_ms < delivery_grace_period_end_ms(a, cluster);
 }
 
-bool delivery_is_cautious(const struct arbiter *a, const struct cluster *cluster)
+bool delivery_in_grace_period(const struct arbiter *a, const struct cluster *cluster)
 {
     bool accounted =
         cluster->accounted.count > 0 && node_set_is_subset(&cluster->config, &cluster->accounted);
@@ -77,8 +77,8 @@ bool delivery_is_cautious(const struct arbiter *a, const struct cluster *cluster
     return delivery_is_early(a, cluster) && !accounted;
 }
 
-bool delivery_is_cautious_about(const struct arbiter *a, const struct cluster *cluster,
-                                const struct member *member)
+bool delivery_in_grace_period_for(const struct arbiter *a, const struct cluster *cluster,
+                                  const struct member *member)
 {
     return delivery_is_early(a, cluster) && !node_set_has(&cluster->accounted, member->node_id);
 }
@@ -368,7 +368,7 @@ static bool is_beyond_doubt(const struct arbiter *a, const struct cluster *clust
     if (cluster->verdict.rank != VERDICT_MAJORITY)
         return false;
     if (cluster->granted.config.count == 0)
-        return !delivery_is_cautious(a, cluster) || !needs_the_vote(cluster);
+        return !delivery_in_grace_period(a, cluster) || !needs_the_vote(cluster);
     return node_set_equal(&cluster->granted.config, &cluster->config);
 }
 
@@ -384,7 +384,7 @@ static void find_obstacles(const struct arbiter *a, const struct cluster *cluste
         if (is_obstacle(cluster, m))
             add_obstacle(a, obstacles, m);
     if (obstacles->any || !may_be_unknown || nobody_is_missing(cluster, storage) ||
-        !delivery_is_cautious(a, cluster))
+        !delivery_in_grace_period(a, cluster))
         return;
     obstacles->any = true;
     obstacles->until_ms = delivery_grace_period_end_ms(a, cluster);

@@ -228,9 +228,9 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 /* Unknown grants from before the start may not have expired yet. */
 bool delivery_is_early(const struct arbiter *a, const struct cluster *cluster);
 /* Whether there may be unknown grants from before the start: in this cluster, or held by this member. */
-bool delivery_is_cautious(const struct arbiter *a, const struct cluster *cluster);
-bool delivery_is_cautious_about(const struct arbiter *a, const struct cluster *cluster,
-                                const struct member *member);
+bool delivery_in_grace_period(const struct arbiter *a, const struct cluster *cluster);
+bool delivery_in_grace_period_for(const struct arbiter *a, const struct cluster *cluster,
+                                  const struct member *member);
 /*
  * When all of them have expired, judging by the heartbeat intervals of the connected clients; the start, if
  * there are none.

@@ -119,7 +119,7 @@ static enum q_err list_to_set(const struct wire_node_list *list, struct node_set
 }
 
 /*
- * The first report after INIT. An expiring grant of this node has come back: from here on a confirmed NACK
+ * The first report after INIT. A node with an expiring grant has come back: from here on a confirmed NACK
  * ends its grant, no longer time alone. After a start without records a node that comes for the first time
  * may still hold a vote of an earlier arbiter's.
  */
@@ -130,7 +130,7 @@ static void on_reporting(struct arbiter *a, struct cluster *cluster, struct memb
         member->grant.restored = false;
         cluster->expiring_count--;
     }
-    if (member->grant.state == GRANT_NONE && delivery_is_cautious_about(a, cluster, member))
+    if (member->grant.state == GRANT_NONE && delivery_in_grace_period_for(a, cluster, member))
         member->grant.state = GRANT_HELD;
 }
 

@@ -26,7 +26,7 @@ struct session *session_find(const struct arbiter *a, uint64_t conn)
 
 /* ---- deadlines ---- */
 
-/* A stranger can make thousands of connections expire at once. Votes must not wait until all are closed. */
+/* Thousands of unauthenticated connections can expire at once. Votes must not wait until all are closed. */
 #define EXPIRY_BATCH 32
 #define EXPIRY_PAUSE_MS 10
 
@@ -158,8 +158,9 @@ void session_leave_uninitialised(struct arbiter *a, struct session *session)
 }
 
 /*
- * Which connection makes room: the one that has waited longest without INIT, so that strangers cannot keep
- * members out; but the new one if more wait from its address, so that a flood cannot push them out either.
+ * Which connection makes room: the one that has waited longest without INIT, so that unauthenticated clients
+ * cannot keep members out; but the new one if more wait from its address, so that a flood cannot push them
+ * out either.
  */
 static struct session *least_wanted(const struct arbiter *a, struct session *newest)
 {

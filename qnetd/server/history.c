@@ -10,7 +10,7 @@
 #include "common/os/clock.h"
 #include "qnetd/logic/cluster.h"
 
-#define PAUSE_MS_MAX 30000 /* a story begins when all is well, which may last for months */
+#define PAUSE_MS_MAX 30000 /* a trace begins when all is well, which may last for months */
 
 static void forget_oldest(struct history *history)
 {
@@ -123,7 +123,7 @@ static void put_message(struct q_buf *out, const struct member *member, const st
     text_append(out, "\n");
 }
 
-/* ---- where a story begins ---- */
+/* ---- where a trace begins ---- */
 
 static bool is_settled(const struct cluster *cluster, const struct member *member)
 {
@@ -240,8 +240,7 @@ void history_before_step(struct history *history, const struct arbiter *arbiter,
 }
 
 /*
- * In a whole cluster, only what a member newly reports is of interest, as the beginning of another
- * story.
+ * In a whole cluster, only what a member newly reports is of interest, as the beginning of another trace.
  */
 static void add_message(struct history *history, const struct arbiter *arbiter,
                         const struct arbiter_event *event)

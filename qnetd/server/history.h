@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the nodes told the arbiter lately, and what it decided, written as traces
- * (tests/trace/README.md): whoever gets a bug report can play them against the same logic. A story
- * begins whenever all nodes of a cluster are connected and have the vote, a state that is told in a few
+ * (tests/trace/README.md): whoever gets a bug report can play them against the same logic. A trace
+ * begins whenever all nodes of a cluster are connected and have the vote, a state that is described in a few
  * lines; what changes nothing in that state is left out. So a healthy cluster takes no room, and the
  * oldest lines of the others make room for new ones. The server reports each step of the arbiter, before
  * and after. Never fails: without memory, lines are missing.
@@ -22,7 +22,7 @@ struct history_line {
     size_t size;     /* in memory */
     uint64_t at_ms;
     uint64_t cluster_id;
-    bool begins; /* a story */
+    bool begins; /* a trace */
     char text[];
 };
 
@@ -43,7 +43,7 @@ void history_before_step(struct history *history, const struct arbiter *arbiter,
 void history_after_step(struct history *history, const struct arbiter *arbiter,
                         const struct arbiter_event *event, const struct actions *actions);
 
-/* All stories, cluster by cluster; `now_wall_ms` is the time of day at `now_ms`. */
+/* All traces, cluster by cluster; `now_wall_ms` is the time of day at `now_ms`. */
 void history_write(const struct history *history, uint64_t now_ms, int64_t now_wall_ms, struct q_buf *out);
 
 #endif

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter's notes as log lines: who (cluster, node, ring, or the peer's address) before what. The number
- * of lines is limited for each cluster, and for all strangers together, so that none can fill the log or
- * drown out the others. Used by the server while it carries actions out.
+ * of lines is limited for each cluster, and for all unauthenticated clients together, so that none can fill
+ * the log or drown out the others. Used by the server while it carries actions out.
  */
 #ifndef QUORATE_QNETD_SERVER_NOTE_LOG_H
 #define QUORATE_QNETD_SERVER_NOTE_LOG_H
@@ -12,7 +12,7 @@
 #include "common/base/log_budget.h"
 #include "qnetd/logic/arbiter.h"
 
-/* Lines about strangers: this many at once, then one more per so many milliseconds. */
+/* Lines about unauthenticated clients: this many at once, then one more per so many milliseconds. */
 #define NOTE_LOG_BURST 100
 #define NOTE_LOG_REFILL_MS 100
 

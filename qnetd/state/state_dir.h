@@ -32,8 +32,8 @@
 #define STATE_DIR_NAME_SIZE (GRANT_RECORD_FILE_NAME_SIZE + 8) /* of a record: "cluster-" and its own name */
 
 enum state_dir_status {
-    STATE_DIR_OFF,     /* cannot be used: every start is a cautious one */
-    STATE_DIR_FAILING, /* some record could not be written: a restart now would be cautious */
+    STATE_DIR_OFF,     /* cannot be used: every start has a grace period */
+    STATE_DIR_FAILING, /* some record could not be written: a restart now would have a grace period */
     STATE_DIR_WORKING
 };
 

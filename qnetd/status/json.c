@@ -326,7 +326,7 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
                        "phase_until", moment_value(source, phase_until_ms(cluster)), "waiting_for",
                        text_or_null(cluster->waiting_for), "warning", text_or_null(cluster->warning),
                        "quarantine_until",
-                       quarantine_value(source, arbiter_cautious_until_ms(source->arbiter, cluster)),
+                       quarantine_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)),
                        "reason", text_or_null(cluster->verdict.reason), "decided",
                        moment_value(source, cluster->decided_ms)));
     return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", q_json_nodes(&cluster->winner),

@@ -104,7 +104,7 @@ void status_warnings(const struct status_source *source, struct status_warnings 
     if (logic->tls != WIRE_TLS_UNSUPPORTED && !logic->client_cert_required)
         warn(warnings, "Client certificates are not required: clients are not authenticated");
     if (!logic->strict)
-        warn(warnings, "vote_lease=packaged: two halves can both be quorate for seconds");
+        warn(warnings, "vote_lease=packaged: split brain is possible for several seconds");
     if (source->group != NULL && strstr(source->settings->etcd, "http://") != NULL)
         warn(warnings, "etcd is used without TLS: anybody who can reach it can change the records of votes");
     if (source->group == NULL && state != NULL && state_dir_status(state) != STATE_DIR_WORKING)

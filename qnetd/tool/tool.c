@@ -27,7 +27,7 @@ static const char help[] = USAGE
     "      --decisions         recent decisions, and why\n"
     "      --history           what the nodes reported recently, as a trace for debugging\n"
     "      --watch[=SECONDS]   refresh the screen and print decisions as they are made (default: 1)\n"
-    "      --what-if           which half survives: prints a table for a change request\n"
+    "      --what-if           which partition survives: prints a table for a change request\n"
     "\n"
     "  -v, --verbose           more detail\n"
     "  -c, --cluster=NAME      only this cluster\n"
@@ -60,7 +60,7 @@ static enum tool_exit run_text(const struct control_tool *options)
     control_tool_ask(options, operation_word(options->operation), options->verbose, &answer);
     status = control_tool_explain(options, &answer);
     if (answer.outcome == CONTROL_OK) {
-        /* The upstream arbiter shows clusters' names as strangers send them. */
+        /* Never pass control characters from the answer on to the terminal. */
         printable_disarm(answer.body.data + answer.body.start, answer.body.size, true);
         fwrite(q_buf_bytes(&answer.body), 1, answer.body.size, stdout);
         if (options->operation == TOOL_LIST && options->cluster != NULL && options->cluster[0] != '\0' &&

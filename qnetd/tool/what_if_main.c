@@ -30,7 +30,7 @@ struct what_if_request {
 static const char usage_text[] =
     "usage: corosync-qnetd-tool --what-if --nodes N|ID,ID,... [options]\n"
     "\n"
-    "Which half survives? Lists how a cluster can split and who is quorate in each case.\n"
+    "Which partition survives? Lists how a cluster can split and who is quorate in each case.\n"
     "Needs no daemon: it runs the code that votes.\n"
     "\n"
     "  --nodes N|ID,ID,...       number of nodes (their ids are 1 to N), or their ids; at most 16\n"

@@ -35,8 +35,8 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 
     if (facts->core.two_node && words_nodes(&facts->core, has_device, names, sizeof(names)) > 0) {
         SAY(f->what,
-            "This node runs with two_node, and %s with a quorum device: after a network split, both halves "
-            "of the cluster can keep running.",
+            "This node runs with two_node, and %s with a quorum device: after a network split, both "
+            "partitions of the cluster can keep running.",
             names);
         SAY(f->remedy,
             "Copy corosync.conf from %s, without two_node, then run corosync-cfgtool -R and "
@@ -147,7 +147,7 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     uint32_t lacking = core->quorum > core->total_votes ? core->quorum - core->total_votes : 0;
     uint32_t removed = votes_of_removed_nodes(core);
 
-    /* Whoever forces quorum on a node must know that the others are off: to this node, a cut network looks
+    /* Whoever forces quorum on a node must know that the others are off: to this node, a partition looks
      * the same. */
     if (lacking == 0 && core->waits_for_all && !arbiter_refuses(facts)) {
         SAY(f->evidence,
@@ -221,8 +221,8 @@ bool check_even(const struct facts *facts, struct finding *f)
                      "running, and only fencing prevents both from running the services.");
     else
         SAY(f->what,
-            "There are %" PRIu32 " nodes and no arbiter: after a split into two halves, neither has quorum, "
-            "and all services stop.",
+            "There are %" PRIu32 " nodes and no arbiter: after a split into two equal partitions, neither "
+            "has quorum, and all services stop.",
             count);
     SAY(f->remedy, "Add an arbiter on another machine: corosync-qdevice(8) says how.");
     return true;

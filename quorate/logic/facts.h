@@ -47,7 +47,7 @@ enum conf_key {
 
 extern const char *const conf_key_names[CONF_KEY_COUNT];
 
-/* Which half goes on by quorum.auto_tie_breaker, in the numbers of runtime.votequorum.atb_type. */
+/* Which partition survives by quorum.auto_tie_breaker, in the numbers of runtime.votequorum.atb_type. */
 enum tie_breaker { TIE_BREAKER_NONE, TIE_BREAKER_LOWEST, TIE_BREAKER_HIGHEST, TIE_BREAKER_LIST };
 
 struct config_file_facts {

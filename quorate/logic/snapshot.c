@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/snapshot.h"
 
-/* Version, trouble, the size of each part; then the parts. Big-endian. */
+/* Version, problem, the size of each part; then the parts. Big-endian. */
 #define HEAD_SIZE (8 + 1 + 4 * SNAPSHOT_PARTS)
 
 static uint64_t number(const uint8_t *bytes, size_t size)

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""How fast a two-node cluster fails over, and for how long both halves believe in quorum: our arbiter and device compared with the
+"""How fast a two-node cluster fails over, and for how long split brain lasts: our arbiter and device compared with the
 upstream pair, on the same corosync, in the same run. Needs root. Prints a Markdown table.
 
 Each case is measured on a fresh cluster in separate namespaces (tests/integration/lab), at default timeouts, token 1000 ms,
@@ -42,7 +42,7 @@ def became_quorate_ns(cluster, node_id, members, after_ns):
 
 
 def both_quorate_ms(lab):
-    """The longest time for which the halves contradicted each other (relapses of votequorum apart)."""
+    """The longest time for which the partitions contradicted each other (relapses of votequorum apart)."""
     return max((overlap.ms for overlap in lab.contradictions(relapses=False)), default=0.0)
 
 
@@ -53,7 +53,7 @@ def observe(lab):
 
 
 def favourite_isolated(lab, cluster):
-    """Favourite half loses LAN and arbiter: the other half quorate."""
+    """Favourite partition loses LAN and arbiter: the other one quorate."""
     start = now_ns()
     cluster.isolate_host(1)
     took = (became_quorate_ns(cluster, 2, [2], start) - start) / 1e6
@@ -68,7 +68,7 @@ def favourite_killed(lab, cluster):
 
 
 def lan_partition(lab, cluster):
-    """LAN cut: winner settled, beyond the core's own detection."""
+    """LAN partition: winner settled, beyond the core's own detection."""
     start = now_ns()
     cluster.partition([1], [2])
     settled = became_quorate_ns(cluster, 1, [1], start)
@@ -77,7 +77,7 @@ def lan_partition(lab, cluster):
 
 
 def lan_partition_short_hold(lab, cluster):
-    """LAN cut with a core that does not hold the token for long when it is alone."""
+    """LAN partition with a core that does not hold the token for long when it is alone."""
     return lan_partition(lab, cluster)
 
 
@@ -121,11 +121,11 @@ def arbiter_vanished(lab, cluster):
 
 
 CASES = {
-    "favourite half loses LAN and arbiter: the other half quorate": favourite_isolated,
+    "favourite partition loses LAN and arbiter: the other one quorate": favourite_isolated,
     "agent and core of the favourite killed with -9: the survivor settled": favourite_killed,
-    "LAN cut: winner settled, beyond the core's own detection": lan_partition,
+    "LAN partition: winner settled, beyond the core's own detection": lan_partition,
     "the same with totem.hold 30 ms instead of 180": lan_partition_short_hold,
-    "arbiter killed and back at once, one node lives on its vote: time without quorum": arbiter_restarted_under_last_node,
+    "arbiter killed and back at once, one node depends on its vote: time without quorum": arbiter_restarted_under_last_node,
     "arbiter killed and restarted 2 s later: votes back, from its return": arbiter_restarted,
     "arbiter's host vanished for 20 s and back: votes back": arbiter_vanished,
 }
@@ -156,7 +156,7 @@ def cell(values):
 
 
 def table(results, runs):
-    print(f"| case (median, least to most of {runs} runs) | ours with ours | upstream pair | both halves quorate at once, ours "
+    print(f"| case (median, least to most of {runs} runs) | ours with ours | upstream pair | split brain, ours "
           "| upstream |")
     print("|---|---|---|---|---|")
     for index, name in enumerate(CASES):

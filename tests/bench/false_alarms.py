@@ -4,7 +4,7 @@
 Markdown table of one row.
 
 Two nodes, default times, each with its own line to our arbiter (tests/integration/lab/bad_line.py), which is slow and
-loses frames; the LAN is cut, so that one node depends on the arbiter's vote, and a false alarm gives it to the other.
+loses frames; the LAN is partitioned, so that one node depends on the arbiter's vote, and a false alarm gives it to the other.
 """
 
 import argparse

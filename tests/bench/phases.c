@@ -250,7 +250,7 @@ static void run_split(struct fleet *fleet, const struct phase_limits *limits, un
 
 /* ---- storm: all clusters at once ---- */
 
-/* All first halves report, then all second ones; which half is first differs from cluster to cluster. */
+/* One partition of every cluster reports, then the other; which is first differs between clusters. */
 static void report_all(struct fleet *fleet, unsigned round)
 {
     for (unsigned i = 0; i < fleet->options.cluster_count; i++) {
@@ -320,7 +320,7 @@ static pid_t start_crowd(struct fleet *fleet, const struct phase_limits *limits,
         return crowd;
     fleet->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     for (unsigned i = 0; i < voters * FLEET_NODES; i++)
-        device_leave(fleet_device(fleet, i)); /* this process's copies: the connections live on */
+        device_leave(fleet_device(fleet, i)); /* this process's copies: the connections stay open */
     fleet->one_address = one_address;
     fleet->started = fleet->ready;
     fleet->failed = 0;

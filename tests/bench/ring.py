@@ -152,8 +152,8 @@ CASES = {
     "lone sender's own message back, p50, knet": (latency("knet"), "us", False, 0.7),
     "lone sender's own message back, p50, udpu": (latency("udpu"), "us", False, 0.7),
     "new membership after kill -9": (killed, "ms", False, None),
-    "heal of a cut, two nodes": (healed(2), "ms", False, 1),
-    "heal of a cut, four nodes": (healed(4), "ms", False, 1),
+    "heal of a partition, two nodes": (healed(2), "ms", False, 1),
+    "heal of a partition, four nodes": (healed(4), "ms", False, 1),
     "idle node, CPU": (idle_cpu, "ms/s", False, 0.5),
     "idle node, memory": (idle_memory, "MiB", False, 1),
 }

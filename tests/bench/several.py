@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a fault of one of several arbiters, or of etcd, costs a node that lives on the vote. Needs root. Prints Markdown tables.
+"""What a fault of one of several arbiters, or of etcd, costs a node that depends on the arbiter's vote. Needs root. Prints Markdown tables.
 
 Two nodes that have lost each other, two arbiters and three members of etcd, each in its own namespaces (tests/integration/lab), at
 default timeouts. Upstream devices have one address, which moves as soon as the arbiter has failed for good.
@@ -69,7 +69,7 @@ CASES = {
     "the host of the arbiter in charge dies silently": for_good(Group.power_off),
     "the same, together with etcd's leader": for_good(dies_with_leader),
     "the arbiter is killed with -9": for_good(lambda _, arbiter: arbiter.kill()),
-    "it is stopped in order": for_good(lambda _, arbiter: arbiter.stop()),
+    "it is shut down cleanly": for_good(lambda _, arbiter: arbiter.stop()),
     "it loses etcd": for_good(lambda group, arbiter: group.lab.wires.unplug("arb2", arbiter.host.name)),
     "it stands still for 0.4 s": stands_still(400),
     "it stands still for 0.9 s": stands_still(900),
@@ -78,7 +78,7 @@ CASES = {
     "etcd loses its leader": lambda group, _: group.power_off(group.leader()),
     "etcd loses its majority; counted from the restart of its members": loses_majority,
 }
-CROWD = ("nodes that live on the vote and keep it", "the slowest of those that live on it is served after (s)", "all are served after (s)",
+CROWD = ("nodes that depend on the vote and keep it", "the slowest of those that depend on it is served after (s)", "all are served after (s)",
          "the arbiter's CPU for it (s)", "etcd's CPU for it, all members (s)", "wrong votes",
          "CPU of an idle arbiter (% of a core)", "CPU of etcd for two idle arbiters, all members (% of a core)")
 
@@ -166,7 +166,7 @@ def main():
     parser.add_argument("--only", default="", help="only cases containing this text")
     parser.add_argument("--flavour", choices=side_by_side.FLAVOURS, help="only this device")
     parser.add_argument("--crowd", type=int, metavar="CLUSTERS", help="instead: so many clusters of a dead arbiter arrive at another")
-    parser.add_argument("--split", type=int, default=800, help="so many clusters of the crowd live on the vote (default %(default)s)")
+    parser.add_argument("--split", type=int, default=800, help="so many clusters of the crowd depend on the vote (default %(default)s)")
     parser.add_argument("--key", choices=("P-256", "RSA"), default="P-256",
                         help="the arbiter's key for the crowd: as our tool makes it (default), or as upstream's does")
     parser.add_argument("--disk", action="store_true", help="etcd's data is on disk, not in memory")
@@ -191,7 +191,7 @@ def main():
         for name, values in zip(CROWD, zip(*results[0, "ours"])):
             print(f"| {name} | {statistics.median(values):.3g} ({min(values):.3g} to {max(values):.3g}) |")
     else:
-        print("| what happens | without quorum: our device | upstream device | both halves quorate |\n|---|---|---|---|")
+        print("| what happens | without quorum: our device | upstream device | split brain |\n|---|---|---|---|")
         for index, name in enumerate(CASES):
             ours, upstream = (results.get((index, flavour), []) for flavour in side_by_side.FLAVOURS)
             if ours or upstream:

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the clusters of the fleet report, and whether the arbiter's answers are right: the winner must be the
- * tie-breaker's choice, and no node may get its ACK while the other half has not confirmed a NACK. Used by
- * the devices (votes that came in) and by the phases (splits and merges).
+ * tie-breaker's choice, and no node may get its ACK while the other partition has not confirmed a NACK. Used
+ * by the devices (votes that came in) and by the phases (splits and merges).
  */
 #ifndef QUORATE_TESTS_BENCH_VERDICT_H
 #define QUORATE_TESTS_BENCH_VERDICT_H

@@ -74,7 +74,7 @@ static uint32_t node(void)
     return byte() % NODES + 1;
 }
 
-/* A list of nodes; or as many strangers as fit. */
+/* A list of nodes; or as many unknown nodes as fit. */
 static uint32_t node_list(uint32_t *ids)
 {
     uint8_t mask = byte();

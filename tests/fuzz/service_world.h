@@ -69,7 +69,7 @@ void world_gone(struct service_world *world, unsigned client);
 /* A request with at least a header, which contains its size: the true one if `is_whole`, else perhaps
  * another. If the client is not connected, it connects first. */
 void world_ask(struct service_world *world, unsigned client, uint8_t *bytes, size_t size, bool is_whole);
-/* A stranger's message, or the oldest of our own. */
+/* Another node's message, or the oldest of our own. */
 void world_deliver(struct service_world *world, uint32_t sender, enum totem_order order, const uint8_t *bytes,
                    size_t size);
 void world_deliver_own(struct service_world *world);

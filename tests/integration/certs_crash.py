@@ -61,7 +61,7 @@ class Step:
     """Contents of a complete database; empty: PEM."""
     before: pathlib.Path = None
     former: frozenset = frozenset()
-    """Contents of the arbiter's database before a step in the change of CAs; every certificate in it has its key, before and after."""
+    """Contents of the arbiter's database before a step in the CA rollover; every certificate in it has its key, before and after."""
     calls: dict = None
     asks: int = 0
     """An arbiter that has certificates and must not lose them; those with the same number are one and the same."""
@@ -247,7 +247,7 @@ def try_point(step, call, number):
 def points(step):
     if sys.argv[1:] and step.name not in sys.argv[1:]:
         return
-    # Commands that ask an arbiter take the same steps as -m, and a change of CAs those of -i; they differ in which file
+    # Commands that ask an arbiter take the same steps as -m, and a CA rollover those of -i; they differ in which file
     # gets its name when.
     few = step.asks or step.former
     visible = ("renameat",) if few else VISIBLE

@@ -90,7 +90,7 @@ class LogReader:
 
 
 class Narrator:
-    """Reports what happens while it happens: our own actions, the arbiter's decisions, the devices' troubles, the nodes'
+    """Reports what happens while it happens: our own actions, the arbiter's decisions, the devices' problems, the nodes'
     beliefs."""
 
     def __init__(self, lab, screen):
@@ -210,7 +210,7 @@ class Play:
             self.show("arbiter", "corosync-qnetd-tool -l", self.arbiter.tool("-l").out)
 
     def arbiter_restarted(self):
-        self.narrator.chapter("The arbiter is killed (-9) and started again. Node 1 lives on its vote.")
+        self.narrator.chapter("The arbiter is killed (-9) and started again. Node 1 depends on its vote.")
         start = now_ns()
         self.arbiter.kill()
         self.narrator.last_look_ns = now_ns()  # what the devices say about it comes after it
@@ -248,7 +248,7 @@ class Play:
         self.ask_devices(1, 2)
 
     def end(self):
-        self.narrator.chapter("Node 1 is back. Then all is stopped in order: a vote that is given back is nothing to wait for.")
+        self.narrator.chapter("Node 1 is back. Then everything is shut down cleanly: a vote that is given back is nothing to wait for.")
         self.cluster.heal()
         self.cluster.wait_all()
         self.cluster.hold("together again", [1, 2], 0.2)

@@ -64,7 +64,7 @@ def check_paths(tap, build):
     from lab import runner
     upstream = "prefix = /usr\nsysconfdir = /etc\nlocalstatedir = /var\nrunstatedir = /run\n"
     usual = "prefix = /usr/local\nsysconfdir = ${prefix}/etc\nlocalstatedir = ${prefix}/var\nrunstatedir = ${localstatedir}/run\n"
-    for name, lines, wanted in (("the upstream paths", upstream, ""),
+    for name, lines, wanted in (("Debian's paths", upstream, ""),
                                 ("configure's own", usual, "runstatedir=/usr/local/var/run"),
                                 ("another directory for the configuration", upstream.replace("/etc", "/opt/etc"), "sysconfdir=/opt/etc"),
                                 ("no paths", "", "prefix=?")):

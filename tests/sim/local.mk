@@ -101,7 +101,7 @@ tests_sim_ringsim_SOURCES = \
 tests_sim_ringsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_ringsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
-# Clusters that shrink or grow, cut at every step.
+# Clusters that shrink or grow, partitioned at every step.
 if HAVE_CMOCKA
 SIM_BINARIES += tests/sim/shrinksim
 SIM_TESTS += tests/sim/shrink/check.sh

@@ -253,7 +253,7 @@ static bool run_recorded(struct world *world, struct script_line *line)
     return true;
 }
 
-/* whole: all nodes are connected and have the vote, and here the story begins */
+/* whole: all nodes are connected and have the vote, and here the trace begins */
 static bool run_whole(struct world *world, struct script_line *line)
 {
     (void)line;

@@ -195,7 +195,7 @@ def scheduling(journal, expect_root):
         check(locked > 5000, f"its memory is locked: VmLck {locked} kB, VmRSS {resident} kB", journal.text("corosync"))
         check(read(f"/proc/{number}/oom_score_adj").strip() == "-900", "its oom_score_adj is -900")
     else:
-        note(f"not judged: VmLck {locked} kB, VmRSS {resident} kB, oom_score_adj " + read(f"/proc/{number}/oom_score_adj").strip())
+        note(f"not checked: VmLck {locked} kB, VmRSS {resident} kB, oom_score_adj " + read(f"/proc/{number}/oom_score_adj").strip())
     groups = read(f"/proc/{number}/cgroup")
     lines = [line for line in groups.splitlines() if re.match(r"0::|\d+:(cpu|name=systemd):", line)]
     note("control groups: " + ", ".join(lines))
@@ -473,7 +473,7 @@ def both_cores():
     check(status != 0, "ours does not start", text)
     note(f"it says: {journal.text('corosync-core', '-o cat')}")
     check(show("corosync-core", "NRestarts") == "0", "nor is it tried again and again", show("corosync-core", "NRestarts"))
-    check(upstream_runs() and quorate(), "upstream's has not noticed")
+    check(upstream_runs() and quorate(), "the upstream core has not noticed")
 
 
 def change_over():

@@ -185,13 +185,14 @@ static const char *why(enum votequorum_reason reason)
     case VOTEQUORUM_BY_VOTES:
         return "by votes";
     case VOTEQUORUM_BY_TIE_BREAKER:
-        return "half of the votes, and auto_tie_breaker decides for this half";
+        return "half of the votes, and auto_tie_breaker decides for this partition";
     case VOTEQUORUM_BY_MASTER_WINS:
         return "the quorum device votes for a node of this partition, and master wins";
     case VOTEQUORUM_TOO_FEW:
         return "too few votes";
     case VOTEQUORUM_TIE_IN_DOUBT:
-        return "half of the votes, but a member has been away, so auto_tie_breaker may favour the other half";
+        return "half of the votes, but a member has been away, so auto_tie_breaker may favour the other "
+               "partition";
     case VOTEQUORUM_WAITS_FOR_ALL:
         return "waiting for all nodes";
     }

@@ -217,7 +217,7 @@ enum cs_error votequorum_master_wins(struct votequorum *vq, const char *name, ui
 
 /*
  * Only a registration that a client is waiting for registers the device: in every synchronisation the name is
- * repeated for newcomers.
+ * repeated for new nodes.
  */
 static void on_own_registration(struct votequorum *vq, const char *name)
 {

@@ -10,7 +10,7 @@
  */
 #include "core/services/votequorum/machine.h"
 
-/* A newcomer has not reported its votes yet. */
+/* A new node has not reported its votes yet. */
 static uint32_t votes_of_node(const struct votequorum *vq, uint32_t node_id)
 {
     const struct votequorum_node *node = votequorum_find_node(vq, node_id);
@@ -75,7 +75,7 @@ void votequorum_expect_new_nodes(struct votequorum *vq)
     has_new_node = !node_set_is_subset(&vq->members, &vq->counted);
     if (node_set_unite(&vq->counted, &vq->members) != Q_OK)
         vq->out->list.failed = true;
-    /* If no node is missing, the ordinary count raises them when the newcomer reports. */
+    /* If no node is missing, the ordinary count raises them when the new node reports. */
     if (!has_new_node || node_set_equal(&vq->counted, &vq->members) ||
         own->expected_votes >= counted_votes(vq))
         return;

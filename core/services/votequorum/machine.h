@@ -2,7 +2,7 @@
 /*
  * The inside of votequorum.h, shared by the files it is made of and by nobody else: votequorum.c (step,
  * configuration, synchronisation, clock), count.c (the table of nodes, counting them),
- * shrink.c (a shorter node list), grow.c (newcomers), delivered.c
+ * shrink.c (a shorter node list), grow.c (new nodes), delivered.c
  * (messages), device.c (the device), client.c (requests, trackers), output.c
  * (messages, events, keys). A machine owns everything it points to, except its surroundings and `out`, that
  * of the present call.
@@ -144,7 +144,7 @@ void votequorum_settle_shrink(struct votequorum *vq);
 
 /* ---- grow.c: nodes join that were not expected ---- */
 
-/* A synchronisation begins. Call it before this node reports its expected votes, which newcomers adopt. */
+/* A synchronisation begins. Call it before this node reports its expected votes, which new nodes adopt. */
 void votequorum_expect_new_nodes(struct votequorum *vq);
 
 /* ---- the others ---------------------------------------------------------------------------------------- */

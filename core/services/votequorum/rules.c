@@ -148,8 +148,8 @@ bool votequorum_ring_has_other_tie_breaker(const struct votequorum_view *view)
 }
 
 /*
- * A member that has been away may have formed a majority with the other half. That half then breaks ties
- * by the best node of that majority, which is one of its own unless the member outranks them all.
+ * A member that has been away may have formed a majority with the other partition. That partition then breaks
+ * ties by the best node of that majority, which is one of its own unless the member outranks them all.
  */
 static bool rival_may_win_tie(const struct votequorum_view *view)
 {
@@ -179,8 +179,8 @@ bool votequorum_starts_window(const struct votequorum_view *view)
 }
 
 /*
- * Half of the votes, after a loss that leaves room for no more than one other half. The upstream daemon
- * rounds an odd sum down, although the other side may then have a majority.
+ * Half of the votes, after a loss that leaves room for no more than one other partition of that size. The
+ * upstream daemon rounds an odd sum down, although the other side may then have a majority.
  */
 static bool is_tie(const struct votequorum_view *view, uint64_t total_votes, uint64_t own_expected,
                    uint64_t quorum)

@@ -25,9 +25,9 @@
  *  master wins  Quorate: our device has said that masters win, even if it has since stopped, and some voter
  *               whose device casts its vote says so too.
  *
- * The tie-breaker is stricter than the upstream daemon's, where both halves can win (docs/observed.md). For a
- * node that has never been quorate by votes, the previous ring stands in for that membership, and all members
- * count as having been away.
+ * The tie-breaker is stricter than the upstream daemon's, where both partitions can win (docs/observed.md).
+ * For a node that has never been quorate by votes, the previous ring stands in for that membership, and all
+ * members count as having been away.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H
@@ -107,7 +107,7 @@ uint32_t votequorum_quorum_if(const struct votequorum_view *view, uint32_t expec
 /* Of all voters; 0 without any. */
 uint32_t votequorum_highest_expected(const struct votequorum_view *view);
 
-/* Does this half win the tie, now that half of the votes are lost? */
+/* Does this partition win the tie, now that half of the votes are lost? */
 bool votequorum_wins_tie(const struct votequorum_view *view);
 
 /* Would another node break ties if this ring counted as a majority? */

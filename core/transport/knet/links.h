@@ -4,10 +4,10 @@
  * and when it changes, by comparing it with the present state. Embedded in the transport, owns the tables.
  * This node is not among the hosts: nothing comes back to it.
  *
- * A change has two halves, so that a configuration that libknet refuses does not disturb working links:
+ * A change has two phases, so that a configuration that libknet refuses does not disturb working links:
  *
  *     knet_links_extend    new hosts and links, other timers; on failure all of it is undone
- *     knet_links_settle    accepted: takes down what is no longer wanted; else undoes the first half
+ *     knet_links_settle    accepted: takes down what is no longer wanted; else undoes the first phase
  */
 #ifndef QUORATE_CORE_TRANSPORT_KNET_LINKS_H
 #define QUORATE_CORE_TRANSPORT_KNET_LINKS_H
@@ -43,7 +43,7 @@ struct knet_links {
     uint32_t node_id;
     struct knet_host *hosts; /* ascending */
     size_t host_count;
-    struct knet_host *former, *wanted; /* between the halves of a change: before it, and after it */
+    struct knet_host *former, *wanted; /* between the phases of a change: before it, and after it */
     size_t former_count, wanted_count;
 };
 

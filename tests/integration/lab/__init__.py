@@ -3,7 +3,7 @@
 
 Hosts are namespaces joined by bridges that can be cut (host.py, net.py); on them run the upstream corosync and device
 and an arbiter, ours or upstream's (cluster.py), configured by conf.py with certificates from certs.py. watch.py
-says what each node believed at every instant, timeline.py tells the story, wait.py waits for conditions.
+says what each node believed at every instant, timeline.py prints the events, wait.py waits for conditions.
 
 A test calls `isolate.enter()` first; from there on everything it starts lives in namespaces that vanish with it.
 """

@@ -4,7 +4,7 @@
     with Lab(scratch, certificates) as lab:
         arbiter = lab.arbiter("ours", ["-s", "req"])         starts it; "upstream" for Debian's
         cluster = lab.cluster(nodes=2, tie_breaker="highest")  corosync + device on each node, waits for quorum
-        cluster.cut([1], [2])                                  LAN cut, the arbiter stays reachable from both
+        cluster.partition([1], [2])                            LAN partition, the arbiter stays reachable from both
         cluster.wait_quorate([2], not_quorate=[1])
         lab.verdict()                                          safety: was there ever a contradiction?
 
@@ -348,7 +348,7 @@ class Node:
         self.lab.note(f"node {self.id} killed (SIGKILL)")
 
     def crash_corosync(self):
-        """SIGKILL corosync; the device notices, shuts down cleanly to the arbiter and ends (ours waits for corosync to return)."""
+        """SIGKILL corosync; the device notices, disconnects cleanly from the arbiter and exits (ours waits for corosync to return)."""
         self.corosync.kill()
         self.watch.update().died(now_ns())
         self.lab.note(f"corosync of node {self.id} killed (SIGKILL)")
@@ -408,9 +408,9 @@ class Cluster:
         return [self.nodes[i].host.name for i in ids]
 
     def partition(self, *groups):
-        """LAN cut: only nodes in the same group hear each other."""
+        """LAN partition: only nodes in the same group hear each other."""
         self.lab.wires.split("lan", [self._hosts(group) for group in groups])
-        self.lab.note("LAN cut: " + " | ".join(",".join(map(str, group)) for group in groups))
+        self.lab.note("LAN partition: " + " | ".join(",".join(map(str, group)) for group in groups))
 
     def heal(self):
         """Reconnect everything, LAN and arbiter net."""
@@ -525,7 +525,7 @@ class Cluster:
     def tolerance_ms(self):
         """How long settled beliefs may contradict each other. Without a device, neither an arbiter nor Totem holds the winners
         back: a node that is cut off keeps its old membership until it has missed the token for a token timeout and has waited for
-        consensus, both counted from its last token before the cut. The others may finish as soon as they have counted from
+        consensus, both counted from its last token before the partition. The others may finish as soon as they have counted from
         theirs, up to one rotation of the token earlier, which may take nearly a token timeout on a busy machine."""
         return TOLERANCE_MS + (0 if self.config.device else self.config.token_timeout_ms + self.config.consensus_ms)
 

@@ -109,7 +109,7 @@ class Group:
         return wait_for("etcd's leader", lambda: next(filter(Member.is_leader, self.members), None), _READY_S)
 
     def know(self, name):
-        """Leave the record of a cluster that was served before: it is spared the 19 s of startup grace period for a new one."""
+        """Leave the record of a cluster that was served before: it is spared the 19 s startup grace period for a new one."""
         record = f"quorate-grants 1\ncluster {name.encode().hex()}\nactive -\nconfig -\n"
         self.members[0].ctl("put", f"/quorate/clusters/{name}", f"owner {0:016x}\n{record}end {zlib.crc32(record.encode()):08x}\n")
 

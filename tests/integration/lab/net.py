@@ -3,7 +3,7 @@
 
 Two nets: "lan" joins the nodes, "arb" joins every node with the arbiter's host; so does "arb2", if a scenario lays its
 cables. A cable is plugged into a bridge of its
-net; hosts plugged into different bridges do not hear each other. So a cut is silent (packets vanish, no error, no
+net; hosts plugged into different bridges do not hear each other. So a partition is silent (packets vanish, no error, no
 carrier loss), takes effect at once, and paths are cut independently:
 
     wires.split("lan", [["n1"], ["n2"]])     n1 and n2 no longer hear each other

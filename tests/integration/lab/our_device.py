@@ -21,7 +21,7 @@ DEFAULT_LEASE_MS = 2500
 
 def our_cluster(lab, arbiter="ours", wait=True, start=True, **config):
     """A cluster whose nodes run our device, with an arbiter of that flavour; (arbiter, cluster). With default times the arbiter
-    has been running for long: otherwise its startup grace period after a start would be the longest part of every scenario."""
+    has been running for long: otherwise its startup grace period would be the longest part of every scenario."""
     lab.device_flavour = "ours"
     the_arbiter = lab.arbiter(arbiter)
     if config.get("timeout_ms") == 0:
@@ -61,7 +61,7 @@ def reconnections(node):
 
 
 def split(cluster, holder, other):
-    """Cut two nodes apart; from here on `holder` depends on the arbiter's vote. Returns the time of the cut."""
+    """Partition two nodes; from here on `holder` depends on the arbiter's vote. Returns the time of the partition."""
     start = now_ns()
     cluster.partition([holder], [other])
     cluster.wait_quorate([holder], not_quorate=[other])

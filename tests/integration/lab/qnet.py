@@ -283,7 +283,7 @@ class Probe:
             except ssl.SSLError as error:
                 raise Closed(f"the arbiter has ended TLS: {error}") from None
             if not data:
-                raise Closed("the arbiter has shut down cleanly")
+                raise Closed("the arbiter has sent close_notify")
             self.received += data
             return
 

@@ -46,7 +46,7 @@ def foreign_paths(build):
         return ""
     wrong = " ".join(f"{name}={said.get(name, '?')}" for name, path in PATHS.items() if said.get(name) != path)
     options = " ".join(f"--{name}={path}" for name, path in PATHS.items())
-    return f"a build with the upstream paths, and this one has {wrong}: configure it with {options} (or use `make` in a fresh clone)"
+    return f"a build with Debian's paths, and this one has {wrong}: configure it with {options} (or use `make` in a fresh clone)"
 
 
 def missing():

@@ -12,7 +12,7 @@ class Timeline:
         self.entries.append((at_ns, text))
 
     def text(self, clusters):
-        """The story; times in seconds since the first entry."""
+        """The timeline; times in seconds since the first entry."""
         if not self.entries:
             return ""
         start = self.entries[0][0]

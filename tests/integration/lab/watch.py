@@ -5,7 +5,7 @@ A node's belief is what votequorum last told its clients: quorate or not, and wi
 change is complete (the device has voted for the new ring) clients still see the old one; that is part of the belief.
 
 Two nodes contradict each other while both are quorate and at least one of them has dropped the other from its members.
-That is the state no arbiter may ever cause: two halves of a cluster both running services.
+That is the state no arbiter may ever cause: two partitions of a cluster both running services.
 
 A belief is frozen from the moment a node has formed another ring until that change is complete. During that time votequorum
 gives every client the old answer, whatever the votes are. It counts as quorate, since services go on; only where

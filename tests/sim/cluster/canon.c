@@ -37,12 +37,13 @@ static const struct family {
     bool agent; /* ours, else upstream devices */
     bool real;  /* the real core */
 } families[] = {
-    {"S2 two nodes cut, ffsplit, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, false, false},
-    {"S2 two nodes cut, ffsplit, our agent", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, true, false},
-    {"S2 two nodes cut, lms, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_LMS, false, false},
-    {"S2 two nodes cut, lms, our agent", KIND_PARTITION, 2, WIRE_ALGORITHM_LMS, true, false},
-    {"S2 two nodes cut, 2nodelms, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_2NODELMS, false,
+    {"S2 two nodes partitioned, ffsplit, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, false,
      false},
+    {"S2 two nodes partitioned, ffsplit, our agent", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, true, false},
+    {"S2 two nodes partitioned, lms, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_LMS, false, false},
+    {"S2 two nodes partitioned, lms, our agent", KIND_PARTITION, 2, WIRE_ALGORITHM_LMS, true, false},
+    {"S2 two nodes partitioned, 2nodelms, upstream devices", KIND_PARTITION, 2, WIRE_ALGORITHM_2NODELMS,
+     false, false},
     {"S4 two against two, ffsplit, upstream devices", KIND_PARTITION, 4, WIRE_ALGORITHM_FFSPLIT, false,
      false},
     {"S4 two against two, ffsplit, our agent", KIND_PARTITION, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
@@ -60,8 +61,8 @@ static const struct family {
      false},
     {"quick restarts pass unnoticed, ffsplit, our agent", KIND_RIDE, 4, WIRE_ALGORITHM_FFSPLIT, true, false},
     {"quick restarts pass unnoticed, lms, our agent", KIND_RIDE, 2, WIRE_ALGORITHM_LMS, true, false},
-    {"S2 two nodes cut, ffsplit, our agent, real core", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT, true,
-     true},
+    {"S2 two nodes partitioned, ffsplit, our agent, real core", KIND_PARTITION, 2, WIRE_ALGORITHM_FFSPLIT,
+     true, true},
     {"S4 two against two, lms, our agent, real core", KIND_PARTITION, 4, WIRE_ALGORITHM_LMS, true, true},
     {"quick restarts pass unnoticed, ffsplit, our agent, real core", KIND_RIDE, 4, WIRE_ALGORITHM_FFSPLIT,
      true, true},
@@ -83,7 +84,7 @@ struct run {
     uint64_t next_return_ms;
     uint64_t good_since_ms;
     const struct node *holder; /* who must be served first after the restart; NULL: anybody */
-    const struct node *rider;  /* KIND_RIDE: one of those who live on the vote */
+    const struct node *rider;  /* KIND_RIDE: one of those who depend on the vote */
 };
 
 static struct sim_cluster *cluster_of(const struct run *run)

@@ -308,7 +308,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
     ledger->held = ledger_in_force(node);
 
     /*
-     * A clean clean shutdown: an upstream device has cast NACK before it (lms: unless wait_for_all, which is
+     * A clean shutdown: an upstream device has cast NACK before it (lms: unless wait_for_all, which is
      * not modelled). It applies to the node, whichever connection the ACK came on.
      */
     if (how == ARBITER_GONE_CLOSE_NOTIFY && ledger->now_conn == conn &&
@@ -438,7 +438,7 @@ static bool is_excused(const struct node *node)
 
 /*
  * Upstream cores let a new node stand in for one that has not yet read of it. That side is then quorate
- * without the arbiter (docs/safety.md, "Nodes that are added during a cut").
+ * without the arbiter (docs/safety.md, "Nodes that are added during a partition").
  */
 static bool has_stand_in(const struct node *node, const struct node *rival)
 {

@@ -25,7 +25,7 @@ void core_stack_client_send(struct node *node, unsigned count);
 /* The machine is shut down cleanly: its core shuts down cleanly, then it is off. */
 void core_stack_leave(struct node *node);
 
-/* The running nodes on the same side of all cuts, whatever single paths are broken. */
+/* The running nodes in the same partition, whatever single paths are broken. */
 node_mask core_stack_neighbours(const struct node *node);
 /* The time from the last fault until all nodes that hear each other are one ring. */
 uint64_t core_stack_reform_bound_ms(const struct sim_cluster *cluster);

@@ -2,7 +2,7 @@
 /*
  * TCP between the devices and the arbiter: bytes arrive in order, late, in any pieces, or not at all while a
  * direction is down (then they are repeated once it is up again); a connection ends by FIN, by reset, or
- * unnoticed. TLS is a handshake of markers and a clean shutdown. Bytes pass through the real
+ * unnoticed. TLS is a handshake of markers and a close_notify. Bytes pass through the real
  * framer and codec at both ends. Called by node.h for the device's end and by arbiter_host.h for the other.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_NETWORK_H

@@ -161,7 +161,7 @@ static void run_one(struct world *world, size_t index, uint64_t seed, struct rid
     if (world->failed) {
         return;
     }
-    NOTE(world, node, "lives on the vote");
+    NOTE(world, node, "depends on the vote");
     faults[index].strike((struct arbiter_host *)store_serving(cluster));
     without_ms = watch(world, node);
     result->unharmed += without_ms == 0;

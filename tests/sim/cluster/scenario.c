@@ -111,7 +111,7 @@ static void recolor(struct sim_cluster *cluster)
     for (unsigned i = 0; i < cluster->node_count; i++) {
         cluster->nodes[i].color = prng_below(prng, colors);
     }
-    if (halves) { /* cut somewhere so that both sides are equal */
+    if (halves) { /* split somewhere so that both sides are equal */
         unsigned offset = prng_below(prng, cluster->node_count);
 
         for (unsigned i = 0; i < cluster->node_count; i++) {

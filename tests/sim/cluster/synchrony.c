@@ -17,7 +17,7 @@
  *           none of them has).
  *  ONCE, SELF  A client's messages arrive in the order in which they were sent, none twice and none left out;
  *  it receives
- *           all of its own, if it lives on.
+ *           all of its own, if it survives.
  *
  * There is one exception: a message that is cut into pieces and under way while rings merge has lost its
  * beginning for clients that come from a ring other than its sender's; they do not receive it.

@@ -145,7 +145,7 @@ struct ledger {
     bool quorate;                    /* as its quorum list said last on the present connection */
     /* its NACK is confirmed, but it has not said yet that it is not quorate any more; 0: no */
     uint64_t stuck_until_ms;
-    bool clean_shutdown; /* it has left so: nothing but stuck_until_ms counts any more */
+    bool clean_shutdown; /* it has shut down cleanly: nothing but stuck_until_ms counts any more */
 };
 
 struct node {
@@ -175,7 +175,7 @@ struct node {
     struct quorum_view view;
     struct model_core model;
     struct stack_host *host;  /* of the real core (core_stack.c); NULL: it has never run */
-    uint64_t frozen_since_ms; /* beside another quorate half (check.h); 0: not so */
+    uint64_t frozen_since_ms; /* beside another quorate partition (check.h); 0: not so */
 
     /* The voter of our agent, and an older one that its agent has left behind (voter.h). */
     struct voter_host {
@@ -377,9 +377,9 @@ struct world {
     uint32_t first_ack_life; /* the arbiter's incarnation that sent the ACK below, its first */
     const struct node *first_ack;
     const struct node *last_ack;
-    uint64_t excused;    /* instants with two quorate halves that the upstream device alone is to blame for */
-    uint64_t deliveries; /* messages that clients of real cores were told */
-    uint64_t rings;      /* that real cores formed, counted at each member */
+    uint64_t excused;         /* instants with split brain that the upstream device alone is to blame for */
+    uint64_t deliveries;      /* messages that clients of real cores were told */
+    uint64_t rings;           /* that real cores formed, counted at each member */
     uint64_t reform_permille; /* the slowest ring after the last fault, of its bound */
     uint64_t core_defects;    /* the same, but votequorum itself is to blame */
     uint64_t faults;

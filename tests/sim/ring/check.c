@@ -14,7 +14,7 @@
  *           change, and the same between it and the regular one.
  *  MEMBER   A message is delivered in a ring that its sender belongs to.
  *  ONCE     Each sender's messages arrive in the order in which they were sent, none twice.
- *  SELF     A node that lives on delivers what it sent.
+ *  SELF     A node that survives delivers what it sent.
  */
 #include "tests/sim/ring/check.h"
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * QUORUM: a node on the larger side of a cut is in a ring of more than half of all nodes, while the cut lasts
- * and while the parts merge. So is every node while another one leaves, dies, pauses or returns.
+ * QUORUM: a node on the larger side of a partition is in a ring of more than half of all nodes, while the
+ * partition lasts and while the parts merge. So is every node while another one leaves, dies, pauses or
+ * returns.
  * SURVIVE: the ring does not change if large datagrams are lost for HICCUP_US, or if only paths
  * break that the token does not take.
  * INERT: no node ignores another one because of such everyday faults.
@@ -97,7 +98,7 @@ static void isolate(struct ring_world *world, uint32_t group)
     for (uint32_t from = 1; from <= world->node_count; from++)
         for (uint32_t to = 1; to <= world->node_count; to++)
             world->blocked[from][to] = (group >> from & 1) != (group >> to & 1);
-    tell(world, "a cut");
+    tell(world, "a partition");
 }
 
 void repair_partition(struct ring_world *world, uint64_t *whole_us)
@@ -139,7 +140,7 @@ void repair_link(struct ring_world *world, uint64_t *whole_us)
 /* ---- everyday faults ---- */
 
 /*
- * Is one of the troubled nodes upstream, and one of the others too? Then the second believes whatever the
+ * Do an affected node and one of the others both run upstream? Then the second believes whatever the
  * first says about healthy nodes, and no JOIN can take that back (docs/ring.md).
  */
 static bool has_upstream_believer(const struct ring_world *world, uint32_t degraded)

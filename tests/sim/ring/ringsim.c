@@ -68,7 +68,7 @@ static const struct {
     uint64_t tap_seeds;
 } plots[PLOT_COUNT] = {
     {"life", NULL, TAP_SEEDS},
-    {"cut", repair_partition, TAP_SEEDS},
+    {"partition", repair_partition, TAP_SEEDS},
     {"link", repair_link, TAP_SEEDS / 10},
     {"start", repair_start, TAP_SEEDS / 3},
     {"restart", repair_restarts, TAP_SEEDS / 2},
@@ -155,7 +155,7 @@ static void heal(struct ring_world *world)
     memset(world->narrow, 0, sizeof(world->narrow));
 }
 
-/* Two halves, one node apart, or a single direction. */
+/* Two partitions, one node apart, or a single direction. */
 static void blocked(struct ring_world *world)
 {
     uint32_t group = prng_below(&world->prng, UINT32_C(1) << world->node_count);
@@ -236,7 +236,7 @@ static void forge_report(struct ring_world *world, struct totem_report *report)
     }
 }
 
-/* In the name of some node, which may be a stranger, to another: a report, a MERGE, or a JOIN. */
+/* In the name of some node, which may be unknown, to another: a report, a MERGE, or a JOIN. */
 static void forge(struct ring_world *world, uint32_t to)
 {
     static struct totem_message message;

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * `shrinksim`: a reload removes nodes from the node list while they are running. It tries every shorter list
- * of two to five nodes, with the network cut in every way at every step, and cut once more: nodes of two
- * rings are never quorate at once. And where nothing is cut, the remaining nodes are quorate as soon as the
- * others cannot be. With that rule switched off (shrink_wait) two rings are.
+ * of two to five nodes, with the network partitioned in every way at every step, and then once more: nodes of
+ * two rings are never quorate at once. And where there is no partition, the remaining nodes are quorate as
+ * soon as the others cannot be. With that rule switched off (shrink_wait) two rings are.
  *
  * As in reality, a node that has read the new list talks only to listed nodes, and a node that is not in the
  * list refuses it.
  *
- * The second part tries the opposite: a node that was not expected joins one side of a cut.
+ * The second part tries the opposite: a node that was not expected joins one side of a partition.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -22,10 +22,10 @@
 #include "tests/unit/core/support/votequorum_cluster.h"
 
 enum step {
-    STEP_RELOAD, /* cut before it */
-    STEP_TELL,   /* cut after it, before the ring hears of it */
-    STEP_PART,   /* cut together with the parting of listed from unlisted nodes */
-    STEP_PARTED, /* cut after that */
+    STEP_RELOAD, /* partition before it */
+    STEP_TELL,   /* partition after it, before the ring hears of it */
+    STEP_PART,   /* partition together with the parting of listed from unlisted nodes */
+    STEP_PARTED, /* partition after that */
     STEP_COUNT
 };
 
@@ -36,7 +36,7 @@ static struct votequorum_config_node shorter[VQ_NODES_MAX];
 static uint32_t running;
 static uint32_t listed;
 static uint32_t reloaded;
-static uint32_t side; /* who is on the one side of the cut */
+static uint32_t side; /* who is on the one side of the partition */
 static unsigned split_brains;
 
 static bool has(uint32_t mask, uint32_t node)
@@ -121,7 +121,7 @@ static void partition_at(enum step now, enum step wanted, uint32_t partition)
         return;
     side = partition;
     form_rings();
-    look_for_two_quorate_rings("after the first cut");
+    look_for_two_quorate_rings("after the first partition");
 }
 
 static void shrink(uint32_t count, uint32_t stay, enum step step, uint32_t partition)
@@ -139,7 +139,7 @@ static void shrink(uint32_t count, uint32_t stay, enum step step, uint32_t parti
     for (uint32_t next = 0; next < 1u << (count - 1); next++) {
         side = next;
         form_rings();
-        look_for_two_quorate_rings("cut once more");
+        look_for_two_quorate_rings("partitioned once more");
     }
     vq_cluster_fini(&cluster);
 }
@@ -228,7 +228,7 @@ static void the_administrator_can_end_the_wait(void **state)
 
 enum device { NO_DEVICE, ONE_VOTE, ALL_BUT_ONE, DEVICE_COUNT };
 
-/* Why the newcomer's votes are not expected. */
+/* Why the new node's votes are not expected. */
 enum growth {
     UNLISTED,           /* only its own node list names it */
     LISTED_ON_ITS_SIDE, /* the side that it joins has read the longer list */
@@ -241,7 +241,7 @@ static void form_and_vote(uint32_t ring, bool vote)
     vq_cluster_form(&cluster, ring);
     for (uint32_t id = 1; id <= cluster.count; id++)
         if (has(ring, id) && cluster.nodes[id].config.has_device)
-            (void)vq_cluster_poll(&cluster, id, vote); /* the newcomer's device has not registered */
+            (void)vq_cluster_poll(&cluster, id, vote); /* the new node's device has not registered */
 }
 
 /* All nodes but the last one run, and expect only each other. */
@@ -271,7 +271,7 @@ static void start_without_last(uint32_t count, enum device device, enum growth g
     assert_int_equal(vq_cluster_quorate(&cluster), running);
 }
 
-/* The last node joins `side`, which may not have noticed the cut yet. The other side keeps the vote. */
+/* The last node joins `side`, which may not have noticed the partition yet. The other side keeps the vote. */
 static void grow(uint32_t count, enum device device, enum growth growth, bool is_noticed)
 {
     uint32_t new_node = 1u << (count - 1);

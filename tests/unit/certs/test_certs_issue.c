@@ -254,7 +254,7 @@ static void a_ca_that_has_ended_signs_nothing(void **state)
                      Q_ERR_EXPIRED);
 }
 
-/* --- Judging ---------------------------------------------------------------------------------------- */
+/* --- Checking --------------------------------------------------------------------------------------- */
 
 static void a_foreign_ca_is_named_as_the_field_at_fault(void **state)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Enrolment: codes as people type them, and the arbiter's answers to nodes and to strangers, over a
- * connection. */
+/* Enrolment: codes as people type them, and the arbiter's answers to nodes and to unauthenticated clients,
+ * over a connection. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

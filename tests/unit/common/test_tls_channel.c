@@ -455,7 +455,7 @@ static void clean_shutdown_is_told_from_silence_and_reset(void **state)
     close(one);
 }
 
-/* A clean shutdown may be unread when writing fails: it must not be lost, because a vote depends on it. */
+/* A close_notify may be unread when writing fails: it must not be lost, because a vote depends on it. */
 static void what_a_peer_said_before_it_went_is_read_after_a_failed_write(void **state)
 {
     struct tls_pair pair;

@@ -330,7 +330,7 @@ static void interrupt_ring(uint32_t before, uint32_t after)
     stack_cluster_fini(&cluster);
 }
 
-/* Only the other half learns that the ring is a majority, which moves auto_tie_breaker's node. */
+/* Only the other partition learns that the ring is a majority, which moves auto_tie_breaker's node. */
 static void an_interrupted_ring_does_not_let_both_partitions_win_the_tie(void **state)
 {
     static const uint32_t sides[] = {3, 5, 6, 9, 10, 12};

@@ -98,7 +98,7 @@ static void who_answers_goes_on_being_answered(void **state)
     assert_non_null(strstr(happened, "1 says the next"));
 }
 
-/* Only a misbehaving node or a stranger sends such a token: it ends the stay of the one before. */
+/* Only a misbehaving node or an outsider sends such a token: it ends the stay of the one before. */
 static void a_newer_token_ends_the_stay(void **state)
 {
     bool was_held = false;

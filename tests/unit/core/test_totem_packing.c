@@ -323,12 +323,12 @@ static void upstream_receive(struct upstream_receiver *receiver, const struct to
 
 /*
  * A message of `first_size` bytes and those of `sizes`. When `frames` frames are on their way, the ring
- * changes twice, and nodes join. All must receive every message once: present members and newcomers, ours
+ * changes twice, and nodes join. All must receive every message once: present members and new ones, ours
  * and upstream.
  */
 static void pass_a_new_member(size_t first_size, const size_t *sizes, size_t count, size_t frames)
 {
-    struct upstream_receiver upstream[2] = {0}; /* present, newcomer */
+    struct upstream_receiver upstream[2] = {0}; /* present, new */
     struct datagram_queue sent = {0};
     struct datagram *datagram;
 

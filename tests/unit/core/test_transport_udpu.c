@@ -93,7 +93,7 @@ static void test_many_in_one_batch(void **state)
     }
 }
 
-/* A stranger on the same machine; the datagram looks as if node 2 had sent it. */
+/* Another program on the same machine; the datagram looks as if node 2 had sent it. */
 static void unknown_host_sends(uint8_t last_byte, uint32_t number)
 {
     struct conf_address from, to;

@@ -328,7 +328,7 @@ static void two_node_and_the_waiting_it_implies_come_and_go(void **state)
     assert_false(settings.options.two_node || settings.options.wait_for_all);
 }
 
-/* With two_node and without the device, both halves of a split would be quorate. */
+/* With two_node and without the device, a partition would cause split brain. */
 static void later_two_node_gives_way_to_a_device(void **state)
 {
     (void)state;

@@ -112,7 +112,7 @@ static void one_name_is_known_in_the_whole_cluster(void **state)
     assert_int_equal(ask_name(1, VOTEQUORUM_REGISTER, "E"), CS_ERROR_EXIST);
     assert_int_equal(ask_name(2, VOTEQUORUM_REGISTER, "E"), CS_ERROR_EXIST);
     assert_int_equal(vq_cluster_info(&cluster, 2, 0)->flags, 0x2);
-    /* Newcomers are told in a synchronisation, which registers nobody. */
+    /* New nodes are told in a synchronisation, which registers nobody. */
     vq_cluster_form(&cluster, 3);
     assert_int_equal(vq_cluster_info(&cluster, 2, 0)->flags, 0x2);
     assert_int_equal(ask_name(2, VOTEQUORUM_REGISTER, "D"), CS_ERROR_OK);
@@ -372,8 +372,8 @@ static void a_vote_for_the_ring_before_is_none(void **state)
 /* ---- withdrawn votes ----------------------------------------------------------------------------------- */
 
 /*
- * docs/observed.md, "relapse": the broadcast of an ACK waits for the token when the ring is cut, and is
- * delivered after that of the NACK for the new ring. `keeps_stale`: with a transport that cannot drop it.
+ * docs/observed.md, "relapse": the broadcast of an ACK waits for the token when the ring is partitioned, and
+ * is delivered after that of the NACK for the new ring. `keeps_stale`: with a transport that cannot drop it.
  */
 static void check_no_relapse(bool keeps_stale)
 {
@@ -474,7 +474,7 @@ static void reload_all(void)
     vq_cluster_run(&cluster);
 }
 
-/* A client has set the key. If the device gave way, both halves of a split would be quorate. */
+/* A client has set the key. If the device gave way, a partition would cause split brain. */
 static void two_node_gives_way_to_a_device_registered_or_not(void **state)
 {
     (void)state;

@@ -1,18 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whole clusters of two to five nodes under every valid combination of options: booted in every part, cut in
- * every way, cut again, healed; and with a quorum device that votes for any of the nodes. Nothing here
+ * Whole clusters of two to five nodes under every valid combination of options: booted in every part, split
+ * in every way, split again, healed; and with a quorum device that votes for any of the nodes. Nothing here
  * computes a quorum. The expected results, for a part of k of the n nodes:
  *
  *  M1  Boot. Nodes that wait for all are quorate when all are present, not before. Two nodes with two_node
  *      are, even alone. Otherwise it takes more than half of the nodes; or exactly half with a list of
- *      tie-breakers, if no absent node is listed before one of this half.
- *  M2  Cut of a whole cluster. Both halves stay quorate with two_node; else a side does if it has more than
+ *      tie-breakers, if no absent node is listed before one of this side.
+ *  M2  Split of a whole cluster. Both sides stay quorate with two_node; else a side does if it has more than
  *      half of the nodes, or exactly half and the winner of the tie. Waiting for all does not matter.
  *  M3  The window of last_man_standing changes nothing, except that half a cluster that depends on
  *      its tie-breaker needs the quorum of the whole one if allow_downscale keeps that. Half a cluster
  *      is counted again only if the lowest node is in it, whichever node breaks ties.
- *  M4  Second cut, of the side Q that is quorate. If the window has counted it again, as M2 with Q for the
+ *  M4  Second split, of the side Q that is quorate. If the window has counted it again, as M2 with Q for the
  *      cluster. Otherwise, or if allow_downscale keeps the old quorum, it still takes more than half of the
  *      whole cluster, or half of it (rounded down) with the winner of the tie, if fewer nodes than the quorum
  *      have left since the votes were sufficient.
@@ -211,7 +211,7 @@ static void check_partition(const struct combination *c, uint32_t part)
     bring_up_and_partition(c, part);
     if (!is_as_wanted(part, survives(c, part, everybody(c))) ||
         (rest != 0 && !is_as_wanted(rest, survives(c, rest, everybody(c)))))
-        tell(c, "cut", part, 0);
+        tell(c, "split", part, 0);
     vq_cluster_advance(&cluster, 10000);
     if (!is_as_wanted(part, survives_window(c, part)))
         tell(c, "window", part, 0);
@@ -225,7 +225,7 @@ static void check_second_partition(const struct combination *c, uint32_t quorate
     vq_cluster_form(&cluster, part);
     vq_cluster_form(&cluster, quorate & ~part);
     if (!is_as_wanted(part, survives_second(c, part, quorate)))
-        tell(c, "second cut", quorate, part);
+        tell(c, "second split", quorate, part);
     check_heal(c, quorate, part);
 }
 

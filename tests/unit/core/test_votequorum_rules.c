@@ -429,7 +429,7 @@ static void every_partition_with_a_device_follows_the_rules(void **state)
     print_message("# %lu cases\n", case_count);
 }
 
-/* ---- two sides of a cut -------------------------------------------------------------------------------- */
+/* ---- two sides of a partition -------------------------------------------------------------------------- */
 
 static bool side_is_quorate(struct rule_case *c, uint32_t here)
 {

@@ -91,7 +91,7 @@ static void the_same_problem_is_warned_of_once(void **state)
     fail_for_ms(60000);
     assert_int_equal(d.warning_count, 1);
     agent_driver_resolved(&d, 1);
-    agent_driver_event(&d, AGENT_EV_DISCONNECTED); /* another trouble */
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED); /* another problem */
     assert_int_equal(d.warning_count, 2);
     agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
     fail_for_ms(60000);
@@ -313,7 +313,7 @@ static void incompatible_tls_is_refused_and_retried(void **state)
     agent_driver_fini(&d);
 }
 
-/* An impostor between node and arbiter could say that there is no TLS, and grant each half of a split cluster
+/* An impostor between node and arbiter could say that there is no TLS, and grant each side of a split cluster
  * the vote. */
 static void a_node_with_a_certificate_takes_no_plain_text(void **state)
 {

@@ -207,7 +207,7 @@ static bool orphan_has_ended(void)
     return waitpid(orphan, NULL, WNOHANG) != 0;
 }
 
-/* The core hangs, then the agent and the core are killed. A successor that lived on would keep casting NO. */
+/* The core hangs, then the agent and the core are killed. A successor that survived would keep casting NO. */
 static void an_orphaned_successor_ends(void **state)
 {
     (void)state;

@@ -91,7 +91,7 @@ static void yes_ends_with_its_time(void **state)
     assert_string_equal(tell(AGENT_CAST_YES, 8, false, VOTING_ACCEPTED), "YES 8");
 }
 
-/* The agent was stopped before the LAN was cut. */
+/* The agent was stopped before the LAN was partitioned. */
 static void yes_for_a_ring_that_has_passed_ends_as_no_for_the_newest(void **state)
 {
     (void)state;

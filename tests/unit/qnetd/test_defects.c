@@ -84,8 +84,8 @@ static void u01_the_other_partition_waits_until_the_silent_holder_has_given_up(v
     driver_fini(&d);
 }
 
-/* S26: the link of one of the holders dies; upstream's ACKs the other half while node 2 holds its
- * ACK. */
+/* S26: the link of one of the holders dies; the upstream arbiter ACKs the other partition while node 2 holds
+ * its ACK. */
 static void u07_lms_grants_exclude_one_another_when_a_holder_leaves(void **state)
 {
     (void)state;

@@ -486,7 +486,7 @@ static void a_device_of_ours_takes_its_own_place(void **state)
     driver_config(&d, 3, "1,2");
     assert_non_null(strstr(driver_membership(&d, 3, "1,2", 1, 8, U), "3<VOTE_INFO ACK 1.8"));
     assert_int_equal(driver_grant(&d, 1), GRANT_HELD);
-    d.instance = 78; /* a stranger */
+    d.instance = 78; /* another device */
     driver_connect(&d, 4);
     driver_preinit(&d, 4, "C");
     assert_string_equal(driver_init_message(&d, 4, 1, FF), "4<INIT_REPLY 17");

@@ -219,7 +219,7 @@ static void table_7_3_groups_with_known_rings(void **state)
     static const struct line lines[] = {
         {"U", WIRE_TIE_BREAKER_LOWEST, 0, 1}, /* one group: ACK everyone */
         {"FFF", WIRE_TIE_BREAKER_NODE_ID, 99, 7},   {"DDU", WIRE_TIE_BREAKER_LOWEST, 0, 7},
-        {"*U|U", WIRE_TIE_BREAKER_HIGHEST, 0, 1},  /* the vote does not move to a newcomer (S25) ... */
+        {"*U|U", WIRE_TIE_BREAKER_HIGHEST, 0, 1},  /* the vote does not move to a new node (S25) ... */
         {"*U|UU", WIRE_TIE_BREAKER_HIGHEST, 0, 6}, /* ... of the same strength */
         {"U|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6},   /* highest score (S20) */
         {"P|FF", WIRE_TIE_BREAKER_HIGHEST, 0, 1},   {"P|UU", WIRE_TIE_BREAKER_LOWEST, 0, 6}, /* then size */
@@ -303,7 +303,7 @@ static void u10_only_the_groups_that_are_tied_are_compared_further(void **state)
     check_lines(LMS, lines, sizeof(lines) / sizeof(lines[0]));
 }
 
-/* U14 without agreement: three strangers do not make one node of four a majority. */
+/* U14 without agreement: three unknown nodes do not make one node of four a majority. */
 static void u14_only_configured_nodes_make_a_majority(void **state)
 {
     uint32_t padded[] = {1, 7, 8, 9};

@@ -60,7 +60,8 @@ static void each_criterion_decides_where_all_before_it_are_equal(void **state)
         {"U|U", WIRE_TIE_BREAKER_HIGHEST, 0, false, 1, RANKING_TIE_BREAKER},
         {"U|U", WIRE_TIE_BREAKER_NODE_ID, 2, false, 1, RANKING_TIE_BREAKER},
         {"U|U", WIRE_TIE_BREAKER_NODE_ID, 99, false, 0, RANKING_LOWEST_NODE},
-        {"UU|DD", WIRE_TIE_BREAKER_HIGHEST, 0, false, 0, RANKING_NO_RIVAL}, /* a silent half is not a rival */
+        {"UU|DD", WIRE_TIE_BREAKER_HIGHEST, 0, false, 0,
+         RANKING_NO_RIVAL}, /* a silent partition is not a rival */
     };
 
     (void)state;

@@ -46,7 +46,7 @@ static const char *pass_alive(uint64_t ms, const char *slots)
 
 /* ---- with records ---- */
 
-/* S8: the first half to return must not get what the other may still hold. */
+/* S8: the first partition to return must not get what the other may still hold. */
 static void u05_u22_a_restart_does_not_flip_the_active_side(void **state)
 {
     (void)state;
@@ -394,7 +394,7 @@ static void without_records_the_unknown_holder_is_taken_for_an_upstream_device(v
 }
 
 /* A client with a long heartbeat makes its own cluster wait, and proves nothing about others. */
-static void without_records_each_cluster_is_cautious_for_its_own_time(void **state)
+static void without_records_each_cluster_has_its_own_grace_period(void **state)
 {
     uint64_t start_ms;
 
@@ -406,7 +406,7 @@ static void without_records_each_cluster_is_cautious_for_its_own_time(void **sta
     driver_connect(&d, 5);
     driver_preinit(&d, 5, "another");
     driver_init_message(&d, 5, 1, FF);
-    assert_int_equal(arbiter_cautious_until_ms(d.arbiter, driver_cluster(&d)), start_ms + 19000);
+    assert_int_equal(arbiter_grace_period_end_ms(d.arbiter, driver_cluster(&d)), start_ms + 19000);
     assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), start_ms + 271000);
     driver_disconnect(&d, 5, ARBITER_GONE_CLOSE_NOTIFY);
     assert_int_equal(arbiter_quarantine_end_ms(d.arbiter), start_ms + 19000);
@@ -477,7 +477,7 @@ static void without_records_who_has_reported_is_known(void **state)
     (void)state;
     for (int i = 0; i < 2; i++) {
         start_without_records_and_have_all_report(algorithms[i]);
-        assert_int_equal(arbiter_cautious_until_ms(d.arbiter, driver_cluster(&d)), 0);
+        assert_int_equal(arbiter_grace_period_end_ms(d.arbiter, driver_cluster(&d)), 0);
         driver_disconnect(&d, 1, ARBITER_GONE_SEND_FAILED);
         assert_int_equal(driver_grant(&d, 1), GRANT_EXPIRING);
         assert_null(strstr(driver_membership(&d, 2, "2", 2, 12, U), "VOTE_INFO ACK"));
@@ -495,7 +495,7 @@ static void without_records_one_report_does_not_speak_for_all(void **state)
     start(false);
     driver_join(&d, 2, 2, FF, "1,2");
     driver_membership(&d, 2, "1,2", 1, 8, U);
-    assert_int_not_equal(arbiter_cautious_until_ms(d.arbiter, driver_cluster(&d)), 0);
+    assert_int_not_equal(arbiter_grace_period_end_ms(d.arbiter, driver_cluster(&d)), 0);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
     assert_string_equal(driver_pass(&d, 1), "2<VOTE_INFO ACK 2.12");
@@ -513,7 +513,7 @@ static void without_records_a_node_configured_later_brings_the_grace_period_back
     start_ms = d.now_ms;
     for (int node = 1; node <= 2; node++)
         driver_list(&d, node, WIRE_LIST_CHANGED_CONFIG, "1,2,3");
-    assert_int_equal(arbiter_cautious_until_ms(d.arbiter, driver_cluster(&d)), start_ms + 19000);
+    assert_int_equal(arbiter_grace_period_end_ms(d.arbiter, driver_cluster(&d)), start_ms + 19000);
     driver_disconnect(&d, 1, ARBITER_GONE_CLOSE_NOTIFY);
     driver_membership(&d, 2, "2", 2, 12, U);
     assert_string_equal(pass_alive(18999, "2"), "");
@@ -564,7 +564,7 @@ int main(void)
         cmocka_unit_test(without_records_a_majority_does_not_wait),
         cmocka_unit_test(without_records_a_bare_majority_of_an_odd_number_waits),
         cmocka_unit_test(without_records_the_unknown_holder_is_taken_for_an_upstream_device),
-        cmocka_unit_test(without_records_each_cluster_is_cautious_for_its_own_time),
+        cmocka_unit_test(without_records_each_cluster_has_its_own_grace_period),
         cmocka_unit_test(without_records_lms_waits_with_anything_less_than_the_whole_cluster),
         cmocka_unit_test(without_records_the_whole_cluster_does_not_wait_under_lms_either),
         cmocka_unit_test(without_records_a_cluster_of_unknown_size_waits),

@@ -620,7 +620,7 @@ static void p10_clients_beyond_the_limit_are_closed_without_a_word(void **state)
     driver_init_with(&d, &settings, true);
     assert_string_equal(driver_connect(&d, 1), "");
     assert_string_equal(driver_connect(&d, 2), "");
-    assert_string_equal(driver_connect(&d, 3), "1<CLOSE"); /* strangers keep nobody out */
+    assert_string_equal(driver_connect(&d, 3), "1<CLOSE"); /* new connections keep nobody out */
     assert_int_equal(arbiter_client_count(d.arbiter), 2);
     assert_string_equal(driver_preinit(&d, 1, "C"), ""); /* too late */
     driver_disconnect(&d, 2, ARBITER_GONE_EOF);

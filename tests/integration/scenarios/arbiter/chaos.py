@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Faults in an order drawn from a seed: cuts, kills, restarts, pauses, some at the same time.
+"""Faults in an order drawn from a seed: partitions, kills, restarts, pauses, some at the same time.
 
 Two nodes must never be quorate apart; once everything is repaired, all must be quorate together. The seed alone determines
 the faults, but their effect also depends on the timing of real processes: a failure is replayed by its seed
@@ -100,6 +100,6 @@ def _chaos(seed, algorithm, nodes):
 for _seed in _SEEDS:
     for _algorithm, _nodes in _SHAPES:
         register(f"chaos_{_algorithm}_{_nodes}_{_seed}",
-                 f"{_nodes} nodes, {_algorithm}: {_STEPS} random cuts, kills, restarts and pauses drawn from seed {_seed}; "
+                 f"{_nodes} nodes, {_algorithm}: {_STEPS} random partitions, kills, restarts and pauses drawn from seed {_seed}; "
                  "then everything is repaired.",
                  _chaos(_seed, _algorithm, _nodes), ours_only=True)

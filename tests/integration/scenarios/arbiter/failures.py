@@ -34,7 +34,7 @@ def _wait_heuristics(lab, cluster, results):
 
 
 def _heuristics(groups, failing, winner, **config):
-    """The nodes in `failing` fail their heuristics; then the LAN is cut and group `winner` must win."""
+    """The nodes in `failing` fail their heuristics; then the LAN is partitioned and group `winner` must win."""
     def run(lab):
         lab.arbiter(lab.flavour)
         cluster = lab.cluster(wait=False, start=False, heuristics=_HEURISTICS, **config)
@@ -56,7 +56,7 @@ for _algorithm in ("ffsplit", "lms"):
              f"Two nodes, {_algorithm}, heuristics fail on the favourite: the other node wins.",
              _heuristics(([1], [2]), {1}, 1, algorithm=_algorithm))
     register(f"heuristics_four_{_algorithm}",
-             f"Four nodes, {_algorithm}, heuristics fail on one node of the favourite half: the other half wins.",
+             f"Four nodes, {_algorithm}, heuristics fail on one node of the favourite partition: the other partition wins.",
              _heuristics(([1, 2], [3, 4]), {2}, 1, nodes=4, algorithm=_algorithm))
 
 
@@ -136,7 +136,7 @@ for _algorithm in ("ffsplit", "lms"):
 
 @scenario()
 def favourite_partition_isolated(lab):
-    """Four nodes: the favourite half is cut off from the other half and from the arbiter; the other half takes over."""
+    """Four nodes: the favourite partition is cut off from the other partition and from the arbiter; the other partition takes over."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4, **_LONG_LEASE)
     cluster.block_arbiter(1, 2)
@@ -228,7 +228,7 @@ def device_killed_outside_split(lab):
 
 @scenario()
 def arbiter_unreachable_from_favourite(lab):
-    """The favourite loses the arbiter silently: both stay quorate while the LAN holds; after a cut, the other wins."""
+    """The favourite loses the arbiter silently: both stay quorate while the LAN holds; after a partition, the other wins."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster()
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
@@ -306,9 +306,9 @@ def upstream_timing_on_request(lab):
 
 @scenario(ours_only=True)
 def corosync_crashes_beside_holder(lab):
-    """Four nodes split two and two; in the half that holds the vote one corosync crashes. Its device shuts down cleanly, and the
-    vote moves to the other half. The node left behind casts NACK at once, but its votequorum learns of that only when
-    the ring, which has just lost a member, has re-formed: until then it goes on, and the other half has to wait."""
+    """Four nodes split two and two; in the partition that holds the vote one corosync crashes. Its device shuts down cleanly, and the
+    vote moves to the other partition. The node left behind casts NACK at once, but its votequorum learns of that only when
+    the ring, which has just lost a member, has re-formed: until then it goes on, and the other partition has to wait."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4)
     cluster.partition([1, 2], [3, 4])

@@ -48,14 +48,14 @@ def hung_core_of_holder(lab):
 
 @scenario()
 def hung_core_in_losing_partition(lab):
-    """Four nodes split two and two; a core in the half without the vote hangs: the other half does not notice."""
+    """Four nodes split two and two; a core in the partition without the vote hangs: the other partition does not notice."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4, **_PATIENT)
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])
     start = now_ns()
     cluster.nodes[4].hang_corosync()
-    cluster.hold("a core of the other half hangs", [1, 2], 15)
+    cluster.hold("a core of the other partition hangs", [1, 2], 15)
     cluster.check_quorate_since([1, 2], start)
     cluster.nodes[4].wake_corosync()
     cluster.heal()

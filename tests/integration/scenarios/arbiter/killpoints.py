@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The arbiter killed at every point of a decision: before the n-th message it sends or file it writes after the cut.
+"""The arbiter killed at every point of a decision: before the n-th message it sends or file it writes after the partition.
 
 strace, attached when all is quiet, delivers SIGKILL on entry to the n-th such system call. H is long, so that echoes
 rarely fall into the decision. Together the scenarios cover one decision from its first reply to its last vote."""
@@ -43,6 +43,6 @@ def _killed_before(number):
 
 for _number in _POINTS:
     register(f"killed_before_call_{_number:02}",
-             f"Two nodes are cut apart, the arbiter is killed on entry to its system call number {_number} after that, and "
-             "restarted: both halves are never quorate, and the favourite wins.",
+             f"Two nodes are partitioned, the arbiter is killed on entry to its system call number {_number} after that, and "
+             "restarted: there is no split brain, and the favourite wins.",
              _killed_before(_number), ours_only=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""LAN cuts, healed again: every algorithm and tie-breaker, two and four nodes."""
+"""LAN partitions, healed again: every algorithm and tie-breaker, two and four nodes."""
 
 from lab.wait import now_ns
 
@@ -7,7 +7,7 @@ from .. import register, scenario
 
 
 def _partition_and_heal(groups, winner, **config):
-    """A scenario function: cut the LAN into `groups`, expect the one at index `winner` to stay quorate, heal."""
+    """A scenario function: partition the LAN into `groups`, expect the one at index `winner` to stay quorate, heal."""
     def run(lab):
         lab.arbiter(lab.flavour)
         cluster = lab.cluster(**config)
@@ -30,12 +30,12 @@ for _algorithm in ("ffsplit", "lms"):
     for _tie, _two_winner, _four_winner in (("lowest", 0, 0), ("highest", 1, 1), (2, 1, 0), (3, None, 1)):
         if _two_winner is not None:
             register(f"two_{_algorithm}_{_tie}",
-                     f"Two nodes, {_algorithm}, tie-breaker {_tie}: after a LAN cut node {_two_winner + 1} is quorate, the "
+                     f"Two nodes, {_algorithm}, tie-breaker {_tie}: after a LAN partition node {_two_winner + 1} is quorate, the "
                      "other is not; healed, both are.",
                      _partition_and_heal(_ONE, _two_winner, algorithm=_algorithm, tie_breaker=_tie))
         # With lms and a node id the upstream arbiter sends ACK only to the named node itself.
         register(f"four_{_algorithm}_{_tie}",
-                 f"Four nodes cut two and two, {_algorithm}, tie-breaker {_tie}: the half holding the preferred node is "
+                 f"Four nodes split two and two, {_algorithm}, tie-breaker {_tie}: the partition holding the preferred node is "
                  "quorate.",
                  _partition_and_heal(_TWO, _four_winner, nodes=4, algorithm=_algorithm, tie_breaker=_tie),
                  ours_only=_algorithm == "lms" and isinstance(_tie, int))
@@ -46,27 +46,27 @@ register("two_2nodelms_highest", "Two nodes, 2nodelms, tie-breaker highest: as l
          _partition_and_heal(_ONE, 1, algorithm="2nodelms", tie_breaker="highest"))
 register("two_ffsplit_udpu", "Two nodes over udpu instead of knet: the transport makes no difference.",
          _partition_and_heal(_ONE, 0, transport="udpu"))
-register("four_ffsplit_three_way", "Four nodes cut into {1} {2} {3,4}: the exact half wins over the single nodes.",
+register("four_ffsplit_three_way", "Four nodes split into {1} {2} {3,4}: the exact half wins over the single nodes.",
          _partition_and_heal(([1], [2], [3, 4]), 2, nodes=4))
-register("four_lms_three_way", "Four nodes, lms, cut into {1} {2} {3,4}: the largest part wins, not the tie-breaker.",
+register("four_lms_three_way", "Four nodes, lms, split into {1} {2} {3,4}: the largest part wins, not the tie-breaker.",
          _partition_and_heal(([1], [2], [3, 4]), 2, nodes=4, algorithm="lms"))
-register("four_lms_one_three", "Four nodes, lms, cut into {1} {2,3,4}: size beats the tie-breaker.",
+register("four_lms_one_three", "Four nodes, lms, split into {1} {2,3,4}: size beats the tie-breaker.",
          _partition_and_heal(([1], [2, 3, 4]), 1, nodes=4, algorithm="lms"))
-register("three_lms_single", "Three nodes, lms, cut into single ones: the tie-breaker decides, one node goes on.",
+register("three_lms_single", "Three nodes, lms, split into single ones: the tie-breaker decides, one node goes on.",
          _partition_and_heal(([1], [2], [3]), 0, nodes=3, algorithm="lms"))
-register("three_lms_one_two", "Three nodes, lms, cut into {1} {2,3}: size beats the tie-breaker.",
+register("three_lms_one_two", "Three nodes, lms, split into {1} {2,3}: size beats the tie-breaker.",
          _partition_and_heal(([1], [2, 3]), 1, nodes=3, algorithm="lms"))
 register("three_ffsplit_one_two", "Three nodes, ffsplit (odd, not recommended): two of three need the arbiter's vote and get it.",
          _partition_and_heal(([1], [2, 3]), 1, nodes=3))
-register("two_lms_wait_for_all", "Two nodes, lms with wait_for_all: a LAN cut is decided as without it.",
+register("two_lms_wait_for_all", "Two nodes, lms with wait_for_all: a LAN partition is decided as without it.",
          _partition_and_heal(_ONE, 0, algorithm="lms", wait_for_all=True))
-register("four_ffsplit_nobody", "Four nodes cut into single ones: nobody holds half, nobody is quorate.",
+register("four_ffsplit_nobody", "Four nodes split into single ones: nobody holds half, nobody is quorate.",
          _partition_and_heal(([1], [2], [3], [4]), None, nodes=4))
 
 
 @scenario()
 def four_ffsplit_one_three(lab):
-    """Four nodes, ffsplit, cut into {1} {2,3,4}: the majority wins although the tie-breaker is in the other part."""
+    """Four nodes, ffsplit, split into {1} {2,3,4}: the majority wins although the tie-breaker is in the other part."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4)
     cluster.partition([1], [2, 3, 4])
@@ -77,7 +77,7 @@ def four_ffsplit_one_three(lab):
 
 @scenario()
 def keep_active_partition(lab):
-    """With keep-active-partition, a half that won by score keeps the vote when scores are equal again, even against
+    """With keep-active-partition, a partition that won by score keeps the vote when scores are equal again, even against
     the tie-breaker."""
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=2, tie_breaker="lowest")

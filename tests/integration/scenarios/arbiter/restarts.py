@@ -60,7 +60,7 @@ for _how in ("killed", "stopped", "shut_down"):
                  _outside_split(_how, _algorithm))
         register(f"arbiter_{_how}_in_split_{_algorithm}",
                  f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again during a split: the same "
-                 "half is quorate again, the other never.",
+                 "partition is quorate again, the other never.",
                  _in_split(_how, algorithm=_algorithm),
                  ours_only=True)
 register("arbiter_killed_in_split_four", "Four nodes, two and two: as with two nodes.",
@@ -91,7 +91,7 @@ def restart_serves_the_old_holder_at_once(lab):
 @scenario(ours_only=True)
 def restart_with_the_holder_gone(lab):
     """The arbiter is killed during a split and the holder vanishes with it. After a restart it gives the vote to the
-    other half, but only when the vanished holder must have given up."""
+    other partition, but only when the vanished holder must have given up."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -121,7 +121,7 @@ def frozen_arbiter_briefly(lab):
 @scenario(ours_only=True)
 def frozen_arbiter(lab):
     """During a split the arbiter is stopped (SIGSTOP) for longer than every lease, then continues: whatever it does then,
-    both halves are never quorate, and the split is decided again."""
+    there is no split brain, and the split is decided again."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -151,7 +151,7 @@ def swapped_outside_split(lab):
 
 @scenario(ours_only=True)
 def swapped_in_split(lab):
-    """The upstream arbiter is replaced by ours during a split: the same half is quorate again, the other never."""
+    """The upstream arbiter is replaced by ours during a split: the same partition is quorate again, the other never."""
     arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -171,7 +171,7 @@ def swapped_in_split(lab):
 @scenario(ours_only=True)
 def killed_again_and_again(lab):
     """During a split the arbiter is killed ever sooner after its start, in the middle of connecting, deciding and
-    recording. When it is finally left alone, it serves the half that had the vote; the other never had it."""
+    recording. When it is finally left alone, it serves the partition that had the vote; the other never had it."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster()
     cluster.partition([1], [2])
@@ -189,7 +189,7 @@ def killed_again_and_again(lab):
 
 @scenario(ours_only=True)
 def relapse_repaired(lab):
-    """The devices cast ACK after the LAN was cut but before the nodes notice: the loser's votequorum then turns its
+    """The devices cast ACK after the LAN was partitioned but before the nodes notice: the loser's votequorum then turns its
     withdrawn vote on again (docs/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at once, not
     at the device's next poll."""
     arbiter = lab.arbiter(lab.flavour)

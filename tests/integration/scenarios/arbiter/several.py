@@ -35,7 +35,7 @@ def _probe(lab, arbiter, name="alpha"):
 
 @scenario(ours_only=True)
 def several_failover(lab):
-    """One node lives on the vote. The arbiter in charge is stopped; the next one stands still; then a host dies, with etcd's
+    """One node depends on the arbiter's vote. The arbiter in charge is stopped; the next one stands still; then a host dies, with etcd's
     leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never gets it."""
     group = Group(lab).start()
     cluster = group.cluster(timeout_ms=8000, host=group.host_list)
@@ -63,8 +63,8 @@ def several_failover(lab):
 
 @scenario(ours_only=True)
 def several_rivals(lab):
-    """The halves of a cluster reach different arbiters. The second arbiter turns its node away while the first one lives. When the
-    first loses etcd but not its node, the vote moves, and never do both halves have it."""
+    """The partitions of a cluster reach different arbiters. The second arbiter turns its node away while the first one lives. When the
+    first loses etcd but not its node, the vote moves, and the two partitions never have it at once."""
     group = Group(lab, members=1).start()
     cluster = group.cluster(timeout_ms=4000)
     split(cluster, 1, 2)
@@ -75,7 +75,7 @@ def several_rivals(lab):
     wait_for("node 2 to be turned away", lambda: "another arbiter serves its cluster" in second.log, 30)
     lab.wires.unplug("arb2", first.host.name)
     cluster.wait_quorate([2], not_quorate=[1])
-    wait_for("the trouble in its status", lambda: "cannot write to etcd" in first.tool("-s").out, 10)
+    wait_for("the problem in its status", lambda: "cannot write to etcd" in first.tool("-s").out, 10)
     doctor.wait_first(first, "arbiter_etcd", group.members[0].url)
     check("arbiter_group" in [one["name"] for one in doctor.findings(second)], "the doctor finds an arbiter that is alone")
     check_no_overlap(lab)
@@ -83,7 +83,7 @@ def several_rivals(lab):
 
 @scenario(ours_only=True)
 def several_etcd_problems(lab):
-    """While etcd stands still, no answer leaves, a client cannot pile answers up, and newcomers are sent on. A key of an unknown format
+    """While etcd stands still, no answer leaves, a client cannot pile answers up, and new connections are sent on. A key of an unknown format
     stops only its cluster. After etcd has lost its data, the arbiter distrusts every cluster."""
     group = Group(lab, arbiters=1, members=1).start()
     arbiter, member = group.arbiters[0], group.members[0]
@@ -92,11 +92,11 @@ def several_etcd_problems(lab):
     member.ctl("put", "/quorate/arbiters/stray", "key")
     patient, greedy = (_probe(lab, arbiter).join("alpha", node, heartbeat_ms=60000) for node in (1, 2))
     member.process.signal(signal.SIGSTOP)
-    wait_for("the trouble in its status", lambda: arbiter.view()["trouble"], 10)
+    wait_for("the problem in its status", lambda: arbiter.view()["trouble"], 10)
     patient.send(qnet.echo(1), qnet.echo(2))
     greedy.send(*map(qnet.echo, range(33)))
     greedy.expect_closed("33 echoes without etcd")
-    _probe(lab, arbiter).expect_closed("a newcomer without etcd")
+    _probe(lab, arbiter).expect_closed("a new connection without etcd")
     member.process.signal(signal.SIGCONT)
     check_equal([patient.expect(qnet.Type.ECHO_REPLY).number(qnet.Option.SEQ) for _ in range(2)], [1, 2], "answers that waited")
 
@@ -296,8 +296,8 @@ class _Chaos:
 
 @scenario(ours_only=True)
 def several_chaos(lab):
-    """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the halves of two clusters
-    reach different arbiters. One cluster has our devices, the other upstream ones and an address that moves. Two halves are never
+    """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the partitions of two clusters
+    reach different arbiters. One cluster has our devices, the other upstream ones and an address that moves. Two partitions are never
     quorate, and after each round all recover. One short round; an hour of them in `make soak-etcd`."""
     group = Group(lab, arbiters=3).start()
     ours = group.cluster(host=group.host_list)
@@ -312,7 +312,7 @@ def several_chaos(lab):
         for cluster in (ours, upstream):
             cluster.wait_all()
         worst_ms = max((one.ms for one in overlaps(ours.watches(), now_ns())), default=0)
-        check(worst_ms <= ours.tolerance_ms, f"with our devices, both halves were quorate for {worst_ms:.0f} ms")
+        check(worst_ms <= ours.tolerance_ms, f"with our devices, split brain lasted {worst_ms:.0f} ms")
         lab.verdict()
     changes = sum(len(watch.beliefs) for cluster in lab.clusters for watch in cluster.watches())
-    print(f"seed {_CHAOS_SEED}: {chaos.count} faults, {changes} changes of quorum; with our devices, both halves quorate for {worst_ms:.0f} ms")
+    print(f"seed {_CHAOS_SEED}: {chaos.count} faults, {changes} changes of quorum; with our devices, split brain for {worst_ms:.0f} ms")

@@ -114,7 +114,7 @@ def certs_check(lab):
 
 @scenario(ours_only=True, no_device=True)
 def certs_check_of_a_new_node(lab):
-    """What newcomers run into: the tool of the other machine, also without the core's libraries; missing root
+    """What new users run into: the tool of the other machine, also without the core's libraries; missing root
     privileges; a closed firewall; certificates that only --list knew of; a core that is down."""
     door = Door(lab)
     arbiter, node = door.arbiter.host, door.nodes[0]

@@ -145,7 +145,7 @@ def certs_join_without_code(lab):
         wait_for(f"{words!r} in the log", lambda words=words: words in door.arbiter.log, 5)
     request = run(door.nodes[0], "/usr/bin/openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null", "-subj",
                   f"/CN={door.name}").out.encode()
-    # Each from its own address: a stranger's address is not served again for some seconds.
+    # Each from its own address: the address of an unauthenticated client is not served again for some seconds.
     for number, (data, certificate, words) in enumerate(((request, None, "neither a code nor a certificate"), (b"", None, "neither a code nor a certificate"),
                                      (request, forge(lab.scratch), "field issuer"), (b"x" * 100, None, "does not contain a certificate request")), 230):
         answer = say(door.arbiter.address, data, attach(lab, number), certificate)
@@ -160,7 +160,7 @@ def certs_join_without_code(lab):
 
 @scenario(ours_only=True)
 def certs_join_member_asks_without_end(lab):
-    """Each question is logged, so after a burst a member has to wait like a stranger."""
+    """Each question is logged, so after a burst a member has to wait like an unauthenticated client."""
     arbiter, here = lab.arbiter("ours"), attach(lab, 240)
     start, answered = time.monotonic(), 0
     while time.monotonic() < start + (10 if answered else 60):
@@ -170,7 +170,7 @@ def certs_join_member_asks_without_end(lab):
 
 @scenario(ours_only=True)
 def certs_join_after_flood(lab):
-    """Two strangers use both places of an address, and leave. Three seconds later the next one from there is served, although nobody
+    """Two unauthenticated clients use both places of an address, and leave. Three seconds later the next one from there is served, although nobody
     has connected meanwhile."""
     door = Door(lab)
     arbiter, here = door.arbiter.address, attach(lab, 240)
@@ -182,7 +182,7 @@ def certs_join_after_flood(lab):
         one.close()
     wait_for("the arbiter to notice", lambda: door.arbiter.log.count("the peer closed the connection") == 2, 20)
     # The penalty begins when the processes that served them have ended; the one that started them stays.
-    wait_for("the strangers' processes to end", lambda: [name for name, _, _ in processes().values()].count("corosync-qnetd-") == 1, 20)
+    wait_for("the processes of the unauthenticated clients to end", lambda: [name for name, _, _ in processes().values()].count("corosync-qnetd-") == 1, 20)
     pause_ms(4000)  # longer than the penalty
     check("neither a code nor a certificate" in say(arbiter, b"", here), "an answer after the penalty")
 

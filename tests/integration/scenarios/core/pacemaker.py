@@ -83,7 +83,7 @@ def _pacemaker(lab):
     rest = [i for i in nodes if i != holder]
     cluster.partition([holder], rest)
     cluster.wait_quorate(rest, not_quorate=[holder])
-    wait_for("the half without quorum to stop the service", lambda: holder not in _holders(nodes), MOVE_S)
+    wait_for("the partition without quorum to stop the service", lambda: holder not in _holders(nodes), MOVE_S)
     second = _wait_running(nodes, rest)
     lab.note(f"it has moved to node {second}")
     cluster.heal()

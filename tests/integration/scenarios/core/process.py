@@ -189,7 +189,7 @@ def _access(lab):
 
     def connects():
         return node.host.run([*nobody, "/usr/sbin/corosync-cmapctl", "totem.version"]).status == 0
-    check(not connects(), "a stranger is served")
+    check(not connects(), "an unauthorised user is served")
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.gid.65534", "u8", "1"], ok=True)
     check(connects(), "a group that was let in is not served")
     node.host.run(["/usr/sbin/corosync-cmapctl", "-d", "uidgid.gid.65534"], ok=True)

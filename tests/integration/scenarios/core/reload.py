@@ -138,7 +138,7 @@ def _two_node(lab):
 
 
 register("core_reload_two_node_and_device",
-         "A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one quorate half.",
+         "A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one quorate partition.",
          _two_node)
 
 

@@ -47,7 +47,7 @@ def _tools_agree(cluster):
 
 
 def _life(letters, transport):
-    """A scenario function: three nodes boot one after the other, last first; a cut, a crash, a restart, a clean exit."""
+    """A scenario function: three nodes boot one after the other, last first; a partition, a crash, a restart, a clean exit."""
     def run(lab):
         cluster = _cluster(lab, letters, transport, start=False)
         nodes = cluster.nodes
@@ -84,7 +84,7 @@ def _life(letters, transport):
 for _letters in ("ooo", "opp", "pop", "ppo", "oop", "poo"):
     for _transport in _TRANSPORTS:
         register(f"core_life_{_letters}_{_transport}",
-                 f"Three cores, {', '.join(_cores(_letters).values())}, over {_transport}: boot, cut, heal, kill -9, "
+                 f"Three cores, {', '.join(_cores(_letters).values())}, over {_transport}: boot, partition, heal, kill -9, "
                  "restart and a clean stop; every membership is reported once and in order.",
                  _life(_letters, _transport))
 

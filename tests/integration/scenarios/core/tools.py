@@ -210,7 +210,7 @@ def _synchronising(node):
 
 
 def _hold_next_ring(cluster):
-    """Heals the cut. The new ring waits for the devices, which first wait for their heuristics, and then are stopped."""
+    """Heals the partition. The new ring waits for the devices, which first wait for their heuristics, and then are stopped."""
     for node in cluster.nodes.values():
         node.host.path("etc", "hold").write_text(": >/etc/corosync/held; exec /usr/bin/sleep 100\n", encoding="ascii")
     cluster.heal()

@@ -49,7 +49,7 @@ def _was_quiet_since(cluster, since_ns):
 # ---- every kind ----
 
 def _kind(letters, transport, **options):
-    """A scenario function: a ring forms, is cut, heals, and one of its nodes restarts."""
+    """A scenario function: a ring forms, is partitioned, heals, and one of its nodes restarts."""
     def run(lab):
         cluster = _cluster(lab, letters, transport, **options)
         cluster.partition([1], [2, 3])

@@ -127,7 +127,7 @@ def _slow_split(arbiter):
 
 for _arbiter in ("ours", "upstream"):
     register(f"device_heuristics_slow_split_{_arbiter}",
-             f"{_arbiter} arbiter, heuristics hang on the favourite when the LAN is cut: they fail after their sync_timeout, the other "
+             f"{_arbiter} arbiter, heuristics hang on the favourite when the LAN is partitioned: they fail after their sync_timeout, the other "
              "node wins, well within votequorum's own wait.",
              _slow_split(_arbiter), ours_only=True)
 

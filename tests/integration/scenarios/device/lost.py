@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Whole nodes lost with our device: killed without a clean shutdown, halves cut off, our device beside upstream's."""
+"""Whole nodes lost with our device: killed without a clean shutdown, partitions cut off, our device beside upstream's."""
 
 from lab.our_device import DEFAULT_LEASE_MS, HOLD_MS, check_no_overlap, lost_after_ms, our_cluster, wait_cast
 from lab.wait import now_ns, wait_for
@@ -34,7 +34,7 @@ for _arbiter in ("ours", "upstream"):
 
 @scenario(ours_only=True)
 def device_two_of_four_isolated(lab):
-    """Four nodes, default times: the favourite half loses the other half and the arbiter; the other half takes over in
+    """Four nodes, default times: the favourite partition loses the other partition and the arbiter; the other partition takes over in
     seconds, and the two never both believe in quorum."""
     arbiter, cluster = our_cluster(lab, nodes=4, timeout_ms=0)
     arbiter.wait_all_known()
@@ -52,7 +52,7 @@ def device_two_of_four_isolated(lab):
 
 @scenario(ours_only=True)
 def device_killed_before_partition(lab):
-    """The favourite's device is killed right before the LAN is cut: its voter, which outlives it, answers for the new ring
+    """The favourite's device is killed right before the LAN is partitioned: its voter, which outlives it, answers for the new ring
     at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
     _, cluster = our_cluster(lab, timeout_ms=10000, sync_timeout_ms=30000)
     wait_cast(cluster.nodes[1], "yes")
@@ -90,15 +90,15 @@ def _mixed(arbiter):
 
 for _arbiter in ("ours", "upstream"):
     register(f"device_mixed_{_arbiter}",
-             f"{_arbiter} arbiter, our device on the favourite, upstream's on the other: a LAN cut, then the favourite "
+             f"{_arbiter} arbiter, our device on the favourite, upstream's on the other: a LAN partition, then the favourite "
              "loses everything; the two are never both quorate.",
              _mixed(_arbiter), ours_only=True)
 
 
 @scenario(ours_only=True)
 def device_corosync_crashes_default_token(lab):
-    """Four nodes, default times, also for the token, split two and two; in the half that holds the vote one corosync crashes.
-    The node left behind goes on until its ring has re-formed, which takes longer than our device's lease: the other half
+    """Four nodes, default times, also for the token, split two and two; in the partition that holds the vote one corosync crashes.
+    The node left behind goes on until its ring has re-formed, which takes longer than our device's lease: the other partition
     waits for it."""
     arbiter, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, totem={"token_coefficient": 650})
     arbiter.wait_all_known()

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device: nodes that lose LAN and arbiter at once, or the arbiter after a cut, with our arbiter and with upstream's.
-(LAN cuts alone: arbiter/partitions.py, with either device.)"""
+"""Our device: nodes that lose LAN and arbiter at once, or the arbiter after a partition, with our arbiter and with upstream's.
+(LAN partitions alone: arbiter/partitions.py, with either device.)"""
 
 from lab.our_device import DEFAULT_LEASE_MS, HOLD_MS, check_no_overlap, our_cluster
 from lab.wait import now_ns
 
 from .. import register
 
-# A ring takes 2.2 s to form; every limit below counts from then or from the cut, and the machine is shared.
+# A ring takes 2.2 s to form; every limit below counts from then or from the partition, and the machine is shared.
 _SLACK_MS = 1500
 
 

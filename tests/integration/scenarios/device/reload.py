@@ -39,7 +39,7 @@ def device_reload_unchanged(lab):
 @scenario(ours_only=True)
 def device_reload_tie_breaker(lab):
     """The tie-breaker changes while the nodes are split: devices introduce themselves again, the holder keeps its vote
-    (keep-active-partition); healed and cut again, the new one decides."""
+    (keep-active-partition); healed and partitioned again, the new one decides."""
     _, cluster = our_cluster(lab, **_PATIENT)
     start = split(cluster, 1, 2)
     cluster.config.tie_breaker = "highest"
@@ -180,7 +180,7 @@ def device_reload_host(lab):
 
 
 def _under_load(arbiter, groups, changes):
-    """Reload five times a second, with these changes of the configuration in turn, while the LAN is cut and healed."""
+    """Reload five times a second, with these changes of the configuration in turn, while the LAN is partitioned and healed."""
     def run(lab):
         _, cluster = our_cluster(lab, arbiter, nodes=sum(map(len, groups)), **_PATIENT)
         favourites, others = groups
@@ -226,7 +226,7 @@ def _last_timing(lab):
 
 
 register("device_reload_under_load",
-         "Reloads while the LAN is cut and healed: rings form, synchronise and ask for votes meanwhile. The favourite never loses "
+         "Reloads while the LAN is partitioned and healed: rings form, synchronise and ask for votes meanwhile. The favourite never loses "
          "quorum, nobody is refused, and the device never delays a ring.", _last_timing, ours_only=True)
 # With a new timeout the device introduces itself again, which costs the vote with an upstream arbiter.
 register("device_reload_under_load_four",

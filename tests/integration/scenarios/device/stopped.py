@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Our device's processes stopped (SIGSTOP) around a membership change, default times: votequorum shows its old answer until
-it gets a vote for the new ring, if need be for sync_timeout (30 s). Nobody may be kept waiting, and two halves may never be quorate."""
+it gets a vote for the new ring, if need be for sync_timeout (30 s). Nobody may be kept waiting, and there must be no split brain."""
 
 import os
 import signal
@@ -33,7 +33,7 @@ def _stop_agent(lab, cluster):
 
 @scenario(ours_only=True)
 def device_stopped_before_partition(lab):
-    """The favourite's device is stopped, then the LAN is cut: its voter, which knows when the lease ends and sees the new
+    """The favourite's device is stopped, then the LAN is partitioned: its voter, which knows when the lease ends and sees the new
     ring itself, answers votequorum; the other node wins."""
     _, cluster = our_cluster(lab, timeout_ms=0)
     wait_cast(cluster.nodes[1], "yes")
@@ -45,11 +45,11 @@ def device_stopped_before_partition(lab):
 
 @scenario(ours_only=True)
 def device_stopped_after_partition(lab):
-    """The same, with the device stopped between the cut and the new ring."""
+    """The same, with the device stopped between the partition and the new ring."""
     _, cluster = our_cluster(lab, timeout_ms=0)
     wait_cast(cluster.nodes[1], "yes")
     cluster.partition([1], [2])
-    cluster.hold("the LAN is cut, Totem has not noticed", [1, 2], 1)
+    cluster.hold("the LAN is partitioned, Totem has not noticed", [1, 2], 1)
     _stop_agent(lab, cluster)
     cluster.wait_quorate([2], not_quorate=[1])
     _goes_on(lab, cluster)
@@ -130,7 +130,7 @@ def device_voter_stopped_as_lease_ends(lab):
 
 @scenario(ours_only=True)
 def device_voter_stopped_before_partition(lab):
-    """The favourite's voter is stopped in a healthy cluster, and the LAN is cut at once: the favourite still keeps quorum,
+    """The favourite's voter is stopped in a healthy cluster, and the LAN is partitioned at once: the favourite still keeps quorum,
     and the other never has it."""
     _, cluster = our_cluster(lab, timeout_ms=0)
     wait_cast(cluster.nodes[1], "yes")

@@ -18,7 +18,7 @@ def _check_round_trip(cluster):
 
 
 def _isolated(cluster):
-    """The favourite loses LAN and arbiter; returns how long it takes from the cut until the other half is quorate."""
+    """The favourite loses LAN and arbiter; returns how long it takes from then until the other partition is quorate."""
     start = now_ns()
     cluster.isolate_host(1)
     cluster.wait_quorate([2], not_quorate=[1])
@@ -43,7 +43,7 @@ def _wan(flavour):
 
 for _flavour in ("ours", "upstream"):
     register(f"device_wan_{_flavour}",
-             f"Our device, default times, {_flavour} arbiter 50 ms away: a LAN cut leaves the favourite quorate without a gap; "
+             f"Our device, default times, {_flavour} arbiter 50 ms away: a LAN partition leaves the favourite quorate without a gap; "
              "when it loses LAN and arbiter, the other takes over within 4.5 s, and the two never both believe in quorum.",
              _wan(_flavour), ours_only=True)
 

@@ -49,7 +49,7 @@ def hostile_silent_crowd(lab):
 
 @scenario(ours_only=True)
 def hostile_socket_memory(lab):
-    """A stranger sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
+    """An unauthenticated client sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
     siege = Siege(lab)
     with socket.socket() as unauthenticated:
         unauthenticated.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
@@ -204,7 +204,7 @@ def hostile_clients_that_never_read(lab):
                         peer.socket.sendall(data)
                 except OSError:
                     continue
-            siege.served("with deaf strangers")
+            siege.served("with deaf unauthenticated clients")
             siege.idle()
     siege.rounds(attack, 2)
     siege.unharmed()
@@ -328,7 +328,7 @@ def hostile_rush_seen(lab):
 def hostile_rush(lab):
     """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak-rush`. The ten clusters
     keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the crowd returns from a single address: neither
-    votes nor newcomers from elsewhere wait for it, once its previous connections are closed."""
+    votes nor new connections from elsewhere wait for it, once its previous connections are closed."""
     arbiter, play = _start_crowded(lab)
     played = arbiter.host.run([*play, "connect", f"rush={_VOTERS}", f"siege={_VOTERS}"], timeout_s=1800, ok=True)
     lab.note(played.out + played.err)
@@ -341,7 +341,7 @@ def hostile_rush(lab):
         limit_ms = min(1000, 150 * crowd["cpu_s"])
         for what in ("vote", "return"):
             check(voters[f"{what}_cpu_max_ms"] <= limit_ms, f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}")
-    check_equal(voters["returned"], voters["tried"], "newcomers served in the siege")
+    check_equal(voters["returned"], voters["tried"], "new connections served in the siege")
 
 
 @scenario(ours_only=True)
@@ -368,7 +368,7 @@ def hostile_no_descriptors_for_new_connections(lab):
 
 @scenario(ours_only=True)
 def hostile_no_descriptors_left(lab):
-    """More connections than the arbiter may have descriptors: strangers are closed, members stay, a good client gets in."""
+    """More connections than the arbiter may have descriptors: unauthenticated clients are closed, members stay, a good client gets in."""
     siege = Siege(lab, "-s", "req")
     siege.arbiter.stop()
     siege.arbiter.wrapper = ["/usr/bin/prlimit", "--nofile=600:600"]
@@ -378,7 +378,7 @@ def hostile_no_descriptors_left(lab):
         member.send(qnet.lists([1]))
         member.wait_vote(qnet.ACK)
         with siege.crowd(1500, lambda probe: None):
-            siege.served("with more strangers than descriptors")
+            siege.served("with more unauthenticated clients than descriptors")
             member.echo()
             siege.idle()
             check_equal(siege.arbiter.votes("alpha"), {1: "ACK"}, "votes")

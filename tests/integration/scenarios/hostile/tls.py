@@ -315,8 +315,8 @@ def hostile_neighbour(lab):
 
 @scenario(ours_only=True)
 def hostile_line(lab):
-    """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a crowded address waits in
-    line since before they came: it is served as soon as one of them has stalled."""
+    """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a crowded address has been
+    queued since before they came: it is served as soon as one of them has stalled."""
     siege = Siege(lab, "-s", "req", "-S", "max_handshakes=20")
     with siege.crowd(20, lambda probe: None), siege.probe("alpha") as waiting:
         waiting.introduce("alpha")
@@ -325,7 +325,7 @@ def hostile_line(lab):
             time.sleep(0.5)
             waiting.send_raw(waiting.client_hello())
             waiting.handshake()
-            check_equal(waiting.init(1).error, Error.NONE, "INIT after waiting in line")
+            check_equal(waiting.init(1).error, Error.NONE, "INIT after waiting in the queue")
     siege.unharmed()
 
 

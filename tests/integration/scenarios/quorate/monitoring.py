@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""quorate metrics, judged by Debian's promtool; hooks; the archive of quorate report."""
+"""quorate metrics, checked by Debian's promtool; hooks; the archive of quorate report."""
 
 import json
 import os
@@ -55,7 +55,7 @@ def _with_labels(series, node):
 
 
 class _Prometheus:
-    """Stages of a story, each five minutes long, as a test of promtool."""
+    """Stages of a scenario, each five minutes long, as a test of promtool."""
 
     def __init__(self, *hosts):
         self.hosts = hosts

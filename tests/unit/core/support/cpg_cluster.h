@@ -73,7 +73,7 @@ void cluster_stop(struct cluster *cluster, uint32_t node);
 
 /*
  * Rings: members are listed and end with 0. The steps of a change, and all of them. Members that have not
- * been started are played by the test, and always count as newcomers. cluster_init_ring also takes such
+ * been started are played by the test, and always count as new nodes. cluster_init_ring also takes such
  * members with ids above CLUSTER_NODES_MAX.
  */
 void cluster_init_ring(struct cluster *cluster, const uint32_t *members);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whole nodes (core/stack) side by side in virtual time, on a network that a test can cut and heal: datagrams
- * arrive in order after 50 us, or never. A test starts nodes, lets time pass, connects clients to them and
- * reads what they received. Embedded by the test; owns the nodes.
+ * Whole nodes (core/stack) side by side in virtual time, on a network that a test can partition and heal:
+ * datagrams arrive in order after 50 us, or never. A test starts nodes, lets time pass, connects clients to
+ * them and reads what they received. Embedded by the test; owns the nodes.
  */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_STACK_CLUSTER_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_STACK_CLUSTER_H

@@ -83,7 +83,7 @@ void vq_cluster_fini(struct vq_cluster *cluster);
 /* Starts a node that is not running, as the daemon would: configuration first. No ring yet. */
 void vq_cluster_start(struct vq_cluster *cluster, uint32_t node);
 void vq_cluster_kill(struct vq_cluster *cluster, uint32_t node);
-/* Its ring hears that it stops in order; then it does. */
+/* Its ring hears that it shuts down cleanly; then it does. */
 void vq_cluster_stop(struct vq_cluster *cluster, uint32_t node);
 /* Starts all nodes of a mask (bit i - 1: node i). */
 void vq_cluster_start_all(struct vq_cluster *cluster, uint32_t mask);
