@@ -16,12 +16,13 @@
 #include "common/os/clock.h"
 #include "common/tls/peer_names.h"
 
-/* The epoll data of the listening socket and of the queue. No connection has this ID. */
-#define NEW_CONNECTIONS_ID 0
+/* The epoll data of the listening socket. No connection has this ID. */
+#define LISTENER_ID 0
 
 /* How long each epoll set is served before the event loop moves on. */
 #define MEMBERS_SHARE_MS 20
 #define UNAUTHENTICATED_SHARE_MS 5
+#define QUEUE_SHARE_MS 2
 
 /* Reads and messages in one turn of a connection. Before INIT, a client sends one short message at a time. */
 #define MEMBER_STEPS_PER_TURN 64
@@ -371,38 +372,50 @@ static bool end_stalled_handshake(struct server *server)
     return true;
 }
 
-/* Switches events from the listening socket or the queue on or off. New connections wait meanwhile. */
-static void watch_new_connections(int epoll_fd, int fd, bool on)
-{
-    struct epoll_event event = {.events = on ? EPOLLIN : 0, .data.u64 = NEW_CONNECTIONS_ID};
+static int32_t on_queue(int32_t fd, int32_t revents, void *data);
 
-    if (epoll_ctl(epoll_fd, EPOLL_CTL_MOD, fd, &event) != 0)
+static void watch_listener(struct server *server, bool on)
+{
+    struct epoll_event event = {.events = on ? EPOLLIN : 0, .data.u64 = LISTENER_ID};
+
+    if (epoll_ctl(server->connections.members_epoll, EPOLL_CTL_MOD, server->listener_fd, &event) != 0)
         log_line(LOG_ERR, "Cannot wait for clients: %s", strerror(errno));
+}
+
+static void watch_queue(struct server *server, bool on)
+{
+    int32_t result = qb_loop_poll_mod(server->loop, QB_LOOP_HIGH, server->connections.queue_epoll,
+                                      on ? EPOLLIN : 0, server, on_queue);
+
+    if (result != 0)
+        log_line(LOG_ERR, "Cannot wait for queued clients: %s", strerror(-result));
 }
 
 static void on_pause_over(void *data)
 {
-    struct server *server = data;
-
-    watch_new_connections(server->connections.members_epoll, server->listener_fd, true);
-    watch_new_connections(server->connections.unauthenticated_epoll, server->connections.queue_epoll, true);
+    watch_listener(data, true);
+    watch_queue(data, true);
 }
 
-/* Ignores new connections for a moment when there is no room, because epoll would keep reporting them. */
-static void pause_new_connections(struct server *server, int epoll_fd, int fd)
+/*
+ * Ignores the listening socket or the queue for a moment. When there is no room for their clients, epoll
+ * would otherwise keep reporting them.
+ */
+static void pause_new_connections(struct server *server, void (*watch)(struct server *server, bool on))
 {
     if (qb_loop_timer_is_running(server->loop, server->pause_timer) ||
         qb_loop_timer_add(server->loop, QB_LOOP_LOW, PAUSE_MS * 1000000, server, on_pause_over,
                           &server->pause_timer) == 0)
-        watch_new_connections(epoll_fd, fd, false);
+        watch(server, false);
 }
 
 /*
  * Starts one queued handshake. Queued clients may use half of max_handshakes, which leaves room for other
  * clients; beyond that, they only replace stalled handshakes. The newest client goes first, so that a backlog
- * from the same address as a node, however large, does not delay that node.
+ * from the same address as a node, however large, does not delay that node. Returns false if nobody is
+ * waiting or there is no room.
  */
-static void on_queue(struct server *server)
+static bool start_queued_handshake(struct server *server)
 {
     struct epoll_event ready[QUEUE_LOOK_MAX];
     struct connection *newest = NULL;
@@ -410,9 +423,8 @@ static void on_queue(struct server *server)
 
     if (server->connections.handshake_count > server->settings->max_handshakes / 2 &&
         !end_stalled_handshake(server)) {
-        pause_new_connections(server, server->connections.unauthenticated_epoll,
-                              server->connections.queue_epoll);
-        return;
+        pause_new_connections(server, watch_queue);
+        return false;
     }
     /* epoll moves what it reports to the end of its ready list, so repeated calls see every client. */
     count = epoll_wait(server->connections.queue_epoll, ready, QUEUE_LOOK_MAX, 0);
@@ -424,6 +436,7 @@ static void on_queue(struct server *server)
     }
     if (newest != NULL)
         on_readiness(server, newest);
+    return newest != NULL;
 }
 
 static void refuse(struct server *server, const char *reason)
@@ -473,7 +486,7 @@ static void on_listener(struct server *server)
 
         /* Do not evict anybody if postponed hang-ups are about to make room. */
         if (server->connections.count >= server->connections_max && server->connections.hangup_count > 0) {
-            pause_new_connections(server, server->connections.members_epoll, server->listener_fd);
+            pause_new_connections(server, watch_listener);
             return;
         }
         err = listener_accept(server->listener_fd, &fd, &peer);
@@ -483,7 +496,7 @@ static void on_listener(struct server *server)
             on_accepted(server, fd, &peer);
         } else if (err == Q_ERR_LIMIT && !evict_unauthenticated(server)) {
             refuse(server, strerror(errno));
-            pause_new_connections(server, server->connections.members_epoll, server->listener_fd);
+            pause_new_connections(server, watch_listener);
             return;
         }
     }
@@ -511,8 +524,7 @@ static bool postpone_hangup(struct server *server, struct connection *connection
  * They are fetched one by one: epoll moves whatever it reports to the end of its ready list, so a connection
  * that was fetched but not served would lose its turn.
  */
-static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
-                  void (*on_new_connections)(struct server *server))
+static void serve(struct server *server, int epoll_fd, uint64_t share_ms)
 {
     uint64_t now_ms = clock_monotonic_ms();
     struct epoll_event event;
@@ -521,8 +533,8 @@ static void serve(struct server *server, int epoll_fd, uint64_t share_ms,
     while (now_ms < server->turn_until_ms && epoll_wait(epoll_fd, &event, 1, 0) == 1) {
         struct connection *connection = connection_table_get(&server->connections, event.data.u64);
 
-        if (event.data.u64 == NEW_CONNECTIONS_ID)
-            on_new_connections(server);
+        if (event.data.u64 == LISTENER_ID)
+            on_listener(server);
         else if (connection != NULL && !postpone_hangup(server, connection, event.events))
             on_readiness(server, connection);
         now_ms = clock_monotonic_ms();
@@ -535,7 +547,7 @@ static int32_t on_members(int32_t fd, int32_t revents, void *data)
     struct server *server = data;
 
     (void)revents;
-    serve(server, fd, MEMBERS_SHARE_MS, on_listener);
+    serve(server, fd, MEMBERS_SHARE_MS);
     server->is_behind = clock_monotonic_ms() >= server->turn_until_ms;
     return 0;
 }
@@ -543,7 +555,20 @@ static int32_t on_members(int32_t fd, int32_t revents, void *data)
 static int32_t on_unauthenticated(int32_t fd, int32_t revents, void *data)
 {
     (void)revents;
-    serve(data, fd, UNAUTHENTICATED_SHARE_MS, on_queue);
+    serve(data, fd, UNAUTHENTICATED_SHARE_MS);
+    return 0;
+}
+
+static int32_t on_queue(int32_t fd, int32_t revents, void *data)
+{
+    struct server *server = data;
+    uint64_t until_ms = clock_monotonic_ms() + QUEUE_SHARE_MS;
+
+    (void)fd;
+    (void)revents;
+    while (start_queued_handshake(server) && clock_monotonic_ms() < until_ms)
+        continue;
+    connection_table_free_closed(&server->connections);
     return 0;
 }
 
@@ -622,7 +647,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
         .queued_bytes = settings->max_client_send_buffers * settings->logic.maximum_reply_size,
     };
     struct connection_table *table = &server->connections;
-    struct epoll_event event = {.events = EPOLLIN, .data.u64 = NEW_CONNECTIONS_ID};
+    struct epoll_event event = {.events = EPOLLIN, .data.u64 = LISTENER_ID};
 
     server->listener_fd = server->timer.fd = -1;
     server->timer_at_ms = ARBITER_NEVER;
@@ -644,7 +669,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
     if (listener_open(settings, &server->listener_fd, why) != Q_OK)
         return Q_ERR_IO;
     if (epoll_ctl(table->members_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
-        epoll_ctl(table->unauthenticated_epoll, EPOLL_CTL_ADD, table->queue_epoll, &event) != 0 ||
+        qb_loop_poll_add(server->loop, QB_LOOP_HIGH, table->queue_epoll, EPOLLIN, server, on_queue) != 0 ||
         qb_loop_poll_add(server->loop, QB_LOOP_HIGH, table->members_epoll, EPOLLIN, server, on_members) !=
             0 ||
         qb_loop_poll_add(server->loop, QB_LOOP_HIGH, table->unauthenticated_epoll, EPOLLIN, server,
@@ -679,6 +704,8 @@ void server_fini(struct server *server)
         qb_loop_poll_del(server->loop, table->members_epoll);
     if (table->unauthenticated_epoll >= 0)
         qb_loop_poll_del(server->loop, table->unauthenticated_epoll);
+    if (table->queue_epoll >= 0)
+        qb_loop_poll_del(server->loop, table->queue_epoll);
     connection_table_fini(table);
     group_close(server->group);
     loop_timer_close(&server->timer);

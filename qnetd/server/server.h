@@ -10,10 +10,10 @@
  *  - Unauthenticated clients: all that have not completed INIT. This set gets a smaller share of the time.
  *    A TLS handshake costs fifty times as much as a vote, so these clients could otherwise keep members
  *    waiting until their leases expire.
- *  - The queue: new connections that may not start their handshake yet. The whole queue takes turns in the
- *    second set as if it were one client. Clients from an address with many unauthenticated connections are
- *    queued, so that a flood delays only its sender. So are nodes that say they can wait: when an arbiter of
- *    a group fails, the nodes that depend on its vote are served first.
+ *  - The queue: new connections that may not start their handshake yet. It gets the smallest share. Clients
+ *    from an address with many unauthenticated connections are queued, so that a flood delays only its
+ *    sender. So are nodes that say they can wait: when an arbiter of a group fails, the nodes that depend on
+ *    its vote are served first.
  *
  * Within a set, connections take short turns, so a busy client delays the others by one turn at most.
  */

@@ -45,3 +45,30 @@ def hostile_fairness_new_connections(lab):
     siege = Siege(lab)
     with siege.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
         _check_overtakes(siege, crowd, qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
+
+
+@scenario(ours_only=True)
+def hostile_fairness_queue(lab):
+    """Queued handshakes do not wait behind the plain-text messages of thousands of unauthenticated clients."""
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    siege = Siege(lab)
+    with siege.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
+        queued = [siege.probe("beta") for _ in range(5)]
+        for probe in queued:
+            probe.send(qnet.preinit("beta", can_wait=True))
+            probe.expect(Type.PREINIT_REPLY)
+            probe.send(qnet.starttls())
+        for probe in crowd + queued:
+            probe.socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
+        siege.arbiter.process.wait_asleep()
+        siege.arbiter.freeze()
+        for probe in crowd:
+            probe.send(qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
+        for probe in queued:
+            probe.send_raw(probe.client_hello())
+        siege.arbiter.thaw()
+        answered = max(map(_answered_at, queued))
+        ahead = sum(_answered_at(probe) < answered for probe in crowd)
+        check(ahead < 0.9 * len(crowd), f"the queue waited for {ahead} of {len(crowd)} others")
+        for probe in queued:
+            probe.close()
