@@ -129,6 +129,9 @@ static enum q_err withdraw_codes(struct q_failure *why)
     struct certs_directory directory;
     enum q_err err = invitations_open(&directory, why);
 
+    /* The database's user is the arbiter's. Codes that this user cannot read cannot be redeemed either. */
+    if (err == Q_ERR_ACCESS && certs_dropped_root)
+        return Q_OK;
     if (err != Q_OK)
         return err;
     err = invite_withdraw(&directory, NULL, why);

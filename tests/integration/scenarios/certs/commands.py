@@ -295,6 +295,8 @@ def certs_database_of_another_user(lab):
     check_unprivileged("the RPM layout", tool, "--convert pem")
     run(host, "/bin/sh", "-c", "rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd")
     check_unprivileged("the empty RPM layout", tool, "-i")
+    run(host, "/bin/sh", "-c", "rm -r /etc/corosync/qnetd/* && chown daemon: /etc/corosync/qnetd")
+    check_unprivileged("an arbiter that runs as another user", tool, "-i")
     prepare("chmod g+w nssdb/cert9.db")
     _refused(hands.qnetd("ours", "--renew", status=None), 1, "this tool runs as that user")
     prepare("chgrp -R nogroup nssdb && chmod -R g+w nssdb")
@@ -303,7 +305,7 @@ def certs_database_of_another_user(lab):
 
 @scenario(ours_only=True, no_device=True)
 def certs_false_key_in_archive(lab):
-    """-m refuses an RSA key whose private numbers do not belong to its public ones: they could make each of the device's signatures take hours.
+    """-m refuses an RSA key whose private numbers do not belong to its public ones.
     And it refuses more certificates than the store could read again."""
     hands = Hands(lab)
     node = hands.nodes[0]
