@@ -14,7 +14,7 @@ sys.dont_write_bytecode = True
 import side_by_side  # noqa: E402
 from lab import isolate, runner  # noqa: E402
 from lab.cluster import Lab  # noqa: E402
-from scenarios.serve import crowded_page  # noqa: E402
+from scenarios.quorate.serve import crowded_page  # noqa: E402
 
 TARGET_MS = 100
 TIMEOUT_S = 120

@@ -297,9 +297,9 @@ def inside(scratch, arbiter, device, core):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--arbiter", choices=OWNER, default="ours", help="whose arbiter (default ours)")
-    parser.add_argument("--device", choices=OWNER, default="ours", help="whose device (default ours)")
-    parser.add_argument("--core", choices=OWNER, default="ours", help="whose core (default ours)")
+    for program in ("arbiter", "device", "core"):
+        parser.add_argument("--" + program, choices=OWNER, default="ours", help=f"whose {program} (default ours)",
+                            type=lambda name: "upstream" if name == "packaged" else name)  # its former name
     parser.add_argument("--inside", metavar="SCRATCH", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     os.environ.setdefault("Q_BUILD", str(HERE.parent.parent / "build"))

@@ -301,7 +301,7 @@ def upstream_timing_on_request(lab):
     took_ms = (now_ns() - start) / 1e6
     limit_ms = 1.5 * cluster.config.heartbeat_ms + 1000
     lab.check_took("node 2's wait", took_ms, limit_ms, start)
-    check("upstream" in arbiter.log, "the log says which timing is in force")
+    check("vote_lease=packaged" in arbiter.log, "the log says which timing is in force")
 
 
 @scenario(ours_only=True)
