@@ -61,6 +61,8 @@ def write(directory, text, name=SANDBOXED[0]):
 def main():
     if not shutil.which("systemd-analyze"):
         tree.skip_all("systemd-analyze is not installed")
+    if not os.path.isdir("/run/systemd") and not os.access("/run", os.W_OK):
+        tree.skip_all("systemd-analyze needs the directory /run/systemd, or root to create it")
     with tree.Tap() as tap, tempfile.TemporaryDirectory() as directory:
         text = sandboxed = device = core = ""
         for unit in sorted(glob.glob(os.path.join(tree.BUILD, "init", "*.service"))):
