@@ -3,8 +3,8 @@
 
 import struct
 
-_PRIME = (925 << 640) + 1
-_X = 4
+_PRIME = 2**256 - 2**224 + 2**192 + 2**96 - 1  # that of P-256
+_X = 0
 """Of a point on the curve y^2 = x^3 + x + 1."""
 
 

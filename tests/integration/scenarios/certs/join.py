@@ -8,7 +8,7 @@ import socket
 import ssl
 import time
 
-from lab import certs, costly, attackers
+from lab import attackers, certs, costly
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, run, seen_from_outside
 from lab.cluster import program
 from lab.enrolment import Door
