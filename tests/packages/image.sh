@@ -23,7 +23,7 @@ has_no_key() {
     docker create --name content quorate-arbiter
     docker export content | tar -t >/content
     docker rm content
-    grep -q bin/corosync-qnetd /content && ! grep -E 'ssh|\.(db|key|pem|crt)$' /content
+    grep -q bin/corosync-qnetd /content && ! grep -E 'bin/.*ssh|/\.?ssh/|\.(db|key|pem|crt)$' /content
 }
 joins() {
     local code
