@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <setjmp.h>
 #include <cmocka.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdbool.h>
@@ -174,7 +175,8 @@ static int setup_beside_hung_core(void **state)
         return setup(state);
     hung_core = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     assert_int_equal(bind(hung_core, (const struct sockaddr *)&votequorum, sizeof(votequorum)), 0);
-    assert_int_equal(listen(hung_core, 5), 0);
+    /* Each voter connects twice, and none of them may be refused. */
+    assert_int_equal(listen(hung_core, SOMAXCONN), 0);
     return setup(state);
 }
 
@@ -216,6 +218,9 @@ static void an_orphaned_successor_ends(void **state)
     tell(3, AGENT_CAST_NO);
     run_until(is_hung);
     orphan = watch.successor.pid;
+    assert_true(orphan > 0);
+    /* A successor that was refused would have reported by now, and would not be waiting for the core. */
+    assert_int_equal(poll(&(struct pollfd){.fd = watch.successor.fd, .events = POLLIN}, 1, 100), 0);
     qb_loop_poll_del(loop, watch.successor.fd);
     close(watch.successor.fd);
     watch.successor = VOTER_NONE;
