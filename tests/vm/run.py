@@ -22,7 +22,7 @@ from trees import BUILD, DIRECTORY, Failure, base, call, need, say
 HERE = pathlib.Path(__file__).resolve().parent
 
 LIBRARIES = ["libqb100", "libknet1", "libssl3", "libnss3", "libnss3-tools", "libsystemd0", "libjansson4", "libquorum5",
-             "libvotequorum8", "libcfg7", "libcpg4", "libcmap4", "libcorosync-common4", "libmicrohttpd12"]
+             "libvotequorum8", "libcfg7", "libcpg4", "libcmap4", "libcorosync-common4", "libmicrohttpd12", "libcurl4"]
 BASE = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "iproute2", "procps", "openssl", "python3"] + LIBRARIES
 KERNEL = ["linux-image-cloud-amd64"]
 UPSTREAM = ["corosync", "corosync-qdevice", "corosync-qnetd", "pacemaker", "pacemaker-cli-utils", "resource-agents"]
