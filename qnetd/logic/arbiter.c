@@ -365,6 +365,19 @@ const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn
     return session->member;
 }
 
+uint64_t arbiter_node_connection(const struct arbiter *arbiter, uint64_t conn, uint32_t node_id)
+{
+    const struct session *session = session_find(arbiter, conn);
+    const struct cluster *cluster = NULL;
+    const struct member *member = NULL;
+
+    if (session != NULL && session->name != NULL)
+        cluster = clusters_find(arbiter, (struct wire_bytes){session->name, session->name_size});
+    if (cluster != NULL)
+        member = cluster_find_member(cluster, node_id);
+    return member != NULL ? member->conn : 0;
+}
+
 uint64_t arbiter_oldest_uninitialised(const struct arbiter *arbiter)
 {
     return arbiter->oldest_uninitialised != NULL ? arbiter->oldest_uninitialised->conn : 0;

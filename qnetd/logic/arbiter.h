@@ -228,6 +228,9 @@ const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct
 const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn,
                                     const struct cluster **cluster);
 
+/* The connection of node `node_id` in the cluster that `conn` has named in PREINIT; 0: there is none. */
+uint64_t arbiter_node_connection(const struct arbiter *arbiter, uint64_t conn, uint32_t node_id);
+
 /* The longest-standing connection that has not completed INIT, to be sacrificed when descriptors run out; 0:
  * none. */
 uint64_t arbiter_oldest_uninitialised(const struct arbiter *arbiter);

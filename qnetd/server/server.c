@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <errno.h>
 #include <malloc.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +28,7 @@
 /* Reads and messages in one turn of a connection. Before INIT, a client sends one short message at a time. */
 #define MEMBER_STEPS_PER_TURN 64
 #define UNAUTHENTICATED_STEPS_PER_TURN 4
+#define HANGUP_TURNS_MAX 4 /* enough for the last messages of any real device */
 
 #define STALLED_MS 700     /* a handshake that takes longer may have to make room for a queued one */
 #define QUEUE_LOOK_MAX 256 /* how many queued clients are compared to find the newest */
@@ -152,6 +154,38 @@ static void disconnect(struct server *server, struct connection *connection)
     server_step(server, &event);
 }
 
+static void on_readiness(struct server *server, struct connection *connection);
+
+/*
+ * A node that reconnects can overtake the hang-up of its previous connection, because the epoll sets are
+ * served independently. Its INIT would be refused as a duplicate, so that hang-up is handled first. Returns
+ * true if it was, which overwrites server->message.
+ */
+static bool finish_previous_connection(struct server *server, const struct connection *connection)
+{
+    uint64_t id = arbiter_node_connection(server->arbiter, connection->id, server->message.u.init.node_id);
+    struct connection *previous = connection_table_get(&server->connections, id);
+    struct pollfd hangup = {.fd = previous != NULL ? previous->stream.fd : -1, .events = POLLRDHUP};
+
+    if (previous == NULL || poll(&hangup, 1, 0) != 1)
+        return false;
+    /* Its last messages may announce a clean shutdown. */
+    for (int turn = 0; turn < HANGUP_TURNS_MAX && is_open(previous); turn++)
+        on_readiness(server, previous);
+    return true;
+}
+
+static bool decode(struct server *server, const struct connection *connection,
+                   const struct wire_frame_message *bytes)
+{
+    bool is_valid = wire_decode(bytes->bytes, bytes->size, &server->message);
+
+    if (is_valid && server->message.type == WIRE_INIT && !connection->member &&
+        finish_previous_connection(server, connection))
+        return wire_decode(bytes->bytes, bytes->size, &server->message);
+    return is_valid;
+}
+
 static void on_frame(struct server *server, struct connection *connection, enum wire_frame frame,
                      const struct wire_frame_message *bytes)
 {
@@ -161,8 +195,7 @@ static void on_frame(struct server *server, struct connection *connection, enum 
         event.type = ARBITER_EV_SKIPPED;
         event.u.skipped.error = bytes->skip_error;
     } else {
-        event.type = wire_decode(bytes->bytes, bytes->size, &server->message) ? ARBITER_EV_MESSAGE
-                                                                              : ARBITER_EV_UNDECODABLE;
+        event.type = decode(server, connection, bytes) ? ARBITER_EV_MESSAGE : ARBITER_EV_UNDECODABLE;
         event.u.message.message = &server->message;
         event.u.message.raw = (struct wire_bytes){bytes->bytes, bytes->size};
         connection->can_wait |= (server->message.present & WIRE_HAS_CAN_WAIT) != 0;
@@ -507,8 +540,8 @@ static void on_listener(struct server *server)
 /*
  * When thousands of clients hang up at once, closing their connections takes seconds, and the remaining
  * members would lose their leases if they had to wait that long. So while the arbiter is behind, a member
- * that has hung up is moved among the unauthenticated clients, where it is still ahead of its own next
- * connection. Its last messages, which may announce a clean shutdown, are read first.
+ * that has hung up is moved among the unauthenticated clients. Its last messages, which may announce a clean
+ * shutdown, are read first.
  */
 static bool postpone_hangup(struct server *server, struct connection *connection, uint32_t events)
 {

@@ -90,6 +90,21 @@ def hostile_member_comes_and_goes(lab):
 
 
 @scenario(ours_only=True)
+def hostile_init_overtakes_hangup(lab):
+    """A busy arbiter finds a node's new INIT before the hang-up of its previous connection: the node is not a duplicate."""
+    siege = Siege(lab)
+    for _ in range(10):
+        previous = siege.member(1, "beta")
+        with siege.probe("beta") as node:
+            node.secure("beta")
+            siege.arbiter.freeze()
+            node.send(qnet.init(1))
+            previous.close()
+            siege.arbiter.thaw()
+            check_equal(node.expect(Type.INIT_REPLY).error, Error.NONE, "error in INIT_REPLY")
+
+
+@scenario(ours_only=True)
 def hostile_member_resets(lab):
     """A line about a connection counts towards the log's budget even if that connection has just been lost."""
     start, siege = time.monotonic(), Siege(lab)
