@@ -79,6 +79,8 @@ libshell_a_SOURCES = \
 	common/os/clock.h \
 	common/os/file.c \
 	common/os/file.h \
+	common/os/file_writer.c \
+	common/os/file_writer.h \
 	common/os/loop_timer.c \
 	common/os/loop_timer.h \
 	common/os/options.c \

@@ -53,6 +53,15 @@ static void give_up(void *context)
 
 /* ---- actions ---- */
 
+/* Without memory, some actions are missing. The voter, left alone, casts NO. */
+static void require(bool has_memory)
+{
+    if (has_memory)
+        return;
+    log_line(LOG_CRIT, "Out of memory");
+    abort();
+}
+
 static void follow_up(struct device *device, enum agent_event_type type, uint64_t conn, const char *text)
 {
     struct device_follow_up *next = &device->follow_ups[device->follow_up_count];
@@ -120,6 +129,9 @@ static void carry_out(struct device *device, const struct agent_action *action)
     case AGENT_ACT_HEURISTICS:
         heuristics_run(device->heuristics, action->run, action->sequence, action->timeout_ms);
         return;
+    case AGENT_ACT_STORE:
+        require(state_file_write(&device->state, &action->stored));
+        return;
     case AGENT_ACT_NOTE:
         log_line(action->priority, "%s", actions_text(&device->actions, action->data));
         return;
@@ -136,11 +148,7 @@ static void one_step(struct device *device, struct agent_event *event)
     event->now_ms = clock_monotonic_ms();
     if (getrandom(&event->random, sizeof(event->random), 0) != (ssize_t)sizeof(event->random))
         event->random = (uint32_t)event->now_ms;
-    if (agent_step(device->agent, event, &device->actions) != Q_OK) {
-        /* Some actions are missing: the voter, left alone, casts NO. */
-        log_line(LOG_CRIT, "Out of memory");
-        abort();
-    }
+    require(agent_step(device->agent, event, &device->actions) == Q_OK);
     for (size_t i = 0; i < device->actions.count; i++)
         carry_out(device, actions_at(&device->actions, i));
     actions_reset(&device->actions);
@@ -307,6 +315,10 @@ static void take_config(struct device *device, struct device_config *config)
         log_line(LOG_ERR, "Out of memory: heuristics are incomplete");
     device->configured = true;
     step(device, &event);
+    if (is_first) {
+        state_file_read(&device->state, &event);
+        step(device, &event);
+    }
     device_config_fini(&former);
     check_node_votes(device);
     if (is_first)
@@ -454,6 +466,7 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
     device->agent = agent_new();
     if (device->loop == NULL || device->agent == NULL ||
         loop_timer_open(&device->timer, device->loop, QB_LOOP_HIGH, on_timer, device) != Q_OK ||
+        state_file_open(&device->state, device->loop, settings->durable_dir, step, device) != Q_OK ||
         getrandom(&device->instance, sizeof(device->instance), 0) != (ssize_t)sizeof(device->instance))
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't create the event loop");
     err = pid_lock_take(&device->lock, settings->daemon.lock_file, why);
@@ -478,6 +491,7 @@ static void stop(struct device *device)
     core_free(device->core, !device->voter.supervisor.core_hung); /* it would never answer */
     voter_watch_stop(&device->voter, VOTER_END_MS);
     heuristics_free(device->heuristics);
+    state_file_close(&device->state);
     agent_free(device->agent);
     actions_fini(&device->actions);
     device_config_fini(&device->config);

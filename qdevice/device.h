@@ -23,6 +23,7 @@
 #include "qdevice/logic/agent.h"
 #include "qdevice/logic/device_config.h"
 #include "qdevice/settings.h"
+#include "qdevice/state_file.h"
 #include "qdevice/voter/watch.h"
 
 #define DEVICE_FOLLOW_UPS_MAX 8
@@ -48,6 +49,7 @@ struct device {
     struct arbiter_link link;
     struct voter_watch voter;
     struct heuristics *heuristics;
+    struct state_file state;
     struct tls_credentials *credentials;
     struct tls_file_watch files; /* of the credentials */
 

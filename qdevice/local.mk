@@ -18,13 +18,15 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/link.c \
 	qdevice/logic/node_keys.c \
 	qdevice/logic/node_keys.h \
+	qdevice/logic/store.c \
 	qdevice/logic/supervisor.c \
 	qdevice/logic/supervisor.h \
 	qdevice/logic/timing.c \
 	qdevice/logic/timing.h \
 	qdevice/logic/vote.c \
 	qdevice/logic/voting.c \
-	qdevice/logic/voting.h
+	qdevice/logic/voting.h \
+	qdevice/logic/without_arbiter.c
 
 # The shell. What ties the device to the node's core needs $(COROSYNC_LIBS).
 noinst_LIBRARIES += libqdevice.a
@@ -49,6 +51,8 @@ libqdevice_a_SOURCES = \
 	qdevice/link/resolver.h \
 	qdevice/settings.c \
 	qdevice/settings.h \
+	qdevice/state_file.c \
+	qdevice/state_file.h \
 	qdevice/status/json.c \
 	qdevice/status/status.h \
 	qdevice/status/text.c \

@@ -15,6 +15,7 @@ static void set_defaults(struct qdevice_settings *settings)
                    .local_socket_file = Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock",
                    .ipc_max_send_size = 65536},
         .nss = {.dir = Q_CONFDIR "/qdevice/net/nssdb", .nickname = "Cluster Cert"},
+        .durable_dir = Q_STATEDIR "/corosync-qdevice",
         .votequorum_device_name = "Qdevice",
         .heuristics_max_processes = 160,
         .net_min_msg_send_size = WIRE_SIZE_DEFAULT,
@@ -78,6 +79,7 @@ enum q_err qdevice_settings_parse(struct qdevice_settings *settings, int argc, c
         {0, "net_tls_ca_file", .text = &settings->pem.ca_file},
         {0, "net_nss_pwd_file", .text = &settings->nss.password_file},
         {0, "net_accept_expired_cert", .on_off = &settings->net_accept_expired_cert},
+        {0, "durable_dir", .text = &settings->durable_dir},
         {0, "master_wins", .choice = &master_wins, .choices = master_wins_words},
         {0},
     };

@@ -8,12 +8,16 @@
 noinst_LIBRARIES += libqnetd_logic.a
 
 libqnetd_logic_a_SOURCES = \
+	qnetd/logic/agreement.c \
 	qnetd/logic/arbiter.c \
 	qnetd/logic/arbiter.h \
+	qnetd/logic/arrival.c \
 	qnetd/logic/cluster.h \
 	qnetd/logic/clusters.c \
 	qnetd/logic/delivery.c \
+	qnetd/logic/durable.c \
 	qnetd/logic/emit.c \
+	qnetd/logic/extended.c \
 	qnetd/logic/ffsplit.c \
 	qnetd/logic/grant_record.c \
 	qnetd/logic/grant_record.h \
@@ -68,6 +72,8 @@ libqnetd_a_SOURCES = \
 	qnetd/server/server.h \
 	qnetd/settings.c \
 	qnetd/settings.h \
+	qnetd/state/durable_dir.c \
+	qnetd/state/durable_dir.h \
 	qnetd/state/state_dir.c \
 	qnetd/state/state_dir.h \
 	qnetd/state/state_marker.c \

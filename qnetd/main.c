@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "common/daemon/notify.h"
 #include "common/log/log.h"
@@ -25,6 +26,7 @@ struct daemon {
     struct enrolment enrolment;
     struct revocation_watch revoked;
     struct state_dir state;
+    struct durable_dir durable;
     struct server server;
     struct control_server *control;
     struct status_source status; /* for the control socket */
@@ -71,6 +73,11 @@ static void on_restored_record(void *context, const struct grant_record *record)
         server_step(server, &event);
 }
 
+static void step(void *context, struct arbiter_event *event)
+{
+    server_step(context, event);
+}
+
 static void restore(struct daemon *daemon)
 {
     struct arbiter_event event = {.type = ARBITER_EV_RESTORED};
@@ -78,6 +85,7 @@ static void restore(struct daemon *daemon)
     state_dir_restore(&daemon->state, on_restored_record, &daemon->server);
     if (daemon->server.group != NULL)
         return;
+    durable_dir_restore(&daemon->durable);
     event.u.restored.complete = daemon->state.unknown_since_ms == 0;
     if (event.u.restored.complete)
         log_line(LOG_INFO, "The votes granted before the restart are known");
@@ -96,14 +104,20 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
     uint64_t start_ms =
         daemon->state.unknown_since_ms != 0 ? daemon->state.unknown_since_ms : clock_monotonic_ms();
     struct server *server = &daemon->server;
+    struct arbiter_settings logic = daemon->settings->logic;
 
+    if (getrandom(&logic.seed, sizeof(logic.seed), 0) != (ssize_t)sizeof(logic.seed))
+        return q_fail(why, Q_ERR_IO, "The kernel provides no random numbers");
+    if (durable_dir_open(&daemon->durable, daemon->loop, daemon->settings->durable_dir, step, server) != Q_OK)
+        return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
+    server->durable = &daemon->durable;
     server->loop = daemon->loop;
     server->settings = daemon->settings;
     server->identity = &daemon->identity;
     server->enrolment = &daemon->enrolment;
     server->revoked = &daemon->revoked;
     server->state = &daemon->state;
-    daemon->status.arbiter = server->arbiter = arbiter_new(&daemon->settings->logic, start_ms);
+    daemon->status.arbiter = server->arbiter = arbiter_new(&logic, start_ms);
     return server->arbiter != NULL ? server_init(server, why) : q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
 }
 
@@ -154,6 +168,9 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
     daemon->status = (struct status_source){.settings = settings,
                                             .identity = &daemon->identity,
                                             .state = &daemon->state,
+                                            .durable = &daemon->durable,
+                                            .step = step,
+                                            .step_context = &daemon->server,
                                             .decisions = &daemon->server.decisions,
                                             .refusals = &daemon->server.refusals,
                                             .history = &daemon->server.history,
@@ -199,6 +216,7 @@ static void stop(struct daemon *daemon)
     if (daemon->server.arbiter != NULL)
         server_fini(&daemon->server);
     arbiter_free(daemon->server.arbiter);
+    durable_dir_close(&daemon->durable);
     identity_close(&daemon->identity);
     pid_lock_remove(&daemon->lock, &lock_directory);
     state_dir_close(&daemon->state, &lock_directory);

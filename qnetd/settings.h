@@ -39,6 +39,7 @@ struct settings {
 
     /* -S, ours. */
     const char *state_dir;
+    const char *durable_dir;   /* for the records that survive a reboot */
     uint64_t max_handshakes;   /* TLS handshakes under way at once */
     bool enrolment;            /* nodes may enrol with a code */
     const char *enrol_program; /* that serves them */

@@ -69,9 +69,9 @@ static json_t *arbiter(const struct device_facts *device)
 {
     if (device->state != SOURCE_ANSWERS)
         return json_null();
-    return json_pack("{s:o, s:b, s:b, s:o, s:o}", "address", text(device->arbiter), "connected",
+    return json_pack("{s:o, s:b, s:b, s:o, s:o, s:o}", "address", text(device->arbiter), "connected",
                      device->connected, "vote", device->votes_yes, "algorithm", text(device->algorithm),
-                     "why", text(device->why));
+                     "why", text(device->why), "without_arbiter", text(device->without_arbiter));
 }
 
 /* Of the arbiter on this host; null where there is none. */

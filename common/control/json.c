@@ -156,3 +156,8 @@ bool q_json_print(json_t *json, size_t flags)
     json_decref(json);
     return fflush(stdout) == 0 && written;
 }
+
+json_t *q_json_lease(uint32_t seconds)
+{
+    return seconds == WIRE_FOREVER_S ? json_string("always") : json_integer(seconds);
+}

@@ -34,4 +34,7 @@ json_t *q_json_ring(struct wire_ring_id ring);
 void q_json_write(json_t *json, size_t flags, struct q_buf *out);
 bool q_json_print(json_t *json, size_t flags); /* to stdout, flushed */
 
+/* The length of an extended lease: seconds, or "always" for WIRE_FOREVER_S. */
+json_t *q_json_lease(uint32_t seconds);
+
 #endif

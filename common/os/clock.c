@@ -17,11 +17,6 @@ static int64_t read_ms(clockid_t clock)
 
 uint64_t clock_monotonic_ms(void)
 {
-    return (uint64_t)read_ms(CLOCK_MONOTONIC);
-}
-
-uint64_t clock_boot_ms(void)
-{
     return (uint64_t)read_ms(CLOCK_BOOTTIME);
 }
 

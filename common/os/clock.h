@@ -8,11 +8,11 @@
 #include <stdint.h>
 #include <time.h>
 
-/* CLOCK_MONOTONIC in milliseconds: for deadlines. Never goes back. */
+/*
+ * Milliseconds for deadlines: never goes back, and is comparable between processes of one boot. This is
+ * CLOCK_BOOTTIME, because a lease must also run out while the machine is suspended.
+ */
 uint64_t clock_monotonic_ms(void);
-
-/* CLOCK_BOOTTIME in milliseconds: comparable between processes of one boot, keeps running during suspend. */
-uint64_t clock_boot_ms(void);
 
 /* CLOCK_REALTIME in milliseconds since 1970: only for people to read. */
 int64_t clock_wall_ms(void);

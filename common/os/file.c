@@ -62,3 +62,14 @@ bool file_replace(int directory_fd, const char *name, const char *name_new, cons
     return file_write(directory_fd, name_new, bytes, size) &&
            renameat(directory_fd, name_new, directory_fd, name) == 0;
 }
+
+bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
+                          size_t size)
+{
+    int fd = file_write(directory_fd, name_new, bytes, size)
+                 ? openat(directory_fd, name_new, O_RDONLY | O_CLOEXEC)
+                 : -1;
+
+    return fd >= 0 && close_with(fd, fsync(fd) == 0) &&
+           renameat(directory_fd, name_new, directory_fd, name) == 0 && fsync(directory_fd) == 0;
+}

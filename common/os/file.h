@@ -17,4 +17,8 @@ bool file_write(int directory_fd, const char *name, const void *bytes, size_t si
 /* The same by way of another name in that directory and rename(2): readers never see a partial file. */
 bool file_replace(int directory_fd, const char *name, const char *name_new, const void *bytes, size_t size);
 
+/* The same, and flushed to the disk: after a power failure the file is either the old or the new one. */
+bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
+                          size_t size);
+
 #endif

@@ -23,7 +23,7 @@ enum q_err loop_timer_open(struct loop_timer *timer, qb_loop_t *loop, enum qb_lo
                            void (*on_due)(void *data), void *data)
 {
     *timer = (struct loop_timer){.loop = loop, .at_ms = LOOP_TIMER_NEVER, .on_due = on_due, .data = data};
-    timer->fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    timer->fd = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
     if (timer->fd < 0)
         return Q_ERR_IO;
     return qb_loop_poll_add(loop, priority, timer->fd, POLLIN, timer, on_ready) == 0 ? Q_OK : Q_ERR_IO;

@@ -196,6 +196,41 @@ static bool decode_body(struct tlv_cursor cursor, struct values *values, struct 
     return true;
 }
 
+static struct wire_agreement agreement_at(const uint8_t *bytes)
+{
+    return (struct wire_agreement){big_endian(bytes, 8), (uint32_t)big_endian(bytes + 8, 4)};
+}
+
+static struct wire_agreement agreement(const struct values *values)
+{
+    struct wire_bytes value = view(values, WIRE_SLOT_AGREEMENT);
+
+    return value.size > 0 ? agreement_at(value.data) : (struct wire_agreement){0};
+}
+
+static struct wire_device_state device_state(const struct values *values)
+{
+    struct wire_bytes value = view(values, WIRE_SLOT_DEVICE_STATE);
+
+    if (value.size == 0) {
+        return (struct wire_device_state){0};
+    }
+    return (struct wire_device_state){.stored = agreement_at(value.data),
+                                      .setting_s = (uint32_t)big_endian(value.data + 12, 4),
+                                      .device_timeout_ms = (uint32_t)big_endian(value.data + 16, 4),
+                                      .extended_s = (uint32_t)big_endian(value.data + 20, 4),
+                                      .claim = value.data[24] & WIRE_STATE_CLAIM_MASK,
+                                      .promised = (value.data[24] & WIRE_STATE_PROMISED) != 0,
+                                      .elected = (value.data[24] & WIRE_STATE_ELECTED) != 0};
+}
+
+static struct wire_extended extended(const struct values *values)
+{
+    uint64_t both = number(values, WIRE_SLOT_EXTENDED);
+
+    return (struct wire_extended){(uint32_t)(both >> 32), (uint32_t)both};
+}
+
 static void fill_init(struct wire_init *out, const struct values *values)
 {
     out->node_id = number32(values, WIRE_TLV_NODE_ID);
@@ -205,6 +240,7 @@ static void fill_init(struct wire_init *out, const struct values *values)
     out->ring_id = ring_id(values);
     out->lease = lease(values);
     out->instance = number(values, WIRE_SLOT_INSTANCE);
+    out->state = device_state(values);
     out->supported_messages = view(values, WIRE_TLV_SUPPORTED_MESSAGES);
     out->supported_options = view(values, WIRE_TLV_SUPPORTED_OPTIONS);
 }
@@ -219,6 +255,12 @@ static void fill_init_reply(struct wire_init_reply *out, const struct values *va
     out->supported_messages = view(values, WIRE_TLV_SUPPORTED_MESSAGES);
     out->supported_options = view(values, WIRE_TLV_SUPPORTED_OPTIONS);
     out->supported_algorithms = view(values, WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS);
+}
+
+static void fill_set_option(struct wire_set_option *out, const struct values *values)
+{
+    out->heartbeat_ms = number32(values, WIRE_TLV_HEARTBEAT_INTERVAL);
+    out->keep_active_partition = number(values, WIRE_TLV_KEEP_ACTIVE_PARTITION) != 0;
 }
 
 /* The node infos are there already. */
@@ -262,9 +304,13 @@ static void fill(struct wire_message *out, const struct values *values)
         out->u.server_error.error = number32(values, WIRE_TLV_REPLY_ERROR_CODE);
         break;
     case WIRE_SET_OPTION:
+        fill_set_option(&out->u.set_option, values);
+        out->u.set_option.state = device_state(values);
+        break;
     case WIRE_SET_OPTION_REPLY:
-        out->u.set_option.heartbeat_ms = number32(values, WIRE_TLV_HEARTBEAT_INTERVAL);
-        out->u.set_option.keep_active_partition = number(values, WIRE_TLV_KEEP_ACTIVE_PARTITION) != 0;
+        fill_set_option(&out->u.set_option, values);
+        out->u.set_option.agreement = agreement(values);
+        out->u.set_option.extended = extended(values);
         break;
     case WIRE_NODE_LIST:
         fill_node_list(&out->u.node_list, values);
@@ -274,8 +320,11 @@ static void fill(struct wire_message *out, const struct values *values)
         out->u.vote.list_type = (enum wire_node_list_type)number32(values, WIRE_TLV_NODE_LIST_TYPE);
         break;
     case WIRE_ASK_FOR_VOTE_REPLY:
+        fill_vote(&out->u.vote, values);
+        break;
     case WIRE_VOTE_INFO:
         fill_vote(&out->u.vote, values);
+        out->u.vote.extended = extended(values);
         break;
     case WIRE_HEURISTICS_CHANGE:
         out->u.heuristics_change.heuristics = (enum wire_heuristics)number32(values, WIRE_TLV_HEURISTICS);

@@ -76,6 +76,50 @@ static void append_reason(struct q_buf *buf, struct wire_bytes reason)
     q_buf_append(buf, reason.data, size);
 }
 
+static void append_agreement(struct q_buf *buf, struct wire_agreement agreement)
+{
+    q_buf_append_u64(buf, agreement.id);
+    q_buf_append_u32(buf, agreement.seconds);
+}
+
+static void append_extended(struct q_buf *buf, struct wire_extended extended)
+{
+    q_buf_append_u32(buf, extended.node_id);
+    q_buf_append_u32(buf, extended.seconds);
+}
+
+static void append_device_state(struct q_buf *buf, const struct wire_device_state *state)
+{
+    append_agreement(buf, state->stored);
+    q_buf_append_u32(buf, state->setting_s);
+    q_buf_append_u32(buf, state->device_timeout_ms);
+    q_buf_append_u32(buf, state->extended_s);
+    q_buf_append_u8(buf, (uint8_t)((state->claim & WIRE_STATE_CLAIM_MASK) |
+                                   (state->promised ? WIRE_STATE_PROMISED : 0) |
+                                   (state->elected ? WIRE_STATE_ELECTED : 0)));
+}
+
+static void append_set_option(struct q_buf *buf, const struct wire_set_option *option, uint32_t slot)
+{
+    switch (slot) {
+    case WIRE_TLV_HEARTBEAT_INTERVAL:
+        q_buf_append_u32(buf, option->heartbeat_ms);
+        break;
+    case WIRE_TLV_KEEP_ACTIVE_PARTITION:
+        q_buf_append_u8(buf, option->keep_active_partition);
+        break;
+    case WIRE_SLOT_DEVICE_STATE:
+        append_device_state(buf, &option->state);
+        break;
+    case WIRE_SLOT_AGREEMENT:
+        append_agreement(buf, option->agreement);
+        break;
+    case WIRE_SLOT_EXTENDED:
+        append_extended(buf, option->extended);
+        break;
+    }
+}
+
 static void append_init(struct q_buf *buf, const struct wire_init *init, uint32_t slot)
 {
     switch (slot) {
@@ -106,6 +150,9 @@ static void append_init(struct q_buf *buf, const struct wire_init *init, uint32_
         break;
     case WIRE_SLOT_INSTANCE:
         q_buf_append_u64(buf, init->instance);
+        break;
+    case WIRE_SLOT_DEVICE_STATE:
+        append_device_state(buf, &init->state);
         break;
     }
 }
@@ -179,6 +226,9 @@ static void append_vote(struct q_buf *buf, const struct wire_vote_message *vote,
     case WIRE_SLOT_REASON:
         append_reason(buf, vote->reason);
         break;
+    case WIRE_SLOT_EXTENDED:
+        append_extended(buf, vote->extended);
+        break;
     }
 }
 
@@ -212,11 +262,7 @@ static void append_value(struct q_buf *buf, const struct wire_message *message, 
         break;
     case WIRE_SET_OPTION:
     case WIRE_SET_OPTION_REPLY:
-        if (slot == WIRE_TLV_HEARTBEAT_INTERVAL) {
-            q_buf_append_u32(buf, message->u.set_option.heartbeat_ms);
-        } else {
-            q_buf_append_u8(buf, message->u.set_option.keep_active_partition);
-        }
+        append_set_option(buf, &message->u.set_option, slot);
         break;
     case WIRE_NODE_LIST:
         append_node_list(buf, &message->u.node_list, slot);

@@ -1,4 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+#include <stdio.h>
+
 #include "common/wire/wire.h"
 
 bool wire_ring_id_equal(struct wire_ring_id a, struct wire_ring_id b)
@@ -142,4 +144,16 @@ const char *wire_error_text(uint32_t error)
     if (error == WIRE_ERROR_NAME_TAKEN)
         return "another cluster with this name is being served";
     return LOOKUP(texts, error);
+}
+
+const char *wire_duration_text(uint32_t seconds, char text[WIRE_DURATION_TEXT_SIZE])
+{
+    if (seconds == WIRE_FOREVER_S) {
+        snprintf(text, WIRE_DURATION_TEXT_SIZE, "indefinitely");
+    } else if (seconds >= 120 && seconds % 60 == 0) {
+        snprintf(text, WIRE_DURATION_TEXT_SIZE, "for %u minutes", seconds / 60);
+    } else {
+        snprintf(text, WIRE_DURATION_TEXT_SIZE, "for %u second%s", seconds, seconds == 1 ? "" : "s");
+    }
+    return text;
 }

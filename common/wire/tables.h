@@ -19,8 +19,16 @@
 #define WIRE_SLOT_INSTANCE 26
 #define WIRE_SLOT_GROUP 27
 #define WIRE_SLOT_CAN_WAIT 28
-#define WIRE_SLOT_COUNT 29
+#define WIRE_SLOT_DEVICE_STATE 29
+#define WIRE_SLOT_AGREEMENT 30
+#define WIRE_SLOT_EXTENDED 31
+#define WIRE_SLOT_COUNT 32
 #define WIRE_SLOT_NONE UINT32_MAX
+
+/* The flags of DEVICE_STATE. */
+#define WIRE_STATE_CLAIM_MASK 0x03u
+#define WIRE_STATE_PROMISED 0x04u
+#define WIRE_STATE_ELECTED 0x08u
 
 /* Which lengths a value may have. */
 enum wire_length {
@@ -47,7 +55,7 @@ struct wire_required {
 };
 #define WIRE_ALWAYS (-1)
 
-#define WIRE_ORDER_MAX 11 /* slots in the longest order, the end mark included */
+#define WIRE_ORDER_MAX 12 /* slots in the longest order, the end mark included */
 
 extern const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT];
 /* The TLVs a message type may carry, in the upstream programs' order, ended by WIRE_SLOT_COUNT. */

@@ -81,12 +81,24 @@ enum wire_tlv {
      *        their records, and each honours the grants of the others.
      * CAN_WAIT empty, in PREINIT: this node's quorum does not depend on the vote now, so the arbiter may
      *        serve the TLS handshakes of others first.
+     * DEVICE_STATE struct wire_device_state as u64 agreement ID, u32 agreed seconds, u32 setting_s,
+     *        u32 device_timeout_ms, u32 extended_s, u8 flags (bits 0 and 1: claim; 2: promised; 3: elected).
+     *        In INIT, and in SET_OPTION whenever it has changed.
+     * AGREEMENT u64 ID, u32 seconds, in a SET_OPTION_REPLY that answers no request: the device is to store
+     *        this on disk and then report it in DEVICE_STATE.
+     * EXTENDED u32 node ID, u32 seconds, in VOTE_INFO. With ACK: the node is granted an extended lease of
+     *        that length. With NACK: the extended lease of another node is in the way for that long. Any
+     *        other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
+     *        request, for status only: the node would be granted this if it were left alone.
      */
     WIRE_TLV_LEASE = 0x5101,
     WIRE_TLV_REASON = 0x5102,
     WIRE_TLV_INSTANCE = 0x5103,
     WIRE_TLV_GROUP = 0x5104,
-    WIRE_TLV_CAN_WAIT = 0x5105
+    WIRE_TLV_CAN_WAIT = 0x5105,
+    WIRE_TLV_DEVICE_STATE = 0x5106,
+    WIRE_TLV_AGREEMENT = 0x5107,
+    WIRE_TLV_EXTENDED = 0x5108
 };
 #define WIRE_TLV_COUNT 24 /* standard TLV types 0..23 */
 
@@ -97,6 +109,9 @@ enum wire_tlv {
 #define WIRE_HAS_INSTANCE (UINT32_C(1) << 26)
 #define WIRE_HAS_GROUP (UINT32_C(1) << 27)
 #define WIRE_HAS_CAN_WAIT (UINT32_C(1) << 28)
+#define WIRE_HAS_DEVICE_STATE (UINT32_C(1) << 29)
+#define WIRE_HAS_AGREEMENT (UINT32_C(1) << 30)
+#define WIRE_HAS_EXTENDED (UINT32_C(1) << 31)
 
 enum wire_tls_supported { WIRE_TLS_UNSUPPORTED = 0, WIRE_TLS_SUPPORTED = 1, WIRE_TLS_REQUIRED = 2 };
 enum wire_algorithm {
@@ -182,6 +197,38 @@ struct wire_lease {
     uint32_t hold_ms;
 };
 
+/* The length of an extended lease that never ends (quorum.device.net.without_arbiter: always). */
+#define WIRE_FOREVER_S UINT32_MAX
+
+/* What the nodes of a cluster have agreed to (docs/safety.md, "The extended lease"). */
+struct wire_agreement {
+    uint64_t id;      /* random; 0: none */
+    uint32_t seconds; /* no node holds a longer extended lease */
+};
+
+/* How a connecting device stands to the vote. */
+enum wire_claim {
+    WIRE_CLAIM_NONE = 0,
+    WIRE_CLAIM_LAST_HOLDER =
+        1,                     /* its lease still runs, or its last verdict was an ACK for its present ring */
+    WIRE_CLAIM_SOLE_HOLDER = 2 /* it is casting YES now, in a two-node cluster, without the other node */
+};
+
+struct wire_device_state {
+    struct wire_agreement stored; /* on the node's disk */
+    uint32_t setting_s;           /* quorum.device.net.without_arbiter */
+    uint32_t device_timeout_ms;   /* quorum.device.timeout */
+    uint32_t extended_s;          /* INIT only: the whole length of the extended lease it holds; 0: none */
+    uint8_t claim;                /* INIT only: enum wire_claim */
+    bool promised;                /* pre-election: it casts NO in any ring without the other node */
+    bool elected;                 /* pre-election: it casts YES whatever the arbiter says */
+};
+
+struct wire_extended {
+    uint32_t node_id;
+    uint32_t seconds;
+};
+
 struct wire_node_info {
     uint32_t node_id;        /* never 0 */
     uint32_t data_center_id; /* 0: not set */
@@ -201,8 +248,9 @@ struct wire_init {
     uint32_t heartbeat_ms;
     struct wire_tie_breaker tie_breaker;
     struct wire_ring_id ring_id;
-    struct wire_lease lease; /* WIRE_HAS_LEASE */
-    uint64_t instance;       /* WIRE_HAS_INSTANCE */
+    struct wire_lease lease;        /* WIRE_HAS_LEASE */
+    uint64_t instance;              /* WIRE_HAS_INSTANCE */
+    struct wire_device_state state; /* WIRE_HAS_DEVICE_STATE */
     /* Arrays of u16, still encoded. Encoding a view with data == NULL and size > 0 sends all we know. */
     struct wire_bytes supported_messages;
     struct wire_bytes supported_options;
@@ -223,6 +271,9 @@ struct wire_server_error {
 struct wire_set_option { /* also SET_OPTION_REPLY; which fields are there is told by `present` */
     uint32_t heartbeat_ms;
     bool keep_active_partition;
+    struct wire_device_state state;  /* SET_OPTION, WIRE_HAS_DEVICE_STATE */
+    struct wire_agreement agreement; /* SET_OPTION_REPLY, WIRE_HAS_AGREEMENT */
+    struct wire_extended extended;   /* SET_OPTION_REPLY, WIRE_HAS_EXTENDED */
 };
 struct wire_node_list {
     enum wire_node_list_type list_type;
@@ -240,6 +291,7 @@ struct wire_vote_message {
     enum wire_node_list_type list_type; /* NODE_LIST_REPLY */
     enum wire_heuristics heuristics;    /* HEURISTICS_CHANGE_REPLY */
     struct wire_bytes reason;           /* WIRE_HAS_REASON */
+    struct wire_extended extended;      /* VOTE_INFO, WIRE_HAS_EXTENDED */
 };
 struct wire_heuristics_change {
     enum wire_heuristics heuristics;
@@ -307,5 +359,9 @@ const char *wire_algorithm_name(uint32_t algorithm);
 const char *wire_vote_name(enum wire_vote vote);
 const char *wire_heuristics_name(enum wire_heuristics heuristics); /* "undefined", "pass", "fail" */
 const char *wire_error_text(uint32_t error);
+
+/* The length of an extended lease: "for 90 seconds", "for 5 minutes" or "indefinitely". Returns `text`. */
+#define WIRE_DURATION_TEXT_SIZE 32
+const char *wire_duration_text(uint32_t seconds, char text[WIRE_DURATION_TEXT_SIZE]);
 
 #endif

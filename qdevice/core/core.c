@@ -61,10 +61,16 @@ static enum q_err core_fail(struct q_failure *why, const char *call, cs_error_t 
 
 #define RELOAD_KEY "config.totemconfig_reload_in_progress"
 
-static const char *const prefixes_read[] = {
-    "quorum.",   "totem.cluster_name", "totem.config_version",           "totem.clear_node_high_bit",
-    "nodelist.", "logging.",           "runtime.votequorum.this_node_id"};
-static const char *const prefixes_tracked[] = {"quorum.", "totem.config_version", "nodelist.", "logging."};
+static const char *const prefixes_read[] = {"quorum.",
+                                            "totem.cluster_name",
+                                            "totem.config_version",
+                                            "totem.clear_node_high_bit",
+                                            "nodelist.",
+                                            "logging.",
+                                            "runtime.votequorum.this_node_id",
+                                            "runtime.config.totem."};
+static const char *const prefixes_tracked[] = {"quorum.", "totem.config_version", "nodelist.", "logging.",
+                                               "runtime.config.totem."};
 
 #define REREAD_MS 200
 #define NS_PER_MS UINT64_C(1000000)

@@ -63,6 +63,11 @@ void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_
     action->timeout_ms = timeout_ms;
 }
 
+void agent_act_store(struct agent *a)
+{
+    add_action(a, AGENT_ACT_STORE)->stored = a->storing;
+}
+
 void agent_act_stop(struct agent *a)
 {
     add_action(a, AGENT_ACT_STOP);

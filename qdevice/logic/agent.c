@@ -90,6 +90,16 @@ static bool same_nodes(const struct agent *a, const struct agent_config *config)
            memcmp(a->nodes, config->nodes, config->node_count * sizeof(*a->nodes)) == 0;
 }
 
+static bool same_node_ids(const struct agent *a, const struct agent_config *config)
+{
+    uint32_t found = 0;
+
+    for (uint32_t i = 0; i < config->node_count; i++)
+        for (uint32_t j = 0; j < a->config.node_count; j++)
+            found += config->nodes[i].node_id == a->nodes[j].node_id;
+    return found == config->node_count && found == a->config.node_count;
+}
+
 /* Why a changed configuration needs a new introduction; NULL: it does not. */
 static const char *why_restart(const struct agent *a, const struct agent_config *config)
 {
@@ -101,7 +111,8 @@ static const char *why_restart(const struct agent *a, const struct agent_config 
         return "quorum.device.net.algorithm has changed";
     if (!wire_tie_breaker_equal(a->config.tie_breaker, config->tie_breaker))
         return "quorum.device.net.tie_breaker has changed";
-    if (a->config.timing.heartbeat_ms != config->timing.heartbeat_ms)
+    if (a->config.timing.device_timeout_ms != config->timing.device_timeout_ms &&
+        a->config.timing.lease_ms != config->timing.lease_ms)
         return "quorum.device.timeout has changed";
     return NULL;
 }
@@ -116,6 +127,9 @@ static void on_config(struct agent *a, const struct agent_config *config)
     bool heuristics_off = a->configured && a->config.heuristics_active && !config->heuristics_active;
 
     assert(config->host_count >= 1 && config->host_count <= AGENT_HOSTS_MAX);
+    if (a->configured && !same_node_ids(a, config))
+        extended_limit(a, 0, "the node list has changed");
+    extended_limit(a, config->without_arbiter_s, "quorum.device.net.without_arbiter is 0");
     if (!take_config(a, config)) {
         a->out->failed = true;
         return;
@@ -143,6 +157,17 @@ static void on_config(struct agent *a, const struct agent_config *config)
         conversation_keep_active(a);
     if (heuristics_off)
         conversation_membership_list(a); /* the only message that can say "undefined" */
+}
+
+/*
+ * The lease follows the token timeout, which changes when nodes are added or removed. Reconnecting can cost
+ * the vote for a moment, so that waits until the cluster is whole and does not depend on the vote.
+ */
+static void follow_token(struct agent *a)
+{
+    if (a->link == AGENT_READY && a->stated.lease_ms != a->config.timing.lease_ms && !a->in_sync &&
+        a->config.node_count > 1 && a->members.count >= a->config.node_count)
+        link_restart(a, "the ring's timeouts have changed");
 }
 
 /* ---- the core ---- */
@@ -222,6 +247,7 @@ static void on_core_hung(struct agent *a, bool hung)
         return;
     a->hung = hung;
     if (hung) {
+        without_arbiter_on_hung(a);
         agent_act_note(a, LOG_WARNING,
                        "the core does not answer (corosync hangs, or the machine is overloaded): leaving the "
                        "arbiter until it does, so that the other nodes need not wait for this one");
@@ -276,6 +302,12 @@ static void dispatch(struct agent *a, const struct agent_event *event)
     switch (event->type) {
     case AGENT_EV_CONFIG:
         on_config(a, event->u.config);
+        return;
+    case AGENT_EV_RESTORED:
+        store_on_restored(a, &event->u.restored.stored, event->u.restored.damaged);
+        return;
+    case AGENT_EV_STORED:
+        store_on_stored(a, event->u.stored.ok);
         return;
     case AGENT_EV_CORE_NODELIST:
         on_nodelist(a, event);
@@ -338,7 +370,10 @@ enum q_err agent_step(struct agent *agent, const struct agent_event *event, stru
     a->random = event->random;
     a->out = out;
     dispatch(a, event);
+    follow_token(a);
     vote_update(a);
+    store_update(a);
+    conversation_state(a);
     a->out = NULL;
     return actions_result(out);
 }
@@ -347,10 +382,12 @@ uint64_t agent_deadline_ms(const struct agent *agent)
 {
     uint64_t link = agent->shutting_down ? AGENT_NEVER : link_deadline_ms(agent);
     uint64_t vote = vote_deadline_ms(agent);
+    uint64_t store = store_deadline_ms(agent);
+    uint64_t first = link < vote ? link : vote;
 
     if (agent->stopped)
         return AGENT_NEVER;
-    return link < vote ? link : vote;
+    return first < store ? first : store;
 }
 
 void agent_get_status(const struct agent *agent, struct agent_status *status)
@@ -380,5 +417,14 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->heuristics_membership = a->heuristics_by_run[AGENT_RUN_MEMBERSHIP];
     status->heuristics_connect = a->heuristics_by_run[AGENT_RUN_CONNECT];
     status->heuristics_regular = a->heuristics_by_run[AGENT_RUN_REGULAR];
+    status->stored = a->stored;
+    status->store_failed = a->store_failed;
+    status->available_s = a->link == AGENT_READY ? a->available_s : 0;
+    status->extended_s = a->extended_s;
+    status->extended_until_ms = a->extended_until_ms;
+    status->waits_for = a->link == AGENT_READY && status->verdict == WIRE_VOTE_NACK ? a->waits_for : 0;
+    status->waits_until_ms = a->waits_until_ms;
+    status->elected = a->elected;
+    without_arbiter_explain(a, status->without_arbiter, sizeof(status->without_arbiter));
     vote_explain(a, status->why, sizeof(status->why));
 }

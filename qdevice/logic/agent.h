@@ -35,6 +35,9 @@
  *   link lost, verdict ACK, no ride        | NO
  *   link lost, new ring                    | ride: nothing until the lease ends, then NO; otherwise NO
  *
+ * Two rules take precedence over that table (without_arbiter.c): with an extended lease, or when elected, the
+ * node casts YES in every ring; and after a promise it casts NO in every ring without the other node.
+ *
  * While the core hangs, the agent stays away from the arbiter: what it could report is out of date, and the
  * healthy nodes would have to wait for this one. It leaves without a clean shutdown, since votequorum cannot
  * take a NO: the vote counts until its lease ends.
@@ -61,6 +64,7 @@ struct agent;
 #define AGENT_NEVER UINT64_MAX
 #define AGENT_HOSTS_MAX 8
 #define AGENT_TEXT_SIZE 512
+#define AGENT_WITHOUT_ARBITER_DEFAULT_S 300
 
 /* quorum.device.net.tls. ON: plain text is accepted only by a node that has no certificate. */
 enum agent_tls { AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED };
@@ -74,7 +78,8 @@ struct agent_config {
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
     bool keep_active_partition;
-    bool wait_for_all; /* quorum.wait_for_all: only shown to the administrator, see docs/safety.md */
+    bool wait_for_all;          /* quorum.wait_for_all: only shown to the administrator, see docs/safety.md */
+    uint32_t without_arbiter_s; /* the longest extended lease; WIRE_FOREVER_S: "always" */
     enum agent_tls tls;
     const char *hosts[AGENT_HOSTS_MAX]; /* arbiters, used in turn */
     size_t host_count;                  /* 1 .. AGENT_HOSTS_MAX */
@@ -89,8 +94,17 @@ struct agent_config {
     struct timing timing;
 };
 
+/* What the node keeps on disk. All zero if nothing was ever stored. */
+struct agent_stored {
+    struct wire_agreement agreement;
+    uint64_t
+        promise; /* the number of the election in which it promised the vote to the other node; 0: none */
+};
+
 enum agent_event_type {
     AGENT_EV_CONFIG,        /* first: the configuration; later: it has changed */
+    AGENT_EV_RESTORED,      /* what is on disk; once, right after the first CONFIG */
+    AGENT_EV_STORED,        /* outcome of AGENT_ACT_STORE */
     AGENT_EV_CORE_NODELIST, /* votequorum: a new ring and its members */
     AGENT_EV_CORE_QUORUM,   /* votequorum: quorate or not, states of all nodes */
     AGENT_EV_CORE_LOST,     /* the connection to the core is lost: there is nothing to cast a vote for */
@@ -118,6 +132,13 @@ struct agent_event {
     uint64_t conn;
     union {
         const struct agent_config *config;
+        struct {
+            struct agent_stored stored;
+            bool damaged; /* there is a file, but it cannot be read: `stored` means nothing */
+        } restored;
+        struct {
+            bool ok; /* it is flushed to the disk */
+        } stored;
         struct {
             struct wire_ring_id ring_id;
             const uint32_t *members;
@@ -169,8 +190,10 @@ enum agent_action_type {
     AGENT_ACT_CLOSE,
     AGENT_ACT_CAST,       /* to the voter; answer CAST_DONE when it is carried out (voting.h) */
     AGENT_ACT_HEURISTICS, /* run them now; answer HEURISTICS with the sequence */
-    AGENT_ACT_NOTE,       /* text for the log */
-    AGENT_ACT_STOP        /* the vote is withdrawn: leave votequorum and end */
+    /* replace what is on disk, without blocking; answer STORED, however late. One at a time */
+    AGENT_ACT_STORE,
+    AGENT_ACT_NOTE, /* text for the log */
+    AGENT_ACT_STOP  /* the vote is withdrawn: leave votequorum and end */
 };
 
 enum agent_cast { AGENT_CAST_NOTHING, AGENT_CAST_NO, AGENT_CAST_YES };
@@ -190,7 +213,8 @@ struct agent_action {
     enum agent_run run; /* HEURISTICS */
     uint64_t sequence;  /* CAST, HEURISTICS */
     uint32_t timeout_ms;
-    int priority; /* NOTE: of syslog(3) */
+    struct agent_stored stored; /* STORE */
+    int priority;               /* NOTE: of syslog(3) */
 };
 
 struct agent *agent_new(void);
@@ -237,7 +261,16 @@ struct agent_status {
     enum wire_heuristics heuristics_membership;
     enum wire_heuristics heuristics_connect;
     enum wire_heuristics heuristics_regular;
-    char why[AGENT_TEXT_SIZE]; /* why the node does, or does not, have the vote: one sentence */
+    struct agent_stored stored; /* on disk */
+    bool store_failed;          /* the newest write failed */
+    uint32_t available_s;       /* the extended lease that the arbiter would offer if the node were alone */
+    uint32_t extended_s;        /* the whole length of the extended lease that it holds; 0: none */
+    uint64_t extended_until_ms; /* its end unless it is renewed; AGENT_NEVER */
+    uint32_t waits_for;      /* the arbiter refuses the vote because of this node's extended lease; 0: no */
+    uint64_t waits_until_ms; /* its end; AGENT_NEVER */
+    bool elected; /* it keeps the vote without the arbiter, and the other node has promised to yield */
+    char without_arbiter[AGENT_TEXT_SIZE]; /* what happens to the vote if the arbiter is away */
+    char why[AGENT_TEXT_SIZE];             /* why the node does, or does not, have the vote: one sentence */
 };
 
 void agent_get_status(const struct agent *agent, struct agent_status *status);

@@ -8,7 +8,7 @@
 
 #include "qdevice/logic/agent.h"
 
-#define ECHOES_MAX 16                       /* in flight: more than fit into a lease at H/4 each */
+#define ECHOES_MAX 32                       /* in flight: more than fit into a lease */
 #define PROBLEM_SIZE (AGENT_TEXT_SIZE - 96) /* likewise */
 #define REASON_SIZE (AGENT_TEXT_SIZE - 48)  /* the sentence around it fits too */
 
@@ -83,7 +83,9 @@ struct agent {
     /* Sequence numbers and echoes. */
     uint32_t seq;
     uint64_t init_sent_ms;
-    bool init_pending; /* AGENT_INIT: to be sent when another arbiter's vote is withdrawn */
+    struct timing stated;                /* the times that the newest INIT announced */
+    struct wire_device_state told_state; /* as the arbiter knows it */
+    bool init_pending;                   /* AGENT_INIT: to be sent when another arbiter's vote is withdrawn */
     uint32_t echo_seq;
     struct echo echoes[ECHOES_MAX];
     uint32_t echo_count;
@@ -102,6 +104,28 @@ struct agent {
     uint64_t undecided_until_ms;
     uint64_t patience_until_ms; /* for a verdict on this ring */
     char reason[REASON_SIZE];   /* the arbiter's words, printable */
+
+    struct wire_ring_id
+        acked_ring; /* of the newest verdict if that was ACK, even after its lease has ended */
+
+    /* The disk. */
+    struct agent_stored stored;   /* is there */
+    struct agent_stored to_store; /* is to be there */
+    struct agent_stored storing;  /* is being written, if is_storing */
+    bool is_storing;
+    bool store_failed;
+    uint64_t store_retry_ms;
+
+    /* Voting without the arbiter. */
+    uint32_t extended_s; /* the whole length of the extended lease; 0: none */
+    uint64_t extended_until_ms;
+    uint64_t extended_session; /* the session whose answers renew it */
+    uint32_t available_s;      /* as in struct agent_status */
+    bool elected;
+    uint64_t renewed_ms; /* when the voter's YES was last prolonged */
+    bool lapsed;         /* that YES ran out: NO must be cast before the next one */
+    uint32_t waits_for;  /* as in struct agent_status */
+    uint64_t waits_until_ms;
 
     /* What the voter was told last. */
     enum agent_cast cast;
@@ -142,6 +166,7 @@ void agent_act_start_tls(struct agent *a);
 void agent_act_close(struct agent *a, bool clean_shutdown);
 void agent_act_cast(struct agent *a, bool poll);
 void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_ms);
+void agent_act_store(struct agent *a);
 void agent_act_stop(struct agent *a);
 void agent_act_note(struct agent *a, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -183,6 +208,8 @@ void conversation_membership_list(struct agent *a);
 void conversation_quorum_list(struct agent *a);
 void conversation_heuristics(struct agent *a);
 void conversation_keep_active(struct agent *a);
+/* Tells an arbiter of ours what has changed in this device's state. Called at the end of every step. */
+void conversation_state(struct agent *a);
 /* Everything an arbiter has to know, once heuristics have answered. */
 void conversation_first_lists(struct agent *a);
 
@@ -216,10 +243,41 @@ bool vote_is_foreign(const struct agent *a, uint64_t group);
 bool vote_resumes(const struct agent *a);
 /* Whether this node is moving within a group, and would lose no quorum if that took a few seconds. */
 bool vote_can_wait(const struct agent *a);
+/* What to tell an arbiter in INIT. */
+enum wire_claim vote_claim(const struct agent *a);
 uint64_t vote_lease_until_ms(const struct agent *a);
 /* Whether the present vote is an ACK that ends with the lease unless the arbiter is reached before then. */
 bool vote_rides(const struct agent *a);
 uint64_t vote_deadline_ms(const struct agent *a);
 void vote_explain(const struct agent *a, char *text, size_t size);
+
+/* ---- store.c: what is kept on disk ---- */
+void store_on_restored(struct agent *a, const struct agent_stored *stored, bool damaged);
+void store_on_stored(struct agent *a, bool ok);
+/* Writes a->to_store if it differs from the disk. Called at the end of every step. */
+void store_update(struct agent *a);
+uint64_t store_deadline_ms(const struct agent *a);
+
+/* ---- without_arbiter.c: the extended lease, and what it means to be elected or to have promised ---- */
+/* Every VOTE_INFO grants, shortens or ends the extended lease. */
+void extended_on_info(struct agent *a, const struct wire_message *message);
+/* The arbiter has answered a request. */
+void extended_on_answer(struct agent *a);
+/* Shortens the extended lease to at most this length; 0 ends it. `why` is logged if it ends. */
+void extended_limit(struct agent *a, uint32_t seconds, const char *why);
+/* Whether this node casts YES whatever the table in agent.h says, and whether it casts NO. */
+bool without_arbiter_may_vote(const struct agent *a);
+bool without_arbiter_must_yield(const struct agent *a);
+void without_arbiter_on_hung(struct agent *a);
+/* Notices what has run out. Called before the vote is worked out. */
+void without_arbiter_update(struct agent *a);
+/* without_arbiter_may_vote: until when the voter may cast YES without hearing from the agent. */
+uint64_t without_arbiter_valid_until_ms(const struct agent *a);
+uint64_t without_arbiter_deadline_ms(const struct agent *a);
+/* The other node of a two-node cluster; 0 in any other cluster. */
+uint32_t without_arbiter_peer(const struct agent *a);
+/* What is left of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
+uint32_t extended_left_s(const struct agent *a);
+void without_arbiter_explain(const struct agent *a, char *text, size_t size);
 
 #endif

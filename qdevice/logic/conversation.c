@@ -25,6 +25,15 @@ static struct wire_message *begin(struct agent *a, enum wire_type type, uint32_t
 
 /* ---- introduction ---- */
 
+static struct wire_device_state present_state(const struct agent *a)
+{
+    return (struct wire_device_state){.stored = a->stored.agreement,
+                                      .setting_s = a->config.without_arbiter_s,
+                                      .device_timeout_ms = a->config.timing.device_timeout_ms,
+                                      .promised = a->stored.promise != 0 || a->to_store.promise != 0,
+                                      .elected = a->elected};
+}
+
 void conversation_preinit(struct agent *a)
 {
     struct wire_message *m = begin(a, WIRE_PREINIT, WIRE_HAS(WIRE_TLV_CLUSTER_NAME));
@@ -55,7 +64,12 @@ void conversation_send_init(struct agent *a)
               WIRE_HAS(WIRE_TLV_SUPPORTED_MESSAGES) | WIRE_HAS(WIRE_TLV_SUPPORTED_OPTIONS) |
                   WIRE_HAS(WIRE_TLV_NODE_ID) | WIRE_HAS(WIRE_TLV_DECISION_ALGORITHM) |
                   WIRE_HAS(WIRE_TLV_HEARTBEAT_INTERVAL) | WIRE_HAS(WIRE_TLV_TIE_BREAKER) |
-                  WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_LEASE | WIRE_HAS_INSTANCE);
+                  WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_LEASE | WIRE_HAS_INSTANCE | WIRE_HAS_DEVICE_STATE);
+    a->stated = a->config.timing;
+    a->told_state = present_state(a);
+    m->u.init.state = a->told_state;
+    m->u.init.state.claim = (uint8_t)vote_claim(a);
+    m->u.init.state.extended_s = a->now_ms < a->extended_until_ms ? a->extended_s : 0;
     m->u.init.instance = a->config.instance;
     m->u.init.node_id = a->config.node_id;
     m->u.init.algorithm = a->config.algorithm;
@@ -162,6 +176,7 @@ static void heard(struct agent *a, uint64_t sent_ms)
         until += a->config.timing.heartbeat_ms;
     if (until > a->heard_until_ms)
         a->heard_until_ms = until;
+    extended_on_answer(a);
 }
 
 static void send_echo(struct agent *a)
@@ -193,13 +208,16 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->reason[0] = '\0';
     a->problem[0] = '\0';
     a->remembering = false;
+    a->available_s = 0;
     a->echo_count = 0;
     a->echo_seq = 0;
     a->heard_until_ms = 0;
-    a->lease_ms = a->config.timing.lease_ms;
+    a->lease_ms = a->stated.lease_ms;
     if (a->ours && reply->lease.lease_ms < a->lease_ms)
         a->lease_ms = reply->lease.lease_ms;
     heard(a, a->init_sent_ms);
+    if (!a->ours)
+        extended_limit(a, 0, "this arbiter does not honour leases");
     agent_act_note(a, LOG_NOTICE, "arbiter %s: connected%s%s", a->hosts[a->host],
                    a->secured ? " over TLS" : " in plain text", a->ours ? "; it honours leases" : "");
     send_echo(a);
@@ -347,6 +365,21 @@ void conversation_keep_active(struct agent *a)
         send_keep_active(a);
 }
 
+void conversation_state(struct agent *a)
+{
+    const struct wire_device_state state = present_state(a), *told = &a->told_state;
+    struct wire_message *m;
+
+    if (!talks(a) || !a->ours ||
+        (state.stored.id == told->stored.id && state.stored.seconds == told->stored.seconds &&
+         state.setting_s == told->setting_s && state.device_timeout_ms == told->device_timeout_ms &&
+         state.promised == told->promised && state.elected == told->elected))
+        return;
+    m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
+    m->u.set_option.state = a->told_state = state;
+    agent_act_send(a, m);
+}
+
 void conversation_heuristics(struct agent *a)
 {
     struct wire_message *m;
@@ -420,6 +453,10 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
         on_vote_reply(a, message);
         return;
     case WIRE_SET_OPTION_REPLY:
+        if ((message->present & WIRE_HAS_AGREEMENT) != 0)
+            a->to_store.agreement = message->u.set_option.agreement;
+        if ((message->present & WIRE_HAS_EXTENDED) != 0)
+            a->available_s = message->u.set_option.extended.seconds;
         return;
     case WIRE_PREINIT:
     case WIRE_STARTTLS:

@@ -15,6 +15,7 @@
 #define NET "quorum.device.net."
 #define HEURISTICS "quorum.device.heuristics."
 #define PORT_DEFAULT 5403
+#define WITHOUT_ARBITER_MAX_S 86400u
 #define HOST_SIZE_MAX 255 /* a name of the DNS, or an address */
 #define CLUSTER_NAME_SIZE_MAX                                                                                \
     (WIRE_SIZE_DEFAULT / 2) /* an arbiter takes no PREINIT above WIRE_SIZE_DEFAULT */
@@ -179,6 +180,44 @@ static void read_keep_active(struct device_reading *r)
     r->config->agent.keep_active_partition = on;
 }
 
+static void read_without_arbiter(struct device_reading *r)
+{
+    const char *text = keys_text(r->keys, NET "without_arbiter");
+    uint64_t seconds = AGENT_WITHOUT_ARBITER_DEFAULT_S;
+
+    if (text != NULL && strcmp(text, "always") == 0)
+        seconds = WIRE_FOREVER_S;
+    else if (text != NULL && !text_parse_number(text, 0, WITHOUT_ARBITER_MAX_S, &seconds))
+        refuse(r,
+               NET
+               "without_arbiter is \"%.64s\": it must be 0 (off), a number of seconds up to %u, or always",
+               text, WITHOUT_ARBITER_MAX_S);
+    r->config->agent.without_arbiter_s = (uint32_t)seconds;
+}
+
+/* With these settings, the upstream device keeps its vote without the arbiter for good, which is unsafe. */
+static void check_outlives_arbiter(struct device_reading *r)
+{
+    const struct agent_config *agent = &r->config->agent;
+    bool is_lms = agent->algorithm == WIRE_ALGORITHM_LMS;
+
+    if (keys_text(r->keys, NET "without_arbiter") != NULL || r->config->warning[0] != '\0' ||
+        !(agent->algorithm == WIRE_ALGORITHM_2NODELMS || (is_lms && agent->wait_for_all)))
+        return;
+    if (agent->node_count == 2)
+        warn(r,
+             "With %s, the upstream device keeps its vote for as long as the arbiter is away. This device "
+             "keeps it "
+             "for %d seconds at most. To keep it for good, set " NET
+             "without_arbiter: always; see corosync-qdevice(8)",
+             is_lms ? "lms and wait_for_all" : "2nodelms", AGENT_WITHOUT_ARBITER_DEFAULT_S);
+    else
+        warn(r, "With lms and wait_for_all, the upstream device keeps its vote for as long as the arbiter is "
+                "away. "
+                "This device does that only in two-node clusters, with " NET
+                "without_arbiter: always; see corosync-qdevice(8)");
+}
+
 static void read_force_ip_version(struct device_reading *r)
 {
     const char *text = keys_text(r->keys, NET "force_ip_version");
@@ -314,8 +353,11 @@ static void read_times(struct device_reading *r)
                                  .heartbeat_ms_max = r->limits->heartbeat_ms_max};
     uint64_t number;
 
-    input.has_device_timeout = keys_number(r->keys, "quorum.device.timeout", KEY_U32, &number);
-    if (input.has_device_timeout)
+    if (keys_number(r->keys, "runtime.config.totem.token", KEY_U32, &number))
+        input.token_ms = (uint32_t)number;
+    if (keys_number(r->keys, "runtime.config.totem.consensus", KEY_U32, &number))
+        input.consensus_ms = (uint32_t)number;
+    if (keys_number(r->keys, "quorum.device.timeout", KEY_U32, &number))
         input.device_timeout_ms = (uint32_t)number;
     if (keys_number(r->keys, "quorum.device.sync_timeout", KEY_U32, &number))
         input.sync_timeout_ms = (uint32_t)number;
@@ -490,6 +532,7 @@ enum q_err device_config_parse(const struct keys *keys, const struct device_limi
     read_tie_breaker(&r);
     read_tls(&r);
     read_keep_active(&r);
+    read_without_arbiter(&r);
     read_force_ip_version(&r);
     read_hosts(&r);
     read_port(&r);
@@ -501,6 +544,7 @@ enum q_err device_config_parse(const struct keys *keys, const struct device_limi
         refuse(&r, "%s", nodes_why.text);
     else if (err != Q_OK)
         r.err = err;
+    check_outlives_arbiter(&r);
     if (r.err != Q_OK) {
         device_config_fini(config);
         return r.err;

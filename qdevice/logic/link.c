@@ -10,6 +10,9 @@
 #include "common/base/hash.h"
 #include "qdevice/logic/agent_machine.h"
 
+/* TCP, PREINIT, TLS and INIT. */
+#define HANDSHAKE_ROUND_TRIPS 5
+
 static uint64_t earliest(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
@@ -96,13 +99,20 @@ static void resolve(struct agent *a)
     agent_act_resolve(a);
 }
 
+/*
+ * Short attempts find a returning arbiter sooner, which matters during an ordinary lease. A node that can
+ * vote without the arbiter has time, and must get through even if each round trip takes seconds.
+ */
 static void connect_next(struct agent *a)
 {
+    uint64_t timeout_ms = a->config.timing.connect_timeout_ms;
+    bool has_time = without_arbiter_may_vote(a) && a->failures >= a->config.host_count;
+
     a->link = AGENT_CONNECTING;
     a->conn++;
     a->secured = false;
-    a->attempt_until_ms = a->now_ms + a->attempt_ms;
-    a->connect_until_ms = a->now_ms + a->config.timing.connect_timeout_ms;
+    a->attempt_until_ms = a->now_ms + (has_time ? timeout_ms : a->attempt_ms);
+    a->connect_until_ms = a->now_ms + (has_time ? HANDSHAKE_ROUND_TRIPS * timeout_ms : timeout_ms);
     agent_act_connect(a);
 }
 

@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qdevice/logic/timing.h"
 
+#define HEARTBEAT_MS_MIN 2000
+#define HEARTBEAT_MS_MAX 8000
+/* Between the end of the lease and the moment at which an upstream arbiter gives the vote away. */
+#define LEASE_MARGIN_MS 500
+#define ECHO_MS_MAX 500
 /* An arbiter on another continent still answers within this. */
 #define ATTEMPT_MS 600
 #define CONNECT_TIMEOUT_MIN_MS 8000
@@ -16,19 +21,42 @@ static uint32_t clamp(uint64_t value, uint32_t minimum, uint32_t maximum)
     return value > maximum ? maximum : (uint32_t)value;
 }
 
+static uint64_t shorter(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static uint32_t derive_heartbeat_ms(const struct timing_input *input)
+{
+    /* An idle ring holds the token for up to a fifth of its timeout, which may have passed already. */
+    uint64_t detection_ms = (uint64_t)input->token_ms * 4 / 5 + input->consensus_ms;
+    /* A survivor's votequorum waits for the dead node's lease. That wait must not run out first. */
+    uint64_t heartbeat_ms = shorter(detection_ms * 2 / 3, (uint64_t)input->sync_timeout_ms * 3 / 5);
+
+    heartbeat_ms = clamp(heartbeat_ms, HEARTBEAT_MS_MIN, HEARTBEAT_MS_MAX);
+    heartbeat_ms = shorter(heartbeat_ms, (uint64_t)input->device_timeout_ms * 4 / 5);
+    return clamp(heartbeat_ms, input->heartbeat_ms_min, input->heartbeat_ms_max);
+}
+
+/*
+ * No longer than quorum.device.timeout: after a pause of that length, our core expects the device to say NO
+ * before it counts the vote again.
+ */
+static uint32_t derive_lease_ms(uint32_t heartbeat_ms, uint32_t device_timeout_ms)
+{
+    uint64_t limit_ms = (uint64_t)heartbeat_ms * 3 / 2;
+    uint64_t lease_ms = shorter(limit_ms - shorter(limit_ms, LEASE_MARGIN_MS), device_timeout_ms);
+
+    return clamp(lease_ms, (uint32_t)((uint64_t)heartbeat_ms * 5 / 4), UINT32_MAX);
+}
+
 void timing_derive(const struct timing_input *input, struct timing *timing)
 {
-    uint64_t heartbeat = TIMING_HEARTBEAT_DEFAULT_MS;
-
-    timing->device_timeout_ms = TIMING_DEVICE_TIMEOUT_DEFAULT_MS;
-    if (input->has_device_timeout) {
-        timing->device_timeout_ms = input->device_timeout_ms;
-        heartbeat = (uint64_t)input->device_timeout_ms * 4 / 5;
-    }
+    timing->device_timeout_ms = input->device_timeout_ms;
     timing->sync_timeout_ms = input->sync_timeout_ms;
-    timing->heartbeat_ms = clamp(heartbeat, input->heartbeat_ms_min, input->heartbeat_ms_max);
-    timing->echo_ms = clamp(timing->heartbeat_ms / 4, 1, UINT32_MAX);
-    timing->lease_ms = (uint32_t)((uint64_t)timing->heartbeat_ms * 5 / 4);
+    timing->heartbeat_ms = derive_heartbeat_ms(input);
+    timing->echo_ms = clamp(timing->heartbeat_ms / 4, 1, ECHO_MS_MAX);
+    timing->lease_ms = derive_lease_ms(timing->heartbeat_ms, timing->device_timeout_ms);
     timing->hold_ms = TIMING_HOLD_MS;
     timing->poll_ms = clamp(timing->device_timeout_ms / 2, 1, POLL_MS_MAX);
     timing->connect_timeout_ms = input->connect_timeout_ms;

@@ -2,11 +2,14 @@
 /*
  * All times of the device, derived in one place from what the administrator set. Pure. Milliseconds.
  *
- * Where quorum.device.timeout is set, the heartbeat interval H is 0.8 of it, as in the upstream device, so
- * that timing is the same for an arbiter of either kind. Where it is not set, H is
- * TIMING_HEARTBEAT_DEFAULT_MS, for a failover in seconds. Echoes leave every H/4. The lease ends 1.25 H after
- * the newest answered request was sent, and the vote `hold` later at the latest: before the 1.5 H at which an
- * upstream arbiter gives a silent node's vote away.
+ * The heartbeat interval H follows the ring's timeouts. The other nodes notice a dead node only after the
+ * token and consensus timeouts, so a lease that ends before then delays no failover, and every second of it
+ * rides out a second of outage. H is two thirds of that time, because an upstream arbiter gives a silent
+ * node's vote away after 1.5 H. It lies between 2 s and the upstream device's 8 s; a short
+ * quorum.device.timeout or sync_timeout lowers it.
+ *
+ * The lease ends half a second before those 1.5 H, counted from when the newest answered request was sent,
+ * and the vote `hold` later at the latest. With the default token of 3 s: H = 4 s, and the lease is 5.5 s.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_TIMING_H
 #define QUORATE_QDEVICE_LOGIC_TIMING_H
@@ -14,14 +17,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define TIMING_HEARTBEAT_DEFAULT_MS 2000
 #define TIMING_DEVICE_TIMEOUT_DEFAULT_MS 10000 /* votequorum's own default */
 #define TIMING_SYNC_TIMEOUT_DEFAULT_MS 30000
 #define TIMING_HOLD_MS 200
 
 struct timing_input {
-    bool has_device_timeout;
-    uint32_t device_timeout_ms; /* quorum.device.timeout */
+    uint32_t token_ms; /* runtime.config.totem.token; 0: not known */
+    uint32_t consensus_ms;
+    uint32_t device_timeout_ms; /* quorum.device.timeout, or its default */
     uint32_t sync_timeout_ms;   /* quorum.device.sync_timeout, or its default */
     uint32_t heartbeat_ms_min;  /* setting net_heartbeat_interval_min */
     uint32_t heartbeat_ms_max;

@@ -18,6 +18,11 @@ static uint64_t earliest(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
+static uint64_t latest(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
+}
+
 static bool verdict_is_current(const struct agent *a)
 {
     return a->verdict != WIRE_VOTE_UNDEFINED && wire_ring_id_equal(a->verdict_ring, a->ring);
@@ -52,6 +57,18 @@ bool vote_resumes(const struct agent *a)
     return a->now_ms < a->ride_until_ms;
 }
 
+enum wire_claim vote_claim(const struct agent *a)
+{
+    bool is_leased = a->verdict == WIRE_VOTE_ACK && lease_holds(a);
+    bool may_vote = without_arbiter_may_vote(a) || (is_leased && verdict_is_current(a));
+
+    if (may_vote && a->config.node_count == 2 && a->members.count == 1 && !without_arbiter_must_yield(a))
+        return WIRE_CLAIM_SOLE_HOLDER;
+    if (may_vote || is_leased || wire_ring_id_equal(a->acked_ring, a->ring))
+        return WIRE_CLAIM_LAST_HOLDER;
+    return WIRE_CLAIM_NONE;
+}
+
 bool vote_can_wait(const struct agent *a)
 {
     bool is_complete = a->config.node_count > 1 && a->members.count >= a->config.node_count;
@@ -81,8 +98,10 @@ static enum agent_cast decide(const struct agent *a)
 {
     if (!a->has_ring)
         return AGENT_CAST_NOTHING;
-    if (a->shutting_down)
+    if (a->shutting_down || without_arbiter_must_yield(a))
         return AGENT_CAST_NO;
+    if (without_arbiter_may_vote(a))
+        return a->lapsed ? AGENT_CAST_NO : AGENT_CAST_YES;
     if (verdict_is_current(a) && a->verdict == WIRE_VOTE_NACK)
         return AGENT_CAST_NO;
     if (verdict_is_current(a))
@@ -101,7 +120,10 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
         return AGENT_NEVER; /* there is no core either */
     switch (cast) {
     case AGENT_CAST_YES:
-        return vote_lease_until_ms(a);
+        if (!without_arbiter_may_vote(a))
+            return vote_lease_until_ms(a);
+        return latest(without_arbiter_valid_until_ms(a),
+                      verdict_is_current(a) && a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0);
     case AGENT_CAST_NOTHING:
         return wait_until_ms(a);
     case AGENT_CAST_NO:
@@ -129,7 +151,10 @@ static void forget_ended_verdict(struct agent *a)
     a->patience_until_ms = a->now_ms; /* nothing to wait for: say NO until there is a new verdict */
     if (a->shutting_down)
         return;
-    if (undecided)
+    if (without_arbiter_may_vote(a))
+        agent_act_note(a, LOG_WARNING, "the arbiter has not renewed the vote; this node keeps it %s",
+                       a->elected ? "because it was elected" : "until its extended lease ends");
+    else if (undecided)
         agent_act_note(a, LOG_WARNING,
                        "the vote's lease has expired: the arbiter announced a new decision but did not make "
                        "one; casting NO");
@@ -151,6 +176,7 @@ void vote_update(struct agent *a)
 
     if (a->stopped)
         return;
+    without_arbiter_update(a);
     forget_ended_verdict(a);
     cast = decide(a);
     if (a->confirm_pending && a->confirm_vote == WIRE_VOTE_NACK && cast != AGENT_CAST_NO)
@@ -199,6 +225,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
                        (unsigned long long)ring.seq, a->reason[0] != '\0' ? ": " : "", a->reason);
     a->verdict = vote;
     a->verdict_ring = ring;
+    a->acked_ring = vote == WIRE_VOTE_ACK ? ring : (struct wire_ring_id){0};
     a->verdict_session = a->session;
     a->verdict_group = a->group;
     a->granted_host = a->host;
@@ -220,6 +247,7 @@ void vote_on_info(struct agent *a, const struct wire_message *message)
     const struct wire_vote_message *vote = &message->u.vote;
 
     vote_on_verdict(a, vote->vote, vote->ring_id, vote->reason);
+    extended_on_info(a, message);
     if (vote->vote == WIRE_VOTE_NACK)
         end_wait(a);
     a->cast_again = true;
@@ -308,6 +336,7 @@ void vote_begin_stop(struct agent *a)
 
 void vote_on_core_lost(struct agent *a)
 {
+    extended_limit(a, 0, "the core is gone");
     a->verdict = WIRE_VOTE_UNDEFINED;
     a->undecided_until_ms = AGENT_NEVER;
     a->ride_until_ms = 0;
@@ -362,7 +391,7 @@ uint64_t vote_deadline_ms(const struct agent *a)
         at = earliest(at, vote_lease_until_ms(a));
     if (a->cast == AGENT_CAST_NOTHING && a->has_ring)
         at = earliest(at, wait_until_ms(a));
-    return at;
+    return earliest(at, without_arbiter_deadline_ms(a));
 }
 
 static void explain_absence(const struct agent *a, char *text, size_t size)
@@ -380,12 +409,39 @@ static void explain_absence(const struct agent *a, char *text, size_t size)
                  close);
 }
 
+static void explain_extended(const struct agent *a, char *text, size_t size)
+{
+    char length[WIRE_DURATION_TEXT_SIZE];
+
+    wire_duration_text(extended_left_s(a), length);
+    if (a->link == AGENT_READY)
+        snprintf(text, size,
+                 "Yes: the arbiter granted it, and the extended lease holds %s if the arbiter fails", length);
+    else
+        snprintf(text, size, "Yes: the arbiter %s, but the extended lease holds %s (%.384s)",
+                 a->refused ? "refuses this node" : "cannot be reached", length,
+                 a->problem[0] != '\0' ? a->problem : "reconnecting");
+}
+
+static void explain_refusal(const struct agent *a, const char *reason, char *text, size_t size)
+{
+    if (a->waits_for != 0 && a->waits_until_ms != AGENT_NEVER && a->waits_until_ms > a->now_ms)
+        snprintf(text, size, "No, for at most another %llu s: %.440s",
+                 (unsigned long long)((a->waits_until_ms - a->now_ms) / 1000), reason);
+    else if (a->waits_for != 0)
+        snprintf(text, size, "No: %s", reason);
+    else
+        snprintf(text, size, "No: the arbiter refused it (%s)", reason);
+}
+
 void vote_explain(const struct agent *a, char *text, size_t size)
 {
     const char *reason = a->reason[0] != '\0' ? a->reason : "no reason given";
 
     if (!a->has_ring)
         snprintf(text, size, "No: the core has not formed a ring yet");
+    else if (a->cast == AGENT_CAST_YES && a->extended_s > 0)
+        explain_extended(a, text, size);
     else if (a->cast == AGENT_CAST_YES && a->link != AGENT_READY)
         explain_absence(a, text, size);
     else if (a->cast == AGENT_CAST_YES)
@@ -395,7 +451,7 @@ void vote_explain(const struct agent *a, char *text, size_t size)
                  "No: the core does not answer (is corosync hanging?); the device stays away from the "
                  "arbiter until it does");
     else if (verdict_is_current(a) && a->verdict == WIRE_VOTE_NACK)
-        snprintf(text, size, "No: the arbiter refused it (%s)", reason);
+        explain_refusal(a, reason, text, size);
     else if (a->link == AGENT_READY)
         snprintf(text, size, "No: the arbiter has not decided yet (%s)", reason);
     else

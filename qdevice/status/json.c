@@ -53,6 +53,21 @@ static json_t *vote(const struct device *device, const struct agent_status *stat
                      "lease_left_ms", left, "why", status->why);
 }
 
+static json_t *without_arbiter(const struct agent_config *config, const struct agent_status *status)
+{
+    bool is_limited = status->extended_until_ms != AGENT_NEVER;
+    bool waits = status->waits_for != 0;
+
+    return json_pack("{s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:s}", "setting",
+                     q_json_lease(config->without_arbiter_s), "available", q_json_lease(status->available_s),
+                     "extended_lease", q_json_lease(status->extended_s), "extended_until",
+                     wall_time(is_limited ? status->extended_until_ms : 0), "elected", status->elected,
+                     "promised", status->stored.promise != 0, "waits_for_node",
+                     waits ? json_integer(status->waits_for) : json_null(), "waits_until",
+                     wall_time(waits && status->waits_until_ms != AGENT_NEVER ? status->waits_until_ms : 0),
+                     "text", status->without_arbiter);
+}
+
 static json_t *arbiter(const struct device *device, const struct agent_status *status)
 {
     static const char *const states[] = {"idle",     "resolving", "connecting", "preinit",
@@ -83,13 +98,14 @@ void status_json(const struct device *device, struct q_buf *out)
     json_t *root;
 
     device_get_status(device, &status);
-    root = json_pack("{s:s, s:I, s:o, s:s, s:o, s:o, s:o, s:b, s:b, s:I, s:o, s:o, s:o, s:o}", "version",
+    root = json_pack("{s:s, s:I, s:o, s:s, s:o, s:o, s:o, s:b, s:b, s:I, s:o, s:o, s:o, s:o, s:o}", "version",
                      PACKAGE_VERSION, "node_id", (json_int_t)config->node_id, "cluster",
                      text(config->cluster_name), "algorithm", wire_algorithm_name(config->algorithm),
                      "configured_nodes", configured_nodes(config), "ring", q_json_ring(status.ring_id),
                      "members", q_json_nodes(status.members), "quorate", status.quorate, "synchronising",
                      status.in_sync, "expected_votes", (json_int_t)core_expected_votes(device->core),
                      "timing", timing(&config->timing), "vote", vote(device, &status), "arbiter",
-                     arbiter(device, &status), "heuristics", heuristics(device, &status));
+                     arbiter(device, &status), "heuristics", heuristics(device, &status), "without_arbiter",
+                     without_arbiter(config, &status));
     q_json_write(root, JSON_INDENT(2), out);
 }

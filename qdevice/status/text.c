@@ -174,6 +174,13 @@ static void put_lease(const struct device *device, const struct agent_status *st
                 timing->lease_ms, timing->hold_ms);
     if (status->lease_until_ms > now_ms)
         text_append(out, "Vote lease left:\t%" PRIu64 "ms\n", status->lease_until_ms - now_ms);
+    if (status->extended_until_ms == AGENT_NEVER)
+        text_append(out, "Extended lease left:\talways\n");
+    else if (status->extended_until_ms > now_ms)
+        text_append(out, "Extended lease left:\t%" PRIu64 "s\n", (status->extended_until_ms - now_ms) / 1000);
+    if (status->elected || status->stored.promise != 0)
+        text_append(out, "Pre-election:\t\t%s\n", status->elected ? "Elected" : "Promised");
+    text_append(out, "Without arbiter:\t%s\n", status->without_arbiter);
     if (status->link == AGENT_READY)
         text_append(out, "Arbiter address:\t%s%s\n", arbiter_link_peer(&device->link),
                     status->arbiter_is_ours ? " (honours leases)" : "");

@@ -92,10 +92,9 @@ static enum q_err restore_holder(struct arbiter *a, struct cluster *cluster,
     return Q_OK;
 }
 
-static enum q_err restore_cluster(struct arbiter *a, struct cluster *cluster,
-                                  const struct grant_record *record)
+static enum q_err restore_grants(struct arbiter *a, struct cluster *cluster,
+                                 const struct grant_record *record)
 {
-    uint64_t first_end = ARBITER_NEVER;
     enum q_err err = Q_OK;
 
     cluster->identity = record->identity;
@@ -105,13 +104,27 @@ static enum q_err restore_cluster(struct arbiter *a, struct cluster *cluster,
         node_set_copy(&cluster->record.active, &record->active) != Q_OK ||
         node_set_copy(&cluster->record.config, &record->config) != Q_OK)
         return Q_ERR_NO_MEMORY;
-    for (uint32_t i = 0; i < record->holder_count && err == Q_OK && !MUTATION(expiring_grants); i++) {
-        uint64_t end = a->now_ms + record->holders[i].lease_ms;
-
+    for (uint32_t i = 0; i < record->holder_count && err == Q_OK && !MUTATION(expiring_grants); i++)
         err = restore_holder(a, cluster, &record->holders[i]);
-        first_end = err == Q_OK && end < first_end ? end : first_end;
-    }
     cluster->record.is_written = err == Q_OK;
+    return err;
+}
+
+/*
+ * A single arbiter restores two records for one cluster, in any order. Only one of them has ordinary grants.
+ */
+static enum q_err restore_cluster(struct arbiter *a, struct cluster *cluster,
+                                  const struct grant_record *record)
+{
+    bool has_grants = record->active.count > 0 || record->holder_count > 0;
+    enum q_err err = has_grants ? restore_grants(a, cluster, record) : Q_OK;
+    uint64_t first_end = ARBITER_NEVER;
+
+    if (err == Q_OK)
+        err = durable_restore(a, cluster, record);
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (grant_end_ms(&m->grant) < first_end)
+            first_end = grant_end_ms(&m->grant);
     deadline_set(&a->deadlines, &cluster->deadline, first_end);
     return err;
 }
@@ -153,6 +166,7 @@ static void take_over(struct arbiter *a, struct wire_bytes name, const struct gr
     cluster->restored_complete = record != NULL && !record->incomplete;
     cluster->record.incomplete = !cluster->restored_complete;
     cluster->record.is_written = true; /* it names this arbiter */
+    cluster->durable.works = true;
     if (record != NULL && restore_cluster(a, cluster, record) != Q_OK)
         a->out->failed = true;
 }
@@ -208,6 +222,40 @@ static void on_persisted(struct arbiter *a, const struct arbiter_event *event)
         delivery_on_persisted(a, cluster, event->u.persisted.generation, event->u.persisted.result);
 }
 
+static void on_saved(struct arbiter *a, const struct arbiter_event *event)
+{
+    struct cluster *cluster = clusters_find_id(a, event->u.persisted.cluster_id);
+
+    if (cluster == NULL || event->u.persisted.generation != cluster->durable.generation)
+        return;
+    durable_on_written(a, cluster, event->u.persisted.result == ARBITER_PERSIST_DONE);
+    delivery_evaluate(a, cluster);
+}
+
+enum arbiter_node_off arbiter_check_node_off(const struct arbiter *arbiter, struct wire_bytes name,
+                                             uint32_t node_id)
+{
+    const struct cluster *cluster = clusters_find(arbiter, name);
+    const struct member *member = cluster != NULL ? cluster_find_member(cluster, node_id) : NULL;
+
+    if (member == NULL)
+        return ARBITER_NODE_OFF_NO_GRANT;
+    if (member->conn != 0)
+        return ARBITER_NODE_OFF_CONNECTED;
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (member_is_reporting(cluster, m) && node_set_has(&m->reported.membership, node_id))
+            return ARBITER_NODE_OFF_IN_RING;
+    return ARBITER_NODE_OFF_ACCEPTED;
+}
+
+static void on_node_off(struct arbiter *a, struct wire_bytes name, uint32_t node_id)
+{
+    struct cluster *cluster = clusters_find(a, name);
+
+    if (arbiter_check_node_off(a, name, node_id) == ARBITER_NODE_OFF_ACCEPTED)
+        delivery_on_node_off(a, cluster, cluster_find_member(cluster, node_id));
+}
+
 static void on_session_event(struct arbiter *a, const struct arbiter_event *event)
 {
     struct session *session = session_find(a, event->conn);
@@ -234,6 +282,8 @@ static void on_session_event(struct arbiter *a, const struct arbiter_event *even
     case ARBITER_EV_RESTORED:
     case ARBITER_EV_CONNECTED:
     case ARBITER_EV_PERSISTED:
+    case ARBITER_EV_SAVED:
+    case ARBITER_EV_NODE_OFF:
     case ARBITER_EV_CLAIMED:
     case ARBITER_EV_TIME:
         return;
@@ -254,6 +304,12 @@ static void dispatch(struct arbiter *a, const struct arbiter_event *event)
         return;
     case ARBITER_EV_PERSISTED:
         on_persisted(a, event);
+        return;
+    case ARBITER_EV_SAVED:
+        on_saved(a, event);
+        return;
+    case ARBITER_EV_NODE_OFF:
+        on_node_off(a, event->u.node_off.name, event->u.node_off.node_id);
         return;
     case ARBITER_EV_CLAIMED:
         on_claimed(a, event);
@@ -338,19 +394,28 @@ uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter)
     return end_ms;
 }
 
+static const struct cluster *skip_idle(const struct cluster *cluster)
+{
+    while (cluster != NULL && cluster_is_idle(cluster))
+        cluster = cluster->next;
+    return cluster;
+}
+
 const struct cluster *arbiter_first_cluster(const struct arbiter *arbiter)
 {
-    return arbiter->first_cluster;
+    return skip_idle(arbiter->first_cluster);
 }
 
 const struct cluster *arbiter_next_cluster(const struct cluster *cluster)
 {
-    return cluster->next;
+    return skip_idle(cluster->next);
 }
 
 const struct cluster *arbiter_find_cluster(const struct arbiter *arbiter, struct wire_bytes name)
 {
-    return clusters_find(arbiter, name);
+    const struct cluster *cluster = clusters_find(arbiter, name);
+
+    return cluster != NULL && !cluster_is_idle(cluster) ? cluster : NULL;
 }
 
 const struct member *arbiter_member(const struct arbiter *arbiter, uint64_t conn,
@@ -395,6 +460,7 @@ static void check_member(const struct arbiter *a, const struct cluster *cluster,
         assert(session != NULL && session->member == member && session->cluster == cluster);
     }
     assert(!member->reported.has_membership || node_set_has(&member->reported.membership, member->node_id));
+    assert(member->grant.extended_s == 0 || member->grant.state != GRANT_NONE);
     /* Every node that was sent ACK is a holder. */
     assert(algorithm_table[cluster->algorithm].decide == NULL || member->conn == 0 ||
            member->vote.verdict != WIRE_VOTE_ACK || member->grant.state == GRANT_HELD);
@@ -428,7 +494,8 @@ void arbiter_check(const struct arbiter *arbiter)
             expiring_grants += m->grant.state == GRANT_EXPIRING;
         }
         assert(connected == c->connected_count && expiring_grants == c->expiring_count);
-        assert(connected + expiring_grants > 0);
+        assert(!cluster_is_idle(c) || c->agreement.id != 0 || c->durable.generation > 0 ||
+               c->foreign[0].id != 0);
     }
     assert(clusters == arbiter->cluster_total);
 }

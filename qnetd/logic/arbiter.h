@@ -14,6 +14,9 @@
  *  - A failed or impossible send is reported as ARBITER_EV_DISCONNECTED of that connection.
  *  - ARBITER_ACT_PERSIST (always behind all other actions of its step) must be answered by
  *    ARBITER_EV_PERSISTED, at once or later; until then no ACK that depends on it leaves.
+ *  - ARBITER_ACT_SAVE must be answered by ARBITER_EV_SAVED, however late. The disk may hang, so the shell
+ *    must not wait for it. Only the offer of an extended lease depends on the answer for longer than a
+ *    second.
  *  - Q_ERR_NO_MEMORY means that actions may be missing: carry none of the step's out and end the process at
  *    once, to be started again. Grants are on record, and devices of ours ride through.
  *  - On orderly shutdown just close the sockets: grants stay recorded, clients keep their state.
@@ -72,6 +75,7 @@ struct arbiter_settings {
     /* Several arbiters share the records (owner.h): a cluster is claimed before its first node joins. Needs
      * `strict`. */
     bool shared;
+    uint64_t seed; /* random, different for every start: the IDs of agreements are derived from it */
 };
 
 /* The upstream defaults, and ours for what the upstream arbiter does not have. TLS required. */
@@ -80,15 +84,17 @@ void arbiter_settings_default(struct arbiter_settings *settings);
 /* ---- events -------------------------------------------------------------------------------------------- */
 
 enum arbiter_event_type {
-    ARBITER_EV_RESTORE,         /* start: one grant record found on disk; before any connection */
-    ARBITER_EV_RESTORED,        /* start: no more records; u.restored says whether they are complete */
-    ARBITER_EV_CONNECTED,       /* accepted */
-    ARBITER_EV_MESSAGE,         /* one whole decoded message */
-    ARBITER_EV_UNDECODABLE,     /* wire_decode answered false; u.message.message has type and perhaps seq */
-    ARBITER_EV_SKIPPED,         /* the framer threw a message away */
+    ARBITER_EV_RESTORE,     /* start: one record of PERSIST or SAVE found on disk; before any connection */
+    ARBITER_EV_RESTORED,    /* start: no more records; u.restored says whether they are complete */
+    ARBITER_EV_CONNECTED,   /* accepted */
+    ARBITER_EV_MESSAGE,     /* one whole decoded message */
+    ARBITER_EV_UNDECODABLE, /* wire_decode answered false; u.message.message has type and perhaps seq */
+    ARBITER_EV_SKIPPED,     /* the framer threw a message away */
     ARBITER_EV_TLS_ESTABLISHED, /* handshake complete, chain verified */
     ARBITER_EV_DISCONNECTED,    /* disconnected, by the peer or because it could not be served */
     ARBITER_EV_PERSISTED,       /* outcome of ARBITER_ACT_PERSIST */
+    ARBITER_EV_SAVED,           /* outcome of ARBITER_ACT_SAVE: u.persisted, with DONE or FAILED */
+    ARBITER_EV_NODE_OFF,        /* the administrator says that a node is off; see arbiter_check_node_off */
     ARBITER_EV_CLAIMED,         /* outcome of ARBITER_ACT_CLAIM */
     ARBITER_EV_TIME             /* a deadline may have passed */
 };
@@ -141,6 +147,10 @@ struct arbiter_event {
             enum arbiter_persist_result result;
         } persisted;
         struct {
+            struct wire_bytes name; /* of the cluster */
+            uint32_t node_id;
+        } node_off;
+        struct {
             struct wire_bytes name;
             bool ours;                         /* false: another arbiter serves this cluster */
             const struct grant_record *record; /* of the cluster; NULL: there was none that can be read */
@@ -157,6 +167,8 @@ enum arbiter_action_type {
     ARBITER_ACT_START_TLS,
     ARBITER_ACT_CLOSE,   /* close the connection; text says why */
     ARBITER_ACT_PERSIST, /* replace the cluster's record atomically by bytes, then report PERSISTED */
+    /* replace the cluster's durable record by bytes, flush it to the disk, report SAVED; not if shared */
+    ARBITER_ACT_SAVE,
     /* remove the cluster's record; no answer. Failure is harmless (a restart waits in vain) */
     ARBITER_ACT_FORGET,
     /* settings.shared: nodes wait to join this cluster; is it ours? One CLAIMED answers all of them */
@@ -173,11 +185,13 @@ enum arbiter_note_kind {
 struct arbiter_action {
     enum arbiter_action_type type;
     uint64_t conn;       /* SEND, START_TLS, CLOSE; NOTE: 0 if not about a connection */
-    uint64_t cluster_id; /* PERSIST, FORGET, NOTE: 0 if not about a cluster. Never reused */
-    struct span name;    /* cluster name (raw bytes, may contain anything): PERSIST, FORGET, CLAIM, NOTE */
-    /* SEND, PERSIST: bytes; FORGET with settings.shared: the record to leave behind; CLOSE, NOTE: text */
+    uint64_t cluster_id; /* PERSIST, SAVE, FORGET, NOTE: 0 if not about a cluster. Never reused */
+    struct span name;    /* cluster name (raw bytes, may contain anything), where there is a cluster */
+    /*
+     * SEND, PERSIST, SAVE: bytes; FORGET with settings.shared: the record to leave behind; CLOSE, NOTE: text
+     */
     struct span data;
-    uint64_t generation; /* PERSIST */
+    uint64_t generation; /* PERSIST, SAVE */
     uint64_t heard_ms;   /* CLOSE of a member's connection: when it was heard last */
     int priority;        /* NOTE, CLOSE: of syslog(3) */
     enum arbiter_note_kind kind;
@@ -199,6 +213,17 @@ enum q_err arbiter_step(struct arbiter *arbiter, const struct arbiter_event *eve
 
 /* When ARBITER_EV_TIME is due, in the clock of the events; ARBITER_NEVER: no timer needed. Constant time. */
 uint64_t arbiter_deadline_ms(const struct arbiter *arbiter);
+
+enum arbiter_node_off {
+    ARBITER_NODE_OFF_ACCEPTED,
+    ARBITER_NODE_OFF_NO_GRANT,  /* this arbiter knows no grant of that node, or no such cluster */
+    ARBITER_NODE_OFF_CONNECTED, /* the node is connected */
+    ARBITER_NODE_OFF_IN_RING    /* a connected node reports it as a member */
+};
+
+/* What ARBITER_EV_NODE_OFF would do now. Unless it is accepted, that event changes nothing. */
+enum arbiter_node_off arbiter_check_node_off(const struct arbiter *arbiter, struct wire_bytes name,
+                                             uint32_t node_id);
 
 /* Asserts the safety invariants of the whole state (tests, simulator, fuzzers; linear in its size). */
 void arbiter_check(const struct arbiter *arbiter);

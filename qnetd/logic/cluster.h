@@ -3,8 +3,8 @@
  * One cluster as the arbiter knows it: its members (connected clients, and expiring grants of clients that
  * vanished holding a vote), what they reported, and what was granted to whom. Owned by the arbiter; created
  * at the first INIT or from a grant record, freed when the last client has left and the last expiring grant
- * has ended. The shell reads these structs for status and never writes them. Nobody outside qnetd/logic may
- * keep a pointer across a step.
+ * has ended, unless it has an agreement to remember (cluster_is_idle). The shell reads these structs for
+ * status and never writes them. Nobody outside qnetd/logic may keep a pointer across a step.
  */
 #ifndef QUORATE_QNETD_LOGIC_CLUSTER_H
 #define QUORATE_QNETD_LOGIC_CLUSTER_H
@@ -16,6 +16,7 @@
 #include "common/base/deadline_heap.h"
 #include "common/base/node_set.h"
 #include "common/wire/wire.h"
+#include "qnetd/logic/grant_record.h"
 #include "qnetd/logic/verdict.h"
 
 /* What a client has reported since its INIT. */
@@ -50,22 +51,33 @@ struct member_vote {
     bool relapsed;                 /* it said it was quorate after it had confirmed NACK for this ring */
     bool is_due;                   /* it reported a membership that no verdict has answered yet */
     enum wire_vote latest;         /* in any message, for status; WIRE_VOTE_UNDEFINED: none yet */
+    /* The extended lease that the newest VOTE_INFO granted; before the first, the one that INIT reported. */
+    uint32_t extended_s;
+    uint32_t waits_for;   /* the node whose extended lease the newest NACK named; 0: none */
+    uint32_t available_s; /* the extended lease that it was told it would get if it were alone */
 };
 
 enum grant_state {
     GRANT_NONE,    /* the node cannot be casting an ACK of ours */
     GRANT_HELD,    /* connected; an ACK is in force, or its revocation is not confirmed yet */
-    GRANT_EXPIRING /* disconnected; the ACK may be in force until until_ms */
+    GRANT_EXPIRING /* disconnected; the ACK may be in force until grant_end_ms() */
 };
 
 /* Whether a node may be casting an ACK of ours, connected or not, and what the record on disk says about
  * it. */
 struct grant {
     enum grant_state state;
-    uint64_t until_ms;          /* GRANT_EXPIRING */
+    uint64_t until_ms;          /* GRANT_EXPIRING: the end of the ordinary lease */
     uint32_t lease_ms;          /* GRANT_EXPIRING: the whole lease it was given, for the record */
     bool restored;              /* this expiring grant was read from a record */
     uint32_t recorded_lease_ms; /* 0: the record does not name the node */
+
+    /* The extended lease. All lengths are whole lengths in seconds, or 0, or WIRE_FOREVER_S. */
+    uint32_t extended_s;        /* the node may hold this one */
+    uint64_t extended_until_ms; /* GRANT_EXPIRING: its end; ARBITER_NEVER with WIRE_FOREVER_S */
+    uint32_t planned_s;         /* to be offered as soon as it is in the durable record */
+    uint32_t saving_s;          /* in the newest durable record that was emitted */
+    uint32_t saved_s;           /* certainly on disk */
 };
 
 struct member {
@@ -85,6 +97,10 @@ struct member {
     uint64_t instance;
     uint64_t heard_ms; /* last complete message */
     uint64_t joined_ms;
+    bool has_state; /* a device of ours that knows of extended leases */
+    struct wire_device_state state;
+    enum wire_claim claim; /* as in INIT; then by its verdicts */
+    uint64_t new_until_ms; /* it counts as having just arrived until then (arrival.c) */
 
     struct report reported;
     struct member_vote vote;
@@ -118,6 +134,31 @@ struct cluster_record {
     struct node_set config;
     struct cluster_identity identity;
     bool incomplete; /* as in struct grant_record */
+};
+
+/* The record that survives a reboot (durable.c). Its versions are compared by a digest of the contents. */
+struct cluster_durable {
+    uint64_t digest; /* of the newest that was emitted or restored; 0: it is empty */
+    uint64_t generation;
+    bool in_flight;
+    bool works;                /* the newest write succeeded */
+    bool failed;               /* the newest write failed */
+    bool is_probing;           /* write it even if nothing has changed, to learn whether that works */
+    uint64_t retry_ms;         /* failed: when to try again */
+    uint64_t awaited_until_ms; /* ACKs wait for the write until then at most */
+};
+
+/* The agreement that the arbiter last asked the nodes to store. */
+struct cluster_proposal {
+    struct wire_agreement terms;
+    bool is_open;     /* all nodes that were asked are still connected */
+    bool was_adopted; /* it became the cluster's agreement, whose length has not been lowered since */
+};
+
+/* A node came with an agreement that is not the recorded one, and the arbiter has allowed for that. */
+struct foreign_agreement {
+    uint32_t node_id;
+    uint64_t id;
 };
 
 struct cluster {
@@ -160,11 +201,27 @@ struct cluster {
     /* nodes whose votes from before the start are known, since all of them reported at once */
     struct node_set accounted;
 
+    struct agreement agreement;
+    struct cluster_proposal proposal;
+    struct foreign_agreement foreign[2]; /* the newest first */
+    struct cluster_durable durable;
+    uint64_t extend_from_ms; /* no extended lease begins earlier: the other node may be about to return */
+    uint32_t waits_for;      /* nobody gets the vote because of this absent node's extended lease; 0: none */
+
     bool warned_odd;         /* said once: an odd number of nodes under ffsplit */
     bool warned_tie_breaker; /* said once: the tie-breaker is not a configured node */
 
     struct deadline deadline; /* in the arbiter's heap */
 };
+
+/* No node is connected and no grant is left. Only the arbiter's logic ever sees such a cluster. */
+bool cluster_is_idle(const struct cluster *cluster);
+
+/* GRANT_EXPIRING: when both the ordinary and the extended lease have ended; may be ARBITER_NEVER. */
+uint64_t grant_end_ms(const struct grant *grant);
+
+/* Whether this connected member has a certificate and has stored the cluster's recorded agreement. */
+bool member_has_agreement(const struct cluster *cluster, const struct member *member);
 
 /* Takes part in decisions: connected, and has sent what its algorithm needs since INIT. */
 bool member_is_reporting(const struct cluster *cluster, const struct member *member);

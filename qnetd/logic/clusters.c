@@ -79,6 +79,7 @@ static void cluster_free(struct cluster *cluster)
     node_set_fini(&cluster->record.config);
     node_set_fini(&cluster->granted.nodes);
     node_set_fini(&cluster->record.active);
+    node_set_fini(&cluster->agreement.nodes);
     free((void *)cluster->name.data);
     free(cluster);
 }
@@ -99,6 +100,7 @@ static struct cluster *cluster_new(struct arbiter *a, struct wire_bytes name)
     cluster->id = a->next_cluster_id++;
     cluster->since_ms = a->start_ms;
     cluster->restored_complete = a->restored_complete;
+    cluster->extend_from_ms = a->now_ms + EXTENDED_DELAY_MS;
     cluster->phase = CLUSTER_EMPTY;
     cluster->verdict.winner = VERDICT_NOBODY;
     cluster->unstable_until_ms = ARBITER_NEVER;
@@ -159,13 +161,35 @@ static void unlink_cluster(struct arbiter *a, struct cluster *cluster)
     a->cluster_total--;
 }
 
+bool cluster_is_idle(const struct cluster *cluster)
+{
+    return cluster->connected_count == 0 && cluster->expiring_count == 0;
+}
+
+/*
+ * The durable record is read only at the start, because the disk may hang later. So an idle cluster stays in
+ * memory if it has one. Only nodes with a certificate can cause that. In etcd, the record is read with the
+ * next claim.
+ */
+static bool is_remembered(const struct arbiter *a, const struct cluster *cluster)
+{
+    return !a->settings.shared &&
+           (cluster->agreement.id != 0 || cluster->durable.generation > 0 || cluster->foreign[0].id != 0);
+}
+
 void clusters_collect(struct arbiter *a, struct cluster *cluster)
 {
-    if (cluster->connected_count > 0 || cluster->expiring_count > 0)
+    if (!cluster_is_idle(cluster))
         return;
     if (cluster->record.is_written ||
         cluster->record.generation > 0) /* a record may still be on its way to the disk */
         emit_forget(a, cluster);
+    if (is_remembered(a, cluster)) {
+        cluster->identity = (struct cluster_identity){0}; /* the name is free */
+        cluster->record.is_written = false;
+        cluster->record.in_flight = false;
+        return;
+    }
     unlink_cluster(a, cluster);
     cluster_free(cluster);
 }
@@ -231,6 +255,11 @@ void member_forget_connection(struct member *member)
     member->reported = (struct report){.keep_active_partition = member->reported.keep_active_partition,
                                        .ring = member->reported.ring}; /* still shown */
     member->vote = (struct member_vote){0};
+}
+
+uint64_t grant_end_ms(const struct grant *grant)
+{
+    return grant->extended_until_ms > grant->until_ms ? grant->extended_until_ms : grant->until_ms;
 }
 
 bool member_is_reporting(const struct cluster *cluster, const struct member *member)

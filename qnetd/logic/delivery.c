@@ -50,12 +50,22 @@ static uint32_t longest_heartbeat_ms(const struct cluster *cluster)
 
 /* ---- startup grace period ---- */
 
+/* The longest lease that another node of this member's cluster can have got before the start. */
+static uint32_t longest_earlier_lease_ms(const struct arbiter *a, const struct cluster *cluster,
+                                         const struct member *member)
+{
+    if (member_has_agreement(cluster, member) &&
+        node_set_equal(&member->reported.config, &cluster->agreement.nodes))
+        return cluster->agreement.lease_ms;
+    return lease_unknown_bound_ms(member, &a->settings);
+}
+
 uint64_t delivery_grace_period_end_ms(const struct arbiter *a, const struct cluster *cluster)
 {
     uint32_t longest = 0;
 
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        uint32_t bound = m->conn != 0 ? lease_unknown_bound_ms(m, &a->settings) : 0;
+        uint32_t bound = m->conn != 0 ? longest_earlier_lease_ms(a, cluster, m) : 0;
 
         if (bound > longest)
             longest = bound;
@@ -83,13 +93,24 @@ bool delivery_in_grace_period_for(const struct arbiter *a, const struct cluster 
     return delivery_is_early(a, cluster) && !node_set_has(&cluster->accounted, member->node_id);
 }
 
+/* One of two nodes was casting the vote alone after the start, so the other cannot hold an earlier one. */
+static bool has_sole_holder(const struct cluster *cluster)
+{
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->claim == WIRE_CLAIM_SOLE_HOLDER && member_is_reporting(cluster, m) &&
+            m->reported.membership.count == 1 && cluster->config.count == 2)
+            return true;
+    return false;
+}
+
 /*
  * All configured nodes report. Each has been treated as a holder since its first report, so every vote that
  * may be out is known. That remains true when nodes leave, but not when a node is added to the configuration.
  */
 static void note_accounted(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage)
 {
-    if (cluster->restored_complete || !(storage->complete || MUTATION(accounted)) ||
+    if (cluster->restored_complete ||
+        !(storage->complete || has_sole_holder(cluster) || MUTATION(accounted)) ||
         node_set_equal(&cluster->accounted, &storage->config))
         return;
     if (node_set_copy(&cluster->accounted, &storage->config) != Q_OK)
@@ -143,6 +164,35 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 
 /* ---- sending ---- */
 
+/* Adds to a VOTE_INFO the extended lease that an ACK grants, or that is the reason for a NACK. */
+static void add_extended(struct arbiter *a, const struct cluster *cluster, struct member *member,
+                         struct wire_message *message)
+{
+    bool is_ack = message->u.vote.vote == WIRE_VOTE_ACK;
+    uint32_t offer_s = is_ack ? extended_offer_s(cluster, member) : 0;
+    char length[WIRE_DURATION_TEXT_SIZE];
+
+    if (offer_s > member->grant.extended_s) {
+        member->grant.extended_s = offer_s;
+        emit_decision(a, cluster, "node %u is alone: it keeps the vote %s even if the arbiter fails",
+                      member->node_id, wire_duration_text(offer_s, length));
+    }
+    member->vote.extended_s = offer_s;
+    member->vote.waits_for = is_ack ? 0 : cluster->waits_for;
+    if (offer_s > 0) {
+        message->u.vote.extended = (struct wire_extended){member->node_id, offer_s};
+    } else if (member->vote.waits_for != 0 && member->has_state) {
+        uint64_t end_ms = grant_end_ms(&cluster_find_member(cluster, cluster->waits_for)->grant);
+        uint64_t left_s = (end_ms - earliest(a->now_ms, end_ms)) / 1000 + 1;
+
+        message->u.vote.extended =
+            (struct wire_extended){cluster->waits_for, (uint32_t)earliest(left_s, WIRE_FOREVER_S)};
+    } else {
+        return;
+    }
+    message->present |= WIRE_HAS_EXTENDED;
+}
+
 static void send_verdict(struct arbiter *a, const struct cluster *cluster, struct member *member,
                          enum wire_vote vote)
 {
@@ -161,6 +211,8 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
         message->u.vote.reason.data = (const uint8_t *)cluster->verdict.reason;
         message->u.vote.reason.size = strlen(cluster->verdict.reason);
     }
+    add_extended(a, cluster, member, message);
+    arrival_on_verdict(member, vote);
     member->vote.verdict = vote;
     member->vote.ring = member->reported.ring;
     member->vote.latest = vote;
@@ -178,17 +230,19 @@ static void send_nacks(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
         if (member_is_reporting(cluster, m) && !in_winning_partition(cluster, m) &&
-            !has_verdict(m, WIRE_VOTE_NACK))
+            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.waits_for != cluster->waits_for))
             send_verdict(a, cluster, m, WIRE_VOTE_NACK);
 }
 
 static void schedule(struct arbiter *a, struct cluster *cluster)
 {
-    uint64_t at = ARBITER_NEVER;
+    uint64_t at = arrival_deadline_ms(cluster, a->now_ms);
 
+    at = earliest(at, extended_deadline_ms(cluster, a->now_ms));
+    at = earliest(at, durable_deadline_ms(cluster, a->now_ms));
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
         if (m->grant.state == GRANT_EXPIRING)
-            at = earliest(at, m->grant.until_ms);
+            at = earliest(at, grant_end_ms(&m->grant));
         if (m->vote.withdrawing)
             at = earliest(at, m->vote.withdrawing_until_ms);
     }
@@ -205,6 +259,20 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     if (cluster->record.incomplete && delivery_is_early(a, cluster)) /* then it can be completed */
         at = earliest(at, delivery_grace_period_end_ms(a, cluster));
     deadline_set(&a->deadlines, &cluster->deadline, at);
+}
+
+/* Ends every change to a cluster: updates extended leases, the agreement and their record, and the timer. */
+static void conclude(struct arbiter *a, struct cluster *cluster)
+{
+    extended_plan(a, cluster);
+    for (struct member *m = cluster->members; m != NULL && cluster->phase == CLUSTER_SETTLED; m = m->next)
+        if (delivery_is_winner(cluster, m) && has_verdict(m, WIRE_VOTE_ACK) &&
+            m->vote.extended_s != extended_offer_s(cluster, m))
+            send_verdict(a, cluster, m, WIRE_VOTE_ACK);
+    agreement_negotiate(a, cluster);
+    durable_update(a, cluster);
+    extended_announce(a, cluster);
+    schedule(a, cluster);
 }
 
 static void set_phase(struct cluster *cluster, enum cluster_phase phase)
@@ -241,6 +309,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
         a->out->failed = true;
         return;
     }
+    extended_plan(a, cluster);
     for (struct member *m = cluster->members; m != NULL; m = m->next) {
         if (!delivery_is_due(cluster, m))
             continue;
@@ -272,16 +341,22 @@ void delivery_finish_step(struct arbiter *a)
 
         a->persist_first = cluster->record.next_due;
         cluster->record.is_due = false;
-        if (cluster->phase == CLUSTER_PERSISTING)
-            record_emit(a, cluster);
+        record_emit(a, cluster);
     }
 }
 
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,
                            enum arbiter_persist_result result)
 {
-    if (!record_on_persisted(cluster, generation, result) || cluster->phase != CLUSTER_PERSISTING)
+    if (!record_on_persisted(cluster, generation, result))
         return;
+    if (a->settings.shared)
+        durable_on_written(a, cluster, result == ARBITER_PERSIST_DONE);
+    if (cluster->phase != CLUSTER_PERSISTING) {
+        if (a->settings.shared)
+            delivery_evaluate(a, cluster);
+        return;
+    }
     if (result == ARBITER_PERSIST_FAILED) {
         cluster->record.retry_ms = a->now_ms + PERSIST_RETRY_MS;
         snprintf(cluster->waiting_for, sizeof(cluster->waiting_for),
@@ -293,7 +368,7 @@ void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t 
     } else {
         release(a, cluster);
     }
-    schedule(a, cluster);
+    conclude(a, cluster);
 }
 
 /* ---- waiting for losers ---- */
@@ -310,13 +385,16 @@ static void add_obstacle(const struct arbiter *a, struct obstacles *obstacles, c
     char *text = obstacles->text + used;
     size_t room = sizeof(obstacles->text) - used;
     const char *comma = used > 0 ? ", " : "";
+    uint64_t end_ms = grant_end_ms(&member->grant);
 
-    if (member->grant.state == GRANT_EXPIRING) {
+    if (member->grant.state == GRANT_EXPIRING && end_ms == ARBITER_NEVER) {
+        snprintf(text, room, "%snode %u (disconnected, may hold an extended lease)", comma, member->node_id);
+        obstacles->until_ms = ARBITER_NEVER;
+    } else if (member->grant.state == GRANT_EXPIRING) {
         snprintf(text, room, "%snode %u (disconnected, may hold a vote for another %.1f s)", comma,
-                 member->node_id,
-                 (double)(member->grant.until_ms - earliest(a->now_ms, member->grant.until_ms)) / 1000.0);
-        if (!obstacles->any || member->grant.until_ms > obstacles->until_ms)
-            obstacles->until_ms = member->grant.until_ms;
+                 member->node_id, (double)(end_ms - earliest(a->now_ms, end_ms)) / 1000.0);
+        if (!obstacles->any || end_ms > obstacles->until_ms)
+            obstacles->until_ms = end_ms;
     } else {
         snprintf(text, room,
                  member->vote.withdrawing ? "%snode %u (has confirmed its NACK, but is still quorate)"
@@ -393,6 +471,24 @@ static void find_obstacles(const struct arbiter *a, const struct cluster *cluste
              (double)(obstacles->until_ms - a->now_ms) / 1000.0);
 }
 
+/* Reasons to wait that have nothing to do with other nodes' votes. */
+static void find_delays(const struct arbiter *a, const struct cluster *cluster,
+                        const struct view_storage *storage, struct obstacles *obstacles)
+{
+    uint64_t until_ms =
+        arrival_wait_until_ms(cluster, &storage->partitions[cluster->verdict.winner], a->now_ms);
+
+    if (until_ms != 0) {
+        obstacles->any = true;
+        obstacles->until_ms = until_ms;
+        snprintf(obstacles->text, sizeof(obstacles->text), "the other nodes, which may be about to return");
+    } else if (durable_is_awaited(cluster, a->now_ms)) {
+        obstacles->any = true;
+        obstacles->until_ms = ARBITER_NEVER;
+        snprintf(obstacles->text, sizeof(obstacles->text), "the arbiter's disk");
+    }
+}
+
 static void wait_for(struct arbiter *a, struct cluster *cluster, const struct obstacles *obstacles)
 {
     bool news = cluster->phase != CLUSTER_WAITING || cluster->waiting_until_ms != obstacles->until_ms;
@@ -419,6 +515,8 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
         return;
     }
     find_obstacles(a, cluster, storage, &obstacles);
+    if (!obstacles.any && a->settings.strict)
+        find_delays(a, cluster, storage, &obstacles);
     if (obstacles.any)
         wait_for(a, cluster, &obstacles);
     else if (!a->settings.strict || MUTATION(persist_first) || record_is_in_place(a, cluster))
@@ -467,6 +565,25 @@ static enum q_err set_winner(struct cluster *cluster, const struct view *view, i
     return node_set_copy(&cluster->winner, &member->reported.membership);
 }
 
+/*
+ * An absent node with an extended lease casts YES in any ring, at once. So its rival is refused instead of
+ * being kept waiting: while votequorum waits for a vote, it shows the previous ring's answer.
+ */
+static void refuse_rivals(struct cluster *cluster, struct verdict *verdict)
+{
+    const struct member *holder = verdict->winner != VERDICT_NOBODY ? extended_find_obstacle(cluster) : NULL;
+
+    if (holder == NULL)
+        return;
+    cluster->waits_for = holder->node_id;
+    node_set_fini(&cluster->winner);
+    *verdict = (struct verdict){.winner = VERDICT_NOBODY, .rank = VERDICT_NONE};
+    snprintf(verdict->reason, sizeof(verdict->reason),
+             "node %u may still be running with an extended lease. If it is off, run on the arbiter: "
+             "corosync-qnetd-tool -c %s --confirm-off %u",
+             holder->node_id, cluster->label, holder->node_id);
+}
+
 static void decide(struct arbiter *a, struct cluster *cluster, const struct view *view)
 {
     struct verdict verdict;
@@ -477,6 +594,7 @@ static void decide(struct arbiter *a, struct cluster *cluster, const struct view
         a->out->failed = true;
         return;
     }
+    refuse_rivals(cluster, &verdict);
     if (strcmp(verdict.reason, cluster->verdict.reason) != 0) {
         emit_decision(a, cluster, "%s", verdict.reason);
         cluster->decided_ms = a->now_ms;
@@ -501,10 +619,12 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
     struct view_storage storage;
 
     if (algorithm_table[cluster->algorithm].decide == NULL) {
-        schedule(a, cluster);
+        conclude(a, cluster);
         return;
     }
-    switch (view_build(cluster, forced, &storage)) {
+    agreement_review(a, cluster);
+    cluster->waits_for = 0;
+    switch (view_build(cluster, forced, a->now_ms, &storage)) {
     case VIEW_EMPTY:
         set_phase(cluster, CLUSTER_EMPTY);
         cluster->unstable_until_ms = ARBITER_NEVER;
@@ -527,7 +647,7 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
         a->out->failed = true;
         break;
     }
-    schedule(a, cluster);
+    conclude(a, cluster);
     view_fini(&storage);
 }
 
@@ -543,7 +663,7 @@ void delivery_on_new_lists(const struct arbiter *a, struct cluster *cluster)
 static void end_of_vote(struct member *member)
 {
     member->vote.withdrawing = false;
-    if (member->grant.state == GRANT_HELD)
+    if (member->grant.state == GRANT_HELD && member->grant.extended_s == 0)
         member->grant.state = GRANT_NONE;
 }
 
@@ -554,6 +674,8 @@ void delivery_on_confirmation(struct arbiter *a, struct session *session, uint32
     if (!member->vote.unconfirmed || seq != member->vote.seq)
         return;
     member->vote.unconfirmed = false;
+    if (extended_on_confirmation(a, session->cluster, member))
+        conclude(a, session->cluster);
     if (member->vote.verdict != WIRE_VOTE_NACK)
         return;
     if (a->settings.strict && member->reported.has_quorum && member->reported.quorate) {
@@ -635,6 +757,7 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
 {
     uint64_t until = 0;
 
+    extended_on_departure(a, cluster, member, how);
     if (member->grant.state != GRANT_NONE)
         until = lease_expiry_ms(member, &a->settings, cluster->algorithm, how, a->now_ms);
     if (member->grant.state ==
@@ -645,7 +768,8 @@ void delivery_on_departure(struct arbiter *a, struct cluster *cluster, struct me
         until = latest(until, member->vote.withdrawing_until_ms);
     member->conn = 0;
     cluster->connected_count--;
-    if (until <= a->now_ms) {
+    until = latest(until, a->now_ms);
+    if (latest(until, member->grant.extended_until_ms) <= a->now_ms) {
         cluster->expiring_count -= member->grant.state == GRANT_EXPIRING;
         cluster_remove_member(cluster, member);
         return;
@@ -667,9 +791,11 @@ static bool drop_expired_grants(struct arbiter *a, struct cluster *cluster)
 
     for (struct member *m = cluster->members; m != NULL; m = next) {
         next = m->next;
-        if (m->grant.state != GRANT_EXPIRING || m->grant.until_ms > a->now_ms)
+        if (m->grant.state != GRANT_EXPIRING || grant_end_ms(&m->grant) > a->now_ms)
             continue;
         m->grant.state = GRANT_NONE;
+        m->grant.extended_s = m->vote.extended_s = 0;
+        m->grant.extended_until_ms = 0;
         m->grant.restored = false;
         cluster->expiring_count--;
         ended = true;
@@ -691,11 +817,21 @@ void delivery_on_deadline(struct arbiter *a, struct cluster *cluster)
 {
     end_withdrawals(a, cluster);
     if (drop_expired_grants(a, cluster) && cluster->connected_count == 0) {
-        schedule(a, cluster);
+        conclude(a, cluster);
         clusters_collect(a, cluster);
         return;
     }
     if (cluster->phase == CLUSTER_PERSISTING && a->now_ms >= cluster->record.retry_ms)
         cluster->record.retry_ms = ARBITER_NEVER;
     delivery_evaluate(a, cluster);
+}
+
+void delivery_on_node_off(struct arbiter *a, struct cluster *cluster, struct member *member)
+{
+    emit_decision(a, cluster, "an administrator has confirmed that node %u is off: its grant has ended",
+                  member->node_id);
+    cluster->expiring_count--;
+    cluster_remove_member(cluster, member);
+    delivery_evaluate(a, cluster);
+    clusters_collect(a, cluster);
 }

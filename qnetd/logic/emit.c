@@ -76,30 +76,40 @@ static void name_cluster(struct arbiter *a, struct arbiter_action *action, const
     action->name = actions_put(a->out, cluster->name.data, cluster->name.size);
 }
 
-void emit_persist(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record)
+static struct arbiter_action *add_record(struct arbiter *a, enum arbiter_action_type type,
+                                         const struct cluster *cluster, const struct grant_record *record)
 {
-    struct arbiter_action *action = add_action(a, ARBITER_ACT_PERSIST);
+    struct arbiter_action *action = add_action(a, type);
     size_t offset;
 
     name_cluster(a, action, cluster);
     offset = a->out->data.size;
     grant_record_encode(&a->out->data, record);
     action->data = actions_since(a->out, offset);
-    action->generation = cluster->record.generation;
+    return action;
+}
+
+void emit_persist(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record)
+{
+    add_record(a, ARBITER_ACT_PERSIST, cluster, record)->generation = cluster->record.generation;
+}
+
+void emit_save(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record)
+{
+    add_record(a, ARBITER_ACT_SAVE, cluster, record)->generation = cluster->durable.generation;
 }
 
 void emit_forget(struct arbiter *a, const struct cluster *cluster)
 {
-    struct grant_record record = {.name = cluster->name, .incomplete = cluster->record.incomplete};
-    struct arbiter_action *action = add_action(a, ARBITER_ACT_FORGET);
-    size_t offset;
+    struct grant_record record = {
+        .name = cluster->name, .incomplete = cluster->record.incomplete, .agreement = cluster->agreement};
 
-    name_cluster(a, action, cluster);
-    if (!a->settings.shared)
-        return;
-    offset = a->out->data.size;
-    grant_record_encode(&a->out->data, &record);
-    action->data = actions_since(a->out, offset);
+    if (cluster->agreement.id != 0)
+        record.active = cluster->granted.nodes;
+    if (a->settings.shared)
+        add_record(a, ARBITER_ACT_FORGET, cluster, &record);
+    else
+        name_cluster(a, add_action(a, ARBITER_ACT_FORGET), cluster);
 }
 
 void emit_claim(struct arbiter *a, struct wire_bytes name)

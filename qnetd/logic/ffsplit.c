@@ -16,7 +16,8 @@ static bool has_majority(const struct view *view, const struct view_partition *p
 
 static bool has_half(const struct view *view, const struct view_partition *partition)
 {
-    return 2 * (uint64_t)partition->members.count == view->config->count && !partition->disputed;
+    return 2 * (uint64_t)partition->members.count == view->config->count && !partition->disputed &&
+           !partition->promised;
 }
 
 void ffsplit_decide(const struct view *view, struct verdict *verdict)
@@ -37,6 +38,10 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
         return;
     }
     best = ranking_best(view, has_half);
+    if (best.winner == VERDICT_NOBODY && view_is_promised(view)) {
+        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, VERDICT_PROMISED);
+        return;
+    }
     if (best.winner == VERDICT_NOBODY) {
         snprintf(why, sizeof(why), "%sno partition has %shalf of the %u nodes",
                  view_is_disputed(view) ? "nodes do not agree on the membership, " : "",

@@ -9,6 +9,9 @@
  *   config 1,2,3              the nodes configured then, likewise
  *   incomplete                others may hold a vote, too (only where several arbiters share the records)
  *   holder 1 19000            node id, lease in milliseconds; ascending, one line each
+ *   agreement 8c01d2e3f4a5b6c7 300 5807 1,2
+ *                             ID, seconds, the longest ordinary lease in milliseconds, nodes; no line: none
+ *   extended 1 300            node id, extended lease in seconds; ascending, one line each
  *   end 9f3a00c1              CRC-32 (IEEE) of everything before this line
  */
 #include "qnetd/logic/grant_record.h"
@@ -33,6 +36,8 @@ void grant_record_fini(struct grant_record *record)
     node_set_fini(&record->active);
     node_set_fini(&record->config);
     free(record->holders);
+    node_set_fini(&record->agreement.nodes);
+    free(record->extended);
     grant_record_init(record);
 }
 
@@ -74,12 +79,33 @@ static void put_set(struct q_buf *buf, const char *before, const struct node_set
         put_number(buf, i == 0 ? "" : ",", set->ids[i]);
 }
 
+static void put_durable(struct q_buf *buf, const struct grant_record *record)
+{
+    const struct agreement *agreement = &record->agreement;
+    char text[32];
+
+    if (agreement->id != 0) {
+        snprintf(text, sizeof(text), "agreement %016llx", (unsigned long long)agreement->id);
+        put(buf, text);
+        put_number(buf, " ", agreement->seconds);
+        put_number(buf, " ", agreement->lease_ms);
+        put_set(buf, " ", &agreement->nodes);
+        put(buf, "\n");
+    }
+    for (uint32_t i = 0; i < record->extended_count; i++) {
+        put_number(buf, "extended ", record->extended[i].node_id);
+        put_number(buf, " ", record->extended[i].seconds);
+        put(buf, "\n");
+    }
+}
+
 void grant_record_encode(struct q_buf *buf, const struct grant_record *record)
 {
     size_t begin = buf->size;
     char text[32], identity[CLUSTER_IDENTITY_TEXT_SIZE];
 
     assert(record->holder_count <= GRANT_RECORD_HOLDERS_MAX);
+    assert(record->extended_count <= GRANT_RECORD_HOLDERS_MAX);
     put(buf, FIRST_LINE "cluster ");
     for (size_t i = 0; i < record->name.size; i++) {
         snprintf(text, sizeof(text), "%02x", record->name.data[i]);
@@ -98,6 +124,7 @@ void grant_record_encode(struct q_buf *buf, const struct grant_record *record)
         put_number(buf, " ", record->holders[i].lease_ms);
         put(buf, "\n");
     }
+    put_durable(buf, record);
     if (buf->failed)
         return;
     snprintf(text, sizeof(text), "end %08x\n", crc32_ieee(q_buf_bytes(buf) + begin, buf->size - begin));
@@ -222,6 +249,47 @@ static enum q_err take_holders(struct cursor *cursor, struct grant_record *recor
     return Q_OK;
 }
 
+static enum q_err take_agreement(struct cursor *cursor, struct agreement *agreement)
+{
+    enum q_err err;
+
+    if (!take(cursor, "agreement "))
+        return Q_OK;
+    for (int i = 0; i < 16; i++) {
+        int digit = cursor->at < cursor->end ? hex_digit(*cursor->at++) : -1;
+
+        if (digit < 0)
+            return Q_ERR_INVALID;
+        agreement->id = agreement->id << 4 | (uint64_t)digit;
+    }
+    if (agreement->id == 0 || !take(cursor, " ") || !take_number(cursor, &agreement->seconds) ||
+        !take(cursor, " ") || !take_number(cursor, &agreement->lease_ms) || !take(cursor, " "))
+        return Q_ERR_INVALID;
+    err = take_set(cursor, &agreement->nodes);
+    return err == Q_OK && !take(cursor, "\n") ? Q_ERR_INVALID : err;
+}
+
+static enum q_err take_extended(struct cursor *cursor, struct grant_record *record)
+{
+    while (take(cursor, "extended ")) {
+        struct extended_holder holder, *all;
+
+        if (record->extended_count == GRANT_RECORD_HOLDERS_MAX || !take_number(cursor, &holder.node_id) ||
+            !take(cursor, " ") || !take_number(cursor, &holder.seconds) || !take(cursor, "\n") ||
+            holder.seconds == 0)
+            return Q_ERR_INVALID;
+        if (record->extended_count > 0 &&
+            holder.node_id <= record->extended[record->extended_count - 1].node_id)
+            return Q_ERR_INVALID;
+        all = realloc(record->extended, (record->extended_count + 1) * sizeof(*all));
+        if (all == NULL)
+            return Q_ERR_NO_MEMORY;
+        record->extended = all;
+        all[record->extended_count++] = holder;
+    }
+    return Q_OK;
+}
+
 static enum q_err decode(struct grant_record *record, const uint8_t *bytes, size_t size)
 {
     struct cursor cursor = {bytes, bytes + size};
@@ -249,6 +317,10 @@ static enum q_err decode(struct grant_record *record, const uint8_t *bytes, size
         return Q_ERR_INVALID;
     record->incomplete = take(&cursor, "incomplete\n");
     err = take_holders(&cursor, record);
+    if (err == Q_OK)
+        err = take_agreement(&cursor, &record->agreement);
+    if (err == Q_OK)
+        err = take_extended(&cursor, record);
     if (err != Q_OK)
         return err;
     snprintf(end, sizeof(end), "end %08x\n", crc32_ieee(bytes, (size_t)(cursor.at - bytes)));

@@ -4,6 +4,9 @@
  * most after the arbiter's death, and which partition was active last. Pure. One record is one small file,
  * replaced atomically before an ACK leaves (docs/safety.md). The encoding is text, closed by a checksum;
  * anything damaged is refused as a whole, which the shell reports as incomplete knowledge.
+ *
+ * The agreement and the extended leases must also survive a reboot. A single arbiter keeps them in a second
+ * record of the same format (durable.c); in etcd, one record holds everything.
  */
 #ifndef QUORATE_QNETD_LOGIC_GRANT_RECORD_H
 #define QUORATE_QNETD_LOGIC_GRANT_RECORD_H
@@ -26,6 +29,19 @@ struct grant_holder {
     uint32_t lease_ms; /* its vote is gone this long after the arbiter last heard it, margins included */
 };
 
+struct extended_holder {
+    uint32_t node_id;
+    uint32_t seconds; /* the whole length of its extended lease; not 0 */
+};
+
+/* What all nodes of a cluster have stored on their disks, and the arbiter has recorded (agreement.c). */
+struct agreement {
+    uint64_t id;           /* 0: there is none */
+    uint32_t seconds;      /* of an extended lease; 0: none may be offered */
+    uint32_t lease_ms;     /* the longest ordinary lease of any node, margins included */
+    struct node_set nodes; /* the configured nodes */
+};
+
 struct grant_record {
     struct wire_bytes name;           /* cluster */
     struct cluster_identity identity; /* to which the name is bound; may be none */
@@ -34,6 +50,9 @@ struct grant_record {
     struct grant_holder *holders;     /* ascending node id */
     uint32_t holder_count;
     bool incomplete; /* others may hold a vote, too: from before this arbiter served the cluster */
+    struct agreement agreement;
+    struct extended_holder *extended; /* ascending node id */
+    uint32_t extended_count;
 };
 
 void grant_record_init(struct grant_record *record);
@@ -42,7 +61,7 @@ void grant_record_fini(struct grant_record *record);
 /*
  * Appends the encoding; buf->failed without memory. What is written can be decoded, whatever clients have
  * said: a set with more ids than may be is written as not known. There must be no more than
- * GRANT_RECORD_HOLDERS_MAX holders.
+ * GRANT_RECORD_HOLDERS_MAX holders of either kind.
  */
 void grant_record_encode(struct q_buf *buf, const struct grant_record *record);
 

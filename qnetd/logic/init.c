@@ -107,6 +107,9 @@ static void fill_member(struct arbiter *a, struct session *session, struct membe
     member->instance = init->instance;
     member->heard_ms = a->now_ms;
     member->joined_ms = a->now_ms;
+    member->has_state = member->has_lease && (message->present & WIRE_HAS_DEVICE_STATE) != 0;
+    member->state = member->has_state ? init->state : (struct wire_device_state){0};
+    arrival_on_join(member, a->now_ms);
     member->reported.keep_active_partition = a->settings.keep_active_partition;
     member->reported.ring = init->ring_id;
 }
@@ -370,4 +373,6 @@ void init_on_message(struct arbiter *a, struct session *session, const struct wi
                       : session->secured     ? " over TLS"
                                              : " in plain text",
                       wire_algorithm_name(message->u.init.algorithm), message->u.init.heartbeat_ms);
+    if (extended_on_join(a, session->cluster, session->member))
+        delivery_evaluate(a, session->cluster);
 }

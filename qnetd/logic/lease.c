@@ -38,6 +38,14 @@ uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settin
     return clamp_u32(bound + bound * OWN_MARGIN_PERCENT / 100 + OWN_MARGIN_FIXED_MS);
 }
 
+/* H of an upstream device with this member's quorum.device.timeout. */
+static uint32_t upstream_heartbeat_ms(const struct member *member, const struct arbiter_settings *settings)
+{
+    uint64_t heartbeat_ms = (uint64_t)member->state.device_timeout_ms * 4 / 5;
+
+    return heartbeat_ms < settings->heartbeat_ms_max ? (uint32_t)heartbeat_ms : settings->heartbeat_ms_max;
+}
+
 uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbiter_settings *settings)
 {
     uint32_t own = lease_bound_ms(member, settings);
@@ -46,6 +54,8 @@ uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbite
 
     if (member->has_lease && heartbeat_ms < LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS)
         heartbeat_ms = LEASE_UPSTREAM_HEARTBEAT_DEFAULT_MS;
+    if (member->has_state && upstream_heartbeat_ms(member, settings) > heartbeat_ms)
+        heartbeat_ms = upstream_heartbeat_ms(member, settings);
     upstream = upstream_bound_ms(heartbeat_ms, settings);
     return own > upstream ? own : upstream;
 }

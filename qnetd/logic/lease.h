@@ -37,9 +37,8 @@ uint32_t lease_bound_ms(const struct member *member, const struct arbiter_settin
 
 /*
  * The longest that some other node of this member's cluster can cast an ACK of which nothing is known but
- * that it was given. It may run either device. Where quorum.device.timeout is set, both have the same
- * heartbeat interval; where it is not, ours has a shorter one than the upstream device. Nothing that a device
- * of ours says tells these cases apart.
+ * that it was given. It may run either device. An upstream device has the longer heartbeat
+ * interval, which follows from the quorum.device.timeout that our device reports.
  */
 uint32_t lease_unknown_bound_ms(const struct member *member, const struct arbiter_settings *settings);
 

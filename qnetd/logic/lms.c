@@ -10,10 +10,10 @@
 #include "qnetd/logic/ranking.h"
 #include "qnetd/logic/verdict.h"
 
-static bool undisputed(const struct view *view, const struct view_partition *partition)
+static bool may_win(const struct view *view, const struct view_partition *partition)
 {
     (void)view;
-    return !partition->disputed;
+    return !partition->disputed && !partition->promised;
 }
 
 /*
@@ -37,10 +37,12 @@ void lms_decide(const struct view *view, struct verdict *verdict)
     if (view_is_disputed(view))
         best = ranking_best(view, majority);
     if (best.winner == VERDICT_NOBODY)
-        best = ranking_best(view, undisputed);
+        best = ranking_best(view, may_win);
     if (best.winner == VERDICT_NOBODY) {
         verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE,
-                    "nodes do not agree on the membership, no partition has more than half of them");
+                    view_is_promised(view)
+                        ? VERDICT_PROMISED
+                        : "nodes do not agree on the membership, no partition has more than half of them");
         return;
     }
     if (view->partition_count == 1)

@@ -97,6 +97,7 @@ void emit_error(struct arbiter *a, struct session *session, enum wire_error erro
                 const struct wire_message *about);
 void emit_start_tls(struct arbiter *a, const struct session *session);
 void emit_persist(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record);
+void emit_save(struct arbiter *a, const struct cluster *cluster, const struct grant_record *record);
 void emit_forget(struct arbiter *a, const struct cluster *cluster);
 void emit_claim(struct arbiter *a, struct wire_bytes name);
 void emit_session_note(struct arbiter *a, int priority, const struct session *session, const char *format,
@@ -158,7 +159,7 @@ struct cluster *clusters_find(const struct arbiter *a, struct wire_bytes name);
 struct cluster *clusters_find_id(const struct arbiter *a, uint64_t id);
 /* NULL without memory. */
 struct cluster *clusters_add(struct arbiter *a, struct wire_bytes name);
-/* Frees the cluster if nobody is connected and no expiring grant is left. */
+/* If the cluster is idle, forgets all but its agreement; frees it if it has none. */
 void clusters_collect(struct arbiter *a, struct cluster *cluster);
 void clusters_free_all(struct arbiter *a);
 
@@ -192,7 +193,8 @@ struct view_storage {
  */
 bool view_names_too_many(const struct cluster *cluster, const struct node_set *list, uint32_t max);
 /* Builds the view of the committed reports. `forced`: contradictions no longer hold a decision up. */
-enum view_state view_build(const struct cluster *cluster, bool forced, struct view_storage *storage);
+enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t now_ms,
+                           struct view_storage *storage);
 void view_fini(struct view_storage *storage);
 
 /* ---- delivery.c: from reports to votes ---- */
@@ -211,6 +213,8 @@ void delivery_on_relapse(struct arbiter *a, struct session *session);
 void delivery_on_persisted(struct arbiter *a, struct cluster *cluster, uint64_t generation,
                            enum arbiter_persist_result result);
 void delivery_on_deadline(struct arbiter *a, struct cluster *cluster);
+/* The administrator says that this disconnected node is off: its grant ends. May free the cluster. */
+void delivery_on_node_off(struct arbiter *a, struct cluster *cluster, struct member *member);
 /* Emits the PERSIST actions of the step. */
 void delivery_finish_step(struct arbiter *a);
 /*
@@ -247,9 +251,74 @@ bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster)
  * its answer releases ACKs, and a reply of this step that says "wait" must not overtake them.
  */
 void record_begin(struct arbiter *a, struct cluster *cluster);
-/* Emits it, at the end of the step. False without memory. */
+/* settings.shared: the record is written again when the step ends, because its durable part has changed. */
+void record_refresh(struct arbiter *a, struct cluster *cluster);
+/* Emits it, at the end of the step. */
 void record_emit(struct arbiter *a, struct cluster *cluster);
 /* The answer. False: to an earlier record than the newest. */
 bool record_on_persisted(struct cluster *cluster, uint64_t generation, enum arbiter_persist_result result);
+
+/* ---- arrival.c: which of several returning nodes comes first ---- */
+
+/* The member has completed INIT. */
+void arrival_on_join(struct member *member, uint64_t now_ms);
+/* A message has come from the member. True if it was silent before, so that the cluster must decide again. */
+bool arrival_on_message(struct member *member, uint64_t now_ms);
+void arrival_on_verdict(struct member *member, enum wire_vote vote);
+/* Sets `resumes` and `defers` of a partition, given one more of its reporting members. */
+void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
+                        const struct member *member, uint64_t now_ms);
+/* Until when the winning partition waits for others; 0: it does not; ARBITER_NEVER: until it is heard. */
+uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
+                               uint64_t now_ms);
+/* When a member stops counting as new, if that can change the verdict; otherwise ARBITER_NEVER. */
+uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
+
+/* ---- agreement.c: what the nodes have stored on their disks ---- */
+
+/* Before a decision: brings the agreement into line with the connected nodes. */
+void agreement_review(struct arbiter *a, struct cluster *cluster);
+/* After a decision: takes the next step towards a new agreement, if one is needed. */
+void agreement_negotiate(struct arbiter *a, struct cluster *cluster);
+
+/* ---- extended.c: who holds an extended lease ---- */
+
+/* How long the other node must have been gone, unless it shut down cleanly. */
+#define EXTENDED_DELAY_MS 10000
+
+/* An absent node may hold an extended lease of this length, counted from now. NULL without memory. */
+struct member *extended_assume(struct arbiter *a, struct cluster *cluster, uint32_t node_id,
+                               uint32_t seconds);
+/* The member has completed INIT. True if it is the sole holder, so that the cluster must decide again. */
+bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
+/* The member's connection has ended; called before its grant begins to expire. */
+void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
+                           enum arbiter_disconnect how);
+/* The member has confirmed the newest VOTE_INFO. True if that has shortened its extended lease. */
+bool extended_on_confirmation(struct arbiter *a, struct cluster *cluster, struct member *member);
+/* Decides who is to be offered an extended lease: sets planned_s of all members. */
+void extended_plan(const struct arbiter *a, struct cluster *cluster);
+/* The extended lease that an ACK for this member may carry now, in seconds; 0: none. */
+uint32_t extended_offer_s(const struct cluster *cluster, const struct member *member);
+/* Tells the devices which extended lease they would be offered, if that has changed. */
+void extended_announce(struct arbiter *a, struct cluster *cluster);
+/* The absent node whose extended lease keeps the vote from the winners; NULL: none. */
+const struct member *extended_find_obstacle(const struct cluster *cluster);
+uint64_t extended_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
+
+/* ---- durable.c: what must survive a reboot ---- */
+
+/* Writes the durable record if it has changed, unless a write is under way or has just failed. */
+void durable_update(struct arbiter *a, struct cluster *cluster);
+/* Adds the durable part to a record that is about to be emitted. The caller frees record->extended. */
+void durable_add_to(struct arbiter *a, struct cluster *cluster, struct grant_record *record);
+void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok);
+/* Takes over the durable part of a record, if it has one. */
+enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record);
+/* Whether the disk has the present agreement and extended leases. */
+bool durable_is_current(const struct cluster *cluster);
+/* Whether ACKs have to wait for the disk. */
+bool durable_is_awaited(const struct cluster *cluster, uint64_t now_ms);
+uint64_t durable_deadline_ms(const struct cluster *cluster, uint64_t now_ms);
 
 #endif

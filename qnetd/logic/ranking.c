@@ -38,7 +38,11 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
 {
     switch (criterion) {
     case RANKING_RECOVERY:
+        if (partition->resumes)
+            return 2;
         return view->recovering && partition->incumbent ? 1 : 0;
+    case RANKING_ARRIVAL:
+        return partition->defers ? 0 : 1;
     case RANKING_SCORE:
         return (int64_t)partition->reporting + partition->pass - partition->fail;
     case RANKING_REPORTING:
@@ -130,7 +134,10 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
 
     switch (result->decided_by) {
     case RANKING_RECOVERY:
-        snprintf(text, size, "held the vote before the restart");
+        snprintf(text, size, winner->resumes ? "still holds the vote" : "held the vote before the restart");
+        return;
+    case RANKING_ARRIVAL:
+        snprintf(text, size, "the rival has only just connected");
         return;
     case RANKING_SCORE:
         snprintf(text, size, "score %lld against %lld (reporting + heuristics pass - fail)",

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The order in which rival partitions are preferred, shared by all algorithms:
- * whoever held the vote before a restart (only until all of them are back), then score = reporting +
+ * whoever held the vote before an outage (only until all of them are back), then whoever has not only just
+ * arrived, then score = reporting +
  * heuristics pass - heuristics fail, then reporting nodes, then keep-active-partition, then the tie-breaker,
  * then the lowest reporting node id (only reached when the tie-breaker names no node of the rivals). Pure and
  * total: two disjoint partitions never compare equal.
@@ -13,6 +14,7 @@
 
 enum ranking_criterion {
     RANKING_RECOVERY,
+    RANKING_ARRIVAL,
     RANKING_SCORE,
     RANKING_REPORTING,
     RANKING_KEEP_ACTIVE,

@@ -21,6 +21,14 @@ static uint32_t lease_to_record(const struct arbiter *a, const struct member *me
                                                                     : member->grant.lease_ms;
 }
 
+/* Whether the member holds an ordinary lease, or is about to. */
+static bool is_holder(const struct cluster *cluster, const struct member *member)
+{
+    if (member->conn == 0)
+        return member->grant.lease_ms > 0; /* otherwise it is only known to hold an extended one */
+    return member->grant.state != GRANT_NONE || delivery_is_winner(cluster, member);
+}
+
 /* Whether the newest record, written or on its way, says all that must be known after a restart. */
 static bool covers(const struct arbiter *a, const struct cluster *cluster)
 {
@@ -29,12 +37,9 @@ static bool covers(const struct arbiter *a, const struct cluster *cluster)
         !cluster_identity_equal(&cluster->record.identity, &cluster->identity) ||
         (cluster->record.incomplete && !delivery_is_early(a, cluster)))
         return false;
-    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        bool holder = m->grant.state != GRANT_NONE || delivery_is_winner(cluster, m);
-
-        if (holder && (m->grant.recorded_lease_ms == 0 || m->grant.recorded_lease_ms < lease_to_record(a, m)))
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (is_holder(cluster, m) && m->grant.recorded_lease_ms < lease_to_record(a, m))
             return false;
-    }
     return true;
 }
 
@@ -48,51 +53,64 @@ bool record_is_under_way(const struct arbiter *a, const struct cluster *cluster)
     return cluster->record.in_flight && covers(a, cluster);
 }
 
-void record_begin(struct arbiter *a, struct cluster *cluster)
+void record_refresh(struct arbiter *a, struct cluster *cluster)
 {
-    cluster->record.is_written = false; /* until the answer comes */
-    cluster->record.in_flight = false;
-    cluster->record.generation++;
-    cluster->record.retry_ms = ARBITER_NEVER;
     if (cluster->record.is_due)
         return;
     cluster->record.is_due = true;
+    cluster->record.generation++;
     cluster->record.next_due = a->persist_first;
     a->persist_first = cluster;
 }
 
+void record_begin(struct arbiter *a, struct cluster *cluster)
+{
+    cluster->record.is_written = false; /* until the answer comes */
+    cluster->record.in_flight = false;
+    cluster->record.retry_ms = ARBITER_NEVER;
+    record_refresh(a, cluster);
+}
+
+/* From now on, the record is to say what the verdict in force requires. */
+static void take_verdict(struct arbiter *a, struct cluster *cluster)
+{
+    for (struct member *m = cluster->members; m != NULL; m = m->next)
+        m->grant.recorded_lease_ms = is_holder(cluster, m) ? lease_to_record(a, m) : 0;
+    if (node_set_copy(&cluster->record.active, &cluster->winner) != Q_OK ||
+        node_set_copy(&cluster->record.config, &cluster->config) != Q_OK)
+        a->out->failed = true;
+    cluster->record.identity = cluster->identity;
+    cluster->record.incomplete = a->settings.shared && delivery_is_early(a, cluster);
+}
+
 void record_emit(struct arbiter *a, struct cluster *cluster)
 {
-    struct grant_record record = {.name = cluster->name,
-                                  .active = cluster->winner,
-                                  .config = cluster->config,
-                                  .identity = cluster->identity,
-                                  .incomplete = a->settings.shared && delivery_is_early(a, cluster)};
-    uint32_t count = 0;
+    struct grant_record record = {.name = cluster->name};
+    uint32_t count = cluster->connected_count + cluster->expiring_count;
 
-    for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        count += m->grant.state != GRANT_NONE || delivery_is_winner(cluster, m);
+    if (cluster->phase == CLUSTER_PERSISTING)
+        take_verdict(a, cluster);
+    else if (!a->settings.shared)
+        return; /* the verdict has changed since record_begin */
+    record.active = cluster->record.active;
+    record.config = cluster->record.config;
+    record.identity = cluster->record.identity;
+    record.incomplete = cluster->record.incomplete;
     record.holders = calloc(count > 0 ? count : 1, sizeof(*record.holders));
     if (record.holders == NULL) {
         a->out->failed = true;
         return;
     }
-    for (struct member *m = cluster->members; m != NULL; m = m->next) {
-        bool holder = m->grant.state != GRANT_NONE || delivery_is_winner(cluster, m);
-
-        m->grant.recorded_lease_ms = holder ? lease_to_record(a, m) : 0;
-        if (holder)
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->grant.recorded_lease_ms > 0)
             record.holders[record.holder_count++] =
                 (struct grant_holder){m->node_id, m->grant.recorded_lease_ms};
-    }
-    if (node_set_copy(&cluster->record.active, &cluster->winner) != Q_OK ||
-        node_set_copy(&cluster->record.config, &cluster->config) != Q_OK)
-        a->out->failed = true;
-    cluster->record.identity = cluster->identity;
-    cluster->record.incomplete = record.incomplete;
+    if (a->settings.shared)
+        durable_add_to(a, cluster, &record);
     emit_persist(a, cluster, &record);
     cluster->record.in_flight = true;
     free(record.holders);
+    free(record.extended);
 }
 
 bool record_on_persisted(struct cluster *cluster, uint64_t generation, enum arbiter_persist_result result)

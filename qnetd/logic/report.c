@@ -321,6 +321,10 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
     }
     if (wire_has(message, WIRE_TLV_KEEP_ACTIVE_PARTITION))
         member->reported.keep_active_partition = option->keep_active_partition;
+    if (member->has_state && (message->present & WIRE_HAS_DEVICE_STATE) != 0) {
+        member->state = option->state;
+        commit(a, session, true);
+    }
     reply->type = WIRE_SET_OPTION_REPLY;
     reply->seq = message->seq;
     reply->present =

@@ -31,6 +31,14 @@ bool view_is_disputed(const struct view *view)
     return false;
 }
 
+bool view_is_promised(const struct view *view)
+{
+    for (size_t i = 0; i < view->partition_count; i++)
+        if (!view->partitions[i].promised)
+            return false;
+    return true;
+}
+
 /* Appends at *used, never past the end. */
 static void append(struct verdict *verdict, size_t *used, const char *text)
 {

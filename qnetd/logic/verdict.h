@@ -31,6 +31,9 @@ struct view_partition {
     uint32_t highest_reporting;
     bool incumbent; /* contains a node of the partition granted last */
     bool disputed;  /* another one names nodes of it too, and its ring is not older */
+    bool resumes;   /* its node has reconnected, and is still casting the vote (arrival.c) */
+    bool defers;    /* all its nodes have only just arrived (arrival.c) */
+    bool promised;  /* its only node has promised the vote to another one, and would not cast it */
 };
 
 struct view {
@@ -65,6 +68,11 @@ struct verdict {
 /* Whether the wait for agreement has run out: a disputed partition only wins with more than half of the
  * nodes. */
 bool view_is_disputed(const struct view *view);
+
+/* Whether every partition has promised the vote to another node (pre-election), and the reason to give. */
+bool view_is_promised(const struct view *view);
+#define VERDICT_PROMISED                                                                                     \
+    "the vote is promised to the other node, which was elected while the arbiter was away"
 
 /*
  * Fills the verdict; its reason reads "ALGORITHM: WHY: nodes 1,2 get the vote, nodes 3,4 | 5 do not", each

@@ -26,7 +26,7 @@ static struct view_partition *partition_of(struct view_storage *storage, const s
 }
 
 static enum q_err add_report(struct view_storage *storage, const struct cluster *cluster,
-                             const struct member *member)
+                             const struct member *member, uint64_t now_ms)
 {
     struct view_partition *partition = partition_of(storage, member);
 
@@ -40,6 +40,9 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
         partition->lowest_reporting = member->node_id;
         partition->incumbent = node_set_overlap(&partition->members, &cluster->granted.nodes);
     }
+    arrival_add_member(partition, cluster, member, now_ms);
+    partition->promised =
+        member->state.promised && partition->members.count == 1 && member->reported.config.count == 2;
     partition->reporting++;
     partition->highest_reporting = member->node_id;
     partition->pass += member->reported.heuristics == WIRE_HEURISTICS_PASS;
@@ -242,7 +245,8 @@ bool view_names_too_many(const struct cluster *cluster, const struct node_set *l
     return too_many;
 }
 
-enum view_state view_build(const struct cluster *cluster, bool forced, struct view_storage *storage)
+enum view_state view_build(const struct cluster *cluster, bool forced, uint64_t now_ms,
+                           struct view_storage *storage)
 {
     size_t reporting = count_reporting(cluster);
     bool overlap;
@@ -261,7 +265,7 @@ enum view_state view_build(const struct cluster *cluster, bool forced, struct vi
     if (gather_config(storage, cluster) != Q_OK)
         return VIEW_NO_MEMORY;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (member_is_reporting(cluster, m) && add_report(storage, cluster, m) != Q_OK)
+        if (member_is_reporting(cluster, m) && add_report(storage, cluster, m, now_ms) != Q_OK)
             return VIEW_NO_MEMORY;
     overlap = find_overlap(storage);
     if (storage->why[0] != '\0' && !forced && !MUTATION(stable_view))

@@ -248,6 +248,9 @@ void server_actions_carry_out(struct server_actions *actions, const struct actio
             else
                 state_dir_forget(actions->state, name);
             break;
+        case ARBITER_ACT_SAVE:
+            require(durable_dir_save(actions->durable, list, action));
+            break;
         case ARBITER_ACT_NOTE:
             carry_out_note(actions, list, action);
             break;

@@ -19,6 +19,7 @@
 #include "qnetd/server/decisions.h"
 #include "qnetd/server/identity.h"
 #include "qnetd/server/note_log.h"
+#include "qnetd/state/durable_dir.h"
 #include "qnetd/state/state_dir.h"
 
 struct server_actions {
@@ -29,6 +30,7 @@ struct server_actions {
     struct note_log *note_log;
     struct decisions *decisions;
     struct state_dir *state;
+    struct durable_dir *durable;
     struct etcd_group *group; /* NULL for a single arbiter, whose records go to `state` */
 
     struct arbiter_event *events; /* outcomes, oldest first */

@@ -692,6 +692,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
         .note_log = &server->note_log,
         .decisions = &server->decisions,
         .state = server->state,
+        .durable = server->durable,
     };
     actions_init(&server->action_list, sizeof(struct arbiter_action));
     note_log_init(&server->note_log);

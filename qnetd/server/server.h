@@ -49,6 +49,7 @@ struct server {
     struct enrolment *enrolment;
     const struct revocation_watch *revoked;
     struct state_dir *state;
+    struct durable_dir *durable;
 
     struct etcd_group *group; /* NULL for a single arbiter */
 

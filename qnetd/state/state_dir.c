@@ -156,7 +156,7 @@ static const char *why_incomplete(struct state_dir *state, const struct pid_lock
         return "the state directory cannot be read";
     if (summary.damaged_count > 0 && state->known_marker)
         return "a state file was damaged";
-    return state_marker_doubt(marker, state->boot_id, clock_boot_ms(), summary.longest_lease_ms, lock);
+    return state_marker_doubt(marker, state->boot_id, clock_monotonic_ms(), summary.longest_lease_ms, lock);
 }
 
 static bool knows_everything(const struct state_dir *state)
@@ -197,7 +197,7 @@ static bool write_marker(const struct state_dir *state, bool trusted, const stru
         .trusted = trusted,
         .unknown_since_ms = knows_everything(state) ? 0 : state->unknown_since_ms,
         .clean = clean != NULL,
-        .alive_ms = clock_boot_ms(),
+        .alive_ms = clock_monotonic_ms(),
         .lock = state->lock,
         .directory = clean != NULL ? *clean : (struct pid_lock_trace){.pid = -1},
     };

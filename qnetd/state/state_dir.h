@@ -43,11 +43,10 @@ struct state_dir {
     int marker_fd; /* -1: no marker, so no later start will trust the records */
     char boot_id[40];
     struct pid_lock_trace lock;
-    bool records_grants; /* every ACK has been recorded before it leaves */
-    bool known_marker;   /* at the start: readable and of this boot */
-    uint64_t
-        unknown_since_ms;    /* CLOCK_MONOTONIC: grants from before this time may not be known; 0: all are */
-    uint64_t unknown_ms_max; /* after this long they have all ended */
+    bool records_grants;       /* every ACK has been recorded before it leaves */
+    bool known_marker;         /* at the start: readable and of this boot */
+    uint64_t unknown_since_ms; /* CLOCK_BOOTTIME: grants from before this time may not be known; 0: all are */
+    uint64_t unknown_ms_max;   /* after this long they have all ended */
     char (*failed_names)[STATE_DIR_NAME_SIZE]; /* records that could not be written */
     size_t failed_count;
     bool failed_list_lost;    /* no memory for the list */

@@ -17,7 +17,7 @@
 struct state_marker {
     char boot_id[40];
     bool trusted; /* the writer has recorded every grant it knew */
-    /* When the first arbiter in an unbroken chain started without knowing earlier grants, CLOCK_MONOTONIC; 0:
+    /* When the first arbiter in an unbroken chain started without knowing earlier grants, CLOCK_BOOTTIME; 0:
      * all of them knew everything. A restart must not shorten the startup grace period that such a start
      * demands.
      */

@@ -22,6 +22,7 @@ struct filter {
     uint64_t since;  /* decisions */
     uint64_t offset; /* list in JSON */
     uint64_t limit;
+    uint64_t node; /* confirm-off */
     struct wire_bytes cluster_name;
 };
 
@@ -34,6 +35,8 @@ static uint64_t *find_number(struct filter *filter, const struct control_request
         return &filter->offset;
     if (control_request_is(request, index, "limit"))
         return &filter->limit;
+    if (control_request_is(request, index, "node"))
+        return &filter->node;
     return NULL;
 }
 
@@ -114,6 +117,30 @@ static void on_history(void *context, const struct control_request *request, str
     history_write(source->history, source->now_ms, source->now_wall_ms, &reply->body);
 }
 
+static void on_confirm_off(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    static const char *const refusals[] = {
+        [ARBITER_NODE_OFF_NO_GRANT] =
+            "This arbiter knows of no vote held by that node. Check the cluster name and the node ID",
+        [ARBITER_NODE_OFF_CONNECTED] = "That node is not off: it is connected to the arbiter",
+        [ARBITER_NODE_OFF_IN_RING] = "That node is not off: another node reports it as a member"};
+    const struct status_source *source = context;
+    struct filter filter = read_filter(request);
+    struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF,
+                                  .u.node_off = {filter.cluster_name, (uint32_t)filter.node}};
+
+    if (filter.cluster_name.data == NULL || filter.node == 0 || filter.node > UINT32_MAX) {
+        reply->error = "A cluster and a node ID are required";
+        return;
+    }
+    reply->error =
+        refusals[arbiter_check_node_off(source->arbiter, filter.cluster_name, (uint32_t)filter.node)];
+    if (reply->error != NULL)
+        return;
+    source->step(source->step_context, &event);
+    text_append(&reply->body, "The vote of node %u has ended.\n", event.u.node_off.node_id);
+}
+
 enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct control_server **out,
                         struct q_failure *why)
 {
@@ -123,6 +150,7 @@ enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct co
         {"overview", on_overview, "Can't get the clusters"},
         {"decisions", on_decisions, "Can't get QNetd decisions"},
         {"history", on_history, "Can't get what the nodes reported"},
+        {"confirm-off", on_confirm_off, "Can't end the vote"},
         {"shutdown", control_on_shutdown, "Can't shut down"},
     };
     struct control_server_config config = {

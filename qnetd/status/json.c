@@ -231,9 +231,10 @@ static json_t *member_value(const struct status_source *source, const struct clu
                   member->conn != 0, "reporting", member_is_reporting(cluster, member), "effective_vote",
                   member->grant.state == GRANT_NONE ? "NACK" : "ACK", "grant",
                   status_grant_text((int)member->grant.state), "ghost_until",
-                  is_expiring ? moment_value(source, member->grant.until_ms) : json_null(),
+                  is_expiring ? moment_value(source, grant_end_ms(&member->grant)) : json_null(),
                   "from_before_restart", member->grant.restored);
 
+    object = with(object, json_pack("{s:o}", "extended_lease", q_json_lease(member->grant.extended_s)));
     return member->conn != 0 ? with_connection(object, source, member) : object;
 }
 
@@ -310,7 +311,7 @@ static uint64_t phase_until_ms(const struct cluster *cluster)
 
 static json_t *cluster_value(const struct status_source *source, const struct cluster *cluster)
 {
-    char identity[CLUSTER_IDENTITY_TEXT_SIZE];
+    char identity[CLUSTER_IDENTITY_TEXT_SIZE], text[STATUS_WARNING_SIZE];
     json_t *object, *nodes = json_array();
 
     cluster_identity_text(&cluster->identity, identity);
@@ -329,6 +330,10 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
                        quarantine_value(source, arbiter_grace_period_end_ms(source->arbiter, cluster)),
                        "reason", text_or_null(cluster->verdict.reason), "decided",
                        moment_value(source, cluster->decided_ms)));
+    object =
+        with(object, json_pack("{s:o, s:o}", "without_arbiter",
+                               text_value(status_without_arbiter(source, cluster, text)), "waits_for_node",
+                               cluster->waits_for == 0 ? json_null() : number(cluster->waits_for)));
     return with(object, json_pack("{s:o, s:o, s:o, s:o}", "winner", q_json_nodes(&cluster->winner),
                                   "last_granted", q_json_nodes(&cluster->granted.nodes), "partitions",
                                   partitions_value(cluster), "nodes", nodes));

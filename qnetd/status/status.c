@@ -63,6 +63,72 @@ const char *status_refusals(const struct status_source *source, char text[STATUS
     return text;
 }
 
+static void describe_holder(const struct status_source *source, const struct member *holder,
+                            char text[STATUS_WARNING_SIZE])
+{
+    char length[WIRE_DURATION_TEXT_SIZE], until[CLOCK_TEXT_SIZE];
+
+    if (holder->grant.state == GRANT_HELD) {
+        snprintf(text, STATUS_WARNING_SIZE, "Node %u keeps the vote %s even if the arbiter fails.",
+                 holder->node_id, wire_duration_text(holder->grant.extended_s, length));
+    } else if (grant_end_ms(&holder->grant) == ARBITER_NEVER) {
+        snprintf(text, STATUS_WARNING_SIZE, "Node %u is away and may keep the vote indefinitely.",
+                 holder->node_id);
+    } else {
+        clock_text_s((time_t)(status_wall_ms(source, grant_end_ms(&holder->grant)) / 1000), until);
+        snprintf(text, STATUS_WARNING_SIZE, "Node %u is away and may keep the vote until %s.",
+                 holder->node_id, until);
+    }
+}
+
+/* Why this connected node cannot get an extended lease; NULL: it can. */
+static const char *why_no_extended_lease(const struct status_source *source, const struct cluster *cluster,
+                                         const struct member *member)
+{
+    if (!source->settings->logic.strict)
+        return "the arbiter runs with vote_lease=packaged";
+    if (member->reported.config.count != 2)
+        return "only two-node clusters get one";
+    if (!member->has_state)
+        return "a node runs the upstream device";
+    if (!member->tls_cert_verified)
+        return "a node has no certificate";
+    if (member->state.setting_s == 0)
+        return "quorum.device.net.without_arbiter is 0";
+    if (cluster->durable.failed)
+        return "the arbiter cannot write to its disk";
+    return NULL;
+}
+
+const char *status_without_arbiter(const struct status_source *source, const struct cluster *cluster,
+                                   char text[STATUS_WARNING_SIZE])
+{
+    uint32_t available_s = cluster->connected_count > 0 ? WIRE_FOREVER_S : 0;
+    char length[WIRE_DURATION_TEXT_SIZE];
+    const char *why = NULL;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (m->grant.extended_s > 0) {
+            describe_holder(source, m, text);
+            return text;
+        }
+        if (m->conn != 0 && m->vote.available_s < available_s)
+            available_s = m->vote.available_s;
+        if (why == NULL && member_is_reporting(cluster, m))
+            why = why_no_extended_lease(source, cluster, m);
+    }
+    if (available_s > 0)
+        snprintf(text, STATUS_WARNING_SIZE,
+                 "A node that is left alone keeps the vote %s even if the arbiter fails.",
+                 wire_duration_text(available_s, length));
+    else
+        snprintf(text, STATUS_WARNING_SIZE, "No extended lease: %s.",
+                 why != NULL
+                     ? why
+                     : "the nodes have not agreed to one; both must be connected, with writable disks");
+    return text;
+}
+
 __attribute__((format(printf, 2, 3))) static void warn(struct status_warnings *warnings, const char *format,
                                                        ...)
 {
@@ -111,6 +177,9 @@ void status_warnings(const struct status_source *source, struct status_warnings 
         warn(warnings, "State directory %s %s: a restart will make clusters wait",
              state->path == NULL ? "" : state->path,
              state_dir_status(state) == STATE_DIR_OFF ? "cannot be used" : "cannot be written");
+    if (source->durable != NULL && source->durable->error != 0)
+        warn(warnings, "Directory %s cannot be written (%s): no extended leases are offered",
+             source->durable->path, strerror(source->durable->error));
     if (status_refusals(source, text) != NULL)
         warn(warnings, "%s", text);
     if (quarantine_end_ms > source->now_ms) {

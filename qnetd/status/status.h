@@ -18,6 +18,7 @@
 #include "qnetd/server/identity.h"
 #include "qnetd/server/refusals.h"
 #include "qnetd/settings.h"
+#include "qnetd/state/durable_dir.h"
 #include "qnetd/state/state_dir.h"
 
 /* Everything is borrowed. `identity` and `state` may be NULL in tests: then they are left out. */
@@ -26,10 +27,14 @@ struct status_source {
     const struct settings *settings;
     const struct identity *identity;
     const struct state_dir *state;
+    const struct durable_dir *durable; /* NULL in tests */
     const struct decisions *decisions;
     const struct refusals *refusals; /* NULL in tests */
     const struct history *history;   /* NULL in tests */
     const struct group_view *group;  /* NULL: a single arbiter */
+    /* For the one command that changes something: hands an event to the arbiter. NULL in tests. */
+    void (*step)(void *context, struct arbiter_event *event);
+    void *step_context;
     int64_t started_wall_ms;
     uint64_t now_ms;     /* of the arbiter's clock */
     int64_t now_wall_ms; /* the same moment for people */
@@ -66,6 +71,10 @@ void status_warnings(const struct status_source *source, struct status_warnings 
  * plain status.
  */
 const char *status_refusals(const struct status_source *source, char text[STATUS_WARNING_SIZE]);
+
+/* What happens to this cluster's vote if the arbiter fails, or why it is waiting: one or two sentences. */
+const char *status_without_arbiter(const struct status_source *source, const struct cluster *cluster,
+                                   char text[STATUS_WARNING_SIZE]);
 
 /* The wall clock time of a moment of the arbiter's clock. */
 int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms);

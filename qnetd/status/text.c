@@ -186,6 +186,8 @@ static void put_member(struct q_buf *out, const struct member *member, bool verb
 
 static void put_decision(const struct status_source *source, struct q_buf *out, const struct cluster *cluster)
 {
+    char text[STATUS_WARNING_SIZE];
+
     if (cluster->verdict.reason[0] != '\0')
         text_append(out, "    Decision:\t\t%s\n", cluster->verdict.reason);
     if (cluster->waiting_for[0] != '\0')
@@ -193,13 +195,16 @@ static void put_decision(const struct status_source *source, struct q_buf *out, 
     if (cluster->warning[0] != '\0')
         text_append(out, "    Warning:\t\t%s\n", cluster->warning);
     for (const struct member *member = cluster->members; member != NULL; member = member->next) {
-        char until[CLOCK_TEXT_SIZE];
+        char until[CLOCK_TEXT_SIZE] = "it returns";
 
         if (member->grant.state != GRANT_EXPIRING)
             continue;
-        clock_text(status_wall_ms(source, member->grant.until_ms), until);
+        if (grant_end_ms(&member->grant) != ARBITER_NEVER)
+            clock_text(status_wall_ms(source, grant_end_ms(&member->grant)), until);
         text_append(out, "    Vote left with:\tnode %" PRIu32 " until %s\n", member->node_id, until);
     }
+    if (cluster->config.count == 2)
+        text_append(out, "    Without arbiter:\t%s\n", status_without_arbiter(source, cluster, text));
 }
 
 static void put_cluster(const struct status_source *source, struct q_buf *out, const struct cluster *cluster,

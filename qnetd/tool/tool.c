@@ -17,6 +17,7 @@
 static const char help[] = USAGE
     "       " TOOL_PROGRAM
     " --decisions | --history | --watch[=SECONDS] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
+    "       " TOOL_PROGRAM " -c cluster_name --confirm-off NODE_ID [--yes]\n"
     "       " TOOL_PROGRAM " --what-if --nodes N [...]     (no daemon needed; --what-if --help)\n"
     "\n"
     "Shows and controls the running arbiter, corosync-qnetd.\n"
@@ -27,11 +28,13 @@ static const char help[] = USAGE
     "      --decisions         recent decisions, and why\n"
     "      --history           what the nodes reported recently, as a trace for debugging\n"
     "      --watch[=SECONDS]   refresh the screen and print decisions as they are made (default: 1)\n"
+    "      --confirm-off=ID    this node is switched off: stop waiting for its vote to expire\n"
     "      --what-if           which partition survives: prints a table for a change request\n"
     "\n"
     "  -v, --verbose           more detail\n"
     "  -c, --cluster=NAME      only this cluster\n"
     "  -p, --socket=PATH       control socket (default: " Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock)\n"
+    "      --yes               do not ask for confirmation\n"
     "      --format=text|json  json: see docs/json.md\n"
     "      --timeout=SECONDS   how long to wait for the arbiter's answer (default: 10)\n"
     "  -h                      usage\n"
@@ -93,6 +96,11 @@ int main(int argc, char **argv)
     switch (options.operation) {
     case TOOL_WHAT_IF:
         fprintf(stderr, TOOL_PROGRAM ": --what-if must be the first option\n");
+        return TOOL_EXIT_USAGE;
+    case TOOL_CONFIRM_OFF:
+        if (options.cluster != NULL)
+            return (int)control_tool_confirm_off(&options);
+        fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
         return TOOL_EXIT_USAGE;
     case TOOL_DECISIONS:
         return (int)tool_run_decisions(&options);

@@ -88,13 +88,22 @@ bool check_device_boot(const struct facts *facts, struct finding *f)
 
 /* ---- the arbiter ---- */
 
+static const char *vote_without_arbiter(const struct device_facts *device)
+{
+    if (!device->votes_yes)
+        return "and has lost";
+    return device->elected || device->extended_left_s > 0 ? "but still has" : "and is about to lose";
+}
+
 bool check_arbiter(const struct facts *facts, struct finding *f)
 {
     if (facts->device.state != SOURCE_ANSWERS || facts->device.connected)
         return false;
-    SAY(f->what, "This node %s its arbiter, %s, and %s its vote.",
+    SAY(f->what, "This node %s its arbiter, %s, %s its vote.",
         facts_is_refused(facts) ? "is denied access to" : "cannot reach", facts->device.arbiter,
-        facts->device.votes_yes ? "is about to lose" : "has lost");
+        vote_without_arbiter(&facts->device));
+    if (facts->device.elected || facts->device.promised || facts->device.extended_left_s > 0)
+        SAY(f->what, " %s", facts->device.without_arbiter);
     if (facts->probe.why[0] != '\0')
         SAY(f->evidence, "%s", facts->probe.why);
     else if (facts->device.why[0] != '\0')

@@ -162,6 +162,12 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
             removed, removed == 1 ? "s" : "");
         SAY(f->remedy, "If those nodes are switched off for good, run corosync-quorumtool -e %" PRIu32 ".",
             core->expected_votes - removed);
+    } else if (facts->device.promised || strstr(facts->device.why, "--confirm-off") != NULL) {
+        SAY(f->evidence, " Does this node have the device's vote? %s.", facts->device.why);
+        SAY(f->remedy,
+            "The missing node can run without the arbiter, so the services may be running there. Switch it "
+            "on, or fix the network to it. Only if you have seen for yourself that it is off, run the "
+            "command above.");
     } else if (arbiter_refuses(facts)) {
         SAY(f->evidence, " The arbiter does not give its vote to this node%s%s.",
             facts->device.why[0] != '\0' ? ": " : "", facts->device.why[0] != '\0' ? facts->device.why : "");

@@ -112,6 +112,14 @@ void facts_read_device(const char *text, struct device_facts *device)
     device->has_lease = read_line(text, "Vote lease left", value, sizeof(value));
     if (device->has_lease)
         device->lease_left_ms = (uint32_t)strtoul(value, NULL, 10);
+    if (read_line(text, "Extended lease left", value, sizeof(value)))
+        device->extended_left_s =
+            strcmp(value, "always") == 0 ? WIRE_FOREVER_S : (uint32_t)strtoul(value, NULL, 10);
+    if (read_line(text, "Pre-election", value, sizeof(value))) {
+        device->elected = strcmp(value, "Elected") == 0;
+        device->promised = !device->elected;
+    }
+    (void)read_line(text, "Without arbiter", device->without_arbiter, sizeof(device->without_arbiter));
     if (read_line(text, "Poll timer running", value, sizeof(value)))
         device->votes_yes = strcmp(value, "Yes (cast vote)") == 0;
 }

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/wire/wire.h"
+
 #define FACTS_NODES_MAX 384 /* as many as a ring can have */
 #define FACTS_LINKS_MAX 8   /* as many as libknet can have */
 #define FACTS_TEXT_SIZE 256
@@ -128,8 +130,12 @@ struct device_facts {
     bool votes_yes;
     bool has_lease; /* its vote ends unless the arbiter renews it */
     uint32_t lease_left_ms;
-    char arbiter[FACTS_TEXT_SIZE];   /* host:port */
-    char algorithm[FACTS_TEXT_SIZE]; /* in the upstream tool's words, docs/spec/tools.md section 4 */
+    uint32_t extended_left_s; /* of its extended lease; 0: it has none; WIRE_FOREVER_S: without end */
+    bool elected;             /* pre-election: this node keeps the vote without the arbiter, */
+    bool promised;            /* or the other node does */
+    char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */
+    char arbiter[FACTS_TEXT_SIZE];        /* host:port */
+    char algorithm[FACTS_TEXT_SIZE];      /* in the upstream tool's words, docs/spec/tools.md section 4 */
     char tie_breaker[FACTS_TEXT_SIZE];
     char why[FACTS_WHY_SIZE]; /* "No: the arbiter refused it (...)"; an upstream device says nothing */
 };

@@ -170,6 +170,20 @@ static void put_certificates(const struct facts *facts, struct q_buf *out)
         text_append(out, "%s{of=\"arbiter\"} %" PRId64 "\n", name, facts->arbiter_certificate.not_after);
 }
 
+static void put_without_arbiter(const struct device_facts *device, struct q_buf *out)
+{
+    head(out, "quorate_device_extended_lease_left_seconds", "gauge",
+         "How long this node keeps the vote without the arbiter; 0 if it holds no extended lease");
+    if (device->extended_left_s == WIRE_FOREVER_S)
+        text_append(out, "quorate_device_extended_lease_left_seconds +Inf\n");
+    else
+        text_append(out, "quorate_device_extended_lease_left_seconds %" PRIu32 "\n", device->extended_left_s);
+    put_one(out, "quorate_device_elected", "Whether this node was elected to continue without the arbiter",
+            device->elected);
+    put_one(out, "quorate_device_promised", "Whether this node has promised the vote to the other node",
+            device->promised);
+}
+
 static void put_device(const struct facts *facts, struct q_buf *out)
 {
     if (!facts_device_is_configured(facts))
@@ -187,6 +201,8 @@ static void put_device(const struct facts *facts, struct q_buf *out)
             text_append(out, "quorate_device_lease_left_seconds ");
             put_seconds(out, (uint64_t)facts->device.lease_left_ms * 1000);
         }
+        if (facts->device.without_arbiter[0] != '\0')
+            put_without_arbiter(&facts->device, out);
     }
 }
 

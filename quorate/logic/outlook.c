@@ -17,6 +17,19 @@ static bool arbiter_agrees(const struct facts *facts, uint32_t members, uint32_t
     return strstr(facts->device.algorithm, "LMS") != NULL || members * 2 >= configured;
 }
 
+/* Whether the members that remain without node `lost` would cast the device's vote. */
+static bool vote_stays(const struct facts *facts, uint32_t lost, uint32_t members, uint32_t configured)
+{
+    const struct device_facts *device = &facts->device;
+    bool own_is_lost = lost == facts->core.own_id;
+
+    if (device->promised)
+        return own_is_lost;
+    if (device->elected || device->extended_left_s > 0)
+        return !own_is_lost;
+    return arbiter_agrees(facts, members, configured);
+}
+
 /* The member with the lowest or highest id. */
 static const struct node_facts *outermost(const struct core_facts *core, bool lowest)
 {
@@ -54,7 +67,7 @@ bool outlook_without_node(const struct facts *facts, uint32_t id)
     }
     if (members == 0)
         return true;
-    if (all_have_device && arbiter_agrees(facts, members, configured))
+    if (all_have_device && vote_stays(facts, id, members, configured))
         votes += core->device_votes;
     return votes >= core->quorum || (votes * 2 == core->expected_votes && breaks_tie(core, id));
 }
@@ -63,6 +76,8 @@ bool outlook_without_arbiter(const struct facts *facts)
 {
     const struct core_facts *core = &facts->core;
 
+    if (facts->device.elected || facts->device.extended_left_s > 0)
+        return true;
     return core->total_votes - (facts->device.votes_yes ? core->device_votes : 0) >= core->quorum;
 }
 
@@ -87,6 +102,18 @@ static bool one_goes_on(const struct facts *facts)
     return false;
 }
 
+/* Of two members, the one that can vote without the arbiter. */
+static const struct node_facts *keeps_the_vote(const struct facts *facts)
+{
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *node = &facts->core.nodes[i];
+
+        if (node->is_member && (node->id == facts->core.own_id) != facts->device.promised)
+            return node;
+    }
+    return NULL;
+}
+
 enum split_outcome outlook_split(const struct facts *facts, const struct node_facts **winner)
 {
     enum tie_breaker tie_breaker = facts->core.auto_tie_breaker;
@@ -94,7 +121,9 @@ enum split_outcome outlook_split(const struct facts *facts, const struct node_fa
     *winner = NULL;
     if (facts->core.two_node)
         return SPLIT_BOTH;
-    if (facts->device.connected) {
+    if (facts->device.elected || facts->device.promised || facts->device.extended_left_s > 0) {
+        *winner = keeps_the_vote(facts);
+    } else if (facts->device.connected) {
         if (!one_goes_on(facts))
             return SPLIT_NOBODY;
         *winner = preferred(facts);

@@ -136,6 +136,21 @@ static void add_split(const struct facts *facts, char *text, size_t size)
     }
 }
 
+static void say_alone(const struct facts *facts, char *text, size_t size)
+{
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+    const struct device_facts *device = &facts->device;
+    uint32_t left_s = device->elected ? WIRE_FOREVER_S : device->extended_left_s;
+    char length[WIRE_DURATION_TEXT_SIZE];
+
+    /* The lease is renewed twice a second, so 299 s are left of "5 minutes". */
+    if (device->connected && left_s != WIRE_FOREVER_S && left_s % 60 >= 55)
+        left_s += 60 - left_s % 60;
+    words_add(text, size, "%s is alone. It keeps quorum %s %s.", own != NULL ? own->name : "This node",
+              wire_duration_text(left_s, length),
+              device->connected ? "even if the arbiter fails" : "without the arbiter");
+}
+
 void screen_outlook(const struct facts *facts, char *text, size_t size)
 {
     const struct core_facts *core = &facts->core;
@@ -148,6 +163,10 @@ void screen_outlook(const struct facts *facts, char *text, size_t size)
         members += core->nodes[i].is_member;
         if (core->nodes[i].is_member && !outlook_without_node(facts, core->nodes[i].id))
             words_add(text, size, "%s%s", text[0] == '\0' ? "If " : " or ", core->nodes[i].name);
+    }
+    if (members == 1 && (facts->device.elected || facts->device.extended_left_s > 0)) {
+        say_alone(facts, text, size);
+        return;
     }
     if (facts->device.votes_yes && !outlook_without_arbiter(facts))
         words_add(text, size, "%sthe arbiter", text[0] == '\0' ? "If " : " or ");

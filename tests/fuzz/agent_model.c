@@ -329,6 +329,8 @@ static void check_action(struct agent_model *model, const struct agent_action *a
         assert(strlen((const char *)actions_bytes(&model->actions, action->data)) == action->data.size);
         assert(printable_is_plain(actions_bytes(&model->actions, action->data), action->data.size));
         return;
+    case AGENT_ACT_STORE:
+        return;
     case AGENT_ACT_STOP:
         check_stop(model);
         return;
@@ -482,6 +484,8 @@ static void note_event(struct agent_model *model, const struct agent_event *even
         model->shutting_down = true;
         model->shutdown_ms = model->now_ms;
         return;
+    case AGENT_EV_RESTORED:
+    case AGENT_EV_STORED:
     case AGENT_EV_CORE_QUORUM:
     case AGENT_EV_UNREADABLE:
     case AGENT_EV_TIME:

@@ -349,14 +349,20 @@ static void configure(struct agent_model *model, uint8_t kind, uint8_t times)
 {
     static const char *const hosts[] = {"one", "two", "three"};
     static const struct timing_input inputs[] = {
-        {.sync_timeout_ms = 30000, .heartbeat_ms_min = 1000, .heartbeat_ms_max = 120000},
-        {true, 10000, 30000, 1000, 120000, 0},
-        {true, 1, 0, 1, 120000, 1},
-        {true, UINT32_MAX, UINT32_MAX, 1000, UINT32_MAX, UINT32_MAX},
-        {true, 1000, 1, 1000, 120000, 1000},
-        {.sync_timeout_ms = 2000, .heartbeat_ms_min = 1000, .heartbeat_ms_max = 120000},
-        {true, 5, 30000, 1, 120000, 0},
-        {true, 100, 3000, 100, 120000, 100},
+        {.device_timeout_ms = 10000,
+         .sync_timeout_ms = 30000,
+         .heartbeat_ms_min = 1000,
+         .heartbeat_ms_max = 120000},
+        {3000, 3600, 10000, 30000, 1000, 120000, 0},
+        {0, 0, 1, 0, 1, 120000, 1},
+        {UINT32_MAX, UINT32_MAX, UINT32_MAX, UINT32_MAX, 1000, UINT32_MAX, UINT32_MAX},
+        {0, 0, 1000, 1, 1000, 120000, 1000},
+        {.device_timeout_ms = 10000,
+         .sync_timeout_ms = 2000,
+         .heartbeat_ms_min = 1000,
+         .heartbeat_ms_max = 120000},
+        {0, 0, 5, 30000, 1, 120000, 0},
+        {0, 0, 100, 3000, 100, 120000, 100},
     };
     static struct agent_config config_given;
     static struct wire_node_info nodes[NODES];

@@ -203,6 +203,8 @@ static void check_action(struct state *state, const struct arbiter_action *actio
         q_buf_reset(&state->records[(action->name.size - 1) % CLUSTERS]);
         assert((action->data.size > 0) == state->settings.shared);
         return;
+    case ARBITER_ACT_SAVE:
+        return;
     case ARBITER_ACT_CLAIM:
         assert(state->settings.shared);
         state->claimed[(action->name.size - 1) % CLUSTERS] = true;

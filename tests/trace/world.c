@@ -308,6 +308,7 @@ static void carry_out(struct world *world, const struct arbiter_action *action)
     case ARBITER_ACT_FORGET:
         on_forget(world, action);
         return;
+    case ARBITER_ACT_SAVE:  /* traces have no devices that can make an agreement */
     case ARBITER_ACT_CLAIM: /* traces have one arbiter */
         return;
     case ARBITER_ACT_NOTE:

@@ -470,6 +470,8 @@ static void carry_out(struct arbiter_host *host, const struct arbiter_action *ac
             drop(host, conn);
         }
         break;
+    case ARBITER_ACT_SAVE:
+        break;
     case ARBITER_ACT_PERSIST:
     case ARBITER_ACT_FORGET:
     case ARBITER_ACT_CLAIM:

@@ -48,8 +48,7 @@ static bool has_host_list(const struct agent_device *device)
 
 static struct timing timing_of(const struct cluster_settings *settings)
 {
-    struct timing_input input = {.has_device_timeout = !settings->timeout_unset,
-                                 .device_timeout_ms = settings->timeout_ms,
+    struct timing_input input = {.device_timeout_ms = settings->timeout_ms,
                                  .sync_timeout_ms = settings->sync_timeout_ms,
                                  .heartbeat_ms_min = 1000,
                                  .heartbeat_ms_max = 120000};
@@ -134,6 +133,8 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         break;
     case AGENT_ACT_NOTE:
         NOTE(node->world, node, "(%s)", data != NULL ? (const char *)data : "");
+        break;
+    case AGENT_ACT_STORE:
         break;
     case AGENT_ACT_STOP:
         device->stopped = true;

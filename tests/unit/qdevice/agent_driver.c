@@ -11,7 +11,8 @@
 
 void agent_driver_init(struct agent_driver *driver, bool ours)
 {
-    struct timing_input input = {.sync_timeout_ms = TIMING_SYNC_TIMEOUT_DEFAULT_MS,
+    struct timing_input input = {.device_timeout_ms = TIMING_DEVICE_TIMEOUT_DEFAULT_MS,
+                                 .sync_timeout_ms = TIMING_SYNC_TIMEOUT_DEFAULT_MS,
                                  .heartbeat_ms_min = 1000,
                                  .heartbeat_ms_max = 120000};
 
@@ -123,6 +124,10 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
         return;
     case AGENT_ACT_NOTE:
         driver->warning_count += action->priority == LOG_WARNING;
+        return;
+    case AGENT_ACT_STORE:
+        print(driver, "STORE %llx/%u promise %llx", (unsigned long long)action->stored.agreement.id,
+              action->stored.agreement.seconds, (unsigned long long)action->stored.promise);
         return;
     case AGENT_ACT_STOP:
         print(driver, "STOP");

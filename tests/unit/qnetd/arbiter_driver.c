@@ -146,6 +146,13 @@ static void carry_out(struct driver *driver, const struct actions *actions,
     case ARBITER_ACT_PERSIST:
         on_persist(driver, actions, action);
         return;
+    case ARBITER_ACT_SAVE:
+        driver->save_count++;
+        driver->save_cluster_id = action->cluster_id;
+        driver->save_generation = action->generation;
+        snprintf(driver->saving, sizeof(driver->saving), "%.*s", (int)action->data.size,
+                 (const char *)actions_bytes(actions, action->data));
+        return;
     case ARBITER_ACT_FORGET:
         driver->forget_count++;
         snprintf(driver->record, sizeof(driver->record), "%.*s", (int)action->data.size,

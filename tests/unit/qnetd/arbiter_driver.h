@@ -29,6 +29,9 @@ struct driver {
     uint32_t persist_count;              /* PERSIST actions so far */
     uint32_t forget_count;               /* FORGET actions so far */
     char record[1024];                   /* the newest record, as text; also what FORGET leaves behind */
+    uint32_t save_count;                 /* SAVE actions so far */
+    char saving[1024];                   /* the newest of them, as text; "" once it is answered */
+    uint64_t save_cluster_id, save_generation;
     uint64_t held_cluster_id;
     uint64_t held_generation;
     uint64_t closed;                 /* bit per slot: the arbiter closed it */

@@ -373,7 +373,8 @@ static clock_t time_views(const struct cluster *cluster, bool forced)
     struct view_storage storage;
 
     for (int i = 0; i < 10; i++) {
-        assert_int_equal(view_build(cluster, forced, &storage), forced ? VIEW_STABLE : VIEW_UNSTABLE);
+        assert_int_equal(view_build(cluster, forced, ARBITER_NEVER, &storage),
+                         forced ? VIEW_STABLE : VIEW_UNSTABLE);
         view_fini(&storage);
     }
     return clock() - start;

@@ -119,6 +119,24 @@ static void add_nodes(struct line *line, const struct wire_node_list *list)
     }
 }
 
+static void add_agreement(struct line *line, struct wire_agreement agreement)
+{
+    line_add(line, " agreement=%016" PRIx64 "/%" PRIu32 "s", agreement.id, agreement.seconds);
+}
+
+static void add_extended(struct line *line, struct wire_extended extended)
+{
+    line_add(line, " extended=%" PRIu32 "/%" PRIu32 "s", extended.node_id, extended.seconds);
+}
+
+static void add_device_state(struct line *line, const struct wire_device_state *state)
+{
+    add_agreement(line, state->stored);
+    line_add(line, " setting=%" PRIu32 "s timeout=%" PRIu32 "ms extended=%" PRIu32 "s claim=%u%s%s",
+             state->setting_s, state->device_timeout_ms, state->extended_s, state->claim,
+             state->promised ? " promised" : "", state->elected ? " elected" : "");
+}
+
 static void add_init_field(struct line *line, const struct wire_init *init, uint32_t slot)
 {
     switch (slot) {
@@ -148,6 +166,9 @@ static void add_init_field(struct line *line, const struct wire_init *init, uint
         break;
     case WIRE_SLOT_INSTANCE:
         line_add(line, " instance=%016" PRIx64, init->instance);
+        break;
+    case WIRE_SLOT_DEVICE_STATE:
+        add_device_state(line, &init->state);
         break;
     }
 }
@@ -222,6 +243,9 @@ static void add_vote_field(struct line *line, const struct wire_vote_message *vo
         line_add(line, " reason=");
         line_add_bytes(line, vote->reason);
         break;
+    case WIRE_SLOT_EXTENDED:
+        add_extended(line, vote->extended);
+        break;
     }
 }
 
@@ -274,6 +298,12 @@ static void add_field(struct line *line, const struct wire_message *message, uin
     case WIRE_SET_OPTION_REPLY:
         if (slot == WIRE_TLV_HEARTBEAT_INTERVAL) {
             line_add(line, " heartbeat=%" PRIu32 "ms", message->u.set_option.heartbeat_ms);
+        } else if (slot == WIRE_SLOT_DEVICE_STATE) {
+            add_device_state(line, &message->u.set_option.state);
+        } else if (slot == WIRE_SLOT_EXTENDED) {
+            add_extended(line, message->u.set_option.extended);
+        } else if (slot == WIRE_SLOT_AGREEMENT) {
+            add_agreement(line, message->u.set_option.agreement);
         } else {
             line_add(line, " keep_active_partition=%s",
                      message->u.set_option.keep_active_partition ? "on" : "off");

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Voting while the arbiter is away (docs/safety.md, "The extended lease"). A node may do that with an
+ * extended lease, or because it was elected. Both rights exist only in this process: a node that has
+ * restarted holds nothing, which is why "I have switched it off" is enough for an administrator to say.
+ *
+ * The voter is never given more than quorum.device.timeout at a time. So if the agent is stopped or blocked,
+ * the voter still answers new rings with NO, and the other node is not kept waiting.
+ */
+#include <stdio.h>
+
+#include "qdevice/logic/agent_machine.h"
+
+/* A hung core is noticed this long after it has stopped, at the latest (supervisor.h). */
+#define HUNG_NOTICED_MS 5000
+
+static uint64_t earliest(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+/* ---- the extended lease ---- */
+
+/* Like the ordinary lease, it runs from the moment at which the newest answered request was sent. */
+void extended_on_answer(struct agent *a)
+{
+    if (a->extended_s == 0 || a->extended_session != a->session)
+        return;
+    a->extended_until_ms = a->extended_s == WIRE_FOREVER_S
+                               ? AGENT_NEVER
+                               : a->heard_until_ms - a->lease_ms + (uint64_t)a->extended_s * 1000;
+}
+
+void extended_limit(struct agent *a, uint32_t seconds, const char *why)
+{
+    if (a->extended_s <= seconds)
+        return;
+    a->extended_s = seconds;
+    a->extended_until_ms = earliest(a->extended_until_ms, a->now_ms + (uint64_t)seconds * 1000);
+    if (seconds > 0)
+        return;
+    a->extended_until_ms = 0;
+    /*
+     * The YES for this ring may rest on nothing else, and votequorum would go on counting it during a wait.
+     */
+    a->patience_until_ms = earliest(a->patience_until_ms, a->now_ms);
+    agent_act_note(a, LOG_NOTICE, "the extended lease has ended: %s", why);
+}
+
+static void accept_offer(struct agent *a, uint32_t seconds)
+{
+    char length[WIRE_DURATION_TEXT_SIZE];
+
+    if (seconds != a->extended_s)
+        agent_act_note(a, LOG_NOTICE, "this node is alone: it keeps the vote %s even if the arbiter fails",
+                       wire_duration_text(seconds, length));
+    a->extended_s = seconds;
+    a->extended_session = a->session;
+    extended_on_answer(a);
+}
+
+void extended_on_info(struct agent *a, const struct wire_message *message)
+{
+    const struct wire_vote_message *info = &message->u.vote;
+    bool is_offer = info->vote == WIRE_VOTE_ACK && info->extended.node_id == a->config.node_id;
+    uint32_t seconds = is_offer ? (uint32_t)earliest(info->extended.seconds, a->config.without_arbiter_s) : 0;
+
+    if (seconds > 0 && wire_ring_id_equal(info->ring_id, a->ring) && a->config.node_count == 2 &&
+        a->to_store.promise == 0) {
+        accept_offer(a, seconds);
+    } else if (a->extended_s > seconds) {
+        extended_limit(a, seconds, "the arbiter has withdrawn it");
+        extended_on_answer(a);
+    }
+    a->waits_for = info->vote == WIRE_VOTE_NACK ? info->extended.node_id : 0;
+    a->waits_until_ms = info->extended.seconds == WIRE_FOREVER_S
+                            ? AGENT_NEVER
+                            : a->now_ms + (uint64_t)info->extended.seconds * 1000;
+}
+
+/* ---- what is cast ---- */
+
+bool without_arbiter_must_yield(const struct agent *a)
+{
+    bool has_promised = a->stored.promise != 0 || a->to_store.promise != 0;
+
+    return has_promised && a->members.count < 2;
+}
+
+bool without_arbiter_may_vote(const struct agent *a)
+{
+    return (a->elected || a->now_ms < a->extended_until_ms) && !without_arbiter_must_yield(a);
+}
+
+void without_arbiter_on_hung(struct agent *a)
+{
+    a->renewed_ms = earliest(a->renewed_ms, a->now_ms - earliest(a->now_ms, HUNG_NOTICED_MS));
+}
+
+/*
+ * If the machine or its core has stood still for quorum.device.timeout, votequorum has dropped the vote. Our
+ * core then distrusts every YES until the device has said NO, because an upstream device may be repeating an
+ * ACK that has long expired (docs/safety.md, "An upstream device whose upstream core hangs"). So say NO once.
+ */
+static void notice_lapse(struct agent *a)
+{
+    if (a->cast == AGENT_CAST_YES && a->now_ms >= a->cast_until_ms)
+        a->lapsed = true;
+    else if (a->cast == AGENT_CAST_NO && vote_is_carried_out(a) && !a->hung)
+        a->lapsed = false;
+}
+
+void without_arbiter_update(struct agent *a)
+{
+    if (a->now_ms >= a->extended_until_ms)
+        extended_limit(a, 0, "the arbiter has not renewed it");
+    if (!without_arbiter_may_vote(a)) {
+        a->lapsed = false;
+        return;
+    }
+    notice_lapse(a);
+    if (!a->hung && a->now_ms >= a->renewed_ms + a->config.timing.poll_ms)
+        a->renewed_ms = a->now_ms;
+}
+
+uint64_t without_arbiter_valid_until_ms(const struct agent *a)
+{
+    uint64_t until_ms = a->renewed_ms + a->config.timing.device_timeout_ms;
+
+    return a->elected ? until_ms : earliest(until_ms, a->extended_until_ms);
+}
+
+uint64_t without_arbiter_deadline_ms(const struct agent *a)
+{
+    uint64_t at_ms = a->extended_s > 0 ? a->extended_until_ms : AGENT_NEVER;
+
+    if (!without_arbiter_may_vote(a) || a->cast != AGENT_CAST_YES)
+        return at_ms;
+    return earliest(at_ms, a->hung ? a->cast_until_ms : a->renewed_ms + a->config.timing.poll_ms);
+}
+
+/* ---- status ---- */
+
+uint32_t without_arbiter_peer(const struct agent *a)
+{
+    if (a->config.node_count != 2)
+        return 0;
+    return a->nodes[a->nodes[0].node_id == a->config.node_id ? 1 : 0].node_id;
+}
+
+uint32_t extended_left_s(const struct agent *a)
+{
+    bool is_renewed = a->link == AGENT_READY && a->extended_session == a->session;
+
+    if (is_renewed || a->extended_s == 0 || a->extended_s == WIRE_FOREVER_S)
+        return a->extended_s;
+    return (uint32_t)((a->extended_until_ms - a->now_ms) / 1000);
+}
+
+static const char *why_no_extended_lease(const struct agent *a)
+{
+    if (a->config.node_count != 2)
+        return "only two-node clusters get one";
+    if (a->config.without_arbiter_s == 0)
+        return "quorum.device.net.without_arbiter is 0";
+    if (a->link != AGENT_READY)
+        return "the arbiter cannot be reached";
+    if (!a->ours)
+        return "the arbiter is upstream's qnetd";
+    if (!a->secured)
+        return "it requires TLS with certificates";
+    if (a->store_failed)
+        return "this node cannot write to its disk; see the log";
+    return "the nodes have not agreed to one; corosync-qnetd-tool -l -v on the arbiter shows why";
+}
+
+void without_arbiter_explain(const struct agent *a, char *text, size_t size)
+{
+    uint32_t own = a->config.node_id, peer = without_arbiter_peer(a);
+    char length[WIRE_DURATION_TEXT_SIZE];
+
+    if (a->elected || a->stored.promise != 0)
+        snprintf(
+            text, size,
+            "Node %u was elected. If node %u fails, node %u continues; if node %u fails, the cluster stops.",
+            a->elected ? own : peer, a->elected ? peer : own, a->elected ? own : peer,
+            a->elected ? own : peer);
+    else if (a->extended_s > 0)
+        snprintf(text, size, "This node keeps the vote %s without the arbiter.",
+                 wire_duration_text(extended_left_s(a), length));
+    else if (a->link == AGENT_READY && a->available_s > 0)
+        snprintf(text, size, "A node that is left alone keeps the vote %s even if the arbiter fails.",
+                 wire_duration_text(a->available_s, length));
+    else
+        snprintf(text, size, "No extended lease: %s.", why_no_extended_lease(a));
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The file in which the device keeps its agreement and its promise (struct agent_stored). It is read once at
+ * the start and written in the background, so that a slow disk never costs the vote.
+ */
+#ifndef QUORATE_QDEVICE_STATE_FILE_H
+#define QUORATE_QDEVICE_STATE_FILE_H
+
+#include <qb/qbloop.h>
+
+#include "common/base/err.h"
+#include "common/os/file_writer.h"
+#include "qdevice/logic/agent.h"
+
+struct state_file {
+    const char *directory; /* borrowed */
+    struct file_writer *writer;
+    void (*on_event)(void *context, struct agent_event *event); /* AGENT_EV_STORED */
+    void *context;
+    int error; /* errno value of the newest write; 0: it succeeded, or there was none */
+};
+
+/* Does not touch the disk. Q_ERR_NO_MEMORY. */
+enum q_err state_file_open(struct state_file *file, qb_loop_t *loop, const char *directory,
+                           void (*on_event)(void *context, struct agent_event *event), void *context);
+
+/* Reads the file into an AGENT_EV_RESTORED, and logs what is wrong with it. Blocks. */
+void state_file_read(const struct state_file *file, struct agent_event *event);
+
+/* Carries out AGENT_ACT_STORE. The event follows from the loop. False without memory. */
+bool state_file_write(struct state_file *file, const struct agent_stored *stored);
+
+/* Also allowed on a zeroed struct. */
+void state_file_close(struct state_file *file);
+
+#endif

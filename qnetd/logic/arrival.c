@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * After an outage, nodes reach the arbiter one by one and in no particular order. Serving whoever comes first
+ * is safe, but often wrong:
+ *
+ *  - If the arbiter's own line was down, the vote would move to the side that reconnects first.
+ *  - A node that has just booted would take the vote that the survivor is waiting for.
+ *  - If a switch was down, one node would be quorate alone just before the ring merges, and might fence its
+ *    healthy peer.
+ *
+ * So a node counts as new for a few seconds after it has connected, unless it says that it held the vote. A
+ * partition of new nodes *defers*: it loses against any other, and waits if there is no other. None of this
+ * affects safety, and the wait runs concurrently with the waits for leases.
+ */
+#include "qnetd/logic/machine.h"
+
+#define NEW_MS_MAX 10000
+
+/*
+ * Our device's heartbeat interval follows the token timeout, and so does the time that a ring needs to merge.
+ * At the defaults this gives 5 s for our device and 4 s for an upstream one.
+ */
+static uint64_t new_for_ms(const struct member *member)
+{
+    uint64_t ms = member->has_state ? (uint64_t)member->heartbeat_ms * 5 / 4 : member->heartbeat_ms / 2;
+
+    return ms < NEW_MS_MAX ? ms : NEW_MS_MAX;
+}
+
+/*
+ * Our device sends at least four echoes per heartbeat interval. If two are missing, the line is down, and a
+ * vote sent now would only make this node the last holder.
+ */
+static bool is_silent(const struct member *member, uint64_t now_ms)
+{
+    return member->has_state && member->claim == WIRE_CLAIM_NONE &&
+           now_ms - member->heard_ms > member->heartbeat_ms / 2;
+}
+
+void arrival_on_join(struct member *member, uint64_t now_ms)
+{
+    member->claim = member->state.claim == WIRE_CLAIM_NONE ? WIRE_CLAIM_NONE : WIRE_CLAIM_LAST_HOLDER;
+    if (member->tls_cert_verified &&
+        (member->state.claim == WIRE_CLAIM_SOLE_HOLDER || member->state.extended_s > 0))
+        member->claim = WIRE_CLAIM_SOLE_HOLDER;
+    member->new_until_ms = now_ms + new_for_ms(member);
+}
+
+bool arrival_on_message(struct member *member, uint64_t now_ms)
+{
+    bool was_silent = is_silent(member, now_ms);
+
+    member->heard_ms = now_ms;
+    if (was_silent)
+        member->new_until_ms = now_ms + new_for_ms(member);
+    return was_silent;
+}
+
+void arrival_on_verdict(struct member *member, enum wire_vote vote)
+{
+    if (vote == WIRE_VOTE_NACK)
+        member->claim = WIRE_CLAIM_NONE;
+    else if (member->claim == WIRE_CLAIM_NONE)
+        member->claim = WIRE_CLAIM_LAST_HOLDER;
+}
+
+void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
+                        const struct member *member, uint64_t now_ms)
+{
+    bool is_new = now_ms < member->new_until_ms;
+    bool defers = (is_new && member->claim == WIRE_CLAIM_NONE) || is_silent(member, now_ms);
+
+    if (partition->reporting == 0)
+        partition->defers = !node_set_equal(&partition->members, &cluster->granted.nodes);
+    partition->defers = partition->defers && defers;
+    partition->resumes = partition->resumes || (is_new && member->claim == WIRE_CLAIM_SOLE_HOLDER);
+}
+
+/*
+ * An upstream device does not wait. It cannot say that it held the vote, so a lone survivor would be without
+ * quorum for longer than with an upstream arbiter.
+ */
+uint64_t arrival_wait_until_ms(const struct cluster *cluster, const struct view_partition *winner,
+                               uint64_t now_ms)
+{
+    uint64_t until_ms = ARBITER_NEVER;
+
+    if (!winner->defers || 2 * winner->members.count > cluster->config.count)
+        return 0;
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (!delivery_is_winner(cluster, m))
+            continue;
+        if (!m->has_state)
+            return 0;
+        if (m->new_until_ms > now_ms && m->new_until_ms < until_ms)
+            until_ms = m->new_until_ms;
+    }
+    return until_ms;
+}
+
+uint64_t arrival_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
+{
+    bool matters = cluster->phase == CLUSTER_WAITING;
+    uint64_t at_ms = ARBITER_NEVER;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        if (!member_is_reporting(cluster, m))
+            continue;
+        matters = matters || !delivery_is_winner(cluster, m);
+        if (m->new_until_ms > now_ms && m->new_until_ms < at_ms)
+            at_ms = m->new_until_ms;
+    }
+    return matters ? at_ms : ARBITER_NEVER;
+}

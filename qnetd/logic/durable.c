@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The durable record: a cluster's agreement and extended leases, which must survive a reboot of the arbiter's
+ * host. A single arbiter writes it separately from the record of ordinary grants (record.c), so that a slow
+ * or broken disk stops no vote. Arbiters that share etcd write both as one record.
+ *
+ * It is written only when its contents change, and one write at a time.
+ */
+#include <stdlib.h>
+
+#include "common/base/hash.h"
+#include "qnetd/logic/machine.h"
+
+#define RETRY_MS 10000
+
+static uint32_t seconds_to_record(const struct grant *grant)
+{
+    return grant->extended_s > grant->planned_s ? grant->extended_s : grant->planned_s;
+}
+
+/* 0 if there is nothing to record. The agreement's nodes change only together with its ID. */
+static uint64_t digest_of(const struct cluster *cluster)
+{
+    const struct agreement *agreement = &cluster->agreement;
+    const uint64_t terms[] = {agreement->id, agreement->seconds, agreement->lease_ms};
+    uint64_t digest = agreement->id != 0 ? hash_bytes(HASH_START, terms, sizeof(terms)) : 0;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
+        const uint32_t lease[] = {m->node_id, seconds_to_record(&m->grant)};
+
+        if (lease[1] > 0)
+            digest = hash_bytes(digest ^ HASH_START, lease, sizeof(lease));
+    }
+    return digest;
+}
+
+bool durable_is_current(const struct cluster *cluster)
+{
+    const struct cluster_durable *durable = &cluster->durable;
+
+    return !durable->in_flight && !durable->failed && durable->digest == digest_of(cluster);
+}
+
+bool durable_is_awaited(const struct cluster *cluster, uint64_t now_ms)
+{
+    return now_ms < cluster->durable.awaited_until_ms && !cluster->durable.failed &&
+           !durable_is_current(cluster);
+}
+
+void durable_add_to(struct arbiter *a, struct cluster *cluster, struct grant_record *record)
+{
+    uint32_t count = 0;
+
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        count += seconds_to_record(&m->grant) > 0;
+    record->agreement = cluster->agreement;
+    record->extended = calloc(count > 0 ? count : 1, sizeof(*record->extended));
+    if (record->extended == NULL) {
+        a->out->failed = true;
+        return;
+    }
+    for (struct member *m = cluster->members; m != NULL; m = m->next) {
+        struct grant *grant = &m->grant;
+
+        grant->saving_s = seconds_to_record(grant);
+        if (grant->saving_s < grant->saved_s) /* from now on, the disk may have either record */
+            grant->saved_s = grant->saving_s;
+        if (grant->saving_s > 0)
+            record->extended[record->extended_count++] =
+                (struct extended_holder){m->node_id, grant->saving_s};
+    }
+    cluster->durable.digest = digest_of(cluster);
+    cluster->durable.in_flight = true;
+    cluster->durable.is_probing = false;
+}
+
+void durable_update(struct arbiter *a, struct cluster *cluster)
+{
+    struct cluster_durable *durable = &cluster->durable;
+    struct grant_record record = {.name = cluster->name, .identity = cluster->identity};
+
+    if (durable->in_flight || (durable->failed && a->now_ms < durable->retry_ms) ||
+        (durable_is_current(cluster) && !durable->is_probing))
+        return;
+    if (a->settings.shared) {
+        record_refresh(a, cluster);
+        return;
+    }
+    durable->generation++;
+    durable_add_to(a, cluster, &record);
+    emit_save(a, cluster, &record);
+    free(record.extended);
+}
+
+void durable_on_written(struct arbiter *a, struct cluster *cluster, bool ok)
+{
+    struct cluster_durable *durable = &cluster->durable;
+
+    if (!ok && !durable->failed)
+        emit_cluster_note(a, LOG_ERR, cluster, 0,
+                          "the record cannot be saved to disk, so no extended lease is offered. Voting is "
+                          "not affected. Check the directory that durable_dir names");
+    if (ok && durable->failed)
+        emit_cluster_note(a, LOG_NOTICE, cluster, 0, "the record is saved to disk again");
+    durable->in_flight = false;
+    durable->works = ok;
+    durable->failed = !ok;
+    durable->retry_ms = a->now_ms + RETRY_MS;
+    for (struct member *m = cluster->members; m != NULL && ok; m = m->next)
+        m->grant.saved_s = m->grant.saving_s;
+}
+
+enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const struct grant_record *record)
+{
+    if (record->agreement.id == 0 && record->extended_count == 0)
+        return Q_OK;
+    if (node_set_copy(&cluster->agreement.nodes, &record->agreement.nodes) != Q_OK)
+        return Q_ERR_NO_MEMORY;
+    cluster->agreement.id = record->agreement.id;
+    cluster->agreement.seconds = record->agreement.seconds;
+    cluster->agreement.lease_ms = record->agreement.lease_ms;
+    for (uint32_t i = 0; i < record->extended_count; i++) {
+        const struct extended_holder *holder = &record->extended[i];
+        struct member *member = extended_assume(a, cluster, holder->node_id, holder->seconds);
+
+        if (member == NULL)
+            return Q_ERR_NO_MEMORY;
+        member->grant.saving_s = member->grant.saved_s = holder->seconds;
+        cluster->identity = record->identity;
+    }
+    cluster->durable.digest = digest_of(cluster);
+    return Q_OK;
+}
+
+uint64_t durable_deadline_ms(const struct cluster *cluster, uint64_t now_ms)
+{
+    const struct cluster_durable *durable = &cluster->durable;
+
+    if (durable->failed && !durable->in_flight && durable->retry_ms > now_ms)
+        return durable->retry_ms;
+    return durable_is_awaited(cluster, now_ms) ? durable->awaited_until_ms : ARBITER_NEVER;
+}
