@@ -19,6 +19,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/emit.c \
 	qnetd/logic/extended.c \
 	qnetd/logic/ffsplit.c \
+	qnetd/logic/grace.c \
 	qnetd/logic/grant_record.c \
 	qnetd/logic/grant_record.h \
 	qnetd/logic/init.c \

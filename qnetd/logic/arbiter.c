@@ -378,7 +378,7 @@ uint32_t arbiter_cluster_count(const struct arbiter *arbiter)
 
 uint64_t arbiter_grace_period_end_ms(const struct arbiter *arbiter, const struct cluster *cluster)
 {
-    return delivery_in_grace_period(arbiter, cluster) ? delivery_grace_period_end_ms(arbiter, cluster) : 0;
+    return grace_applies(arbiter, cluster) ? grace_end_ms(arbiter, cluster) : 0;
 }
 
 uint64_t arbiter_quarantine_end_ms(const struct arbiter *arbiter)

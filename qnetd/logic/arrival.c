@@ -8,7 +8,8 @@
  *  - If a switch was down, one node would be quorate alone just before the ring merges, and might fence its
  *    healthy peer.
  *
- * So a node counts as new for a few seconds after it has connected, unless it says that it held the vote. A
+ * So a node counts as new for a few seconds after it has connected, unless it says that it held the vote, or
+ * is granted the vote in the meantime. A
  * partition of new nodes *defers*: it loses against any other, and waits if there is no other. None of this
  * affects safety, and the wait runs concurrently with the waits for leases.
  */
@@ -58,10 +59,12 @@ bool arrival_on_message(struct member *member, uint64_t now_ms)
 
 void arrival_on_verdict(struct member *member, enum wire_vote vote)
 {
-    if (vote == WIRE_VOTE_NACK)
+    if (vote == WIRE_VOTE_NACK) {
         member->claim = WIRE_CLAIM_NONE;
-    else if (member->claim == WIRE_CLAIM_NONE)
-        member->claim = WIRE_CLAIM_LAST_HOLDER;
+        return;
+    }
+    member->claim = WIRE_CLAIM_LAST_HOLDER;
+    member->new_until_ms = 0;
 }
 
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,

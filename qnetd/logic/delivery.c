@@ -48,75 +48,6 @@ static uint32_t longest_heartbeat_ms(const struct cluster *cluster)
     return longest;
 }
 
-/* ---- startup grace period ---- */
-
-/* The longest lease that another node of this member's cluster can have got before the start. */
-static uint32_t longest_earlier_lease_ms(const struct arbiter *a, const struct cluster *cluster,
-                                         const struct member *member)
-{
-    if (member_has_agreement(cluster, member) &&
-        node_set_equal(&member->reported.config, &cluster->agreement.nodes))
-        return cluster->agreement.lease_ms;
-    return lease_unknown_bound_ms(member, &a->settings);
-}
-
-uint64_t delivery_grace_period_end_ms(const struct arbiter *a, const struct cluster *cluster)
-{
-    uint32_t longest = 0;
-
-    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        uint32_t bound = m->conn != 0 ? longest_earlier_lease_ms(a, cluster, m) : 0;
-
-        if (bound > longest)
-            longest = bound;
-    }
-    return cluster->since_ms + longest;
-}
-
-bool delivery_is_early(const struct arbiter *a, const struct cluster *cluster)
-{
-    return a->settings.strict && !cluster->restored_complete && !MUTATION(quarantine) &&
-           a->now_ms < delivery_grace_period_end_ms(a, cluster);
-}
-
-bool delivery_in_grace_period(const struct arbiter *a, const struct cluster *cluster)
-{
-    bool accounted =
-        cluster->accounted.count > 0 && node_set_is_subset(&cluster->config, &cluster->accounted);
-
-    return delivery_is_early(a, cluster) && !accounted;
-}
-
-bool delivery_in_grace_period_for(const struct arbiter *a, const struct cluster *cluster,
-                                  const struct member *member)
-{
-    return delivery_is_early(a, cluster) && !node_set_has(&cluster->accounted, member->node_id);
-}
-
-/* One of two nodes was casting the vote alone after the start, so the other cannot hold an earlier one. */
-static bool has_sole_holder(const struct cluster *cluster)
-{
-    for (const struct member *m = cluster->members; m != NULL; m = m->next)
-        if (m->claim == WIRE_CLAIM_SOLE_HOLDER && member_is_reporting(cluster, m) &&
-            m->reported.membership.count == 1 && cluster->config.count == 2)
-            return true;
-    return false;
-}
-
-/*
- * All configured nodes report. Each has been treated as a holder since its first report, so every vote that
- * may be out is known. That remains true when nodes leave, but not when a node is added to the configuration.
- */
-static void note_accounted(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage)
-{
-    if (cluster->restored_complete ||
-        !(storage->complete || has_sole_holder(cluster) || MUTATION(accounted)) ||
-        node_set_equal(&cluster->accounted, &storage->config))
-        return;
-    if (node_set_copy(&cluster->accounted, &storage->config) != Q_OK)
-        a->out->failed = true; /* the startup grace period runs its full time */
-}
-
 /* ---- which side a node is on ---- */
 
 static bool in_winning_partition(const struct cluster *cluster, const struct member *member)
@@ -249,15 +180,15 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     if (cluster->phase == CLUSTER_UNSTABLE)
         at = earliest(at, cluster->unstable_until_ms);
     if (cluster->phase == CLUSTER_WAITING) {
-        uint64_t grace_period_end = delivery_grace_period_end_ms(a, cluster);
+        uint64_t grace_period_end = grace_end_ms(a, cluster);
 
         if (grace_period_end > a->now_ms)
             at = earliest(at, grace_period_end);
     }
     if (cluster->phase == CLUSTER_PERSISTING)
         at = earliest(at, cluster->record.retry_ms);
-    if (cluster->record.incomplete && delivery_is_early(a, cluster)) /* then it can be completed */
-        at = earliest(at, delivery_grace_period_end_ms(a, cluster));
+    if (cluster->record.incomplete && grace_is_early(a, cluster)) /* then it can be completed */
+        at = earliest(at, grace_end_ms(a, cluster));
     deadline_set(&a->deadlines, &cluster->deadline, at);
 }
 
@@ -446,7 +377,7 @@ static bool is_beyond_doubt(const struct arbiter *a, const struct cluster *clust
     if (cluster->verdict.rank != VERDICT_MAJORITY)
         return false;
     if (cluster->granted.config.count == 0)
-        return !delivery_in_grace_period(a, cluster) || !needs_the_vote(cluster);
+        return !grace_applies(a, cluster) || !needs_the_vote(cluster);
     return node_set_equal(&cluster->granted.config, &cluster->config);
 }
 
@@ -462,10 +393,10 @@ static void find_obstacles(const struct arbiter *a, const struct cluster *cluste
         if (is_obstacle(cluster, m))
             add_obstacle(a, obstacles, m);
     if (obstacles->any || !may_be_unknown || nobody_is_missing(cluster, storage) ||
-        !delivery_in_grace_period(a, cluster))
+        !grace_applies(a, cluster))
         return;
     obstacles->any = true;
-    obstacles->until_ms = delivery_grace_period_end_ms(a, cluster);
+    obstacles->until_ms = grace_end_ms(a, cluster);
     snprintf(obstacles->text, sizeof(obstacles->text),
              "votes granted before the arbiter started, of which it has no record, to expire in %.1f s",
              (double)(obstacles->until_ms - a->now_ms) / 1000.0);
@@ -640,7 +571,7 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
         if (storage.why[0] == '\0')
             cluster->unstable_until_ms = ARBITER_NEVER;
         decide(a, cluster, &storage.view);
-        note_accounted(a, cluster, &storage);
+        grace_note_reports(a, cluster, &storage);
         deliver(a, cluster, &storage);
         break;
     case VIEW_NO_MEMORY:

@@ -229,17 +229,21 @@ uint64_t delivery_confirmation_deadline_ms(const struct member *member);
 bool delivery_is_winner(const struct cluster *cluster, const struct member *member);
 /* Whether this member is among the winners and has not been told ACK yet. */
 bool delivery_is_due(const struct cluster *cluster, const struct member *member);
+
+/* ---- grace.c: the startup grace period ---- */
+
+/* Ends it for this cluster if the reports show that every earlier grant is known. */
+void grace_note_reports(struct arbiter *a, struct cluster *cluster, const struct view_storage *storage);
 /* Unknown grants from before the start may not have expired yet. */
-bool delivery_is_early(const struct arbiter *a, const struct cluster *cluster);
+bool grace_is_early(const struct arbiter *a, const struct cluster *cluster);
 /* Whether there may be unknown grants from before the start: in this cluster, or held by this member. */
-bool delivery_in_grace_period(const struct arbiter *a, const struct cluster *cluster);
-bool delivery_in_grace_period_for(const struct arbiter *a, const struct cluster *cluster,
-                                  const struct member *member);
+bool grace_applies(const struct arbiter *a, const struct cluster *cluster);
+bool grace_applies_to(const struct arbiter *a, const struct cluster *cluster, const struct member *member);
 /*
  * When all of them have expired, judging by the heartbeat intervals of the connected clients; the start, if
  * there are none.
  */
-uint64_t delivery_grace_period_end_ms(const struct arbiter *a, const struct cluster *cluster);
+uint64_t grace_end_ms(const struct arbiter *a, const struct cluster *cluster);
 
 /* ---- record.c: what must be on disk before ACKs leave ---- */
 

@@ -59,15 +59,31 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
     return 0;
 }
 
-/* The first criterion in which the two differ; RANKING_NO_RIVAL: they do not (overlapping views only). */
+/*
+ * The first criterion, from this one on, in which the two differ; RANKING_NO_RIVAL: they do not (overlapping
+ * views only).
+ */
 static enum ranking_criterion first_difference(const struct view *view, const struct view_partition *a,
-                                               const struct view_partition *b)
+                                               const struct view_partition *b,
+                                               enum ranking_criterion criterion)
 {
-    enum ranking_criterion criterion = RANKING_RECOVERY;
-
     while (criterion < RANKING_NO_RIVAL && key(view, a, criterion) == key(view, b, criterion))
         criterion++;
     return criterion;
+}
+
+/*
+ * That a rival has just arrived is true for a few seconds only, so a lasting reason is the better one to
+ * give.
+ */
+static enum ranking_criterion deciding_criterion(const struct view *view, const struct view_partition *winner,
+                                                 const struct view_partition *rival)
+{
+    enum ranking_criterion first = first_difference(view, winner, rival, RANKING_RECOVERY);
+    enum ranking_criterion lasting = first_difference(view, winner, rival, RANKING_SCORE);
+
+    return first == RANKING_ARRIVAL && key(view, winner, lasting) > key(view, rival, lasting) ? lasting
+                                                                                              : first;
 }
 
 struct ranking_result ranking_best(const struct view *view, ranking_filter may_win)
@@ -84,7 +100,7 @@ struct ranking_result ranking_best(const struct view *view, ranking_filter may_w
             result.winner = (int)i;
             continue;
         }
-        difference = first_difference(view, &all[i], &all[result.winner]);
+        difference = first_difference(view, &all[i], &all[result.winner], RANKING_RECOVERY);
         if (difference < RANKING_NO_RIVAL &&
             key(view, &all[i], difference) > key(view, &all[result.winner], difference))
             result.winner = (int)i;
@@ -97,7 +113,7 @@ struct ranking_result ranking_best(const struct view *view, ranking_filter may_w
 
         if ((int)i == result.winner || !may_win(view, &all[i]))
             continue;
-        difference = first_difference(view, &all[result.winner], &all[i]);
+        difference = deciding_criterion(view, &all[result.winner], &all[i]);
         if (result.rival == VERDICT_NOBODY || difference > result.decided_by) {
             result.rival = (int)i;
             result.decided_by = difference;

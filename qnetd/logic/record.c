@@ -35,7 +35,7 @@ static bool covers(const struct arbiter *a, const struct cluster *cluster)
     if (!node_set_equal(&cluster->record.active, &cluster->winner) ||
         !node_set_equal(&cluster->record.config, &cluster->config) ||
         !cluster_identity_equal(&cluster->record.identity, &cluster->identity) ||
-        (cluster->record.incomplete && !delivery_is_early(a, cluster)))
+        (cluster->record.incomplete && !grace_is_early(a, cluster)))
         return false;
     for (const struct member *m = cluster->members; m != NULL; m = m->next)
         if (is_holder(cluster, m) && m->grant.recorded_lease_ms < lease_to_record(a, m))
@@ -80,7 +80,7 @@ static void take_verdict(struct arbiter *a, struct cluster *cluster)
         node_set_copy(&cluster->record.config, &cluster->config) != Q_OK)
         a->out->failed = true;
     cluster->record.identity = cluster->identity;
-    cluster->record.incomplete = a->settings.shared && delivery_is_early(a, cluster);
+    cluster->record.incomplete = a->settings.shared && grace_is_early(a, cluster);
 }
 
 void record_emit(struct arbiter *a, struct cluster *cluster)

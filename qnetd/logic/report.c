@@ -130,7 +130,7 @@ static void on_reporting(struct arbiter *a, struct cluster *cluster, struct memb
         member->grant.restored = false;
         cluster->expiring_count--;
     }
-    if (member->grant.state == GRANT_NONE && delivery_in_grace_period_for(a, cluster, member))
+    if (member->grant.state == GRANT_NONE && grace_applies_to(a, cluster, member))
         member->grant.state = GRANT_HELD;
 }
 

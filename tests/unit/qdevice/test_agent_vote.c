@@ -236,7 +236,7 @@ static void another_pace_is_taken_up_at_once(void **state)
     granted(OURS);
     assert_string_equal(agent_driver_config(&d), "");
     d.config.timing.device_timeout_ms = 2500;
-    assert_string_equal(agent_driver_config(&d), "YES until +2500");
+    assert_string_equal(agent_driver_config(&d), "YES until +2500; SEND SET_OPTION");
     agent_driver_fini(&d);
 }
 

@@ -207,17 +207,95 @@ static void more_hosts_than_fit_are_refused(void **state)
     refuse(NET "host");
 }
 
-/* H follows from the timeout where that is set, so that both arbiters calculate as before. */
-static void a_timeout_that_is_set_gives_the_upstream_interval(void **state)
+static void the_lease_follows_the_token(void **state)
+{
+    static const struct {
+        uint32_t token, consensus, timeout, sync_timeout; /* 0: not set */
+        uint32_t heartbeat, lease;
+    } cases[] = {
+        {3000, 3600, 0, 0, 4000, 5500},         /* the defaults */
+        {3000, 3600, 10000, 30000, 4000, 5500}, /* written into the file */
+        {3000, 3600, 60000, 0, 4000, 5500},     /* the timeout never lengthens it */
+        {3000, 3600, 2500, 0, 2000, 2500},
+        {3000, 3600, 5000, 0, 4000, 5000},
+        {3000, 3600, 0, 5000, 3000, 4000},
+        {1000, 1200, 0, 0, 2000, 2500},
+        {0, 0, 0, 0, 2000, 2500},
+        {10000, 2000, 0, 0, 6666, 9499},
+        {30000, 36000, 0, 0, 8000, 10000},
+        {30000, 36000, 60000, 0, 8000, 11500},
+    };
+    const char *const names[] = {"runtime.config.totem.token", "runtime.config.totem.consensus",
+                                 "quorum.device.timeout", "quorum.device.sync_timeout"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const uint32_t values[] = {cases[i].token, cases[i].consensus, cases[i].timeout,
+                                   cases[i].sync_timeout};
+        const struct timing *timing = &config.agent.timing;
+
+        for (size_t key = 0; key < 4; key++)
+            if (values[key] != 0)
+                number(names[key], KEY_U32, values[key]);
+        accept();
+        assert_int_equal(timing->heartbeat_ms, cases[i].heartbeat);
+        assert_int_equal(timing->lease_ms, cases[i].lease);
+        assert_int_equal(timing->echo_ms, 500);
+        assert_true(timing->lease_ms + timing->hold_ms <
+                    timing->heartbeat_ms * 3 / 2); /* upstream's arbiter */
+        device_config_fini(&config);
+        for (size_t key = 0; key < 4; key++)
+            if (values[key] != 0)
+                remove_key(names[key]);
+    }
+}
+
+static void without_arbiter_takes_seconds_or_always(void **state)
+{
+    static const struct {
+        const char *text;
+        uint32_t seconds;
+    } good[] = {{"0", 0}, {"20", 20}, {"86400", 86400}, {"always", WIRE_FOREVER_S}};
+    static const char *const bad[] = {"", "-1", "86401", "4294967295", "5m", "on", "forever"};
+
+    (void)state;
+    accept();
+    assert_int_equal(config.agent.without_arbiter_s, 300);
+    device_config_fini(&config);
+    for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+        text(NET "without_arbiter", good[i].text);
+        accept();
+        assert_int_equal(config.agent.without_arbiter_s, good[i].seconds);
+        device_config_fini(&config);
+        remove_key(NET "without_arbiter");
+    }
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+        text(NET "without_arbiter", bad[i]);
+        refuse("0 (off), a number of seconds up to 86400, or always");
+        remove_key(NET "without_arbiter");
+    }
+}
+
+static void expect_hint(bool wanted)
+{
+    accept();
+    assert_int_equal(strstr(config.warning, "without_arbiter: always") != NULL, wanted);
+    device_config_fini(&config);
+}
+
+static void those_who_outlived_the_arbiter_are_pointed_to_always(void **state)
 {
     (void)state;
-    number("quorum.device.timeout", KEY_U32, 10000);
-    accept();
-    assert_int_equal(config.agent.timing.heartbeat_ms, 8000);
-    assert_int_equal(config.agent.timing.echo_ms, 2000);
-    assert_int_equal(config.agent.timing.lease_ms, 10000);
-    assert_true(config.agent.timing.lease_ms + config.agent.timing.hold_ms < 12000);
-    device_config_fini(&config);
+    text(NET "algorithm", "lms");
+    expect_hint(false);
+    number("quorum.wait_for_all", KEY_U8, 1);
+    expect_hint(true);
+    remove_key("quorum.wait_for_all");
+    remove_key(NET "algorithm");
+    text(NET "algorithm", "2nodelms");
+    expect_hint(true);
+    text(NET "without_arbiter", "300"); /* the administrator has chosen */
+    expect_hint(false);
 }
 
 static void lms_needs_no_device_votes(void **state)
@@ -437,7 +515,9 @@ int main(void)
         TEST(a_key_of_another_type_counts_as_absent),
         TEST(several_hosts_keep_their_order),
         TEST(more_hosts_than_fit_are_refused),
-        TEST(a_timeout_that_is_set_gives_the_upstream_interval),
+        TEST(the_lease_follows_the_token),
+        TEST(without_arbiter_takes_seconds_or_always),
+        TEST(those_who_outlived_the_arbiter_are_pointed_to_always),
         TEST(lms_needs_no_device_votes),
         TEST(ffsplit_needs_one_vote_on_every_node),
         TEST(lms_with_no_device_votes_is_warned_about),

@@ -412,6 +412,9 @@ static void one_reporting_client_can_switch_keep_active_partition_off(void **sta
         }
         for (int node = 1; node <= 4; node++)
             driver_confirm(&d, node);
+        driver_pass(&d, 4000); /* until {1,2} is no longer new */
+        for (int node = 1; node <= 4; node++)
+            driver_confirm(&d, node);
         assert_int_equal(driver_grant(&d, 3), with == 1 ? GRANT_HELD : GRANT_NONE);
         assert_int_equal(driver_grant(&d, 1), with == 1 ? GRANT_NONE : GRANT_HELD);
         driver_fini(&d);
@@ -427,6 +430,7 @@ static void a_membership_without_heuristics_resets_them(void **state)
     driver_init(&d);
     for (int node = 1; node <= 2; node++) {
         driver_join(&d, node, (uint32_t)node, FF, "1,2");
+        driver_pass(&d, 4000); /* until it is no longer new */
         driver_membership(&d, node, node == 1 ? "1" : "2", (uint32_t)node, 8, node == 1 ? FAIL : U);
     }
     driver_confirm(&d, 1);

@@ -134,7 +134,7 @@ static void a_record_without_holders_leaves_nothing_behind(void **state)
     start(true);
     driver_restore(&d, "", 0);
     assert_null(driver_cluster(&d));
-    assert_int_equal(d.forget_count, 1);
+    assert_true(arbiter_deadline_ms(d.arbiter) == ARBITER_NEVER);
     driver_fini(&d);
 }
 
