@@ -216,6 +216,13 @@ const char *agent_driver_event(struct agent_driver *driver, enum agent_event_typ
     return run(driver, &event);
 }
 
+const char *agent_driver_stored(struct agent_driver *driver, bool ok)
+{
+    struct agent_event event = {.type = AGENT_EV_STORED, .u.stored.ok = ok};
+
+    return run(driver, &event);
+}
+
 const char *agent_driver_resolved(struct agent_driver *driver, uint32_t address_count)
 {
     struct agent_event event = {.type = AGENT_EV_RESOLVED, .u.resolved = {address_count, "no such host"}};

@@ -44,6 +44,7 @@ const char *agent_driver_quorum(struct agent_driver *driver, bool quorate);
 const char *agent_driver_event(struct agent_driver *driver, enum agent_event_type type); /* without details */
 const char *agent_driver_core_ended(struct agent_driver *driver);                        /* its process */
 const char *agent_driver_core_hung(struct agent_driver *driver, bool hung);
+const char *agent_driver_stored(struct agent_driver *driver, bool ok);
 const char *agent_driver_resolved(struct agent_driver *driver, uint32_t address_count);
 const char *agent_driver_message(struct agent_driver *driver); /* driver->message, as the arbiter sends it */
 const char *agent_driver_preinit_reply(struct agent_driver *driver, enum wire_tls_supported tls);

@@ -9,6 +9,10 @@ UNIT_TESTS += tests/unit/qdevice/test_agent_link
 tests_unit_qdevice_test_agent_link_SOURCES = tests/unit/qdevice/test_agent_link.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
 tests_unit_qdevice_test_agent_link_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qdevice/test_agent_extended
+tests_unit_qdevice_test_agent_extended_SOURCES = tests/unit/qdevice/test_agent_extended.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_extended_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qdevice/test_agent_vote
 tests_unit_qdevice_test_agent_vote_SOURCES = tests/unit/qdevice/test_agent_vote.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
 tests_unit_qdevice_test_agent_vote_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -61,6 +61,9 @@ static void describe_vote(const struct wire_message *m, char *text, size_t size)
     int n = snprintf(text, size, "%s %s %u.%llu", wire_type_name(m->type), wire_vote_name(m->u.vote.vote),
                      m->u.vote.ring_id.node_id, (unsigned long long)m->u.vote.ring_id.seq);
 
+    if ((m->present & WIRE_HAS_EXTENDED) != 0)
+        n += snprintf(text + n, size - (size_t)n, " extended %u/%u", m->u.vote.extended.node_id,
+                      m->u.vote.extended.seconds);
     if ((m->present & WIRE_HAS_REASON) != 0)
         snprintf(text + n, size - (size_t)n, " (%.*s)", (int)m->u.vote.reason.size, m->u.vote.reason.data);
 }
@@ -75,6 +78,8 @@ static void on_send(struct driver *driver, int slot, const uint8_t *bytes, size_
     switch (m->type) {
     case WIRE_VOTE_INFO:
         driver->vote_seq[slot] = m->seq;
+        driver->vote[slot] = m->u.vote.vote;
+        driver->extended[slot] = m->u.vote.extended;
         describe_vote(m, text, sizeof(text));
         break;
     case WIRE_NODE_LIST_REPLY:
@@ -88,12 +93,16 @@ static void on_send(struct driver *driver, int slot, const uint8_t *bytes, size_
     case WIRE_SERVER_ERROR:
         snprintf(text, sizeof(text), "SERVER_ERROR %u", m->u.server_error.error);
         break;
+    case WIRE_SET_OPTION_REPLY:
+        if ((m->present & WIRE_HAS_AGREEMENT) != 0)
+            driver->proposed[slot] = m->u.set_option.agreement;
+        snprintf(text, sizeof(text), "%s", wire_type_name(m->type));
+        break;
     case WIRE_PREINIT:
     case WIRE_PREINIT_REPLY:
     case WIRE_STARTTLS:
     case WIRE_INIT:
     case WIRE_SET_OPTION:
-    case WIRE_SET_OPTION_REPLY:
     case WIRE_ECHO_REQUEST:
     case WIRE_ECHO_REPLY:
     case WIRE_NODE_LIST:
@@ -303,6 +312,11 @@ const char *driver_persisted(struct driver *driver, enum arbiter_persist_result 
     return run(driver, &event, 0);
 }
 
+const char *driver_event(struct driver *driver, struct arbiter_event *event)
+{
+    return run(driver, event, 0);
+}
+
 /* ---- messages ---- */
 
 static struct wire_message *new_message(enum wire_type type, uint32_t present)
@@ -350,6 +364,10 @@ const char *driver_init_message(struct driver *driver, int slot, uint32_t node_i
         m->present |= WIRE_HAS_LEASE | WIRE_HAS_INSTANCE;
         m->u.init.lease = (struct wire_lease){2500, 200};
         m->u.init.instance = driver->instance;
+    }
+    if (driver->state != NULL) {
+        m->present |= WIRE_HAS_DEVICE_STATE;
+        m->u.init.state = *driver->state;
     }
     m->u.init.supported_messages = (struct wire_bytes){NULL, 1};
     m->u.init.supported_options = (struct wire_bytes){NULL, 1};

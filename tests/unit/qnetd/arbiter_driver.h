@@ -20,7 +20,11 @@ struct driver {
     struct actions actions;
     uint64_t now_ms;
     uint64_t generation[DRIVER_SLOTS];
-    uint32_t vote_seq[DRIVER_SLOTS]; /* of the newest VOTE_INFO to that slot */
+    uint32_t vote_seq[DRIVER_SLOTS];   /* of the newest VOTE_INFO to that slot */
+    enum wire_vote vote[DRIVER_SLOTS]; /* in it */
+    struct wire_extended extended[DRIVER_SLOTS];
+    struct wire_agreement proposed[DRIVER_SLOTS]; /* newest proposal to that slot */
+    const struct wire_device_state *state;        /* for driver_init_message; NULL: none */
     enum arbiter_persist_result persist_result;
     uint64_t instance; /* not 0: devices are ours, with this instance and a lease of 2.5 s */
     struct wire_tie_breaker tie_breaker; /* of driver_init_message; lowest unless set */
@@ -68,6 +72,8 @@ const char *driver_tls_names(struct driver *driver, int slot, const char *const 
 /* Time passes; deadlines are served when they fall due. */
 const char *driver_pass(struct driver *driver, uint64_t ms);
 const char *driver_persisted(struct driver *driver, enum arbiter_persist_result result);
+/* Any event that is not about a connection. */
+const char *driver_event(struct driver *driver, struct arbiter_event *event);
 
 /* Ready-made messages. Lists are written "1,2". */
 const char *driver_preinit(struct driver *driver, int slot, const char *name);

@@ -21,6 +21,10 @@ tests_unit_qnetd_test_enrolment_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS
 UNIT_TESTS += tests/unit/qnetd/test_etcd_txn
 tests_unit_qnetd_test_etcd_txn_LDADD = libqnetd.a $(SHELL_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qnetd/test_extended
+tests_unit_qnetd_test_extended_SOURCES = tests/unit/qnetd/test_extended.c $(ARBITER_DRIVER)
+tests_unit_qnetd_test_extended_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qnetd/test_ffsplit
 tests_unit_qnetd_test_ffsplit_SOURCES = tests/unit/qnetd/test_ffsplit.c $(SPLIT)
 tests_unit_qnetd_test_ffsplit_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,231 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The device's side of the extended lease. The ordinary lease is 2,500 ms, and quorum.device.timeout 10 s. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <string.h>
+
+#include "tests/unit/qdevice/agent_driver.h"
+
+static struct agent_driver d; /* large */
+
+static void offer(uint32_t seconds, uint64_t ring_seq)
+{
+    d.message.type = WIRE_VOTE_INFO;
+    d.message.present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_VOTE) |
+                        WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_EXTENDED;
+    d.message.u.vote =
+        (struct wire_vote_message){.vote = WIRE_VOTE_ACK, .ring_id = {1, ring_seq}, .extended = {1, seconds}};
+    agent_driver_message(&d);
+}
+
+static const char *propose(uint64_t id)
+{
+    d.message.type = WIRE_SET_OPTION_REPLY;
+    d.message.present = WIRE_HAS_AGREEMENT;
+    d.message.u.set_option = (struct wire_set_option){.agreement = {id, 300}};
+    return agent_driver_message(&d);
+}
+
+/* Node 1 is alone in ring 12, with an extended lease of 300 s. */
+static int set_up(void **state)
+{
+    (void)state;
+    agent_driver_ready(&d, true);
+    d.config.without_arbiter_s = 300;
+    agent_driver_config(&d);
+    agent_driver_nodelist(&d, "1", 12);
+    offer(300, 12);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    agent_driver_fini(&d);
+    return 0;
+}
+
+/* The arbiter says nothing more. */
+static void expect_yes_for(uint64_t ms)
+{
+    while (ms > 1) {
+        uint64_t part = ms > 1000 ? 1000 : ms - 1;
+
+        assert_null(strstr(agent_driver_pass(&d, part), "NO"));
+        assert_int_equal(d.cast, AGENT_CAST_YES);
+        assert_true(d.until_ms > d.now_ms && d.until_ms <= d.now_ms + 10000);
+        ms -= part;
+    }
+    agent_driver_pass(&d, 1);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+static void reconnect(void)
+{
+    agent_driver_event(&d, AGENT_EV_DISCONNECTED);
+    while (strstr(d.output, "RESOLVE") == NULL)
+        agent_driver_pass(&d, 1);
+    agent_driver_resolved(&d, 1);
+    agent_driver_event(&d, AGENT_EV_CONNECTED);
+    agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
+    agent_driver_event(&d, AGENT_EV_SECURED);
+    agent_driver_init_reply(&d, WIRE_ERROR_NONE);
+}
+
+static void it_runs_from_the_newest_answered_request(void **state)
+{
+    (void)state;
+    agent_driver_pass_answered(&d, 400000);
+    expect_yes_for(300000);
+}
+
+static void answers_in_a_new_session_do_not_renew_it(void **state)
+{
+    uint64_t end_ms = d.now_ms + 300000;
+
+    (void)state;
+    reconnect();
+    agent_driver_pass_answered(&d, 100000);
+    expect_yes_for(end_ms - d.now_ms);
+}
+
+static void it_survives_new_rings(void **state)
+{
+    (void)state;
+    agent_driver_pass(&d, 10000);
+    assert_non_null(strstr(agent_driver_nodelist(&d, "1,2", 16), "YES until"));
+    assert_non_null(strstr(agent_driver_nodelist(&d, "1", 20), "YES until"));
+    expect_yes_for(290000);
+}
+
+static void it_is_never_longer_than_the_setting(void **state)
+{
+    (void)state;
+    offer(WIRE_FOREVER_S, 12);
+    expect_yes_for(300000);
+}
+
+static void a_lower_setting_shortens_it(void **state)
+{
+    (void)state;
+    d.config.without_arbiter_s = 20;
+    agent_driver_config(&d);
+    expect_yes_for(20000);
+}
+
+static void an_ordinary_ack_ends_it_before_it_is_confirmed(void **state)
+{
+    (void)state;
+    d.hold_casts = true;
+    assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_ACK, 12), "YES until +2500");
+    d.hold_casts = false;
+    assert_string_equal(agent_driver_cast_done(&d), "SEND VOTE_INFO_REPLY");
+    expect_yes_for(2500);
+}
+
+/* The arbiter takes the confirmation for the end of the lease, whichever ring it meant. */
+static void a_vote_for_an_earlier_ring_ends_it_too(void **state)
+{
+    (void)state;
+    agent_driver_nodelist(&d, "1", 16);
+    assert_non_null(strstr(agent_driver_vote(&d, WIRE_VOTE_ACK, 12), "VOTE_INFO_REPLY"));
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+    offer(300, 12);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+static void a_nack_ends_it(void **state)
+{
+    (void)state;
+    assert_string_equal(agent_driver_vote(&d, WIRE_VOTE_NACK, 12), "NO; SEND VOTE_INFO_REPLY");
+}
+
+static void only_another_node_list_ends_it(void **state)
+{
+    (void)state;
+    agent_driver_pass(&d, 10000);
+    d.config.has_config_version = true;
+    agent_driver_config(&d);
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+    d.nodes[1].node_id = 3;
+    agent_driver_config(&d);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+}
+
+static void an_upstream_arbiter_ends_it(void **state)
+{
+    (void)state;
+    d.ours = false;
+    reconnect();
+    agent_driver_pass_answered(&d, 2500);
+    assert_int_not_equal(d.cast, AGENT_CAST_YES);
+}
+
+static void it_ends_with_the_core(void **state)
+{
+    (void)state;
+    agent_driver_core_ended(&d);
+    agent_driver_nodelist(&d, "1", 16);
+    assert_int_not_equal(d.cast, AGENT_CAST_YES);
+}
+
+static void a_short_pause_costs_nothing_and_a_long_one_a_single_no(void **state)
+{
+    (void)state;
+    d.now_ms += 8000;
+    assert_null(strstr(agent_driver_event(&d, AGENT_EV_TIME), "NO"));
+    d.now_ms += 60000;
+    assert_non_null(strstr(agent_driver_event(&d, AGENT_EV_TIME), "NO; YES until"));
+}
+
+static void a_core_that_hung_for_long_hears_a_single_no(void **state)
+{
+    (void)state;
+    agent_driver_pass_answered(&d, 10000);
+    agent_driver_core_hung(&d, true);
+    agent_driver_pass(&d, 3000);
+    assert_null(strstr(agent_driver_core_hung(&d, false), "NO"));
+    agent_driver_core_hung(&d, true);
+    d.hold_casts = true;
+    agent_driver_pass(&d, 6000);
+    agent_driver_core_hung(&d, false);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+    agent_driver_cast_done(&d);
+    assert_int_equal(d.cast, AGENT_CAST_YES);
+}
+
+static void an_agreement_is_reported_when_it_is_on_the_disk(void **state)
+{
+    (void)state;
+    assert_string_equal(propose(0xa), "STORE a/300 promise 0");
+    assert_string_equal(propose(0xb), "");
+    assert_string_equal(agent_driver_stored(&d, false), "");
+    assert_non_null(strstr(agent_driver_pass_answered(&d, 10000), "STORE b/300 promise 0"));
+    assert_string_equal(agent_driver_stored(&d, true), "SEND SET_OPTION");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(it_runs_from_the_newest_answered_request, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(answers_in_a_new_session_do_not_renew_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(it_survives_new_rings, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(it_is_never_longer_than_the_setting, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_lower_setting_shortens_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_ordinary_ack_ends_it_before_it_is_confirmed, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_vote_for_an_earlier_ring_ends_it_too, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_nack_ends_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(only_another_node_list_ends_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_upstream_arbiter_ends_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(it_ends_with_the_core, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_short_pause_costs_nothing_and_a_long_one_a_single_no, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_core_that_hung_for_long_hears_a_single_no, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_agreement_is_reported_when_it_is_on_the_disk, set_up, tear_down),
+    };
+
+    return cmocka_run_group_tests_name("agent_extended", tests, NULL, NULL);
+}

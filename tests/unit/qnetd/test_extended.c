@@ -1,0 +1,653 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The arbiter's side of keeping quorum while it is away: the agreement, the extended lease, and who comes
+ * first after an outage. Two nodes with our device: H = 2 s, an ordinary lease of 2,777 ms with margins.
+ */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "tests/unit/qnetd/arbiter_driver.h"
+
+#define ACK WIRE_VOTE_ACK
+#define NACK WIRE_VOTE_NACK
+#define NO_VOTE WIRE_VOTE_UNDEFINED
+#define ORDINARY_MS 2777
+#define NEW_MS 2500
+#define EXTENDED_MS 304000 /* 300 s with margins */
+
+static struct driver d; /* large */
+
+/* The nodes are in the slots of their IDs. */
+static struct {
+    struct wire_device_state state;
+    bool is_connected;
+    bool is_upstream;
+    bool has_no_certificate;
+    bool cannot_store;
+    bool does_not_confirm;
+    uint32_t confirmed_seq;
+} nodes[3];
+
+static char disk[sizeof(d.saving)]; /* the arbiter's durable record */
+static enum { DISK_WORKS, DISK_FAILS, DISK_HANGS } disk_state;
+static uint64_t boots;
+
+static void send_state(int node)
+{
+    static struct wire_message message = {
+        .type = WIRE_SET_OPTION, .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS_DEVICE_STATE};
+
+    message.u.set_option.state = nodes[node].state;
+    driver_message(&d, node, &message);
+}
+
+static bool serve_node(int node)
+{
+    struct wire_agreement proposed = d.proposed[node];
+
+    d.proposed[node].id = 0;
+    if (!nodes[node].is_connected)
+        return false;
+    if (proposed.id != 0 && !nodes[node].cannot_store) {
+        nodes[node].state.stored = proposed;
+        send_state(node);
+        return true;
+    }
+    if (nodes[node].does_not_confirm || nodes[node].confirmed_seq == d.vote_seq[node])
+        return false;
+    nodes[node].confirmed_seq = d.vote_seq[node];
+    driver_confirm(&d, node);
+    return true;
+}
+
+static bool serve_disk(void)
+{
+    struct arbiter_event event = {
+        .type = ARBITER_EV_SAVED,
+        .u.persisted = {d.save_cluster_id, d.save_generation,
+                        disk_state == DISK_WORKS ? ARBITER_PERSIST_DONE : ARBITER_PERSIST_FAILED}};
+
+    if (d.saving[0] == '\0' || disk_state == DISK_HANGS)
+        return false;
+    if (disk_state == DISK_WORKS)
+        memcpy(disk, d.saving, sizeof(disk));
+    d.saving[0] = '\0';
+    driver_event(&d, &event);
+    return true;
+}
+
+/* The nodes and the disk answer until nothing is left to answer. */
+static void settle(void)
+{
+    while (serve_disk() || serve_node(1) || serve_node(2))
+        continue;
+}
+
+/* Time passes, and the connected nodes send their echoes. */
+static void pass(uint64_t ms)
+{
+    while (ms > 0) {
+        uint64_t part = ms < 500 ? ms : 500;
+
+        for (int node = 1; node <= 2; node++)
+            if (nodes[node].is_connected)
+                driver_echo(&d, node);
+        driver_pass(&d, part);
+        settle();
+        ms -= part;
+    }
+}
+
+static void report(int node, const char *members)
+{
+    bool is_whole = strlen(members) > 1;
+
+    driver_membership(&d, node, members, is_whole ? 1 : (uint32_t)node, is_whole ? 8 : 12,
+                      WIRE_HEURISTICS_UNDEFINED);
+    settle();
+}
+
+static void join(int node, const char *members)
+{
+    d.instance = nodes[node].is_upstream ? 0 : (uint64_t)node;
+    d.heartbeat_ms = nodes[node].is_upstream ? 8000 : 2000;
+    d.state = nodes[node].is_upstream ? NULL : &nodes[node].state;
+    d.vote[node] = NO_VOTE;
+    d.vote_seq[node] = nodes[node].confirmed_seq = 0;
+    driver_connect(&d, node);
+    driver_preinit(&d, node, "C");
+    if (!nodes[node].has_no_certificate) {
+        driver_message(
+            &d, node,
+            &(struct wire_message){.type = WIRE_STARTTLS, .present = WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER)});
+        driver_tls(&d, node, "C");
+    }
+    assert_non_null(
+        strstr(driver_init_message(&d, node, (uint32_t)node, WIRE_ALGORITHM_FFSPLIT), "INIT_REPLY 0"));
+    nodes[node].is_connected = true;
+    driver_keep_active(&d, node, true);
+    driver_config(&d, node, "1,2");
+    report(node, members);
+}
+
+static void leave(int node, enum arbiter_disconnect how)
+{
+    nodes[node].is_connected = false;
+    driver_disconnect(&d, node, how);
+    settle();
+}
+
+/* The arbiter's host starts with this durable record, or with none if it is "". */
+static void boot(const char *record_text)
+{
+    struct arbiter_settings settings;
+    struct grant_record record;
+    struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
+
+    driver_fini(&d);
+    arbiter_settings_default(&settings);
+    settings.tls = WIRE_TLS_SUPPORTED;
+    settings.seed = ++boots;
+    driver_init_with(&d, &settings, false);
+    nodes[1].is_connected = nodes[2].is_connected = false;
+    if (record_text[0] == '\0')
+        return;
+    assert_int_equal(grant_record_decode(&record, (const uint8_t *)record_text, strlen(record_text)), Q_OK);
+    driver_event(&d, &event);
+    grant_record_fini(&record);
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    memset(nodes, 0, sizeof(nodes));
+    for (int node = 1; node <= 2; node++)
+        nodes[node].state = (struct wire_device_state){.setting_s = 300, .device_timeout_ms = 10000};
+    disk[0] = '\0';
+    disk_state = DISK_WORKS;
+    driver_init(&d);
+    boot("");
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    driver_fini(&d);
+    return 0;
+}
+
+static void together(void)
+{
+    join(1, "1,2");
+    join(2, "1,2");
+    assert_int_equal(d.vote[1], ACK);
+    assert_int_equal(d.vote[2], ACK);
+}
+
+/* Node 1 is shut down. Returns the extended lease that node 2 gets. */
+static uint32_t leave_2_alone(void)
+{
+    leave(1, ARBITER_GONE_CLOSE_NOTIFY);
+    report(2, "2");
+    pass(20000);
+    assert_int_equal(d.vote[2], ACK);
+    return d.extended[2].seconds;
+}
+
+static void expect_vote_after(int node, uint64_t ms)
+{
+    pass(ms - 1);
+    assert_int_not_equal(d.vote[node], ACK);
+    pass(1);
+    assert_int_equal(d.vote[node], ACK);
+}
+
+static void expect_refusal(int node, uint32_t because_of)
+{
+    assert_int_equal(d.vote[node], NACK);
+    assert_int_equal(d.extended[node].node_id, because_of);
+}
+
+/* ---- the agreement ---- */
+
+static void the_smaller_setting_is_agreed_and_written_once(void **state)
+{
+    uint32_t saves;
+
+    (void)state;
+    nodes[2].state.setting_s = 40;
+    together();
+    assert_int_equal(nodes[1].state.stored.seconds, 40);
+    assert_int_equal(nodes[1].state.stored.id, nodes[2].state.stored.id);
+    assert_non_null(strstr(disk, " 40 2777 1,2\n"));
+    saves = d.save_count;
+    pass(60000);
+    leave(1, ARBITER_GONE_EOF);
+    join(1, "1,2");
+    assert_int_equal(d.save_count, saves);
+    boot(disk);
+    together();
+    assert_int_equal(d.save_count, 0);
+    assert_int_equal(leave_2_alone(), 40);
+}
+
+static void an_upstream_device_agrees_to_nothing(void **state)
+{
+    (void)state;
+    nodes[1].is_upstream = true;
+    together();
+    assert_int_equal(nodes[2].state.stored.id, 0);
+    assert_int_equal(leave_2_alone(), 0);
+}
+
+static void a_change_to_the_upstream_device_ends_the_agreement(void **state)
+{
+    (void)state;
+    together();
+    leave(1, ARBITER_GONE_CLOSE_NOTIFY);
+    nodes[1].is_upstream = true;
+    disk_state = DISK_HANGS;
+    join(1, "1,2");
+    assert_int_equal(d.vote[1], NO_VOTE); /* its longer lease is not on the disk yet */
+    assert_non_null(strstr(d.saving, " 0 19000 1,2\n"));
+    expect_vote_after(1, 1000); /* but a disk that hangs stops no vote */
+    disk_state = DISK_WORKS;
+    assert_int_equal(leave_2_alone(), 0);
+}
+
+static void nodes_without_certificates_agree_to_nothing(void **state)
+{
+    (void)state;
+    nodes[1].has_no_certificate = true;
+    together();
+    assert_int_equal(leave_2_alone(), 0);
+}
+
+static void a_claim_without_a_certificate_blocks_nobody(void **state)
+{
+    (void)state;
+    nodes[2].has_no_certificate = true;
+    nodes[2].state.extended_s = WIRE_FOREVER_S;
+    join(2, "2");
+    leave(2, ARBITER_GONE_EOF);
+    join(1, "1");
+    pass(19000);
+    assert_int_equal(d.vote[1], ACK);
+}
+
+static void nothing_is_proposed_while_the_disk_fails(void **state)
+{
+    (void)state;
+    disk_state = DISK_FAILS;
+    together();
+    pass(30000);
+    assert_int_equal(nodes[1].state.stored.id, 0);
+    disk_state = DISK_WORKS;
+    pass(10000);
+    assert_int_equal(leave_2_alone(), 300);
+}
+
+static void one_node_alone_makes_no_agreement(void **state)
+{
+    (void)state;
+    nodes[1].cannot_store = true;
+    together();
+    assert_int_not_equal(nodes[2].state.stored.id, 0);
+    assert_int_equal(leave_2_alone(), 0);
+}
+
+static void a_node_stores_a_shorter_length_only_when_the_old_id_is_dead(void **state)
+{
+    uint64_t old_id;
+
+    (void)state;
+    together();
+    old_id = nodes[1].state.stored.id;
+    nodes[2].cannot_store = true;
+    nodes[1].state.setting_s = 20;
+    send_state(1);
+    settle();
+    assert_int_not_equal(nodes[1].state.stored.id, old_id);
+    assert_int_equal(nodes[1].state.stored.seconds, 300);
+    nodes[2].cannot_store = false;
+    leave(2, ARBITER_GONE_EOF);
+    join(2, "1,2");
+    assert_int_equal(nodes[1].state.stored.seconds, 20);
+    assert_int_equal(nodes[2].state.stored.seconds, 20);
+}
+
+static void a_new_node_list_ends_the_agreement_and_the_lease(void **state)
+{
+    (void)state;
+    together();
+    assert_int_equal(leave_2_alone(), 300);
+    driver_config(&d, 2, "2,3");
+    settle();
+    assert_int_equal(d.extended[2].seconds, 0);
+    driver_config(&d, 2, "1,2");
+    pass(20000);
+    assert_int_equal(d.extended[2].seconds, 0);
+    assert_null(strstr(disk, "extended"));
+}
+
+/* ---- the extended lease ---- */
+
+static void it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown(void **state)
+{
+    (void)state;
+    together();
+    leave(1, ARBITER_GONE_EOF);
+    report(2, "2");
+    pass(9999);
+    assert_int_equal(d.vote[2], ACK);
+    assert_int_equal(d.extended[2].seconds, 0);
+    pass(1);
+    assert_int_equal(d.extended[2].seconds, 300);
+    report(2, "1,2");
+    join(1, "1,2");
+    assert_int_equal(d.extended[2].seconds, 0);
+    assert_null(strstr(disk, "extended"));
+    leave(1, ARBITER_GONE_CLOSE_NOTIFY);
+    report(2, "2");
+    assert_int_equal(d.extended[2].seconds, 300);
+}
+
+static void it_is_on_the_disk_before_it_is_offered(void **state)
+{
+    (void)state;
+    together();
+    disk_state = DISK_HANGS;
+    assert_int_equal(leave_2_alone(), 0);
+    disk_state = DISK_FAILS;
+    pass(5000);
+    assert_int_equal(d.extended[2].seconds, 0);
+    disk_state = DISK_WORKS;
+    pass(10000);
+    assert_int_equal(d.extended[2].seconds, 300);
+    assert_non_null(strstr(disk, "extended 2 300\n"));
+}
+
+static void nobody_waits_for_a_lease_that_was_never_offered(void **state)
+{
+    (void)state;
+    together();
+    disk_state = DISK_FAILS;
+    leave_2_alone();
+    leave(2, ARBITER_GONE_EOF);
+    join(1, "1");
+    pass(ORDINARY_MS);
+    assert_int_equal(d.vote[1], ACK);
+}
+
+static void the_rival_is_refused_until_it_has_run_out(void **state)
+{
+    (void)state;
+    together();
+    leave_2_alone();
+    driver_echo(&d, 2);
+    leave(2, ARBITER_GONE_EOF);
+    join(1, "1");
+    expect_refusal(1, 2);
+    assert_int_equal(d.extended[1].seconds, EXTENDED_MS / 1000 + 1);
+    expect_vote_after(1, EXTENDED_MS);
+}
+
+static void a_clean_shutdown_ends_it(void **state)
+{
+    (void)state;
+    together();
+    leave_2_alone();
+    leave(2, ARBITER_GONE_CLOSE_NOTIFY);
+    assert_null(driver_cluster(&d));
+    assert_null(strstr(disk, "extended"));
+    join(1, "1");
+    expect_vote_after(1, NEW_MS);
+}
+
+static void it_is_counted_until_the_newest_request_is_confirmed(void **state)
+{
+    uint32_t offer_seq;
+
+    (void)state;
+    together();
+    leave_2_alone();
+    offer_seq = d.vote_seq[2];
+    nodes[2].does_not_confirm = true;
+    join(1, "1");
+    assert_int_equal(d.extended[2].seconds, 0);
+    d.vote_seq[2] = offer_seq;
+    driver_confirm(&d, 2);
+    leave(2, ARBITER_GONE_EOF);
+    pass(60000);
+    expect_refusal(1, 2);
+}
+
+/* ---- after a reboot ---- */
+
+static void the_record_names_the_holder(void **state)
+{
+    (void)state;
+    together();
+    leave_2_alone();
+    boot(disk);
+    join(1, "1");
+    expect_refusal(1, 2);
+    expect_vote_after(1, EXTENDED_MS);
+}
+
+static void a_lost_or_old_record_makes_the_rival_wait_once(void **state)
+{
+    char old[sizeof(disk)];
+
+    (void)state;
+    together();
+    memcpy(old, disk, sizeof(old));
+    boot("");
+    together(); /* with a spare host */
+    for (int with_old = 0; with_old < 2; with_old++) {
+        boot(with_old ? old : "");
+        join(1, "1");
+        expect_refusal(1, 2);
+        assert_non_null(strstr(disk, "extended 2 300\n"));
+        expect_vote_after(1, EXTENDED_MS);
+        pass(20000);
+        assert_int_equal(d.extended[1].seconds, 0);
+        leave(1, ARBITER_GONE_CLOSE_NOTIFY);
+        join(1, "1");
+        assert_int_equal(d.vote[1], ACK);
+    }
+}
+
+static void a_running_arbiter_is_suspicious_again_of_a_newer_agreement(void **state)
+{
+    (void)state;
+    together();
+    leave(1, ARBITER_GONE_CLOSE_NOTIFY);
+    leave(2, ARBITER_GONE_CLOSE_NOTIFY);
+    nodes[1].state.stored.id ^= 2; /* the nodes have been with a spare host in the meantime */
+    join(1, "1");
+    expect_refusal(1, 2);
+}
+
+static void a_node_that_never_agreed_waits_for_ordinary_leases_only(void **state)
+{
+    (void)state;
+    join(1, "1");
+    expect_vote_after(1, 19000);
+}
+
+static void the_holder_is_served_at_once_with_or_without_the_record(void **state)
+{
+    (void)state;
+    together();
+    leave_2_alone();
+    nodes[2].state.extended_s = 300;
+    for (int with_disk = 1; with_disk >= 0; with_disk--) {
+        boot(with_disk ? disk : "");
+        join(2, "2");
+        assert_int_equal(d.vote[2], ACK);
+        assert_int_equal(d.extended[2].seconds, 300);
+    }
+    boot("");
+    join(1, "1");
+    pass(60000);
+    join(2, "2");
+    assert_int_equal(d.vote[2], ACK); /* although the tie-breaker prefers node 1 */
+}
+
+static void a_cold_start_waits_only_for_leases_that_can_exist(void **state)
+{
+    (void)state;
+    together();
+    boot(disk);
+    join(2, "2");
+    expect_vote_after(2, ORDINARY_MS);
+}
+
+static void an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout(void **state)
+{
+    (void)state;
+    nodes[1].state.device_timeout_ms = 30000;
+    join(1, "1");
+    expect_vote_after(1, 24000 * 9 / 4 + 1000);
+}
+
+/* ---- the override, and promises ---- */
+
+static void an_administrator_can_end_the_grant_of_a_node_that_is_off(void **state)
+{
+    const struct wire_bytes name = {(const uint8_t *)"C", 1};
+    struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF, .u.node_off = {name, 2}};
+
+    (void)state;
+    nodes[1].state.setting_s = nodes[2].state.setting_s = WIRE_FOREVER_S;
+    together();
+    assert_int_equal(leave_2_alone(), WIRE_FOREVER_S);
+    assert_int_equal(arbiter_check_node_off(d.arbiter, name, 1), ARBITER_NODE_OFF_NO_GRANT);
+    assert_int_equal(arbiter_check_node_off(d.arbiter, name, 2), ARBITER_NODE_OFF_CONNECTED);
+    leave(2, ARBITER_GONE_EOF);
+    driver_pass(&d, UINT64_C(1) << 40);
+    join(1, "1,2");
+    assert_int_equal(arbiter_check_node_off(d.arbiter, name, 2), ARBITER_NODE_OFF_IN_RING);
+    driver_event(&d, &event);
+    report(1, "1");
+    expect_refusal(1, 2);
+    driver_event(&d, &event);
+    settle();
+    assert_int_equal(d.vote[1], ACK);
+    assert_null(strstr(disk, "extended 2"));
+}
+
+static void a_node_that_has_promised_is_never_chosen(void **state)
+{
+    (void)state;
+    nodes[1].state.promised = true;
+    together();
+    report(1, "1");
+    report(2, "2");
+    assert_int_equal(d.vote[2], ACK);
+    leave(2, ARBITER_GONE_CLOSE_NOTIFY);
+    pass(60000);
+    assert_int_equal(d.vote[1], NACK);
+}
+
+/* ---- who comes first ---- */
+
+static void the_last_holder_gets_time_to_return(void **state)
+{
+    (void)state;
+    boot("");
+    nodes[1].has_no_certificate = nodes[2].has_no_certificate = true; /* so that the cluster is forgotten */
+    together();
+    leave(1, ARBITER_GONE_EOF);
+    leave(2, ARBITER_GONE_EOF);
+    pass(20000);
+    join(1, "1");
+    pass(NEW_MS - 500);
+    nodes[2].state.claim = WIRE_CLAIM_LAST_HOLDER;
+    join(2, "2");
+    pass(20000);
+    assert_int_equal(d.vote[2], ACK);
+    assert_int_equal(d.vote[1], NACK);
+}
+
+static void the_vote_is_not_sent_to_a_loser_that_is_silent_too(void **state)
+{
+    (void)state;
+    together();
+    report(2, "2");
+    report(1, "1");
+    assert_int_equal(d.vote[2], NACK);
+    pass(5000);
+    driver_echo(&d, 1);
+    driver_pass(&d, 400);
+    driver_echo(&d, 2);
+    driver_pass(&d, ORDINARY_MS - 300); /* the arbiter's line is down, and node 1's lease ends first */
+    assert_int_equal(driver_grant(&d, 1), GRANT_NONE);
+    assert_int_equal(d.vote[2], NACK);
+    nodes[1].is_connected = false;
+    expect_vote_after(2, NEW_MS); /* the line is back, but node 1 is not */
+}
+
+static void single_nodes_wait_for_the_ring_to_merge(void **state)
+{
+    (void)state;
+    together();
+    leave(1, ARBITER_GONE_EOF);
+    leave(2, ARBITER_GONE_EOF);
+    pass(8000);
+    join(1, "1");
+    join(2, "2");
+    expect_vote_after(1, NEW_MS);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(the_smaller_setting_is_agreed_and_written_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_upstream_device_agrees_to_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_change_to_the_upstream_device_ends_the_agreement, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(nodes_without_certificates_agree_to_nothing, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_claim_without_a_certificate_blocks_nobody, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(nothing_is_proposed_while_the_disk_fails, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(one_node_alone_makes_no_agreement, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_node_stores_a_shorter_length_only_when_the_old_id_is_dead, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_new_node_list_ends_the_agreement_and_the_lease, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(it_begins_ten_seconds_after_a_crash_and_at_once_after_a_shutdown,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(it_is_on_the_disk_before_it_is_offered, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(nobody_waits_for_a_lease_that_was_never_offered, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_rival_is_refused_until_it_has_run_out, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_clean_shutdown_ends_it, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(it_is_counted_until_the_newest_request_is_confirmed, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_record_names_the_holder, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_lost_or_old_record_makes_the_rival_wait_once, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_running_arbiter_is_suspicious_again_of_a_newer_agreement, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_node_that_never_agreed_waits_for_ordinary_leases_only, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(the_holder_is_served_at_once_with_or_without_the_record, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_cold_start_waits_only_for_leases_that_can_exist, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout,
+                                        set_up, tear_down),
+        cmocka_unit_test_setup_teardown(an_administrator_can_end_the_grant_of_a_node_that_is_off, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_node_that_has_promised_is_never_chosen, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_last_holder_gets_time_to_return, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_vote_is_not_sent_to_a_loser_that_is_silent_too, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(single_nodes_wait_for_the_ring_to_merge, set_up, tear_down),
+    };
+
+    return cmocka_run_group_tests_name("extended", tests, NULL, NULL);
+}
