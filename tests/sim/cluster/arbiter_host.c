@@ -348,6 +348,7 @@ void arbiter_host_start(struct arbiter_host *host)
     host->disk_volatile = false;
     host->started_ms = host->world->now_ms;
     host->clock_offset_ms = host->world->now_ms - prng_between(&host->world->prng, 1, 900000);
+    host->settings.seed = host->world->seed << 24 ^ host->world->events;
     host->arbiter = arbiter_new(&host->settings, arbiter_host_clock(host));
     assert(host->arbiter != NULL);
     timer_init(&host->timer, &host->world->schedule, on_arbiter_timer, host);

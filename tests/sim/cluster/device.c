@@ -149,6 +149,9 @@ uint32_t device_heartbeat_ms(const struct node *node)
 {
     const struct cluster_settings *settings = &node->cluster->settings;
 
+    if (node->ops == &device_agent) {
+        return device_agent_heartbeat_ms(node);
+    }
     return settings->timeout_unset && node->ops->ours ? OURS_HEARTBEAT_DEFAULT_MS : settings->heartbeat_ms;
 }
 

@@ -10,7 +10,7 @@
 
 #include "tests/sim/cluster/world.h"
 
-#define OURS_HEARTBEAT_DEFAULT_MS 2000 /* H of a device of ours where quorum.device.timeout is not set */
+#define OURS_HEARTBEAT_DEFAULT_MS 2000 /* H of device_ours.c where quorum.device.timeout is not set */
 
 enum device_event_type {
     DEVICE_EV_START,      /* the process runs and is registered; a NODELIST and a QUORUM follow at once */
@@ -88,6 +88,7 @@ void device_fatal(struct node *node, const char *why);
 
 /* H of the device that runs on this node. */
 uint32_t device_heartbeat_ms(const struct node *node);
+uint32_t device_agent_heartbeat_ms(const struct node *node);
 
 /* Messages sent by both models. The caller sets seq and sends. */
 void device_message(struct wire_message *message, enum wire_type type, uint32_t seq);

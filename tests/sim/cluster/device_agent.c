@@ -48,7 +48,9 @@ static bool has_host_list(const struct agent_device *device)
 
 static struct timing timing_of(const struct cluster_settings *settings)
 {
-    struct timing_input input = {.device_timeout_ms = settings->timeout_ms,
+    struct timing_input input = {.token_ms = settings->token_ms,
+                                 .consensus_ms = settings->consensus_ms,
+                                 .device_timeout_ms = settings->timeout_ms,
                                  .sync_timeout_ms = settings->sync_timeout_ms,
                                  .heartbeat_ms_min = 1000,
                                  .heartbeat_ms_max = 120000};
@@ -56,6 +58,11 @@ static struct timing timing_of(const struct cluster_settings *settings)
 
     timing_derive(&input, &timing);
     return timing;
+}
+
+uint32_t device_agent_heartbeat_ms(const struct node *node)
+{
+    return timing_of(&node->cluster->settings).heartbeat_ms;
 }
 
 /* ---- the voter ----------------------------------------------------------------------------------------- */
