@@ -28,6 +28,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.node }} keeps going down"
+      - alert: QuorumAboutToEnd
+        expr: quorate_device_connected == 0 and (quorate_device_extended_lease_left_seconds > 0 < 600)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is alone without its arbiter, and loses quorum when its extended lease ends"
       - alert: ArbiterNotReached
         expr: quorate_device_connected == 0 or quorate_device_up == 0
         for: 2m

@@ -29,6 +29,9 @@ tests_unit_qdevice_test_device_config_LDADD = libqdevice_logic.a $(PURE_LIBS) $(
 UNIT_TESTS += tests/unit/qdevice/test_heuristics
 tests_unit_qdevice_test_heuristics_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qdevice/test_state_file
+tests_unit_qdevice_test_state_file_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qdevice/test_supervisor
 tests_unit_qdevice_test_supervisor_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 

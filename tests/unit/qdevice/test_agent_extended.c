@@ -227,5 +227,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(an_agreement_is_reported_when_it_is_on_the_disk, set_up, tear_down),
     };
 
-    return cmocka_run_group_tests_name("agent_extended", tests, NULL, NULL);
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -649,5 +649,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(single_nodes_wait_for_the_ring_to_merge, set_up, tear_down),
     };
 
-    return cmocka_run_group_tests_name("extended", tests, NULL, NULL);
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

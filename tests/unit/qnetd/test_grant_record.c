@@ -394,12 +394,40 @@ static void the_empty_name_has_a_file_name_too(void **state)
     assert_string_equal(name, "_.grants");
 }
 
+static void the_agreement_and_extended_leases_are_read_back(void **state)
+{
+    uint32_t nodes[] = {1, 2};
+    struct extended_holder extended[] = {{1, 300}, {2, WIRE_FOREVER_S}};
+    const struct grant_record written = {.name = {(const uint8_t *)"C", 1},
+                                         .agreement = {UINT64_C(0x8c01d2e3f4a5b6c7), 300, 5807, {nodes, 2}},
+                                         .extended = extended,
+                                         .extended_count = 2};
+    static const char lines[] =
+        "\nagreement 8c01d2e3f4a5b6c7 300 5807 1,2\nextended 1 300\nextended 2 4294967295\nend ";
+    struct q_buf first = {0}, second = {0};
+    struct grant_record read;
+
+    (void)state;
+    grant_record_encode(&first, &written);
+    assert_non_null(memmem(q_buf_bytes(&first), first.size, lines, strlen(lines)));
+    for (size_t size = 0; size < first.size; size++)
+        assert_int_equal(grant_record_decode(&read, q_buf_bytes(&first), size), Q_ERR_INVALID);
+    assert_int_equal(grant_record_decode(&read, q_buf_bytes(&first), first.size), Q_OK);
+    grant_record_encode(&second, &read);
+    assert_int_equal(second.size, first.size);
+    assert_memory_equal(q_buf_bytes(&second), q_buf_bytes(&first), first.size);
+    grant_record_fini(&read);
+    q_buf_fini(&first);
+    q_buf_fini(&second);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(what_was_written_is_read_back),
         cmocka_unit_test(the_largest_record_the_arbiter_can_write_can_be_read),
         cmocka_unit_test(the_format_is_the_documented_one),
+        cmocka_unit_test(the_agreement_and_extended_leases_are_read_back),
         cmocka_unit_test(no_truncation_is_believed),
         cmocka_unit_test(no_single_wrong_byte_is_believed),
         cmocka_unit_test(a_missing_or_added_byte_is_not_believed),

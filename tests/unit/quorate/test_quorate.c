@@ -747,6 +747,30 @@ static void an_upstream_answer(void **state)
     assert_int_equal(device.lease_left_ms, 7250);
 }
 
+static void expect_outlook(const char *device_status, const char *wanted)
+{
+    char text[1024];
+
+    facts_read_device(device_status, &facts.device);
+    screen_outlook(&facts, text, sizeof(text));
+    assert_non_null(strstr(text, wanted));
+}
+
+static void the_outlook_without_the_arbiter(void **state)
+{
+    (void)state;
+    healthy(2, "ffsplit");
+    lose(2, true);
+    expect_outlook("", "If the arbiter fails, QUORUM IS LOST");
+    expect_outlook("Extended lease left:\t299s\n", "n1 is alone. It keeps quorum for 5 minutes even if");
+    expect_outlook("State:\tClosed\nExtended lease left:\t299s\n", "for 299 seconds without the arbiter");
+    healthy(2, "ffsplit");
+    expect_outlook("State:\tClosed\nPre-election:\tElected\n", "If n1 fails, QUORUM IS LOST");
+    count_votes(false);
+    expect_outlook("Pre-election:\tPromised\n", "If n2 fails, QUORUM IS LOST");
+    expect_outlook("", "n2 goes on, and the other stops");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -761,6 +785,7 @@ int main(void)
         cmocka_unit_test(the_winner_is_the_one_the_arbiter_prefers),
         cmocka_unit_test(the_last_two_of_four_cannot_part),
         cmocka_unit_test(who_reaches_nobody),
+        cmocka_unit_test(the_outlook_without_the_arbiter),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);
