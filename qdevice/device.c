@@ -132,6 +132,9 @@ static void carry_out(struct device *device, const struct agent_action *action)
     case AGENT_ACT_STORE:
         require(state_file_write(&device->state, &action->stored));
         return;
+    case AGENT_ACT_JOIN:
+    case AGENT_ACT_MULTICAST:
+        return;
     case AGENT_ACT_NOTE:
         log_line(action->priority, "%s", actions_text(&device->actions, action->data));
         return;

@@ -13,6 +13,7 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/conversation.c \
 	qdevice/logic/device_config.c \
 	qdevice/logic/device_config.h \
+	qdevice/logic/election.c \
 	qdevice/logic/keys.c \
 	qdevice/logic/keys.h \
 	qdevice/logic/link.c \

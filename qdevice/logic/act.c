@@ -68,6 +68,16 @@ void agent_act_store(struct agent *a)
     add_action(a, AGENT_ACT_STORE)->stored = a->storing;
 }
 
+void agent_act_join(struct agent *a)
+{
+    add_action(a, AGENT_ACT_JOIN);
+}
+
+void agent_act_multicast(struct agent *a, struct span bytes)
+{
+    add_action(a, AGENT_ACT_MULTICAST)->data = bytes;
+}
+
 void agent_act_stop(struct agent *a)
 {
     add_action(a, AGENT_ACT_STOP);

@@ -40,6 +40,7 @@ void agent_free(struct agent *agent)
         return;
     free_config(agent);
     node_set_fini(&agent->members);
+    node_set_fini(&agent->election.group);
     free(agent->quorum_nodes);
     free(agent);
 }
@@ -134,6 +135,7 @@ static void on_config(struct agent *a, const struct agent_config *config)
         a->out->failed = true;
         return;
     }
+    election_on_config(a, !a->configured);
     a->configured = true;
     if (other_pace)
         /* votequorum's timeout for the device has changed: poll now, and at the new pace from here on */
@@ -348,6 +350,15 @@ static void dispatch(struct agent *a, const struct agent_event *event)
     case AGENT_EV_HEURISTICS:
         on_heuristics(a, event);
         return;
+    case AGENT_EV_GROUP:
+        election_on_group(a, event->u.group.members, event->u.group.member_count);
+        return;
+    case AGENT_EV_GROUP_MESSAGE:
+        election_on_message(a, event->u.group_message.node_id, event->u.group_message.bytes);
+        return;
+    case AGENT_EV_CONFIRM_OFF:
+        election_on_confirm_off(a, event->u.confirm_off.node_id);
+        return;
     case AGENT_EV_SHUTDOWN:
         if (!a->shutting_down)
             vote_begin_stop(a);
@@ -371,9 +382,12 @@ enum q_err agent_step(struct agent *agent, const struct agent_event *event, stru
     a->out = out;
     dispatch(a, event);
     follow_token(a);
+    election_update(a);
     vote_update(a);
     store_update(a);
     conversation_state(a);
+    election_announce(a);
+    vote_finish_stop(a);
     a->out = NULL;
     return actions_result(out);
 }
@@ -383,11 +397,13 @@ uint64_t agent_deadline_ms(const struct agent *agent)
     uint64_t link = agent->shutting_down ? AGENT_NEVER : link_deadline_ms(agent);
     uint64_t vote = vote_deadline_ms(agent);
     uint64_t store = store_deadline_ms(agent);
+    uint64_t election = election_deadline_ms(agent);
     uint64_t first = link < vote ? link : vote;
 
     if (agent->stopped)
         return AGENT_NEVER;
-    return first < store ? first : store;
+    first = first < store ? first : store;
+    return first < election ? first : election;
 }
 
 void agent_get_status(const struct agent *agent, struct agent_status *status)
@@ -425,6 +441,7 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->waits_for = a->link == AGENT_READY && status->verdict == WIRE_VOTE_NACK ? a->waits_for : 0;
     status->waits_until_ms = a->waits_until_ms;
     status->elected = a->elected;
+    status->promised = election_has_promised(a);
     without_arbiter_explain(a, status->without_arbiter, sizeof(status->without_arbiter));
     vote_explain(a, status->why, sizeof(status->why));
 }

@@ -36,7 +36,7 @@
  *   link lost, new ring                    | ride: nothing until the lease ends, then NO; otherwise NO
  *
  * Two rules take precedence over that table (without_arbiter.c): with an extended lease, or when elected, the
- * node casts YES in every ring; and after a promise it casts NO in every ring without the other node.
+ * node casts YES in every ring; and after a promise (election.c) it casts NO in every ring.
  *
  * While the core hangs, the agent stays away from the arbiter: what it could report is out of date, and the
  * healthy nodes would have to wait for this one. It leaves without a clean shutdown, since votequorum cannot
@@ -65,6 +65,7 @@ struct agent;
 #define AGENT_HOSTS_MAX 8
 #define AGENT_TEXT_SIZE 512
 #define AGENT_WITHOUT_ARBITER_DEFAULT_S 300
+#define AGENT_ELECTION_DELAY_DEFAULT_MS 60000
 
 /* quorum.device.net.tls. ON: plain text is accepted only by a node that has no certificate. */
 enum agent_tls { AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED };
@@ -80,6 +81,7 @@ struct agent_config {
     bool keep_active_partition;
     bool wait_for_all;          /* quorum.wait_for_all: only shown to the administrator, see docs/safety.md */
     uint32_t without_arbiter_s; /* the longest extended lease; WIRE_FOREVER_S: "always" */
+    uint32_t election_delay_ms; /* "always": how long the arbiter must be away before a node is elected */
     enum agent_tls tls;
     const char *hosts[AGENT_HOSTS_MAX]; /* arbiters, used in turn */
     size_t host_count;                  /* 1 .. AGENT_HOSTS_MAX */
@@ -118,6 +120,9 @@ enum agent_event_type {
     /* votequorum has accepted the vote of the AGENT_ACT_CAST with that sequence number */
     AGENT_EV_CAST_DONE,
     AGENT_EV_HEURISTICS, /* outcome of AGENT_ACT_HEURISTICS, or a regular run's new result */
+    AGENT_EV_GROUP,      /* after AGENT_ACT_JOIN: the members of the devices' process group have changed */
+    AGENT_EV_GROUP_MESSAGE,
+    AGENT_EV_CONFIRM_OFF, /* an administrator says that a node is off; see agent_check_confirm_off */
     AGENT_EV_SHUTDOWN,
     AGENT_EV_TIME
 };
@@ -176,6 +181,17 @@ struct agent_event {
             uint64_t sequence; /* as in the action; 0 for AGENT_RUN_REGULAR */
             enum wire_heuristics result;
         } heuristics;
+        struct {
+            const uint32_t *members; /* node IDs */
+            uint32_t member_count;   /* 0: this device has dropped out of the group */
+        } group;
+        struct {
+            uint32_t node_id; /* of the sender, which may be this node */
+            struct wire_bytes bytes;
+        } group_message;
+        struct {
+            uint32_t node_id;
+        } confirm_off;
     } u;
 };
 
@@ -192,6 +208,10 @@ enum agent_action_type {
     AGENT_ACT_HEURISTICS, /* run them now; answer HEURISTICS with the sequence */
     /* replace what is on disk, without blocking; answer STORED, however late. One at a time */
     AGENT_ACT_STORE,
+    /* join the devices' process group (CPG), and again whenever the core has restarted. Comes only once */
+    AGENT_ACT_JOIN,
+    /* send to that group without blocking. A message that is still waiting may be replaced by the next */
+    AGENT_ACT_MULTICAST,
     AGENT_ACT_NOTE, /* text for the log */
     AGENT_ACT_STOP  /* the vote is withdrawn: leave votequorum and end */
 };
@@ -204,7 +224,8 @@ struct agent_action {
     size_t host;
     uint32_t address;
     bool clean_shutdown;
-    struct span data;            /* SEND: bytes; NOTE: terminated text (size without the terminator) */
+    /* SEND, MULTICAST: bytes; NOTE: terminated text (size without the terminator) */
+    struct span data;
     enum agent_cast cast;        /* CAST */
     bool poll;                   /* CAST: poll votequorum now; false: only until_ms has moved */
     struct wire_ring_id ring_id; /* CAST */
@@ -226,6 +247,9 @@ enum q_err agent_step(struct agent *agent, const struct agent_event *event, stru
 
 /* When AGENT_EV_TIME is due; AGENT_NEVER: no timer needed. */
 uint64_t agent_deadline_ms(const struct agent *agent);
+
+/* Why AGENT_EV_CONFIRM_OFF for this node would be ignored, as a sentence; NULL: it would end the promise. */
+const char *agent_check_confirm_off(const struct agent *agent, uint32_t node_id);
 
 /* ---- for status: valid until the next step ---- */
 
@@ -268,7 +292,8 @@ struct agent_status {
     uint64_t extended_until_ms; /* its end unless it is renewed; AGENT_NEVER */
     uint32_t waits_for;      /* the arbiter refuses the vote because of this node's extended lease; 0: no */
     uint64_t waits_until_ms; /* its end; AGENT_NEVER */
-    bool elected; /* it keeps the vote without the arbiter, and the other node has promised to yield */
+    bool elected;  /* it keeps the vote without the arbiter, and the other node has promised to yield */
+    bool promised; /* it casts NO, because the other node may be elected */
     char without_arbiter[AGENT_TEXT_SIZE]; /* what happens to the vote if the arbiter is away */
     char why[AGENT_TEXT_SIZE];             /* why the node does, or does not, have the vote: one sentence */
 };

@@ -27,6 +27,33 @@ struct echo {
     uint64_t sent_ms;
 };
 
+/* What a device tells the other one (election.c). */
+struct election_state {
+    uint8_t flags;
+    uint32_t partner;
+    uint32_t favourite;
+    uint64_t proposal;
+    uint64_t promise;
+    uint64_t released;
+};
+
+struct election {
+    bool has_joined;       /* AGENT_ACT_JOIN has been given */
+    struct node_set group; /* the nodes whose devices are in the process group */
+    uint32_t partner;      /* the other node of the newest node list that had two; 0: there was none */
+    bool knows_peer;
+    struct election_state peer; /* the partner's newest message; all zero unless knows_peer */
+    struct election_state announced;
+    bool must_repeat;  /* announce even if nothing has changed */
+    uint64_t proposal; /* this node's; 0: none */
+    uint64_t proposal_count;
+    uint64_t reached_ms; /* when the arbiter was last connected, or when the device started */
+    bool is_silent;      /* the partner is in the ring, but its state is not known, */
+    uint64_t silent_ms;  /* since then */
+    bool has_logged_message;
+    bool has_logged_failure;
+};
+
 struct agent {
     /* Configuration, owned. */
     bool configured;
@@ -122,6 +149,7 @@ struct agent {
     uint64_t extended_session; /* the session whose answers renew it */
     uint32_t available_s;      /* as in struct agent_status */
     bool elected;
+    struct election election;
     uint64_t renewed_ms; /* when the voter's YES was last prolonged */
     bool lapsed;         /* that YES ran out: NO must be cast before the next one */
     uint32_t waits_for;  /* as in struct agent_status */
@@ -167,6 +195,8 @@ void agent_act_close(struct agent *a, bool clean_shutdown);
 void agent_act_cast(struct agent *a, bool poll);
 void agent_act_heuristics(struct agent *a, enum agent_run run, uint32_t timeout_ms);
 void agent_act_store(struct agent *a);
+void agent_act_join(struct agent *a);
+void agent_act_multicast(struct agent *a, struct span bytes);
 void agent_act_stop(struct agent *a);
 void agent_act_note(struct agent *a, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -231,6 +261,8 @@ bool vote_is_carried_out(const struct agent *a);
 void vote_on_core_lost(struct agent *a);
 /* Withdraws the vote, then shuts down cleanly and stops. */
 void vote_begin_stop(struct agent *a);
+/* Stops if the vote is withdrawn and the election handed over. Called at the end of every step. */
+void vote_finish_stop(struct agent *a);
 void vote_on_time(struct agent *a);
 /* The session is over: what it granted lasts until the lease expires, or ends. */
 void vote_on_session_end(struct agent *a);
@@ -257,6 +289,24 @@ void store_on_stored(struct agent *a, bool ok);
 /* Writes a->to_store if it differs from the disk. Called at the end of every step. */
 void store_update(struct agent *a);
 uint64_t store_deadline_ms(const struct agent *a);
+
+/* ---- election.c: which node continues if the nodes lose each other while the arbiter is away ---- */
+void election_on_config(struct agent *a, bool is_first);
+void election_on_group(struct agent *a, const uint32_t *members, uint32_t member_count);
+void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes bytes);
+void election_on_confirm_off(struct agent *a, uint32_t node_id);
+/* Proposes, withdraws and promises. Called in every step, before the vote is worked out. */
+void election_update(struct agent *a);
+/* Tells the other device what has changed. Called at the end of every step. */
+void election_announce(struct agent *a);
+uint64_t election_deadline_ms(const struct agent *a);
+/* True from the moment of the promise, even before it is on disk. */
+bool election_has_promised(const struct agent *a);
+/* Whether a device that is stopping should stay, so that the other node can be elected. */
+bool election_is_handing_over(const struct agent *a);
+/* Why no node can be elected although the setting asks for it and the ring is whole; otherwise NULL. */
+const char *election_obstacle(const struct agent *a);
+void election_explain_promise(const struct agent *a, char *text, size_t size);
 
 /* ---- without_arbiter.c: the extended lease, and what it means to be elected or to have promised ---- */
 /* Every VOTE_INFO grants, shortens or ends the extended lease. */

@@ -30,7 +30,7 @@ static struct wire_device_state present_state(const struct agent *a)
     return (struct wire_device_state){.stored = a->stored.agreement,
                                       .setting_s = a->config.without_arbiter_s,
                                       .device_timeout_ms = a->config.timing.device_timeout_ms,
-                                      .promised = a->stored.promise != 0 || a->to_store.promise != 0,
+                                      .promised = election_has_promised(a),
                                       .elected = a->elected};
 }
 

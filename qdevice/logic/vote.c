@@ -12,6 +12,8 @@
 
 /* A voter that has not carried out a withdrawal within this time never will. */
 #define STOP_PATIENCE_MS 2000
+/* For four messages and a write to disk. With the rest of the exit, this fits into TimeoutStopSec=10. */
+#define HAND_OVER_MS 4000
 
 static uint64_t earliest(uint64_t a, uint64_t b)
 {
@@ -129,7 +131,8 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
     case AGENT_CAST_NO:
         break;
     }
-    return a->link == AGENT_READY ? a->heard_until_ms : 0;
+    /* After a promise no ring may wait, not even for the agent: the other node does not wait either. */
+    return a->link == AGENT_READY && !without_arbiter_must_yield(a) ? a->heard_until_ms : 0;
 }
 
 static void forget_ended_verdict(struct agent *a)
@@ -317,7 +320,11 @@ void vote_on_cast_done(struct agent *a, uint64_t sequence)
     }
     if (a->link == AGENT_INIT && a->init_pending && !a->shutting_down)
         conversation_send_init(a);
-    if (a->stop_pending)
+}
+
+void vote_finish_stop(struct agent *a)
+{
+    if (a->stop_pending && vote_is_carried_out(a) && !election_is_handing_over(a))
         stop(a, true);
 }
 
@@ -331,7 +338,7 @@ void vote_begin_stop(struct agent *a)
     a->cast_again = true;
     vote_update(a);
     a->stop_pending = true;
-    a->stop_until_ms = a->now_ms + STOP_PATIENCE_MS;
+    a->stop_until_ms = a->now_ms + (election_is_handing_over(a) ? HAND_OVER_MS : STOP_PATIENCE_MS);
 }
 
 void vote_on_core_lost(struct agent *a)
@@ -346,8 +353,12 @@ void vote_on_core_lost(struct agent *a)
 
 void vote_on_time(struct agent *a)
 {
-    if (a->stop_pending && a->now_ms >= a->stop_until_ms)
-        stop(a, false);
+    if (!a->stop_pending || a->now_ms < a->stop_until_ms)
+        return;
+    if (election_is_handing_over(a))
+        agent_act_note(a, LOG_WARNING,
+                       "the other node was not elected in time; it may lose quorum when this node leaves");
+    stop(a, vote_is_carried_out(a));
 }
 
 void vote_on_session_end(struct agent *a)
@@ -440,6 +451,10 @@ void vote_explain(const struct agent *a, char *text, size_t size)
 
     if (!a->has_ring)
         snprintf(text, size, "No: the core has not formed a ring yet");
+    else if (election_has_promised(a))
+        election_explain_promise(a, text, size);
+    else if (a->cast == AGENT_CAST_YES && a->elected)
+        snprintf(text, size, "Yes: this node was elected to continue without the arbiter");
     else if (a->cast == AGENT_CAST_YES && a->extended_s > 0)
         explain_extended(a, text, size);
     else if (a->cast == AGENT_CAST_YES && a->link != AGENT_READY)

@@ -8,6 +8,7 @@
  * the voter still answers new rings with NO, and the other node is not kept waiting.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "qdevice/logic/agent_machine.h"
 
@@ -80,11 +81,13 @@ void extended_on_info(struct agent *a, const struct wire_message *message)
 
 /* ---- what is cast ---- */
 
+/*
+ * Also in the whole ring, which needs no vote. After a YES, votequorum would go on showing quorum in the next
+ * ring until the agent had told the voter about it.
+ */
 bool without_arbiter_must_yield(const struct agent *a)
 {
-    bool has_promised = a->stored.promise != 0 || a->to_store.promise != 0;
-
-    return has_promised && a->members.count < 2;
+    return election_has_promised(a);
 }
 
 bool without_arbiter_may_vote(const struct agent *a)
@@ -177,9 +180,10 @@ static const char *why_no_extended_lease(const struct agent *a)
 void without_arbiter_explain(const struct agent *a, char *text, size_t size)
 {
     uint32_t own = a->config.node_id, peer = without_arbiter_peer(a);
+    const char *obstacle = election_obstacle(a);
     char length[WIRE_DURATION_TEXT_SIZE];
 
-    if (a->elected || a->stored.promise != 0)
+    if (peer != 0 && (a->elected || (election_has_promised(a) && obstacle == NULL)))
         snprintf(
             text, size,
             "Node %u was elected. If node %u fails, node %u continues; if node %u fails, the cluster stops.",
@@ -193,4 +197,6 @@ void without_arbiter_explain(const struct agent *a, char *text, size_t size)
                  wire_duration_text(a->available_s, length));
     else
         snprintf(text, size, "No extended lease: %s.", why_no_extended_lease(a));
+    if (obstacle != NULL && !a->elected)
+        snprintf(text + strlen(text), size - strlen(text), " No pre-election: %s.", obstacle);
 }

@@ -58,14 +58,13 @@ static json_t *without_arbiter(const struct agent_config *config, const struct a
     bool is_limited = status->extended_until_ms != AGENT_NEVER;
     bool waits = status->waits_for != 0;
 
-    return json_pack("{s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:s}", "setting",
-                     q_json_lease(config->without_arbiter_s), "available", q_json_lease(status->available_s),
-                     "extended_lease", q_json_lease(status->extended_s), "extended_until",
-                     wall_time(is_limited ? status->extended_until_ms : 0), "elected", status->elected,
-                     "promised", status->stored.promise != 0, "waits_for_node",
-                     waits ? json_integer(status->waits_for) : json_null(), "waits_until",
-                     wall_time(waits && status->waits_until_ms != AGENT_NEVER ? status->waits_until_ms : 0),
-                     "text", status->without_arbiter);
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:s}", "setting", q_json_lease(config->without_arbiter_s),
+        "available", q_json_lease(status->available_s), "extended_lease", q_json_lease(status->extended_s),
+        "extended_until", wall_time(is_limited ? status->extended_until_ms : 0), "elected", status->elected,
+        "promised", status->promised, "waits_for_node", waits ? json_integer(status->waits_for) : json_null(),
+        "waits_until", wall_time(waits && status->waits_until_ms != AGENT_NEVER ? status->waits_until_ms : 0),
+        "text", status->without_arbiter);
 }
 
 static json_t *arbiter(const struct device *device, const struct agent_status *status)

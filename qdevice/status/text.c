@@ -178,7 +178,7 @@ static void put_lease(const struct device *device, const struct agent_status *st
         text_append(out, "Extended lease left:\talways\n");
     else if (status->extended_until_ms > now_ms)
         text_append(out, "Extended lease left:\t%" PRIu64 "s\n", (status->extended_until_ms - now_ms) / 1000);
-    if (status->elected || status->stored.promise != 0)
+    if (status->elected || status->promised)
         text_append(out, "Pre-election:\t\t%s\n", status->elected ? "Elected" : "Promised");
     text_append(out, "Without arbiter:\t%s\n", status->without_arbiter);
     if (status->link == AGENT_READY)

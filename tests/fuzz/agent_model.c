@@ -329,6 +329,8 @@ static void check_action(struct agent_model *model, const struct agent_action *a
         assert(strlen((const char *)actions_bytes(&model->actions, action->data)) == action->data.size);
         assert(printable_is_plain(actions_bytes(&model->actions, action->data), action->data.size));
         return;
+    case AGENT_ACT_JOIN:
+    case AGENT_ACT_MULTICAST:
     case AGENT_ACT_STORE:
         return;
     case AGENT_ACT_STOP:
@@ -486,6 +488,9 @@ static void note_event(struct agent_model *model, const struct agent_event *even
         return;
     case AGENT_EV_RESTORED:
     case AGENT_EV_STORED:
+    case AGENT_EV_GROUP:
+    case AGENT_EV_GROUP_MESSAGE:
+    case AGENT_EV_CONFIRM_OFF:
     case AGENT_EV_CORE_QUORUM:
     case AGENT_EV_UNREADABLE:
     case AGENT_EV_TIME:

@@ -143,6 +143,9 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         break;
     case AGENT_ACT_STORE:
         break;
+    case AGENT_ACT_JOIN:
+    case AGENT_ACT_MULTICAST:
+        break;
     case AGENT_ACT_STOP:
         device->stopped = true;
         break;

@@ -129,6 +129,9 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
         print(driver, "STORE %llx/%u promise %llx", (unsigned long long)action->stored.agreement.id,
               action->stored.agreement.seconds, (unsigned long long)action->stored.promise);
         return;
+    case AGENT_ACT_JOIN:
+    case AGENT_ACT_MULTICAST:
+        return; /* test_election.c wires two agents together */
     case AGENT_ACT_STOP:
         print(driver, "STOP");
         return;

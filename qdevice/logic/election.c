@@ -1,0 +1,498 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Pre-election (quorum.device.net.without_arbiter: always). While the arbiter is away and the ring is still
+ * whole, the two nodes decide which of them continues if they lose each other.
+ *
+ * One node proposes itself with a random number. The other node promises, on disk, to cast NO whatever an
+ * arbiter says. When the proposer hears that its number is stored, it is elected, and casts YES without the
+ * arbiter. That right exists only in memory. A promise ends when the proposer releases it, which it does for
+ * every number that it does not propose: it has withdrawn that proposal, or has restarted since.
+ *
+ * The devices talk through the CPG group "quorate-election". There is one message, which holds the sender's
+ * whole state and is sent whenever that changes, so only the newest one matters. Numbers are big-endian.
+ *
+ *   u8  version    1. Other versions are ignored
+ *   u8  flags      see below
+ *   u32 partner    the other node in the sender's node list
+ *   u32 favourite  the node that the sender's tie-breaker prefers
+ *   u64 proposal   the number with which the sender proposes itself; 0: none
+ *   u64 promise    the number to which the sender has promised; 0: none
+ *   u64 released   a promise of the partner that has ended; 0: none
+ *
+ * Answers name the number that they refer to, and no number is used twice. So a late message, even from a
+ * process that has ended, can neither elect a node nor release a promise that is still needed.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/hash.h"
+#include "qdevice/logic/agent_machine.h"
+
+#define VERSION 1
+#define MESSAGE_SIZE 34
+
+#define ELIGIBLE 0x01u /* its setting is "always", and its node list has two nodes */
+#define AWAY 0x02u     /* it has not reached the arbiter for election_delay_ms */
+#define SERVED 0x04u   /* the arbiter has voted for its present ring */
+#define PASSES 0x08u   /* its heuristics pass */
+#define STOPPING 0x10u
+#define ELECTED 0x20u
+#define STORED 0x40u /* its promise is on disk */
+#define ASKS 0x80u   /* it does not know the partner's state: send it again */
+
+/*
+ * A node that stays in the ring without its device taking part may have been given upstream's device, which
+ * knows nothing of the promise.
+ */
+#define SILENCE_MS 60000
+
+/* ---- the two nodes ---- */
+
+static bool is_eligible(const struct agent *a)
+{
+    return a->config.without_arbiter_s == WIRE_FOREVER_S && a->config.node_count == 2;
+}
+
+static bool ring_is_pair(const struct agent *a)
+{
+    return a->has_ring && a->members.count == 2 && node_set_has(&a->members, a->election.partner);
+}
+
+static bool peer_is(const struct agent *a, unsigned flag)
+{
+    return (a->election.peer.flags & flag) != 0;
+}
+
+static void forget_peer(struct agent *a)
+{
+    a->election.peer = (struct election_state){0};
+    a->election.knows_peer = false;
+    a->election.must_repeat = true;
+}
+
+static bool both_take_part(const struct agent *a)
+{
+    return is_eligible(a) && peer_is(a, ELIGIBLE) && ring_is_pair(a);
+}
+
+static uint64_t away_at_ms(const struct agent *a)
+{
+    return a->election.reached_ms + a->config.election_delay_ms;
+}
+
+static bool is_away(const struct agent *a)
+{
+    return a->link != AGENT_READY && a->now_ms >= away_at_ms(a);
+}
+
+static bool is_served(const struct agent *a)
+{
+    return a->link == AGENT_READY && a->verdict == WIRE_VOTE_ACK && a->verdict_session == a->session &&
+           wire_ring_id_equal(a->verdict_ring, a->ring);
+}
+
+static bool both_are_served(const struct agent *a)
+{
+    return is_served(a) && peer_is(a, SERVED);
+}
+
+static bool passes(const struct agent *a)
+{
+    return a->heuristics == WIRE_HEURISTICS_PASS;
+}
+
+static uint32_t own_favourite(const struct agent *a)
+{
+    const struct wire_tie_breaker *tie_breaker = &a->config.tie_breaker;
+    uint32_t own = a->config.node_id, partner = a->election.partner;
+
+    if (tie_breaker->mode == WIRE_TIE_BREAKER_NODE_ID &&
+        (tie_breaker->node_id == own || tie_breaker->node_id == partner))
+        return tie_breaker->node_id;
+    return (tie_breaker->mode == WIRE_TIE_BREAKER_HIGHEST) == (own > partner) ? own : partner;
+}
+
+/* If the tie-breakers differ, as they do for a moment during a reload, both take the lower node ID. */
+static bool is_preferred(const struct agent *a)
+{
+    uint32_t own = own_favourite(a), other = a->election.peer.favourite;
+
+    if (passes(a) != peer_is(a, PASSES))
+        return passes(a);
+    return (own < other ? own : other) == a->config.node_id;
+}
+
+/* ---- proposing ---- */
+
+static void withdraw(struct agent *a, const char *why)
+{
+    a->election.proposal = 0;
+    if (!a->elected)
+        return;
+    a->elected = false;
+    /* The YES for this ring may rest on nothing else, and votequorum would go on counting it during a wait. */
+    if (a->patience_until_ms > a->now_ms)
+        a->patience_until_ms = a->now_ms;
+    agent_act_note(a, LOG_NOTICE, "this node is no longer elected: %s", why);
+}
+
+/* NULL: the proposal stands. */
+static const char *why_withdraw(const struct agent *a)
+{
+    const struct election *e = &a->election;
+
+    if (a->shutting_down)
+        return "the device is stopping";
+    if (!a->has_ring)
+        return "the core is gone";
+    if (a->config.node_count != 2 || (a->members.count > 1 && !ring_is_pair(a)))
+        return "the node list has changed";
+    if (!is_eligible(a))
+        return "quorum.device.net.without_arbiter has changed";
+    if (!ring_is_pair(a))
+        return NULL;
+    if (!e->knows_peer)
+        return a->now_ms >= e->silent_ms + SILENCE_MS ? "the other node's device does not take part" : NULL;
+    if (!peer_is(a, ELIGIBLE))
+        return "the other node has a different setting or node list";
+    if (peer_is(a, STOPPING))
+        return NULL;
+    if (both_are_served(a))
+        return "the arbiter is back";
+    if (is_away(a) && peer_is(a, AWAY) && peer_is(a, PASSES) && !passes(a))
+        return "only the other node's heuristics pass";
+    return NULL;
+}
+
+/* A node that stops cannot wait for the delay, and leaves only one candidate. */
+static bool should_propose(const struct agent *a)
+{
+    if (!both_take_part(a) || a->shutting_down || election_has_promised(a))
+        return false;
+    if (peer_is(a, STOPPING))
+        return !both_are_served(a);
+    return is_away(a) && peer_is(a, AWAY) && is_preferred(a);
+}
+
+/* The highest bit keeps the number apart from 0, and from the one that stands for a damaged file. */
+static void propose(struct agent *a)
+{
+    const uint64_t sources[] = {a->config.instance, ++a->election.proposal_count, a->random};
+
+    a->election.proposal = hash_bytes(HASH_START, sources, sizeof(sources)) | UINT64_C(1) << 63;
+}
+
+static void become_elected(struct agent *a)
+{
+    a->elected = true;
+    agent_act_note(a, LOG_NOTICE,
+                   "this node is elected: it keeps quorum without the arbiter, even if node %u fails",
+                   a->election.partner);
+}
+
+/* ---- promising ---- */
+
+bool election_has_promised(const struct agent *a)
+{
+    return a->to_store.promise != 0;
+}
+
+static bool promise_is_stored(const struct agent *a)
+{
+    return election_has_promised(a) && a->stored.promise == a->to_store.promise && !a->is_storing &&
+           !a->store_failed;
+}
+
+static void promise(struct agent *a)
+{
+    withdraw(a, "the other node has proposed itself");
+    extended_limit(a, 0, "the other node is being elected");
+    a->to_store.promise = a->election.peer.proposal;
+    a->election.has_logged_failure = false;
+    a->cast_again = true; /* so that the voter confirms that it knows */
+    agent_act_note(a, LOG_NOTICE,
+                   "this node promises the vote to node %u: from now on it has no quorum without that node",
+                   a->election.partner);
+}
+
+/* This takes effect at once. A promise that stays on a failing disk only comes back after a restart. */
+static void end_promise(struct agent *a, const char *why)
+{
+    a->to_store.promise = 0;
+    agent_act_note(a, LOG_NOTICE, "the promise to the other node has ended: %s", why);
+}
+
+/*
+ * A new node list alone does not end the promise, since the elected node may be cut off and still use the old
+ * list. Once all listed nodes are in the ring, the elected node has either been removed from the cluster or
+ * has seen a third node, which ends its election.
+ */
+static bool has_outgrown_promise(const struct agent *a)
+{
+    if (!a->has_ring || a->config.node_count == 2)
+        return false;
+    for (uint32_t i = 0; i < a->config.node_count; i++)
+        if (!node_set_has(&a->members, a->nodes[i].node_id))
+            return false;
+    return true;
+}
+
+static void log_failure(struct agent *a)
+{
+    if (!a->store_failed || a->stored.promise == a->to_store.promise || a->election.has_logged_failure)
+        return;
+    a->election.has_logged_failure = true;
+    agent_act_note(a, LOG_ERR,
+                   "the promise to node %u cannot be written to disk, so no node is elected: the cluster "
+                   "stops if either node fails while the arbiter is away",
+                   a->election.partner);
+}
+
+/* ---- the override ---- */
+
+const char *agent_check_confirm_off(const struct agent *agent, uint32_t node_id)
+{
+    const struct agent *a = agent;
+    bool is_listed = false;
+
+    for (uint32_t i = 0; i < a->config.node_count; i++)
+        is_listed = is_listed || a->nodes[i].node_id == node_id;
+    if (!election_has_promised(a) && a->stored.promise == 0)
+        return "This node has not promised the vote to another node. If it waits for the arbiter, run "
+               "corosync-qnetd-tool --confirm-off on the arbiter";
+    if (!a->has_ring)
+        return "The core is not running, so it is not known which nodes are in the ring";
+    if (node_set_has(&a->members, node_id))
+        return "That node is not off: it is a member of the ring";
+    if (a->election.partner != 0 ? node_id != a->election.partner : !is_listed)
+        return "The vote was not promised to that node. Check the node ID";
+    return NULL;
+}
+
+/*
+ * This elects nobody. The other node has promised nothing, so when it starts again, an arbiter that only it
+ * can reach would give it the vote.
+ */
+void election_on_confirm_off(struct agent *a, uint32_t node_id)
+{
+    if (agent_check_confirm_off(a, node_id) != NULL)
+        return;
+    agent_act_note(a, LOG_WARNING, "an administrator has confirmed that node %u is off", node_id);
+    end_promise(a, "that node is off");
+    forget_peer(a);
+}
+
+/* ---- messages ---- */
+
+static uint64_t read_number(const uint8_t *bytes, size_t size)
+{
+    uint64_t number = 0;
+
+    for (size_t i = 0; i < size; i++)
+        number = number << 8 | bytes[i];
+    return number;
+}
+
+static bool decode(struct wire_bytes bytes, struct election_state *state)
+{
+    if (bytes.size != MESSAGE_SIZE || bytes.data[0] != VERSION)
+        return false;
+    *state = (struct election_state){.flags = bytes.data[1],
+                                     .partner = (uint32_t)read_number(bytes.data + 2, 4),
+                                     .favourite = (uint32_t)read_number(bytes.data + 6, 4),
+                                     .proposal = read_number(bytes.data + 10, 8),
+                                     .promise = read_number(bytes.data + 18, 8),
+                                     .released = read_number(bytes.data + 26, 8)};
+    return state->proposal == 0 || (state->proposal >> 63 != 0 && state->promise == 0);
+}
+
+static void send_state(struct agent *a, const struct election_state *state)
+{
+    struct q_buf *data = &a->out->data;
+    size_t offset = data->size;
+
+    q_buf_append_u8(data, VERSION);
+    q_buf_append_u8(data, state->flags);
+    q_buf_append_u32(data, state->partner);
+    q_buf_append_u32(data, state->favourite);
+    q_buf_append_u64(data, state->proposal);
+    q_buf_append_u64(data, state->promise);
+    q_buf_append_u64(data, state->released);
+    agent_act_multicast(a, actions_since(a->out, offset));
+}
+
+static struct election_state own_state(const struct agent *a)
+{
+    const struct election *e = &a->election;
+    unsigned flags = (is_eligible(a) ? ELIGIBLE : 0) | (is_away(a) ? AWAY : 0) | (is_served(a) ? SERVED : 0) |
+                     (passes(a) ? PASSES : 0) | (a->shutting_down ? STOPPING : 0) |
+                     (a->elected ? ELECTED : 0) | (promise_is_stored(a) ? STORED : 0) |
+                     (e->knows_peer ? 0 : ASKS);
+
+    return (struct election_state){.flags = (uint8_t)flags,
+                                   .partner = e->partner,
+                                   .favourite = own_favourite(a),
+                                   .proposal = e->proposal,
+                                   .promise = a->to_store.promise,
+                                   .released = e->peer.promise != e->proposal ? e->peer.promise : 0};
+}
+
+static bool equal(const struct election_state *a, const struct election_state *b)
+{
+    return a->flags == b->flags && a->partner == b->partner && a->favourite == b->favourite &&
+           a->proposal == b->proposal && a->promise == b->promise && a->released == b->released;
+}
+
+/* A promise or a release lets the other node vote, so votequorum must have this node's NO before it leaves. */
+void election_announce(struct agent *a)
+{
+    struct election *e = &a->election;
+    const struct election_state state = own_state(a);
+
+    if (a->stopped || !a->has_ring || !node_set_has(&e->group, e->partner) || !vote_is_carried_out(a) ||
+        (equal(&state, &e->announced) && !e->must_repeat))
+        return;
+    e->announced = state;
+    e->must_repeat = false;
+    send_state(a, &state);
+}
+
+void election_on_group(struct agent *a, const uint32_t *members, uint32_t member_count)
+{
+    if (node_set_assign(&a->election.group, members, member_count) != Q_OK)
+        a->out->failed = true;
+    a->election.has_logged_message = false;
+    forget_peer(a);
+}
+
+void election_on_message(struct agent *a, uint32_t node_id, struct wire_bytes bytes)
+{
+    struct election *e = &a->election;
+    struct election_state state;
+
+    if (node_id != e->partner)
+        return;
+    if (!decode(bytes, &state)) {
+        agent_act_note(a, e->has_logged_message ? LOG_DEBUG : LOG_WARNING,
+                       "ignoring an unreadable election message from node %u; check that both nodes run the "
+                       "same version of corosync-qdevice",
+                       node_id);
+        e->has_logged_message = true;
+        return;
+    }
+    if (state.partner != a->config.node_id)
+        state =
+            (struct election_state){0}; /* it has another node list, so nothing in it is about this node */
+    e->peer = state;
+    e->knows_peer = true;
+    e->must_repeat = e->must_repeat || peer_is(a, ASKS);
+    if (election_has_promised(a) && state.released == a->to_store.promise && state.proposal == 0)
+        end_promise(a, "that node has released it");
+    if (e->proposal != 0 && !a->elected && state.promise == e->proposal && peer_is(a, STORED))
+        become_elected(a);
+}
+
+/* ---- the step ---- */
+
+/* The partner is remembered when the node list grows, so that it can still release its promise. */
+void election_on_config(struct agent *a, bool is_first)
+{
+    struct election *e = &a->election;
+    uint32_t partner = without_arbiter_peer(a);
+
+    if (is_first)
+        e->reached_ms = a->now_ms;
+    if (partner == 0 || partner == e->partner)
+        return;
+    withdraw(a, "the node list has changed");
+    e->partner = partner;
+    forget_peer(a);
+}
+
+void election_update(struct agent *a)
+{
+    struct election *e = &a->election;
+    const char *why;
+
+    if (a->stopped)
+        return;
+    if (a->link == AGENT_READY)
+        e->reached_ms = a->now_ms;
+    if (!e->is_silent)
+        e->silent_ms = a->now_ms;
+    e->is_silent = ring_is_pair(a) && !e->knows_peer;
+    if (!e->has_joined && a->has_ring && (is_eligible(a) || election_has_promised(a))) {
+        e->has_joined = true;
+        agent_act_join(a);
+    }
+    why = e->proposal != 0 ? why_withdraw(a) : NULL;
+    if (why != NULL)
+        withdraw(a, why);
+    if (both_take_part(a) && e->peer.proposal != 0 && e->peer.proposal != a->to_store.promise)
+        promise(a);
+    if (election_has_promised(a) && has_outgrown_promise(a))
+        end_promise(a, "the node list has changed");
+    if (election_has_promised(a))
+        log_failure(a);
+    if (e->proposal == 0 && should_propose(a))
+        propose(a);
+}
+
+bool election_is_handing_over(const struct agent *a)
+{
+    if (!ring_is_pair(a) || a->hung)
+        return false;
+    if (a->election.peer.promise != 0)
+        return true; /* the release has not arrived yet */
+    return both_take_part(a) && !peer_is(a, STOPPING | ELECTED) && !both_are_served(a) && !a->store_failed;
+}
+
+uint64_t election_deadline_ms(const struct agent *a)
+{
+    const struct election *e = &a->election;
+    uint64_t at_ms = e->proposal != 0 && e->is_silent ? e->silent_ms + SILENCE_MS : AGENT_NEVER;
+
+    if (is_eligible(a) && a->link != AGENT_READY && !is_away(a) && away_at_ms(a) < at_ms)
+        return away_at_ms(a);
+    return at_ms;
+}
+
+/* ---- status ---- */
+
+const char *election_obstacle(const struct agent *a)
+{
+    const struct election *e = &a->election;
+
+    if (!is_eligible(a) || !ring_is_pair(a))
+        return NULL;
+    if (!node_set_has(&e->group, a->config.node_id))
+        return "this device has not joined its CPG group yet";
+    if (!e->knows_peer)
+        return "the other node's device is not running, is upstream's, or does not have without_arbiter: "
+               "always";
+    if (!peer_is(a, ELIGIBLE))
+        return "the other node has a different without_arbiter setting or node list";
+    if (election_has_promised(a) && a->store_failed && a->stored.promise != a->to_store.promise)
+        return "this node cannot write its promise to disk; see the log";
+    if (e->proposal != 0 && !a->elected)
+        return "the other node has not stored its promise yet; see its log";
+    return NULL;
+}
+
+void election_explain_promise(const struct agent *a, char *text, size_t size)
+{
+    uint32_t partner = a->election.partner;
+
+    if (partner == 0)
+        snprintf(text, size,
+                 "No: this node promised the vote to another node before the node list changed. Start all "
+                 "nodes, or if that node is switched off, run corosync-qdevice-tool --confirm-off NODE_ID");
+    else if (node_set_has(&a->members, partner))
+        snprintf(text, size,
+                 "No: this node has promised the vote to node %u, and needs none while both are up", partner);
+    else
+        snprintf(text, size,
+                 "No: this node has promised the vote to node %u, which may be running without the arbiter. "
+                 "If node %u is switched off, run corosync-qdevice-tool --confirm-off %u",
+                 partner, partner, partner);
+}
