@@ -133,7 +133,10 @@ static void carry_out(struct device *device, const struct agent_action *action)
         require(state_file_write(&device->state, &action->stored));
         return;
     case AGENT_ACT_JOIN:
+        group_join(&device->group, device->loop, step, device);
+        return;
     case AGENT_ACT_MULTICAST:
+        group_send(&device->group, actions_bytes(&device->actions, action->data), action->data.size);
         return;
     case AGENT_ACT_NOTE:
         log_line(action->priority, "%s", actions_text(&device->actions, action->data));
@@ -247,7 +250,8 @@ static bool is_other_child(void *context, pid_t pid)
 {
     const struct device *device = context;
 
-    return voter_watch_is_voter(&device->voter, pid) || pid == device->link.resolver.pid;
+    return voter_watch_is_voter(&device->voter, pid) || pid == device->link.resolver.pid ||
+           pid == device->group.pid;
 }
 
 /*
@@ -309,6 +313,7 @@ static void take_config(struct device *device, struct device_config *config)
     bool is_first = !device->configured;
 
     config->agent.instance = device->instance;
+    config->agent.election_delay_ms = device->settings->election_delay_ms;
     device->config = *config;
     event.u.config = &device->config.agent;
     if (config->warning[0] != '\0' && strcmp(config->warning, former.warning) != 0)
@@ -354,6 +359,16 @@ static void shut_down(void *context)
         step(device, &event);
     else
         qb_loop_stop(device->loop);
+}
+
+const char *device_confirm_off(struct device *device, uint32_t node_id)
+{
+    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off.node_id = node_id};
+    const char *refusal = agent_check_confirm_off(device->agent, node_id);
+
+    if (refusal == NULL)
+        step(device, &event);
+    return refusal;
 }
 
 static enum q_err open_control(struct device *device, struct q_failure *why)
@@ -491,6 +506,7 @@ static void stop(struct device *device)
     control_server_free(device->control);
     if (device->link.loop != NULL)
         arbiter_link_close(&device->link, false);
+    group_leave(&device->group);
     core_free(device->core, !device->voter.supervisor.core_hung); /* it would never answer */
     voter_watch_stop(&device->voter, VOTER_END_MS);
     heuristics_free(device->heuristics);

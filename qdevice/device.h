@@ -18,6 +18,7 @@
 #include "common/tls/credentials.h"
 #include "common/tls/file_watch.h"
 #include "qdevice/core/core.h"
+#include "qdevice/core/group.h"
 #include "qdevice/heuristics/heuristics.h"
 #include "qdevice/link/arbiter_link.h"
 #include "qdevice/logic/agent.h"
@@ -46,6 +47,7 @@ struct device {
     size_t command_count;
     struct control_server *control;
     struct core *core;
+    struct group group;
     struct arbiter_link link;
     struct voter_watch voter;
     struct heuristics *heuristics;
@@ -75,6 +77,9 @@ enum agent_cast device_carried_out(const struct device *device, const struct age
 
 /* The agent's status, except that `why` says "Yes" only if votequorum counts the vote. */
 void device_get_status(const struct device *device, struct agent_status *status);
+
+/* Ends the promise to this node. Returns why that was refused, or NULL. */
+const char *device_confirm_off(struct device *device, uint32_t node_id);
 
 /*
  * Runs the device until it is stopped or fails. Returns the exit status. `commands` are those of the control

@@ -34,6 +34,8 @@ noinst_LIBRARIES += libqdevice.a
 libqdevice_a_SOURCES = \
 	qdevice/core/core.c \
 	qdevice/core/core.h \
+	qdevice/core/group.c \
+	qdevice/core/group.h \
 	qdevice/core/ring_barrier.c \
 	qdevice/core/ring_barrier.h \
 	qdevice/device.c \

@@ -7,9 +7,12 @@
 #include <stdlib.h>
 
 #include "common/base/array.h"
+#include "common/base/text.h"
 #include "qdevice/device.h"
 #include "qdevice/settings.h"
 #include "qdevice/status/status.h"
+
+#define NO_CORE "The core is not running, so nothing is known yet"
 
 static struct qdevice_settings command_line;
 
@@ -18,17 +21,61 @@ static void on_status(void *context, const struct control_request *request, stru
     const struct device *device = context;
 
     if (!device->configured)
-        reply->error = "The core is not running, so nothing is known yet";
+        reply->error = NO_CORE;
     else if (control_request_is(request, 1, "json"))
         status_json(device, &reply->body);
     else
         status_text(device, control_request_is(request, 1, "verbose"), &reply->body);
 }
 
+/* "confirm-off node ID" */
+static void on_confirm_off(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    struct device *device = context;
+    struct agent_status status;
+    uint64_t node_id;
+
+    if (request->word_count < 3 || !control_request_is(request, 1, "node") ||
+        !text_parse_number(request->words[2], 1, UINT32_MAX, &node_id)) {
+        reply->error = "A node ID is required";
+        return;
+    }
+    reply->error = device->configured ? device_confirm_off(device, (uint32_t)node_id) : NO_CORE;
+    if (reply->error != NULL)
+        return;
+    device_get_status(device, &status);
+    text_append(&reply->body, "The promise to node %u has ended.\n", (uint32_t)node_id);
+    if (status.link != AGENT_READY)
+        text_append(&reply->body,
+                    "This node still needs the arbiter's vote, and cannot reach the arbiter.\n");
+}
+
+/* The disk is written in the background, so the tool asks this until the answer is no longer "pending". */
+static void on_promise_erased(void *context, const struct control_request *request,
+                              struct control_reply *reply)
+{
+    const struct device *device = context;
+    struct agent_status status;
+
+    (void)request;
+    if (!device->configured) {
+        reply->error = NO_CORE;
+        return;
+    }
+    device_get_status(device, &status);
+    if (status.store_failed)
+        reply->error = "The change cannot be written to disk, so the promise returns if the device restarts. "
+                       "The device's log says why";
+    else
+        text_append(&reply->body, "%s\n", status.stored.promise == 0 ? "yes" : "pending");
+}
+
 static int run(void)
 {
     static const struct control_command commands[] = {
         {"status", on_status, "Can't get QDevice status"},
+        {"confirm-off", on_confirm_off, "Can't end the promise"},
+        {"promise-erased", on_promise_erased, "Can't get QDevice status"},
         {"shutdown", control_on_shutdown, "Can't shut down"},
     };
 

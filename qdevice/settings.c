@@ -16,6 +16,7 @@ static void set_defaults(struct qdevice_settings *settings)
                    .ipc_max_send_size = 65536},
         .nss = {.dir = Q_CONFDIR "/qdevice/net/nssdb", .nickname = "Cluster Cert"},
         .durable_dir = Q_STATEDIR "/corosync-qdevice",
+        .election_delay_ms = AGENT_ELECTION_DELAY_DEFAULT_MS,
         .votequorum_device_name = "Qdevice",
         .heuristics_max_processes = 160,
         .net_min_msg_send_size = WIRE_SIZE_DEFAULT,
@@ -80,6 +81,7 @@ enum q_err qdevice_settings_parse(struct qdevice_settings *settings, int argc, c
         {0, "net_nss_pwd_file", .text = &settings->nss.password_file},
         {0, "net_accept_expired_cert", .on_off = &settings->net_accept_expired_cert},
         {0, "durable_dir", .text = &settings->durable_dir},
+        {0, "election_delay", .number32 = &settings->election_delay_ms, .min = 1000},
         {0, "master_wins", .choice = &master_wins, .choices = master_wins_words},
         {0},
     };

@@ -23,6 +23,7 @@ struct qdevice_settings {
     struct tls_source_nss nss;
     struct tls_source_pem pem; /* all NULL: the NSS database is used */
     const char *durable_dir;   /* for the file that survives a reboot */
+    uint32_t election_delay_ms;
     const char *votequorum_device_name;
     bool master_wins;
     bool heuristics_use_execvp;

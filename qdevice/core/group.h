@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The CPG group in which two devices hold their election (qdevice/logic/election.c).
+ *
+ * Calls to libcpg block while the core hangs, and are refused while the ring synchronises, which is when the
+ * agent must cast its vote. So a helper process, qdevice-group, makes them. It joins as soon as a core runs,
+ * and exits when its connection fails; a new one is started a second later.
+ */
+#ifndef QUORATE_QDEVICE_CORE_GROUP_H
+#define QUORATE_QDEVICE_CORE_GROUP_H
+
+#include <sys/types.h>
+
+#include <qb/qbloop.h>
+
+#include "qdevice/logic/agent.h"
+
+struct group {
+    qb_loop_t *loop;
+    void (*on_event)(void *context, struct agent_event *event); /* AGENT_EV_GROUP and _GROUP_MESSAGE */
+    void *context;
+    pid_t pid; /* of the helper; 0: none */
+    int fd;
+    qb_loop_timer_handle restart_timer;
+};
+
+/* Carries out AGENT_ACT_JOIN. Events come from the loop, never from within these calls. */
+void group_join(struct group *group, qb_loop_t *loop,
+                void (*on_event)(void *context, struct agent_event *event), void *context);
+
+/* Carries out AGENT_ACT_MULTICAST. If the message is lost, AGENT_EV_GROUP follows. */
+void group_send(struct group *group, const uint8_t *bytes, size_t size);
+
+/* Also allowed on a zeroed struct. */
+void group_leave(struct group *group);
+
+#endif
