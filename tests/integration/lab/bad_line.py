@@ -1,14 +1,15 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A bad line: a host's cable that delays every frame and loses some, both ways.
 
-        line = lab.bad_line("arb", "arbiter", delay_ms=25)   25 ms each way: a round trip of 50 ms for every peer
+    line = lab.bad_line("arb", "arbiter", delay_ms=25)   25 ms each way: a round trip of 50 ms for every peer
     line.lose(2)                                         from now on 2 of 100 frames, in each direction
     line.lose(100)                                       silence, until line.lose(0)
+    line.delay(1000)                                     from now on a second each way
     line.lost, line.carried                              frames so far
 
 The cable is cut in two, and a process carries real Ethernet frames between the ends, so both TCPs behave as on a real line:
 they retransmit, back off, probe. The seed determines which frames are lost: of the frames that a direction carries while it
-loses some, the n-th has the same fate in every run. ARP is carried but never lost: on a real line the next router answers it.
+loses some, the n-th has the same fate in every run. ARP is neither lost nor delayed: on a real line the next router answers it.
 
 A frame is at most an MTU long, as on a wire (the ends do not merge segments), except that its checksum may not be filled in
 yet; the header that says so (PACKET_VNET_HDR) travels with the frame.
@@ -35,8 +36,8 @@ _PACKET_IGNORE_OUTGOING = 23
 _VNET_HDR_SIZE = 10
 _FRAME_MAX = 65536
 
-_BOARD = struct.Struct("@dQQ")
-"""Shared by line and scenario: share of frames to lose, frames carried, frames lost."""
+_BOARD = struct.Struct("@ddQQ")
+"""Shared by line and scenario: share of frames to lose, delay in seconds, frames carried, frames lost."""
 
 
 class _Direction:
@@ -57,11 +58,14 @@ class _Direction:
             except (BlockingIOError, InterruptedError):
                 return carried, lost
             unlucky = share > 0 and self.chances.random() < share
-            if unlucky and frame[_VNET_HDR_SIZE + 12:_VNET_HDR_SIZE + 14] != _ETH_P_ARP:
+            if frame[_VNET_HDR_SIZE + 12:_VNET_HDR_SIZE + 14] == _ETH_P_ARP:
+                self.under_way.appendleft((0, frame))
+            elif unlucky:
                 lost += 1
                 continue
+            else:
+                self.under_way.append((time.monotonic() + delay_s, frame))
             carried += 1
-            self.under_way.append((time.monotonic() + delay_s, frame))
 
     def deliver(self):
         """Pass on frames that are due; returns when the next one is, or None."""
@@ -82,16 +86,16 @@ def _end(interface):
     return end
 
 
-def _carry(near, far, delay_s, seed, board):
+def _carry(near, far, seed, board):
     """The line's process; never returns."""
     directions = [_Direction(near, far, random.Random(f"{seed} near")), _Direction(far, near, random.Random(f"{seed} far"))]
     while True:
         due = [at for at in (direction.deliver() for direction in directions) if at is not None]
         select.select([near, far], [], [], max(0.0, min(due) - time.monotonic()) if due else None)
         for direction in directions:
-            share, carried, lost = _BOARD.unpack_from(board)
+            share, delay_s, carried, lost = _BOARD.unpack_from(board)
             more_carried, more_lost = direction.take(delay_s, share)
-            struct.pack_into("@QQ", board, 8, carried + more_carried, lost + more_lost)
+            struct.pack_into("@QQ", board, 16, carried + more_carried, lost + more_lost)
 
 
 class BadLine:
@@ -100,13 +104,14 @@ class BadLine:
 
     def __init__(self, ends, delay_ms, seed=1):
         self._board = mmap.mmap(-1, _BOARD.size)
+        self.delay(delay_ms)
         near, far = (_end(interface) for interface in ends)
         self._pid = os.fork()
         if self._pid == 0:
             try:
                 isolate.die_with_parent()
                 signal.signal(signal.SIGTERM, signal.SIG_DFL)
-                _carry(near, far, delay_ms / 1000, seed, self._board)
+                _carry(near, far, seed, self._board)
             except BaseException as error:  # pylint: disable=broad-except
                 os.write(sys.stderr.fileno(), f"bad line: {error}\n".encode())
             finally:
@@ -118,13 +123,17 @@ class BadLine:
         """Lose this share of the frames sent from now on."""
         struct.pack_into("@d", self._board, 0, percent / 100)
 
+    def delay(self, delay_ms):
+        """Delay the frames sent from now on by this long, each way."""
+        struct.pack_into("@d", self._board, 8, delay_ms / 1000)
+
     @property
     def carried(self):
-        return _BOARD.unpack_from(self._board)[1]
+        return _BOARD.unpack_from(self._board)[2]
 
     @property
     def lost(self):
-        return _BOARD.unpack_from(self._board)[2]
+        return _BOARD.unpack_from(self._board)[3]
 
     def close(self):
         if self._pid:

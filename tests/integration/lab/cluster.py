@@ -133,6 +133,17 @@ class Arbiter:
         self.lab.note("arbiter shut down by its tool")
         check(status == 0, f"arbiter's exit status after shutdown is {status}")
 
+    def power_off(self):
+        """Its host loses power. /run is lost, the disk stays."""
+        self.meant_to_run = False
+        self.lab.wires.cut_power(self.host.name)
+        self.lab.note("the arbiter's host is off")
+
+    def boot(self):
+        """Start its host again after `power_off`."""
+        self.lab.wires.plug_in(self.host.name)
+        self.start()
+
     def freeze(self):
         """SIGSTOP."""
         self.process.signal(signal.SIGSTOP)
@@ -362,6 +373,20 @@ class Node:
         check(self.device.stop() == 0, f"device of node {self.id} did not end cleanly")
         self.corosync.stop()
         self.lab.note(f"node {self.id} stopped")
+
+    def power_off(self):
+        """The host loses power. /run is lost, the disk stays."""
+        off_ns = now_ns()
+        self.lab.wires.cut_power(self.host.name)
+        self.watch.update().died(max(off_ns, self.watch.beliefs[-1].since_ns))
+        self.lab.note(f"node {self.id} is off")
+
+    def boot(self):
+        """Start the host again after `power_off`."""
+        self.lab.wires.plug_in(self.host.name)
+        self.lab.note(f"node {self.id} boots")
+        self.restart_watcher()
+        self.start()
 
     def round_trips_ms(self):
         """The shortest round trip of each TCP connection of this host, as TCP has measured it."""

@@ -76,12 +76,21 @@ class Wires:
     def cut_power(self, name):
         """The host loses power without sending a FIN or a reset. It is left unplugged and empty, ready to boot; `deafen` no longer
         applies to what it sends."""
-        nets = [net for net in self.NETS if name in self.plugs[net]]
-        for net in nets:
-            self.unplug(net, name)
-        self.hosts[name].lose_power(nets)
-        for net in nets:
+        self.pull_out(name)
+        self.hosts[name].lose_power(self._nets_of(name))
+        for net in self._nets_of(name):
             self._configure(self.hosts[name], net, self.numbers[name])
+
+    def _nets_of(self, name):
+        return [net for net in self.NETS if name in self.plugs[net]]
+
+    def pull_out(self, *names):
+        """Unplug all cables of these hosts at once."""
+        _ip(*[f"link set {self.plugs[net][name]} nomaster" for name in names for net in self._nets_of(name)])
+
+    def plug_in(self, *names):
+        """Undo `pull_out`."""
+        _ip(*[f"link set {self.plugs[net][name]} master {self._bridge(net, 0)}" for name in names for net in self._nets_of(name)])
 
     def attach(self, net, number):
         """Put the sandbox itself on a net, as host `number`, for peers that are not cluster nodes."""

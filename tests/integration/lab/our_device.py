@@ -99,6 +99,23 @@ def wait_attached(node, deadline_s=20):
     wait_for(f"device of node {node.id} with a verdict", attached, deadline_s)
 
 
+def without_arbiter(node):
+    """The object "without_arbiter" of the device's status; {} while it does not answer."""
+    return status(node).get("without_arbiter", {})
+
+
+def wait_agreed(cluster, deadline_s=30):
+    """Wait until both nodes know that the one that is left alone will get an extended lease."""
+    wait_for("the agreement on an extended lease",
+             lambda: all(without_arbiter(node).get("available") for node in cluster.nodes.values()), deadline_s)
+
+
+def wait_extended(node, deadline_s=30):
+    """Wait until the node holds an extended lease."""
+    wait_for(f"an extended lease for node {node.id}", lambda: without_arbiter(node).get("extended_lease"), deadline_s)
+    node.lab.note(f"node {node.id} holds an extended lease")
+
+
 def always_quorate(cluster, node_id, what, condition, deadline_s=20):
     """Wait for a condition; the node must be quorate all the time."""
     start = now_ns()

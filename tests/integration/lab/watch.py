@@ -118,6 +118,11 @@ class Watch:
     def members(self):
         return self.beliefs[-1].members
 
+    @property
+    def ring_members(self):
+        """Of the newest ring. While they differ from `members`, the belief is frozen."""
+        return self.rings[-1][1] if self.rings else frozenset()
+
 
 def _ids(text):
     return frozenset(int(word) for word in text.split(",") if word)
@@ -169,10 +174,10 @@ def _joined(spans):
     return joined
 
 
-def quorate_ms(watch, start_ns, until_ns):
-    """How long, in total and since `start_ns`, the node was quorate; relapses do not count."""
+def quorate_ms(watch, start_ns, until_ns, relapses=False):
+    """How long, in total and since `start_ns`, the node was quorate; relapses count only if asked for."""
     return sum(end - max(start, start_ns) for start, end, belief, _ in _phases(watch, until_ns)
-               if belief.quorate and not belief.relapse and end > start_ns) / 1e6
+               if belief.quorate and (relapses or not belief.relapse) and end > start_ns) / 1e6
 
 
 def relapses_ms(watch, until_ns):
