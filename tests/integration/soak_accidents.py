@@ -56,7 +56,8 @@ def findings(record):
         return ",".join(map(plan.host_name, period.nodes))
     return ([(one.start_ns, f"SPLIT BRAIN of {nodes(one)} for {accounting.seconds([one]):.1f} s: {one.case}")
              for one in accounting.split_brain(record)]
-            + [(one.start_ns, f"QUORUM OWED to {nodes(one)} for {accounting.seconds([one]):.1f} s") for one in accounting.owed(record)]
+            + [(one.start_ns, f"QUORUM OWED to {nodes(one)} for {accounting.seconds([one]):.1f} s: {one.case}")
+               for one in accounting.owed(record)]
             + ([(record.end_ns, f"NOT HEALED {record.not_healed}")] if record.not_healed else []))
 
 
@@ -108,14 +109,15 @@ def play_all(seeds, cast_names, scratch, arguments):
             one.kill()
 
 
-def report(one, row, arguments):
-    """Add a round to its cast's row and print a line; for a failed round also its timeline."""
+def report(one, row, owed, arguments):
+    """Add a round to its cast's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its timeline."""
     record, found = one.record(), accounting.Row()
     if record:
         row.add(record)
         found.add(record)
+        owed[one.seed] = found.owed_s
     figures = {"s of split brain": found.split_brain_s, "s in named cases": sum(found.named_s.values()), "s owed": found.owed_s,
-               "exited": found.exits, "not healed": found.not_healed}
+               "s of lease wait": found.lease_wait_s, "exited": found.exits, "not healed": found.not_healed}
     say(f"{'ok' if one.good else 'not ok'} - seed {one.seed}, {one.cast_name} # {one.seconds:.0f} s"
         + "".join(f", {round(value, 1):g} {what}" for what, value in figures.items() if value))
     if not one.good:
@@ -128,19 +130,30 @@ def report(one, row, arguments):
 
 
 def print_table(rows):
-    line = "{:<12}{:>13}{:>13}{:>13}{:>9}{:>12}{:>8}".format
-    say("\n" + line("cast", "split brain", "named cases", "owed quorum", "exited", "not healed", "rounds"))
+    line = "{:<12}{:>13}{:>13}{:>13}{:>12}{:>9}{:>12}{:>8}".format
+    say("\n" + line("cast", "split brain", "named cases", "owed quorum", "lease wait", "exited", "not healed", "rounds"))
     for name, row in rows.items():
-        say(line(name, f"{row.split_brain_s:.1f} s", f"{sum(row.named_s.values()):.1f} s", f"{row.owed_s:.1f} s", row.exits,
-                 row.not_healed, row.rounds))
+        say(line(name, f"{row.split_brain_s:.1f} s", f"{sum(row.named_s.values()):.1f} s", f"{row.owed_s:.1f} s",
+                 f"{row.lease_wait_s:.1f} s", row.exits, row.not_healed, row.rounds))
     say("")
     for case in accounting.NAMED_CASES:
         if shares := [f"{name} {row.named_s[case]:.1f} s" for name, row in rows.items() if row.named_s[case]]:
             say(f"named case, {case}: {', '.join(shares)}")
 
 
+def compare_with_upstream(owed):
+    """Check that no cast with our device owes more quorum than upstream. Prints a line for each, and returns the outcomes."""
+    outcomes = []
+    for name in [name for name in owed if CASTS[name].device == "ours" and owed.get("upstream")]:
+        good, seeds = accounting.compare_owed(owed[name], owed["upstream"])
+        say(f"{'ok' if good else 'not ok'} - {name} owes no more quorum than upstream"
+            + (f" # it owes more in these seeds: {' '.join(map(str, seeds))}" if seeds else ""))
+        outcomes.append(good)
+    return outcomes
+
+
 def soak(scratch, arguments):
-    """Returns how many rounds passed and how many failed."""
+    """Returns how many rounds and comparisons passed, and how many failed."""
     preparing = Running("prepare", PLAIN, 1, scratch, argparse.Namespace(timeline=False))
     preparing.wait()
     if not preparing.good:
@@ -150,17 +163,19 @@ def soak(scratch, arguments):
     seeds = dict.fromkeys(arguments.rounds) if arguments.rounds else itertools.takewhile(lambda _: time.monotonic() < end,
                                                                                           itertools.count(arguments.seed))
     rows = {name: accounting.Row() for name in arguments.cast or CASTS}
+    owed = {name: {} for name in rows}
     passed = failed = 0
     try:
         for one in play_all(iter(seeds), rows, scratch, arguments):
-            report(one, rows[one.cast_name], arguments)
+            report(one, rows[one.cast_name], owed[one.cast_name], arguments)
             passed += one.good and one.cast_name != "upstream"
             failed += not one.good
     except KeyboardInterrupt:
         say("Interrupted; this counts as a failure. The table shows the rounds that had finished.")
         failed += 1
     print_table(rows)
-    return passed, failed
+    outcomes = compare_with_upstream(owed)
+    return passed + outcomes.count(True), failed + outcomes.count(False)
 
 
 def main():

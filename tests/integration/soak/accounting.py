@@ -6,6 +6,7 @@ serves nobody and does not count, but its old answer counts again from the momen
 within the detection time (`_is_detecting`), or belongs to a case that docs/safety.md names (`NAMED_CASES`), or is unexplained.
 
 Owed quorum: a partition has had the votes for token + consensus + 3 s, and one of its nodes is not quorate (`owed`).
+Waiting for the extended lease of a crashed survivor is the stated price of that lease, and is counted separately.
 
 Time is sampled in ticks of 50 ms. All times are nanoseconds of the monotonic clock.
 """
@@ -24,6 +25,7 @@ SECOND = 10**9
 TICK = 50 * MS
 
 UNEXPLAINED = "unexplained"
+LEASE_WAIT = "waiting for an extended lease"
 
 _DETECTION_MARGIN = SECOND
 """Two nodes start their token timeouts up to one token rotation apart, and an idle ring holds the token for up to 0.8 s."""
@@ -32,6 +34,12 @@ _DEVICE_TIMEOUT = 10 * SECOND
 _SYNC_TIMEOUT = 30 * SECOND
 _FIRST_VERDICT = 21 * SECOND
 _OVERDUE = 30 * SECOND
+_EXTENDED_LEASE = 300 * SECOND
+_EXTENDED_DELAY = 10 * SECOND
+"""The survivor gets its extended lease when the arbiter has not heard the other node for this long."""
+_ECHO_INTERVAL = SECOND // 2
+_COMPARISON_MARGIN_S = 1
+"""The casts of a seed do not have their timers in the same phase."""
 
 
 @dataclasses.dataclass
@@ -279,8 +287,41 @@ def _partitions_with_votes(record, at_ns):
     return found
 
 
+def _absence(record, subjects, at_ns):
+    """The first of the outages of these subjects that have lasted until `at_ns` without a gap; None if all work."""
+    first = None
+    while found := [outage for outage in record.outages if outage.subject in subjects and outage.covers(at_ns)]:
+        first = min(found, key=lambda outage: outage.start_ns)
+        at_ns = first.start_ns - 1
+    return first
+
+
+def _path_to_arbiter(node):
+    return {(node, "core"), (node, "device"), (node, ARBITER), (ARBITER, node)}
+
+
+def _is_clean_departure(outage):
+    """Our device also takes leave of the arbiter when its core has died."""
+    return ARBITER not in outage.subject and (outage.kind == "stopped" or outage.kind == "killed" and "core" in outage.subject)
+
+
+def _waits_for_extended_lease(record, node, at_ns):
+    """Whether the other node of two may hold an extended lease: it was the lone survivor when it lost contact with the arbiter, it
+    did not shut down cleanly, it has not been back since, and the lease has not run out."""
+    if record.device != "ours" or record.config.nodes != 2:
+        return False
+    other = 3 - node
+    lost = _absence(record, _path_to_arbiter(other) | {(ARBITER, "arbiter")}, at_ns)
+    if not lost or _is_clean_departure(lost) or at_ns >= lost.start_ns + _EXTENDED_LEASE:
+        return False
+    belief, left = record.belief(other, lost.start_ns - 1), _absence(record, _path_to_arbiter(node), lost.start_ns)
+    return bool(belief.quorate and belief.members == {other} and left
+                and (_is_clean_departure(left) or left.start_ns + _EXTENDED_DELAY - _ECHO_INTERVAL <= lost.start_ns))
+
+
 def owed(record):
-    """The periods of owed quorum. The arbiter has only one vote, so it owes none while a node outside the partition is quorate."""
+    """The periods of owed quorum, and those of the case LEASE_WAIT. The arbiter has only one vote, so it owes none while a node
+    outside the partition is quorate."""
     since = {}
 
     def creditor(at_ns):
@@ -291,7 +332,11 @@ def owed(record):
         return min((tuple(sorted(nodes)) for nodes, needs_vote in partitions.items()
                     if at_ns - since[nodes] >= record.ring_change_ns + _OWED_MARGIN
                     and not nodes <= quorate and not (needs_vote and quorate - nodes)), default=None)
-    return [Period(*run) for run in _runs(_ticks(record.start_ns, record.end_ns), creditor) if run[2]]
+
+    def debt(at_ns):
+        nodes = creditor(at_ns)
+        return nodes and (nodes, LEASE_WAIT if len(nodes) == 1 and _waits_for_extended_lease(record, *nodes, at_ns) else UNEXPLAINED)
+    return [Period(start_ns, end_ns, *found) for start_ns, end_ns, found in _runs(_ticks(record.start_ns, record.end_ns), debt) if found]
 
 
 @dataclasses.dataclass
@@ -301,6 +346,7 @@ class Row:
     split_brain_s: float = 0
     named_s: dict = dataclasses.field(default_factory=lambda: dict.fromkeys(NAMED_CASES, 0))
     owed_s: float = 0
+    lease_wait_s: float = 0
     exits: int = 0
     not_healed: int = 0
     rounds: int = 0
@@ -313,7 +359,9 @@ class Row:
             before_s = seconds(counted)
             counted += [period for period in periods if period.case == case]
             self.named_s[case] += seconds(counted) - before_s
-        self.owed_s += seconds(owed(record))
+        debts = owed(record)
+        self.owed_s += seconds(period for period in debts if period.case == UNEXPLAINED)
+        self.lease_wait_s += seconds(period for period in debts if period.case == LEASE_WAIT)
         self.exits += len(record.exits)
         self.not_healed += bool(record.not_healed)
         self.rounds += 1
@@ -327,3 +375,10 @@ def passes(record):
         return not (unexplained or record.exits or record.not_healed)
     return record.core != "ours" or not (any(only_lan_failed(record, period.start_ns) for period in unexplained)
                                          or any(daemon != "device" for _, daemon, _ in record.exits))
+
+
+def compare_owed(ours, upstream):
+    """Both are {seed: seconds of owed quorum}; only the seeds that both have played count. Returns whether ours owes no more in
+    total, and the seeds in which it owes more."""
+    excess = {seed: ours[seed] - upstream[seed] for seed in sorted(ours.keys() & upstream.keys())}
+    return sum(excess.values()) <= _COMPARISON_MARGIN_S, [seed for seed, more_s in excess.items() if more_s > _COMPARISON_MARGIN_S]

@@ -106,6 +106,20 @@ def examples():
     yield ("a majority is owed quorum without the arbiter", record(outage("off", (ARBITER, "arbiter"), 3), [], answer(90, "1,2", False)), True,
            {"owed_s": 10})
 
+    def survivor_lost(kind, at, daemon="device", first="off", **more):
+        """Node 2 goes down at 10 and is back at 40. Node 1 is alone from 16.6 until its own outage. Node 2 gets the vote at 70."""
+        outages = outage(first, (2, "core"), 10, 40) + outage(kind, (1, daemon), at) + apart(1, 2, 10)
+        return record(outages, winner + answer(at, "", False), answer(10, "", False) + alone(2, 41, False) + answer(70, 2, True), **more)
+    yield "waiting for a crashed survivor is counted separately", survivor_lost("off", 30), True, {"lease_wait_s": 20.4}
+    yield "not if the survivor shut down cleanly", survivor_lost("stopped", 30), True, {"owed_s": 20.4}
+    yield "or only its core died", survivor_lost("killed", 30, "core"), True, {"owed_s": 20.4}
+    yield "or it crashed before it got the lease", survivor_lost("off", 18), True, {"owed_s": 20.4}
+    yield "which it gets at once after a clean shutdown", survivor_lost("off", 18, first="stopped"), True, {"lease_wait_s": 20.4}
+    yield "upstream's device has no such lease", survivor_lost("off", 30, device=UPSTREAM), True, {"owed_s": 20.4}
+    late_vote = survivor_lost("off", 30)
+    late_vote.end_ns, late_vote.watches[1].beliefs[-1:] = ns(340), []
+    yield "the lease lasts five minutes", late_vote, True, {"lease_wait_s": 280.4, "owed_s": 10}
+
     yield "an exit", record([], [], [], exits=[(1, "device", 1)]), False, {"exits": 1}
     yield "of upstream's device, beside our core", record([], [], [], device=UPSTREAM, exits=[(1, "device", 1)]), True, {"exits": 1}
     yield "of our core, beside upstream's device", record([], [], [], device=UPSTREAM, exits=[(1, "core", -11)]), False, {"exits": 1}
@@ -121,6 +135,9 @@ def main():
                 found = {column: round(value, 2) for column, value in (vars(row) | row.named_s).items() if value and column != "named_s"}
                 check_equal(found, columns | {"rounds": 1}, "columns")
                 check_equal(accounting.passes(example), passes, "passes")
+        with t.test("ours may owe no more than upstream in the seeds that both have played"):
+            check_equal(accounting.compare_owed({1: 5, 2: 0, 3: 9}, {1: 0, 2: 6}), (True, [1]), "less in total")
+            check_equal(accounting.compare_owed({1: 5, 2: 0}, {1: 0, 2: 3, 3: 9}), (False, [1]), "more in total")
         with t.test("a seed always gives the same plan"):
             check_equal([plan.draw(seed) for seed in range(200)], [plan.draw(seed) for seed in range(200)], "plans")
 
