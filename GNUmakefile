@@ -41,7 +41,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .PHONY: all packages image packages-arm64 packages-cross help deps packages-debian packages-test packages-test-all quick check check-all check-packages check-arbiter-only check-image check-arm64 check-armhf soak-sim soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
-    asan format clean distclean FORCE
+    soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
 
 all: build/Makefile
 	+@$(SUB) -C build all
@@ -93,7 +93,11 @@ help:
 	@echo 'sudo make soak-packages   the packages in running clusters, in place of Debian'\''s and back'
 	@echo 'sudo make soak-starved    ten minutes with a device that fifty busy processes leave no time'
 	@echo 'sudo make soak-rush       18,000 clients that return at once, while other clusters vote'
+	@echo 'sudo make soak-without-arbiter'
+	@echo '                          two nodes through long outages of their arbiter'
 	@echo 'sudo make bench           the figures of docs/performance.md'
+	@echo 'sudo make bench-without-arbiter'
+	@echo '                          what those outages cost, with upstream'\''s daemons and ours'
 	@echo 'tests/README.md           what each of these runs, and how to run one test'
 	@echo 'make dist, distcheck, ... what automake offers, run in build/'
 
@@ -234,6 +238,16 @@ soak-rush: packages-test
 	+@$(SUB) build/Makefile
 	+@$(SUB) -C build check-build
 	@$(SCRIPT_ENV) Q_CLIENTS=18000 tests/integration/run.py --only hostile_rush --timeline
+
+soak-without-arbiter: packages-test
+	+@$(SUB) build/Makefile
+	+@$(SUB) -C build all
+	@$(SCRIPT_ENV) tests/integration/run.py --soak --mix all --only device_outage_soak --jobs 24
+
+bench-without-arbiter: packages-test
+	+@$(SUB) build/Makefile
+	+@$(SUB) -C build all
+	@$(SCRIPT_ENV) tests/bench/without_arbiter.py
 
 bench: packages-test
 	+@$(SUB) build/Makefile

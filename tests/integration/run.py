@@ -53,6 +53,7 @@ def parse_arguments():
     parser.add_argument("--device", choices=("ours", "upstream"), help="only this device")
     parser.add_argument("--core", choices=("ours", "upstream"), help="only this core, on the nodes of scenarios that do not choose")
     parser.add_argument("--unsettled", action="store_true", help="run also what cannot pass yet")
+    parser.add_argument("--soak", action="store_true", help="run also the scenarios that are too long for make check-all")
     parser.add_argument("--jobs", type=int, default=DEFAULT_JOBS, help="scenarios at a time (default %(default)s)")
     parser.add_argument("--repeat", type=int, default=1, help="run everything this often")
     parser.add_argument("--keep", action="store_true", help="keep the logs of successful scenarios too")
@@ -264,7 +265,7 @@ def selected(arguments):
                 continue
             if cast in CASTS and arguments.mix == "check" and not (arguments.only and cast is PLAIN) and not plays(one, cast):
                 continue
-            if cast.tail and one.ours_only and cast.arbiter == "upstream":
+            if cast.tail and one.ours_only and cast.arbiter == "upstream" or one.soak and not arguments.soak:
                 continue
             if one.ours_only and cast.arbiter == "upstream":
                 skipped[label] = "not what the upstream arbiter does"

@@ -20,14 +20,15 @@ EITHER_DEVICE = ("arbiter.restarts", "arbiter.chaos", "arbiter.partitions", "quo
                  "arbiter.failures", "arbiter.hung", "arbiter.killpoints", "quorate.monitoring", "arbiter.tools",
                  "arbiter.transport")
 EITHER_CORE = ("arbiter.restarts", "arbiter.partitions", "device.partitions", "device.lost", "device.processes", "device.stopped",
-               "quorate.doctor", "quorate.doctor_networks", "arbiter.failures", "arbiter.hung")
+               "quorate.doctor", "quorate.doctor_networks", "arbiter.failures", "arbiter.hung", "device.outages")
 
 
 @dataclasses.dataclass(frozen=True)
 class Scenario:
     """`ours_only`: needs something the upstream arbiter does not do (because of a defect or a missing feature).
     `either_device`, `either_core`: runs with either device, or either core.
-    `unsettled`: why it cannot pass yet, as long as that is so; it then runs only with --unsettled."""
+    `unsettled`: why it cannot pass yet, as long as that is so; it then runs only with --unsettled.
+    `soak`: takes too long for `make check-all`, and runs only with --soak."""
 
     name: str
     function: object
@@ -36,12 +37,13 @@ class Scenario:
     either_device: bool
     either_core: bool
     unsettled: str
+    soak: bool
 
 
 ALL = {}
 
 
-def register(name, doc, function, ours_only=False, no_device=False, unsettled=""):
+def register(name, doc, function, ours_only=False, no_device=False, unsettled="", soak=False):
     """Add a scenario. `no_device`: no device takes part."""
     if name in ALL:
         raise ValueError(f"two scenarios named {name}")
@@ -49,7 +51,7 @@ def register(name, doc, function, ours_only=False, no_device=False, unsettled=""
     ALL[name] = Scenario(name, function, " ".join(doc.split()), ours_only,
                          either_device=module in EITHER_DEVICE and not no_device,
                          either_core=module in EITHER_CORE and not no_device,
-                         unsettled=unsettled)
+                         unsettled=unsettled, soak=soak)
 
 
 def scenario(ours_only=False, no_device=False, unsettled=""):
