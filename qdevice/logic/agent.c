@@ -177,6 +177,7 @@ static void follow_token(struct agent *a)
 static void on_nodelist(struct agent *a, const struct agent_event *event)
 {
     bool first = !a->has_ring;
+    uint32_t former_count = first ? 0 : a->members.count;
 
     if (node_set_assign(&a->members, event->u.nodelist.members, event->u.nodelist.member_count) != Q_OK) {
         a->out->failed = true;
@@ -185,6 +186,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     a->has_ring = true;
     a->ring = event->u.nodelist.ring_id;
     vote_on_ring(a);
+    without_arbiter_on_ring(a, former_count);
     a->in_sync = true;
     if (first)
         link_begin(a);

@@ -36,7 +36,8 @@
  *   link lost, new ring                    | ride: nothing until the lease ends, then NO; otherwise NO
  *
  * Two rules take precedence over that table (without_arbiter.c): with an extended lease, or when elected, the
- * node casts YES in every ring; and after a promise (election.c) it casts NO in every ring.
+ * node casts YES in every ring, once a node that has left it has had time to notice; and after a promise
+ * (election.c) it casts NO in every ring.
  *
  * While the core hangs, the agent stays away from the arbiter: what it could report is out of date, and the
  * healthy nodes would have to wait for this one. It leaves without a clean shutdown, since votequorum cannot

@@ -150,9 +150,10 @@ struct agent {
     uint32_t available_s;      /* as in struct agent_status */
     bool elected;
     struct election election;
-    uint64_t renewed_ms; /* when the voter's YES was last prolonged */
-    bool lapsed;         /* that YES ran out: NO must be cast before the next one */
-    uint32_t waits_for;  /* as in struct agent_status */
+    uint64_t peer_notices_ms; /* when the node that has left the ring has noticed that too; 0: none has */
+    uint64_t renewed_ms;      /* when the voter's YES was last prolonged */
+    bool lapsed;              /* that YES ran out: NO must be cast before the next one */
+    uint32_t waits_for;       /* as in struct agent_status */
     uint64_t waits_until_ms;
 
     /* What the voter was told last. */
@@ -318,6 +319,10 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why);
 /* Whether this node casts YES whatever the table in agent.h says, and whether it casts NO. */
 bool without_arbiter_may_vote(const struct agent *a);
 bool without_arbiter_must_yield(const struct agent *a);
+/* There is a new ring; the previous one had that many members. */
+void without_arbiter_on_ring(struct agent *a, uint32_t former_count);
+/* without_arbiter_may_vote: whether the YES must still wait for the node that has left the ring. */
+bool without_arbiter_must_wait(const struct agent *a);
 void without_arbiter_on_hung(struct agent *a);
 /* Notices what has run out. Called before the vote is worked out. */
 void without_arbiter_update(struct agent *a);

@@ -50,6 +50,15 @@ static uint32_t derive_lease_ms(uint32_t heartbeat_ms, uint32_t device_timeout_m
     return clamp(lease_ms, (uint32_t)((uint64_t)heartbeat_ms * 5 / 4), UINT32_MAX);
 }
 
+/*
+ * Each node counts the token timeout from the last token that it saw, and one rotation can take nearly that
+ * long. Then its voter casts NO, which upstream corosync acts on after holding the token once more.
+ */
+static uint64_t derive_skew_ms(uint32_t token_ms)
+{
+    return token_ms == 0 ? 0 : (uint64_t)token_ms * 6 / 5 + TIMING_HOLD_MS;
+}
+
 void timing_derive(const struct timing_input *input, struct timing *timing)
 {
     timing->device_timeout_ms = input->device_timeout_ms;
@@ -66,4 +75,5 @@ void timing_derive(const struct timing_input *input, struct timing *timing)
     timing->pause_ms_min = PAUSE_MS_MIN;
     timing->pause_ms_max = PAUSE_MS_MAX;
     timing->patience_ms = (uint32_t)((uint64_t)timing->sync_timeout_ms * 9 / 10);
+    timing->skew_ms = clamp(derive_skew_ms(input->token_ms), 0, timing->patience_ms);
 }

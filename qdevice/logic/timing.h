@@ -46,6 +46,8 @@ struct timing {
     uint32_t pause_ms_max;
     /* how long to wait for a verdict on a new ring before casting NO, so that the node can continue */
     uint32_t patience_ms;
+    /* how much later than this node another one may notice a network partition and give up quorum */
+    uint32_t skew_ms;
 };
 
 void timing_derive(const struct timing_input *input, struct timing *timing);

@@ -102,8 +102,10 @@ static enum agent_cast decide(const struct agent *a)
         return AGENT_CAST_NOTHING;
     if (a->shutting_down || without_arbiter_must_yield(a))
         return AGENT_CAST_NO;
+    if (without_arbiter_may_vote(a) && a->lapsed)
+        return AGENT_CAST_NO;
     if (without_arbiter_may_vote(a))
-        return a->lapsed ? AGENT_CAST_NO : AGENT_CAST_YES;
+        return without_arbiter_must_wait(a) ? AGENT_CAST_NOTHING : AGENT_CAST_YES;
     if (verdict_is_current(a) && a->verdict == WIRE_VOTE_NACK)
         return AGENT_CAST_NO;
     if (verdict_is_current(a))
@@ -127,7 +129,7 @@ static uint64_t valid_until_ms(const struct agent *a, enum agent_cast cast)
         return latest(without_arbiter_valid_until_ms(a),
                       verdict_is_current(a) && a->verdict == WIRE_VOTE_ACK ? vote_lease_until_ms(a) : 0);
     case AGENT_CAST_NOTHING:
-        return wait_until_ms(a);
+        return without_arbiter_may_vote(a) ? without_arbiter_valid_until_ms(a) : wait_until_ms(a);
     case AGENT_CAST_NO:
         break;
     }
@@ -226,6 +228,8 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
     if (a->verdict != vote || !wire_ring_id_equal(a->verdict_ring, ring))
         agent_act_note(a, LOG_NOTICE, "%s for ring %x.%llx%s%s", wire_vote_name(vote), ring.node_id,
                        (unsigned long long)ring.seq, a->reason[0] != '\0' ? ": " : "", a->reason);
+    if (vote == WIRE_VOTE_ACK)
+        a->peer_notices_ms = 0; /* the arbiter has waited for the other node */
     a->verdict = vote;
     a->verdict_ring = ring;
     a->acked_ring = vote == WIRE_VOTE_ACK ? ring : (struct wire_ring_id){0};
@@ -400,7 +404,7 @@ uint64_t vote_deadline_ms(const struct agent *a)
 
     if (a->verdict == WIRE_VOTE_ACK)
         at = earliest(at, vote_lease_until_ms(a));
-    if (a->cast == AGENT_CAST_NOTHING && a->has_ring)
+    if (a->cast == AGENT_CAST_NOTHING && a->has_ring && !without_arbiter_may_vote(a))
         at = earliest(at, wait_until_ms(a));
     return earliest(at, without_arbiter_deadline_ms(a));
 }
@@ -453,6 +457,8 @@ void vote_explain(const struct agent *a, char *text, size_t size)
         snprintf(text, size, "No: the core has not formed a ring yet");
     else if (election_has_promised(a))
         election_explain_promise(a, text, size);
+    else if (a->cast == AGENT_CAST_NOTHING && without_arbiter_may_vote(a))
+        snprintf(text, size, "No, not yet: the other node may not have noticed that the ring has changed");
     else if (a->cast == AGENT_CAST_YES && a->elected)
         snprintf(text, size, "Yes: this node was elected to continue without the arbiter");
     else if (a->cast == AGENT_CAST_YES && a->extended_s > 0)

@@ -95,6 +95,24 @@ bool without_arbiter_may_vote(const struct agent *a)
     return (a->elected || a->now_ms < a->extended_until_ms) && !without_arbiter_must_yield(a);
 }
 
+/*
+ * After a network partition the other node still shows the whole ring's quorum until it has formed its own
+ * ring. An arbiter would wait for its report. Without one, this node waits for as long as that can take.
+ * Votequorum goes on showing the previous answer meanwhile, so quorum is not lost.
+ */
+void without_arbiter_on_ring(struct agent *a, uint32_t former_count)
+{
+    if (a->members.count > 1)
+        a->peer_notices_ms = 0;
+    else if (former_count > 1)
+        a->peer_notices_ms = a->now_ms + a->config.timing.skew_ms;
+}
+
+bool without_arbiter_must_wait(const struct agent *a)
+{
+    return a->now_ms < a->peer_notices_ms;
+}
+
 void without_arbiter_on_hung(struct agent *a)
 {
     a->renewed_ms = earliest(a->renewed_ms, a->now_ms - earliest(a->now_ms, HUNG_NOTICED_MS));
@@ -107,7 +125,7 @@ void without_arbiter_on_hung(struct agent *a)
  */
 static void notice_lapse(struct agent *a)
 {
-    if (a->cast == AGENT_CAST_YES && a->now_ms >= a->cast_until_ms)
+    if (a->cast != AGENT_CAST_NO && a->now_ms >= a->cast_until_ms)
         a->lapsed = true;
     else if (a->cast == AGENT_CAST_NO && vote_is_carried_out(a) && !a->hung)
         a->lapsed = false;
@@ -137,8 +155,10 @@ uint64_t without_arbiter_deadline_ms(const struct agent *a)
 {
     uint64_t at_ms = a->extended_s > 0 ? a->extended_until_ms : AGENT_NEVER;
 
-    if (!without_arbiter_may_vote(a) || a->cast != AGENT_CAST_YES)
+    if (!without_arbiter_may_vote(a) || a->cast == AGENT_CAST_NO)
         return at_ms;
+    if (without_arbiter_must_wait(a))
+        at_ms = earliest(at_ms, a->peer_notices_ms);
     return earliest(at_ms, a->hung ? a->cast_until_ms : a->renewed_ms + a->config.timing.poll_ms);
 }
 

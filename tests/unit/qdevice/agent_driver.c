@@ -49,6 +49,8 @@ static void print(struct agent_driver *driver, const char *format, ...)
     size_t used = strlen(driver->output);
     va_list arguments;
 
+    if (used + 2 >= sizeof(driver->output))
+        return; /* a long run that is not read */
     used +=
         (size_t)snprintf(driver->output + used, sizeof(driver->output) - used, "%s", used > 0 ? "; " : "");
     va_start(arguments, format);
@@ -94,6 +96,16 @@ static void on_cast(struct agent_driver *driver, const struct agent_action *acti
         step(driver, &event);
 }
 
+static void on_multicast(struct agent_driver *driver, const uint8_t *bytes, size_t size)
+{
+    struct agent_driver_multicast *multicast = &driver->multicasts[driver->multicast_count];
+
+    assert(driver->multicast_count < AGENT_DRIVER_MULTICASTS_MAX && size <= sizeof(multicast->bytes));
+    driver->multicast_count++;
+    memcpy(multicast->bytes, bytes, size);
+    multicast->size = size;
+}
+
 static void carry_out(struct agent_driver *driver, const struct actions *actions,
                       const struct agent_action *action)
 {
@@ -126,13 +138,19 @@ static void carry_out(struct agent_driver *driver, const struct actions *actions
         driver->warning_count += action->priority == LOG_WARNING;
         return;
     case AGENT_ACT_STORE:
+        driver->is_storing = true;
+        driver->storing = action->stored;
         print(driver, "STORE %llx/%u promise %llx", (unsigned long long)action->stored.agreement.id,
               action->stored.agreement.seconds, (unsigned long long)action->stored.promise);
         return;
     case AGENT_ACT_JOIN:
+        driver->joined = true;
+        return;
     case AGENT_ACT_MULTICAST:
-        return; /* test_election.c wires two agents together */
+        on_multicast(driver, actions_bytes(actions, action->data), action->data.size);
+        return;
     case AGENT_ACT_STOP:
+        driver->stopped = true;
         print(driver, "STOP");
         return;
     }
@@ -160,6 +178,11 @@ static const char *run(struct agent_driver *driver, struct agent_event *event)
 }
 
 /* ---- events ---- */
+
+const char *agent_driver_step(struct agent_driver *driver, struct agent_event *event)
+{
+    return run(driver, event);
+}
 
 const char *agent_driver_config(struct agent_driver *driver)
 {
@@ -223,6 +246,7 @@ const char *agent_driver_stored(struct agent_driver *driver, bool ok)
 {
     struct agent_event event = {.type = AGENT_EV_STORED, .u.stored.ok = ok};
 
+    driver->is_storing = false;
     return run(driver, &event);
 }
 

@@ -11,6 +11,13 @@
 
 #define AGENT_DRIVER_OUTPUT_SIZE 8192
 
+#define AGENT_DRIVER_MULTICASTS_MAX 32
+
+struct agent_driver_multicast {
+    uint8_t bytes[64];
+    size_t size;
+};
+
 struct agent_driver {
     struct agent *agent;
     struct agent_config config;
@@ -27,6 +34,12 @@ struct agent_driver {
     bool ours;                            /* the arbiter echoes LEASE */
     uint64_t group;                       /* in INIT_REPLY */
     bool has_certificate;
+    bool stopped;
+    bool is_storing; /* `storing` waits for agent_driver_stored */
+    struct agent_stored storing;
+    bool joined;
+    struct agent_driver_multicast multicasts[AGENT_DRIVER_MULTICASTS_MAX]; /* for the test to deliver */
+    size_t multicast_count;
     enum agent_cast cast;                  /* what the voter was told last */
     uint64_t until_ms;                     /* when that is void */
     uint32_t warning_count;                /* all the while */
@@ -38,6 +51,7 @@ void agent_driver_init(struct agent_driver *driver, bool ours);
 void agent_driver_fini(struct agent_driver *driver);
 
 /* Each returns driver->output: what the agent did. */
+const char *agent_driver_step(struct agent_driver *driver, struct agent_event *event);
 const char *agent_driver_config(struct agent_driver *driver);
 const char *agent_driver_nodelist(struct agent_driver *driver, const char *members, uint64_t ring_seq);
 const char *agent_driver_quorum(struct agent_driver *driver, bool quorate);

@@ -26,6 +26,10 @@ tests_unit_qdevice_test_command_line_LDADD = libqdevice_logic.a $(PURE_LIBS) $(C
 UNIT_TESTS += tests/unit/qdevice/test_device_config
 tests_unit_qdevice_test_device_config_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qdevice/test_election
+tests_unit_qdevice_test_election_SOURCES = tests/unit/qdevice/test_election.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_election_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qdevice/test_heuristics
 tests_unit_qdevice_test_heuristics_LDADD = libqdevice.a libqdevice_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
 

@@ -1,0 +1,743 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Pre-election: two agents, wired together. Arrays are indexed by node ID. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+#include <string.h>
+
+#include "tests/unit/qdevice/agent_driver.h"
+
+#define DELAY_MS 1000
+#define OTHER(id) (3 - (id))
+
+static struct agent_driver d[3]; /* large */
+static struct agent_stored disk[3];
+static bool disk_fails[3];
+static bool is_whole;
+static uint64_t ring_seq, instance, now_ms;
+
+static struct agent_status status(uint32_t id)
+{
+    struct agent_status result;
+
+    agent_get_status(d[id].agent, &result);
+    return result;
+}
+
+static bool is_elected(uint32_t id)
+{
+    return !d[id].stopped && status(id).elected;
+}
+
+/* ---- the cluster ---- */
+
+/* A message that is under way when the group changes is lost. */
+static void tell_group(void)
+{
+    for (uint32_t id = 1; id <= 2; id++) {
+        const uint32_t members[] = {id, OTHER(id)};
+        bool has_other = is_whole && d[OTHER(id)].joined && !d[OTHER(id)].stopped;
+        struct agent_event event = {.type = AGENT_EV_GROUP, .u.group = {members, has_other ? 2 : 1}};
+
+        d[id].multicast_count = 0;
+        if (d[id].joined && !d[id].stopped)
+            agent_driver_step(&d[id], &event);
+    }
+}
+
+static void tell_ring(uint32_t id)
+{
+    agent_driver_nodelist(&d[id], is_whole ? "1,2" : id == 1 ? "1" : "2", ring_seq);
+    agent_driver_quorum(&d[id], is_whole);
+}
+
+static void set_ring(bool whole)
+{
+    is_whole = whole;
+    ring_seq += 4;
+    for (uint32_t id = 1; id <= 2; id++)
+        if (!d[id].stopped)
+            tell_ring(id);
+    tell_group();
+}
+
+static void start(uint32_t id, uint32_t setting_s, bool damaged)
+{
+    struct agent_event event = {.type = AGENT_EV_RESTORED, .u.restored = {disk[id], damaged}};
+
+    agent_driver_fini(&d[id]);
+    agent_driver_init(&d[id], true);
+    d[id].now_ms = now_ms;
+    d[id].config.node_id = id;
+    d[id].config.instance = ++instance;
+    d[id].config.without_arbiter_s = setting_s;
+    d[id].config.election_delay_ms = DELAY_MS;
+    agent_driver_config(&d[id]);
+    agent_driver_step(&d[id], &event);
+    tell_ring(id);
+    tell_group();
+}
+
+static void restart(uint32_t id)
+{
+    start(id, WIRE_FOREVER_S, false);
+}
+
+static void receive(uint32_t id, const uint8_t *bytes, size_t size)
+{
+    struct agent_event event = {.type = AGENT_EV_GROUP_MESSAGE,
+                                .u.group_message = {OTHER(id), {bytes, size}}};
+
+    agent_driver_step(&d[id], &event);
+}
+
+static bool deliver_from(uint32_t id)
+{
+    struct agent_driver_multicast first = d[id].multicasts[0];
+
+    if (d[id].multicast_count == 0)
+        return false;
+    memmove(d[id].multicasts, d[id].multicasts + 1, --d[id].multicast_count * sizeof(first));
+    if (!d[OTHER(id)].stopped)
+        receive(OTHER(id), first.bytes, first.size);
+    return true;
+}
+
+static bool finish_write(uint32_t id)
+{
+    if (!d[id].is_storing || d[id].stopped)
+        return false;
+    if (!disk_fails[id])
+        disk[id] = d[id].storing;
+    agent_driver_stored(&d[id], !disk_fails[id]);
+    return true;
+}
+
+/* The rule that everything rests on. It must hold even if the other node restarts right now. */
+static void check_safety(void)
+{
+    for (uint32_t id = 1; id <= 2; id++) {
+        uint32_t other = OTHER(id);
+
+        if (!is_elected(id))
+            continue;
+        assert_true(disk[other].promise != 0);
+        assert_true(!d[other].is_storing || d[other].storing.promise != 0);
+        assert_false(status(other).elected);
+        assert_int_equal(d[other].cast, AGENT_CAST_NO);
+        assert_int_equal(d[other].until_ms, 0);
+    }
+}
+
+/* Delivers at most this many messages and results of writes. False: there were fewer. */
+static bool advance(unsigned count)
+{
+    for (; count > 0; count--) {
+        if (!deliver_from(1) && !deliver_from(2) && !finish_write(1) && !finish_write(2))
+            return false;
+        check_safety();
+    }
+    return true;
+}
+
+static void settle(void)
+{
+    assert_false(advance(100));
+}
+
+static void pass(uint64_t ms)
+{
+    now_ms += ms;
+    for (uint32_t id = 1; id <= 2; id++)
+        agent_driver_pass_answered(&d[id], ms);
+}
+
+static void wait_for_election(void)
+{
+    settle();
+    pass(DELAY_MS);
+    settle();
+}
+
+static void reach_arbiter(uint32_t id)
+{
+    for (int i = 0; i < 1000 && status(id).link != AGENT_RESOLVING; i++)
+        pass(10);
+    agent_driver_resolved(&d[id], 1);
+    agent_driver_event(&d[id], AGENT_EV_CONNECTED);
+    agent_driver_preinit_reply(&d[id], WIRE_TLS_REQUIRED);
+    agent_driver_event(&d[id], AGENT_EV_SECURED);
+    agent_driver_init_reply(&d[id], WIRE_ERROR_NONE);
+    agent_driver_vote(&d[id], WIRE_VOTE_ACK, ring_seq);
+    assert_int_equal(status(id).link, AGENT_READY);
+}
+
+static void set_heuristics(uint32_t id, enum wire_heuristics result)
+{
+    d[id].config.heuristics_active = true;
+    agent_driver_config(&d[id]);
+    agent_driver_heuristics(&d[id], AGENT_RUN_REGULAR, result);
+}
+
+static void set_node_count(uint32_t id, uint32_t count)
+{
+    d[id].nodes[2].node_id = 3;
+    d[id].config.node_count = count;
+    agent_driver_config(&d[id]);
+}
+
+static void confirm_off(uint32_t id, uint32_t off_id)
+{
+    struct agent_event event = {.type = AGENT_EV_CONFIRM_OFF, .u.confirm_off.node_id = off_id};
+
+    agent_driver_step(&d[id], &event);
+}
+
+static void assert_elected(uint32_t id)
+{
+    assert_true(is_elected(id));
+    assert_int_equal(d[id].cast, AGENT_CAST_YES);
+    assert_false(status(id).promised);
+    check_safety();
+}
+
+static void assert_no_election(void)
+{
+    for (uint32_t id = 1; id <= 2; id++) {
+        assert_false(status(id).elected);
+        assert_false(status(id).promised);
+        assert_int_equal(disk[id].promise, 0);
+    }
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    for (uint32_t id = 1; id <= 2; id++)
+        agent_driver_fini(&d[id]);
+    memset(d, 0, sizeof(d));
+    return 0;
+}
+
+/* Both devices have just started, in one ring, and have not reached the arbiter. */
+static int set_up(void **state)
+{
+    tear_down(state);
+    memset(disk, 0, sizeof(disk));
+    memset(disk_fails, 0, sizeof(disk_fails));
+    is_whole = true;
+    ring_seq = 8;
+    now_ms = 1000000;
+    for (uint32_t id = 1; id <= 2; id++)
+        restart(id);
+    settle();
+    return 0;
+}
+
+/* ---- the election ---- */
+
+static void it_starts_after_the_delay_and_survives_the_other_node(void **state)
+{
+    (void)state;
+    pass(DELAY_MS - 1);
+    settle();
+    assert_no_election();
+    pass(1);
+    settle();
+    assert_elected(1);
+    set_ring(false);
+    pass(3600000);
+    assert_elected(1);
+    assert_non_null(strstr(status(1).why, "Yes: this node was elected"));
+    assert_non_null(strstr(status(2).why, "corosync-qdevice-tool --confirm-off 1"));
+}
+
+static void the_elected_node_gives_the_other_time_to_notice_a_partition(void **state)
+{
+    (void)state;
+    d[1].config.timing.skew_ms = 15000; /* longer than quorum.device.timeout */
+    agent_driver_config(&d[1]);
+    wait_for_election();
+    set_ring(false);
+    pass(7000);
+    set_ring(false);
+    for (int i = 0; i < 8; i++) {
+        assert_int_equal(d[1].cast, AGENT_CAST_NOTHING);
+        assert_true(d[1].until_ms > now_ms + 1000);
+        pass(1000);
+    }
+    assert_elected(1);
+    set_ring(true);
+    set_ring(false);
+    set_ring(true);
+    assert_elected(1);
+    set_ring(false);
+    reach_arbiter(1);
+    assert_elected(1);
+}
+
+static void it_does_not_start_while_one_node_has_the_arbiter(void **state)
+{
+    (void)state;
+    reach_arbiter(2);
+    pass(10 * DELAY_MS);
+    settle();
+    assert_no_election();
+    agent_driver_event(&d[2], AGENT_EV_DISCONNECTED);
+    pass(DELAY_MS / 4);
+    settle();
+    assert_no_election();
+    wait_for_election();
+    assert_elected(1);
+}
+
+static void the_tie_breaker_chooses(void **state)
+{
+    static const struct {
+        struct wire_tie_breaker of[3];
+        uint32_t winner;
+    } cases[] = {
+        {{{0}, {WIRE_TIE_BREAKER_HIGHEST, 0}, {WIRE_TIE_BREAKER_HIGHEST, 0}}, 2},
+        {{{0}, {WIRE_TIE_BREAKER_NODE_ID, 2}, {WIRE_TIE_BREAKER_NODE_ID, 2}}, 2},
+        {{{0}, {WIRE_TIE_BREAKER_NODE_ID, 9}, {WIRE_TIE_BREAKER_NODE_ID, 9}}, 1},
+        {{{0}, {WIRE_TIE_BREAKER_LOWEST, 0}, {WIRE_TIE_BREAKER_HIGHEST, 0}}, 1},
+        {{{0}, {WIRE_TIE_BREAKER_HIGHEST, 0}, {WIRE_TIE_BREAKER_LOWEST, 0}}, 1},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        set_up(state);
+        for (uint32_t id = 1; id <= 2; id++) {
+            d[id].config.tie_breaker = cases[i].of[id];
+            agent_driver_config(&d[id]);
+        }
+        wait_for_election();
+        assert_elected(cases[i].winner);
+    }
+}
+
+static void it_moves_only_to_a_node_whose_heuristics_alone_pass(void **state)
+{
+    (void)state;
+    set_heuristics(1, WIRE_HEURISTICS_FAIL);
+    set_heuristics(2, WIRE_HEURISTICS_PASS);
+    wait_for_election();
+    assert_elected(2);
+    set_heuristics(1, WIRE_HEURISTICS_PASS);
+    settle();
+    assert_elected(2);
+    set_heuristics(2, WIRE_HEURISTICS_FAIL);
+    settle();
+    assert_elected(1);
+}
+
+static void two_proposals_at_once_end_with_one_elected_node(void **state)
+{
+    (void)state;
+    for (uint32_t id = 1; id <= 2; id++)
+        set_heuristics(id, WIRE_HEURISTICS_FAIL);
+    settle();
+    pass(DELAY_MS);
+    assert_true(deliver_from(1));
+    set_heuristics(2, WIRE_HEURISTICS_PASS); /* node 2 proposes */
+    assert_true(deliver_from(2));            /* an older message: node 1 proposes too */
+    settle();
+    assert_elected(2);
+}
+
+static void it_ends_only_when_both_have_the_arbiter(void **state)
+{
+    (void)state;
+    wait_for_election();
+    reach_arbiter(2);
+    settle();
+    assert_elected(1);
+    reach_arbiter(1);
+    settle();
+    assert_no_election();
+    for (uint32_t id = 1; id <= 2; id++)
+        assert_int_equal(d[id].cast, AGENT_CAST_YES);
+}
+
+static void the_arbiter_releases_nobody_in_a_partition(void **state)
+{
+    (void)state;
+    wait_for_election();
+    set_ring(false);
+    for (uint32_t id = 1; id <= 2; id++)
+        reach_arbiter(id);
+    settle();
+    assert_elected(1);
+}
+
+static void a_promise_ends_the_extended_lease(void **state)
+{
+    (void)state;
+    set_ring(false);
+    reach_arbiter(2);
+    d[2].message.present |= WIRE_HAS_EXTENDED;
+    d[2].message.u.vote.extended = (struct wire_extended){2, WIRE_FOREVER_S};
+    agent_driver_message(&d[2]);
+    agent_driver_event(&d[2], AGENT_EV_DISCONNECTED);
+    set_ring(true);
+    assert_int_equal(status(2).extended_s, WIRE_FOREVER_S);
+    wait_for_election();
+    assert_elected(1);
+    assert_int_equal(status(2).extended_s, 0);
+}
+
+static void a_promise_is_not_sent_before_the_voter_knows_it(void **state)
+{
+    (void)state;
+    pass(DELAY_MS);
+    d[2].hold_casts = true;
+    settle();
+    assert_true(disk[2].promise != 0);
+    assert_false(is_elected(1));
+    agent_driver_cast_done(&d[2]);
+    settle();
+    assert_elected(1);
+}
+
+static void it_ends_with_the_core(void **state)
+{
+    (void)state;
+    wait_for_election();
+    agent_driver_core_ended(&d[1]);
+    assert_false(is_elected(1));
+}
+
+/* ---- stopping ---- */
+
+static void an_elected_node_hands_over_before_it_stops(void **state)
+{
+    (void)state;
+    wait_for_election();
+    d[1].hold_casts = true;
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    assert_int_equal(d[1].cast, AGENT_CAST_NO);
+    assert_int_equal(d[1].multicast_count, 0);
+    d[1].hold_casts = false;
+    agent_driver_cast_done(&d[1]);
+    while (!d[1].stopped)
+        assert_true(advance(1));
+    assert_elected(2);
+    set_ring(false);
+    assert_elected(2);
+}
+
+static void a_node_hands_over_even_before_the_delay(void **state)
+{
+    (void)state;
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    settle();
+    assert_true(d[1].stopped);
+    assert_elected(2);
+}
+
+static void nobody_waits_if_there_is_nothing_to_hand_over(void **state)
+{
+    wait_for_election();
+    agent_driver_event(&d[2], AGENT_EV_SHUTDOWN);
+    assert_true(d[2].stopped);
+    settle();
+    assert_elected(1);
+
+    set_up(state);
+    for (uint32_t id = 1; id <= 2; id++)
+        reach_arbiter(id);
+    settle();
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    assert_true(d[1].stopped);
+    settle();
+    assert_no_election();
+
+    set_up(state);
+    wait_for_election();
+    for (uint32_t id = 1; id <= 2; id++)
+        agent_driver_event(&d[id], AGENT_EV_SHUTDOWN);
+    settle();
+    tell_group();
+    assert_true(d[1].stopped && d[2].stopped);
+}
+
+static void the_hand_over_is_bounded(void **state)
+{
+    (void)state;
+    wait_for_election();
+    agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    pass(3999);
+    assert_false(d[1].stopped);
+    pass(1);
+    assert_true(d[1].stopped);
+}
+
+/* ---- settings ---- */
+
+static void another_setting_means_no_election(void **state)
+{
+    (void)state;
+    start(2, 300, false);
+    wait_for_election();
+    assert_false(d[2].joined);
+    assert_no_election();
+    assert_non_null(strstr(status(1).without_arbiter, "No pre-election: the other node's device"));
+}
+
+static void a_reload_on_either_node_ends_it(void **state)
+{
+    for (uint32_t id = 1; id <= 2; id++) {
+        set_up(state);
+        wait_for_election();
+        d[id].config.without_arbiter_s = 300;
+        agent_driver_config(&d[id]);
+        wait_for_election();
+        assert_no_election();
+        assert_non_null(strstr(status(OTHER(id)).without_arbiter, "has a different without_arbiter"));
+
+        set_up(state);
+        wait_for_election();
+        set_node_count(id, 3);
+        wait_for_election();
+        assert_no_election();
+    }
+}
+
+static void a_reload_in_a_partition_does_not_end_the_promise(void **state)
+{
+    (void)state;
+    wait_for_election();
+    set_ring(false);
+    d[2].config.without_arbiter_s = 0;
+    set_node_count(2, 3);
+    settle();
+    assert_elected(1);
+    agent_driver_nodelist(&d[1], "1,2,3", 100);
+    assert_false(is_elected(1));
+    agent_driver_nodelist(&d[2], "1,2,3", 100);
+    settle();
+    assert_no_election();
+}
+
+static void it_ends_if_the_other_node_stays_in_the_ring_without_taking_part(void **state)
+{
+    (void)state;
+    wait_for_election();
+    set_ring(false);
+    agent_driver_event(&d[2], AGENT_EV_SHUTDOWN);
+    pass(100000);
+    set_ring(true);
+    pass(59999);
+    assert_elected(1);
+    pass(1);
+    assert_false(is_elected(1));
+    assert_int_equal(d[1].cast, AGENT_CAST_NO);
+}
+
+/* ---- the disk ---- */
+
+static void a_promise_that_cannot_be_written_elects_nobody(void **state)
+{
+    (void)state;
+    disk_fails[2] = true;
+    wait_for_election();
+    assert_false(is_elected(1));
+    assert_non_null(strstr(status(2).without_arbiter, "cannot write its promise"));
+    assert_null(strstr(status(2).without_arbiter, "was elected"));
+    disk_fails[2] = false;
+    pass(10000);
+    settle();
+    assert_elected(1);
+}
+
+static void a_damaged_file_counts_as_a_promise_until_it_is_released(void **state)
+{
+    (void)state;
+    set_ring(false);
+    start(2, WIRE_FOREVER_S, true);
+    reach_arbiter(2);
+    assert_int_equal(d[2].cast, AGENT_CAST_NO);
+    set_ring(true);
+    settle();
+    assert_no_election();
+}
+
+static void a_damaged_file_is_not_released_by_an_elected_node(void **state)
+{
+    (void)state;
+    wait_for_election();
+    start(2, WIRE_FOREVER_S, true);
+    settle();
+    assert_elected(1);
+}
+
+/* ---- the override ---- */
+
+static void the_override_ends_the_promise_and_elects_nobody(void **state)
+{
+    (void)state;
+    assert_non_null(strstr(agent_check_confirm_off(d[2].agent, 1), "has not promised"));
+    wait_for_election();
+    assert_non_null(strstr(agent_check_confirm_off(d[2].agent, 1), "member of the ring"));
+    confirm_off(2, 1);
+    assert_true(status(2).promised);
+    set_ring(false);
+    restart(1);
+    assert_non_null(agent_check_confirm_off(d[2].agent, 2));
+    assert_non_null(agent_check_confirm_off(d[2].agent, 3));
+    assert_null(agent_check_confirm_off(d[2].agent, 1));
+    confirm_off(2, 1);
+    wait_for_election();
+    assert_no_election();
+    assert_int_equal(d[2].cast, AGENT_CAST_NO);
+    reach_arbiter(2);
+    assert_int_equal(d[2].cast, AGENT_CAST_YES);
+}
+
+/* ---- messages ---- */
+
+static void bad_messages_are_ignored_and_logged_once(void **state)
+{
+    uint8_t proposal[35] = {1, 0x03, 0, 0, 0, 2, 0, 0, 0, 1, 0x80, 0, 0, 0, 0, 0, 0, 7};
+    uint32_t warnings = d[2].warning_count;
+
+    (void)state;
+    for (size_t size = 0; size <= sizeof(proposal); size++)
+        if (size != 34)
+            receive(2, proposal, size);
+    proposal[0] = 2;
+    receive(2, proposal, 34);
+    proposal[0] = 1;
+    proposal[10] = 0;
+    receive(2, proposal, 34);
+    assert_false(status(2).promised);
+    assert_int_equal(d[2].warning_count, warnings + 1);
+    proposal[10] = 0x80;
+    receive(2, proposal, 34);
+    assert_int_equal(d[2].storing.promise, UINT64_C(0x8000000000000007));
+}
+
+/* Every message of an election and its hand-over comes again, at each step of the next election. */
+static void old_messages_neither_elect_nor_release(void **state)
+{
+    struct agent_driver_multicast old[64];
+    uint32_t senders[64];
+    size_t count = 0;
+
+    pass(DELAY_MS);
+    for (int round = 0; round < 2; round++) {
+        do {
+            senders[count] = d[1].multicast_count > 0 ? 1 : 2;
+            old[count] = d[senders[count]].multicasts[0];
+            count += d[senders[count]].multicast_count > 0;
+        } while (advance(1));
+        agent_driver_event(&d[1], AGENT_EV_SHUTDOWN);
+    }
+    assert_in_range(count, 8, 63);
+    for (size_t i = 0; i < count; i++) {
+        for (unsigned steps = 0; steps < 10; steps++) {
+            set_up(state);
+            pass(DELAY_MS);
+            advance(steps);
+            receive(OTHER(senders[i]), old[i].bytes, old[i].size);
+            check_safety();
+            settle();
+        }
+    }
+}
+
+/* ---- interleavings ---- */
+
+enum accident { CRASH, CRASH_AFTER_WRITE, STOP, PARTITION, ACCIDENT_COUNT };
+
+static void suffer(unsigned number)
+{
+    uint32_t id = number % 2 + 1;
+    enum accident accident = (enum accident)(number / 2);
+
+    if (accident == CRASH_AFTER_WRITE && d[id].is_storing)
+        disk[id] = d[id].storing;
+    if (accident == CRASH || accident == CRASH_AFTER_WRITE)
+        restart(id);
+    else if (accident == STOP && !d[id].stopped)
+        agent_driver_event(&d[id], AGENT_EV_SHUTDOWN);
+    else if (accident == PARTITION)
+        set_ring(id == 1 ? !is_whole : is_whole);
+    check_safety();
+}
+
+/* Returns whether the second accident came before everything had settled. */
+static bool play(unsigned first_at, unsigned first, unsigned second_at, unsigned second)
+{
+    bool was_busy;
+
+    set_up(NULL);
+    pass(DELAY_MS);
+    advance(first_at);
+    suffer(first);
+    was_busy = advance(second_at);
+    suffer(second);
+    settle();
+    pass(4000);
+    for (uint32_t id = 1; id <= 2; id++)
+        if (d[id].stopped)
+            restart(id);
+    if (!is_whole)
+        set_ring(true);
+    wait_for_election();
+    assert_elected(is_elected(1) ? 1 : 2);
+    return was_busy;
+}
+
+static void any_two_accidents_at_any_steps_are_safe_and_end_with_an_election(void **state)
+{
+    unsigned length = 0;
+
+    (void)state;
+    pass(DELAY_MS);
+    while (advance(1))
+        length++;
+    for (unsigned first_at = 0; first_at <= length; first_at++)
+        for (unsigned first = 0; first < 2 * ACCIDENT_COUNT; first++)
+            for (unsigned second = 0; second < 2 * ACCIDENT_COUNT; second++)
+                for (unsigned second_at = 0; play(first_at, first, second_at, second); second_at++)
+                    continue;
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(it_starts_after_the_delay_and_survives_the_other_node),
+        TEST(the_elected_node_gives_the_other_time_to_notice_a_partition),
+        TEST(it_does_not_start_while_one_node_has_the_arbiter),
+        TEST(the_tie_breaker_chooses),
+        TEST(it_moves_only_to_a_node_whose_heuristics_alone_pass),
+        TEST(two_proposals_at_once_end_with_one_elected_node),
+        TEST(it_ends_only_when_both_have_the_arbiter),
+        TEST(the_arbiter_releases_nobody_in_a_partition),
+        TEST(a_promise_ends_the_extended_lease),
+        TEST(a_promise_is_not_sent_before_the_voter_knows_it),
+        TEST(it_ends_with_the_core),
+        TEST(an_elected_node_hands_over_before_it_stops),
+        TEST(a_node_hands_over_even_before_the_delay),
+        TEST(nobody_waits_if_there_is_nothing_to_hand_over),
+        TEST(the_hand_over_is_bounded),
+        TEST(another_setting_means_no_election),
+        TEST(a_reload_on_either_node_ends_it),
+        TEST(a_reload_in_a_partition_does_not_end_the_promise),
+        TEST(it_ends_if_the_other_node_stays_in_the_ring_without_taking_part),
+        TEST(a_promise_that_cannot_be_written_elects_nobody),
+        TEST(a_damaged_file_counts_as_a_promise_until_it_is_released),
+        TEST(a_damaged_file_is_not_released_by_an_elected_node),
+        TEST(the_override_ends_the_promise_and_elects_nobody),
+        TEST(bad_messages_are_ignored_and_logged_once),
+        TEST(old_messages_neither_elect_nor_release),
+        TEST(any_two_accidents_at_any_steps_are_safe_and_end_with_an_election),
+    };
+
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
