@@ -12,7 +12,7 @@ from lab.wait import check, check_equal, wait_for
 from .. import scenario
 
 _QUERIES = (("-s",), ("-s", "-v"), ("-sv",))
-_OURS_ONLY = ("Echo interval", "Vote lease", "Vote lease left", "Arbiter address", "Vote")
+_OURS_ONLY = ("Echo interval", "Vote lease", "Vote lease left", "Without arbiter", "Arbiter address", "Vote")
 
 
 def _tool(node, flavour, *options):
