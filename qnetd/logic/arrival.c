@@ -10,7 +10,7 @@
  *
  * So a node counts as new for a few seconds after it has connected, unless it says that it held the vote, or
  * is granted the vote in the meantime. A
- * partition of new nodes *defers*: it loses against any other, and waits if there is no other. None of this
+ * partition of new nodes *defers*: it loses against a partition that held the vote, and otherwise waits before it is granted the vote. None of this
  * affects safety, and the wait runs concurrently with the waits for leases.
  */
 #include "qnetd/logic/machine.h"
@@ -73,8 +73,11 @@ void arrival_add_member(struct view_partition *partition, const struct cluster *
     bool is_new = now_ms < member->new_until_ms;
     bool defers = (is_new && member->claim == WIRE_CLAIM_NONE) || is_silent(member, now_ms);
 
-    if (partition->reporting == 0)
-        partition->defers = !node_set_equal(&partition->members, &cluster->granted.nodes);
+    if (partition->reporting == 0) {
+        partition->held = node_set_equal(&partition->members, &cluster->granted.nodes);
+        partition->defers = !partition->held;
+    }
+    partition->held = partition->held || member->claim != WIRE_CLAIM_NONE;
     partition->defers = partition->defers && defers;
     partition->resumes = partition->resumes || (is_new && member->claim == WIRE_CLAIM_SOLE_HOLDER);
 }

@@ -269,7 +269,7 @@ void arrival_on_join(struct member *member, uint64_t now_ms);
 /* A message has come from the member. True if it was silent before, so that the cluster must decide again. */
 bool arrival_on_message(struct member *member, uint64_t now_ms);
 void arrival_on_verdict(struct member *member, enum wire_vote vote);
-/* Sets `resumes` and `defers` of a partition, given one more of its reporting members. */
+/* Sets `resumes`, `held` and `defers` of a partition, given one more of its reporting members. */
 void arrival_add_member(struct view_partition *partition, const struct cluster *cluster,
                         const struct member *member, uint64_t now_ms);
 /* Until when the winning partition waits for others; 0: it does not; ARBITER_NEVER: until it is heard. */

@@ -33,6 +33,14 @@ static int64_t tie_breaker_key(const struct view *view, const struct view_partit
     return (int64_t)partition->highest_reporting;
 }
 
+static bool has_last_holder(const struct view *view)
+{
+    for (size_t i = 0; i < view->partition_count; i++)
+        if (view->partitions[i].held)
+            return true;
+    return false;
+}
+
 static int64_t key(const struct view *view, const struct view_partition *partition,
                    enum ranking_criterion criterion)
 {
@@ -42,7 +50,7 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
             return 2;
         return view->recovering && partition->incumbent ? 1 : 0;
     case RANKING_ARRIVAL:
-        return partition->defers ? 0 : 1;
+        return partition->defers && has_last_holder(view) ? 0 : 1;
     case RANKING_SCORE:
         return (int64_t)partition->reporting + partition->pass - partition->fail;
     case RANKING_REPORTING:

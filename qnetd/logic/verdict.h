@@ -32,6 +32,7 @@ struct view_partition {
     bool incumbent; /* contains a node of the partition granted last */
     bool disputed;  /* another one names nodes of it too, and its ring is not older */
     bool resumes;   /* its node has reconnected, and is still casting the vote (arrival.c) */
+    bool held;      /* one of its nodes held the vote last, and has not been refused since (arrival.c) */
     bool defers;    /* all its nodes have only just arrived (arrival.c) */
     bool promised;  /* its only node has promised the vote to another one, and would not cast it */
 };
