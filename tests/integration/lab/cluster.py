@@ -269,6 +269,7 @@ class Node:
         self.corosync = None
         self.device = None
         self.device_wrapper = []
+        self.device_options = []
         watcher = self.host.start([lab.watcher], log="watch")
         self.watch = Watch(node_id, watcher.log)
 
@@ -318,8 +319,8 @@ class Node:
     def start_device_alone(self):
         """Start the device whether or not there is a core."""
         self.lab.devices.add(self.lab.device_flavour)
-        self.device = self.host.start([*self.device_wrapper, program("corosync-qdevice", self.lab.device_flavour), "-f", "-d"],
-                                      log="corosync-qdevice")
+        self.device = self.host.start([*self.device_wrapper, program("corosync-qdevice", self.lab.device_flavour), "-f", "-d",
+                                       *self.device_options], log="corosync-qdevice")
 
     def start_second_device(self):
         """Start a second device beside the running one; returns the `Process`."""

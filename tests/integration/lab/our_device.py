@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Clusters with our device, and what is visible of it from outside: its status as JSON, its two helper processes."""
+"""Clusters with our device, and what is visible of it from outside: its status as JSON, its helper processes."""
 
 import json
 import pathlib
@@ -158,7 +158,7 @@ def processes():
 
 
 def helper(node, name):
-    """Pid of the device's child of that name, "qdevice-voter" or "qdevice-heur"; None if there is none."""
+    """Pid of the device's child of that name, such as "qdevice-voter"; None if there is none."""
     for pid, (found, state, parent) in processes().items():
         if parent == node.device.pid and found == name and state != "Z":
             return pid

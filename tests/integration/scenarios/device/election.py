@@ -1,0 +1,233 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Pre-election (without_arbiter: always): the arbiter fails first, and then a node. Quorum must survive where
+docs/without-arbiter.md says so, and there must never be split brain."""
+
+import os
+import signal
+
+from lab.our_device import check_no_overlap, helper, our_cluster, reload, status, wait_agreed, wait_cast, wait_extended, zombies
+from lab.wait import check, check_equal, now_ns, wait_for
+
+from .. import register, scenario
+
+_MIXED = {1: "upstream", 2: "ours"}
+_REFUSED = 4
+
+
+def _cluster(lab, start=True, **config):
+    arbiter, cluster = our_cluster(lab, start=False, timeout_ms=0, net={"without_arbiter": "always"}, **config)
+    for node in cluster.nodes.values():
+        node.device_options = ["-S", "election_delay=1000"]
+    if start:
+        _start(cluster)
+    return arbiter, cluster
+
+
+def _start(cluster):
+    cluster.start()
+    cluster.wait_all()
+    for node in cluster.nodes.values():
+        wait_cast(node, "yes")
+
+
+def _role(node):
+    """"elected", "promised" or "free"; None while the device does not answer."""
+    found = status(node).get("without_arbiter")
+    return found and ("elected" if found["elected"] else "promised" if found["promised"] else "free")
+
+
+def _wait_roles(cluster, *roles):
+    wait_for(f"the nodes to be {roles}", lambda: tuple(_role(node) for node in cluster.nodes.values()) == roles, 30)
+    cluster.lab.note(f"the nodes are {' and '.join(roles)}")
+
+
+def _wait_says(node, words):
+    wait_for(f"'{words}' in the status of node {node.id}", lambda: words in node.device_tool("-s", "-v").out, 20)
+
+
+def _state_file(node):
+    return node.host.path("lib", "corosync-qdevice", "state")
+
+
+def _survives(cluster, survivor, accident):
+    start = now_ns()
+    accident()
+    cluster.wait_quorate([survivor])
+    cluster.hold("it is alone", [survivor], 1)
+    cluster.check_quorate_since([survivor], start)
+
+
+def _bring_back(cluster, node_id, *roles):
+    cluster.nodes[node_id].start()
+    cluster.wait_quorate([1, 2])
+    _wait_roles(cluster, *roles)
+    wait_for("the devices to hear each other",
+             lambda: helper(cluster.nodes[node_id], "qdevice-group")
+             and all("No pre-election" not in node.device_tool("-s", "-v").out for node in cluster.nodes.values()), 20)
+
+
+def _confirm_off(node, node_id):
+    return node.device_tool("--confirm-off", str(node_id), "--yes")
+
+
+def _make_read_only(node):
+    directory = "/var/lib/corosync-qdevice"
+    node.host.run(["/usr/bin/mkdir", "-p", directory], ok=True)
+    node.host.run(["/usr/bin/mount", "--bind", "-o", "ro", directory, directory], ok=True)
+
+
+def _make_writable(node):
+    node.host.run(["/usr/bin/umount", "/var/lib/corosync-qdevice"], ok=True)
+
+
+def _node_leaves(core):
+    def run(lab):
+        arbiter, cluster = _cluster(lab, cores={1: core, 2: core})
+        arbiter.kill()
+        _wait_roles(cluster, "elected", "promised")
+        _survives(cluster, 1, cluster.nodes[2].stop)
+        _bring_back(cluster, 2, "elected", "promised")
+        _survives(cluster, 2, cluster.nodes[1].stop)
+        _bring_back(cluster, 1, "promised", "elected")
+        _survives(cluster, 2, cluster.nodes[1].kill)
+        _bring_back(cluster, 1, "promised", "elected")
+        start = now_ns()
+        arbiter.start()
+        _wait_roles(cluster, "free", "free")
+        cluster.check_quorate_since([1, 2], start)
+        check_no_overlap(lab)
+    return run
+
+
+def _partition(core):
+    def run(lab):
+        _, cluster = _cluster(lab, cores={1: core, 2: core}, tie_breaker="highest")
+        loser = cluster.nodes[1]
+        cluster.block_arbiter(1, 2)
+        _wait_roles(cluster, "promised", "elected")
+        cluster.heal_arbiter(1)
+        wait_for("node 1 to reach the arbiter", loser.connected, 20)
+        check_equal(_confirm_off(loser, 2).status, _REFUSED, "the override for a member of the ring")
+        loser.freeze_device()
+        start = now_ns()
+        cluster.partition([1], [2])
+        cluster.wait_quorate([2], not_quorate=[1])
+        loser.thaw_device()
+        loser.kill()
+        loser.start()
+        _wait_says(loser, "corosync-qdevice-tool --confirm-off 2")
+        wait_for("node 1 to reach the arbiter", loser.connected, 20)
+        cluster.hold("only node 1 reaches the arbiter", [2], 2)
+        cluster.check_quorate_since([2], start)
+        cluster.heal()
+        _wait_roles(cluster, "free", "free")
+        check_no_overlap(lab)
+    return run
+
+
+for _core in ("ours", "upstream"):
+    register(f"device_election_node_leaves_{_core}",
+             """The arbiter is gone. Each node is shut down in turn, then the one that has promised crashes: the other never loses quorum.
+             The election ends when the arbiter is back.""", _node_leaves(_core), ours_only=True)
+    register(f"device_election_partition_{_core}",
+             """The LAN is partitioned after an election, and only the node that has promised reaches the arbiter. It has no quorum, even
+             while its device is stopped, and after a restart.""", _partition(_core), ours_only=True)
+
+
+@scenario(ours_only=True)
+def device_election_override(lab):
+    """The elected node crashes. The other one has no quorum, even with the arbiter, until an administrator confirms that the elected
+    node is off. An override that cannot be written to disk is reported as failed."""
+    arbiter, cluster = _cluster(lab, cores=_MIXED)
+    survivor = cluster.nodes[2]
+    check_equal(_confirm_off(survivor, 1).status, _REFUSED, "the override without a promise")
+    arbiter.kill()
+    _wait_roles(cluster, "elected", "promised")
+    cluster.nodes[1].kill()
+    cluster.wait_quorate([], not_quorate=[2])
+    _make_read_only(survivor)
+    result = _confirm_off(survivor, 1)
+    check(result.status == _REFUSED and "cannot be written" in result.err and "still needs the arbiter" in result.out, f"{result}")
+    cluster.hold("the override elects nobody", [], 1)
+    check_equal(survivor.device.stop(), 0, "the device's exit status")
+    _make_writable(survivor)
+    survivor.start_device()
+    arbiter.start()
+    wait_for("node 2 to reach the arbiter", survivor.connected, 20)
+    _wait_says(survivor, "corosync-qdevice-tool --confirm-off 1")
+    check_equal(survivor.device_tool("--confirm-off", "1").status, 1, "the override without a terminal or --yes")
+    check_equal(_confirm_off(survivor, 3).status, _REFUSED, "the override for an unknown node")
+    cluster.hold("the promise stands", [], 1)
+    check_equal(_confirm_off(survivor, 1).status, 0, "the override")
+    check("promise 0000000000000000" in _state_file(survivor).read_text(encoding="ascii"), "the promise is still on disk")
+    check("an administrator has confirmed that node 1 is off" in survivor.device.text(), "the override is not logged")
+    cluster.wait_quorate([2])
+
+
+@scenario(ours_only=True)
+def device_election_after_extended_lease(lab):
+    """Node 2 holds an endless extended lease when node 1 returns and is elected. Node 2 crashes, and the arbiter comes back with its
+    record of that lease: node 1 keeps quorum."""
+    arbiter, cluster = _cluster(lab, cores=_MIXED)
+    wait_agreed(cluster)
+    cluster.nodes[1].stop()
+    wait_extended(cluster.nodes[2])
+    arbiter.kill()
+    _bring_back(cluster, 1, "elected", "promised")
+    start = now_ns()
+    _survives(cluster, 1, cluster.nodes[2].kill)
+    arbiter.start()
+    wait_for("node 1 to reach the arbiter", cluster.nodes[1].connected, 20)
+    cluster.hold("the arbiter is back", [1], 2)
+    _bring_back(cluster, 2, "free", "free")
+    cluster.check_quorate_since([1], start)
+    check_no_overlap(lab)
+
+
+@scenario(ours_only=True)
+def device_election_bad_disk(lab):
+    """A promise that cannot be written elects nobody. A damaged file counts as a promise until the other node releases it."""
+    arbiter, cluster = _cluster(lab, cores=_MIXED)
+    node = cluster.nodes[2]
+    _make_read_only(node)
+    arbiter.kill()
+    wait_for("the error", lambda: "cannot be written to disk, so no node is elected" in node.device.text(), 20)
+    _wait_says(node, "No pre-election: this node cannot write its promise")
+    _wait_says(cluster.nodes[1], "No pre-election: the other node has not stored its promise")
+    cluster.partition([1], [2])
+    cluster.wait_quorate([], not_quorate=[1, 2])
+    cluster.nodes[1].stop()
+    node.stop()
+    _make_writable(node)
+    _state_file(node).write_text("quorate-device 1\n", encoding="ascii")
+    arbiter.start()
+    node.start()
+    wait_for("node 2 to reach the arbiter", node.connected, 20)
+    _wait_says(node, "corosync-qdevice-tool --confirm-off 1")
+    check("it is damaged" in node.device.text(), "the damage is not logged")
+    cluster.heal()
+    _bring_back(cluster, 1, "free", "free")
+
+
+@scenario(ours_only=True)
+def device_election_setting(lab):
+    """The setting changes by reload, and the helper process and a core are restarted under the running device."""
+    arbiter, cluster = _cluster(lab, start=False, cores=_MIXED)
+    first, second = cluster.nodes[1], cluster.nodes[2]
+    cluster.config.net["without_arbiter"] = 300
+    cluster.write_config(second)
+    _start(cluster)
+    arbiter.kill()
+    _wait_says(first, "No pre-election: the other node's device")
+    check_equal(helper(second, "qdevice-group"), None, "the helper of a device without 'always'")
+    cluster.config.net["without_arbiter"] = "always"
+    reload(cluster, 1)
+    _wait_roles(cluster, "elected", "promised")
+    os.kill(helper(second, "qdevice-group"), signal.SIGKILL)
+    first.crash_corosync()
+    first.start_corosync()
+    wait_for("a second election", lambda: first.device.text().count("this node is elected") == 2, 30)
+    check_equal(zombies(first) + zombies(second), [], "zombies")
+    cluster.config.net["without_arbiter"] = 300
+    reload(cluster, 1)
+    _wait_roles(cluster, "free", "free")
