@@ -130,7 +130,7 @@ static void withdraw(struct agent *a, const char *why)
     if (!a->elected)
         return;
     a->elected = false;
-    /* The YES for this ring may rest on nothing else, and votequorum would go on counting it during a wait. */
+    /* The YES for this ring may rest on nothing else, and votequorum would count it during a wait. */
     if (a->patience_until_ms > a->now_ms)
         a->patience_until_ms = a->now_ms;
     agent_act_note(a, LOG_NOTICE, "this node is no longer elected: %s", why);
@@ -343,7 +343,7 @@ static bool equal(const struct election_state *a, const struct election_state *b
            a->proposal == b->proposal && a->promise == b->promise && a->released == b->released;
 }
 
-/* A promise or a release lets the other node vote, so votequorum must have this node's NO before it leaves. */
+/* A promise or a release lets the other node vote, so votequorum must first have this node's NO. */
 void election_announce(struct agent *a)
 {
     struct election *e = &a->election;
