@@ -607,6 +607,20 @@ static void single_nodes_wait_for_the_ring_to_merge(void **state)
     expect_vote_after(1, NEW_MS);
 }
 
+/* An upstream device sleeps for up to 4.5 s before it reconnects. That must not decide the vote. */
+static void upstream_devices_that_reconnect_in_any_order_tie(void **state)
+{
+    (void)state;
+    boot("");
+    nodes[1].is_upstream = nodes[2].is_upstream = true;
+    join(2, "2");
+    pass(5000);
+    join(1, "1");
+    pass(20000);
+    assert_int_equal(d.vote[1], ACK);
+    assert_int_equal(d.vote[2], NACK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -647,6 +661,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_vote_is_not_sent_to_a_loser_that_is_silent_too, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(single_nodes_wait_for_the_ring_to_merge, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(upstream_devices_that_reconnect_in_any_order_tie, set_up, tear_down),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);
