@@ -67,8 +67,8 @@ void conversation_send_init(struct agent *a)
                   WIRE_HAS(WIRE_TLV_RING_ID) | WIRE_HAS_LEASE | WIRE_HAS_INSTANCE | WIRE_HAS_DEVICE_STATE);
     a->stated = a->config.timing;
     a->told_state = present_state(a);
+    a->told_state.claim = (uint8_t)vote_claim(a);
     m->u.init.state = a->told_state;
-    m->u.init.state.claim = (uint8_t)vote_claim(a);
     m->u.init.state.extended_s = a->now_ms < a->extended_until_ms ? a->extended_s : 0;
     m->u.init.instance = a->config.instance;
     m->u.init.node_id = a->config.node_id;
@@ -246,6 +246,12 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
     if (vote_is_foreign(a, reply->group)) {
         link_drop(a, "it does not share its records with the arbiter that granted the vote: check that all "
                      "arbiters use the same etcd cluster and etcd_prefix");
+        return;
+    }
+    /* Another arbiter of the group may have served the cluster since INIT was sent (qnetd/logic/extended.c). */
+    if (reply->group != 0 && a->told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
+        vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
+        link_drop(a, "it answered only after this node had stopped holding the vote alone");
         return;
     }
     become_ready(a, message);

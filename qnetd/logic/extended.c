@@ -64,20 +64,25 @@ struct member *extended_assume(struct arbiter *a, struct cluster *cluster, uint3
 
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
-    if (!a->settings.strict || member->claim != WIRE_CLAIM_SOLE_HOLDER)
+    if (!a->settings.strict || member->claim != WIRE_CLAIM_SOLE_HOLDER || member->state.extended_s == 0)
         return false;
-    /*
-     * This node held the vote after the arbiter had started. So what an old record says about the other node
-     * is out of date.
-     */
-    for (struct member *m = cluster->members; m != NULL; m = m->next)
+    member->vote.extended_s = member->state.extended_s;
+    add_lease(a, cluster, member, member->state.extended_s);
+    return true;
+}
+
+/*
+ * The sole holder had the vote after this arbiter began to serve the cluster, so what an old record says
+ * about the other node is out of date. INIT alone does not prove that: it may have been delayed while another
+ * arbiter of the group gave the vote to the other node. But a device sends no report if it has lost the vote
+ * by the time that INIT is answered.
+ */
+void extended_on_reporting(struct cluster *cluster, const struct member *member)
+{
+    for (struct member *m = cluster->members; m != NULL && member->claim == WIRE_CLAIM_SOLE_HOLDER;
+         m = m->next)
         if (m != member && m->grant.restored)
             end_lease(&m->grant);
-    if (member->state.extended_s > 0) {
-        member->vote.extended_s = member->state.extended_s;
-        add_lease(a, cluster, member, member->state.extended_s);
-    }
-    return true;
 }
 
 void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,

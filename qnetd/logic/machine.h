@@ -293,8 +293,10 @@ void agreement_negotiate(struct arbiter *a, struct cluster *cluster);
 /* An absent node may hold an extended lease of this length, counted from now. NULL without memory. */
 struct member *extended_assume(struct arbiter *a, struct cluster *cluster, uint32_t node_id,
                                uint32_t seconds);
-/* The member has completed INIT. True if it is the sole holder, so that the cluster must decide again. */
+/* The member has completed INIT. True if it holds an extended lease: the cluster must decide again. */
 bool extended_on_join(struct arbiter *a, struct cluster *cluster, struct member *member);
+/* The member has sent its first report. */
+void extended_on_reporting(struct cluster *cluster, const struct member *member);
 /* The member's connection has ended; called before its grant begins to expire. */
 void extended_on_departure(struct arbiter *a, struct cluster *cluster, struct member *member,
                            enum arbiter_disconnect how);

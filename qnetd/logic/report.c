@@ -125,6 +125,7 @@ static enum q_err list_to_set(const struct wire_node_list *list, struct node_set
  */
 static void on_reporting(struct arbiter *a, struct cluster *cluster, struct member *member)
 {
+    extended_on_reporting(cluster, member);
     if (member->grant.state == GRANT_EXPIRING) {
         member->grant.state = GRANT_HELD;
         member->grant.restored = false;

@@ -232,6 +232,19 @@ static void an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdr
     }
 }
 
+static void a_claim_that_is_no_longer_true_is_not_followed_by_a_report(void **state)
+{
+    (void)state;
+    decided_by_group(7, "1", WIRE_VOTE_ACK);
+    next_attempt();
+    agent_driver_preinit_reply(&d, WIRE_TLS_UNSUPPORTED);
+    agent_driver_pass(&d, 1300);
+    assert_int_equal(d.cast, AGENT_CAST_NO);
+    assert_null(strstr(agent_driver_init_reply(&d, WIRE_ERROR_NONE), "NODE_LIST"));
+    assert_true(next_attempt_reports());
+    agent_driver_fini(&d);
+}
+
 static void only_a_node_that_does_not_depend_on_the_vote_can_wait(void **state)
 {
     static const struct {
@@ -485,6 +498,7 @@ int main(void)
         cmocka_unit_test(without_another_address_the_whole_lease_is_waited_for),
         cmocka_unit_test(the_vote_goes_along_to_another_host_of_the_group),
         cmocka_unit_test(an_arbiter_outside_the_group_gets_no_report_until_the_vote_is_withdrawn),
+        cmocka_unit_test(a_claim_that_is_no_longer_true_is_not_followed_by_a_report),
         cmocka_unit_test(only_a_node_that_does_not_depend_on_the_vote_can_wait),
         cmocka_unit_test(slow_heuristics_do_not_cost_the_vote_at_a_reconnect),
         cmocka_unit_test(a_device_that_was_kept_from_running_reads_its_answers_first),

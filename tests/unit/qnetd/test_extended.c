@@ -112,7 +112,7 @@ static void report(int node, const char *members)
     settle();
 }
 
-static void join(int node, const char *members)
+static void introduce(int node)
 {
     d.instance = nodes[node].is_upstream ? 0 : (uint64_t)node;
     d.heartbeat_ms = nodes[node].is_upstream ? 8000 : 2000;
@@ -130,6 +130,11 @@ static void join(int node, const char *members)
     assert_non_null(
         strstr(driver_init_message(&d, node, (uint32_t)node, WIRE_ALGORITHM_FFSPLIT), "INIT_REPLY 0"));
     nodes[node].is_connected = true;
+}
+
+static void join(int node, const char *members)
+{
+    introduce(node);
     driver_keep_active(&d, node, true);
     driver_config(&d, node, "1,2");
     report(node, members);
@@ -501,6 +506,26 @@ static void the_holder_is_served_at_once_with_or_without_the_record(void **state
     assert_int_equal(d.vote[2], ACK); /* although the tie-breaker prefers node 1 */
 }
 
+/* With several arbiters, that INIT may be older than the other node's lease. */
+static void a_claim_ends_a_recorded_lease_only_with_a_report(void **state)
+{
+    (void)state;
+    together();
+    leave_2_alone();
+    boot(disk);
+    nodes[1].state.claim = WIRE_CLAIM_SOLE_HOLDER;
+    introduce(1);
+    leave(1, ARBITER_GONE_EOF);
+    nodes[1].state.claim = WIRE_CLAIM_NONE;
+    join(1, "1");
+    expect_refusal(1, 2);
+    leave(1, ARBITER_GONE_EOF);
+    nodes[1].state.claim = WIRE_CLAIM_SOLE_HOLDER;
+    join(1, "1");
+    pass(1);
+    assert_int_equal(d.vote[1], ACK);
+}
+
 static void a_cold_start_waits_only_for_leases_that_can_exist(void **state)
 {
     (void)state;
@@ -651,6 +676,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_holder_is_served_at_once_with_or_without_the_record, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(a_claim_ends_a_recorded_lease_only_with_a_report, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cold_start_waits_only_for_leases_that_can_exist, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_unknown_holder_may_be_an_upstream_device_with_a_long_timeout,
                                         set_up, tear_down),
