@@ -319,8 +319,11 @@ class Node:
     def start_device_alone(self):
         """Start the device whether or not there is a core."""
         self.lab.devices.add(self.lab.device_flavour)
-        self.device = self.host.start([*self.device_wrapper, program("corosync-qdevice", self.lab.device_flavour), "-f", "-d",
-                                       *self.device_options], log="corosync-qdevice")
+        config, options = self.cluster.config, ["-f", "-d", *self.device_options]
+        if self.lab.device_flavour == "ours" and config.timeout_ms and not config.heartbeat_follows_token:
+            options += ["-S", f"net_heartbeat_interval_min={config.heartbeat_ms}"]
+        self.device = self.host.start([*self.device_wrapper, program("corosync-qdevice", self.lab.device_flavour), *options],
+                                      log="corosync-qdevice")
 
     def start_second_device(self):
         """Start a second device beside the running one; returns the `Process`."""

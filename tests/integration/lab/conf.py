@@ -20,6 +20,9 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     host: str = ""
     timeout_ms: int = 1250
     sync_timeout_ms: int = 12000
+    heartbeat_follows_token: bool = False
+    """By itself, our device shortens H to suit a short token. Scenarios with a long `timeout_ms` want a long lease although their
+    rings form quickly, so the lab prevents that unless this is set."""
     token_ms: int = 1000
     """0: the programs' default, which grows with the number of nodes."""
     wait_for_all: bool = False

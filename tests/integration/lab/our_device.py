@@ -16,7 +16,7 @@ HOLD_MS = 200
 """Longest time between the end of the lease, or of the device, and the voter's NO."""
 
 DEFAULT_LEASE_MS = 2500
-"""The lease without quorum.device.timeout: 1.25 H, H = 2 s."""
+"""The lease without quorum.device.timeout, at the lab's token timeout of 1 s. (With the default token it is 5.5 s.)"""
 
 
 def our_cluster(lab, arbiter="ours", wait=True, start=True, **config):

@@ -8,6 +8,8 @@ from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 from .. import register, scenario
 
 _PATIENT = {"timeout_ms": 5000}
+_CHANGING = {**_PATIENT, "heartbeat_follows_token": True, "totem": {"consensus": 3000}}
+"""For scenarios that change the timeout. The heartbeat interval is 0.8 of it, up to 2533 ms."""
 _PASS = "/usr/bin/test -e /etc/corosync/corosync.conf"
 
 
@@ -131,16 +133,16 @@ def device_reload_invalid(lab):
 
 @scenario(ours_only=True)
 def device_reload_timeout(lab):
-    """Reloads make quorum.device.timeout shorter and longer: polls, echoes and lease follow, the vote is kept."""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    """Reloads make quorum.device.timeout shorter and longer: the lease follows as far as the token allows, and the vote is kept."""
+    _, cluster = our_cluster(lab, **_CHANGING)
     start = split(cluster, 1, 2)
-    for timeout_ms in (3000, 10000):
+    for timeout_ms, lease_ms in ((3000, 3000), (10000, 3299)):
         cluster.config.timeout_ms = timeout_ms
         reload(cluster)
         wait_for("the new timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == timeout_ms, 10)  # pylint: disable=cell-var-from-loop
         cluster.wait_votes({1: "ACK", 2: "NACK"})
         timing = status(cluster.nodes[1])["timing"]
-        check_equal(timing["lease_ms"], timeout_ms, "lease")
+        check_equal(timing["lease_ms"], lease_ms, "lease")
         check_equal(timing["poll_ms"], 1000, "interval of polls")
         cluster.hold(f"the timeout is {timeout_ms} ms", [1], 2)
     cluster.check_quorate_since([1], start)
@@ -179,10 +181,10 @@ def device_reload_host(lab):
     check_no_overlap(lab)
 
 
-def _under_load(arbiter, groups, changes):
+def _under_load(arbiter, groups, changes, config):
     """Reload five times a second, with these changes of the configuration in turn, while the LAN is partitioned and healed."""
     def run(lab):
-        _, cluster = our_cluster(lab, arbiter, nodes=sum(map(len, groups)), **_PATIENT)
+        _, cluster = our_cluster(lab, arbiter, nodes=sum(map(len, groups)), **config)
         favourites, others = groups
         start, reloads = now_ns(), []
 
@@ -221,7 +223,7 @@ def _version(version):
 
 
 def _last_timing(lab):
-    cluster = _under_load("ours", ([1], [2]), [_timeout(5000), _timeout(6000)])(lab)
+    cluster = _under_load("ours", ([1], [2]), [_timeout(3000), _timeout(6000)], _CHANGING)(lab)
     wait_for("the last timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == 6000, 10)
 
 
@@ -231,4 +233,4 @@ register("device_reload_under_load",
 # With a new timeout the device introduces itself again, which costs the vote with an upstream arbiter.
 register("device_reload_under_load_four",
          "The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version.",
-         _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)]), ours_only=True)
+         _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], _PATIENT), ours_only=True)
