@@ -390,7 +390,9 @@ static void a_promise_ends_the_extended_lease(void **state)
 static void a_promise_is_not_sent_before_the_voter_knows_it(void **state)
 {
     (void)state;
+    agent_driver_resolved(&d[2], 0);
     pass(DELAY_MS);
+    assert_int_equal(d[2].cast, AGENT_CAST_NO);
     d[2].hold_casts = true;
     settle();
     assert_true(disk[2].promise != 0);
@@ -568,6 +570,11 @@ static void a_damaged_file_is_not_released_by_an_elected_node(void **state)
     (void)state;
     wait_for_election();
     start(2, WIRE_FOREVER_S, true);
+    assert_true(deliver_from(2));
+    agent_driver_nodelist(&d[2], "2", ring_seq - 1); /* votequorum's reports lag behind the group's */
+    settle();
+    assert_elected(1);
+    tell_ring(2);
     settle();
     assert_elected(1);
 }
