@@ -100,17 +100,18 @@ static json_t *all_findings(const struct findings *findings)
     for (unsigned i = 0; i < findings->count; i++) {
         const struct finding *f = &findings->list[i];
 
-        json_array_append_new(array, json_pack("{s:s, s:s, s:o, s:o, s:o}", "name", f->name, "severity",
-                                               severity_names[f->severity], "what", text(f->what), "evidence",
-                                               text(f->evidence), "remedy", text(f->remedy)));
+        json_array_append_new(array, json_pack("{s:s, s:s, s:b, s:o, s:o, s:o}", "name", f->name, "severity",
+                                               severity_names[f->severity], "silenced", f->silenced, "what",
+                                               text(f->what), "evidence", text(f->evidence), "remedy",
+                                               text(f->remedy)));
     }
     return array;
 }
 
 json_t *json_from_event(const struct event *event, int64_t time_s)
 {
-    return json_pack("{s:o, s:s, s:o, s:o}", "time", q_json_time_s((time_t)time_s), "name", event->name,
-                     "node", text(event->node), "text", text(event->text));
+    return json_pack("{s:o, s:s, s:o, s:o, s:n}", "time", q_json_time_s((time_t)time_s), "name", event->name,
+                     "node", text(event->node), "text", text(event->text), "cause");
 }
 
 json_t *json_from(const struct facts *facts, const struct findings *findings)

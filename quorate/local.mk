@@ -50,6 +50,8 @@ quorate_quorate_SOURCES = \
 	quorate/main.c \
 	quorate/serve.c \
 	quorate/serve.h \
+	quorate/silence.c \
+	quorate/silence.h \
 	quorate/watch.c \
 	quorate/watch.h
 # `quorate report` runs it, from the same directory.

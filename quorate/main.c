@@ -19,7 +19,7 @@
 
 #define PROGRAM "quorate"
 #define PATIENCE_MS 2000 /* until a daemon is reported as hung */
-#define EXIT_NOT_DONE 3  /* 0 to 2 are enum severity */
+#define EXIT_NOT_DONE 3  /* 0 to 2 depend on the findings */
 
 static const char help[] =
     "usage: " PROGRAM " [doctor | metrics | watch] [--format=text|json] [--timeout=SECONDS]\n"
@@ -61,14 +61,7 @@ static void put_doctor(const struct facts *facts, const struct findings *finding
 
     screen_summary(facts, summary, sizeof(summary));
     words_wrap(out, "", summary);
-    for (unsigned i = 0; i < findings->count; i++) {
-        if (i > 0 && findings->list[i].severity != findings->list[i - 1].severity)
-            text_append(out, "\nLess urgent:\n");
-        q_buf_append_u8(out, '\n');
-        findings_put(&findings->list[i], colour, out);
-    }
-    if (findings->count == 0)
-        words_wrap(out, "", "No problems found.");
+    findings_put_all(facts, findings, colour, out);
 }
 
 static int run_watch(const struct call *call)
@@ -144,7 +137,7 @@ static int run(const struct command *command, const struct call *call)
     written =
         !out.failed && fwrite(q_buf_bytes(&out), 1, out.size, stdout) == out.size && fflush(stdout) == 0;
     q_buf_fini(&out);
-    return written ? (int)findings_worst(&findings) : EXIT_NOT_DONE;
+    return written ? findings_exit_status(&findings) : EXIT_NOT_DONE;
 }
 
 int main(int argc, char **argv)

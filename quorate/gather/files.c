@@ -15,6 +15,7 @@
 #include "certs/store/directory.h"
 #include "certs/tools/probe.h"
 #include "quorate/gather/gather.h"
+#include "quorate/silence.h"
 
 #define LINE_SIZE 1024
 #define CHILD_LIFE_S 30
@@ -109,6 +110,7 @@ void gather_files(struct facts *facts)
     gather_unit(&facts->device_unit);
     gather_process(facts);
     gather_neighbours(facts);
+    silence_read(facts);
 }
 
 static void gather_node_certificate(struct facts *facts)

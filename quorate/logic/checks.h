@@ -12,12 +12,13 @@
 #include "quorate/logic/facts.h"
 #include "quorate/logic/words.h"
 
-/* In this order they are exit statuses, too. */
-enum severity { SEVERITY_GOOD, SEVERITY_WARNING, SEVERITY_PROBLEM };
+/* Advice changes neither the status nor the exit status. SEVERITY_PROBLEM is "trouble" in quorate(8). */
+enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
 
 struct finding {
     const char *name; /* "no_quorum": for programs, never changed */
     enum severity severity;
+    bool silenced; /* by the administrator: it is listed, but does not count */
     char what[512];
     char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
     char remedy[FACTS_WHY_SIZE];

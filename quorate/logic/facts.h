@@ -17,6 +17,7 @@
 #define FACTS_LINKS_MAX 8   /* as many as libknet can have */
 #define FACTS_TEXT_SIZE 256
 #define FACTS_WHY_SIZE 1024
+#define FACTS_SILENCED_MAX 64
 
 /* A daemon that is asked over a local socket. */
 enum source {
@@ -199,6 +200,8 @@ struct facts {
     uint32_t sbd_watchdog_s;       /* 0: SBD does not run */
     bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
     char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
+    uint32_t silenced_count;
+    char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* names of checks, as the administrator gave them */
 };
 
 /*

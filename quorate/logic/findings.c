@@ -1,90 +1,260 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/findings.h"
 
-#include "common/base/text.h"
+#include <string.h>
 
-const char *const severity_names[] = {"good", "warning", "trouble"};
+#include "common/base/array.h"
+#include "common/base/text.h"
+#include "quorate/logic/outlook.h"
+
+#define CAUSES_MAX 4
+
+const char *const severity_names[] = {"good", "advice", "warning", "trouble"};
+
+static check_function check_no_reserve, check_silenced_names;
 
 /* Causes come before their effects. */
-static const struct {
+static const struct check {
     const char *name;
-    enum severity severity;
     check_function *check;
+    /* If one of these earlier checks has found something, this one would only repeat it, and is skipped. */
+    const char *follows[CAUSES_MAX];
+    enum severity severity;
+    /* It means that a vote is missing, which is trouble if this node has none to spare. */
+    bool costs_vote;
 } checks[] = {
-    {"two_node_with_device", SEVERITY_PROBLEM, check_two_node_with_device},
-    {"corosync", SEVERITY_PROBLEM, check_core},
-    {"loopback_address", SEVERITY_PROBLEM, check_loopback},
-    {"no_quorum", SEVERITY_PROBLEM, check_quorum},
-    {"unequal_votes", SEVERITY_PROBLEM, check_unequal_votes},
-    {"device", SEVERITY_PROBLEM, check_device},
-    {"certificate_ended", SEVERITY_PROBLEM, check_certificate_ended},
-    {"arbiter", SEVERITY_PROBLEM, check_arbiter},
-    {"arbiter_daemon", SEVERITY_PROBLEM, check_arbiter_daemon},
-    {"arbiter_etcd", SEVERITY_PROBLEM, check_arbiter_etcd},
-    {"clusters_without_vote", SEVERITY_PROBLEM, check_clusters_without_vote},
-    {"node_missing", SEVERITY_WARNING, check_missing},
-    {"neighbour_device", SEVERITY_WARNING, check_neighbours},
-    {"certificate_ends", SEVERITY_WARNING, check_certificate_ends},
-    {"device_boot", SEVERITY_WARNING, check_device_boot},
-    {"half_deaf", SEVERITY_WARNING, check_half_deaf},
-    {"link_down", SEVERITY_WARNING, check_link_down},
-    {"link_unstable", SEVERITY_WARNING, check_link_unstable},
-    {"packets_lost", SEVERITY_WARNING, check_loss},
-    {"latency", SEVERITY_WARNING, check_latency},
-    {"packet_size", SEVERITY_WARNING, check_packet_size},
-    {"no_fencing", SEVERITY_WARNING, check_fencing},
-    {"sbd_watchdog", SEVERITY_WARNING, check_sbd},
-    {"even_without_device", SEVERITY_WARNING, check_even},
-    {"odd_with_ffsplit", SEVERITY_WARNING, check_odd},
-    {"clusters_partly", SEVERITY_WARNING, check_clusters_partly},
-    {"arbiter_group", SEVERITY_WARNING, check_arbiter_group},
-    {"arbiter_warnings", SEVERITY_WARNING, check_arbiter_warnings},
-    {"file_not_read", SEVERITY_WARNING, check_file},
-    {"files_differ", SEVERITY_WARNING, check_versions},
-    {"pauses", SEVERITY_WARNING, check_pauses},
-    {"arbiter_network", SEVERITY_WARNING, check_arbiter_network},
-    {"one_link", SEVERITY_WARNING, check_one_link},
-    {"shared_interface", SEVERITY_WARNING, check_shared_interface},
-    {"not_encrypted", SEVERITY_WARNING, check_encryption},
-    {"key_file", SEVERITY_WARNING, check_key_file},
-    {"priority", SEVERITY_WARNING, check_priority},
-    {"memory_not_locked", SEVERITY_WARNING, check_memory},
-    {"clock", SEVERITY_WARNING, check_clock},
+    {"two_node_with_device", check_two_node_with_device, .severity = SEVERITY_PROBLEM},
+    {"corosync", check_core, .severity = SEVERITY_PROBLEM},
+    {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
+    {"no_quorum", check_quorum, {"loopback_address"}, .severity = SEVERITY_PROBLEM},
+    {"unequal_votes", check_unequal_votes, .severity = SEVERITY_PROBLEM},
+    {"device", check_device, {"corosync", "two_node_with_device"}, SEVERITY_WARNING, .costs_vote = true},
+    {"certificate_ended", check_certificate_ended, .severity = SEVERITY_WARNING, .costs_vote = true},
+    {"arbiter", check_arbiter, {"corosync"}, SEVERITY_WARNING, .costs_vote = true},
+    {"arbiter_daemon", check_arbiter_daemon, .severity = SEVERITY_PROBLEM},
+    {"arbiter_etcd", check_arbiter_etcd, .severity = SEVERITY_PROBLEM},
+    {"clusters_without_vote", check_clusters_without_vote, .severity = SEVERITY_PROBLEM},
+    {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, .costs_vote = true},
+    {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING},
+    {"even_without_device", check_even, .severity = SEVERITY_ADVICE},
+    {"no_reserve", check_no_reserve, .severity = SEVERITY_PROBLEM},
+    {"certificate_ends", check_certificate_ends, .severity = SEVERITY_WARNING},
+    {"device_boot", check_device_boot, .severity = SEVERITY_WARNING},
+    {"half_deaf", check_half_deaf, .severity = SEVERITY_WARNING},
+    {"link_down", check_link_down, .severity = SEVERITY_WARNING},
+    {"link_unstable", check_link_unstable, .severity = SEVERITY_WARNING},
+    {"packets_lost", check_loss, .severity = SEVERITY_WARNING},
+    {"latency", check_latency, .severity = SEVERITY_WARNING},
+    {"packet_size", check_packet_size, .severity = SEVERITY_WARNING},
+    {"sbd_watchdog", check_sbd, .severity = SEVERITY_WARNING},
+    {"clusters_partly", check_clusters_partly, .severity = SEVERITY_WARNING},
+    {"arbiter_group", check_arbiter_group, .severity = SEVERITY_WARNING},
+    {"arbiter_warnings", check_arbiter_warnings, .severity = SEVERITY_WARNING},
+    {"file_not_read", check_file, {"two_node_with_device"}, .severity = SEVERITY_WARNING},
+    {"files_differ", check_versions, .severity = SEVERITY_WARNING},
+    {"pauses", check_pauses, .severity = SEVERITY_WARNING},
+    {"key_file", check_key_file, .severity = SEVERITY_WARNING},
+    {"silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
+    {"no_fencing", check_fencing, .severity = SEVERITY_ADVICE},
+    {"odd_with_ffsplit", check_odd, .severity = SEVERITY_ADVICE},
+    {"arbiter_network", check_arbiter_network, .severity = SEVERITY_ADVICE},
+    {"one_link", check_one_link, .severity = SEVERITY_ADVICE},
+    {"shared_interface", check_shared_interface, .severity = SEVERITY_ADVICE},
+    {"not_encrypted", check_encryption, .severity = SEVERITY_ADVICE},
+    {"priority", check_priority, .severity = SEVERITY_ADVICE},
+    {"memory_not_locked", check_memory, .severity = SEVERITY_ADVICE},
+    {"clock", check_clock, .severity = SEVERITY_ADVICE},
 };
 
-#define CHECK_COUNT (sizeof(checks) / sizeof(checks[0]))
-_Static_assert(CHECK_COUNT <= FINDINGS_MAX, "there is room for every finding");
+_Static_assert(ARRAY_COUNT(checks) <= FINDINGS_MAX, "there is room for every finding");
+
+/* ---- votes to spare ---- */
+
+/* Whether this node has quorum, but loses it if one other node or the arbiter fails. */
+static bool is_fragile(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+
+    if (core->state != SOURCE_ANSWERS || !core->quorate)
+        return false;
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        const struct node_facts *node = &core->nodes[i];
+
+        if (node->is_member && node->id != core->own_id && !outlook_without_node(facts, node->id))
+            return true;
+    }
+    return facts->device.votes_yes && !facts->device.elected &&
+           facts->device.extended_left_s != WIRE_FOREVER_S && !outlook_without_arbiter(facts);
+}
+
+/* Reported only if no other finding says which vote is missing. */
+static bool check_no_reserve(const struct facts *facts, struct finding *f)
+{
+    if (!is_fragile(facts))
+        return false;
+    SAY(f->what, "This node has no vote to spare: one more failure can cost it quorum.");
+    if (facts_device_is_configured(facts))
+        SAY(f->remedy, "Run corosync-quorumtool to see which votes count, and corosync-qdevice-tool -s -v to "
+                       "see whether this node has the arbiter's vote.");
+    else
+        SAY(f->remedy, "Add a node, or an arbiter on another machine: corosync-qdevice(8) says how.");
+    return true;
+}
+
+/* ---- silenced checks ---- */
+
+/* Trouble cannot be silenced: a status of "all is well" must never hide it. */
+bool findings_can_silence(const char *name)
+{
+    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
+        if (strcmp(checks[i].name, name) == 0)
+            return checks[i].severity != SEVERITY_PROBLEM;
+    }
+    return false;
+}
+
+void findings_name_checks(char *text, size_t size)
+{
+    const char *comma = "";
+
+    for (size_t i = 0; i < ARRAY_COUNT(checks); i++) {
+        if (!findings_can_silence(checks[i].name))
+            continue;
+        words_add(text, size, "%s%s", comma, checks[i].name);
+        comma = ", ";
+    }
+}
+
+static bool check_silenced_names(const struct facts *facts, struct finding *f)
+{
+    for (uint32_t i = 0; i < facts->silenced_count; i++) {
+        if (findings_can_silence(facts->silenced[i]))
+            continue;
+        SAY(f->what, "\"%s\" is silenced, but no check of that name can be.", facts->silenced[i]);
+        SAY(f->evidence, "These checks can be silenced: ");
+        findings_name_checks(f->evidence, sizeof(f->evidence));
+        SAY(f->evidence, ".");
+        SAY(f->remedy, "Run quorate unsilence %s.", facts->silenced[i]);
+        return true;
+    }
+    return false;
+}
+
+static bool is_silenced(const struct facts *facts, const struct finding *finding)
+{
+    for (uint32_t i = 0; i < facts->silenced_count; i++) {
+        if (strcmp(facts->silenced[i], finding->name) == 0)
+            return finding->severity != SEVERITY_PROBLEM;
+    }
+    return false;
+}
+
+/* ---- all checks ---- */
+
+/* A silenced cause hides nothing: its effects would then be reported nowhere. */
+static bool is_explained(const struct check *check, const struct findings *findings)
+{
+    for (unsigned i = 0; i < findings->count; i++) {
+        for (int k = 0; k < CAUSES_MAX && check->follows[k] != NULL; k++) {
+            if (!findings->list[i].silenced && strcmp(findings->list[i].name, check->follows[k]) == 0)
+                return true;
+        }
+    }
+    return false;
+}
+
+static enum severity rank(const struct finding *finding)
+{
+    return finding->silenced ? SEVERITY_GOOD : finding->severity;
+}
+
+/* Behind all findings that are at least as bad. */
+static void insert(struct findings *findings, const struct finding *finding)
+{
+    unsigned at = findings->count++;
+
+    for (; at > 0 && rank(&findings->list[at - 1]) < rank(finding); at--)
+        findings->list[at] = findings->list[at - 1];
+    findings->list[at] = *finding;
+    findings->problems += rank(finding) >= SEVERITY_WARNING;
+}
 
 void findings_find(const struct facts *facts, struct findings *findings)
 {
-    findings->count = 0;
-    for (enum severity severity = SEVERITY_PROBLEM; severity > SEVERITY_GOOD; severity--) {
-        for (size_t i = 0; i < CHECK_COUNT; i++) {
-            struct finding *finding = &findings->list[findings->count];
+    bool needs_every_vote = is_fragile(facts) || (facts->core.counts_votes && !facts->core.quorate);
+    bool vote_is_missing = false;
 
-            if (checks[i].severity != severity)
-                continue;
-            *finding = (struct finding){.name = checks[i].name, .severity = severity};
-            findings->count += checks[i].check(facts, finding);
-        }
+    findings->count = findings->problems = 0;
+    for (const struct check *check = checks; check < checks + ARRAY_COUNT(checks); check++) {
+        struct finding finding = {.name = check->name, .severity = check->severity};
+
+        if (is_explained(check, findings) || (check->check == check_no_reserve && vote_is_missing) ||
+            !check->check(facts, &finding))
+            continue;
+        vote_is_missing = vote_is_missing || check->costs_vote;
+        if (check->costs_vote && needs_every_vote)
+            finding.severity = SEVERITY_PROBLEM;
+        finding.silenced = is_silenced(facts, &finding);
+        insert(findings, &finding);
     }
 }
 
 enum severity findings_worst(const struct findings *findings)
 {
-    return findings->count == 0 ? SEVERITY_GOOD : findings->list[0].severity;
+    return findings->problems == 0 ? SEVERITY_GOOD : findings->list[0].severity;
+}
+
+int findings_exit_status(const struct findings *findings)
+{
+    enum severity worst = findings_worst(findings);
+
+    return worst == SEVERITY_PROBLEM ? 2 : worst == SEVERITY_WARNING ? 1 : 0;
 }
 
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
 {
-    bool problem = finding->severity == SEVERITY_PROBLEM;
+    static const struct {
+        const char *label, *colour;
+    } looks[] = {[SEVERITY_GOOD] = {"SILENCED ", "0"},
+                 [SEVERITY_ADVICE] = {"ADVICE   ", "1"},
+                 [SEVERITY_WARNING] = {"WARNING  ", "1;33"},
+                 [SEVERITY_PROBLEM] = {"PROBLEM  ", "1;31"}};
 
     if (colour)
-        text_append(out, "\033[1;%sm", problem ? "31" : "33");
-    words_wrap(out, problem ? "PROBLEM  " : "WARNING  ", finding->what);
+        text_append(out, "\033[%sm", looks[rank(finding)].colour);
+    words_wrap(out, looks[rank(finding)].label, finding->what);
     if (colour)
         text_append(out, "\033[0m");
     if (finding->evidence[0] != '\0')
         words_wrap(out, "  seen   ", finding->evidence);
     words_wrap(out, "  do     ", finding->remedy);
+    words_wrap(out, "  check  ", finding->name);
+}
+
+void findings_put_all(const struct facts *facts, const struct findings *findings, bool colour,
+                      struct q_buf *out)
+{
+    char silenced[FACTS_WHY_SIZE] = "";
+
+    (void)facts;
+    if (findings->problems == 0)
+        text_append(out, "\nNo problems found.\n");
+    for (unsigned i = 0; i < findings->count; i++) {
+        const struct finding *finding = &findings->list[i];
+
+        if (finding->silenced) {
+            SAY(silenced, "%s%s", silenced[0] != '\0' ? ", " : "", finding->name);
+            continue;
+        }
+        text_append(out, "\n");
+        if (i == findings->problems) {
+            words_wrap(out, "", "The rest is advice. To accept a point, run quorate silence CHECK.");
+            text_append(out, "\n");
+        }
+        findings_put(finding, colour, out);
+    }
+    if (silenced[0] != '\0') {
+        text_append(out, "\n");
+        words_wrap(out, "Silenced: ", silenced);
+    }
 }

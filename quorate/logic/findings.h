@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What is wrong with this node and its cluster, how it shows, and what to do. Pure: each check is a function
- * of the facts, and a row in a table. A healthy cluster has no finding.
+ * of the facts, and a row in a table. A healthy cluster has no finding, or only advice.
  */
 #ifndef QUORATE_QUORATE_FINDINGS_H
 #define QUORATE_QUORATE_FINDINGS_H
@@ -11,19 +11,34 @@
 
 extern const char *const severity_names[]; /* for programs: "warning" */
 
-#define FINDINGS_MAX 48
+#define FINDINGS_MAX 56
 
 struct findings {
     unsigned count;
-    struct finding list[FINDINGS_MAX]; /* the worst first, and of equal ones causes before effects */
+    unsigned problems; /* how many are trouble or a warning, and not silenced; they come first */
+    /* Trouble, warnings, advice, then whatever is silenced. Within each group, causes precede effects. */
+    struct finding list[FINDINGS_MAX];
 };
 
 void findings_find(const struct facts *facts, struct findings *findings);
 
-/* The worst severity of all. */
+/* The worst severity among the problems; SEVERITY_GOOD if there is only advice, or all are silenced. */
 enum severity findings_worst(const struct findings *findings);
+
+/* 0, 1 or 2, as in quorate(8). */
+int findings_exit_status(const struct findings *findings);
+
+/* Whether there is a check of this name that is not always trouble. */
+bool findings_can_silence(const char *name);
+
+/* Appends the names of those checks, separated by commas. */
+void findings_name_checks(char *text, size_t size);
 
 /* One finding as a paragraph of 80 columns; with colour if it is for a terminal. */
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out);
+
+/* What quorate doctor prints below the summary. */
+void findings_put_all(const struct facts *facts, const struct findings *findings, bool colour,
+                      struct q_buf *out);
 
 #endif

@@ -255,6 +255,7 @@ void metrics_put(const struct facts *facts, const struct findings *findings, boo
     put_served(&facts->arbiter, out);
     head(out, finding, "gauge", "What quorate doctor finds; one line per finding");
     for (unsigned i = 0; i < findings->count; i++)
-        text_append(out, "%s{name=\"%s\",severity=\"%s\"} 1\n", finding, findings->list[i].name,
-                    severity_names[findings->list[i].severity]);
+        text_append(out, "%s{name=\"%s\",severity=\"%s\",silenced=\"%s\"} 1\n", finding,
+                    findings->list[i].name, severity_names[findings->list[i].severity],
+                    findings->list[i].silenced ? "true" : "false");
 }

@@ -215,16 +215,20 @@ static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
 /* All problems, or the first warning. */
 static void put_findings(const struct findings *findings, bool colour, struct q_buf *out)
 {
-    unsigned shown = 0;
+    unsigned shown = 0, more = 0;
 
-    if (findings->count == 0)
+    if (findings->problems == 0)
         text_append(out, "\nNo problems found.\n");
-    while (shown < findings->count && (shown == 0 || findings->list[shown].severity == SEVERITY_PROBLEM)) {
+    while (shown < findings->problems && (shown == 0 || findings->list[shown].severity == SEVERITY_PROBLEM)) {
         text_append(out, "\n");
         findings_put(&findings->list[shown++], colour, out);
     }
-    if (findings->count > shown)
-        text_append(out, "\n%u more: run quorate doctor.\n", findings->count - shown);
+    for (unsigned i = shown; i < findings->count; i++)
+        more += !findings->list[i].silenced;
+    if (more > 0 && shown == 0)
+        text_append(out, "quorate doctor has advice on %u point%s.\n", more, words_plural(more));
+    else if (more > 0)
+        text_append(out, "\n%u more: run quorate doctor.\n", more);
 }
 
 static void put_summary(const struct facts *facts, bool colour, struct q_buf *out)

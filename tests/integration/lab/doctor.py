@@ -11,7 +11,7 @@ _NOTICED_S = 2
 """Of pauses between attempts, which take longer themselves."""
 OF_THE_MACHINE = {"pauses": "did not get to run", "memory_not_locked": "memory is not locked"}
 """Found wherever tests run on a busy machine, or in a container; with words of the finding."""
-_STATUS = {"warning": 1, "trouble": 2}
+_STATUS = {"advice": 0, "warning": 1, "trouble": 2}
 
 
 def quorate(node, *words, env=None):
@@ -23,7 +23,8 @@ def findings(node, wanted=(), **options):
     """What it finds, without what only this machine is to blame for, unless that is wanted."""
     result = quorate(node, "doctor", "--format=json", **options)
     found = json.loads(result.out)["findings"]
-    check_equal(result.status, _STATUS[found[0]["severity"]] if found else 0, f"exit status with {found}")
+    check_equal(result.status, max((_STATUS[one["severity"]] for one in found if not one["silenced"]), default=0),
+                f"exit status with {found}")
     return [one for one in found if one["name"] in wanted or one["name"] not in OF_THE_MACHINE]
 
 

@@ -275,6 +275,7 @@ static void two_node_without_device(void)
 {
     healthy(2, NULL);
     facts.core.two_node = true;
+    count_votes(false);
 }
 
 static void odd_with_ffsplit(void)
@@ -411,7 +412,7 @@ static const struct problem {
      "Only if you have seen for yourself that they are switched off"},
     {waits_for_all_and_refused, "no_quorum", SEVERITY_PROBLEM, "Do not force quorum on this node"},
     {removed_nodes_count, "no_quorum", SEVERITY_PROBLEM, "corosync-quorumtool -e 2."},
-    {one_lost, "node_missing", SEVERITY_WARNING, "n2 is missing"},
+    {one_lost, "node_missing", SEVERITY_PROBLEM, "n2 is missing"},
     {two_node_in_file, "two_node_with_device", SEVERITY_PROBLEM, "systemctl restart corosync"},
     {device_on_neighbour_only, "two_node_with_device", SEVERITY_PROBLEM, "This node runs with two_node"},
     {core_absent, "corosync", SEVERITY_PROBLEM, "systemctl start corosync"},
@@ -429,32 +430,32 @@ static const struct problem {
     {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "is not running on n2"},
     {link_left_out, "link_down", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) could not be set up"},
     {link_down, "link_down", SEVERITY_WARNING, "Link 1 to n2 (10.0.0.9) is down"},
-    {one_link, "one_link", SEVERITY_WARNING, "ring1_addr"},
-    {two_without_device, "even_without_device", SEVERITY_WARNING, "neither has quorum"},
-    {two_node_without_device, "even_without_device", SEVERITY_WARNING, "only fencing"},
-    {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_WARNING, "algorithm: lms"},
+    {one_link, "one_link", SEVERITY_ADVICE, "ring1_addr"},
+    {two_without_device, "no_reserve", SEVERITY_PROBLEM, "Add a node, or an arbiter"},
+    {two_node_without_device, "even_without_device", SEVERITY_ADVICE, "only fencing"},
+    {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_ADVICE, "algorithm: lms"},
     {unequal_votes, "unequal_votes", SEVERITY_PROBLEM, "n2 has 2 votes"},
     {loopback, "loopback_address", SEVERITY_PROBLEM, "/etc/hosts"},
     {file_not_read, "file_not_read", SEVERITY_WARNING,
      "totem.config_version is 8 in the file, and not set in corosync"},
-    {not_encrypted, "not_encrypted", SEVERITY_WARNING, "corosync-keygen"},
+    {not_encrypted, "not_encrypted", SEVERITY_ADVICE, "corosync-keygen"},
     {public_key_file, "key_file", SEVERITY_WARNING, "chmod 400 /etc/corosync/authkey"},
-    {ordinary_priority, "priority", SEVERITY_WARNING, "sched_rr"},
+    {ordinary_priority, "priority", SEVERITY_ADVICE, "sched_rr"},
     {half_deaf, "half_deaf", SEVERITY_WARNING, "(10.0.0.9) n2 is heard here, but does not hear this node"},
     {link_unstable, "link_unstable", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) went down 4 times."},
     {packets_lost, "packets_lost", SEVERITY_WARNING, "100 retransmissions"},
     {slow_network, "latency", SEVERITY_WARNING, "Set token: 3000"},
     {large_packets_lost, "packet_size", SEVERITY_WARNING,
      "eth1 takes packets of 9000 bytes; those with more than 1397 bytes of data do not reach n2"},
-    {one_interface, "shared_interface", SEVERITY_WARNING, "the same interface, eth0"},
-    {arbiter_on_the_same_network, "arbiter_network", SEVERITY_WARNING, "only network, eth0"},
+    {one_interface, "shared_interface", SEVERITY_ADVICE, "the same interface, eth0"},
+    {arbiter_on_the_same_network, "arbiter_network", SEVERITY_ADVICE, "only network, eth0"},
     {other_file_on_neighbour, "files_differ", SEVERITY_WARNING, "n2 runs with config_version 3"},
-    {swappable, "memory_not_locked", SEVERITY_WARNING, "LimitMEMLOCK=infinity"},
+    {swappable, "memory_not_locked", SEVERITY_ADVICE, "LimitMEMLOCK=infinity"},
     {machine_pauses, "pauses", SEVERITY_WARNING, "set token: 3000"},
-    {no_fencing, "no_fencing", SEVERITY_WARNING, "stonith-enabled=true"},
+    {no_fencing, "no_fencing", SEVERITY_ADVICE, "stonith-enabled=true"},
     {watchdog_too_short, "sbd_watchdog", SEVERITY_WARNING, "SBD_WATCHDOG_TIMEOUT=31"},
-    {clock_behind, "clock", SEVERITY_WARNING, "clock is behind"},
-    {clock_free, "clock", SEVERITY_WARNING, "chrony"},
+    {clock_behind, "clock", SEVERITY_ADVICE, "clock is behind"},
+    {clock_free, "clock", SEVERITY_ADVICE, "chrony"},
 };
 
 static void each_problem_is_named_first(void **state)
