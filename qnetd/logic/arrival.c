@@ -9,9 +9,9 @@
  *    healthy peer.
  *
  * So a node counts as new for a few seconds after it has connected, unless it says that it held the vote, or
- * is granted the vote in the meantime. A
- * partition of new nodes *defers*: it loses against a partition that held the vote, and otherwise waits before it is granted the vote. None of this
- * affects safety, and the wait runs concurrently with the waits for leases.
+ * is granted the vote in the meantime. A partition of new nodes *defers*: it loses against a partition that
+ * held the vote, and otherwise waits before it is granted the vote. None of this affects safety, and the wait
+ * runs concurrently with the waits for leases.
  */
 #include "qnetd/logic/machine.h"
 

@@ -127,7 +127,8 @@ static void closing_waits_for_queued_writes(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(a_missing_file_is_empty_and_a_written_one_is_read_back, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_missing_file_is_empty_and_a_written_one_is_read_back, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(every_truncation_and_changed_byte_is_noticed, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_failed_write_is_reported_and_the_next_may_work, set_up, tear_down),
         cmocka_unit_test_setup_teardown(closing_waits_for_queued_writes, set_up, tear_down),
