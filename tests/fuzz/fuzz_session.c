@@ -4,6 +4,8 @@
  * clusters, whose devices say anything, in any order, well-formed or not, while time passes, records fail to
  * be written and the arbiter is killed. After every step: its own invariants; actions that make sense; no ACK
  * while a connected rival may hold one. Every input runs twice and must give the same actions, byte for byte.
+ *
+ * Long because each kind of event needs a generator, and all of them share the checker's view of the devices.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -41,6 +43,7 @@ struct device {
     bool held;         /* an ACK is in force */
     uint32_t vote_seq; /* of the newest VOTE_INFO */
     enum wire_vote vote;
+    struct wire_agreement proposed; /* by the arbiter, last */
 };
 
 struct state {
@@ -53,6 +56,8 @@ struct state {
     uint64_t generation;                   /* of connections */
     uint64_t persist_cluster_id[CLUSTERS]; /* of the newest PERSIST of each */
     uint64_t persist_generation[CLUSTERS];
+    uint64_t save_cluster_id[CLUSTERS]; /* of the newest SAVE */
+    uint64_t save_generation[CLUSTERS];
     bool claimed[CLUSTERS]; /* a CLAIM is to be answered */
     unsigned steps;
     uint64_t hash;
@@ -147,6 +152,9 @@ static void check_send(struct state *state, const struct arbiter_action *action)
     if (decoded.type == WIRE_VOTE_INFO) {
         check_vote_info(state, device);
     }
+    if (decoded.type == WIRE_SET_OPTION_REPLY && (decoded.present & WIRE_HAS_AGREEMENT) != 0) {
+        device->proposed = decoded.u.set_option.agreement;
+    }
     if (decoded.type == WIRE_PREINIT_REPLY) {
         device->cluster = device->asked_cluster;
     }
@@ -204,6 +212,8 @@ static void check_action(struct state *state, const struct arbiter_action *actio
         assert((action->data.size > 0) == state->settings.shared);
         return;
     case ARBITER_ACT_SAVE:
+        state->save_cluster_id[(action->name.size - 1) % CLUSTERS] = action->cluster_id;
+        state->save_generation[(action->name.size - 1) % CLUSTERS] = action->generation;
         return;
     case ARBITER_ACT_CLAIM:
         assert(state->settings.shared);
@@ -355,6 +365,29 @@ static void send_preinit(struct state *state, struct device *device, unsigned cl
     send_message(state, &no_spoil, device);
 }
 
+/* Mostly a device that has stored what the arbiter proposed. */
+static struct wire_device_state device_state(const struct device *device, uint8_t kind)
+{
+    static const uint32_t lengths_s[] = {300, 10, WIRE_FOREVER_S, 0};
+    uint32_t seconds = lengths_s[kind % 4];
+
+    return (struct wire_device_state){.stored = (kind & 4) != 0 ? (struct wire_agreement){kind / 64u, seconds}
+                                                                : device->proposed,
+                                      .setting_s = seconds,
+                                      .device_timeout_ms = 10000,
+                                      .extended_s = (kind & 0x18) == 0x18 ? seconds : 0,
+                                      .claim = kind / 8 % 4 % 3,
+                                      .promised = (kind & 0xe0) == 0xe0};
+}
+
+static void send_state(struct state *state, struct program *program, struct device *device)
+{
+    begin_message(WIRE_SET_OPTION);
+    message.present |= WIRE_HAS_DEVICE_STATE;
+    message.u.set_option.state = device_state(device, take(program));
+    send_message(state, program, device);
+}
+
 static void send_init(struct state *state, struct program *program, struct device *device)
 {
     static const uint32_t heartbeats[] = {8000, 1000, 2000, 120000, 999, 5000, 0, 120001};
@@ -372,7 +405,8 @@ static void send_init(struct state *state, struct program *program, struct devic
                                         .tie_breaker = {WIRE_TIE_BREAKER_LOWEST, 0},
                                         .ring_id = {1, 1},
                                         .lease = {flags * 50u, flags * 20u},
-                                        .instance = flags % 4};
+                                        .instance = flags % 4,
+                                        .state = device_state(device, kind)};
     if ((flags & 0x10) != 0) {
         message.u.init.tie_breaker =
             (struct wire_tie_breaker){(enum wire_tie_breaker_mode)(2 + kind % 2), kind % 7};
@@ -511,6 +545,26 @@ static void answer_persist(struct state *state, struct program *program, unsigne
     step(state, &event);
 }
 
+static void answer_save(struct state *state, struct program *program, unsigned cluster)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_SAVED};
+
+    event.u.persisted.cluster_id = state->save_cluster_id[cluster];
+    event.u.persisted.generation = state->save_generation[cluster];
+    event.u.persisted.result = take(program) % 4 == 3 ? ARBITER_PERSIST_FAILED : ARBITER_PERSIST_DONE;
+    step(state, &event);
+}
+
+static void confirm_off(struct state *state, uint8_t kind)
+{
+    struct arbiter_event event = {.type = ARBITER_EV_NODE_OFF};
+    unsigned cluster = kind % CLUSTERS;
+
+    event.u.node_off.name = (struct wire_bytes){(const uint8_t *)cluster_names[cluster], cluster + 1};
+    event.u.node_off.node_id = kind / CLUSTERS % 7;
+    step(state, &event);
+}
+
 /* Several arbiters: the store says whose the cluster is. */
 static void answer_claim(struct state *state, uint8_t kind, unsigned cluster)
 {
@@ -579,6 +633,15 @@ static void join(struct state *state, struct program *program, struct device *de
         return;
     }
     send_preinit(state, device, kind / 64 % CLUSTERS);
+    if ((kind & 0x30) == 0x30) { /* with a certificate, which an agreement needs */
+        const uint8_t certificate[] = {(uint8_t)device->cluster, 1};
+
+        begin_message(WIRE_STARTTLS);
+        send_message(state, &no_spoil, device);
+        if (device->id != 0) {
+            establish_tls(state, &(struct program){certificate, sizeof(certificate)}, device);
+        }
+    }
     begin_message(WIRE_INIT);
     message.present = UINT32_MAX & ~((kind & 32) != 0 ? 0 : WIRE_HAS_LEASE | WIRE_HAS_INSTANCE);
     message.u.init = (struct wire_init){.node_id = 1 + (uint32_t)(device - state->devices) % 6,
@@ -586,7 +649,8 @@ static void join(struct state *state, struct program *program, struct device *de
                                         .heartbeat_ms = 8000,
                                         .tie_breaker = {WIRE_TIE_BREAKER_LOWEST, 0},
                                         .ring_id = {1, 1},
-                                        .lease = {4000, 3000}};
+                                        .lease = {4000, 3000},
+                                        .state = device_state(device, kind % 32)};
     send_message(state, &no_spoil, device);
     answer_claim(state, kind, device->cluster);
     begin_message(WIRE_NODE_LIST);
@@ -659,6 +723,15 @@ static void run_one(struct state *state, struct program *program)
     case 23:
         send_confirmation(state, program, device);
         return;
+    case 29:
+        send_state(state, program, device);
+        return;
+    case 30:
+        answer_save(state, program, op / 32 % CLUSTERS);
+        return;
+    case 31:
+        confirm_off(state, take(program));
+        return;
     default:
         send_list(state, program, device);
         return;
@@ -715,7 +788,8 @@ static void confirm_all(struct state *state)
 static bool waits_for_an_expiring_grant(const struct state *state, const struct cluster *cluster)
 {
     for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        if (m->grant.state == GRANT_EXPIRING && m->grant.until_ms > state->now_ms) {
+        if (m->grant.state == GRANT_EXPIRING &&
+            (m->grant.until_ms > state->now_ms || m->grant.extended_s > 0)) {
             return true;
         }
     }
