@@ -40,7 +40,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
-.PHONY: all packages image packages-arm64 packages-cross help deps packages-debian packages-test packages-test-all quick check check-all check-packages check-arbiter-only check-image check-arm64 check-armhf soak-sim soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
+.PHONY: all packages image packages-arm64 packages-cross help deps packages-debian packages-test packages-test-all quick check check-all check-packages check-arbiter-only check-image check-arm64 check-armhf soak-sim soak-pairs soak-model soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
     soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
 
 all: build/Makefile
@@ -80,6 +80,8 @@ help:
 	@echo 'sudo make check           these, the simulator, and clusters of real daemons: a few minutes'
 	@echo 'sudo make check-all       every test, under sanitizers too (SUITES="unit sim" chooses)'
 	@echo 'make soak-sim             100,000 seeds of the whole stack (SEEDS=...)'
+	@echo 'make soak-pairs           as many of two nodes that lose their arbiter for minutes'
+	@echo 'make soak-model           spin searches the model of the extended lease and the election'
 	@echo 'make soak-ring            10,000 seeds of each of the 11 plots of the ring alone (RING_SEEDS=...)'
 	@echo 'make soak-several         as many with several arbiters that share a store'
 	@echo 'make soak-path            5,000 seeds of partitions and losses during synchronisation'
@@ -152,6 +154,14 @@ check-all: packages-test-all
 soak-sim: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim
 	@build/tests/sim/qsim --seeds $(SEEDS) --jobs $(JOBS)
+
+soak-pairs: build/Makefile
+	+@$(SUB) -C build tests/sim/qsim
+	@build/tests/sim/qsim --pairs --seeds $(SEEDS) --jobs $(JOBS)
+	@build/tests/sim/qsim --pairs --several --seeds $$(($(SEEDS) / 10)) --jobs $(JOBS)
+
+soak-model: packages-test-all
+	@tests/sim/model/check.sh
 
 soak-ring: build/Makefile
 	+@$(SUB) -C build tests/sim/ringsim

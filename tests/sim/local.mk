@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The simulators (README.md here). They link a variant of the logic in which single rules can be switched off at run
-# time. Files of the arbiter and the device that use MUTATION() are compiled a second time for it. Files of the core
+# time. Files of the arbiter and the device that use MUTATION() are compiled a second time for it. Other files
 # get their switches from tests/sim/mutations/*.patch, in copies under .patched/ in the build directory.
 
 LOGIC_FILES = $(filter %.c,$(libcore_logic_a_SOURCES) $(libqdevice_logic_a_SOURCES) $(libqnetd_logic_a_SOURCES))
-MUTABLE_FILES = $(shell cd $(srcdir) && grep -lw MUTATION $(LOGIC_FILES))
+MUTABLE_FILES = $(filter-out $(PATCHED_FILES),$(shell cd $(srcdir) && grep -lw MUTATION $(LOGIC_FILES)))
 MUTATION_PATCHES = $(wildcard $(srcdir)/tests/sim/mutations/*.patch)
 PATCHED_FILES = $(sort $(shell sed -n 's/^--- //p' $(MUTATION_PATCHES)))
 PATCHED_COPIES = $(addprefix .patched/,$(PATCHED_FILES))
@@ -31,6 +31,8 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/canon.h \
 	tests/sim/cluster/check.c \
 	tests/sim/cluster/check.h \
+	tests/sim/cluster/check_rights.c \
+	tests/sim/cluster/check_rights.h \
 	tests/sim/cluster/core.h \
 	tests/sim/cluster/core_model.c \
 	tests/sim/cluster/core_stack.c \
@@ -42,6 +44,10 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/device_agent.c \
 	tests/sim/cluster/device_ours.c \
 	tests/sim/cluster/device_upstream.c \
+	tests/sim/cluster/disk.c \
+	tests/sim/cluster/disk.h \
+	tests/sim/cluster/group.c \
+	tests/sim/cluster/group.h \
 	tests/sim/cluster/lan.c \
 	tests/sim/cluster/lan.h \
 	tests/sim/cluster/model_totem.c \
@@ -59,6 +65,8 @@ tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/ride.h \
 	tests/sim/cluster/scenario.c \
 	tests/sim/cluster/scenario.h \
+	tests/sim/cluster/scenario_pair.c \
+	tests/sim/cluster/scenario_pair.h \
 	tests/sim/cluster/scenario_real.c \
 	tests/sim/cluster/scenario_real.h \
 	tests/sim/cluster/scenario_several.c \

@@ -47,6 +47,20 @@ static void test_several(uint64_t last)
     result(good, name, campaign.failure);
 }
 
+/* A campaign that never reaches the extended lease or the election would prove nothing about them. */
+static void test_pairs(uint64_t last, bool several)
+{
+    struct campaign campaign = {.first = 1, .last = last, .jobs = 1, .pairs = true, .several = several};
+    char name[160];
+    bool good = campaign_run(&campaign);
+
+    (void)snprintf(name, sizeof name, "seeds 1 to %llu of two nodes that lose their arbiter%s",
+                   (unsigned long long)last, several ? "s" : "");
+    result(good, name, campaign.failure);
+    result(campaign.runs_with[COUNT_KEPT_EXTENDED] > 0 && campaign.runs_with[COUNT_KEPT_ELECTED] > 0,
+           "in some of them an extended lease keeps quorum, in some an election", "they were not reached");
+}
+
 static void test_ride(void)
 {
     for (size_t i = 0; i < ride_count(); i++) {
@@ -70,7 +84,7 @@ static void test_determinism(uint64_t first, uint64_t last)
     for (uint64_t seed = first; seed <= last; seed++) {
         uint64_t hash;
 
-        campaign_guard(seed, CORES_BY_SEED, false);
+        campaign_guard(&world, seed);
         scenario_run(&world, seed, false);
         hash = world.hash;
         scenario_run(&world, seed, true); /* the timeline must not matter either */
@@ -128,6 +142,14 @@ static void test_several_mutation(const char *mutation, uint64_t within)
     run_mutation(mutation, &campaign);
 }
 
+static void test_pair_mutation(const char *mutation, uint64_t first)
+{
+    struct campaign campaign = {
+        .first = first, .last = first + 20000, .cores = CORES_MODELLED, .pairs = true};
+
+    run_mutation(mutation, &campaign);
+}
+
 static void test_mutation(const char *mutation, uint64_t within, bool only_safety)
 {
     test_mutation_from(mutation, CORES_MODELLED, 1, within, only_safety);
@@ -136,6 +158,25 @@ static void test_mutation(const char *mutation, uint64_t within, bool only_safet
 static void test_core_mutation(const char *mutation, uint64_t within)
 {
     test_mutation_from(mutation, CORES_REAL, 1, within, false);
+}
+
+/* The broken rules of model/model.pml. The search for a rare one begins where it last found it. */
+static void test_pair_mutations(void)
+{
+    test_pair_mutation("not_recorded", 1);
+    test_pair_mutation("short_grace", 1);
+    test_pair_mutation("stale_record", 1);
+    test_pair_mutation("agreed_with_one", 3238);
+    test_pair_mutation("without_agreement", 1);
+    test_pair_mutation("reduced_unconfirmed", 1);
+    test_pair_mutation("any_confirmation", 1149);
+    test_pair_mutation("lease_on_disk", 1);
+    test_pair_mutation("promise_ignored", 1);
+    test_pair_mutation("promise_in_memory", 1);
+    test_pair_mutation("elected_early", 1);
+    test_pair_mutation("keeps_own_election", 2008);
+    test_pair_mutation("any_promise", 1439);
+    test_pair_mutation("arbiter_ends_promise", 1);
 }
 
 static void test_mutations(bool is_short)
@@ -162,6 +203,7 @@ static void test_mutations(bool is_short)
     test_core_mutation("sync_barrier", 100);
     test_core_mutation("stale_poll", 200);
     if (!is_short) {
+        test_pair_mutations();
         test_several_mutation("overtaking", 1000);
         test_several_mutation("unanswered", 1000);
         test_several_mutation("former_stream", 1000);
@@ -185,6 +227,8 @@ int tap_run(void)
 
     test_seeds(slow ? 100 : is_short ? 500 : 1600);
     test_several(slow ? 30 : is_short ? 100 : 400);
+    test_pairs(slow ? 60 : is_short ? 100 : 600, false);
+    test_pairs(slow || is_short ? 40 : 200, true);
     test_ride();
     test_determinism(1, slow ? 10 : 60);
     test_canon(slow || is_short ? 83 : 7);

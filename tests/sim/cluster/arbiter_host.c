@@ -9,7 +9,9 @@
 #include "qnetd/logic/grant_record.h"
 #include "tests/sim/cluster/campaign.h"
 #include "tests/sim/cluster/check.h"
+#include "tests/sim/cluster/disk.h"
 #include "tests/sim/cluster/owner_host.h"
+#include "tests/sim/cluster/scenario_pair.h"
 
 #define SEND_QUEUE_MAX 256 /* pieces; what the daemon counts are messages */
 
@@ -32,6 +34,7 @@ void arbiter_host_fini(struct arbiter_host *host)
 {
     arbiter_free(host->arbiter);
     host->arbiter = NULL;
+    disk_fini(host);
     owner_host_end(host);
     for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
         free(host->records[i]);
@@ -310,7 +313,11 @@ static void restore(struct arbiter_host *host)
 {
     bool complete = host->disk_complete;
     uint32_t life = host->life;
+    bool is_durable_first = host->life % 2 == 0;
 
+    if (is_durable_first) {
+        disk_restore(host);
+    }
     for (unsigned i = 0; i < host->world->cluster_count && host->arbiter != NULL && host->life == life; i++) {
         struct arbiter_event event = {.type = ARBITER_EV_RESTORE};
         struct grant_record record;
@@ -326,6 +333,9 @@ static void restore(struct arbiter_host *host)
             complete = false;
         }
         grant_record_fini(&record);
+    }
+    if (!is_durable_first) {
+        disk_restore(host);
     }
     if (host->arbiter != NULL && host->life == life) {
         struct arbiter_event event = {.type = ARBITER_EV_RESTORED};
@@ -394,8 +404,9 @@ static void note_sent(struct world *world, const struct conn *conn, const struct
         bool vote = message->type == WIRE_VOTE_INFO || message->type == WIRE_NODE_LIST_REPLY ||
                     message->type == WIRE_HEURISTICS_CHANGE_REPLY || message->type == WIRE_ASK_FOR_VOTE_REPLY;
 
-        world_note(world, conn->node, "< %s #%u %s", wire_type_name(message->type), message->seq,
-                   vote ? wire_vote_name(message->u.vote.vote) : "");
+        world_note(world, conn->node, "< %s #%u %s%s", wire_type_name(message->type), message->seq,
+                   vote ? wire_vote_name(message->u.vote.vote) : "",
+                   (message->present & WIRE_HAS_EXTENDED) != 0 ? " EXTENDED" : "");
     }
 }
 
@@ -421,6 +432,9 @@ static void send(struct arbiter_host *host, const struct arbiter_action *action)
         }
         note_sent(host->world, conn, &host->world->out);
         check_on_sent(conn, &host->world->out);
+        if (host->world->out.type == WIRE_VOTE_INFO && conn->node->ledger.extended.seconds > 0) {
+            scenario_pair_strike(conn->node);
+        }
         offset += length;
     }
     if (host->owner != NULL && conn->introduced) {
@@ -472,6 +486,7 @@ static void carry_out(struct arbiter_host *host, const struct arbiter_action *ac
         }
         break;
     case ARBITER_ACT_SAVE:
+        disk_save(host, action);
         break;
     case ARBITER_ACT_PERSIST:
     case ARBITER_ACT_FORGET:

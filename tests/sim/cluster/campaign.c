@@ -16,6 +16,7 @@
 #define START_MS 1000000
 
 int mutation_active = MUTATION_none;
+uint64_t mutation_lease_until_ms;
 
 static const struct {
     const char *name;
@@ -52,6 +53,20 @@ static const struct {
     {"expiring_grants", MUTATION_expiring_grants},
     {"given_back", MUTATION_given_back},
     {"former_stream", MUTATION_former_stream},
+    {"not_recorded", MUTATION_not_recorded},
+    {"short_grace", MUTATION_short_grace},
+    {"stale_record", MUTATION_stale_record},
+    {"agreed_with_one", MUTATION_agreed_with_one},
+    {"without_agreement", MUTATION_without_agreement},
+    {"reduced_unconfirmed", MUTATION_reduced_unconfirmed},
+    {"any_confirmation", MUTATION_any_confirmation},
+    {"lease_on_disk", MUTATION_lease_on_disk},
+    {"promise_ignored", MUTATION_promise_ignored},
+    {"promise_in_memory", MUTATION_promise_in_memory},
+    {"elected_early", MUTATION_elected_early},
+    {"keeps_own_election", MUTATION_keeps_own_election},
+    {"any_promise", MUTATION_any_promise},
+    {"arbiter_ends_promise", MUTATION_arbiter_ends_promise},
 };
 
 bool campaign_mutate(const char *name)
@@ -94,16 +109,17 @@ bool campaign_cores(const char *name, enum sim_cores *cores)
 static volatile uint64_t guarded_seed;
 static volatile enum sim_cores guarded_cores;
 static volatile bool guarded_several;
+static volatile bool guarded_pairs;
 
 static void on_abort(int number)
 {
     char text[160];
     const char *mutation = campaign_mutation();
     int size = snprintf(
-        text, sizeof text, "\nqsim: died in seed %llu; replay: qsim --seeds %llu..%llu --cores %s%s%s%s\n",
+        text, sizeof text, "\nqsim: died in seed %llu; replay: qsim --seeds %llu..%llu --cores %s%s%s%s%s\n",
         (unsigned long long)guarded_seed, (unsigned long long)guarded_seed, (unsigned long long)guarded_seed,
-        cores_names[guarded_cores], guarded_several ? " --several" : "", mutation != NULL ? " --mutate " : "",
-        mutation != NULL ? mutation : "");
+        cores_names[guarded_cores], guarded_several ? " --several" : "", guarded_pairs ? " --pairs" : "",
+        mutation != NULL ? " --mutate " : "", mutation != NULL ? mutation : "");
 
     if (size > 0 && write(STDERR_FILENO, text, (size_t)size) < 0) {
         _exit(1);
@@ -112,11 +128,12 @@ static void on_abort(int number)
     (void)raise(number);
 }
 
-void campaign_guard(uint64_t seed, enum sim_cores cores, bool several)
+void campaign_guard(const struct world *world, uint64_t seed)
 {
-    guarded_several = several;
+    guarded_several = world->several;
+    guarded_pairs = world->pairs;
     guarded_seed = seed;
-    guarded_cores = cores;
+    guarded_cores = world->cores;
     (void)signal(SIGABRT, on_abort);
     (void)signal(SIGSEGV, on_abort);
 }
@@ -173,9 +190,10 @@ static void show_failure(struct world *world, uint64_t seed, const char *failure
     if (strcmp(world->failure, failure) != 0) {
         (void)printf("DETERMINISM: the replay says: %s\n", world->failed ? world->failure : "nothing wrong");
     }
-    (void)printf("replay: qsim --seeds %llu..%llu --cores %s%s --verbose%s%s\n", (unsigned long long)seed,
+    (void)printf("replay: qsim --seeds %llu..%llu --cores %s%s%s --verbose%s%s\n", (unsigned long long)seed,
                  (unsigned long long)seed, cores_names[world->cores], world->several ? " --several" : "",
-                 mutation != NULL ? " --mutate " : "", mutation != NULL ? mutation : "");
+                 world->pairs ? " --pairs" : "", mutation != NULL ? " --mutate " : "",
+                 mutation != NULL ? mutation : "");
     (void)fflush(stdout);
 }
 
@@ -193,6 +211,9 @@ static void add_up(struct campaign *sum, const struct world *world)
     sum->real_runs += world->rings > 0;
     sum->rings += world->rings;
     sum->deliveries += world->deliveries;
+    for (unsigned i = 0; i < COUNT_KINDS; i++) {
+        sum->runs_with[i] += world->counts[i] > 0;
+    }
     if (world->reform_permille > sum->slowest_reform_permille) {
         sum->slowest_reform_permille = world->reform_permille;
     }
@@ -222,8 +243,9 @@ static void run_share(struct campaign *campaign, unsigned share)
     world.only_safety = campaign->only_safety;
     world.cores = campaign->cores;
     world.several = campaign->several;
+    world.pairs = campaign->pairs;
     for (uint64_t seed = campaign->first + share; seed <= campaign->last; seed += campaign->jobs) {
-        campaign_guard(seed, campaign->cores, campaign->several);
+        campaign_guard(&world, seed);
         scenario_run(&world, seed, campaign->verbose);
         add_up(campaign, &world);
         if (campaign->verbose) {
@@ -262,6 +284,9 @@ static void merge(struct campaign *sum, const struct campaign *part)
     sum->real_runs += part->real_runs;
     sum->rings += part->rings;
     sum->deliveries += part->deliveries;
+    for (unsigned i = 0; i < COUNT_KINDS; i++) {
+        sum->runs_with[i] += part->runs_with[i];
+    }
     if (part->slowest_reform_permille > sum->slowest_reform_permille) {
         sum->slowest_reform_permille = part->slowest_reform_permille;
     }
@@ -315,6 +340,24 @@ static void run_in_processes(struct campaign *campaign)
     *campaign = sum;
 }
 
+static void print_counts(const struct campaign *campaign)
+{
+    static const char *const names[COUNT_KINDS] = {
+        [COUNT_EXTENDED] = "an extended lease",
+        [COUNT_KEPT_EXTENDED] = "quorum kept by it",
+        [COUNT_REFUSED] = "a node refused because of it",
+        [COUNT_ELECTED] = "an election",
+        [COUNT_KEPT_ELECTED] = "quorum kept by it",
+        [COUNT_CONFIRMED_OFF] = "a node confirmed to be off",
+    };
+
+    for (unsigned i = 0; i < COUNT_KINDS; i++) {
+        (void)printf("%s %s: %llu", i == 0 ? "runs with" : ";", names[i],
+                     (unsigned long long)campaign->runs_with[i]);
+    }
+    (void)printf("\n");
+}
+
 bool campaign_run(struct campaign *campaign)
 {
     if (campaign->jobs > 1) {
@@ -337,6 +380,7 @@ bool campaign_run(struct campaign *campaign)
             (unsigned long long)campaign->deliveries,
             (unsigned long long)(campaign->slowest_reform_permille / 10),
             (unsigned long long)campaign->failures);
+        print_counts(campaign);
     }
     return campaign->failures == 0;
 }

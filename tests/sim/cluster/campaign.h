@@ -20,6 +20,7 @@ struct campaign {
     bool only_safety; /* see world.h */
     enum sim_cores cores;
     bool several; /* arbiters */
+    bool pairs;   /* see world.h */
     bool quiet;   /* failures are counted, not shown */
 
     /* Results. */
@@ -37,6 +38,7 @@ struct campaign {
     uint64_t rings;                     /* these formed, counted at each member */
     uint64_t deliveries;                /* messages their clients of process groups were told */
     uint64_t slowest_reform_permille;   /* of the bound */
+    uint64_t runs_with[COUNT_KINDS];
     char failure[SIM_FAILURE_SIZE];
 };
 
@@ -53,6 +55,6 @@ bool campaign_cores(const char *name, enum sim_cores *cores);
 void campaign_print_timeline(const struct world *world, size_t lines, int cluster);
 
 /* When an assertion of the logic fails: say in which run. */
-void campaign_guard(uint64_t seed, enum sim_cores cores, bool several);
+void campaign_guard(const struct world *world, uint64_t seed);
 
 #endif

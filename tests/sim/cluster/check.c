@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "qnetd/logic/grant_record.h"
+#include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
 #include "tests/sim/cluster/store.h"
@@ -148,6 +149,9 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
     if (message->type != WIRE_INIT && ledger->now_conn != conn) {
         return;
     }
+    if (!conn->host->is_evicted) {
+        rights_on_received(conn, message);
+    }
     switch ((int)message->type) {
     case WIRE_INIT:
         conn->init_ring = message->u.init.ring_id;
@@ -185,6 +189,20 @@ void check_on_received(struct conn *conn, const struct wire_message *message)
     }
 }
 
+/*
+ * Whether `other` may hold a vote that counts against the winner. An ACK for a ring with both nodes does not,
+ * if the winner already votes without the arbiter: the new ACK changes nothing.
+ */
+static bool may_hold_against(const struct node *other, const struct node *winner)
+{
+    if (winner->ledger.extended.elected) {
+        return false;
+    }
+    return rights_extended_in_force(other) ||
+           (ledger_in_force(other) &&
+            !(rights_extended_in_force(winner) && (other->ledger.acked & node_bit(winner))));
+}
+
 /* An ACK that excludes others must come after all of theirs have ended. */
 static void check_order(const struct node *winner)
 {
@@ -200,7 +218,7 @@ static void check_order(const struct node *winner)
         const struct node *other = &cluster->nodes[i];
         char text[64];
 
-        if (other == winner || (members & node_bit(other)) || majority || !ledger_in_force(other) ||
+        if (other == winner || (members & node_bit(other)) || majority || !may_hold_against(other, winner) ||
             winner->world->only_safety) {
             continue;
         }
@@ -240,6 +258,7 @@ static void on_verdict(struct conn *conn, const struct wire_vote_message *vote, 
         check_order(node);
         ledger->held = true;
         ledger->conn = conn;
+        ledger->acked = ledger->membership;
         ledger->gone = ledger->clean_shutdown = false;
         ledger->stuck_until_ms = 0;
         ledger->revoking = false;
@@ -280,10 +299,12 @@ void check_on_sent(struct conn *conn, const struct wire_message *message)
             ledger->reported = ledger->configured = ledger->quorate = false;
             ledger->verdict = WIRE_VOTE_UNDEFINED;
             ledger->ring = conn->init_ring;
+            ledger->extended.waits_for = 0;
         }
         break;
     case WIRE_VOTE_INFO:
         on_verdict(conn, &message->u.vote, message->seq, true);
+        rights_on_sent(conn, message);
         break;
     case WIRE_NODE_LIST_REPLY:
     case WIRE_ASK_FOR_VOTE_REPLY:
@@ -315,6 +336,7 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
         (node->ops->ours || node->cluster->settings.algorithm != WIRE_ALGORITHM_2NODELMS)) {
         ledger->held = ledger->held && ledger->stuck_until_ms != 0;
         ledger->clean_shutdown = ledger->held;
+        ledger->extended.seconds = 0;
     }
     if (ledger->now_conn == conn) {
         ledger->now_conn = NULL;
@@ -325,6 +347,13 @@ void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbit
         ledger->gone = true;
         ledger->end_ms = by_arbiter || how == ARBITER_GONE_SEND_FAILED ? 0 : node->world->now_ms;
     }
+}
+
+void check_on_node_off(struct node *node)
+{
+    node->ledger.held = false;
+    node->ledger.extended.seconds = 0;
+    node->world->counts[COUNT_CONFIRMED_OFF]++;
 }
 
 /* NACKs confirmed without effect are not on record: after a restart a lease must do (docs/safety.md, "What is
@@ -520,6 +549,7 @@ void check_safety(struct world *world)
                 check_frozen(cluster, &cluster->nodes[j]);
             }
         }
+        check_rights(cluster);
         if (!cluster->dirty) {
             continue;
         }
@@ -597,6 +627,9 @@ static unsigned candidates(const struct sim_cluster *cluster, struct side *sides
         if (ffsplit && 2 * size > configured) { /* a majority beats everything */
             sides[0] = sides[i];
             return 1;
+        }
+        if (size == 1 && cluster->nodes[__builtin_ctz(sides[i].all)].rights.promised) {
+            continue;
         }
         if (sides[i].reach != 0 && (!ffsplit || 2 * size == configured)) {
             sides[kept++] = sides[i];

@@ -31,6 +31,8 @@ void check_on_received(struct conn *conn, const struct wire_message *message);
 void check_on_sent(struct conn *conn, const struct wire_message *message);
 void check_on_gone(struct conn *conn, enum arbiter_disconnect how, bool by_arbiter);
 void check_on_arbiter_start(struct world *world);
+/* The administrator has confirmed that this node is off, and the arbiter accepts that. */
+void check_on_node_off(struct node *node);
 
 /* Several arbiters: one's key was deleted: what it does from now on is void; a record names another one;
  * something leaves for a node; the record was written. */

@@ -22,12 +22,15 @@ enum device_event_type {
     DEVICE_EV_CONNECTED,  /* TCP */
     DEVICE_EV_SECURED,    /* TLS */
     DEVICE_EV_MESSAGE,
-    DEVICE_EV_UNREADABLE, /* the framer or the codec refused what came */
-    DEVICE_EV_CLOSED,     /* end of stream, reset, or refused; the connection is gone already */
-    DEVICE_EV_CORE_LOST,  /* our agent: the core has ended; a NODELIST comes when there is one again */
-    DEVICE_EV_CORE_HUNG,  /* our agent: the core does not answer its voters, or does again (hung) */
-    DEVICE_EV_CAST_DONE,  /* its voter: everything up to `sequence` has been carried out */
-    DEVICE_EV_SHUTDOWN    /* orderly stop: give up the vote, leave */
+    DEVICE_EV_UNREADABLE,  /* the framer or the codec refused what came */
+    DEVICE_EV_CLOSED,      /* end of stream, reset, or refused; the connection is gone already */
+    DEVICE_EV_CORE_LOST,   /* our agent: the core has ended; a NODELIST comes when there is one again */
+    DEVICE_EV_CORE_HUNG,   /* our agent: the core does not answer its voters, or does again (hung) */
+    DEVICE_EV_CAST_DONE,   /* its voter: everything up to `sequence` has been carried out */
+    DEVICE_EV_STORED,      /* our agent: the outcome of disk_store (ok) */
+    DEVICE_EV_GROUP,       /* our agent: from its process group (group) */
+    DEVICE_EV_CONFIRM_OFF, /* our agent: the administrator says that a node is off (node_id) */
+    DEVICE_EV_SHUTDOWN     /* orderly stop: give up the vote, leave */
 };
 
 struct device_event {
@@ -41,6 +44,9 @@ struct device_event {
     const struct wire_message *message;
     uint64_t sequence; /* CAST_DONE */
     bool hung;         /* CORE_HUNG */
+    bool ok;           /* STORED */
+    const struct group_event *group;
+    uint32_t node_id;
 };
 
 struct device_ops {

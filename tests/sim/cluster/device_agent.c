@@ -8,9 +8,15 @@
 #include <string.h>
 
 #include "qdevice/logic/agent.h"
+#include "tests/sim/cluster/check_rights.h"
 #include "tests/sim/cluster/core.h"
 #include "tests/sim/cluster/device.h"
+#include "tests/sim/cluster/disk.h"
+#include "tests/sim/cluster/group.h"
+#include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/scenario_pair.h"
 #include "tests/sim/cluster/voter.h"
+#include "tests/sim/mutations/mutations.h"
 
 #define PATIENCE_STEPS 50
 
@@ -70,7 +76,7 @@ uint32_t device_agent_heartbeat_ms(const struct node *node)
 /* The rule VOTE (README.md), from the messages alone. */
 static void check_cast(const struct agent_device *device, const struct agent_action *action)
 {
-    if (action->cast == AGENT_CAST_YES &&
+    if (action->cast == AGENT_CAST_YES && !rights_may_vote(device->node) &&
         !(device->acked && wire_ring_id_equal(device->acked_ring, action->ring_id))) {
         world_fail(device->node->world, "VOTE", "%s: node %u casts YES for a ring for which it has no ACK",
                    device->node->cluster->name, device->node->id);
@@ -142,13 +148,35 @@ static void carry_out(struct agent_device *device, const struct agent_action *ac
         NOTE(node->world, node, "(%s)", data != NULL ? (const char *)data : "");
         break;
     case AGENT_ACT_STORE:
-        break;
-    case AGENT_ACT_JOIN:
-    case AGENT_ACT_MULTICAST:
+        disk_store(node, &action->stored);
+        scenario_pair_strike(node);
         break;
     case AGENT_ACT_STOP:
         device->stopped = true;
+        node_on_device_stopped(node);
         break;
+    case AGENT_ACT_JOIN:
+        group_join(node);
+        break;
+    case AGENT_ACT_MULTICAST:
+        group_send(node, data, action->data.size);
+        scenario_pair_strike(node);
+        break;
+    }
+}
+
+/* Only two nodes can vote without the arbiter, and a status takes its time. */
+static void follow_status(struct agent_device *device, const struct agent_event *event)
+{
+    const struct rights *rights = &device->node->rights;
+    bool is_routine = event->type == AGENT_EV_TIME ||
+                      (event->type == AGENT_EV_MESSAGE && event->u.message.message->type == WIRE_ECHO_REPLY);
+    struct agent_status status;
+
+    if (rights->elected || rights->extended_until_ms > 0 || (rights->promised && !is_routine) ||
+        (!is_routine && mask_count(rights->config) == 2)) {
+        agent_get_status(device->agent, &status);
+        rights_on_status(device->node, &status);
     }
 }
 
@@ -160,6 +188,10 @@ static void step(struct agent_device *device, struct agent_event *event, uint64_
     if (agent_step(device->agent, event, &device->actions) != Q_OK) {
         world_fail(device->node->world, "CONTRACT", "agent_step failed");
         return;
+    }
+    follow_status(device, event);
+    if (event->type == AGENT_EV_MESSAGE) {
+        rights_on_message(device->node, event->u.message.message, timing_of(settings_of(device)).lease_ms);
     }
     for (size_t i = 0; i < device->actions.count; i++) {
         carry_out(device, actions_at(&device->actions, i));
@@ -210,6 +242,8 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
         .algorithm = settings->algorithm,
         .tie_breaker = settings->tie_breaker,
         .keep_active_partition = (settings->keep_active & node_bit(device->node)) != 0,
+        .without_arbiter_s = device->node->without_arbiter_s,
+        .election_delay_ms = device->node->cluster->election_delay_ms,
         .tls = settings->tls ? AGENT_TLS_REQUIRED : AGENT_TLS_OFF,
         .hosts = {"arbiter", "second", "third"},
         .host_count = has_host_list(device) ? device->node->world->host_count : 1,
@@ -219,6 +253,7 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
         .timing = timing_of(settings),
     };
 
+    rights_on_config(device->node);
     event.u.config = &config;
     step(device, &event, now_ms);
 }
@@ -247,6 +282,26 @@ static void on_quorum(struct agent_device *device, const struct device_event *fr
     event.u.quorum.quorate = from->quorate;
     event.u.quorum.nodes = nodes;
     event.u.quorum.node_count = list_nodes(device->node, from->members, WIRE_NODE_STATE_MEMBER, nodes);
+    step(device, &event, from->now_ms);
+}
+
+static void on_group(struct agent_device *device, const struct device_event *from)
+{
+    struct agent_event event = {.type = AGENT_EV_GROUP};
+    struct wire_node_info nodes[SIM_NODES_MAX];
+    uint32_t ids[SIM_NODES_MAX];
+
+    event.u.group.members = ids;
+    event.u.group.member_count =
+        list_nodes(device->node, from->group->members, WIRE_NODE_STATE_NOT_SET, nodes);
+    for (uint32_t i = 0; i < event.u.group.member_count; i++) {
+        ids[i] = nodes[i].node_id;
+    }
+    if (from->group->size > 0) {
+        event.type = AGENT_EV_GROUP_MESSAGE;
+        event.u.group_message.node_id = from->group->sender;
+        event.u.group_message.bytes = (struct wire_bytes){from->group->bytes, from->group->size};
+    }
     step(device, &event, from->now_ms);
 }
 
@@ -292,6 +347,9 @@ static void shut_down(struct agent_device *device, uint64_t now_ms)
     struct agent_event event = {.type = AGENT_EV_SHUTDOWN};
 
     step(device, &event, now_ms);
+    if (device->node->device_stopping) {
+        return;
+    }
     if (!device->stopped && !voter_has_done(device->node)) {
         /* The ring has just changed: that comes first. */
         struct device_event ring = {
@@ -327,6 +385,29 @@ static void agent_device_step(void *self, const struct device_event *from)
 
     switch (from->type) {
     case DEVICE_EV_START:
+        give_config(device, from->now_ms);
+        if (MUTATION(lease_on_disk)) { /* VOTE must not mind: the harm is to be found */
+            mutation_lease_until_ms = device->node->disk.rights.extended_until_ms;
+            device->node->rights.offered_s = device->node->disk.rights.offered_s;
+            device->node->rights.allowed_until_ms = device->node->disk.rights.allowed_until_ms;
+        }
+        event.type = AGENT_EV_RESTORED;
+        event.u.restored.damaged = device->node->disk.damaged;
+        if (!event.u.restored.damaged) {
+            event.u.restored.stored = device->node->disk.stored;
+        }
+        break;
+    case DEVICE_EV_GROUP:
+        on_group(device, from);
+        return;
+    case DEVICE_EV_CONFIRM_OFF:
+        event.type = AGENT_EV_CONFIRM_OFF;
+        event.u.confirm_off.node_id = from->node_id;
+        break;
+    case DEVICE_EV_STORED:
+        event.type = AGENT_EV_STORED;
+        event.u.stored.ok = from->ok;
+        break;
     case DEVICE_EV_CONFIG:
         give_config(device, from->now_ms);
         return;

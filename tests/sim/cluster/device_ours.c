@@ -401,6 +401,9 @@ static void ours_step(void *self, const struct device_event *event)
     case DEVICE_EV_CORE_LOST:
     case DEVICE_EV_CORE_HUNG:
     case DEVICE_EV_CAST_DONE:
+    case DEVICE_EV_STORED:
+    case DEVICE_EV_GROUP:
+    case DEVICE_EV_CONFIRM_OFF:
         return;
     case DEVICE_EV_SHUTDOWN:
         device_poll(device->node, false, device->ring);

@@ -488,6 +488,9 @@ static void dispatch(struct upstream *device, const struct device_event *event)
     case DEVICE_EV_CORE_LOST:
     case DEVICE_EV_CORE_HUNG:
     case DEVICE_EV_CAST_DONE:
+    case DEVICE_EV_STORED:
+    case DEVICE_EV_GROUP:
+    case DEVICE_EV_CONFIRM_OFF:
         return;
     case DEVICE_EV_SHUTDOWN:
         shut_down(device, event->now_ms);

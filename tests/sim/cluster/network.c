@@ -100,6 +100,7 @@ struct conn *network_connect(struct node *node, struct arbiter_host *host)
     conn->node = node;
     conn->host = host;
     conn->next = node->world->conns;
+    conn->serial = conn->next != NULL ? conn->next->serial + 1 : 1;
     node->world->conns = conn;
     conn->device_open = true;
     conn->device_epoch = node->device_epoch;

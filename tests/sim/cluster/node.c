@@ -41,7 +41,7 @@ bool node_device_frozen(const struct node *node, uint64_t *until_ms)
 
 /* ---- giving events to the device ----------------------------------------------------------------------- */
 
-static void give(struct node *node, struct device_event *event)
+void node_give(struct node *node, struct device_event *event)
 {
     uint64_t due_ms;
 
@@ -67,12 +67,12 @@ static void on_device_timer(void *owner)
         timer_set(&node->device_timer, node->world->now_ms, until_ms);
         return;
     }
-    give(node, &event);
+    node_give(node, &event);
 }
 
 /* An event for the device, which may find its process frozen. a: epoch, b: kind and members, c: ring seq or
  * result */
-static bool deliverable(const struct occurrence *occurrence)
+bool node_deliverable(const struct occurrence *occurrence)
 {
     struct node *node = occurrence->who;
     uint64_t until_ms;
@@ -96,8 +96,8 @@ static void on_nodelist(const struct occurrence *occurrence)
                                  .ring = {(uint32_t)(occurrence->b >> 32), occurrence->c},
                                  .members = (node_mask)occurrence->b};
 
-    if (deliverable(occurrence)) {
-        give(node, &event);
+    if (node_deliverable(occurrence)) {
+        node_give(node, &event);
     }
 }
 
@@ -108,8 +108,8 @@ static void on_quorum(const struct occurrence *occurrence)
     struct device_event event = {
         .type = DEVICE_EV_QUORUM, .members = (node_mask)occurrence->b, .quorate = occurrence->c != 0};
 
-    if (deliverable(occurrence)) {
-        give(node, &event);
+    if (node_deliverable(occurrence)) {
+        node_give(node, &event);
     }
 }
 
@@ -117,8 +117,8 @@ static void on_config(const struct occurrence *occurrence)
 {
     struct device_event event = {.type = DEVICE_EV_CONFIG};
 
-    if (deliverable(occurrence)) {
-        give(occurrence->who, &event);
+    if (node_deliverable(occurrence)) {
+        node_give(occurrence->who, &event);
     }
 }
 
@@ -130,8 +130,8 @@ static void on_heuristics(const struct occurrence *occurrence)
                                  .run = (uint32_t)occurrence->b,
                                  .heuristics = (enum wire_heuristics)occurrence->c};
 
-    if (deliverable(occurrence)) {
-        give(node, &event);
+    if (node_deliverable(occurrence)) {
+        node_give(node, &event);
     }
 }
 
@@ -140,8 +140,8 @@ static void on_cast_done(const struct occurrence *occurrence)
 {
     struct device_event event = {.type = DEVICE_EV_CAST_DONE, .sequence = occurrence->b};
 
-    if (deliverable(occurrence)) {
-        give(occurrence->who, &event);
+    if (node_deliverable(occurrence)) {
+        node_give(occurrence->who, &event);
     }
 }
 
@@ -192,7 +192,7 @@ void node_on_connected(struct conn *conn)
     struct device_event event = {.type = DEVICE_EV_CONNECTED};
 
     if (is_current(conn)) {
-        give(conn->node, &event);
+        node_give(conn->node, &event);
     }
 }
 
@@ -201,7 +201,7 @@ void node_on_secured(struct conn *conn)
     struct device_event event = {.type = DEVICE_EV_SECURED};
 
     if (is_current(conn)) {
-        give(conn->node, &event);
+        node_give(conn->node, &event);
     }
 }
 
@@ -211,7 +211,7 @@ void node_on_closed(struct conn *conn)
 
     if (is_current(conn)) {
         conn->node->conn = NULL;
-        give(conn->node, &event);
+        node_give(conn->node, &event);
     }
 }
 
@@ -247,7 +247,7 @@ void node_on_bytes(struct conn *conn, const uint8_t *bytes, size_t size)
                 event.type = DEVICE_EV_UNREADABLE;
             }
             if (is_current(conn) || message->type == WIRE_VOTE_INFO) {
-                give(node, &event);
+                node_give(node, &event);
             }
         }
     }
@@ -293,7 +293,7 @@ static void on_device_start(const struct occurrence *occurrence)
     if (node->ops->voter) {
         voter_start(node);
     }
-    give(node, &event);
+    node_give(node, &event);
     node->cluster->core->track(node);
 }
 
@@ -310,6 +310,10 @@ static void destroy_device(struct node *node)
         node->ops->destroy(node->device);
         node->device = NULL;
         node->cluster->core->detach(node);
+        node->disk.rights = node->rights;
+        node->rights = (struct rights){0};
+        node->group = (struct group_member){0};
+        node->device_stopping = false;
         node->device_paused = false;
         node->device_epoch++;
         timer_set(&node->device_timer, node->world->now_ms, SIM_NEVER);
@@ -332,7 +336,7 @@ void node_device_stop(struct node *node)
     uint64_t until_ms;
 
     node->device_wanted = false;
-    if (node->device == NULL || node_device_frozen(node, &until_ms)) {
+    if (node->device == NULL || node->device_stopping || node_device_frozen(node, &until_ms)) {
         return;
     }
     if (node->core_hangs || !node->cluster->core->has_told_ring(node)) {
@@ -342,9 +346,42 @@ void node_device_stop(struct node *node)
         return;
     }
     NOTE(node->world, node, "device is stopped");
-    give(node, &event);
-    destroy_device(node);
-    voter_end(node);
+    node->device_stopping = node->group.joined;
+    node_give(node, &event);
+    if (!node->device_stopping) {
+        destroy_device(node);
+        voter_end(node);
+    }
+}
+
+/* a: epoch */
+static void on_device_exit(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who;
+    bool is_wanted = node->device_wanted;
+
+    if (!node_deliverable(occurrence)) {
+        return;
+    }
+    if (node->core_hangs || node->ring_state == RING_DOWN) {
+        node_device_kill(node);
+    } else {
+        device_close(node, false);
+        device_unregister(node);
+        destroy_device(node);
+        voter_end(node);
+    }
+    if (is_wanted) {
+        node_device_start(node, 300);
+    }
+}
+
+void node_on_device_stopped(struct node *node)
+{
+    if (node->device_stopping) {
+        schedule_add(&node->world->schedule, node->world->now_ms, on_device_exit, node, node->device_epoch, 0,
+                     0);
+    }
 }
 
 /* What survives a dead device of ours, if it is not the real voter, casts NACK for it, even beside a
@@ -523,7 +560,7 @@ static void on_node_resume(const struct occurrence *occurrence)
     /* Everything that is due runs before anybody else sees this node. */
     node->cluster->core->resumed_later(node);
     if (node->device != NULL && !node_device_frozen(node, &until_ms)) {
-        give(node, &event);
+        node_give(node, &event);
     }
     node->cluster->core->topology_changed(node->cluster);
 }
@@ -557,8 +594,8 @@ static void on_hang_told(const struct occurrence *occurrence)
     struct node *node = occurrence->who;
     struct device_event event = {.type = DEVICE_EV_CORE_HUNG, .hung = occurrence->c != 0};
 
-    if (node->core_hang == occurrence->b && node->core_hangs == event.hung && deliverable(occurrence)) {
-        give(node, &event);
+    if (node->core_hang == occurrence->b && node->core_hangs == event.hung && node_deliverable(occurrence)) {
+        node_give(node, &event);
     }
 }
 
@@ -602,7 +639,7 @@ static void on_core_resume(const struct occurrence *occurrence)
     }
     node->cluster->core->resumed_later(node);
     if (node->device != NULL && !node_device_frozen(node, &until_ms)) {
-        give(node, &event);
+        node_give(node, &event);
     }
     tell_hang(node, prng_below(&node->world->prng, 5));
     node->cluster->core->topology_changed(node->cluster);
@@ -670,8 +707,8 @@ static void on_core_lost(const struct occurrence *occurrence)
 {
     struct device_event event = {.type = DEVICE_EV_CORE_LOST};
 
-    if (deliverable(occurrence)) {
-        give(occurrence->who, &event);
+    if (node_deliverable(occurrence)) {
+        node_give(occurrence->who, &event);
     }
 }
 
@@ -728,6 +765,15 @@ void node_set_config(struct node *node, node_mask config)
     node->config = config;
     node->cluster->core->on_config(node);
     if (node->device != NULL) {
+        schedule_add(&node->world->schedule, node->world->now_ms, on_config, node, node->device_epoch, 0, 0);
+    }
+}
+
+void node_set_without_arbiter(struct node *node, uint32_t seconds)
+{
+    NOTE(node->world, node, "without_arbiter becomes %u", seconds);
+    node->without_arbiter_s = seconds;
+    if (node->device != NULL && node->ops->voter) {
         schedule_add(&node->world->schedule, node->world->now_ms, on_config, node, node->device_epoch, 0, 0);
     }
 }

@@ -45,4 +45,15 @@ void node_on_secured(struct conn *conn);
 void node_on_bytes(struct conn *conn, const uint8_t *bytes, size_t size);
 void node_on_closed(struct conn *conn);
 
+/* Our agent has emitted AGENT_ACT_STOP. */
+void node_on_device_stopped(struct node *node);
+void node_set_without_arbiter(struct node *node, uint32_t seconds);
+
+/*
+ * For an occurrence whose `who` is the node and whose `a` is its device's epoch. False if that process is
+ * gone, or is paused: then the occurrence is repeated when it continues.
+ */
+bool node_deliverable(const struct occurrence *occurrence);
+void node_give(struct node *node, struct device_event *event);
+
 #endif

@@ -22,7 +22,7 @@ static void usage(FILE *out)
     (void)fprintf(
         out,
         "usage: qsim [--seeds N | --seeds A..B] [--jobs N] [--cores KIND] [--mutate RULE] [--only-safety] "
-        "[--several] [--verbose]\n"
+        "[--several] [--pairs] [--verbose]\n"
         "       qsim --canon [--mutate RULE]\n"
         "       qsim --ride\n"
         "       qsim --tap\n"
@@ -35,9 +35,11 @@ static void usage(FILE *out)
         "             consensus_wait, order_gap, recovered, sync_barrier, stale_poll, device_gone, parting;\n"
         "             with --several proof, overtaking, compare, unanswered, bare_forget, living_owner, "
         "expiring_grants,\n"
-        "             given_back, former_stream\n"
+        "             given_back, former_stream;\n"
+        "             with --pairs the names in tests/sim/mutations/without_arbiter.patch\n"
         "  --only-safety  leave the ledger out: find only split brain\n"
         "  --several  in each run two or three arbiters share a store\n"
+        "  --pairs    each run has one cluster of two nodes with our device, and long outages\n"
         "  --canon    the canonical decisions, the arbiter killed at every point of each\n"
         "  --ride     what a fault of one of several arbiters costs the node that depends on its vote\n"
         "  --tap      what make check runs\n"
@@ -61,18 +63,25 @@ static bool parse_seeds(const char *text, uint64_t *first, uint64_t *last)
 int main(int argc, char *argv[])
 {
     static const struct option options[] = {
-        {"seeds", required_argument, NULL, 's'}, {"jobs", required_argument, NULL, 'j'},
-        {"cores", required_argument, NULL, 'k'}, {"mutate", required_argument, NULL, 'm'},
-        {"canon", no_argument, NULL, 'c'},       {"tap", no_argument, NULL, 't'},
-        {"verbose", no_argument, NULL, 'v'},     {"only-safety", no_argument, NULL, 'o'},
-        {"several", no_argument, NULL, 'e'},     {"ride", no_argument, NULL, 'r'},
-        {"help", no_argument, NULL, 'h'},        {NULL, 0, NULL, 0},
+        {"seeds", required_argument, NULL, 's'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"cores", required_argument, NULL, 'k'},
+        {"mutate", required_argument, NULL, 'm'},
+        {"canon", no_argument, NULL, 'c'},
+        {"tap", no_argument, NULL, 't'},
+        {"verbose", no_argument, NULL, 'v'},
+        {"only-safety", no_argument, NULL, 'o'},
+        {"several", no_argument, NULL, 'e'},
+        {"ride", no_argument, NULL, 'r'},
+        {"pairs", no_argument, NULL, 'p'},
+        {"help", no_argument, NULL, 'h'},
+        {NULL, 0, NULL, 0},
     };
     struct campaign campaign = {.first = 1, .last = 1000, .jobs = 1, .progress = true};
     bool canon = false;
     int option;
 
-    while ((option = getopt_long(argc, argv, "s:j:k:m:ctvoerh", options, NULL)) != -1) {
+    while ((option = getopt_long(argc, argv, "s:j:k:m:ctvoeprh", options, NULL)) != -1) {
         switch (option) {
         case 's':
             if (!parse_seeds(optarg, &campaign.first, &campaign.last)) {
@@ -108,6 +117,9 @@ int main(int argc, char *argv[])
             break;
         case 'e':
             campaign.several = true;
+            break;
+        case 'p':
+            campaign.pairs = true;
             break;
         case 'r':
             return ride_run() ? 0 : 1;

@@ -11,6 +11,8 @@
 #include "tests/sim/cluster/device.h"
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/node.h"
+#include "tests/sim/cluster/disk.h"
+#include "tests/sim/cluster/scenario_pair.h"
 #include "tests/sim/cluster/scenario_real.h"
 #include "tests/sim/cluster/scenario_several.h"
 #include "tests/sim/cluster/synchrony.h"
@@ -65,8 +67,13 @@ static void on_look(const struct occurrence *occurrence)
     char why[160] = "";
 
     for (unsigned i = 0; i < world->cluster_count; i++) {
-        const struct sim_cluster *cluster = &world->clusters[i];
+        struct sim_cluster *cluster = &world->clusters[i];
         uint64_t cluster_bound_ms = scenario_recovery_bound_ms(cluster);
+
+        if (scenario_pair_attend(cluster)) {
+            world->healed_ms = world->now_ms;
+            since_ms = 0;
+        }
 
         bound_ms = cluster_bound_ms > bound_ms ? cluster_bound_ms : bound_ms;
         settle_ms =
@@ -179,7 +186,7 @@ static bool heal(struct sim_cluster *cluster)
         if (node->up && !node->device_wanted) { /* stopped, or about to be when its core lets it */
             node_device_start(node, 100);
         }
-        busy = busy || node->paused || node->device == NULL || node->device_paused ||
+        busy = busy || node->paused || node->device == NULL || node->device_stopping || node->device_paused ||
                node->ring_state == RING_DOWN;
     }
     return busy;
@@ -196,6 +203,7 @@ static void on_heal(const struct occurrence *occurrence)
     world->hosts[0].persist_fail_permille = 0;
     world->hosts[0].persist_ms_max = 20;
     world->hosts[0].crash_at_point = 0;
+    scenario_pair_calm(world);
     if (world->several) {
         scenario_several_calm(world);
     }
@@ -486,7 +494,9 @@ static void on_fault(const struct occurrence *occurrence)
     uint32_t roll = prng_below(dice(world), 100);
 
     world->faults++;
-    if (cluster->core == &core_stack && prng_chance(dice(world), 250)) {
+    if (scenario_is_pair(cluster) && prng_chance(dice(world), 600)) {
+        scenario_pair_fault(cluster, node);
+    } else if (cluster->core == &core_stack && prng_chance(dice(world), 250)) {
         scenario_real_fault(cluster, node);
     } else if (world->several && prng_chance(dice(world), 200)) {
         scenario_several_fault(cluster);
@@ -576,9 +586,9 @@ static void add_cluster(struct world *world, const struct core_ops *core)
     struct cluster_settings settings;
     struct sim_cluster *cluster;
     struct prng *prng = dice(world);
-    unsigned node_count = prng_chance(prng, 400)   ? 2
-                          : prng_chance(prng, 500) ? 4
-                                                   : prng_between(prng, 2, SIM_NODES_MAX);
+    unsigned node_count = world->pairs || prng_chance(prng, 400) ? 2
+                          : prng_chance(prng, 500)               ? 4
+                                                                 : prng_between(prng, 2, SIM_NODES_MAX);
     static const struct device_ops *const kinds[] = {&device_upstream, &device_agent, &device_ours};
     uint32_t devices = prng_below(prng, 4);
     unsigned spare = 0;
@@ -590,6 +600,10 @@ static void add_cluster(struct world *world, const struct core_ops *core)
     }
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) { /* with no timeout set what matters is a mixture */
         ops[i] = kinds[devices < 3 && !settings.timeout_unset ? devices : prng_below(prng, 3)];
+    }
+    if (world->pairs || (node_count == 2 && prng_chance(prng, 150))) {
+        ops[0] = ops[1] = &device_agent;
+        settings.tls = prng_chance(prng, 970);
     }
     if (settings.algorithm != WIRE_ALGORITHM_2NODELMS && node_count < SIM_NODES_MAX &&
         prng_chance(prng, 150)) {
@@ -610,6 +624,7 @@ static void add_cluster(struct world *world, const struct core_ops *core)
         schedule_add(&world->schedule, world->now_ms + prng_below(prng, 2000), on_boot, &cluster->nodes[i], 0,
                      0, 0);
     }
+    scenario_pair_prepare(cluster);
 }
 
 static void roll_network(struct world *world)
@@ -635,6 +650,10 @@ static void roll_host(struct world *world)
     host->persist_fail_permille = prng_chance(prng, 850) ? 0 : prng_below(prng, 400);
     host->persist_volatile_permille = prng_chance(prng, 900) ? 0 : prng_below(prng, 200);
     host->disk_complete = prng_chance(prng, 700);
+    if (prng_chance(prng, 300)) {
+        disk_roll_faults(world, &host->disk_faults);
+    }
+    world->strike_permille = prng_chance(prng, 300) ? 0 : prng_below(prng, 400);
 }
 
 static void on_arbiter_start(const struct occurrence *occurrence)
@@ -644,6 +663,10 @@ static void on_arbiter_start(const struct occurrence *occurrence)
 
 static uint32_t pause_between_faults(struct world *world)
 {
+    if (world->pairs &&
+        prng_chance(dice(world), 400)) { /* long enough for an extended lease, or an election */
+        return prng_between(dice(world), 12000, prng_chance(dice(world), 700) ? 30000 : 90000);
+    }
     switch (prng_below(dice(world), 5)) {
     case 0:
         return prng_between(dice(world), 0, 50);
@@ -685,7 +708,8 @@ void scenario_run(struct world *world, uint64_t seed, bool tracing)
     uint64_t at_ms;
 
     world_reset(world, seed, tracing);
-    clusters = prng_chance(dice(world), 600) ? 1 : prng_between(dice(world), 2, SIM_CLUSTERS_MAX);
+    clusters =
+        world->pairs || prng_chance(dice(world), 600) ? 1 : prng_between(dice(world), 2, SIM_CLUSTERS_MAX);
     if (choose_cores(world, clusters, cores) && clusters > REAL_CLUSTERS_MAX) {
         clusters = REAL_CLUSTERS_MAX;
     }
@@ -701,7 +725,7 @@ void scenario_run(struct world *world, uint64_t seed, bool tracing)
         schedule_add(&world->schedule, world->now_ms + prng_below(dice(world), 1500), on_arbiter_start,
                      &world->hosts[i], 0, 0, 0);
     }
-    faults = prng_between(dice(world), 1, 6 + 4 * clusters);
+    faults = prng_between(dice(world), 1, world->pairs ? 20 : 6 + 4 * clusters);
     at_ms = world->now_ms + prng_between(dice(world), 500, 25000);
     for (unsigned i = 0; i < faults; i++) {
         schedule_add(&world->schedule, at_ms, on_fault, world, 0, 0, 0);

@@ -228,6 +228,10 @@ static void on_leave(const struct occurrence *occurrence)
         return;
     }
     node_device_stop(node);
+    if (node->device_stopping) {
+        schedule_add(&node->world->schedule, node->world->now_ms + 20, on_leave, node, node->boot, 0, 0);
+        return;
+    }
     core_stack_leave(node);
 }
 

@@ -4,6 +4,8 @@
 #include "tests/sim/cluster/device.h"
 #include "tests/sim/cluster/node.h"
 
+#define ORPHAN_LOOK_MS 200 /* as in qdevice/voter/process.c */
+
 static struct voter_host *present(struct node *node)
 {
     return &node->voters[node->voter_index];
@@ -15,6 +17,12 @@ static enum voting_result result_of(struct node *node, const struct voting_poll 
         return node->ring_state == RING_DOWN ? VOTING_FAILED : VOTING_TRY_AGAIN;
     }
     return device_poll(node, poll->yes, poll->ring_id) ? VOTING_ACCEPTED : VOTING_FORMER_RING;
+}
+
+static void end(struct voter_host *host)
+{
+    host->alive = false;
+    timer_set(&host->timer, host->node->world->now_ms, SIM_NEVER);
 }
 
 /* The machine polls what is due; for the rest it is called again later. */
@@ -33,6 +41,10 @@ static void work(struct voter_host *host)
     }
     if (host->voting.done > done && host == present(node) && !host->voting.agent_gone) {
         node_on_cast_done(node, host->voting.done);
+    }
+    if (host != present(node) && host->voting.agent_gone && voting_is_withdrawn(&host->voting)) {
+        end(host); /* it leaves the vote to the next daemon */
+        return;
     }
     due_ms = node_clock_reaches(node, voting_deadline_ms(&host->voting, node_clock(node)));
     if (due_ms != SIM_NEVER) {
@@ -57,6 +69,11 @@ void voter_init(struct node *node)
 
 void voter_start(struct node *node)
 {
+    uint64_t now_ms = node->world->now_ms;
+
+    if (present(node)->alive && voting_is_withdrawn(&present(node)->voting)) {
+        timer_set(&present(node)->timer, now_ms, now_ms + ORPHAN_LOOK_MS);
+    }
     node->voter_index = 1 - node->voter_index;
     voting_init(&present(node)->voting);
     present(node)->alive = true;
@@ -79,12 +96,6 @@ bool voter_has_done(const struct node *node)
     const struct voting *voting = &node->voters[node->voter_index].voting;
 
     return voting->done == voting->command.sequence;
-}
-
-static void end(struct voter_host *host)
-{
-    host->alive = false;
-    timer_set(&host->timer, host->node->world->now_ms, SIM_NEVER);
 }
 
 void voter_end(struct node *node)

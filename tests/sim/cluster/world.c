@@ -10,6 +10,7 @@
 #include "tests/sim/cluster/arbiter_host.h"
 #include "tests/sim/cluster/check.h"
 #include "tests/sim/cluster/core.h"
+#include "tests/sim/cluster/group.h"
 #include "tests/sim/cluster/lan.h"
 #include "tests/sim/cluster/network.h"
 #include "tests/sim/cluster/node.h"
@@ -99,6 +100,8 @@ void world_reset(struct world *world, uint64_t seed, bool tracing)
     world->core_defects = 0;
     world->deliveries = world->rings = world->reform_permille = 0;
     world->faults = 0;
+    memset(world->counts, 0, sizeof world->counts);
+    world->strike_permille = world->strikes = 0;
     for (unsigned i = 0; i < SIM_ARBITERS_MAX; i++) {
         arbiter_host_init(&world->hosts[i], world);
     }
@@ -149,6 +152,9 @@ bool world_step(struct world *world)
     world->events++;
     world_mix(world, occurrence.at_ms ^ (occurrence.order << 24));
     occurrence.fn(&occurrence);
+    for (unsigned i = 0; i < world->cluster_count; i++) {
+        group_follow(&world->clusters[i]);
+    }
     check_safety(world);
     return !world->failed && !world->done;
 }

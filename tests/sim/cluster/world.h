@@ -15,6 +15,7 @@
 
 #include "common/wire/framer.h"
 #include "common/wire/wire.h"
+#include "qdevice/logic/agent.h"
 #include "qdevice/logic/voting.h"
 #include "qnetd/logic/arbiter.h"
 #include "tests/sim/cluster/schedule.h"
@@ -64,6 +65,7 @@ struct pipe {
 /* One TCP connection. The two ends live and die separately. */
 struct conn {
     struct conn *next; /* all of the run, for the end */
+    uint32_t serial;   /* later connections have higher ones */
     struct node *node;
     struct arbiter_host *host;
     struct pipe to_arbiter;
@@ -124,6 +126,16 @@ struct model_core {
     struct timer timer;
 };
 
+/* What the arbiter must assume about a node's extended lease (check_rights.h). */
+struct extended_ledger {
+    uint32_t seconds;        /* of the lease that may be in force; 0: none */
+    const struct conn *conn; /* whose messages renew it */
+    uint32_t offered_s;      /* in the newest VOTE_INFO */
+    uint32_t waits_for;      /* the node whose lease that VOTE_INFO named as the reason for a NACK */
+    uint64_t waits_until_ms;
+    bool elected; /* as the node has reported */
+};
+
 /* What the arbiter must assume about the vote of one node, derived from the messages alone (check.h). */
 struct ledger {
     bool held;                   /* an ACK may be in force */
@@ -146,6 +158,66 @@ struct ledger {
     /* its NACK is confirmed, but it has not said yet that it is not quorate any more; 0: no */
     uint64_t stuck_until_ms;
     bool clean_shutdown; /* it has shut down cleanly: nothing but stuck_until_ms counts any more */
+    node_mask acked;     /* the membership for which the newest ACK was sent */
+    struct extended_ledger extended;
+};
+
+/* What entitles the running agent to vote without the arbiter (check_rights.h). */
+struct rights {
+    /* From what it was given. The ends of leases are in the node's clock. */
+    uint32_t setting_s;
+    node_mask config;
+    uint32_t offered_s;
+    const struct conn *conn;
+    uint64_t allowed_until_ms; /* the extended lease ends then at the latest, */
+    uint64_t owed_until_ms;    /* and at the earliest */
+
+    /* For KEEP. */
+    uint64_t owed_since_ms; /* since when the node has had its right, undisturbed; 0: it has not */
+    uint64_t alone_since_ms;
+    uint64_t operational_ms; /* when its ring was last seen to be operational */
+    bool was_quorate;
+
+    /* From its status. */
+    uint64_t extended_until_ms;
+    bool elected;
+    bool promised;
+    bool has_verdict;
+};
+
+struct disk_faults {
+    uint32_t write_ms_max;
+    uint32_t fail_permille;
+    uint32_t hang_permille;
+};
+
+struct node_disk {
+    struct agent_stored stored;
+    struct agent_stored storing; /* of the newest write */
+    bool damaged;
+    struct disk_faults faults;
+    struct rights rights; /* of the previous process, for the mutation lease_on_disk */
+};
+
+/* A message of the agents' process group, or its new members (group.h). */
+struct group_event {
+    uint32_t sender;
+    size_t size; /* 0: not a message */
+    uint8_t bytes[64];
+    node_mask members;
+};
+
+#define GROUP_INBOX_SIZE 16
+
+struct group_member {
+    bool joined;
+    node_mask members;              /* as posted last */
+    uint32_t epochs[SIM_NODES_MAX]; /* of their devices */
+    struct group_event waiting;     /* to be sent */
+    struct group_event inbox[GROUP_INBOX_SIZE];
+    uint32_t posted;
+    uint32_t taken;
+    uint64_t due_ms; /* of the newest in the inbox */
 };
 
 struct node {
@@ -188,8 +260,9 @@ struct node {
 
     /* The device. */
     const struct device_ops *ops;
-    void *device;       /* NULL: no process */
-    bool device_wanted; /* somebody restarts it when it dies */
+    void *device;         /* NULL: no process */
+    bool device_wanted;   /* somebody restarts it when it dies */
+    bool device_stopping; /* our agent hands the election over before it exits */
     bool device_paused;
     uint64_t device_resume_ms;
     bool device_polls; /* it waits for an answer to this poll, of a core that hangs: */
@@ -204,6 +277,12 @@ struct node {
     /* Heuristics. */
     enum wire_heuristics heuristics; /* what a run finds now */
     uint32_t heuristics_run;
+
+    uint32_t without_arbiter_s; /* quorum.device.net.without_arbiter */
+    struct node_disk disk;
+    struct rights rights;
+    struct group_member group;
+    uint64_t attended_ms; /* when the administrator came to end its wait (scenario_pair.h); 0: not yet */
 
     struct ledger ledger;
 };
@@ -249,6 +328,8 @@ struct sim_cluster {
     node_mask config; /* what all nodes are to read */
     bool one_address; /* several arbiters: its nodes know only the one that moves (arbiter_host.h) */
     bool dirty;       /* something the safety checker looks at has changed */
+    uint32_t election_delay_ms;
+    uint32_t group_late_permille;
     struct lan lan;
     node_mask client_nodes; /* those with a client of process groups, if they run the real core */
     bool reformed;          /* real cores were one ring when it was looked at last */
@@ -262,6 +343,11 @@ struct sim_cluster {
 /* ---- the arbiter's side -------------------------------------------------------------------------------- */
 
 enum arbiter_crash { CRASH_PROCESS, CRASH_HOST };
+
+struct sim_file {
+    uint8_t *bytes;
+    size_t size; /* 0: there is none */
+};
 
 struct arbiter_host {
     struct world *world;
@@ -278,11 +364,17 @@ struct arbiter_host {
     uint64_t generation;      /* of connections */
     struct conn *slots[SIM_SLOTS_MAX];
 
-    /* The disk. */
+    /* The state directory. */
     bool disk_complete; /* the state directory is there and whole */
     bool disk_volatile; /* in this life something was granted that is not on the disk */
     uint8_t *records[SIM_CLUSTERS_MAX];
     size_t record_sizes[SIM_CLUSTERS_MAX];
+
+    /* The disk that survives a reboot (disk.h). */
+    struct sim_file durable[SIM_CLUSTERS_MAX];
+    struct sim_file saving[SIM_CLUSTERS_MAX]; /* the newest write */
+    struct sim_file spare[SIM_CLUSTERS_MAX];  /* on the other host */
+    struct disk_faults disk_faults;
 
     /* Its faults. */
     uint32_t persist_ms_max;        /* a write takes 0 .. so long */
@@ -335,6 +427,17 @@ enum sim_cores { CORES_BY_SEED, CORES_MODELLED, CORES_REAL };
 
 /* ---- the world ----------------------------------------------------------------------------------------- */
 
+/* What a run has exercised of voting without the arbiter. */
+enum sim_count {
+    COUNT_EXTENDED,      /* an extended lease was offered */
+    COUNT_KEPT_EXTENDED, /* a lone node was quorate by nothing else */
+    COUNT_REFUSED,       /* a node was refused because of one */
+    COUNT_ELECTED,
+    COUNT_KEPT_ELECTED,
+    COUNT_CONFIRMED_OFF,
+    COUNT_KINDS
+};
+
 struct world {
     uint64_t seed;
     uint64_t now_ms;
@@ -362,6 +465,7 @@ struct world {
 
     enum sim_cores cores;
     bool several;     /* arbiters, in each run */
+    bool pairs;       /* each run has one cluster: two nodes with our agent */
     bool only_safety; /* the ledger is not looked at: what remains is what nodes themselves believe */
     bool tracing;
     char (*lines)[200];
@@ -383,6 +487,9 @@ struct world {
     uint64_t reform_permille; /* the slowest ring after the last fault, of its bound */
     uint64_t core_defects;    /* the same, but votequorum itself is to blame */
     uint64_t faults;
+    uint64_t counts[COUNT_KINDS];
+    uint32_t strike_permille; /* scenario_pair_strike */
+    unsigned strikes;
     void *scenario; /* of canon.c */
 };
 

@@ -7,6 +7,8 @@
 #ifndef QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
 #define QUORATE_TESTS_SIM_MUTATIONS_MUTATIONS_H
 
+#include <stdint.h>
+
 #include "common/base/mutation.h"
 
 enum {
@@ -65,7 +67,26 @@ enum {
     MUTATION_shrink_wait,
     MUTATION_stale_poll,
     MUTATION_sync_barrier,
+
+    /* without_arbiter.patch */
+    MUTATION_not_recorded,
+    MUTATION_short_grace,
+    MUTATION_stale_record,
+    MUTATION_agreed_with_one,
+    MUTATION_without_agreement,
+    MUTATION_reduced_unconfirmed,
+    MUTATION_any_confirmation,
+    MUTATION_lease_on_disk,
+    MUTATION_promise_ignored,
+    MUTATION_promise_in_memory,
+    MUTATION_elected_early,
+    MUTATION_keeps_own_election,
+    MUTATION_any_promise,
+    MUTATION_arbiter_ends_promise,
 };
+
+/* For lease_on_disk: the end of the extended lease that the starting device held before. */
+extern uint64_t mutation_lease_until_ms;
 
 #define AS_UPSTREAM (mutation_active == MODEL_OF_UPSTREAM)
 

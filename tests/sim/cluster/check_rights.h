@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The rules about voting without the arbiter (README.md has them in full):
+ *   RIGHTS   both nodes of a cluster are entitled to vote alone
+ *   PROMISE  a node is elected, and the other node has no promise on its disk
+ *   KEEP     a lone node is without quorum although its extended lease is running
+ * and the extended lease's part of ORDER (check.h) and VOTE (device_agent.c).
+ */
+#ifndef QUORATE_TESTS_SIM_CLUSTER_CHECK_RIGHTS_H
+#define QUORATE_TESTS_SIM_CLUSTER_CHECK_RIGHTS_H
+
+#include "tests/sim/cluster/world.h"
+
+/* The arbiter's side of the ledger. Called by check.c for messages of the node's present connection. */
+void rights_on_sent(const struct conn *conn, const struct wire_message *message);
+void rights_on_received(const struct conn *conn, const struct wire_message *message);
+/* Whether the arbiter must still expect this node to hold an extended lease. */
+bool rights_extended_in_force(const struct node *node);
+
+/* The device's side: our agent is given a message, has changed its state, or has read its configuration. */
+void rights_on_message(struct node *node, const struct wire_message *message, uint32_t lease_ms);
+void rights_on_status(struct node *node, const struct agent_status *status);
+void rights_on_config(struct node *node);
+/* Whether the messages that the agent has received allow a YES without an ACK for the ring. */
+bool rights_may_vote(const struct node *node);
+
+/* After every event. */
+void check_rights(struct sim_cluster *cluster);
+
+#endif

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "tests/sim/cluster/disk.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "qnetd/logic/grant_record.h"
+#include "tests/sim/cluster/arbiter_host.h"
+#include "tests/sim/cluster/node.h"
+
+#define HANG_MS_MAX 40000
+
+void disk_roll_faults(struct world *world, struct disk_faults *faults)
+{
+    struct prng *prng = &world->prng;
+
+    faults->write_ms_max = prng_chance(prng, 600) ? 20 : prng_below(prng, 4000);
+    faults->fail_permille = prng_chance(prng, 750) ? 0 : prng_chance(prng, 500) ? 300 : 1000;
+    faults->hang_permille = prng_chance(prng, 800) ? 0 : 300;
+}
+
+/* The fate of one write. */
+struct outcome {
+    uint64_t answer_ms;
+    bool ok;
+    bool is_early; /* it is on the disk at once */
+};
+
+static struct outcome roll_outcome(struct world *world, const struct disk_faults *faults)
+{
+    struct prng *prng = &world->prng;
+    uint32_t longest_ms = prng_chance(prng, faults->hang_permille) ? HANG_MS_MAX : faults->write_ms_max;
+    struct outcome outcome = {.answer_ms = world->now_ms + prng_below(prng, longest_ms + 1)};
+
+    outcome.ok = !prng_chance(prng, faults->fail_permille);
+    outcome.is_early = prng_chance(prng, 300);
+    return outcome;
+}
+
+/* ---- the arbiter's ------------------------------------------------------------------------------------- */
+
+static void file_assign(struct sim_file *file, const uint8_t *bytes, size_t size)
+{
+    free(file->bytes);
+    *file = (struct sim_file){.size = size};
+    if (size > 0) {
+        file->bytes = malloc(size);
+        assert(file->bytes != NULL);
+        memcpy(file->bytes, bytes, size);
+    }
+}
+
+static void finish_save(struct arbiter_host *host, unsigned index)
+{
+    file_assign(&host->durable[index], host->saving[index].bytes, host->saving[index].size);
+    NOTE(host->world, NULL, "c%u durable record written", index);
+}
+
+/* a: cluster id, b: generation, c: the arbiter's life, the cluster's index and success */
+static void on_saved(const struct occurrence *occurrence)
+{
+    struct arbiter_host *host = occurrence->who;
+    struct arbiter_event event = {.type = ARBITER_EV_SAVED};
+    bool ok = (occurrence->c & 1) != 0;
+
+    if (host->arbiter == NULL || host->life != (uint32_t)(occurrence->c >> 8)) {
+        return;
+    }
+    if (host->paused) {
+        schedule_add(&host->world->schedule, host->resume_ms, on_saved, host, occurrence->a, occurrence->b,
+                     occurrence->c);
+        return;
+    }
+    if (ok) {
+        finish_save(host, (occurrence->c & 0xff) >> 1);
+    }
+    event.u.persisted.cluster_id = occurrence->a;
+    event.u.persisted.generation = occurrence->b;
+    event.u.persisted.result = ok ? ARBITER_PERSIST_DONE : ARBITER_PERSIST_FAILED;
+    arbiter_host_step(host, &event, NULL);
+}
+
+void disk_save(struct arbiter_host *host, const struct arbiter_action *action)
+{
+    struct world *world = host->world;
+    int index = arbiter_host_cluster(world, actions_bytes(&host->actions, action->name), action->name.size);
+    struct outcome outcome = roll_outcome(world, &host->disk_faults);
+
+    assert(index >= 0);
+    file_assign(&host->saving[index], actions_bytes(&host->actions, action->data), action->data.size);
+    if (outcome.is_early) {
+        finish_save(host, (unsigned)index);
+    }
+    schedule_add(&world->schedule, outcome.answer_ms, on_saved, host, action->cluster_id, action->generation,
+                 (uint64_t)host->life << 8 | (uint64_t)index << 1 | outcome.ok);
+}
+
+void disk_restore(struct arbiter_host *host)
+{
+    for (unsigned i = 0; i < host->world->cluster_count && host->arbiter != NULL; i++) {
+        const struct sim_file *file = &host->durable[i];
+        struct grant_record record;
+        struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
+
+        grant_record_init(&record);
+        if (file->size > 0 && grant_record_decode(&record, file->bytes, file->size) == Q_OK) {
+            NOTE(host->world, NULL, "c%u agreement %04x for %u s, extended lease of node %u", i,
+                 (unsigned)(record.agreement.id & 0xffff), record.agreement.seconds,
+                 record.extended_count > 0 ? record.extended[0].node_id : 0);
+            arbiter_host_step(host, &event, NULL);
+        }
+        grant_record_fini(&record);
+    }
+}
+
+void disk_fini(struct arbiter_host *host)
+{
+    for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
+        file_assign(&host->durable[i], NULL, 0);
+        file_assign(&host->saving[i], NULL, 0);
+        file_assign(&host->spare[i], NULL, 0);
+    }
+}
+
+void disk_lose(struct arbiter_host *host)
+{
+    NOTE(host->world, NULL, "the arbiter gets a new disk");
+    for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
+        file_assign(&host->durable[i], NULL, 0);
+    }
+}
+
+void disk_damage(struct arbiter_host *host)
+{
+    NOTE(host->world, NULL, "the arbiter's disk is damaged");
+    for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
+        struct sim_file *file = &host->durable[i];
+
+        if (file->size > 0) {
+            size_t at = prng_below(&host->world->prng, (uint32_t)file->size);
+
+            file->bytes[at] ^= (uint8_t)prng_between(&host->world->prng, 1, 255);
+        }
+    }
+}
+
+void disk_swap(struct arbiter_host *host)
+{
+    NOTE(host->world, NULL, "the arbiter's other host takes over");
+    for (unsigned i = 0; i < SIM_CLUSTERS_MAX; i++) {
+        struct sim_file file = host->durable[i];
+
+        host->durable[i] = host->spare[i];
+        host->spare[i] = file;
+    }
+}
+
+void disk_fill_spare(struct arbiter_host *host, const struct sim_cluster *cluster)
+{
+    uint32_t ids[] = {cluster->nodes[0].id, cluster->nodes[1].id};
+    const struct grant_record record = {.name = {(const uint8_t *)cluster->name, strlen(cluster->name)},
+                                        .agreement = {.id = UINT64_MAX,
+                                                      .seconds = AGENT_WITHOUT_ARBITER_DEFAULT_S,
+                                                      .lease_ms = 1000,
+                                                      .nodes = {ids, 2}}};
+    struct q_buf *bytes = &host->world->encoded;
+
+    q_buf_reset(bytes);
+    grant_record_encode(bytes, &record);
+    file_assign(&host->spare[cluster->index], q_buf_bytes(bytes), bytes->size);
+}
+
+/* ---- a node's ------------------------------------------------------------------------------------------ */
+
+static void finish_store(struct node *node)
+{
+    struct node_disk *disk = &node->disk;
+
+    disk->stored = disk->storing;
+    disk->damaged = false;
+    NOTE(node->world, node, "stores agreement %04x for %u s, promise %04x",
+         (unsigned)(disk->stored.agreement.id & 0xffff), disk->stored.agreement.seconds,
+         (unsigned)(disk->stored.promise & 0xffff));
+}
+
+/* a: epoch, b: success */
+static void on_stored(const struct occurrence *occurrence)
+{
+    struct node *node = occurrence->who;
+    struct device_event event = {.type = DEVICE_EV_STORED, .ok = occurrence->b != 0};
+
+    if (!node_deliverable(occurrence)) {
+        return;
+    }
+    if (event.ok) {
+        finish_store(node);
+    }
+    node_give(node, &event);
+}
+
+void disk_store(struct node *node, const struct agent_stored *stored)
+{
+    struct outcome outcome = roll_outcome(node->world, &node->disk.faults);
+
+    node->disk.storing = *stored;
+    if (outcome.is_early) {
+        finish_store(node);
+    }
+    schedule_add(&node->world->schedule, outcome.answer_ms, on_stored, node, node->device_epoch, outcome.ok,
+                 0);
+}
