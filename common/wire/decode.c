@@ -12,7 +12,7 @@
 /* The contents of one list of TLVs: the last value of each kind. Only values whose bit is in `present` are
  * set. */
 struct values {
-    uint32_t present;
+    uint64_t present;
     struct wire_bytes value[WIRE_SLOT_COUNT];
 };
 
@@ -241,6 +241,7 @@ static void fill_init(struct wire_init *out, const struct values *values)
     out->lease = lease(values);
     out->instance = number(values, WIRE_SLOT_INSTANCE);
     out->state = device_state(values);
+    out->node_name = view(values, WIRE_SLOT_NODE_NAME);
     out->supported_messages = view(values, WIRE_TLV_SUPPORTED_MESSAGES);
     out->supported_options = view(values, WIRE_TLV_SUPPORTED_OPTIONS);
 }
@@ -345,7 +346,7 @@ static void fill(struct wire_message *out, const struct values *values)
 /* Zeroes all fields but the array of nodes, whose 33 KB would cost more than decoding an echo. */
 static void clear(struct wire_message *out)
 {
-    enum { FIELDS_SIZE = 128 };
+    enum { FIELDS_SIZE = 144 };
 
     _Static_assert(sizeof(struct wire_init) <= FIELDS_SIZE, "INIT is not cleared");
     _Static_assert(sizeof(struct wire_init_reply) <= FIELDS_SIZE, "INIT_REPLY is not cleared");

@@ -154,6 +154,9 @@ static void append_init(struct q_buf *buf, const struct wire_init *init, uint32_
     case WIRE_SLOT_DEVICE_STATE:
         append_device_state(buf, &init->state);
         break;
+    case WIRE_SLOT_NODE_NAME:
+        q_buf_append(buf, init->node_name.data, init->node_name.size);
+        break;
     }
 }
 

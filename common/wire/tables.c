@@ -51,6 +51,7 @@ const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT] = {
     [WIRE_SLOT_DEVICE_STATE] = EXACT(25),
     [WIRE_SLOT_AGREEMENT] = EXACT(12),
     [WIRE_SLOT_EXTENDED] = EXACT(8),
+    [WIRE_SLOT_NODE_NAME] = {.length = WIRE_LENGTH_UP_TO, .size = WIRE_NODE_NAME_SIZE_MAX},
 };
 
 uint16_t wire_slot_tlv(uint32_t slot)
@@ -59,7 +60,8 @@ uint16_t wire_slot_tlv(uint32_t slot)
         [WIRE_SLOT_LEASE] = WIRE_TLV_LEASE,         [WIRE_SLOT_REASON] = WIRE_TLV_REASON,
         [WIRE_SLOT_INSTANCE] = WIRE_TLV_INSTANCE,   [WIRE_SLOT_GROUP] = WIRE_TLV_GROUP,
         [WIRE_SLOT_CAN_WAIT] = WIRE_TLV_CAN_WAIT,   [WIRE_SLOT_DEVICE_STATE] = WIRE_TLV_DEVICE_STATE,
-        [WIRE_SLOT_AGREEMENT] = WIRE_TLV_AGREEMENT, [WIRE_SLOT_EXTENDED] = WIRE_TLV_EXTENDED};
+        [WIRE_SLOT_AGREEMENT] = WIRE_TLV_AGREEMENT, [WIRE_SLOT_EXTENDED] = WIRE_TLV_EXTENDED,
+        [WIRE_SLOT_NODE_NAME] = WIRE_TLV_NODE_NAME};
 
     return slot < WIRE_TLV_COUNT ? (uint16_t)slot : extensions[slot];
 }
@@ -73,7 +75,8 @@ const uint8_t wire_tlv_order[WIRE_TYPE_COUNT][WIRE_ORDER_MAX] = {
     [WIRE_STARTTLS] = {SEQ, END},
     [WIRE_INIT] = {SEQ, WIRE_TLV_SUPPORTED_MESSAGES, WIRE_TLV_SUPPORTED_OPTIONS, WIRE_TLV_NODE_ID,
                    WIRE_TLV_DECISION_ALGORITHM, WIRE_TLV_HEARTBEAT_INTERVAL, WIRE_TLV_TIE_BREAKER,
-                   WIRE_TLV_RING_ID, WIRE_SLOT_LEASE, WIRE_SLOT_INSTANCE, WIRE_SLOT_DEVICE_STATE, END},
+                   WIRE_TLV_RING_ID, WIRE_SLOT_LEASE, WIRE_SLOT_INSTANCE, WIRE_SLOT_DEVICE_STATE,
+                   WIRE_SLOT_NODE_NAME, END},
     [WIRE_INIT_REPLY] = {WIRE_TLV_REPLY_ERROR_CODE, WIRE_TLV_SUPPORTED_MESSAGES, WIRE_TLV_SUPPORTED_OPTIONS,
                          SEQ, WIRE_TLV_SERVER_MAXIMUM_REQUEST_SIZE, WIRE_TLV_SERVER_MAXIMUM_REPLY_SIZE,
                          WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS, WIRE_SLOT_LEASE, WIRE_SLOT_GROUP, END},
@@ -140,9 +143,9 @@ uint32_t wire_slot(uint16_t tlv)
     return WIRE_SLOT_NONE;
 }
 
-uint32_t wire_type_mask(enum wire_type type)
+uint64_t wire_type_mask(enum wire_type type)
 {
-    uint32_t mask = 0;
+    uint64_t mask = 0;
 
     for (const uint8_t *slot = wire_tlv_order[type]; *slot != END; slot++) {
         mask |= WIRE_HAS(*slot);

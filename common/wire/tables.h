@@ -22,7 +22,8 @@
 #define WIRE_SLOT_DEVICE_STATE 29
 #define WIRE_SLOT_AGREEMENT 30
 #define WIRE_SLOT_EXTENDED 31
-#define WIRE_SLOT_COUNT 32
+#define WIRE_SLOT_NODE_NAME 32
+#define WIRE_SLOT_COUNT 33
 #define WIRE_SLOT_NONE UINT32_MAX
 
 /* The flags of DEVICE_STATE. */
@@ -51,11 +52,11 @@ struct wire_tlv_rule {
 struct wire_required {
     enum wire_type type;
     int32_t when; /* only if the discriminator has this value; WIRE_ALWAYS */
-    uint32_t mask;
+    uint64_t mask;
 };
 #define WIRE_ALWAYS (-1)
 
-#define WIRE_ORDER_MAX 12 /* slots in the longest order, the end mark included */
+#define WIRE_ORDER_MAX 13 /* slots in the longest order, the end mark included */
 
 extern const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT];
 /* The TLVs a message type may carry, in the upstream programs' order, ended by WIRE_SLOT_COUNT. */
@@ -70,7 +71,7 @@ uint16_t wire_slot_tlv(uint32_t slot);
 uint32_t wire_slot(uint16_t tlv);
 
 /* The bits of all TLVs in a type's order. */
-uint32_t wire_type_mask(enum wire_type type);
+uint64_t wire_type_mask(enum wire_type type);
 
 /* Whether a TLV of the type's order is written: by its bit, but HEURISTICS of NODE_LIST by its field. */
 bool wire_is_written(const struct wire_message *message, uint32_t slot);

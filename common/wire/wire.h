@@ -20,6 +20,7 @@
 #define WIRE_SIZE_DEFAULT 32768   /* largest message, header included, unless configured otherwise */
 #define WIRE_NODES_MAX 2730       /* node infos in one message: what fits into WIRE_SIZE_DEFAULT */
 #define WIRE_REASON_SIZE_MAX 1024 /* bytes in a reason text (our extension) */
+#define WIRE_NODE_NAME_SIZE_MAX 255
 
 enum wire_type {
     WIRE_PREINIT = 0,
@@ -90,6 +91,8 @@ enum wire_tlv {
      *        that length. With NACK: the extended lease of another node is in the way for that long. Any
      *        other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
      *        request, for status only: the node would be granted this if it were left alone.
+     * NODE_NAME text, at most WIRE_NODE_NAME_SIZE_MAX bytes, in INIT, for status only: what corosync.conf calls
+     *        the node.
      */
     WIRE_TLV_LEASE = 0x5101,
     WIRE_TLV_REASON = 0x5102,
@@ -98,20 +101,22 @@ enum wire_tlv {
     WIRE_TLV_CAN_WAIT = 0x5105,
     WIRE_TLV_DEVICE_STATE = 0x5106,
     WIRE_TLV_AGREEMENT = 0x5107,
-    WIRE_TLV_EXTENDED = 0x5108
+    WIRE_TLV_EXTENDED = 0x5108,
+    WIRE_TLV_NODE_NAME = 0x5109
 };
 #define WIRE_TLV_COUNT 24 /* standard TLV types 0..23 */
 
 /* Bits of wire_message.present: 1 << type for the standard ones, then the extensions. */
-#define WIRE_HAS(tlv) (UINT32_C(1) << (tlv))
-#define WIRE_HAS_LEASE (UINT32_C(1) << 24)
-#define WIRE_HAS_REASON (UINT32_C(1) << 25)
-#define WIRE_HAS_INSTANCE (UINT32_C(1) << 26)
-#define WIRE_HAS_GROUP (UINT32_C(1) << 27)
-#define WIRE_HAS_CAN_WAIT (UINT32_C(1) << 28)
-#define WIRE_HAS_DEVICE_STATE (UINT32_C(1) << 29)
-#define WIRE_HAS_AGREEMENT (UINT32_C(1) << 30)
-#define WIRE_HAS_EXTENDED (UINT32_C(1) << 31)
+#define WIRE_HAS(tlv) (UINT64_C(1) << (tlv))
+#define WIRE_HAS_LEASE (UINT64_C(1) << 24)
+#define WIRE_HAS_REASON (UINT64_C(1) << 25)
+#define WIRE_HAS_INSTANCE (UINT64_C(1) << 26)
+#define WIRE_HAS_GROUP (UINT64_C(1) << 27)
+#define WIRE_HAS_CAN_WAIT (UINT64_C(1) << 28)
+#define WIRE_HAS_DEVICE_STATE (UINT64_C(1) << 29)
+#define WIRE_HAS_AGREEMENT (UINT64_C(1) << 30)
+#define WIRE_HAS_EXTENDED (UINT64_C(1) << 31)
+#define WIRE_HAS_NODE_NAME (UINT64_C(1) << 32)
 
 enum wire_tls_supported { WIRE_TLS_UNSUPPORTED = 0, WIRE_TLS_SUPPORTED = 1, WIRE_TLS_REQUIRED = 2 };
 enum wire_algorithm {
@@ -251,6 +256,7 @@ struct wire_init {
     struct wire_lease lease;        /* WIRE_HAS_LEASE */
     uint64_t instance;              /* WIRE_HAS_INSTANCE */
     struct wire_device_state state; /* WIRE_HAS_DEVICE_STATE */
+    struct wire_bytes node_name;    /* WIRE_HAS_NODE_NAME; any bytes */
     /* Arrays of u16, still encoded. Encoding a view with data == NULL and size > 0 sends all we know. */
     struct wire_bytes supported_messages;
     struct wire_bytes supported_options;
@@ -304,7 +310,7 @@ struct wire_heuristics_change {
  */
 struct wire_message {
     enum wire_type type;
-    uint32_t present;
+    uint64_t present;
     uint32_t seq; /* WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) */
     union {
         struct wire_preinit preinit;

@@ -75,6 +75,7 @@ enum agent_tls { AGENT_TLS_OFF, AGENT_TLS_ON, AGENT_TLS_REQUIRED };
 struct agent_config {
     const char *cluster_name;
     uint32_t node_id;
+    char node_name[WIRE_NODE_NAME_SIZE_MAX + 1]; /* for the arbiter's status; "": none */
     /* random, constant for the life of the process: tells our own reconnection from another device's */
     uint64_t instance;
     enum wire_algorithm algorithm;

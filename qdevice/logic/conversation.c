@@ -13,7 +13,7 @@
 static const struct wire_bytes all_we_know = {NULL, 1};
 
 /* A fresh message of that type with the next sequence number. */
-static struct wire_message *begin(struct agent *a, enum wire_type type, uint32_t present)
+static struct wire_message *begin(struct agent *a, enum wire_type type, uint64_t present)
 {
     struct wire_message *m = &a->message;
 
@@ -72,6 +72,10 @@ void conversation_send_init(struct agent *a)
     m->u.init.state.extended_s = a->now_ms < a->extended_until_ms ? a->extended_s : 0;
     m->u.init.instance = a->config.instance;
     m->u.init.node_id = a->config.node_id;
+    m->u.init.node_name =
+        (struct wire_bytes){(const uint8_t *)a->config.node_name, strlen(a->config.node_name)};
+    if (m->u.init.node_name.size > 0)
+        m->present |= WIRE_HAS_NODE_NAME;
     m->u.init.algorithm = a->config.algorithm;
     m->u.init.heartbeat_ms = a->config.timing.heartbeat_ms;
     m->u.init.tie_breaker = a->config.tie_breaker;
@@ -274,7 +278,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
 
 /* ---- lists ---- */
 
-static void send_node_list(struct agent *a, enum wire_node_list_type type, uint32_t present,
+static void send_node_list(struct agent *a, enum wire_node_list_type type, uint64_t present,
                            const struct wire_node_info *nodes, uint32_t count)
 {
     struct wire_message *m = begin(a, WIRE_NODE_LIST, present | WIRE_HAS(WIRE_TLV_NODE_LIST_TYPE));
@@ -302,7 +306,7 @@ static void send_config(struct agent *a, enum wire_node_list_type type)
 static void send_membership(struct agent *a)
 {
     struct wire_node_info *nodes = calloc(a->members.count > 0 ? a->members.count : 1, sizeof(*nodes));
-    uint32_t present = WIRE_HAS(WIRE_TLV_RING_ID);
+    uint64_t present = WIRE_HAS(WIRE_TLV_RING_ID);
 
     if (nodes == NULL) {
         a->out->failed = true;

@@ -331,6 +331,8 @@ static void read_identity(struct device_reading *r)
     if (!keys_number(r->keys, "runtime.votequorum.this_node_id", KEY_U32, &number) || number == 0)
         refuse(r, "runtime.votequorum.this_node_id is not set: is quorum.provider corosync_votequorum?");
     r->config->agent.node_id = (uint32_t)number;
+    snprintf(r->config->agent.node_name, sizeof(r->config->agent.node_name), "%s",
+             node_keys_name(r->keys, (uint32_t)number));
     if (name == NULL || *name == '\0') {
         refuse(r, "totem.cluster_name is not set: the arbiter identifies clusters by name");
         return;

@@ -116,6 +116,26 @@ enum q_err node_keys_parse(const struct keys *keys, struct wire_node_info **node
     return Q_OK;
 }
 
+const char *node_keys_name(const struct keys *keys, uint32_t id)
+{
+    const char *address = "";
+
+    for (size_t i = 0; i < keys->count; i++) {
+        const char *position, *name, *value;
+        size_t length;
+
+        position = position_of(keys->items[i].name, &length, &name);
+        if (position == NULL || !marks_node(name) || node_id(keys, position, length) != id)
+            continue;
+        value = keys_text(keys, keys->items[i].name);
+        if (value != NULL && strcmp(name, "name") == 0)
+            return value;
+        if (value != NULL)
+            address = value;
+    }
+    return address;
+}
+
 bool node_keys_find_unequal_votes(const struct keys *keys, struct node_votes *found)
 {
     for (size_t i = 0; i < keys->count; i++) {

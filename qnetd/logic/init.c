@@ -249,7 +249,7 @@ void init_remove_applicant(struct arbiter *a, struct session *session)
 /* ---- several arbiters ---- */
 
 struct held_init {
-    uint32_t present;
+    uint64_t present;
     uint32_t seq;
     struct wire_init init; /* without its views */
 };

@@ -116,7 +116,7 @@ static void send_message(struct agent_model *model, struct program *program)
     q_buf_fini(&bytes);
 }
 
-static void begin_message(enum wire_type type, uint32_t present)
+static void begin_message(enum wire_type type, uint64_t present)
 {
     memset(&message, 0, offsetof(struct wire_message, u) + 256);
     message.type = type;

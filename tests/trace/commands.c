@@ -16,7 +16,7 @@
 static bool run_cluster(struct world *world, struct script_line *line)
 {
     struct world_cluster *cluster = &world->clusters[world->cluster_count];
-    uint32_t present = 0;
+    uint64_t present = 0;
 
     if (line->word_count < 4 || world->cluster_count == WORLD_CLUSTERS_MAX) {
         return false;

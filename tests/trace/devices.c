@@ -51,7 +51,7 @@ static bool do_tls(const struct act *act)
     return true;
 }
 
-static bool leave_out(const char *name, uint32_t *present)
+static bool leave_out(const char *name, uint64_t *present)
 {
     static const struct {
         const char *name;
@@ -73,7 +73,7 @@ static bool leave_out(const char *name, uint32_t *present)
     return false;
 }
 
-bool read_init_word(const char *word, struct wire_init *init, uint32_t *present)
+bool read_init_word(const char *word, struct wire_init *init, uint64_t *present)
 {
     const char *value;
 

@@ -26,6 +26,6 @@ bool do_config(const struct act *act);
 bool do_membership(const struct act *act);
 
 /* One "key=value" of INIT; a lease is also noted in *present. */
-bool read_init_word(const char *word, struct wire_init *init, uint32_t *present);
+bool read_init_word(const char *word, struct wire_init *init, uint64_t *present);
 
 #endif

@@ -41,6 +41,9 @@ static bool expected_length(uint32_t slot, size_t size)
         slot == WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS) {
         return size % 2 == 0;
     }
+    if (slot == WIRE_SLOT_NODE_NAME) {
+        return size <= 255;
+    }
     return slot != WIRE_TLV_NODE_INFO && (slot != WIRE_SLOT_REASON || size <= 1024);
 }
 
@@ -238,7 +241,7 @@ static void a_tlv_of_another_type_leaves_no_trace(void **state)
 {
     (void)state;
     for (uint16_t type = 0; type < WIRE_TYPE_COUNT; type++) {
-        uint32_t mask = wire_type_mask((enum wire_type)type);
+        uint64_t mask = wire_type_mask((enum wire_type)type);
 
         for (uint32_t slot = 0; slot < WIRE_SLOT_COUNT; slot++) {
             message_begin(&bytes, type);
@@ -448,6 +451,21 @@ static void an_instance_goes_both_ways(void **state)
     q_buf_fini(&encoded);
 }
 
+static void a_node_name_goes_both_ways(void **state)
+{
+    static struct wire_message message = {.type = WIRE_INIT, .present = WIRE_HAS_NODE_NAME};
+
+    (void)state;
+    message.u.init.node_name = (struct wire_bytes){(const uint8_t *)"n1", 2};
+    wire_encode(&bytes, &message);
+    assert_int_equal(bytes.size, 12);
+    assert_memory_equal(q_buf_bytes(&bytes), "\0\3\0\0\0\6\x51\x09\0\2n1", 12);
+    assert_true(wire_decode(q_buf_bytes(&bytes), bytes.size, &decoded));
+    assert_true(decoded.present == WIRE_HAS_NODE_NAME);
+    assert_int_equal(decoded.u.init.node_name.size, 2);
+    assert_memory_equal(decoded.u.init.node_name.data, "n1", 2);
+}
+
 /* Encodes an ACK with a reason and returns the size of the reason that arrives. */
 static size_t reason_size_after(const char *text, size_t size)
 {
@@ -511,6 +529,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(node_infos_accumulate_in_order_up_to_the_limit, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_lease_goes_both_ways, set_up, tear_down),
         cmocka_unit_test_setup_teardown(an_instance_goes_both_ways, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_node_name_goes_both_ways, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_reason_is_cut_at_a_character, set_up, tear_down),
     };
 

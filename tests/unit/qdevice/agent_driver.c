@@ -274,7 +274,7 @@ const char *agent_driver_message(struct agent_driver *driver)
     return output;
 }
 
-static struct wire_message *begin(struct agent_driver *driver, enum wire_type type, uint32_t present)
+static struct wire_message *begin(struct agent_driver *driver, enum wire_type type, uint64_t present)
 {
     memset(&driver->message, 0, sizeof(driver->message));
     driver->message.type = type;

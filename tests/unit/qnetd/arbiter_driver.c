@@ -319,7 +319,7 @@ const char *driver_event(struct driver *driver, struct arbiter_event *event)
 
 /* ---- messages ---- */
 
-static struct wire_message *new_message(enum wire_type type, uint32_t present)
+static struct wire_message *new_message(enum wire_type type, uint64_t present)
 {
     struct wire_message *message = calloc(1, sizeof(*message));
 

@@ -299,7 +299,7 @@ static void messages_without_what_they_need_are_refused(void **state)
     static const struct {
         enum wire_type type;
         enum wire_node_list_type list_type;
-        uint32_t present;
+        uint64_t present;
     } cases[] = {
         {WIRE_NODE_LIST, 0, WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER)},
         {WIRE_NODE_LIST, 0, WIRE_HAS(WIRE_TLV_NODE_LIST_TYPE)},

@@ -61,7 +61,7 @@ static inline void append_valid_tlv(struct q_buf *buf, uint32_t slot)
 {
     static const uint8_t node_info[] = {0, WIRE_TLV_NODE_ID, 0, 4, 0, 0, 0, 7};
     const struct wire_tlv_rule *rule = &wire_tlv_rules[slot];
-    uint8_t value[16] = {0};
+    uint8_t value[32] = {0};
 
     if (slot == WIRE_TLV_NODE_INFO) {
         append_tlv(buf, WIRE_TLV_NODE_INFO, node_info, sizeof(node_info));

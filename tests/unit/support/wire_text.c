@@ -170,6 +170,9 @@ static void add_init_field(struct line *line, const struct wire_init *init, uint
     case WIRE_SLOT_DEVICE_STATE:
         add_device_state(line, &init->state);
         break;
+    case WIRE_SLOT_NODE_NAME:
+        line_add(line, " name=%.*s", (int)init->node_name.size, (const char *)init->node_name.data);
+        break;
     }
 }
 
