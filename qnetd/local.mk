@@ -75,6 +75,8 @@ libqnetd_a_SOURCES = \
 	qnetd/settings.h \
 	qnetd/state/durable_dir.c \
 	qnetd/state/durable_dir.h \
+	qnetd/state/roster.c \
+	qnetd/state/roster.h \
 	qnetd/state/state_dir.c \
 	qnetd/state/state_dir.h \
 	qnetd/state/state_marker.c \

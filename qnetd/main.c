@@ -27,6 +27,7 @@ struct daemon {
     struct revocation_watch revoked;
     struct state_dir state;
     struct durable_dir durable;
+    struct roster roster;
     struct server server;
     struct control_server *control;
     struct status_source status; /* for the control socket */
@@ -51,6 +52,7 @@ static void on_tick(void *data)
 {
     struct daemon *daemon = data;
 
+    server_tick(&daemon->server);
     if (++daemon->seconds % DAY_S == 0)
         identity_warn_of_expiry(&daemon->identity);
     if (daemon->seconds % (STATE_DIR_TOUCH_MS / 1000) != 0)
@@ -83,6 +85,7 @@ static void restore(struct daemon *daemon)
     struct arbiter_event event = {.type = ARBITER_EV_RESTORED};
 
     state_dir_restore(&daemon->state, on_restored_record, &daemon->server);
+    roster_restore(&daemon->roster);
     if (daemon->server.group != NULL)
         return;
     durable_dir_restore(&daemon->durable);
@@ -110,7 +113,9 @@ static enum q_err start_server(struct daemon *daemon, struct q_failure *why)
         return q_fail(why, Q_ERR_IO, "The kernel provides no random numbers");
     if (durable_dir_open(&daemon->durable, daemon->loop, daemon->settings->durable_dir, step, server) != Q_OK)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
+    roster_init(&daemon->roster, &daemon->durable, daemon->settings->etcd != NULL);
     server->durable = &daemon->durable;
+    server->roster = &daemon->roster;
     server->loop = daemon->loop;
     server->settings = daemon->settings;
     server->identity = &daemon->identity;
@@ -169,6 +174,7 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
                                             .identity = &daemon->identity,
                                             .state = &daemon->state,
                                             .durable = &daemon->durable,
+                                            .roster = &daemon->roster,
                                             .step = step,
                                             .step_context = &daemon->server,
                                             .decisions = &daemon->server.decisions,
@@ -216,6 +222,7 @@ static void stop(struct daemon *daemon)
     if (daemon->server.arbiter != NULL)
         server_fini(&daemon->server);
     arbiter_free(daemon->server.arbiter);
+    roster_fini(&daemon->roster);
     durable_dir_close(&daemon->durable);
     identity_close(&daemon->identity);
     pid_lock_remove(&daemon->lock, &lock_directory);

@@ -8,6 +8,7 @@
 
 #include "common/base/printable.h"
 #include "quorate/logic/screen.h"
+#include "quorate/logic/served.h"
 
 /* null for "". Names come from the configuration and may be any bytes. */
 static json_t *text(const char *bytes)
@@ -74,6 +75,30 @@ static json_t *arbiter(const struct device_facts *device)
                      "why", text(device->why), "without_arbiter", text(device->without_arbiter));
 }
 
+static json_t *time_or_null(int64_t time_s)
+{
+    return time_s != 0 ? q_json_time_s((time_t)time_s) : json_null();
+}
+
+static json_t *served_nodes(const struct cluster_facts *cluster)
+{
+    json_t *array = json_array();
+
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        const struct served_node *node = &cluster->nodes[i];
+
+        json_array_append_new(
+            array,
+            json_pack("{s:I, s:o, s:o, s:b, s:b, s:o, s:o, s:o, s:b, s:o}", "node_id", (json_int_t)node->id,
+                      "name", text(node->name), "address", text(node->address), "connected", node->connected,
+                      "vote", node->has_vote, "extended_lease", q_json_lease(node->extended_s), "partition",
+                      node->partition != 0 ? json_integer(node->partition) : json_null(), "last_contact",
+                      time_or_null(node->last_contact), "before_restart", node->before_restart,
+                      "certificate_expires", time_or_null(node->certificate_expires)));
+    }
+    return array;
+}
+
 /* Of the arbiter on this host; null where there is none. */
 static json_t *served_clusters(const struct arbiter_facts *arbiter)
 {
@@ -84,11 +109,15 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     array = json_array();
     for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
         const struct cluster_facts *one = &arbiter->clusters[i];
+        const struct served_node *last = one->state == CLUSTER_VANISHED ? served_last_heard(one) : NULL;
 
         json_array_append_new(
-            array, json_pack("{s:o, s:I, s:I, s:I, s:o}", "name", text(one->name), "configured_nodes",
-                             (json_int_t)one->configured, "connected_nodes", (json_int_t)one->connected,
-                             "nodes_with_vote", (json_int_t)one->voting, "decision", text(one->decision)));
+            array, json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:o, s:o}", "name", text(one->name), "state",
+                             served_state_names[one->state], "last_seen",
+                             time_or_null(last != NULL ? last->last_contact : 0), "configured_nodes",
+                             (json_int_t)one->node_count, "connected_nodes", (json_int_t)one->connected,
+                             "nodes_with_vote", (json_int_t)one->voting, "decision", text(one->decision),
+                             "nodes", served_nodes(one)));
     }
     return array;
 }
@@ -120,10 +149,11 @@ json_t *json_from(const struct facts *facts, const struct findings *findings)
 
     screen_summary(facts, summary, sizeof(summary));
     screen_outlook(facts, outlook, sizeof(outlook));
-    return json_pack("{s:i, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1, "time",
-                     q_json_time_s((time_t)facts->now), "summary", text(summary), "cluster",
-                     cluster(&facts->core), "arbiter", arbiter(&facts->device), "outlook", text(outlook),
-                     "served_clusters", served_clusters(&facts->arbiter), "findings", all_findings(findings));
+    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1, "host",
+                     text(facts->host), "version", PACKAGE_VERSION, "time", q_json_time_s((time_t)facts->now),
+                     "summary", text(summary), "cluster", cluster(&facts->core), "arbiter",
+                     arbiter(&facts->device), "outlook", text(outlook), "served_clusters",
+                     served_clusters(&facts->arbiter), "findings", all_findings(findings));
 }
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)

@@ -25,6 +25,8 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/outlook.h \
 	quorate/logic/screen.c \
 	quorate/logic/screen.h \
+	quorate/logic/served.c \
+	quorate/logic/served.h \
 	quorate/logic/site.c \
 	quorate/logic/site.h \
 	quorate/logic/snapshot.c \

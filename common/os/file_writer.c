@@ -24,6 +24,7 @@ struct job {
     STAILQ_ENTRY(job) queue;
     struct file_writer_tag tag;
     char name[NAME_MAX + 1];
+    bool removes;
     size_t size;
     char bytes[];
 };
@@ -58,14 +59,19 @@ static int open_directory(const char *path)
     return fd;
 }
 
+static bool carry_out(const struct job *job, int directory_fd)
+{
+    if (job->removes)
+        return (unlinkat(directory_fd, job->name, 0) == 0 || errno == ENOENT) && fsync(directory_fd) == 0;
+    return file_replace_durably(directory_fd, job->name, TEMPORARY_NAME, job->bytes, job->size);
+}
+
 static void *write_job(void *data)
 {
     struct file_writer *writer = data;
-    const struct job *job = writer->job;
     int fd = open_directory(writer->directory);
 
-    writer->error =
-        fd >= 0 && file_replace_durably(fd, job->name, TEMPORARY_NAME, job->bytes, job->size) ? 0 : errno;
+    writer->error = fd >= 0 && carry_out(writer->job, fd) ? 0 : errno;
     if (fd >= 0)
         close(fd);
     (void)eventfd_write(writer->done_fd, 1);
@@ -141,7 +147,9 @@ bool file_writer_replace(struct file_writer *writer, const char *name, const voi
     job->tag = tag;
     snprintf(job->name, sizeof(job->name), "%s", name);
     job->size = size;
-    memcpy(job->bytes, bytes, size);
+    job->removes = bytes == NULL;
+    if (!job->removes)
+        memcpy(job->bytes, bytes, size);
     STAILQ_INSERT_TAIL(&writer->queue, job, queue);
     start_next(writer);
     return true;

@@ -30,7 +30,10 @@ typedef void (*file_writer_done_fn)(void *context, struct file_writer_tag tag, i
 struct file_writer *file_writer_new(qb_loop_t *loop, const char *directory, file_writer_done_fn done,
                                     void *context);
 
-/* Copies its arguments and queues the write. False without memory: `done` will not be called. */
+/*
+ * Copies its arguments and queues the write. If `bytes` is NULL, the file is removed instead. False without
+ * memory: `done` will not be called.
+ */
 bool file_writer_replace(struct file_writer *writer, const char *name, const void *bytes, size_t size,
                          struct file_writer_tag tag);
 

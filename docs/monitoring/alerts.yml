@@ -51,6 +51,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "corosync-qnetd is not running on {{ $labels.instance }}, or does not answer: its clusters have no third vote"
+      - alert: ClusterHasVanished
+        expr: quorate_arbiter_cluster_last_seen_timestamp_seconds
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node of {{ $labels.cluster }} has been connected to the arbiter on {{ $labels.instance }} since {{ $value | humanizeTimestamp }}"
+      - alert: ClustersAreSplit
+        expr: quorate_arbiter_clusters{state="split"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} clusters of the arbiter on {{ $labels.instance }} are split"
       - alert: ClustersWithoutArbitersVote
         expr: quorate_arbiter_clusters{state="without_vote"} > 0
         for: 2m

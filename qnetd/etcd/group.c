@@ -21,11 +21,13 @@
 #define VIEW_INTERVAL_MS 1000
 #define BATCH_BYTES (256u << 10) /* of records; etcd accepts requests of 1.5 MiB */
 
-/* An OWNER_ACT_WRITE or OWNER_ACT_EVICT that waits to be sent in a batch, or for etcd's answer. */
+#define QUESTIONS_MAX (4 * ETCD_TXN_BATCH_MAX)
+
+/* An OWNER_ACT_WRITE, an OWNER_ACT_EVICT or a question. It waits to be sent in a batch, or for the answer. */
 struct write {
     STAILQ_ENTRY(write) link;
     json_t *txn; /* NULL once it is sent */
-    bool is_eviction;
+    enum { WRITE_RECORD, WRITE_EVICTION, WRITE_QUESTION } kind;
     size_t record_size;
     size_t name_size;
     uint8_t name[];
@@ -41,6 +43,7 @@ struct etcd_group {
     STAILQ_HEAD(, write) writes; /* oldest first */
     size_t writes_sent;          /* how many of `writes` are in the batch in flight */
     bool writes_paused;          /* a write has failed; resume after the next successful keep-alive */
+    size_t questions;            /* in `writes` */
     struct rate_limit batches;
 
     uint64_t failing_since_ms[ETCD_LANE_COUNT]; /* 0: the newest request of that lane was answered */
@@ -143,9 +146,9 @@ static void queue_write(struct etcd_group *group, const struct owner_action *act
     struct write *write = malloc(sizeof(*write) + action->name.size);
 
     require(write != NULL);
-    write->is_eviction = action->type == OWNER_ACT_EVICT;
-    write->txn = write->is_eviction ? etcd_txn_evict(prefix, action->absent, action->revision)
-                                    : etcd_txn_write(prefix, group->view.id, action, list);
+    write->kind = action->type == OWNER_ACT_EVICT ? WRITE_EVICTION : WRITE_RECORD;
+    write->txn = write->kind == WRITE_EVICTION ? etcd_txn_evict(prefix, action->absent, action->revision)
+                                               : etcd_txn_write(prefix, group->view.id, action, list);
     write->record_size = action->record.size;
     write->name_size = action->name.size;
     if (write->name_size > 0)
@@ -157,9 +160,19 @@ static struct write *take_write(struct etcd_group *group)
 {
     struct write *write = STAILQ_FIRST(&group->writes);
 
-    if (write != NULL)
-        STAILQ_REMOVE_HEAD(&group->writes, link);
+    if (write == NULL)
+        return NULL;
+    STAILQ_REMOVE_HEAD(&group->writes, link);
+    group->questions -= write->kind == WRITE_QUESTION;
     return write;
+}
+
+static bool is_another_arbiter(const struct etcd_group *group, uint64_t id)
+{
+    for (size_t i = 0; i < group->view.arbiter_count; i++)
+        if (group->view.arbiters[i].id == id)
+            return id != group->view.id;
+    return false;
 }
 
 static void on_written(void *data, const json_t *answer, const char *error)
@@ -178,12 +191,15 @@ static void on_written(void *data, const json_t *answer, const char *error)
         struct owner_event event = etcd_txn_written(answer, i, &value);
 
         event.name = (struct wire_bytes){write->name, write->name_size};
-        if (!write->is_eviction && event.answer == OWNER_UNANSWERED) {
+        if (write->kind == WRITE_RECORD && event.answer == OWNER_UNANSWERED) {
             printable_text(write->name, write->name_size, unreadable + used, sizeof(unreadable) - used);
             group->writes_paused = true;
         }
-        if (!write->is_eviction)
+        if (write->kind == WRITE_RECORD)
             step(group, &event);
+        if (write->kind == WRITE_QUESTION && event.answer == OWNER_REFUSED)
+            group->callbacks.on_owner(group->callbacks.data, event.name,
+                                      is_another_arbiter(group, event.owner));
         free(write);
     }
     q_buf_fini(&value);
@@ -355,6 +371,25 @@ void group_carry_out(struct etcd_group *group, const struct arbiter_action *acti
     };
 
     step(group, &event);
+}
+
+bool group_can_ask_owner(const struct etcd_group *group)
+{
+    return group->questions < QUESTIONS_MAX && group->group_id != 0;
+}
+
+/* The question leaves with the next step, which each keep-alive causes. */
+void group_ask_owner(struct etcd_group *group, struct wire_bytes name)
+{
+    struct write *write = malloc(sizeof(*write) + name.size);
+
+    require(write != NULL);
+    *write = (struct write){.txn = etcd_txn_read(group->settings->etcd_prefix, name),
+                            .kind = WRITE_QUESTION,
+                            .name_size = name.size};
+    memcpy(write->name, name.data, name.size);
+    STAILQ_INSERT_TAIL(&group->writes, write, link);
+    group->questions++;
 }
 
 uint64_t group_next_keepalive(const struct etcd_group *group)

@@ -33,6 +33,8 @@ struct group_callbacks {
     void (*on_proven)(void *data, uint64_t keepalive);
     /* This arbiter has been evicted. It must close all connections and forget all clusters. */
     void (*on_evicted)(void *data);
+    /* Answers group_ask_owner(): whether another arbiter, which is alive, serves the cluster. */
+    void (*on_owner)(void *data, struct wire_bytes name, bool is_another);
     /* Returns the result of group_view_describe(). */
     char *(*describe)(void *data);
     void *data;
@@ -49,6 +51,13 @@ void group_close(struct etcd_group *group);
 /* Starts ARBITER_ACT_CLAIM, PERSIST or FORGET. The outcome arrives later, through on_event. */
 void group_carry_out(struct etcd_group *group, const struct arbiter_action *action,
                      const struct actions *list);
+
+/*
+ * For status only: asks etcd who serves a cluster. The answer, if there is one, arrives through on_owner.
+ * Questions share the queue of the writes, so ask only while group_can_ask_owner() allows it.
+ */
+bool group_can_ask_owner(const struct etcd_group *group);
+void group_ask_owner(struct etcd_group *group, struct wire_bytes name);
 
 /* The number of the keep-alive for which an answer that is decided now must wait. */
 uint64_t group_next_keepalive(const struct etcd_group *group);

@@ -113,6 +113,14 @@ json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_actio
                      put(json_incref(key), value), "failure", "request_range", "key", key);
 }
 
+json_t *etcd_txn_read(const char *prefix, struct wire_bytes name)
+{
+    json_t *key = encode(prefix, "/clusters/", name.data, name.size);
+
+    return json_pack("{s:[o], s:[{s:{s:o}}]}", "compare", modified_at(json_incref(key), INT64_MAX), "failure",
+                     "request_range", "key", key);
+}
+
 json_t *etcd_txn_evict(const char *prefix, uint64_t id, uint64_t revision)
 {
     json_t *conditions = json_array();

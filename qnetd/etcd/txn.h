@@ -25,6 +25,8 @@ json_t *etcd_txn_keepalive(const char *prefix, uint64_t id, uint64_t made, const
 /* OWNER_ACT_WRITE of the arbiter `id`; `list` holds the bytes of the action. */
 json_t *etcd_txn_write(const char *prefix, uint64_t id, const struct owner_action *action,
                        const struct actions *list);
+/* Reads a cluster's key. The answer looks like that to a write which was refused. */
+json_t *etcd_txn_read(const char *prefix, struct wire_bytes name);
 /* OWNER_ACT_EVICT; with revision 0, unconditionally. */
 json_t *etcd_txn_evict(const char *prefix, uint64_t id, uint64_t revision);
 /* One transaction of `count` others, which it takes over. Each succeeds or is refused on its own. */

@@ -5,8 +5,11 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "common/base/printable.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
+#include "common/tls/peer_names.h"
+#include "qnetd/logic/cluster.h"
 
 /* Precedes each message in connection->held. */
 struct held_header {
@@ -52,13 +55,68 @@ static void lose(struct server_actions *actions, struct connection *connection)
     queue_event(actions, &event);
 }
 
-/* ---- sending ------------------------------------------------------------------------------------------- */
+/* ---- the roster ---------------------------------------------------------------------------------------- */
 
 void server_actions_note_member(struct server_actions *actions, struct connection *connection)
 {
-    if (!connection->member && arbiter_member(actions->arbiter, connection->id, NULL) != NULL)
-        connection_set_member(actions->connections, connection);
+    const struct cluster *cluster;
+    const struct member *member =
+        connection->member ? NULL : arbiter_member(actions->arbiter, connection->id, &cluster);
+    const struct tls_peer_names *certificate;
+    struct roster_arrival arrival;
+
+    /* A connection can fail while its INIT is answered, before the arbiter learns of that. */
+    if (member == NULL || connection_table_get(actions->connections, connection->id) == NULL)
+        return;
+    connection_set_member(actions->connections, connection);
+    certificate = tls_channel_peer(&connection->stream.channel);
+    arrival = (struct roster_arrival){.cluster_name = cluster->name,
+                                      .node_id = member->node_id,
+                                      .name = connection->node_name,
+                                      .peer = connection->peer,
+                                      .is_verified = member->tls_cert_verified};
+    if (certificate != NULL) {
+        arrival.certificate_expires_s = certificate->not_after;
+        if (arrival.name == NULL)
+            arrival.name = certificate->node;
+    }
+    connection->roster_node = roster_join(actions->roster, &arrival);
+    free(connection->node_name);
+    connection->node_name = NULL;
 }
+
+void server_actions_note_name(struct connection *connection, const struct wire_message *message)
+{
+    struct wire_bytes name = message->u.init.node_name;
+
+    if (message->type == WIRE_INIT && !connection->member && name.size > 0 &&
+        printable_is_plain(name.data, name.size)) {
+        free(connection->node_name);
+        connection->node_name = strndup((const char *)name.data, name.size);
+    }
+}
+
+void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
+                               const struct wire_message *message)
+{
+    if (message->type == WIRE_NODE_LIST && connection->roster_node != NULL &&
+        (message->u.node_list.list_type == WIRE_LIST_INITIAL_CONFIG ||
+         message->u.node_list.list_type == WIRE_LIST_CHANGED_CONFIG))
+        roster_configure(actions->roster, actions->arbiter, connection->roster_node->cluster);
+}
+
+void server_actions_on_member_closed(void *context, struct connection *connection)
+{
+    struct server_actions *actions = context;
+    int64_t silent_ms = (int64_t)(clock_monotonic_ms() - connection->heard_ms);
+
+    if (connection->roster_node != NULL)
+        roster_leave(actions->roster, actions->arbiter, connection->roster_node,
+                     (clock_wall_ms() - silent_ms) / 1000);
+    connection->roster_node = NULL;
+}
+
+/* ---- sending ------------------------------------------------------------------------------------------- */
 
 /* Returns false if the connection was lost. */
 static bool send_now(struct server_actions *actions, struct connection *connection, const uint8_t *bytes,

@@ -20,6 +20,7 @@
 #include "qnetd/server/identity.h"
 #include "qnetd/server/note_log.h"
 #include "qnetd/state/durable_dir.h"
+#include "qnetd/state/roster.h"
 #include "qnetd/state/state_dir.h"
 
 struct server_actions {
@@ -31,6 +32,7 @@ struct server_actions {
     struct decisions *decisions;
     struct state_dir *state;
     struct durable_dir *durable;
+    struct roster *roster;
     struct etcd_group *group; /* NULL for a single arbiter, whose records go to `state` */
 
     struct arbiter_event *events; /* outcomes, oldest first */
@@ -51,7 +53,15 @@ void server_actions_release(struct server_actions *actions, uint64_t keepalive);
 /* Takes the oldest queued event. Returns false if there is none. */
 bool server_actions_take_event(struct server_actions *actions, struct arbiter_event *event);
 
-/* Marks the connection as a member's if the arbiter has accepted its INIT. */
+/* Marks the connection as a member's, and enters the node in the roster, if the arbiter has accepted its INIT. */
 void server_actions_note_member(struct server_actions *actions, struct connection *connection);
+
+/* These take what the roster needs from a valid message: the first before the arbiter's step, the second after. */
+void server_actions_note_name(struct connection *connection, const struct wire_message *message);
+void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
+                               const struct wire_message *message);
+
+/* For connection_table.on_member_closed; the context is the struct server_actions. */
+void server_actions_on_member_closed(void *context, struct connection *connection);
 
 #endif

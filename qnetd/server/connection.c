@@ -64,6 +64,7 @@ void connection_table_free_closed(struct connection_table *table)
         table->closed = connection->closed_next;
         message_stream_fini(&connection->stream);
         q_buf_fini(&connection->held);
+        free(connection->node_name);
         free(connection);
         table->freed_count++;
     }
@@ -114,6 +115,8 @@ void connection_close(struct connection_table *table, struct connection *connect
     connection_set_phase(table, connection, CONNECTION_TALKING); /* the phase that is not counted */
     connection->closed_next = table->closed;
     table->closed = connection;
+    if (connection->member && table->on_member_closed != NULL)
+        table->on_member_closed(table->context, connection);
 }
 
 void connection_set_phase(struct connection_table *table, struct connection *connection,

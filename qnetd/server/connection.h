@@ -46,6 +46,11 @@ struct connection {
     char peer[LISTENER_PEER_SIZE];
     uint32_t origin; /* see listener_peer */
 
+    /* For the roster. */
+    char *node_name;                 /* as its INIT said, printable, until it is a member; NULL: none */
+    uint64_t heard_ms;               /* its last complete message */
+    struct roster_node *roster_node; /* NULL until it is a member */
+
     /* In a group of arbiters, answers are held back (actions.h). */
     bool needs_proof;    /* true from INIT_REPLY on */
     uint32_t held_count; /* messages in `held`; they are discarded if the connection closes */
@@ -72,6 +77,10 @@ struct connection_table {
     uint32_t handshake_count;
     uint32_t hangup_count;                               /* in CONNECTION_HUNG_UP */
     uint32_t unauthenticated[CONNECTION_ORIGIN_BUCKETS]; /* their number, by origin */
+
+    /* Optional: called when a member's connection has been closed. */
+    void (*on_member_closed)(void *context, struct connection *connection);
+    void *context;
 
     struct connection *closed; /* not freed yet */
     uint32_t freed_count;      /* the owner may reset it */

@@ -200,7 +200,12 @@ static void on_frame(struct server *server, struct connection *connection, enum 
         event.u.message.raw = (struct wire_bytes){bytes->bytes, bytes->size};
         connection->can_wait |= (server->message.present & WIRE_HAS_CAN_WAIT) != 0;
     }
+    connection->heard_ms = clock_monotonic_ms();
+    if (event.type == ARBITER_EV_MESSAGE)
+        server_actions_note_name(connection, &server->message);
     server_step(server, &event);
+    if (event.type == ARBITER_EV_MESSAGE)
+        server_actions_note_nodes(&server->actions, connection, &server->message);
     server_actions_note_member(&server->actions, connection);
 }
 
@@ -628,6 +633,13 @@ static void on_group_evicted(void *data)
     arbiter_reset(server->arbiter);
 }
 
+static void on_group_owner(void *data, struct wire_bytes name, bool is_another)
+{
+    struct server *server = data;
+
+    roster_on_answer(server->roster, name, is_another);
+}
+
 static char *describe_for_group(void *data)
 {
     const struct server *server = data;
@@ -662,6 +674,7 @@ static enum q_err open_group(struct server *server, struct q_failure *why)
         .on_event = on_group_event,
         .on_proven = on_group_proven,
         .on_evicted = on_group_evicted,
+        .on_owner = on_group_owner,
         .describe = describe_for_group,
         .data = server,
     };
@@ -693,6 +706,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
         .decisions = &server->decisions,
         .state = server->state,
         .durable = server->durable,
+        .roster = server->roster,
     };
     actions_init(&server->action_list, sizeof(struct arbiter_action));
     note_log_init(&server->note_log);
@@ -700,6 +714,8 @@ enum q_err server_init(struct server *server, struct q_failure *why)
     if (connection_table_init(table, &limits) != Q_OK ||
         loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK)
         return q_fail(why, Q_ERR_IO, "Can't create epoll instances and a timer: %s", strerror(errno));
+    table->on_member_closed = server_actions_on_member_closed;
+    table->context = &server->actions;
     if (listener_open(settings, &server->listener_fd, why) != Q_OK)
         return Q_ERR_IO;
     if (epoll_ctl(table->members_epoll, EPOLL_CTL_ADD, server->listener_fd, &event) != 0 ||
@@ -710,6 +726,16 @@ enum q_err server_init(struct server *server, struct q_failure *why)
                          on_unauthenticated) != 0)
         return q_fail(why, Q_ERR_NO_MEMORY, "Can't register with the event loop");
     return settings->etcd != NULL ? open_group(server, why) : Q_OK;
+}
+
+void server_tick(struct server *server)
+{
+    const struct roster_cluster *absent;
+
+    roster_tick(server->roster);
+    while (server->group != NULL && group_can_ask_owner(server->group) &&
+           (absent = roster_next_to_ask(server->roster)) != NULL)
+        group_ask_owner(server->group, absent->name);
 }
 
 void server_tidy(struct server *server)
@@ -740,6 +766,7 @@ void server_fini(struct server *server)
         qb_loop_poll_del(server->loop, table->unauthenticated_epoll);
     if (table->queue_epoll >= 0)
         qb_loop_poll_del(server->loop, table->queue_epoll);
+    table->on_member_closed = NULL; /* the nodes have not left, so their files need not change */
     connection_table_fini(table);
     group_close(server->group);
     loop_timer_close(&server->timer);

@@ -50,6 +50,7 @@ struct server {
     const struct revocation_watch *revoked;
     struct state_dir *state;
     struct durable_dir *durable;
+    struct roster *roster;
 
     struct etcd_group *group; /* NULL for a single arbiter */
 
@@ -87,6 +88,9 @@ void server_step(struct server *server, struct arbiter_event *event);
 
 /* Disconnects the clients whose certificates are revoked. Call it when the list has changed. */
 void server_drop_revoked(struct server *server);
+
+/* Keeps the roster up to date. Call it every second. */
+void server_tick(struct server *server);
 
 /* Returns the memory of closed connections to the system. Call it every few seconds. */
 void server_tidy(struct server *server);

@@ -4,6 +4,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -24,7 +25,10 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
                  "Cannot write to %s: %s. Make it writable for this daemon's user, or set durable_dir",
                  dir->path, strerror(error));
     dir->error = error;
-    dir->on_event(dir->context, &event);
+    if (tag.id == 0) /* no cluster has this ID */
+        dir->on_written(dir->written_context, error);
+    else
+        dir->on_event(dir->context, &event);
 }
 
 enum q_err durable_dir_open(struct durable_dir *dir, qb_loop_t *loop, const char *path,
@@ -35,59 +39,94 @@ enum q_err durable_dir_open(struct durable_dir *dir, qb_loop_t *loop, const char
     return dir->writer != NULL ? Q_OK : Q_ERR_NO_MEMORY;
 }
 
-static void restore_file(struct durable_dir *dir, int directory_fd, const char *name)
+/* Returns what is wrong with the file; NULL: nothing. */
+static const char *read_file(int directory_fd, const char *name, durable_dir_file_fn on_file, void *context)
 {
     int fd = openat(directory_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    struct grant_record record;
-    struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
     const char *problem = NULL;
-    struct q_buf bytes;
+    struct q_buf bytes = {0};
 
-    q_buf_init(&bytes);
-    grant_record_init(&record);
     if (fd < 0 || !file_read(fd, GRANT_RECORD_SIZE_MAX, &bytes))
         problem = strerror(errno);
-    else if (grant_record_decode(&record, q_buf_bytes(&bytes), bytes.size) != Q_OK)
+    else if (!on_file(context, &bytes))
         problem = "it is damaged";
-    if (problem == NULL)
-        dir->on_event(dir->context, &event);
-    else
-        log_line(
-            LOG_ERR,
-            "Cannot read %s/%s: %s. Until all nodes of that cluster have connected, a node that comes alone "
-            "may have to wait for the vote",
-            dir->path, name, problem);
-    grant_record_fini(&record);
     q_buf_fini(&bytes);
+    return problem;
 }
 
-void durable_dir_restore(struct durable_dir *dir)
+void durable_dir_read(struct durable_dir *dir, const char *prefix, durable_dir_file_fn on_file, void *context,
+                      const char *consequence)
 {
     DIR *stream = opendir(dir->path);
     const struct dirent *entry;
 
     if (stream == NULL) {
         if (errno != ENOENT)
-            log_line(LOG_ERR, "Cannot read %s: %s. A node that comes alone may have to wait for the vote",
-                     dir->path, strerror(errno));
+            log_line(LOG_ERR, "Cannot read %s: %s. %s", dir->path, strerror(errno), consequence);
         return;
     }
-    while ((entry = readdir(stream)) != NULL)
-        if (strncmp(entry->d_name, RECORD_PREFIX, strlen(RECORD_PREFIX)) == 0)
-            restore_file(dir, dirfd(stream), entry->d_name);
+    while ((entry = readdir(stream)) != NULL) {
+        const char *problem = strncmp(entry->d_name, prefix, strlen(prefix)) == 0
+                                  ? read_file(dirfd(stream), entry->d_name, on_file, context)
+                                  : NULL;
+
+        if (problem != NULL)
+            log_line(LOG_ERR, "Cannot read %s/%s: %s. %s", dir->path, entry->d_name, problem, consequence);
+    }
     closedir(stream);
+}
+
+static bool restore_record(void *context, const struct q_buf *bytes)
+{
+    struct durable_dir *dir = context;
+    struct grant_record record;
+    struct arbiter_event event = {.type = ARBITER_EV_RESTORE, .u.record = &record};
+    bool is_valid;
+
+    grant_record_init(&record);
+    is_valid = grant_record_decode(&record, q_buf_bytes(bytes), bytes->size) == Q_OK;
+    if (is_valid)
+        dir->on_event(dir->context, &event);
+    grant_record_fini(&record);
+    return is_valid;
+}
+
+void durable_dir_restore(struct durable_dir *dir)
+{
+    durable_dir_read(dir, RECORD_PREFIX, restore_record, dir,
+                     "Until all nodes of a cluster have connected, a node that comes alone may have to wait "
+                     "for the vote");
+}
+
+static bool replace(struct durable_dir *dir, const char *prefix, struct wire_bytes cluster_name,
+                    const void *bytes, size_t size, struct file_writer_tag tag)
+{
+    char encoded[GRANT_RECORD_FILE_NAME_SIZE], name[NAME_MAX + 1];
+
+    grant_record_file_name(cluster_name, encoded);
+    snprintf(name, sizeof(name), "%s%s", prefix, encoded);
+    return file_writer_replace(dir->writer, name, bytes, size, tag);
 }
 
 bool durable_dir_save(struct durable_dir *dir, const struct actions *list,
                       const struct arbiter_action *action)
 {
-    char encoded[GRANT_RECORD_FILE_NAME_SIZE], name[sizeof(RECORD_PREFIX) + GRANT_RECORD_FILE_NAME_SIZE];
+    return replace(dir, RECORD_PREFIX,
+                   (struct wire_bytes){actions_bytes(list, action->name), action->name.size},
+                   actions_bytes(list, action->data), action->data.size,
+                   (struct file_writer_tag){action->cluster_id, action->generation});
+}
 
-    grant_record_file_name((struct wire_bytes){actions_bytes(list, action->name), action->name.size},
-                           encoded);
-    snprintf(name, sizeof(name), RECORD_PREFIX "%s", encoded);
-    return file_writer_replace(dir->writer, name, actions_bytes(list, action->data), action->data.size,
-                               (struct file_writer_tag){action->cluster_id, action->generation});
+bool durable_dir_write(struct durable_dir *dir, const char *prefix, struct wire_bytes cluster_name,
+                       const void *bytes, size_t size)
+{
+    return replace(dir, prefix, cluster_name, bytes, size, (struct file_writer_tag){0});
+}
+
+void durable_dir_on_written(struct durable_dir *dir, durable_dir_written_fn on_result, void *context)
+{
+    dir->on_written = on_result;
+    dir->written_context = context;
 }
 
 void durable_dir_close(struct durable_dir *dir)

@@ -2,7 +2,7 @@
 /*
  * The records that survive a reboot (qnetd/logic/durable.c): one file per cluster, read once at the start and
  * written in the background. A lost or damaged file is safe, because the nodes then come with an agreement
- * that the arbiter does not know.
+ * that the arbiter does not know. The roster (roster.h) keeps its files here too.
  */
 #ifndef QUORATE_QNETD_STATE_DURABLE_DIR_H
 #define QUORATE_QNETD_STATE_DURABLE_DIR_H
@@ -19,11 +19,18 @@
 /* Receives ARBITER_EV_RESTORE and ARBITER_EV_SAVED. */
 typedef void (*durable_dir_event_fn)(void *context, struct arbiter_event *event);
 
+/* Receives the result of durable_dir_write(): 0 or an errno value. */
+typedef void (*durable_dir_written_fn)(void *context, int error);
+/* Receives the contents of a file. Returns false if they are damaged. */
+typedef bool (*durable_dir_file_fn)(void *context, const struct q_buf *bytes);
+
 struct durable_dir {
     const char *path; /* borrowed */
     struct file_writer *writer;
     durable_dir_event_fn on_event;
     void *context;
+    durable_dir_written_fn on_written;
+    void *written_context;
     int error; /* errno value of the newest write; 0: it succeeded, or there was none */
 };
 
@@ -37,6 +44,15 @@ void durable_dir_restore(struct durable_dir *dir);
 /* Carries out ARBITER_ACT_SAVE. The event follows from the loop. False without memory. */
 bool durable_dir_save(struct durable_dir *dir, const struct actions *list,
                       const struct arbiter_action *action);
+
+/* Reads every file with this prefix. One that cannot be read is logged, with the `consequence`. Blocks. */
+void durable_dir_read(struct durable_dir *dir, const char *prefix, durable_dir_file_fn on_file, void *context,
+                      const char *consequence);
+
+/* Replaces the cluster's file with this prefix, or removes it if `bytes` is NULL. False without memory. */
+bool durable_dir_write(struct durable_dir *dir, const char *prefix, struct wire_bytes cluster_name,
+                       const void *bytes, size_t size);
+void durable_dir_on_written(struct durable_dir *dir, durable_dir_written_fn on_written, void *context);
 
 /* Also allowed on a zeroed struct. */
 void durable_dir_close(struct durable_dir *dir);

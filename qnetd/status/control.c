@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/text.h"
+#include "common/log/log.h"
 #include "common/os/clock.h"
 
 static const struct status_source *status_now(void *context)
@@ -141,6 +142,33 @@ static void on_confirm_off(void *context, const struct control_request *request,
     text_append(&reply->body, "The vote of node %u has ended.\n", event.u.node_off.node_id);
 }
 
+static void on_forget(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    const struct status_source *source = context;
+    struct wire_bytes name = read_filter(request).cluster_name;
+    struct roster_cluster *cluster = name.data != NULL ? roster_find(source->roster, name) : NULL;
+
+    if (cluster == NULL)
+        reply->error =
+            "This arbiter does not remember a cluster of that name. Run quorate to see its clusters";
+    else if (cluster->connections > 0)
+        reply->error = "Nodes of that cluster are connected. Remove the quorum device from the cluster first";
+    if (reply->error != NULL)
+        return;
+    /* The name is printable, or the cluster would not have been remembered. */
+    log_line(LOG_NOTICE, "Cluster %s was forgotten at the administrator's request", (const char *)name.data);
+    text_append(&reply->body,
+                "Cluster %s is forgotten. It will be listed again if one of its nodes connects.\n",
+                (const char *)name.data);
+    if (arbiter_find_cluster(source->arbiter, name) != NULL)
+        text_append(&reply->body, "A vote that one of its nodes may still hold stays in force.\n");
+    if (cluster->has_file && source->durable->error != 0)
+        text_append(&reply->body,
+                    "The arbiter cannot write to %s, so a restart may bring the cluster back.\n",
+                    source->durable->path);
+    roster_forget(source->roster, cluster);
+}
+
 enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct control_server **out,
                         struct q_failure *why)
 {
@@ -151,6 +179,7 @@ enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct co
         {"decisions", on_decisions, "Can't get QNetd decisions"},
         {"history", on_history, "Can't get what the nodes reported"},
         {"confirm-off", on_confirm_off, "Can't end the vote"},
+        {"forget", on_forget, "Can't forget the cluster"},
         {"shutdown", control_on_shutdown, "Can't shut down"},
     };
     struct control_server_config config = {

@@ -339,65 +339,97 @@ static json_t *cluster_value(const struct status_source *source, const struct cl
                                   partitions_value(cluster), "nodes", nodes));
 }
 
-typedef json_t *value_function(const struct status_source *source, const struct cluster *cluster);
-
-static void write_page(const struct status_source *source, uint64_t offset, uint64_t limit,
-                       value_function *value, struct q_buf *out)
+static void write_page(const struct status_source *source, json_t *clusters, bool has_more, uint64_t next,
+                       struct q_buf *out)
 {
-    const struct cluster *cluster = arbiter_first_cluster(source->arbiter);
-    json_t *clusters = json_array();
-    uint64_t index = 0;
-
-    for (; cluster != NULL && index < offset; index++)
-        cluster = arbiter_next_cluster(cluster);
-    for (; cluster != NULL && index - offset < limit; index++) {
-        q_json_append(&clusters, value(source, cluster));
-        cluster = arbiter_next_cluster(cluster);
-    }
     q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next",
-                                                  cluster == NULL ? json_null() : number(index))),
+                                                  has_more ? number(next) : json_null())),
                  JSON_COMPACT, out);
 }
 
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
                       uint64_t limit, struct q_buf *out)
 {
-    const struct cluster *cluster;
-    json_t *clusters;
+    const struct cluster *cluster = arbiter_first_cluster(source->arbiter);
+    json_t *clusters = json_array();
+    uint64_t index = 0;
 
-    if (cluster_name.data == NULL) {
-        write_page(source, offset, limit, cluster_value, out);
+    if (cluster_name.data != NULL) {
+        cluster = arbiter_find_cluster(source->arbiter, cluster_name);
+        if (cluster != NULL)
+            q_json_append(&clusters, cluster_value(source, cluster));
+        write_page(source, clusters, false, 0, out);
         return;
     }
-    clusters = json_array();
-    cluster = arbiter_find_cluster(source->arbiter, cluster_name);
-    if (cluster != NULL)
+    for (; cluster != NULL && index < offset; index++)
+        cluster = arbiter_next_cluster(cluster);
+    for (; cluster != NULL && index - offset < limit; index++) {
         q_json_append(&clusters, cluster_value(source, cluster));
-    q_json_write(with(new_root(source), json_pack("{s:o, s:o}", "clusters", clusters, "next", json_null())),
-                 JSON_COMPACT, out);
+        cluster = arbiter_next_cluster(cluster);
+    }
+    write_page(source, clusters, cluster != NULL, index, out);
 }
 
-static json_t *overview_value(const struct status_source *source, const struct cluster *cluster)
-{
-    uint32_t configured = 0, voting = 0;
+/* ---- overview ------------------------------------------------------------------------------------------ */
 
-    (void)source;
-    for (const struct member *m = cluster->members; m != NULL; m = m->next) {
-        voting += m->conn != 0 && m->grant.state != GRANT_NONE;
-        if (m->reported.config_node_count > configured)
-            configured = m->reported.config_node_count;
-    }
-    return json_pack(
-        "{s:o, s:o, s:o, s:o, s:o}", "name", name_value(cluster->name), "configured_nodes",
-        number(configured), "connected_nodes", number(cluster->connected_count), "nodes_with_vote",
-        number(voting), "decision",
-        text_or_null(cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason));
+/*
+ * The lowest node ID in the node's partition, by its own report or else by that of a node which sees it.
+ * 0: not known.
+ */
+static uint32_t partition_of(const struct cluster *cluster, const struct member *member, uint32_t node_id)
+{
+    if (member != NULL && member->reported.has_membership)
+        return node_set_lowest(&member->reported.membership);
+    for (member = cluster != NULL ? cluster->members : NULL; member != NULL; member = member->next)
+        if (node_set_has(&member->reported.membership, node_id))
+            return node_set_lowest(&member->reported.membership);
+    return 0;
+}
+
+/* `cluster` is NULL if the logic no longer knows it. */
+static json_t *overview_node(const struct status_source *source, const struct cluster *cluster,
+                             const struct roster_node *node)
+{
+    const struct member *member = cluster != NULL ? cluster_find_member(cluster, node->id) : NULL;
+    bool is_connected = member != NULL && member->conn != 0;
+    int64_t contact_s = is_connected ? status_wall_ms(source, member->heard_ms) / 1000 : node->last_seen_s;
+
+    return json_pack("{s:o, s:s, s:s, s:b, s:b, s:o, s:o, s:I, s:b, s:I}", "node_id", number(node->id),
+                     "name", node->name != NULL ? node->name : "", "address", node->address, "connected",
+                     is_connected, "vote", member != NULL && member->grant.state != GRANT_NONE,
+                     "extended_lease_s", number(member != NULL ? member->grant.extended_s : 0), "partition",
+                     number(partition_of(cluster, member, node->id)), "last_contact_s", (json_int_t)contact_s,
+                     "before_restart", !is_connected && node->is_before_restart, "certificate_expires_s",
+                     (json_int_t)node->certificate_expires_s);
+}
+
+static json_t *overview_value(const struct status_source *source, const struct roster_cluster *entry)
+{
+    const struct cluster *cluster = arbiter_find_cluster(source->arbiter, entry->name);
+    json_t *nodes = json_array();
+    const char *decision = NULL;
+
+    for (const struct roster_node *node = entry->nodes; node != NULL; node = node->next)
+        q_json_append(&nodes, overview_node(source, cluster, node));
+    if (cluster != NULL && entry->connections > 0)
+        decision = cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
+    return json_pack("{s:o, s:o, s:o}", "name", name_value(entry->name), "decision", text_or_null(decision),
+                     "nodes", nodes);
 }
 
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out)
 {
-    write_page(source, offset, limit, overview_value, out);
+    const struct roster_cluster *entry = TAILQ_FIRST(&source->roster->clusters);
+    json_t *clusters = json_array();
+    uint64_t index = 0;
+
+    for (; entry != NULL && (index < offset || index - offset < limit); index++) {
+        if (index >= offset && (entry->connections > 0 || entry->is_vanished))
+            q_json_append(&clusters, overview_value(source, entry));
+        entry = TAILQ_NEXT(entry, all);
+    }
+    write_page(source, clusters, entry != NULL, index, out);
 }
 
 /* ---- decisions ----------------------------------------------------------------------------------------- */

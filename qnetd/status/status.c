@@ -178,7 +178,9 @@ void status_warnings(const struct status_source *source, struct status_warnings 
              state->path == NULL ? "" : state->path,
              state_dir_status(state) == STATE_DIR_OFF ? "cannot be used" : "cannot be written");
     if (source->durable != NULL && source->durable->error != 0)
-        warn(warnings, "Directory %s cannot be written (%s): no extended leases are offered",
+        warn(warnings,
+             "Directory %s cannot be written (%s): no extended leases are offered, and a restart forgets "
+             "which clusters have vanished",
              source->durable->path, strerror(source->durable->error));
     if (status_refusals(source, text) != NULL)
         warn(warnings, "%s", text);

@@ -19,6 +19,7 @@
 #include "qnetd/server/refusals.h"
 #include "qnetd/settings.h"
 #include "qnetd/state/durable_dir.h"
+#include "qnetd/state/roster.h"
 #include "qnetd/state/state_dir.h"
 
 /* Everything is borrowed. `identity` and `state` may be NULL in tests: then they are left out. */
@@ -32,7 +33,8 @@ struct status_source {
     const struct refusals *refusals; /* NULL in tests */
     const struct history *history;   /* NULL in tests */
     const struct group_view *group;  /* NULL: a single arbiter */
-    /* For the one command that changes something: hands an event to the arbiter. NULL in tests. */
+    struct roster *roster;           /* only the command forget changes it; NULL in tests */
+    /* For the command confirm-off: hands an event to the arbiter. NULL in tests. */
     void (*step)(void *context, struct arbiter_event *event);
     void *step_context;
     int64_t started_wall_ms;
@@ -51,7 +53,7 @@ void status_json(const struct status_source *source, struct q_buf *out);
  * begins. */
 void status_list_json(const struct status_source *source, struct wire_bytes cluster_name, uint64_t offset,
                       uint64_t limit, struct q_buf *out);
-/* The same with only a summary of each cluster, for arbiters that serve thousands. */
+/* The same for the roster: a summary of each cluster, including those that have vanished. */
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out);
 void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,

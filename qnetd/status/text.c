@@ -11,6 +11,8 @@
 #include "qnetd/logic/cluster.h"
 #include "qnetd/status/status.h"
 
+#define VANISHED_SHOWN_MAX 20
+
 /* ---- status -------------------------------------------------------------------------------------------- */
 
 static const char *tls_text(enum wire_tls_supported tls)
@@ -50,6 +52,29 @@ static void put_group(const struct group_view *group, struct q_buf *out)
         text_append(out, "Warning:\t\t\t%s\n", group->warning);
 }
 
+static void put_vanished(const struct roster *roster, struct q_buf *out)
+{
+    const struct roster_cluster *cluster;
+    char time_text[CLOCK_TEXT_SIZE];
+    unsigned count = 0;
+
+    if (roster == NULL)
+        return;
+    TAILQ_FOREACH(cluster, &roster->absent, absent)
+    {
+        const struct roster_node *last = roster_last_seen(cluster);
+
+        if (!cluster->is_vanished || count++ >= VANISHED_SHOWN_MAX)
+            continue;
+        clock_text_s((time_t)last->last_seen_s, time_text);
+        text_append(out, "Vanished cluster:\t\t%.*s, last seen %s%s\n", (int)cluster->name.size,
+                    (const char *)cluster->name.data, last->is_before_restart ? "before the restart at " : "",
+                    time_text);
+    }
+    if (count > VANISHED_SHOWN_MAX)
+        text_append(out, "More vanished clusters:\t\t%u\n", count - VANISHED_SHOWN_MAX);
+}
+
 static void put_own_lines(const struct status_source *source, struct q_buf *out)
 {
     char time_text[CLOCK_TEXT_SIZE];
@@ -65,6 +90,7 @@ static void put_own_lines(const struct status_source *source, struct q_buf *out)
             put_certificate(out, "CA:\t", &facts->ca[i]);
     }
     put_group(source->group, out);
+    put_vanished(source->roster, out);
     status_warnings(source, &found);
     for (unsigned i = 0; i < found.count; i++)
         text_append(out, "Warning:\t\t\t%s\n", found.texts[i]);

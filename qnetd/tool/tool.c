@@ -18,6 +18,7 @@ static const char help[] = USAGE
     "       " TOOL_PROGRAM
     " --decisions | --history | --watch[=SECONDS] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
     "       " TOOL_PROGRAM " -c cluster_name --confirm-off NODE_ID [--yes]\n"
+    "       " TOOL_PROGRAM " -c cluster_name --forget\n"
     "       " TOOL_PROGRAM " --what-if --nodes N [...]     (no daemon needed; --what-if --help)\n"
     "\n"
     "Shows and controls the running arbiter, corosync-qnetd.\n"
@@ -29,6 +30,7 @@ static const char help[] = USAGE
     "      --history           what the nodes reported recently, as a trace for debugging\n"
     "      --watch[=SECONDS]   refresh the screen and print decisions as they are made (default: 1)\n"
     "      --confirm-off=ID    this node is switched off: stop waiting for its vote to expire\n"
+    "      --forget            stop reporting that this cluster has vanished\n"
     "      --what-if           which partition survives: prints a table for a change request\n"
     "\n"
     "  -v, --verbose           more detail\n"
@@ -52,6 +54,8 @@ static const char *operation_word(int operation)
         return "status";
     if (operation == TOOL_HISTORY)
         return "history";
+    if (operation == TOOL_FORGET)
+        return "forget";
     return operation == TOOL_LIST ? "list" : "shutdown";
 }
 
@@ -85,6 +89,7 @@ int main(int argc, char **argv)
         {TOOL_LIST, "list", .select = &options.operation},
         {TOOL_DECISIONS, "decisions", .select = &options.operation},
         {TOOL_HISTORY, "history", .select = &options.operation},
+        {TOOL_FORGET, "forget", .select = &options.operation},
         {TOOL_WHAT_IF, "what-if", .select = &options.operation, .ends = true},
         {'c', "cluster", .text = &options.cluster},
         {0},
@@ -101,6 +106,11 @@ int main(int argc, char **argv)
         if (options.cluster != NULL)
             return (int)control_tool_confirm_off(&options);
         fprintf(stderr, TOOL_PROGRAM ": --confirm-off needs the cluster's name: add -c NAME\n");
+        return TOOL_EXIT_USAGE;
+    case TOOL_FORGET:
+        if (options.cluster != NULL)
+            return (int)run_text(&options);
+        fprintf(stderr, TOOL_PROGRAM ": --forget needs the cluster's name: add -c NAME\n");
         return TOOL_EXIT_USAGE;
     case TOOL_DECISIONS:
         return (int)tool_run_decisions(&options);

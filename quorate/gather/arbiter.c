@@ -8,18 +8,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <jansson.h>
 
 #include "certs/store/place.h"
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/control/json.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/served.h"
 
 #define ARBITER_SOCKET Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"
-#define PAGE_SIZE 1000 /* clusters per answer */
-#define PAGES_MAX 100  /* so that no arbiter can go on for ever */
+#define PAGE_SIZE 250                    /* clusters per answer */
+#define PAGES_MAX 400                    /* so that no arbiter can go on for ever */
+#define NODES_MAX 250000                 /* of all clusters, for the same reason */
+#define TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999 */
 #define DECISIONS_AT_START 10
 #define DECISIONS_MAX 10000    /* of one answer, the newest */
 #define DECISION_SIZE_MAX 8192 /* bytes of JSON; only a false arbiter sends more */
@@ -42,6 +47,29 @@ static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
     clusters[count] = (struct cluster_facts){0};
     arbiter->cluster_count++;
     return &clusters[count];
+}
+
+/* Finds or adds a node. The pointer is valid until the next call. NULL: no memory, or too many. */
+static struct served_node *get_node(struct arbiter_facts *arbiter, struct cluster_facts *cluster, uint32_t id)
+{
+    struct served_node *nodes = cluster->nodes;
+    size_t index;
+
+    ARRAY_BISECT(index, cluster->node_count, nodes[index].id < id);
+    if (index < cluster->node_count && nodes[index].id == id)
+        return &nodes[index];
+    if (arbiter->node_count == NODES_MAX || cluster->node_count == WIRE_NODES_MAX)
+        return NULL;
+    nodes = reallocarray(nodes, cluster->node_count + 1, sizeof(*nodes));
+    if (nodes == NULL)
+        return NULL;
+    memmove(&nodes[index + 1], &nodes[index], (cluster->node_count - index) * sizeof(*nodes));
+    nodes[index] = (struct served_node){.id = id};
+    snprintf(nodes[index].name, sizeof(nodes[index].name), "node %" PRIu32, id);
+    cluster->nodes = nodes;
+    cluster->node_count++;
+    arbiter->node_count++;
+    return &nodes[index];
 }
 
 /* ---- ours ---- */
@@ -75,13 +103,42 @@ static uint32_t count(const json_t *object, const char *key)
     return (uint32_t)json_integer_value(json_object_get(object, key));
 }
 
-static void read_cluster(const json_t *object, struct cluster_facts *cluster)
+/* 0 if it is not a plausible time. */
+static int64_t moment(const json_t *object, const char *key)
 {
+    json_int_t seconds = json_integer_value(json_object_get(object, key));
+
+    return seconds > 0 && seconds <= TIME_MAX_S ? seconds : 0;
+}
+
+static void read_node(const json_t *object, struct served_node *node)
+{
+    if (q_json_string(object, "name")[0] != '\0')
+        take_text(object, "name", node->name, sizeof(node->name));
+    take_text(object, "address", node->address, sizeof(node->address));
+    node->partition = count(object, "partition");
+    node->extended_s = count(object, "extended_lease_s");
+    node->connected = json_is_true(json_object_get(object, "connected"));
+    node->has_vote = json_is_true(json_object_get(object, "vote"));
+    node->before_restart = json_is_true(json_object_get(object, "before_restart"));
+    node->last_contact = moment(object, "last_contact_s");
+    node->certificate_expires = moment(object, "certificate_expires_s");
+}
+
+static void read_cluster(const json_t *object, struct cluster_facts *cluster, struct arbiter_facts *arbiter)
+{
+    size_t index;
+    json_t *one;
+
     take_text(object, "name", cluster->name, sizeof(cluster->name));
     take_text(object, "decision", cluster->decision, sizeof(cluster->decision));
-    cluster->configured = count(object, "configured_nodes");
-    cluster->connected = count(object, "connected_nodes");
-    cluster->voting = count(object, "nodes_with_vote");
+    json_array_foreach(json_object_get(object, "nodes"), index, one)
+    {
+        struct served_node *node = get_node(arbiter, cluster, count(one, "node_id"));
+
+        if (node != NULL)
+            read_node(one, node);
+    }
 }
 
 /* False: an answer is missing, and so are clusters. */
@@ -105,7 +162,7 @@ static bool read_clusters(uint64_t patience_ms, struct arbiter_facts *arbiter)
             struct cluster_facts *cluster = add_cluster(arbiter);
 
             if (cluster != NULL)
-                read_cluster(one, cluster);
+                read_cluster(one, cluster, arbiter);
         }
         next = json_object_get(page, "next");
         offset = json_is_integer(next) ? json_integer_value(next) : -1;
@@ -159,32 +216,96 @@ json_t *gather_decisions(const struct facts *facts)
 
 /* ---- upstream's ---- */
 
-/* The cluster's facts out of one line of the list; a line "Cluster" begins another. */
-static struct cluster_facts *read_line(const char *line, struct cluster_facts *cluster,
-                                       struct arbiter_facts *arbiter)
+/* Where the text of the list has got to. */
+struct reading {
+    struct arbiter_facts *arbiter;
+    struct cluster_facts *cluster;
+    uint32_t node_id; /* 0: before the cluster's first node */
+};
+
+/* What follows the label, if the line has this one; otherwise NULL. */
+static const char *after(const char *line, const char *label)
 {
-    uint32_t configured = 1;
+    line += strspn(line, " ");
+    if (strncmp(line, label, strlen(label)) != 0)
+        return NULL;
+    line += strlen(label);
+    return line + strspn(line, " \t");
+}
+
+/* The first number of a list such as "1, 2 (7), 3". Moves *list to the next one, or to NULL. */
+static uint32_t next_id(const char **list)
+{
+    uint32_t id = (uint32_t)strtoul(*list, NULL, 10);
+
+    *list = strchr(*list, ',');
+    if (*list != NULL)
+        ++*list;
+    return id;
+}
+
+/* A node's own report of its partition takes precedence over those of others. */
+static void read_membership(const struct reading *at, const char *list)
+{
+    uint32_t lowest = UINT32_MAX;
+
+    for (const char *rest = list; rest != NULL;) {
+        uint32_t id = next_id(&rest);
+
+        lowest = id < lowest ? id : lowest;
+    }
+    while (list != NULL) {
+        struct served_node *node = get_node(at->arbiter, at->cluster, next_id(&list));
+
+        if (node != NULL && (node->id == at->node_id || node->partition == 0))
+            node->partition = lowest;
+    }
+}
+
+static void read_node_line(const struct reading *at, const char *line)
+{
+    struct served_node *node = get_node(at->arbiter, at->cluster, at->node_id);
+    const char *value;
+
+    if (node == NULL)
+        return;
+    node->connected = true;
+    if ((value = after(line, "Client address:")) != NULL && strchr(value, ':') != NULL) {
+        const char *port = strrchr(value, ':'), *ipv4 = after(value, "::ffff:");
+
+        value = ipv4 != NULL && ipv4 < port ? ipv4 : value;
+        snprintf(node->address, sizeof(node->address), "%.*s", (int)(port - value), value);
+    } else if ((value = after(line, "Vote:")) != NULL) {
+        node->has_vote = strstr(value, "(ACK)") != NULL;
+    } else if ((value = after(line, "Membership node list:")) != NULL) {
+        read_membership(at, value);
+    } else {
+        for (value = after(line, "Configured node list:"); value != NULL;)
+            (void)get_node(at->arbiter, at->cluster, next_id(&value));
+    }
+}
+
+static void read_line(struct reading *at, const char *line)
+{
+    const char *id = after(line, "Node ID ");
 
     if (strncmp(line, "Cluster \"", 9) == 0) {
-        cluster = add_cluster(arbiter);
-        if (cluster != NULL)
-            snprintf(cluster->name, sizeof(cluster->name), "%.*s", (int)strlen(line + 9) - 2, line + 9);
-    } else if (cluster != NULL && strncmp(line, "    Node ID ", 12) == 0) {
-        cluster->connected++;
-    } else if (cluster != NULL && strstr(line, " Configured node list:") != NULL) {
-        for (const char *at = line; (at = strchr(at, ',')) != NULL; at++)
-            configured++;
-        cluster->configured = configured > cluster->configured ? configured : cluster->configured;
-    } else if (cluster != NULL && strstr(line, " Vote:") != NULL) {
-        cluster->voting += strstr(line, "(ACK)") != NULL;
+        at->cluster = add_cluster(at->arbiter);
+        at->node_id = 0;
+        if (at->cluster != NULL)
+            snprintf(at->cluster->name, sizeof(at->cluster->name), "%.*s", (int)strlen(line + 9) - 2,
+                     line + 9);
+    } else if (id != NULL) {
+        at->node_id = next_id(&id);
     }
-    return cluster;
+    if (at->cluster != NULL && at->node_id != 0)
+        read_node_line(at, line);
 }
 
 static void read_upstream(uint64_t patience_ms, struct arbiter_facts *arbiter)
 {
     static const char request[] = "list \n";
-    struct cluster_facts *cluster = NULL;
+    struct reading at = {.arbiter = arbiter};
     struct control_answer answer;
     char *rest = NULL;
 
@@ -197,12 +318,26 @@ static void read_upstream(uint64_t patience_ms, struct arbiter_facts *arbiter)
 
         printable_disarm(body, strlen(body), true);
         for (char *line = strtok_r(body, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest))
-            cluster = read_line(line, cluster, arbiter);
+            read_line(&at, line);
     }
     control_answer_fini(&answer);
 }
 
 /* ---- both ---- */
+
+static void note_last_seen(struct cluster_facts *cluster, int64_t now_s)
+{
+    const struct served_node *last = served_last_heard(cluster);
+    time_t then = last != NULL ? (time_t)last->last_contact : 0, now = (time_t)now_s;
+    struct tm day, today;
+
+    if (localtime_r(&then, &day) == NULL || localtime_r(&now, &today) == NULL)
+        return;
+    if (day.tm_year == today.tm_year && day.tm_yday == today.tm_yday)
+        strftime(cluster->last_seen, sizeof(cluster->last_seen), "%H:%M", &day);
+    else
+        strftime(cluster->last_seen, sizeof(cluster->last_seen), "%Y-%m-%d %H:%M", &day);
+}
 
 void gather_arbiter(struct facts *facts)
 {
@@ -227,10 +362,13 @@ void gather_arbiter(struct facts *facts)
                   sizeof(arbiter->etcd_problem));
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,
                   sizeof(arbiter->group_warning));
-        (void)read_clusters(facts->patience_ms, arbiter);
+        if (!read_clusters(facts->patience_ms, arbiter) && arbiter->state == SOURCE_ANSWERS)
+            arbiter->state = SOURCE_SILENT; /* a part of the list must not pass for all of it */
     } else if (arbiter->state == SOURCE_ANSWERS) {
         read_upstream(facts->patience_ms, arbiter);
     }
     json_decref(status);
-    facts_sort_clusters(arbiter);
+    served_assess(arbiter);
+    for (uint32_t i = 0; i < arbiter->in_state[CLUSTER_VANISHED]; i++)
+        note_last_seen(&arbiter->clusters[i], facts->now);
 }

@@ -249,6 +249,7 @@ const struct facts *gather(uint64_t patience_ms, enum gather_depth depth)
         return NULL;
     facts->now = time(NULL);
     facts->patience_ms = patience_ms;
+    (void)gethostname(facts->host, sizeof(facts->host) - 1);
     facts->certificate = certificate;
     facts->arbiter_certificate = arbiter_certificate;
     if ((certificate.known || arbiter_certificate.known) && facts->now - certificate_read < CERTIFICATE_S)
@@ -281,6 +282,8 @@ void gather_free(const struct facts *facts)
 {
     if (facts == NULL)
         return;
+    for (uint32_t i = 0; i < facts->arbiter.cluster_count; i++)
+        free(facts->arbiter.clusters[i].nodes);
     free(facts->arbiter.clusters);
     munmap((void *)(uintptr_t)facts, sizeof(*facts));
 }

@@ -36,8 +36,9 @@ check_function check_two_node_with_device, check_core, check_quorum, check_missi
 check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
     check_arbiter, check_neighbours;
 /* checks_arbiter.c */
-check_function check_arbiter_daemon, check_clusters_without_vote, check_clusters_partly,
-    check_arbiter_warnings, check_arbiter_etcd, check_arbiter_group;
+check_function check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
+    check_clusters_split, check_clusters_partly, check_arbiter_warnings, check_arbiter_etcd,
+    check_arbiter_group;
 /* checks_network.c */
 check_function check_half_deaf, check_link_unstable, check_loss, check_latency, check_packet_size,
     check_shared_interface, check_arbiter_network;

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The arbiter on this host, and the clusters that it serves. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "quorate/logic/checks.h"
-
-#define NAMED_MAX 5
+#include "quorate/logic/served.h"
 
 bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
 {
@@ -31,42 +31,80 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
     return true;
 }
 
-/* "alpha (1 of 2 nodes), beta (0 of 2 nodes) and 7 more" of the clusters in this state; false: there are
- * none. */
-static bool name_clusters(const struct arbiter_facts *arbiter, enum cluster_state state, struct finding *f)
+/* Describes the clusters in this state as the evidence, and returns how many there are. */
+static uint32_t find_clusters(const struct facts *facts, enum cluster_state state, struct finding *f)
 {
-    uint32_t count = 0;
+    served_describe_all(&facts->arbiter, state, f->evidence, sizeof(f->evidence));
+    return facts->arbiter.in_state[state];
+}
 
-    for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
-        const struct cluster_facts *cluster = &arbiter->clusters[i];
+/* Whether a shell takes the name as one word, as it is. */
+static bool is_plain_word(const char *name)
+{
+    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
 
-        if (facts_cluster_state(cluster) == state && count++ < NAMED_MAX)
-            SAY(f->evidence, "%s%s (%" PRIu32 " of %" PRIu32 " nodes connected)", count > 1 ? ", " : "",
-                cluster->name, cluster->connected, cluster->configured);
-    }
-    if (count > NAMED_MAX)
-        SAY(f->evidence, " and %" PRIu32 " more", count - NAMED_MAX);
-    if (count > 0)
-        SAY(f->evidence, ".");
-    return count > 0;
+    return name[0] != '\0' && name[strspn(name, plain)] == '\0';
+}
+
+bool check_clusters_vanished(const struct facts *facts, struct finding *f)
+{
+    uint32_t count = find_clusters(facts, CLUSTER_VANISHED, f);
+    const char *name;
+
+    if (count == 0)
+        return false;
+    name = facts->arbiter.clusters[0].name;
+    if (count == 1)
+        SAY(f->what, "Cluster %s has vanished: none of its nodes is connected to this arbiter.", name);
+    else
+        SAY(f->what, "%" PRIu32 " clusters have vanished: none of their nodes is connected to this arbiter.",
+            count);
+    SAY(f->remedy,
+        "Check that the nodes are switched on, and run quorate doctor on one of them. If a cluster no longer "
+        "uses this arbiter, run corosync-qnetd-tool -c %s --forget.",
+        count == 1 && is_plain_word(name) ? name : "NAME");
+    return true;
 }
 
 bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
 {
-    if (!name_clusters(&facts->arbiter, CLUSTER_WITHOUT_VOTE, f))
+    uint32_t count = find_clusters(facts, CLUSTER_WITHOUT_VOTE, f);
+
+    if (count == 0)
         return false;
-    SAY(f->what, "In some clusters, no node has this arbiter's vote.");
-    SAY(f->remedy, "corosync-qnetd-tool --decisions shows why. Then run quorate doctor on a node of each.");
+    SAY(f->what, "In %" PRIu32 " cluster%s, no connected node has this arbiter's vote.", count,
+        words_plural(count));
+    SAY(f->remedy, "corosync-qnetd-tool --decisions shows why. Then run quorate doctor on one of the nodes.");
+    return true;
+}
+
+bool check_clusters_split(const struct facts *facts, struct finding *f)
+{
+    uint32_t count = find_clusters(facts, CLUSTER_SPLIT, f);
+
+    if (count == 0)
+        return false;
+    if (count == 1)
+        SAY(f->what, "A cluster is split: its nodes reach this arbiter, but not each other.");
+    else
+        SAY(f->what, "%" PRIu32 " clusters are split: their nodes reach this arbiter, but not each other.",
+            count);
+    SAY(f->remedy, "Repair the network between the nodes. To see which link is down, run quorate doctor on "
+                   "one of them.");
     return true;
 }
 
 bool check_clusters_partly(const struct facts *facts, struct finding *f)
 {
-    if (!name_clusters(&facts->arbiter, CLUSTER_PARTLY, f))
+    uint32_t count = find_clusters(facts, CLUSTER_PARTLY, f);
+
+    if (count == 0)
         return false;
-    SAY(f->what, "Some clusters have nodes that are not connected to this arbiter, or do not have its vote.");
-    SAY(f->remedy, "corosync-qnetd-tool -l shows which nodes are connected, and -s which ones the arbiter "
-                   "refuses and why. Run quorate doctor on those that are missing.");
+    SAY(f->what,
+        "In %" PRIu32 " cluster%s, a node is not connected to this arbiter, or does not have its vote.",
+        count, words_plural(count));
+    SAY(f->remedy, "Check that the node is switched on, and run quorate doctor there. corosync-qnetd-tool -s "
+                   "shows whether the arbiter refuses its certificate.");
     return true;
 }
 

@@ -31,28 +31,6 @@ bool facts_is_node(const struct facts *facts)
     return facts->file.known || facts->core.state == SOURCE_ANSWERS || facts->core.state == SOURCE_DENIED;
 }
 
-enum cluster_state facts_cluster_state(const struct cluster_facts *cluster)
-{
-    if (cluster->voting == 0)
-        return CLUSTER_WITHOUT_VOTE;
-    return cluster->connected < cluster->configured || cluster->voting < cluster->connected ? CLUSTER_PARTLY
-                                                                                            : CLUSTER_WHOLE;
-}
-
-static int compare_clusters(const void *a, const void *b)
-{
-    const struct cluster_facts *one = a, *other = b;
-    int worse = (int)facts_cluster_state(other) - (int)facts_cluster_state(one);
-
-    return worse != 0 ? worse : strcmp(one->name, other->name);
-}
-
-void facts_sort_clusters(struct arbiter_facts *arbiter)
-{
-    if (arbiter->cluster_count > 0)
-        qsort(arbiter->clusters, arbiter->cluster_count, sizeof(arbiter->clusters[0]), compare_clusters);
-}
-
 bool facts_device_is_configured(const struct facts *facts)
 {
     const struct config_file_facts *conf = facts->core.running.known ? &facts->core.running : &facts->file;

@@ -159,13 +159,43 @@ struct certificate_facts {
     int64_t not_before, not_after; /* seconds since 1970 */
 };
 
-/* A cluster that the arbiter on this host serves. */
+/* A node of a cluster, as the arbiter on this host knows it. Times are seconds since 1970. */
+struct served_node {
+    uint32_t id;
+    uint32_t partition;  /* the lowest node ID in its partition */
+    uint32_t extended_s; /* the extended lease that it may hold */
+    bool connected;
+    bool has_vote;       /* if it is not connected: its vote may still count */
+    bool before_restart; /* last_contact is only the start of an arbiter to which it has not returned */
+    int64_t last_contact;
+    int64_t certificate_expires;
+    char name[FACTS_TEXT_SIZE]; /* or "node 7"; never "" */
+    char address[64];
+};
+
+/* From good to bad. */
+enum cluster_state {
+    CLUSTER_WHOLE,        /* every node is connected and has the vote */
+    CLUSTER_PARTLY,       /* some have not */
+    CLUSTER_SPLIT,        /* connected nodes are in different partitions */
+    CLUSTER_WITHOUT_VOTE, /* no connected node has the vote */
+    CLUSTER_VANISHED,     /* no node is connected; an upstream arbiter does not list such a cluster */
+    CLUSTER_STATE_COUNT
+};
+
+/* A cluster that the arbiter on this host serves, or misses. */
 struct cluster_facts {
     char name[FACTS_TEXT_SIZE];
-    uint32_t configured; /* nodes */
-    uint32_t connected;
-    uint32_t voting;                /* of these, how many have the arbiter's vote */
     char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; an upstream arbiter does not say */
+    char last_seen[32];             /* if it has vanished: "16:07", with the date unless that was today */
+    uint32_t node_count;
+    struct served_node *nodes; /* those that are configured or connected, ascending by id */
+
+    /* By served_assess(). */
+    enum cluster_state state;
+    bool is_split;
+    uint32_t connected;
+    uint32_t voting; /* of these, how many have the arbiter's vote */
 };
 
 /* The arbiter on this host, if there is one. */
@@ -177,13 +207,16 @@ struct arbiter_facts {
     char group_warning[FACTS_WHY_SIZE]; /* and what is wrong with the others */
     bool is_ours;                       /* else it does not say how many */
     uint64_t decisions;                 /* it has made since its start */
+    uint32_t node_count;                /* of all clusters */
     uint32_t cluster_count;
-    struct cluster_facts *clusters; /* the worst first */
+    struct cluster_facts *clusters;         /* the worst first */
+    uint32_t in_state[CLUSTER_STATE_COUNT]; /* how many of them */
 };
 
 struct facts {
     int64_t now;          /* seconds since 1970 */
     uint64_t patience_ms; /* how long daemons had to answer */
+    char host[FACTS_TEXT_SIZE];
     struct core_facts core;
     struct device_facts device;
     struct unit_facts device_unit;
@@ -212,13 +245,6 @@ void facts_read_device(const char *text, struct device_facts *device);
 
 /* Whether this host is a node of a cluster, or is meant to be one. */
 bool facts_is_node(const struct facts *facts);
-
-/* How bad a cluster's state is for the arbiter: 0: every node is connected; more is worse. */
-enum cluster_state { CLUSTER_WHOLE, CLUSTER_PARTLY, CLUSTER_WITHOUT_VOTE };
-enum cluster_state facts_cluster_state(const struct cluster_facts *cluster);
-
-/* Sorts the clusters: the worst first, equal ones by name. */
-void facts_sort_clusters(struct arbiter_facts *arbiter);
 
 /* Whether corosync is to have a device, by the running configuration, or by the file if corosync does not
  * run. */

@@ -4,6 +4,9 @@
 #include <inttypes.h>
 
 #include "common/base/text.h"
+#include "quorate/logic/served.h"
+
+#define VANISHED_MAX 100 /* clusters that are named */
 
 static void head(struct q_buf *out, const char *name, const char *type, const char *help)
 {
@@ -208,25 +211,41 @@ static void put_device(const struct facts *facts, struct q_buf *out)
 
 /* ---- the arbiter on this host ---- */
 
+/* They come first among the clusters. */
+static void put_vanished(const struct arbiter_facts *arbiter, struct q_buf *out)
+{
+    static const char name[] = "quorate_arbiter_cluster_last_seen_timestamp_seconds";
+
+    for (uint32_t i = 0; i < arbiter->in_state[CLUSTER_VANISHED] && i < VANISHED_MAX; i++) {
+        const struct served_node *last = served_last_heard(&arbiter->clusters[i]);
+
+        if (i == 0)
+            head(out, name, "gauge", "When a cluster that has vanished was last connected");
+        text_append(out, "%s{", name);
+        put_label(out, "cluster", arbiter->clusters[i].name);
+        text_append(out, "} %" PRId64 "\n", last != NULL ? last->last_contact : 0);
+    }
+}
+
 /* States instead of names: there may be thousands of clusters. */
 static void put_served(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
-    static const char *const states[] = {"whole", "partly", "without_vote"};
+    static const char *const states[] = {"whole", "partly", "split", "without_vote", "vanished"};
     static const char name[] = "quorate_arbiter_clusters";
-    uint32_t clusters[3] = {0}, nodes = 0;
+    uint32_t nodes = 0;
 
     if (!arbiter->is_set_up)
         return;
     put_one(out, "quorate_arbiter_up", "Whether corosync-qnetd answers", arbiter->state == SOURCE_ANSWERS);
     if (arbiter->state != SOURCE_ANSWERS)
         return;
-    for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
-        clusters[facts_cluster_state(&arbiter->clusters[i])]++;
+    for (uint32_t i = 0; i < arbiter->cluster_count; i++)
         nodes += arbiter->clusters[i].connected;
-    }
     head(out, name, "gauge", "Clusters by how many of their nodes are connected and have a vote");
-    for (int i = 0; i < 3; i++)
-        text_append(out, "%s{state=\"%s\"} %" PRIu32 "\n", name, states[i], clusters[i]);
+    /* An upstream arbiter does not know which clusters have vanished, so 0 would be a guess. */
+    for (int i = 0; i < (arbiter->is_ours ? CLUSTER_STATE_COUNT : CLUSTER_VANISHED); i++)
+        text_append(out, "%s{state=\"%s\"} %" PRIu32 "\n", name, states[i], arbiter->in_state[i]);
+    put_vanished(arbiter, out);
     put_one(out, "quorate_arbiter_nodes", "Nodes that are connected", nodes);
     if (arbiter->is_ours)
         put_counter(out, "quorate_arbiter_decisions_total", "Decisions about who gets the vote",

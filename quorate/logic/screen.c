@@ -7,6 +7,7 @@
 
 #include "common/base/text.h"
 #include "quorate/logic/outlook.h"
+#include "quorate/logic/served.h"
 #include "quorate/logic/words.h"
 
 #define NODES_SHOWN_MAX 16
@@ -28,8 +29,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
 
     text[0] = '\0';
     if (!facts_is_node(facts) && facts->arbiter.state == SOURCE_ANSWERS) {
-        words_add(text, size, "This arbiter serves %" PRIu32 " cluster%s.", facts->arbiter.cluster_count,
-                  words_plural(facts->arbiter.cluster_count));
+        served_summary(&facts->arbiter, text, size);
         return;
     }
     if (core->state != SOURCE_ANSWERS) {
@@ -192,21 +192,22 @@ static void put_outlook(const struct facts *facts, struct q_buf *out)
 
 static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
 {
+    static const char *const states[CLUSTER_STATE_COUNT] = {"healthy", "degraded", "SPLIT", "NO VOTE",
+                                                            "VANISHED"};
     uint32_t shown = 0;
 
     if (arbiter->cluster_count > 0)
         text_append(out, "\nClusters of the arbiter on this host, the worst first:\n");
     for (; shown < arbiter->cluster_count && shown < CLUSTERS_SHOWN_MAX; shown++) {
         const struct cluster_facts *cluster = &arbiter->clusters[shown];
-        char first[FACTS_TEXT_SIZE];
+        char first[32], text[FACTS_WHY_SIZE] = "";
 
-        snprintf(first, sizeof(first),
-                 "  %-20.40s  %" PRIu32 " of %" PRIu32 " nodes, %" PRIu32 " with vote  ", cluster->name,
-                 cluster->connected, cluster->configured, cluster->voting);
-        words_wrap(out, first, cluster->decision);
+        snprintf(first, sizeof(first), "  %-8s  ", states[cluster->state]);
+        served_describe(cluster, text, sizeof(text));
+        words_wrap(out, first, text);
     }
     if (arbiter->cluster_count > shown)
-        text_append(out, "  and %" PRIu32 " more: corosync-qnetd-tool -l lists all.\n",
+        text_append(out, "  and %" PRIu32 " more: quorate --format=json lists all.\n",
                     arbiter->cluster_count - shown);
 }
 

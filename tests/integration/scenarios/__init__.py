@@ -18,7 +18,7 @@ import pathlib
 
 EITHER_DEVICE = ("arbiter.restarts", "arbiter.chaos", "arbiter.partitions", "quorate.doctor", "quorate.doctor_networks",
                  "arbiter.failures", "arbiter.hung", "arbiter.killpoints", "quorate.monitoring", "arbiter.tools",
-                 "arbiter.transport")
+                 "arbiter.transport", "quorate.vanished")
 EITHER_CORE = ("arbiter.restarts", "arbiter.partitions", "device.partitions", "device.lost", "device.processes", "device.stopped",
                "quorate.doctor", "quorate.doctor_networks", "arbiter.failures", "arbiter.hung", "device.outages")
 

@@ -69,6 +69,10 @@ tests_unit_qnetd_test_restore_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIB
 UNIT_TESTS += tests/unit/qnetd/test_revocation_watch
 tests_unit_qnetd_test_revocation_watch_LDADD = libqnetd.a libqnetd_logic.a $(CERTS_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/qnetd/test_roster
+tests_unit_qnetd_test_roster_SOURCES = tests/unit/qnetd/test_roster.c $(ARBITER_DRIVER)
+tests_unit_qnetd_test_roster_LDADD = libqnetd.a libqnetd_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/qnetd/test_session
 tests_unit_qnetd_test_session_SOURCES = tests/unit/qnetd/test_session.c $(ARBITER_DRIVER)
 tests_unit_qnetd_test_session_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -234,24 +234,32 @@ static void json_tells_votes_and_reasons(void **state)
     json_decref(root);
 }
 
-static void the_overview_counts_nodes(void **state)
+static void the_overview_lists_nodes(void **state)
 {
+    struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 2, "n2", "10.0.0.2:1", true, 0};
+    json_t *root, *cluster, *nodes;
+    struct roster roster;
     struct q_buf buf;
-    json_t *root, *cluster;
 
     (void)state;
     two_nodes_with_votes();
+    roster_init(&roster, NULL, false);
+    roster_configure(&roster, driver.arbiter, roster_join(&roster, &arrival)->cluster);
+    source.roster = &roster;
     q_buf_init(&buf);
     status_overview_json(&source, 0, 5, &buf);
     root = load(&buf);
     assert_true(json_is_null(json_object_get(root, "next")));
     cluster = json_array_get(json_object_get(root, "clusters"), 0);
     assert_string_equal(json_string_value(json_object_get(cluster, "name")), "C");
-    assert_int_equal(json_integer_value(json_object_get(cluster, "configured_nodes")), 2);
-    assert_int_equal(json_integer_value(json_object_get(cluster, "connected_nodes")), 2);
-    assert_int_equal(json_integer_value(json_object_get(cluster, "nodes_with_vote")), 2);
     assert_non_null(json_string_value(json_object_get(cluster, "decision")));
+    nodes = json_object_get(cluster, "nodes");
+    assert_int_equal(json_array_size(nodes), 2);
+    assert_string_equal(json_string_value(json_object_get(json_array_get(nodes, 1), "name")), "n2");
+    assert_true(json_is_true(json_object_get(json_array_get(nodes, 1), "vote")));
+    assert_int_equal(json_integer_value(json_object_get(json_array_get(nodes, 1), "partition")), 1);
     json_decref(root);
+    roster_fini(&roster);
 }
 
 static void json_comes_in_pages(void **state)
@@ -330,7 +338,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_cluster_of_expiring_grants_is_not_listed_as_connected, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(json_tells_votes_and_reasons, set_up, tear_down),
-        cmocka_unit_test_setup_teardown(the_overview_counts_nodes, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(the_overview_lists_nodes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(json_comes_in_pages, set_up, tear_down),
         cmocka_unit_test_setup_teardown(json_tells_decisions_since, set_up, tear_down),
         cmocka_unit_test_setup_teardown(the_oldest_decisions_give_way, set_up, tear_down),

@@ -142,6 +142,6 @@ def doctor_two_node_left(lab):
     cluster.wait_quorate([1, 2])
     wait_first(two, "two_node_with_device", "Copy corosync.conf from n1")
     wait_first(one, "neighbour_device", "does not set two_node")
-    wait_first(lab.the_arbiter, "clusters_partly", "alpha (1 of 2 nodes connected)")
+    wait_first(lab.the_arbiter, "clusters_partly", "alpha: node 2 is not connected")
     lab.the_arbiter.stop()
     wait_first(lab.the_arbiter, "arbiter_daemon", "systemctl enable --now corosync-qnetd")

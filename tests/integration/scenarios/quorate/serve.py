@@ -218,12 +218,13 @@ class CrowdedArbiter:
 
     @staticmethod
     def _cluster(number):
-        return {"name": f"cluster-{number:04}", "configured_nodes": 2, "connected_nodes": 2, "nodes_with_vote": 2,
-                "decision": "ffsplit: 2 of 2 nodes are together: nodes 1,2 get the vote"}
+        nodes = [{"node_id": node, "name": f"n{node}.site{number}", "address": f"10.{number // 256}.{number % 256}.{node}", "connected": True,
+                  "vote": True, "partition": 1, "last_contact_s": int(time.time()), "certificate_expires_s": 4000000000} for node in (1, 2)]
+        return {"name": f"cluster-{number:04}", "nodes": nodes, "decision": "ffsplit: 2 of 2 nodes are together: nodes 1,2 get the vote"}
 
     def lose_node(self, number):
         """A node of this cluster is gone."""
-        self.clusters[number] |= {"connected_nodes": 1, "nodes_with_vote": 1}
+        self.clusters[number]["nodes"][1] |= {"connected": False, "vote": False, "partition": 0}
         self.decisions.append({"time": "2026-12-31T23:59:59.000+01:00", "cluster": self.clusters[number]["name"], "node_id": None,
                                "text": "ffsplit: 1 of 2 nodes: node 1 gets the vote"})
 

@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/served.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "quorate/logic/words.h"
+
+#define CLUSTERS_NAMED_MAX 3
+#define NODES_NAMED_MAX 4
+#define NAMES_SIZE 512
+
+const char *const served_state_names[CLUSTER_STATE_COUNT] = {"healthy", "degraded", "split", "no_vote",
+                                                             "vanished"};
+
+/* ---- states ---- */
+
+static void assess(struct cluster_facts *cluster)
+{
+    uint32_t partition = 0;
+    bool is_split = false;
+
+    cluster->connected = cluster->voting = 0;
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        const struct served_node *node = &cluster->nodes[i];
+
+        if (!node->connected)
+            continue;
+        cluster->connected++;
+        cluster->voting += node->has_vote;
+        if (partition == 0)
+            partition = node->partition;
+        is_split = is_split || (node->partition != 0 && node->partition != partition);
+    }
+    if (cluster->connected == 0)
+        cluster->state = CLUSTER_VANISHED;
+    else if (cluster->voting == 0)
+        cluster->state = CLUSTER_WITHOUT_VOTE;
+    else if (is_split)
+        cluster->state = CLUSTER_SPLIT;
+    else
+        cluster->state = cluster->voting < cluster->node_count ? CLUSTER_PARTLY : CLUSTER_WHOLE;
+    cluster->is_split = is_split;
+}
+
+static int compare_clusters(const void *a, const void *b)
+{
+    const struct cluster_facts *one = a, *other = b;
+    int worse = (int)other->state - (int)one->state;
+
+    return worse != 0 ? worse : strcmp(one->name, other->name);
+}
+
+void served_assess(struct arbiter_facts *arbiter)
+{
+    memset(arbiter->in_state, 0, sizeof(arbiter->in_state));
+    for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
+        assess(&arbiter->clusters[i]);
+        arbiter->in_state[arbiter->clusters[i].state]++;
+    }
+    if (arbiter->cluster_count > 0)
+        qsort(arbiter->clusters, arbiter->cluster_count, sizeof(arbiter->clusters[0]), compare_clusters);
+}
+
+const struct served_node *served_last_heard(const struct cluster_facts *cluster)
+{
+    const struct served_node *last = NULL;
+
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        if (last == NULL || cluster->nodes[i].last_contact > last->last_contact)
+            last = &cluster->nodes[i];
+    return last;
+}
+
+/* ---- sentences ---- */
+
+static bool is_absent(const struct served_node *node)
+{
+    return !node->connected;
+}
+
+static bool is_voting(const struct served_node *node)
+{
+    return node->connected && node->has_vote;
+}
+
+static bool is_refused(const struct served_node *node)
+{
+    return node->connected && !node->has_vote;
+}
+
+/* "n1, n2 and n3"; returns how many there are. */
+static uint32_t name_nodes(const struct cluster_facts *cluster, bool (*wanted)(const struct served_node *),
+                           char names[NAMES_SIZE])
+{
+    uint32_t count = 0, said = 0;
+
+    names[0] = '\0';
+    for (uint32_t i = 0; i < cluster->node_count; i++)
+        count += wanted(&cluster->nodes[i]);
+    for (uint32_t i = 0; i < cluster->node_count && said < NODES_NAMED_MAX; i++) {
+        if (!wanted(&cluster->nodes[i]))
+            continue;
+        if (said++ > 0)
+            words_add(names, NAMES_SIZE, said == count ? " and " : ", ");
+        words_add(names, NAMES_SIZE, "%.64s", cluster->nodes[i].name);
+    }
+    if (count > said)
+        words_add(names, NAMES_SIZE, " and %" PRIu32 " more", count - said);
+    return count;
+}
+
+void served_describe(const struct cluster_facts *cluster, char *text, size_t size)
+{
+    char voting[NAMES_SIZE], refused[NAMES_SIZE], absent[NAMES_SIZE];
+    uint32_t voting_count = name_nodes(cluster, is_voting, voting);
+    uint32_t refused_count = name_nodes(cluster, is_refused, refused);
+    uint32_t absent_count = name_nodes(cluster, is_absent, absent);
+    const struct served_node *last = served_last_heard(cluster);
+    const char *name = cluster->name, *has = voting_count == 1 ? "has" : "have";
+
+    if (cluster->state == CLUSTER_VANISHED && last != NULL && last->before_restart)
+        words_add(text, size, "%s: last seen before the arbiter restarted (%s).", name, cluster->last_seen);
+    else if (cluster->state == CLUSTER_VANISHED)
+        words_add(text, size, "%s: last seen %s.", name, cluster->last_seen);
+    else if (voting_count == 0 && cluster->is_split)
+        words_add(text, size, "%s is split, and no connected node has the arbiter's vote.", name);
+    else if (voting_count == 0)
+        words_add(text, size, "%s: no connected node has the arbiter's vote.", name);
+    else if (cluster->is_split && refused_count == 0)
+        words_add(text, size, "%s is split, and the arbiter's vote is still in force on more than one side.",
+                  name);
+    else if (refused_count > 0)
+        words_add(text, size, "%s%s: %s %s the arbiter's vote, and %s %s not.", name,
+                  cluster->is_split ? " is split" : "", voting, has, refused,
+                  refused_count == 1 ? "does" : "do");
+    else if (absent_count > 0)
+        words_add(text, size, "%s: %s %s not connected; %s %s the arbiter's vote.", name, absent,
+                  absent_count == 1 ? "is" : "are", voting, has);
+    else
+        words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
+}
+
+void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,
+                         size_t size)
+{
+    uint32_t said = 0;
+
+    for (uint32_t i = 0; i < arbiter->cluster_count && said < CLUSTERS_NAMED_MAX; i++) {
+        if (arbiter->clusters[i].state != state)
+            continue;
+        if (said++ > 0)
+            words_add(text, size, " ");
+        served_describe(&arbiter->clusters[i], text, size);
+    }
+    if (arbiter->in_state[state] > said)
+        words_add(text, size, " The same goes for %" PRIu32 " more.", arbiter->in_state[state] - said);
+}
+
+void served_summary(const struct arbiter_facts *arbiter, char *text, size_t size)
+{
+    uint32_t count = arbiter->cluster_count - arbiter->in_state[CLUSTER_VANISHED];
+
+    words_add(text, size, "This arbiter serves %" PRIu32 " cluster%s.", count, words_plural(count));
+    if (arbiter->in_state[CLUSTER_WHOLE] == arbiter->cluster_count)
+        return;
+    words_add(text, size, " ");
+    served_describe_all(arbiter, arbiter->clusters[0].state, text, size);
+}
+
+void served_title(const struct arbiter_facts *arbiter, char *text, size_t size)
+{
+    static const char *const predicates[CLUSTER_STATE_COUNT][2] = {
+        [CLUSTER_WHOLE] = {"is healthy", "are healthy"},
+        [CLUSTER_PARTLY] = {"is degraded", "are degraded"},
+        [CLUSTER_SPLIT] = {"is split", "are split"},
+        [CLUSTER_WITHOUT_VOTE] = {"does not have the vote", "do not have the vote"},
+        [CLUSTER_VANISHED] = {"has vanished", "have vanished"}};
+    const struct cluster_facts *worst = arbiter->clusters;
+
+    if (arbiter->cluster_count == 0)
+        words_add(text, size, "No cluster is connected");
+    else if (arbiter->in_state[worst->state] == 1)
+        words_add(text, size, "Cluster %s %s", worst->name, predicates[worst->state][0]);
+    else
+        words_add(text, size, "%" PRIu32 " clusters %s", arbiter->in_state[worst->state],
+                  predicates[worst->state][1]);
+}

@@ -1,0 +1,128 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""What quorate says on an arbiter's host about clusters that are split, or have vanished."""
+
+import json
+
+from lab.doctor import quorate
+from lab.group import Group
+from lab.wait import Failure, check, check_equal, wait_for
+
+from .. import scenario
+
+_NOTICED_S = 30
+_REFUSED = 4
+
+
+def _served(arbiter):
+    return json.loads(quorate(arbiter, "--format=json").out)["served_clusters"]
+
+
+def _wait_state(arbiter, state):
+    """Wait until its only cluster is in this state, and return the cluster."""
+    seen = []
+
+    def reached():
+        seen[:] = _served(arbiter)
+        return [cluster["state"] for cluster in seen] == [state]
+    try:
+        wait_for(f"the arbiter's cluster to be {state}", reached, _NOTICED_S)
+    except Failure as failure:
+        raise Failure(f"{failure}; it has {seen}") from None
+    return seen[0]
+
+
+def _words(arbiter):
+    """The first screen, on one line."""
+    return " ".join(quorate(arbiter).out.split())
+
+
+def _forget(arbiter):
+    return arbiter.tool("-c", "alpha", "--forget")
+
+
+def _wait_written(arbiter, what, condition):
+    directory = arbiter.host.path("lib", "corosync-qnetd")
+    wait_for(f"the arbiter's disk to {what}", lambda: condition("".join(path.read_text(encoding="utf-8") for path in directory.glob("seen-*"))),
+             _NOTICED_S)
+
+
+@scenario()
+def arbiter_sees_split(lab):
+    """The arbiter's host says that a cluster is split, and who has the vote; by name, if device and arbiter are ours."""
+    arbiter = lab.arbiter(lab.flavour)
+    cluster = lab.cluster()
+    one, two = ("n1", "n2") if lab.flavour == lab.device_flavour == "ours" else ("node 1", "node 2")
+    nodes = _wait_state(arbiter, "healthy")["nodes"]
+    check_equal([node["name"] for node in nodes], [one, two], "names")
+    check(all(cluster.nodes[node["node_id"]].host.run(["/usr/sbin/ip", "-o", "address"]).out.count(f" {node['address']}/") == 1
+              for node in nodes), f"addresses: {nodes}")
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+    wait_for("the split in words", lambda: f"alpha is split: {one} has the arbiter's vote, and {two} does not." in _words(arbiter), _NOTICED_S)
+    check_equal([(node["partition"], node["vote"]) for node in _wait_state(arbiter, "split")["nodes"]], [(1, True), (2, False)], "the two sides")
+    check_equal(quorate(arbiter).status, 1, "exit status")
+
+
+@scenario(ours_only=True)
+def arbiter_misses_cluster(lab):
+    """A cluster that has vanished is reported, also after a reboot of the arbiter, until it is forgotten. Forgetting ends no vote."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster()
+    refusal = _forget(arbiter)
+    check(refusal.status == _REFUSED and "are connected" in refusal.err, f"forgetting a cluster that is there: {refusal}")
+    for node in cluster.nodes.values():
+        node.kill()
+    vanished = _wait_state(arbiter, "vanished")
+    check(all(node["certificate_expires"] and node["address"] for node in vanished["nodes"]), f"{vanished}")
+    _wait_written(arbiter, "know that all have left", lambda text: text.count('"connected":false') == 2)
+
+    arbiter.power_off()
+    arbiter.boot()
+    check_equal(_wait_state(arbiter, "vanished")["last_seen"], vanished["last_seen"], "last seen, after a reboot")
+    check(f"{vanished['last_seen'][11:16]}." in _words(arbiter).split("alpha: last seen ")[1][:18], _words(arbiter))
+    check_equal(quorate(arbiter).status, 2, "exit status")
+    check('quorate_arbiter_clusters{state="vanished"} 1\n' in quorate(arbiter, "metrics").out, "the metric")
+    check("alpha, last seen" in arbiter.tool("-s", "-v").out, "the arbiter's own status")
+
+    for node in cluster.nodes.values():
+        node.start()
+    cluster.wait_all()
+    _wait_state(arbiter, "healthy")
+    _wait_written(arbiter, "know that all are back", lambda text: text.count('"connected":true') == 2)
+    arbiter.kill()
+    cluster.block_arbiter(1, 2)
+    arbiter.start()
+    check("alpha: last seen before the arbiter restarted" in _words(arbiter), _words(arbiter))
+
+    arbiter.kill()
+    arbiter.start()
+    before = json.loads(arbiter.tool("-l", "--format=json").out)["clusters"]
+    check_equal(_forget(arbiter).status, 0, "exit status of --forget")
+    after = json.loads(arbiter.tool("-l", "--format=json").out)
+    owed = {node["node_id"] for one in before for node in one["nodes"] if node["ghost_until"] > after["time"]}
+    check(owed <= {node["node_id"] for one in after["clusters"] for node in one["nodes"]}, f"a vote was forgotten: {before}, {after}")
+    check_equal(_served(arbiter), [], "clusters after --forget")
+    check_equal(_forget(arbiter).status, _REFUSED, "forgetting it twice")
+    arbiter.stop()
+    arbiter.start()
+    check_equal(_served(arbiter), [], "clusters after --forget and a restart")
+
+
+@scenario(ours_only=True, no_device=True)
+def several_moved_cluster(lab):
+    """A cluster that moved to another arbiter of the group has not vanished. When it does vanish, the arbiter that served it last says so."""
+    group = Group(lab, members=1).start()
+    cluster = group.cluster()
+    first = group.serving()
+    second = group.other(first)
+    _wait_state(first, "healthy")
+    _wait_written(first, "know the cluster", bool)
+    first.stop()
+    _wait_state(second, "healthy")
+    first.start()
+    check_equal(_served(first), [], "clusters of the first arbiter, before it has asked etcd")
+    _wait_written(first, "forget the cluster", lambda text: not text)
+    check_equal(_served(first), [], "clusters of the first arbiter")
+    for node in cluster.nodes.values():
+        node.kill()
+    _wait_state(second, "vanished")
