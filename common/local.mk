@@ -77,6 +77,8 @@ libshell_a_SOURCES = \
 	common/log/writer.h \
 	common/os/clock.c \
 	common/os/clock.h \
+	common/os/event_log.c \
+	common/os/event_log.h \
 	common/os/file.c \
 	common/os/file.h \
 	common/os/file_writer.c \

@@ -14,6 +14,7 @@
 #include "common/daemon/real_time.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
+#include "common/os/event_log.h"
 #include "qdevice/link/credentials.h"
 
 #define VOTER_END_MS 1000
@@ -202,6 +203,35 @@ void device_get_status(const struct device *device, struct agent_status *status)
         snprintf(status->why, sizeof(status->why), "No: %.500s", why);
 }
 
+/*
+ * Tells the event log when corosync has accepted another vote, and why. When a lease ends, the voter may
+ * cast NO just before the agent does; the reason is then logged as soon as the agent has one.
+ */
+static void log_vote(void *context)
+{
+    struct device *device = context;
+    const struct supervisor *voter = &device->voter.supervisor;
+    struct agent_status status;
+
+    if (!device->configured || !core_is_attached(device->core) ||
+        (voter->report.accepted == AGENT_CAST_NOTHING && !voter->report.refused))
+        return;
+    if (voter->report.accepted == AGENT_CAST_YES && !voter->report.has_no_votes) {
+        if (device->logged_vote != LOGGED_YES)
+            event_log_vote(true, "");
+        device->logged_vote = LOGGED_YES;
+    } else if (voter->report.accepted == AGENT_CAST_NO && voter->command.cast != AGENT_CAST_NO) {
+        if (device->logged_vote == LOGGED_YES) {
+            event_log_vote(false, "");
+            device->logged_vote = LOGGED_NO;
+        }
+    } else if (device->logged_vote != LOGGED_WHY_NOT) {
+        device_get_status(device, &status);
+        event_log_vote(false, device->stopping ? EVENT_LOG_DEVICE_STOPPED : status.why);
+        device->logged_vote = LOGGED_WHY_NOT;
+    }
+}
+
 /* Hands the agent one event and carries out what follows. Must not be called from within a step. */
 static void step(void *context, struct agent_event *event)
 {
@@ -229,6 +259,23 @@ static void step(void *context, struct agent_event *event)
 }
 
 /* ---- what is reported ---- */
+
+/* The agent comes first: the log must not delay a vote. */
+static void on_core_event(void *context, struct agent_event *event)
+{
+    struct device *device = context;
+
+    step(device, event);
+    if (event->type == AGENT_EV_CORE_NODELIST) {
+        event_log_members(event->u.nodelist.members, event->u.nodelist.member_count);
+    } else if (event->type == AGENT_EV_CORE_QUORUM) {
+        event_log_quorum(event->u.quorum.quorate);
+    } else if (event->type == AGENT_EV_CORE_LOST) {
+        device->logged_vote = LOGGED_NOTHING;
+        if (event->u.core_lost.ended)
+            event_log_stopped();
+    }
+}
 
 static void on_link_event(void *context, struct agent_event *event)
 {
@@ -355,6 +402,7 @@ static void shut_down(void *context)
     struct device *device = context;
     struct agent_event event = {.type = AGENT_EV_SHUTDOWN};
 
+    device->stopping = true;
     if (device->configured && core_is_attached(device->core))
         step(device, &event);
     else
@@ -449,7 +497,7 @@ static enum q_err start_core(struct device *device, struct q_failure *why)
                                  .master_wins = device->settings->master_wins,
                                  .on_refused = on_refused,
                                  .on_keys = on_keys,
-                                 .on_event = step,
+                                 .on_event = on_core_event,
                                  .on_votes = check_node_votes,
                                  .context = device};
 
@@ -462,7 +510,8 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
     static const struct voter_watch_handlers voter_handlers = {.on_carried_out = on_carried_out,
                                                                .on_core_hung = on_core_hung,
                                                                .on_unregistered = on_unregistered,
-                                                               .on_failed = give_up};
+                                                               .on_failed = give_up,
+                                                               .on_report = log_vote};
     static const struct heuristics_handlers heuristics_handlers = {.on_result = on_heuristics,
                                                                    .is_other_child = is_other_child};
     struct message_stream_limits limits = {.receive_size = settings->net_max_msg_receive_size,
@@ -490,6 +539,9 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
     err = pid_lock_take(&device->lock, settings->daemon.lock_file, why);
     if (err != Q_OK)
         return err;
+    if (!event_log_open(EVENT_LOG_DEVICE))
+        log_line(LOG_NOTICE, "Can't write to %s: %s. quorate doctor will not know of past losses of quorum",
+                 EVENT_LOG_DIRECTORY, strerror(errno));
     arbiter_link_init(&device->link, device->loop, &limits, on_link_event, device);
     voter_watch_attach(&device->voter, device->loop, &voter_handlers, device);
     heuristics_attach(device->heuristics, device->loop, &heuristics_handlers, device);

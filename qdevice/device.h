@@ -66,6 +66,8 @@ struct device {
     bool configured;
     uint32_t unequal_node_id; /* the node whose votes were last logged as wrong; 0: none */
     uint64_t instance;
+    enum { LOGGED_NOTHING, LOGGED_YES, LOGGED_NO, LOGGED_WHY_NOT } logged_vote; /* in the event log */
+    bool stopping;
     bool failed; /* end with status 1 */
 };
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #define TIME_LIMIT_S "30"
+#define QUEUE_SIZE (1024 * 1024) /* bytes: more than EVENTS_MAX events can wait for a slow hook */
 
 /* So that it is read whole, whatever else is in the pipe. */
 _Static_assert(sizeof(struct event) <= PIPE_BUF, "an event is written at once");
@@ -32,7 +33,7 @@ static int run_once(const char *path, const struct event *event)
         close(STDIN_FILENO);
         open("/dev/null", O_RDONLY);
         execlp("timeout", "timeout", "--kill-after=1", TIME_LIMIT_S, path, event->name, event->node,
-               event->text, NULL);
+               event->text, event->cause, NULL);
         _exit(127);
     }
     return child > 0 && waitpid(child, &status, 0) == child && WIFEXITED(status) ? WEXITSTATUS(status) : 127;
@@ -80,6 +81,7 @@ static struct hook *start(struct hooks *hooks, const char *name)
         return NULL;
     }
     fcntl(ends[1], F_SETFL, O_NONBLOCK);
+    fcntl(ends[1], F_SETPIPE_SZ, QUEUE_SIZE);
     snprintf(hook->name, sizeof(hook->name), "%s", name);
     hook->queue = ends[1];
     hooks->count++;

@@ -137,10 +137,26 @@ static json_t *all_findings(const struct findings *findings)
     return array;
 }
 
-json_t *json_from_event(const struct event *event, int64_t time_s)
+json_t *json_from_event(const struct event *event)
 {
-    return json_pack("{s:o, s:s, s:o, s:o, s:n}", "time", q_json_time_s((time_t)time_s), "name", event->name,
-                     "node", text(event->node), "text", text(event->text), "cause");
+    return json_pack("{s:o, s:s, s:o, s:o, s:o}", "time", q_json_time(event->time_ms), "name", event->name,
+                     "node", text(event->node), "text", text(event->text), "cause", text(event->cause));
+}
+
+static json_t *events(const struct facts *facts)
+{
+    json_t *array = json_array();
+
+    for (uint64_t i = events_first_of_day(facts->history, facts->now); i < facts->history->count; i++)
+        json_array_append_new(array, json_from_event(events_get(facts->history, i)));
+    return array;
+}
+
+static json_t *events_since(const struct history *history)
+{
+    int64_t since_ms = events_known_since_ms(history);
+
+    return since_ms != 0 ? q_json_time(since_ms) : json_null();
 }
 
 json_t *json_from(const struct facts *facts, const struct findings *findings)
@@ -149,11 +165,12 @@ json_t *json_from(const struct facts *facts, const struct findings *findings)
 
     screen_summary(facts, summary, sizeof(summary));
     screen_outlook(facts, outlook, sizeof(outlook));
-    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1, "host",
+    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1, "host",
                      text(facts->host), "version", PACKAGE_VERSION, "time", q_json_time_s((time_t)facts->now),
                      "summary", text(summary), "cluster", cluster(&facts->core), "arbiter",
                      arbiter(&facts->device), "outlook", text(outlook), "served_clusters",
-                     served_clusters(&facts->arbiter), "findings", all_findings(findings));
+                     served_clusters(&facts->arbiter), "findings", all_findings(findings), "events",
+                     events(facts), "events_since", events_since(facts->history));
 }
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)

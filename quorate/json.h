@@ -14,7 +14,7 @@
 
 /* The object itself; the caller owns it. NULL: no memory. */
 json_t *json_from(const struct facts *facts, const struct findings *findings);
-json_t *json_from_event(const struct event *event, int64_t time_s);
+json_t *json_from_event(const struct event *event);
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
 

@@ -7,6 +7,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/checks.h \
 	quorate/logic/checks_arbiter.c \
 	quorate/logic/checks_device.c \
+	quorate/logic/checks_history.c \
 	quorate/logic/checks_host.c \
 	quorate/logic/checks_network.c \
 	quorate/logic/checks_node.c \
@@ -44,6 +45,7 @@ quorate_quorate_SOURCES = \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \
 	quorate/gather/gather.h \
+	quorate/gather/history.c \
 	quorate/gather/network.c \
 	quorate/hooks.c \
 	quorate/hooks.h \

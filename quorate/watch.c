@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/text.h"
 #include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
@@ -16,10 +17,10 @@
 #define INTERVAL_MS 1000
 
 struct watch {
-    struct events_memory memory;
     const struct facts *facts;
     struct q_buf out; /* the latest events */
     bool json;
+    bool is_terminal;
 };
 
 /* Takes the reference. */
@@ -27,7 +28,8 @@ static void put(struct watch *watch, json_t *event)
 {
     const char *time = json_string_value(json_object_get(event, "time"));
     const char *text = json_string_value(json_object_get(event, "text"));
-    char clock[16];
+    const char *cause = json_string_value(json_object_get(event, "cause"));
+    char clock[16], sentences[2 * FACTS_WHY_SIZE];
 
     if (watch->json) {
         q_json_write(event, JSON_COMPACT, &watch->out);
@@ -35,21 +37,20 @@ static void put(struct watch *watch, json_t *event)
     }
     if (time != NULL && text != NULL) {
         snprintf(clock, sizeof(clock), "%.8s  ", time + strnlen(time, strlen("2026-12-31T")));
-        words_wrap(&watch->out, clock, text);
+        snprintf(sentences, sizeof(sentences), "%s%s%s", text, cause != NULL ? " " : "",
+                 cause != NULL ? cause : "");
+        if (watch->is_terminal)
+            words_wrap(&watch->out, clock, sentences);
+        else
+            text_append(&watch->out, "%s%s\n", clock, sentences);
     }
     json_decref(event);
-}
-
-static void put_event(void *context, const struct event *event)
-{
-    struct watch *watch = context;
-
-    put(watch, json_from_event(event, watch->facts->now));
 }
 
 static void put_events(struct watch *watch)
 {
     json_t *decisions = gather_decisions(watch->facts), *decision;
+    const struct history *history = watch->facts->history;
     size_t index;
 
     json_array_foreach(decisions, index, decision)
@@ -57,7 +58,10 @@ static void put_events(struct watch *watch)
         put(watch, json_incref(decision));
     }
     json_decref(decisions);
-    events_find(&watch->memory, watch->facts, put_event, watch);
+    for (uint64_t i = history->first_new; i < history->count; i++) {
+        if (events_get(history, i) != NULL)
+            put(watch, json_from_event(events_get(history, i)));
+    }
 }
 
 bool watch_run(uint64_t patience_ms, bool json)
@@ -69,6 +73,8 @@ bool watch_run(uint64_t patience_ms, bool json)
     struct q_buf screen;
 
     watch.json = json;
+    watch.is_terminal = is_terminal;
+    gather_follow_events();
     q_buf_init(&watch.out);
     q_buf_init(&screen);
     while (ferror(stdout) == 0) {

@@ -27,8 +27,10 @@ static void hear(struct voter_watch *watch)
     struct voting_report report;
     enum q_err err;
 
-    while ((err = voter_hear(&watch->voter, &report)) == Q_OK)
+    while ((err = voter_hear(&watch->voter, &report)) == Q_OK) {
         step(watch, (struct supervisor_event){.type = SUPERVISOR_EV_REPORT, .report = &report});
+        watch->handlers->on_report(watch->context);
+    }
     if (err == Q_ERR_CLOSED) {
         log_line(LOG_ERR, "The voter has died: starting another");
         step(watch, (struct supervisor_event){.type = SUPERVISOR_EV_VOTER_DIED});

@@ -20,6 +20,7 @@ struct voter_watch_handlers {
     /* voters no longer get answers from votequorum; they do again */
     void (*on_core_hung)(void *context, bool hung);
     void (*on_unregistered)(void *context); /* votequorum refuses polls: register the device again */
+    void (*on_report)(void *context);       /* supervisor.report is new */
     void (*on_failed)(void *context);       /* no voter can be started: the device has to end */
 };
 

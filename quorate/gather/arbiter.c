@@ -179,8 +179,8 @@ static json_t *event_of(const json_t *decision)
     if (json_is_integer(node))
         snprintf(who, sizeof(who), ", node %" JSON_INTEGER_FORMAT, json_integer_value(node));
     return json_pack(
-        "{s:s, s:s, s:s, s:o}", "time", q_json_string(decision, "time"), "name", "decision", "node",
-        q_json_string(decision, "cluster"), "text",
+        "{s:s, s:s, s:n, s:s, s:o}", "time", q_json_string(decision, "time"), "name", "decision", "cause",
+        "node", q_json_string(decision, "cluster"), "text",
         json_sprintf("%s%s: %s", q_json_string(decision, "cluster"), who, q_json_string(decision, "text")));
 }
 

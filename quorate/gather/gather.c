@@ -262,6 +262,7 @@ const struct facts *gather(uint64_t patience_ms, enum gather_depth depth)
             gather_arbiter(facts);
         finish(&crew, end_ms);
         hear_core(&facts->core, end_ms);
+        gather_history(facts);
         certificate = facts->certificate;
         arbiter_certificate = facts->arbiter_certificate;
     }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Gathers the facts about this host. Each source is asked by a process of its own, all at the same time, so
- * that a daemon or a disk that hangs costs no more than the time allowed, and is a fact itself. Only reads.
+ * that a daemon or a disk that hangs costs no more than the time allowed, and is a fact itself.
+ * It writes nothing but the event log.
  */
 #ifndef QUORATE_QUORATE_GATHER_GATHER_H
 #define QUORATE_QUORATE_GATHER_GATHER_H
@@ -23,11 +24,18 @@ enum gather_depth {
 const struct facts *gather(uint64_t patience_ms, enum gather_depth depth);
 void gather_free(const struct facts *facts); /* NULL is allowed */
 
+/*
+ * For commands that keep running: from now on gather() also records events, and facts->history says which
+ * are new since the previous call.
+ */
+void gather_follow_events(void);
+
 /* One source each; they fill in their own facts, the state last. */
 void gather_core(struct facts *facts);
 void gather_files(struct facts *facts);
 void gather_certificate(struct facts *facts);
 void gather_route(struct facts *facts);
+void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
 
 /*

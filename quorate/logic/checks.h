@@ -2,7 +2,7 @@
 /*
  * The doctor's checks, shared by the files that have them. Each returns whether there is something to report
  * and then has filled in the texts of the finding, which are empty before; its name and severity come from
- * the table in findings.c.
+ * the table in findings.c. A check may raise the severity.
  */
 #ifndef QUORATE_QUORATE_CHECKS_H
 #define QUORATE_QUORATE_CHECKS_H
@@ -42,6 +42,8 @@ check_function check_arbiter_daemon, check_clusters_vanished, check_clusters_wit
 /* checks_network.c */
 check_function check_half_deaf, check_link_unstable, check_loss, check_latency, check_packet_size,
     check_shared_interface, check_arbiter_network;
+/* checks_history.c */
+check_function check_quorum_losses, check_vote_losses;
 /* checks_host.c */
 check_function check_fencing, check_sbd, check_pauses, check_clock;
 /* checks_node.c */

@@ -4,121 +4,374 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/base/printable.h"
+#include "quorate/logic/words.h"
 
 #define DAY_S 86400
 #define CERTIFICATE_DAYS 30
+#define TIME_MAX_MS INT64_C(253402300799000) /* the end of the year 9999 */
+#define NAMED_MAX 3
 
-struct telling {
-    events_taker *take;
-    void *context;
-};
+/* The vote and quorum are logged by different processes, so one change can appear in either order. */
+#define SAME_CHANGE_MS 1000
 
-__attribute__((format(printf, 4, 5))) static void tell(const struct telling *telling, const char *name,
-                                                       const char *node, const char *format, ...)
+/* ---- the list ---- */
+
+const struct event *events_get(const struct history *history, uint64_t number)
 {
-    struct event event;
+    return number < history->count && history->count - number <= EVENTS_MAX
+               ? &history->ring[number % EVENTS_MAX]
+               : NULL;
+}
+
+uint64_t events_first_of_day(const struct history *history, int64_t now_s)
+{
+    uint64_t number = history->count;
+
+    while (events_get(history, number - 1) != NULL &&
+           events_get(history, number - 1)->time_ms / 1000 > now_s - DAY_S)
+        number--;
+    return number;
+}
+
+int64_t events_known_since_ms(const struct history *history)
+{
+    const struct event *oldest = events_get(history, history->count - EVENTS_MAX);
+
+    if (!history->is_recorded)
+        return 0;
+    return oldest != NULL && oldest->time_ms > history->since_ms ? oldest->time_ms : history->since_ms;
+}
+
+__attribute__((format(printf, 5, 6))) static struct event *
+add(struct history *history, int64_t time_ms, const char *name, const char *node, const char *format, ...)
+{
+    struct event *event = &history->ring[history->count++ % EVENTS_MAX];
     va_list args;
 
-    snprintf(event.name, sizeof(event.name), "%s", name);
-    snprintf(event.node, sizeof(event.node), "%s", node);
+    *event = (struct event){.time_ms = time_ms};
+    snprintf(event->name, sizeof(event->name), "%s", name);
+    snprintf(event->node, sizeof(event->node), "%s", node);
     va_start(args, format);
-    vsnprintf(event.text, sizeof(event.text), format, args);
+    vsnprintf(event->text, sizeof(event->text), format, args);
     va_end(args);
-    telling->take(telling->context, &event);
+    return event;
 }
 
-static const char *own_name(const struct core_facts *core)
+/* NULL: it was never lost, or too many events ago. */
+static struct event *latest_loss(struct history *history, const struct possession *possession)
 {
-    const struct node_facts *own = facts_node(core, core->own_id);
-
-    return own != NULL ? own->name : "this node";
+    return events_get(history, possession->loss - 1) != NULL
+               ? &history->ring[(possession->loss - 1) % EVENTS_MAX]
+               : NULL;
 }
 
-/* ---- corosync ---- */
-
-static void compare_links(const struct node_facts *was, const struct node_facts *is,
-                          const struct telling *telling)
+static bool is_same_change(const struct event *event, int64_t time_ms)
 {
-    for (int i = 0; i < FACTS_LINKS_MAX; i++) {
-        const struct link_facts *link = &is->links[i];
+    return event != NULL && llabs(time_ms - event->time_ms) <= SAME_CHANGE_MS;
+}
 
-        if (!was->links[i].known || !link->known || was->links[i].up == link->up)
+/* ---- names ---- */
+
+void events_name_nodes(struct history *history, const struct core_facts *core)
+{
+    history->core = *core;
+}
+
+static const char *own_name(const struct history *history)
+{
+    const struct node_facts *own = facts_node(&history->core, history->core.own_id);
+
+    return own != NULL ? own->name : "This node";
+}
+
+static bool contains(const uint32_t *ids, uint32_t count, uint32_t id)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        if (ids[i] == id)
+            return true;
+    }
+    return false;
+}
+
+/* ---- causes ---- */
+
+/* The device's status line (vote_explain in qdevice/logic/vote.c) as a sentence about the past. */
+static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
+{
+    static const struct {
+        const char *words, *sentence;
+    } reasons[] = {
+        {"corosync-qdevice was stopped", "corosync-qdevice was stopped on this node."},
+        {"no arbiter can be reached (it does not answer", "The arbiter did not answer."},
+        {"no arbiter can be reached (Connection refused",
+         "corosync-qnetd was not running, or its port was closed."},
+        {"no arbiter can be reached", "The connection to the arbiter was lost."},
+        {"refuses this node", "The arbiter did not accept this node's connection."},
+        {"promised the vote", "This node had promised the vote to the other node."},
+        {"extended lease", "The other node might still have held the vote under an extended lease."},
+        {"the core does not answer", "corosync did not answer on this node."},
+        {"has not decided yet", "The arbiter did not decide before the vote's lease ended."},
+        {"tie-breaker", "The cluster was split, and the tie-breaker favoured the other side."},
+        {"heuristics", "The arbiter preferred the nodes whose heuristics did better."},
+        {"arbiter refused it", "The arbiter decided against this node's partition."},
+        {"not registered", "corosync had dropped the device's registration."},
+        {"0 votes", "corosync gave the device no votes."},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
+        if (strstr(why, reasons[i].words) != NULL) {
+            snprintf(cause, EVENTS_CAUSE_SIZE, "%s", reasons[i].sentence);
+            return;
+        }
+    }
+    snprintf(cause, EVENTS_CAUSE_SIZE, "The device's status was \"%.512s\".", why);
+    printable_disarm(cause, strlen(cause), false);
+}
+
+static void say_who_was_missing(const struct history *history, char cause[EVENTS_CAUSE_SIZE])
+{
+    const char *names[NAMED_MAX];
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; history->member_count > 0 && i < history->core.node_count; i++) {
+        const struct node_facts *node = &history->core.nodes[i];
+
+        if (node->is_configured && !contains(history->members, history->member_count, node->id) &&
+            count++ < NAMED_MAX)
+            names[count - 1] = node->name;
+    }
+    if (count > NAMED_MAX) {
+        words_add(cause, EVENTS_CAUSE_SIZE, "%" PRIu32 " nodes were missing.", count);
+        return;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        words_add(cause, EVENTS_CAUSE_SIZE, "%s%s", i == 0 ? "" : i + 1 == count ? " and " : ", ", names[i]);
+    if (count > 0)
+        words_add(cause, EVENTS_CAUSE_SIZE, count == 1 ? " was missing." : " were missing.");
+}
+
+/* Names the votes that were lacking. */
+static void explain_quorum(struct history *history, struct event *loss)
+{
+    bool lacked_vote = history->vote.state == POSSESSION_LACKING ||
+                       is_same_change(latest_loss(history, &history->vote), loss->time_ms);
+
+    loss->cause[0] = '\0';
+    say_who_was_missing(history, loss->cause);
+    if (lacked_vote)
+        words_add(loss->cause, sizeof(loss->cause), "%s%s", loss->cause[0] != '\0' ? " " : "",
+                  history->vote_cause[0] != '\0' ? history->vote_cause
+                                                 : "This node did not have the arbiter's vote.");
+}
+
+/* ---- lines of the event log ---- */
+
+/* " after 98 ms", or "" if the loss is not known. */
+static void say_how_long(const struct event *loss, int64_t time_ms, char text[48])
+{
+    int64_t ms = loss != NULL ? time_ms - loss->time_ms : -1;
+
+    if (ms < 0)
+        text[0] = '\0';
+    else if (ms < 2000)
+        snprintf(text, 48, " after %" PRId64 " ms", ms);
+    else if (ms < 120000)
+        snprintf(text, 48, " after %" PRId64 " s", ms / 1000);
+    else
+        snprintf(text, 48, " after %" PRId64 " minutes", ms / 60000);
+}
+
+static void add_member_event(struct history *history, int64_t time_ms, uint32_t id, bool joined)
+{
+    const struct node_facts *node = facts_node(&history->core, id);
+    char number[32];
+    const char *name = node != NULL ? node->name : number;
+
+    snprintf(number, sizeof(number), "node %" PRIu32, id);
+    add(history, time_ms, joined ? "node_joined" : "node_left", name, "%s %s the cluster.", name,
+        joined ? "joined" : "left");
+}
+
+static void read_members(struct history *history, int64_t time_ms, const char *text)
+{
+    uint32_t ids[FACTS_NODES_MAX], count = 0;
+
+    for (char *end; count < FACTS_NODES_MAX; text = end) {
+        ids[count] = (uint32_t)strtoul(text, &end, 10);
+        if (end == text)
+            break;
+        count++;
+    }
+    if (count == 0)
+        return;
+    for (uint32_t i = 0; i < history->member_count; i++) {
+        if (!contains(ids, count, history->members[i]))
+            add_member_event(history, time_ms, history->members[i], false);
+    }
+    for (uint32_t i = 0; history->member_count > 0 && i < count; i++) {
+        if (!contains(history->members, history->member_count, ids[i]))
+            add_member_event(history, time_ms, ids[i], true);
+    }
+    memcpy(history->members, ids, count * sizeof(ids[0]));
+    history->member_count = count;
+}
+
+/* Returns the event if quorum was lost. */
+static struct event *read_quorum(struct history *history, int64_t time_ms, bool quorate)
+{
+    const char *name = own_name(history);
+    struct event *loss = NULL;
+    char after[48];
+
+    if (quorate && history->quorum.state == POSSESSION_LACKING) {
+        say_how_long(history->after_gap ? NULL : latest_loss(history, &history->quorum), time_ms, after);
+        add(history, time_ms, "quorum_regained", name, "%s %s quorum%s.", name,
+            history->quorum.loss != 0 ? "regained" : "gained", after);
+    } else if (!quorate && history->quorum.state == POSSESSION_HELD) {
+        loss = add(history, time_ms, "quorum_lost", name, "%s lost quorum%s.", name,
+                   history->after_gap ? " at some time before this, while nothing was recording" : "");
+        history->quorum.loss = history->count;
+        explain_quorum(history, loss);
+    }
+    history->quorum.state = quorate ? POSSESSION_HELD : POSSESSION_LACKING;
+    history->after_gap = false;
+    return loss;
+}
+
+/* The recorder may log the loss first; the device's line then adds the cause. */
+static void read_vote_lost(struct history *history, int64_t time_ms, const char *why)
+{
+    const char *name = own_name(history);
+    struct event *loss, *quorum_loss;
+
+    if (history->vote.state == POSSESSION_HELD) {
+        add(history, time_ms, "vote_lost", name, "%s lost the arbiter's vote.", name);
+        history->vote.loss = history->count;
+    }
+    if (history->vote.state != POSSESSION_LACKING)
+        history->vote_cause[0] = '\0';
+    history->vote.state = POSSESSION_LACKING;
+    if (why[0] != '\0')
+        explain_vote(why, history->vote_cause);
+    loss = latest_loss(history, &history->vote);
+    if (is_same_change(loss, time_ms) && loss->cause[0] == '\0')
+        memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
+    quorum_loss = latest_loss(history, &history->quorum);
+    if (is_same_change(quorum_loss, time_ms) && history->quorum.state == POSSESSION_LACKING &&
+        history->member_count > 0)
+        explain_quorum(history, quorum_loss);
+}
+
+static void read_vote_granted(struct history *history, int64_t time_ms)
+{
+    const char *name = own_name(history);
+    char after[48];
+
+    if (history->vote.state == POSSESSION_LACKING) {
+        say_how_long(latest_loss(history, &history->vote), time_ms, after);
+        add(history, time_ms, "vote_granted", name, "%s got the arbiter's vote%s%s.", name,
+            history->vote.loss != 0 ? " back" : "", after);
+    }
+    history->vote.state = POSSESSION_HELD;
+}
+
+static void read_stopped(struct history *history, int64_t time_ms)
+{
+    struct event *loss = read_quorum(history, time_ms, false);
+
+    if (loss != NULL)
+        snprintf(loss->cause, sizeof(loss->cause), "corosync was stopped, or crashed, on this node.");
+    history->vote.state = POSSESSION_UNKNOWN;
+    history->member_count = 0;
+}
+
+/* What follows these words; NULL: the text does not start with them. */
+static const char *after_words(const char *text, const char *words)
+{
+    size_t length = strlen(words);
+
+    return strncmp(text, words, length) == 0 ? text + length + strspn(text + length, " ") : NULL;
+}
+
+void events_read_line(struct history *history, const char *line)
+{
+    const char *rest;
+    char *text;
+    int64_t time_ms = strtoll(line, &text, 10);
+
+    if (time_ms <= 0 || time_ms > TIME_MAX_MS || *text++ != ' ')
+        return;
+    if (history->since_ms == 0)
+        history->since_ms = time_ms;
+    if (strcmp(text, "begin") == 0) {
+        history->since_ms = time_ms;
+        history->after_gap = true;
+        history->member_count = 0;
+    } else if (strcmp(text, "quorum 0") == 0 || strcmp(text, "quorum 1") == 0) {
+        (void)read_quorum(history, time_ms, strcmp(text, "quorum 1") == 0);
+    } else if (strcmp(text, "stopped") == 0) {
+        read_stopped(history, time_ms);
+    } else if ((rest = after_words(text, "members")) != NULL) {
+        read_members(history, time_ms, rest);
+    } else if ((rest = after_words(text, "vote 0")) != NULL) {
+        read_vote_lost(history, time_ms, rest);
+    } else if (after_words(text, "vote 1") != NULL) {
+        read_vote_granted(history, time_ms);
+    }
+}
+
+/* ---- links and certificates ---- */
+
+static void compare_links(struct history *history, const struct node_facts *node, int64_t now_ms)
+{
+    const struct node_facts *former = facts_node(&history->core, node->id);
+
+    for (int i = 0; former != NULL && i < FACTS_LINKS_MAX; i++) {
+        const struct link_facts *link = &node->links[i], *was = &former->links[i];
+        bool went_down = was->up && (!link->up || link->down_count > was->down_count);
+
+        if (!was->known || !link->known)
             continue;
-        tell(telling, link->up ? "link_up" : "link_down", is->name, "Link %d to %s (%s) is %s.", i, is->name,
-             link->address, link->up ? "up again" : "down");
+        /* The count also shows an outage that began and ended between two looks. */
+        if (went_down)
+            add(history, now_ms, "link_down", node->name, "Link %d to %s (%s) is down.", i, node->name,
+                link->address);
+        if (link->up && (went_down || !was->up))
+            add(history, now_ms, "link_up", node->name, "Link %d to %s (%s) is up again.", i, node->name,
+                link->address);
     }
 }
 
-/* The arbiter's vote for this node, as corosync counts it: the upstream device does not say why. */
-static void compare_votes(const struct core_facts *was, const struct facts *facts,
-                          const struct telling *telling)
-{
-    const struct node_facts *former = facts_node(was, facts->core.own_id);
-    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    const char *why = facts->device.why;
-
-    if (former == NULL || own == NULL || former->has_device_vote == own->has_device_vote)
-        return;
-    tell(telling, own->has_device_vote ? "vote_granted" : "vote_lost", own->name,
-         "%s %s the arbiter's vote%s%s", own->name, own->has_device_vote ? "has" : "no longer has",
-         why[0] != '\0' ? ": " : ".", why);
-}
-
-static void compare_cores(const struct core_facts *was, const struct facts *facts,
-                          const struct telling *telling)
-{
-    const struct core_facts *is = &facts->core;
-    const char *name = own_name(is);
-
-    for (uint32_t i = 0; i < is->node_count; i++) {
-        const struct node_facts *node = &is->nodes[i], *former = facts_node(was, node->id);
-
-        if (former != NULL)
-            compare_links(former, node, telling);
-        if (node->is_member != (former != NULL && former->is_member))
-            tell(telling, node->is_member ? "node_joined" : "node_left", node->name, "%s has %s the cluster.",
-                 node->name, node->is_member ? "joined" : "left");
-    }
-    for (uint32_t i = 0; i < was->node_count; i++) {
-        if (was->nodes[i].is_member && facts_node(is, was->nodes[i].id) == NULL)
-            tell(telling, "node_left", was->nodes[i].name, "%s has left the cluster.", was->nodes[i].name);
-    }
-    compare_votes(was, facts, telling);
-    if (!was->counts_votes || !is->counts_votes || was->quorate == is->quorate)
-        return;
-    tell(telling, is->quorate ? "quorum_regained" : "quorum_lost", name,
-         "%s has %s quorum: it counts %" PRIu32 " of %" PRIu32 " votes, and needs %" PRIu32 ".", name,
-         is->quorate ? "regained" : "lost", is->total_votes, is->expected_votes, is->quorum);
-}
-
-/* ---- certificate ---- */
-
-static void look_at_certificate(struct events_memory *memory, const struct facts *facts,
-                                const struct telling *telling)
+static void look_at_certificate(struct history *history, const struct facts *facts, int64_t now_ms)
 {
     const struct certificate_facts *certificate = &facts->certificate;
+    int64_t days = (certificate->not_after - facts->now) / DAY_S;
+    char when[48] = "has expired";
 
     if (!certificate->known || !facts_device_is_configured(facts) ||
-        certificate->not_after == memory->certificate_told ||
+        certificate->not_after == history->certificate_told ||
         certificate->not_after - facts->now > CERTIFICATE_DAYS * DAY_S)
         return;
-    memory->certificate_told = certificate->not_after;
-    tell(telling, "certificate_expires", own_name(&facts->core),
-         "This node's certificate for the arbiter expires in %" PRId64
-         " days: run corosync-qdevice-net-certutil --renew.",
-         (certificate->not_after - facts->now) / DAY_S);
+    history->certificate_told = certificate->not_after;
+    if (days > 0)
+        snprintf(when, sizeof(when), "expires in %" PRId64 " day%s", days, words_plural((uint64_t)days));
+    else if (certificate->not_after > facts->now)
+        snprintf(when, sizeof(when), "expires within a day");
+    add(history, now_ms, "certificate_expires", own_name(history),
+        "This node's certificate for the arbiter %s. Run quorate doctor.", when);
 }
 
-/* ---- all ---- */
-
-void events_find(struct events_memory *memory, const struct facts *facts, events_taker *take, void *context)
+void events_compare(struct history *history, const struct facts *facts, int64_t now_ms)
 {
-    const struct telling telling = {take, context};
-
     if (facts->core.state == SOURCE_ANSWERS) {
-        if (memory->core.state == SOURCE_ANSWERS)
-            compare_cores(&memory->core, facts, &telling);
-        memory->core = facts->core;
+        for (uint32_t i = 0; i < facts->core.node_count; i++)
+            compare_links(history, &facts->core.nodes[i], now_ms);
+        history->core = facts->core;
     }
-    look_at_certificate(memory, facts, &telling);
+    look_at_certificate(history, facts, now_ms);
 }

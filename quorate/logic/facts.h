@@ -2,7 +2,7 @@
 /*
  * What is known about this host and its cluster at one moment. The shell gathers it
  * (quorate/gather/gather.h); findings, sentences and metrics are made from it. Plain values without pointers
- * (but for the arbiter's clusters), because processes of their own fill parts of it in shared memory.
+ * (but for the arbiter's clusters and the history), because processes of their own fill parts of it in shared memory.
  * Everything that is not known is 0 or "".
  */
 #ifndef QUORATE_QUORATE_FACTS_H
@@ -213,6 +213,8 @@ struct arbiter_facts {
     uint32_t in_state[CLUSTER_STATE_COUNT]; /* how many of them */
 };
 
+struct history; /* events.h */
+
 struct facts {
     int64_t now;          /* seconds since 1970 */
     uint64_t patience_ms; /* how long daemons had to answer */
@@ -233,6 +235,7 @@ struct facts {
     uint32_t sbd_watchdog_s;       /* 0: SBD does not run */
     bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
     char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
+    const struct history *history; /* NULL: not known */
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* names of checks, as the administrator gave them */
 };

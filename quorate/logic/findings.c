@@ -5,9 +5,11 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
+#include "quorate/logic/events.h"
 #include "quorate/logic/outlook.h"
 
 #define CAUSES_MAX 4
+#define DAY_S 86400
 
 const char *const severity_names[] = {"good", "advice", "warning", "trouble"};
 
@@ -57,6 +59,8 @@ static const struct check {
     {"pauses", check_pauses, .severity = SEVERITY_WARNING},
     {"key_file", check_key_file, .severity = SEVERITY_WARNING},
     {"silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
+    {"quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
+    {"vote_losses", check_vote_losses, .severity = SEVERITY_ADVICE},
     {"no_fencing", check_fencing, .severity = SEVERITY_ADVICE},
     {"odd_with_ffsplit", check_odd, .severity = SEVERITY_ADVICE},
     {"arbiter_network", check_arbiter_network, .severity = SEVERITY_ADVICE},
@@ -233,12 +237,34 @@ void findings_put(const struct finding *finding, bool colour, struct q_buf *out)
     words_wrap(out, "  check  ", finding->name);
 }
 
+/* That no loss is reported means something only for the time in which somebody was watching. */
+static void put_recording(const struct facts *facts, struct q_buf *out)
+{
+    char text[256] = "", time[EVENTS_TIME_SIZE];
+    int64_t since_ms;
+
+    if (facts->history == NULL || !facts_is_node(facts) || facts->core.state == SOURCE_DENIED)
+        return;
+    since_ms = events_known_since_ms(facts->history);
+    if (since_ms == 0) {
+        SAY(text, "Recent losses of quorum are unknown, because nothing records them on this node. To record "
+                  "them, run systemctl enable --now quorate.");
+    } else if (since_ms / 1000 > facts->now - DAY_S) {
+        facts->history->time_text(since_ms, time);
+        SAY(text, "Every loss of quorum since %.8s is recorded. Whether there were others before is unknown.",
+            time + strlen("2026-12-31T"));
+    } else {
+        return;
+    }
+    text_append(out, "\n");
+    words_wrap(out, "", text);
+}
+
 void findings_put_all(const struct facts *facts, const struct findings *findings, bool colour,
                       struct q_buf *out)
 {
     char silenced[FACTS_WHY_SIZE] = "";
 
-    (void)facts;
     if (findings->problems == 0)
         text_append(out, "\nNo problems found.\n");
     for (unsigned i = 0; i < findings->count; i++) {
@@ -259,4 +285,5 @@ void findings_put_all(const struct facts *facts, const struct findings *findings
         text_append(out, "\n");
         words_wrap(out, "Silenced: ", silenced);
     }
+    put_recording(facts, out);
 }

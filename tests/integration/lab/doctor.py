@@ -2,6 +2,7 @@
 """Asking `quorate` on the hosts of a lab."""
 
 import json
+import pathlib
 
 from .cluster import program
 from .wait import Failure, check_equal, wait_for
@@ -11,7 +12,28 @@ _NOTICED_S = 2
 """Of pauses between attempts, which take longer themselves."""
 OF_THE_MACHINE = {"pauses": "did not get to run", "memory_not_locked": "memory is not locked"}
 """Found wherever tests run on a busy machine, or in a container; with words of the finding."""
+_OF_THE_PAST = ("quorum_losses", "vote_losses")
 _STATUS = {"advice": 0, "warning": 1, "trouble": 2}
+
+_OWN_ETC = """
+mkdir /run/upper /run/work /run/corosync-etc
+mount --bind /etc/corosync /run/corosync-etc
+mount -t overlay none -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc
+mount --bind /run/corosync-etc /etc/corosync
+mkdir -p /etc/quorate/hooks.d
+"""
+
+
+def own_etc(node):
+    """Give its host, which otherwise shares /etc with the machine, its own /etc/quorate."""
+    node.host.run(["/usr/bin/sh", "-ec", _OWN_ETC], ok=True)
+
+
+def add_hook(node, name, script):
+    """After `own_etc`."""
+    path = pathlib.Path(f"/proc/{node.host.pid}/root/etc/quorate/hooks.d", name)
+    path.write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
+    path.chmod(0o755)
 
 
 def quorate(node, *words, env=None):
@@ -20,12 +42,12 @@ def quorate(node, *words, env=None):
 
 
 def findings(node, wanted=(), **options):
-    """What it finds, without what only this machine is to blame for, unless that is wanted."""
+    """What it finds, without what only this machine is to blame for and what is over, unless that is wanted."""
     result = quorate(node, "doctor", "--format=json", **options)
     found = json.loads(result.out)["findings"]
     check_equal(result.status, max((_STATUS[one["severity"]] for one in found if not one["silenced"]), default=0),
                 f"exit status with {found}")
-    return [one for one in found if one["name"] in wanted or one["name"] not in OF_THE_MACHINE]
+    return [one for one in found if one["name"] in wanted or one["name"] not in (*OF_THE_MACHINE, *_OF_THE_PAST)]
 
 
 def wait_first(node, name, words, **options):

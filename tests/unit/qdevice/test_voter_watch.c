@@ -99,10 +99,17 @@ static void tell(uint64_t sequence, enum agent_cast cast)
     voter_watch_tell(&watch, &command);
 }
 
+static void on_report(void *context)
+{
+    (void)context;
+}
+
 static int setup(void **state)
 {
-    static const struct voter_watch_handlers handlers = {
-        .on_carried_out = on_carried_out, .on_core_hung = on_core_hung, .on_failed = on_failed};
+    static const struct voter_watch_handlers handlers = {.on_carried_out = on_carried_out,
+                                                         .on_core_hung = on_core_hung,
+                                                         .on_report = on_report,
+                                                         .on_failed = on_failed};
 
     (void)state;
     carried_out = 0;

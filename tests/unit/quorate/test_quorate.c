@@ -12,7 +12,6 @@
 
 #include "common/base/array.h"
 #include "qnetd/tool/what_if.h"
-#include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/screen.h"
@@ -481,52 +480,6 @@ static void each_problem_is_named_first(void **state)
     }
 }
 
-/* ---- events ---- */
-
-static char told[1024];
-
-static void note_event(void *context, const struct event *event)
-{
-    size_t used = strlen(told);
-
-    (void)context;
-    snprintf(told + used, sizeof(told) - used, "%s%s %s", used > 0 ? ", " : "", event->name, event->node);
-}
-
-/* What happens when the facts have changed to those of now. */
-static const char *events_now(struct events_memory *memory)
-{
-    told[0] = '\0';
-    events_find(memory, &facts, note_event, NULL);
-    return told;
-}
-
-static void each_change_is_one_event(void **state)
-{
-    static struct events_memory memory;
-
-    (void)state;
-    healthy(2, "ffsplit");
-    facts.core.nodes[0].has_device_vote = true;
-    assert_string_equal(events_now(&memory), "");
-    facts.core.nodes[1].links[1].up = false;
-    assert_string_equal(events_now(&memory), "link_down n2");
-    assert_string_equal(events_now(&memory), "");
-    facts.core.state = SOURCE_SILENT;
-    assert_string_equal(events_now(&memory), "");
-    facts.core.state = SOURCE_ANSWERS;
-    facts.core.nodes[1].links[1].up = true;
-    facts.core.nodes[0].has_device_vote = false;
-    lose(2, false);
-    assert_string_equal(events_now(&memory), "link_up n2, node_left n2, vote_lost n1, quorum_lost n1");
-    facts.certificate = (struct certificate_facts){true, 0, NOW + 29 * DAY_S};
-    facts.core.nodes[1].is_member = facts.core.nodes[0].has_device_vote = true;
-    count_votes(true);
-    assert_string_equal(events_now(&memory),
-                        "node_joined n2, vote_granted n1, quorum_regained n1, certificate_expires n1");
-    assert_string_equal(events_now(&memory), "");
-}
-
 /* ---- what happens next ---- */
 
 /* The case in which all nodes except those of `down` run and are together, or NULL. */
@@ -777,7 +730,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_healthy_cluster_has_none),
         cmocka_unit_test(each_problem_is_named_first),
-        cmocka_unit_test(each_change_is_one_event),
         cmocka_unit_test(all_is_within_80_columns),
         cmocka_unit_test(the_first_sentence),
         cmocka_unit_test(paragraphs),

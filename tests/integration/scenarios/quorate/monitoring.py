@@ -9,7 +9,7 @@ import tarfile
 import time
 
 from lab.cluster import ARBITER_NUMBER, program
-from lab.doctor import healthy_cluster, quorate, wait_names
+from lab.doctor import add_hook, healthy_cluster, own_etc, quorate, wait_names
 from lab.wait import check, check_equal, wait_for
 
 from .. import scenario
@@ -22,15 +22,6 @@ _SCRAPED_S = 30
 
 _UNSTABLE = "ClusterLinkUnstable"
 """Fires for real links, too, if the machine is busy."""
-
-_OWN_ETC = """
-mkdir /run/upper /run/work /run/corosync-etc
-mount --bind /etc/corosync /run/corosync-etc
-mount -t overlay none -o lowerdir=/etc,upperdir=/run/upper,workdir=/run/work /etc
-mount --bind /run/corosync-etc /etc/corosync
-mkdir -p /etc/quorate/hooks.d
-"""
-"""Gives a host, which otherwise shares /etc with the machine, a directory for hooks."""
 
 _DASHBOARDS = ("ha_cluster_corosync_quorate{instance='n1'}", "ha_cluster_corosync_ring_errors{instance='n1'}",
                *(f"ha_cluster_corosync_quorum_votes{{instance='n1',type='{kind}'}}"
@@ -168,12 +159,10 @@ def hooks_in_order(lab):
     lab.arbiter(lab.flavour)
     cluster = healthy_cluster(lab, token_ms=3000)
     one = cluster.nodes[1]
-    one.host.run(["/usr/bin/sh", "-ec", _OWN_ETC], ok=True)
-    hooks = pathlib.Path(f"/proc/{one.host.pid}/root/etc/quorate/hooks.d")
+    own_etc(one)
     for name, script in {"note": 'echo "$1 $2 $3" >>/var/log/events', "hang": "echo $1 >>/var/log/hung; exec sleep 1000",
                          "not.a.hook": "touch /var/log/wrong"}.items():
-        hooks.joinpath(name).write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
-        hooks.joinpath(name).chmod(0o755)
+        add_hook(one, name, script)
     events = one.host.path("log", "events")
     events.touch()
 

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/os/event_log.h"
+
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/text.h"
+#include "common/os/clock.h"
+
+#define LOCK_FILE EVENT_LOG_DIRECTORY "/events.lock"
+#define FULL_SIZE (128 * 1024)
+
+/* Bytes of the lock file. All writers share the first; one recorder holds the second. */
+enum { BYTE_WRITERS, BYTE_NOTIFICATIONS };
+
+static int lock_fd = -1;
+static enum event_log_role own_role;
+
+static bool take(int byte, short type)
+{
+    struct flock lock = {.l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
+
+    return fcntl(lock_fd, F_SETLK, &lock) == 0;
+}
+
+static bool another_holds(int fd, int byte)
+{
+    struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1};
+
+    return fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+}
+
+static bool logs_notifications(void)
+{
+    return own_role == EVENT_LOG_RECORDER ? take(BYTE_NOTIFICATIONS, F_WRLCK)
+                                          : !another_holds(lock_fd, BYTE_NOTIFICATIONS);
+}
+
+static struct q_buf start_line(const char *words)
+{
+    struct q_buf line;
+
+    q_buf_init(&line);
+    text_append(&line, "%" PRId64 " %s", clock_wall_ms(), words);
+    return line;
+}
+
+/* One write(), so that the lines of several writers do not mix. Frees the line. */
+static void append(struct q_buf line)
+{
+    int fd = lock_fd < 0 ? -1 : open(EVENT_LOG, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+
+    q_buf_append_u8(&line, '\n');
+    if (fd >= 0) {
+        if (!line.failed && write(fd, q_buf_bytes(&line), line.size) > 0 &&
+            lseek(fd, 0, SEEK_CUR) > FULL_SIZE)
+            (void)rename(EVENT_LOG, EVENT_LOG_OLD);
+        close(fd);
+    }
+    q_buf_fini(&line);
+}
+
+bool event_log_open(enum event_log_role role)
+{
+    (void)mkdir(EVENT_LOG_DIRECTORY, 0755);
+    lock_fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (lock_fd < 0)
+        return false;
+    own_role = role;
+    if (!another_holds(lock_fd, BYTE_WRITERS))
+        append(start_line("begin"));
+    (void)take(BYTE_WRITERS, F_RDLCK);
+    return true;
+}
+
+void event_log_members(const uint32_t *ids, uint32_t count)
+{
+    struct q_buf line;
+
+    if (!logs_notifications())
+        return;
+    line = start_line("members");
+    for (uint32_t i = 0; i < count; i++)
+        text_append(&line, " %" PRIu32, ids[i]);
+    append(line);
+}
+
+void event_log_quorum(bool quorate)
+{
+    if (logs_notifications())
+        append(start_line(quorate ? "quorum 1" : "quorum 0"));
+}
+
+void event_log_stopped(void)
+{
+    if (logs_notifications())
+        append(start_line("stopped"));
+}
+
+void event_log_vote(bool has_vote, const char *why)
+{
+    struct q_buf line = start_line(has_vote ? "vote 1" : "vote 0");
+
+    text_append(&line, " %.*s", (int)strcspn(why, "\n"), why);
+    append(line);
+}
+
+bool event_log_has_writer(void)
+{
+    int fd = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
+    bool held = fd >= 0 && another_holds(fd, BYTE_WRITERS);
+
+    if (fd >= 0)
+        close(fd);
+    return held;
+}

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The node's event log: what votequorum has notified, and what became of the arbiter's vote. It is how
+ * quorate(8) learns of changes that are over before it looks. Whoever is running writes it: the device,
+ * and the recorder process of `quorate serve` and `quorate watch`. It is under /run, so writing never waits
+ * for a disk; it outlives its writers, but not a reboot. quorate/logic/events.h turns it into events.
+ *
+ * Each line starts with the time in milliseconds since 1970:
+ *
+ *   TIME begin             a writer has started, and there was none before: changes may have been missed
+ *   TIME members ID...     of a new ring
+ *   TIME quorum 0|1
+ *   TIME vote 0|1 [WHY]    WHY is the device's status line
+ *   TIME stopped           corosync has ended
+ *
+ * Lines are states, so a repeated one is harmless. But two writers that both log a brief loss of quorum,
+ * one of them late, would make two losses of it. So only one writer logs notifications: a recorder if there
+ * is one, because it also sees what happens while the device restarts or hangs, or else the device. Locks
+ * on a second file tell the writers about each other, and end with their process.
+ */
+#ifndef QUORATE_COMMON_OS_EVENT_LOG_H
+#define QUORATE_COMMON_OS_EVENT_LOG_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define EVENT_LOG_DIRECTORY Q_RUNDIR "/quorate"
+#define EVENT_LOG EVENT_LOG_DIRECTORY "/events"
+#define EVENT_LOG_OLD EVENT_LOG ".old" /* what the log is renamed to when it is full */
+
+#define EVENT_LOG_DEVICE_STOPPED "No: corosync-qdevice was stopped" /* as WHY */
+
+enum event_log_role { EVENT_LOG_DEVICE, EVENT_LOG_RECORDER };
+
+/*
+ * Makes this process a writer for the rest of its life. False, with errno: it is none, and the functions
+ * that write do nothing. They never block, and a line that cannot be written is lost.
+ */
+bool event_log_open(enum event_log_role role);
+
+void event_log_members(const uint32_t *ids, uint32_t count);
+void event_log_quorum(bool quorate);
+void event_log_stopped(void);
+void event_log_vote(bool has_vote, const char *why); /* "": not known */
+
+/* For readers: whether some process is a writer now. A writer must not call this. */
+bool event_log_has_writer(void);
+
+#endif

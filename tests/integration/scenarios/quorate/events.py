@@ -1,0 +1,104 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""quorate remembers: every loss of quorum that a client of corosync saw reaches watch, the page, hooks and the doctor."""
+
+import itertools
+import json
+import signal
+
+from lab.cluster import program
+from lab.doctor import add_hook, findings, own_etc, quorate
+from lab.wait import check, check_equal, wait_for
+
+from .. import scenario
+from .serve import Serve
+
+_NOTICED_S = 20
+_LOSSES = 4
+
+
+def _changes(node):
+    """The changes of quorum that the lab's own client of corosync has seen, as names of events."""
+    states = [state for state, _ in itertools.groupby(belief.quorate for belief in node.watch.update().beliefs)]
+    return ["quorum_regained" if state else "quorum_lost" for state in states[1:]]
+
+
+def _of_quorum(names):
+    return [name for name in names if name.startswith("quorum")]
+
+
+def _status(node):
+    return json.loads(quorate(node, "--format=json").out)
+
+
+def _found(node, name):
+    return next((one for one in findings(node, [name]) if one["name"] == name), None)
+
+
+@scenario()
+def events_brief_losses(lab):
+    """The last node's device is restarted four times, which costs quorum for a moment, while quorate serve is stopped (SIGSTOP)."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster()
+    one, two = cluster.nodes.values()
+    own_etc(one)
+    add_hook(one, "note", 'echo "$1 $4" >>/var/log/events')
+    hooked = one.host.path("log", "events")
+    hooked.touch()
+    serve = Serve(lab, one.host, "lan", 1)
+    watch = one.host.start([program("quorate/quorate", "ours"), "watch", "--format=json"], log="watch-events")
+    # Nothing shows that watch has started, so make events until it reports one.
+    while True:
+        two.stop()
+        cluster.wait_quorate([1])
+        wait_for("the hook to hear of n2", lambda: "node_left" in hooked.read_text(encoding="utf-8"), _NOTICED_S)
+        if "node_" in watch.text():
+            break
+        two.start()
+        cluster.wait_all()
+
+    serve.process.signal(signal.SIGSTOP)
+    before = len(_changes(one))
+    for _ in range(_LOSSES):
+        one.device.wait_asleep()
+        one.device.stop()
+        cluster.wait_quorate([], not_quorate=[1])
+        one.start_device()
+        cluster.wait_quorate([1])
+    serve.process.signal(signal.SIGCONT)
+    seen = _changes(one)[before:]
+    check(seen.count("quorum_lost") >= _LOSSES, f"the lab saw {seen}")
+
+    for who, names in (("the hook", lambda: [line.split()[0] for line in hooked.read_text(encoding="utf-8").splitlines()]),
+                       ("quorate watch", lambda: [json.loads(line)["name"] for line in watch.text().split("\n")[:-1]]),
+                       ("the page", lambda: [event["name"] for event in serve.status()["events"]])):
+        wait_for(f"{who} to have {seen}", lambda names=names: _of_quorum(names())[-len(seen):] == seen, _NOTICED_S)
+    found = _found(one, "quorum_losses")
+    check(found["severity"] == "warning" and "times in the last hour" in found["what"] and "n2 was missing." in found["evidence"], str(found))
+    if lab.device_flavour == "ours":
+        check("corosync-qdevice was stopped" in found["evidence"], f"the cause in {found}")
+        check("quorum_lost n2 was missing. corosync-qdevice was stopped" in hooked.read_text(encoding="utf-8"), "the cause for hooks")
+
+
+@scenario()
+def events_without_serve(lab):
+    """Nothing of quorate runs while a node loses a partition. With our device the doctor knows of it afterwards; with upstream's it says
+    that it does not."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster()
+    two = cluster.nodes[2]
+    lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+    cluster.heal()
+    cluster.wait_all()
+    if lab.device_flavour == "upstream":
+        check_equal(_status(two)["events_since"], None, "since when events are known")
+        check("Recent losses of quorum are unknown" in quorate(two, "doctor").out, "the doctor admits what it does not know")
+        return
+    wait_for("the events", lambda: _of_quorum(event["name"] for event in _status(two)["events"])[-2:] == ["quorum_lost", "quorum_regained"], _NOTICED_S)
+    check(_status(two)["events_since"], "since when events are known")
+    lab.note(quorate(two, "doctor").out)
+    evidence = _found(two, "quorum_losses")["evidence"]
+    check("n2 lost quorum. n1 was missing." in evidence and "regained quorum after" in evidence, evidence)
+    evidence = _found(two, "vote_losses")["evidence"]
+    check(("tie-breaker" if lab.flavour == "ours" else "decided against") in evidence, evidence)

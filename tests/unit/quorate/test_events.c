@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* quorate: lines of the event log become events with their causes, and the doctor reports the losses. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "quorate/logic/events.h"
+#include "quorate/logic/findings.h"
+
+#define NOW 1800000000
+#define DAY_S 86400
+#define REFUSED "vote 0 No: the arbiter refused it (ffsplit: 1 against 1, tie-breaker lowest=1)"
+
+static struct facts facts;
+static struct history history;
+static int64_t now_ms;
+static uint64_t told;
+
+static void time_text(int64_t time_ms, char text[EVENTS_TIME_SIZE])
+{
+    snprintf(text, EVENTS_TIME_SIZE, "2027-01-15T08:00:%02d.000+00:00", (int)(time_ms / 1000 % 60));
+}
+
+static void log_line(int64_t later_ms, const char *words)
+{
+    char line[256];
+
+    now_ms += later_ms;
+    snprintf(line, sizeof(line), "%lld %s", (long long)now_ms, words);
+    events_read_line(&history, line);
+}
+
+/* This is n2, of two nodes that have quorum and the vote. */
+static int start(void **state)
+{
+    (void)state;
+    facts = (struct facts){.now = NOW + 60, .history = &history};
+    facts.core = (struct core_facts){.state = SOURCE_ANSWERS, .own_id = 2, .node_count = 2};
+    facts.core.nodes[0] = (struct node_facts){.id = 1, .is_configured = true, .name = "n1"};
+    facts.core.nodes[1] = (struct node_facts){.id = 2, .is_configured = true, .name = "n2"};
+    history = (struct history){.time_text = time_text, .is_recorded = true};
+    now_ms = (int64_t)NOW * 1000;
+    told = 0;
+    events_name_nodes(&history, &facts.core);
+    log_line(0, "begin");
+    log_line(0, "members 1 2");
+    log_line(0, "quorum 1");
+    log_line(0, "vote 1 ");
+    return 0;
+}
+
+static void expect(const char *name, const char *text, const char *cause)
+{
+    const struct event *event = events_get(&history, told++);
+
+    assert_non_null(event);
+    assert_string_equal(event->name, name);
+    assert_string_equal(event->text, text);
+    assert_string_equal(event->cause, cause);
+}
+
+static void expect_no_more(void)
+{
+    assert_int_equal(history.count, told);
+}
+
+static void a_brief_loss_has_its_cause(void **state)
+{
+    (void)state;
+    log_line(5000, "members 2");
+    log_line(10, REFUSED);
+    log_line(1, "quorum 0");
+    log_line(97, "vote 1 ");
+    log_line(1, "quorum 1");
+    expect("node_left", "n1 left the cluster.", "");
+    expect("vote_lost", "n2 lost the arbiter's vote.",
+           "The cluster was split, and the tie-breaker favoured the other side.");
+    expect("quorum_lost", "n2 lost quorum.",
+           "n1 was missing. The cluster was split, and the tie-breaker favoured the other side.");
+    expect("vote_granted", "n2 got the arbiter's vote back after 98 ms.", "");
+    expect("quorum_regained", "n2 regained quorum after 98 ms.", "");
+    expect_no_more();
+}
+
+static void two_writers_make_one_event(void **state)
+{
+    (void)state;
+    log_line(5000, "vote 0 ");
+    log_line(0, "quorum 0");
+    log_line(2, "vote 0 No: no arbiter can be reached (it does not answer)");
+    log_line(0, "quorum 0");
+    expect("vote_lost", "n2 lost the arbiter's vote.", "The arbiter did not answer.");
+    expect("quorum_lost", "n2 lost quorum.", "The arbiter did not answer.");
+    expect_no_more();
+}
+
+static void an_old_cause_is_not_used_again(void **state)
+{
+    (void)state;
+    log_line(5000, REFUSED);
+    log_line(5000, "vote 1 ");
+    log_line(5000, "vote 0 ");
+    told = 2;
+    expect("vote_lost", "n2 lost the arbiter's vote.", "");
+}
+
+static void a_gap_is_admitted(void **state)
+{
+    (void)state;
+    log_line(9000, "begin");
+    log_line(0, "members 2");
+    log_line(0, "quorum 0");
+    expect("quorum_lost", "n2 lost quorum at some time before this, while nothing was recording.",
+           "n1 was missing.");
+    assert_int_equal(events_known_since_ms(&history), now_ms);
+    history.is_recorded = false;
+    assert_int_equal(events_known_since_ms(&history), 0);
+}
+
+static void quorum_ends_with_corosync(void **state)
+{
+    (void)state;
+    log_line(5000, "stopped");
+    log_line(0, "vote 0 No: the core has not formed a ring yet");
+    expect("quorum_lost", "n2 lost quorum.", "corosync was stopped, or crashed, on this node.");
+    expect_no_more();
+}
+
+static void nonsense_is_ignored(void **state)
+{
+    static const char *const lines[] = {
+        "",          "5",         "x quorum 0",  "-5 quorum 0",
+        "5 quorum ", "5 members", "5 members x", "99999999999999999999 quorum 0"};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
+        events_read_line(&history, lines[i]);
+    expect_no_more();
+}
+
+static void links_and_certificates_are_compared(void **state)
+{
+    struct link_facts *link = &facts.core.nodes[0].links[1];
+
+    (void)state;
+    *link = (struct link_facts){.known = true, .up = true, .address = "10.0.0.1"};
+    events_compare(&history, &facts, now_ms);
+    expect_no_more();
+    link->down_count++; /* between two looks */
+    events_compare(&history, &facts, now_ms);
+    expect("link_down", "Link 1 to n1 (10.0.0.1) is down.", "");
+    expect("link_up", "Link 1 to n1 (10.0.0.1) is up again.", "");
+    link->up = false;
+    facts.core.state = SOURCE_SILENT;
+    events_compare(&history, &facts, now_ms);
+    expect_no_more();
+    facts.core.state = SOURCE_ANSWERS;
+    facts.certificate = (struct certificate_facts){true, 0, facts.now + 29 * DAY_S};
+    snprintf(facts.file.value[CONF_DEVICE_MODEL], FACTS_TEXT_SIZE, "net");
+    events_compare(&history, &facts, now_ms);
+    events_compare(&history, &facts, now_ms);
+    expect("link_down", "Link 1 to n1 (10.0.0.1) is down.", "");
+    expect("certificate_expires",
+           "This node's certificate for the arbiter expires in 29 days. Run quorate doctor.", "");
+    expect_no_more();
+}
+
+static const struct finding *losses(void)
+{
+    static struct findings findings;
+
+    findings_find(&facts, &findings);
+    for (unsigned i = 0; i < findings.count; i++) {
+        if (strcmp(findings.list[i].name, "quorum_losses") == 0)
+            return &findings.list[i];
+    }
+    return NULL;
+}
+
+static void lose_quorum(unsigned times)
+{
+    while (times-- > 0) {
+        log_line(10000, "quorum 0");
+        log_line(98, "quorum 1");
+    }
+}
+
+static void the_doctor_remembers_for_a_day(void **state)
+{
+    (void)state;
+    assert_null(losses());
+    lose_quorum(1);
+    assert_int_equal(losses()->severity, SEVERITY_ADVICE);
+    assert_string_equal(losses()->evidence,
+                        "At 08:00:10 n2 lost quorum. The cause is unknown. n2 regained quorum after 98 ms.");
+    lose_quorum(3);
+    assert_int_equal(losses()->severity, SEVERITY_WARNING);
+    assert_string_equal(losses()->what, "This node lost quorum 4 times in the last hour.");
+    facts.now += 3600;
+    assert_int_equal(losses()->severity, SEVERITY_ADVICE);
+    facts.now += DAY_S;
+    assert_null(losses());
+}
+
+static void old_events_make_room(void **state)
+{
+    (void)state;
+    lose_quorum(EVENTS_MAX);
+    assert_null(events_get(&history, EVENTS_MAX - 1));
+    assert_int_equal(events_first_of_day(&history, NOW), EVENTS_MAX);
+    assert_int_equal(events_known_since_ms(&history), events_get(&history, EVENTS_MAX)->time_ms);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(a_brief_loss_has_its_cause, start),
+        cmocka_unit_test_setup(two_writers_make_one_event, start),
+        cmocka_unit_test_setup(an_old_cause_is_not_used_again, start),
+        cmocka_unit_test_setup(a_gap_is_admitted, start),
+        cmocka_unit_test_setup(quorum_ends_with_corosync, start),
+        cmocka_unit_test_setup(nonsense_is_ignored, start),
+        cmocka_unit_test_setup(links_and_certificates_are_compared, start),
+        cmocka_unit_test_setup(the_doctor_remembers_for_a_day, start),
+        cmocka_unit_test_setup(old_events_make_room, start),
+    };
+
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
