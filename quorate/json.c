@@ -7,8 +7,10 @@
 #include <jansson.h>
 
 #include "common/base/printable.h"
+#include "quorate/logic/headline.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/served.h"
+#include "quorate/logic/vote.h"
 
 /* null for "". Names come from the configuration and may be any bytes. */
 static json_t *text(const char *bytes)
@@ -37,6 +39,12 @@ static json_t *links(const struct node_facts *node)
     return array;
 }
 
+/* null for a node that is not in this node's partition, and where there is no arbiter. */
+static json_t *arbiter_vote(const struct core_facts *core, const struct node_facts *node)
+{
+    return node->is_member && core->device_votes > 0 ? json_boolean(node->has_device_vote) : json_null();
+}
+
 static json_t *nodes(const struct core_facts *core)
 {
     json_t *array = json_array();
@@ -44,11 +52,12 @@ static json_t *nodes(const struct core_facts *core)
     for (uint32_t i = 0; i < core->node_count; i++) {
         const struct node_facts *node = &core->nodes[i];
 
-        json_array_append_new(array, json_pack("{s:I, s:o, s:b, s:b, s:b, s:I, s:b, s:o}", "node_id",
+        json_array_append_new(array, json_pack("{s:I, s:o, s:b, s:b, s:b, s:I, s:b, s:o, s:o}", "node_id",
                                                (json_int_t)node->id, "name", text(node->name), "this_node",
                                                node->id == core->own_id, "configured", node->is_configured,
                                                "online", node->is_member, "votes", (json_int_t)node->votes,
-                                               "device", node->has_device, "links", links(node)));
+                                               "device", node->has_device, "arbiter_vote",
+                                               arbiter_vote(core, node), "links", links(node)));
     }
     return array;
 }
@@ -65,14 +74,85 @@ static json_t *cluster(const struct core_facts *core)
                      nodes(core));
 }
 
-/* null where no device answers. */
-static json_t *arbiter(const struct device_facts *device)
+static json_t *names(const struct core_facts *core, const bool *chosen)
 {
+    json_t *array = json_array();
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (chosen[i])
+            json_array_append_new(array, text(core->nodes[i].name));
+    }
+    return array;
+}
+
+static json_t *vote_lasts(const struct device_facts *device)
+{
+    uint32_t seconds = facts_vote_lasts_s(device);
+
+    if (seconds == WIRE_FOREVER_S)
+        return json_string("always");
+    return seconds > 0 ? json_integer(seconds) : json_null();
+}
+
+/* null where no device answers. */
+static json_t *arbiter(const struct facts *facts)
+{
+    const struct device_facts *device = &facts->device;
+    char sentence[FACTS_WHY_SIZE];
+    bool holders[FACTS_NODES_MAX];
+
     if (device->state != SOURCE_ANSWERS)
         return json_null();
-    return json_pack("{s:o, s:b, s:b, s:o, s:o, s:o}", "address", text(device->arbiter), "connected",
-                     device->connected, "vote", device->votes_yes, "algorithm", text(device->algorithm),
-                     "why", text(device->why), "without_arbiter", text(device->without_arbiter));
+    vote_describe(facts, sentence, sizeof(sentence));
+    return json_pack(
+        "{s:o, s:b, s:b, s:o, s:o, s:o, s:o, s:o, s:o}", "address", text(device->arbiter), "connected",
+        device->connected, "vote", device->votes_yes, "vote_text", text(sentence), "vote_holders",
+        vote_went_elsewhere(&facts->core, device->why, holders) ? names(&facts->core, holders) : json_null(),
+        "vote_lasts_s", vote_lasts(device), "algorithm", text(device->algorithm), "why", text(device->why),
+        "without_arbiter", text(device->without_arbiter));
+}
+
+static json_t *prediction(const struct facts *facts, struct failure failure)
+{
+    static const char *const kinds[] = {
+        [FAILURE_NODE] = "node", [FAILURE_ARBITER] = "arbiter", [FAILURE_PARTITION] = "partition"};
+    const struct core_facts *core = &facts->core;
+    char sentence[OUTLOOK_TEXT_SIZE];
+    bool cut_off[FACTS_NODES_MAX] = {0};
+    struct outlook outlook;
+
+    outlook_find(facts, failure, &outlook);
+    outlook_sentence(facts, &outlook, sentence, sizeof(sentence));
+    for (uint32_t i = 0; i < core->node_count; i++)
+        cut_off[i] = forecast_is_hit(core, failure, &core->nodes[i]);
+    return json_pack("{s:s, s:o, s:o, s:s, s:o, s:o, s:o, s:o}", "failure", kinds[failure.kind], "node",
+                     text(failure.node != NULL ? failure.node->name : ""), "cut_off",
+                     failure.kind == FAILURE_PARTITION ? names(core, cut_off) : json_null(), "outcome",
+                     outcome_names[outlook.outcome], "after_s",
+                     outlook.outcome == OUTCOME_STOPS_LATER ? json_integer(outlook.after_s) : json_null(),
+                     "quorate_nodes",
+                     outlook.doubt == ASSUME_NOTHING ? names(core, outlook.surely) : json_null(), "text",
+                     text(sentence), "command", text(outlook_command(&outlook)));
+}
+
+static json_t *what_if(const struct facts *facts)
+{
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+    size_t count = outlook_failures(facts, failures);
+    json_t *array = json_array();
+
+    for (size_t i = 0; i < count; i++)
+        json_array_append_new(array, prediction(facts, failures[i]));
+    return array;
+}
+
+static json_t *headline(const struct facts *facts, const struct findings *findings)
+{
+    struct headline found;
+
+    headline_find(facts, findings, &found);
+    return json_pack("{s:s, s:o, s:o}", "state", headline_state_names[found.state], "text", text(found.text),
+                     "cause", text(found.cause));
 }
 
 static json_t *time_or_null(int64_t time_s)
@@ -161,14 +241,15 @@ static json_t *events_since(const struct history *history)
 
 json_t *json_from(const struct facts *facts, const struct findings *findings)
 {
-    char summary[1024], outlook[1024];
+    char summary[1024], outlook[OUTLOOK_TEXT_SIZE];
 
     screen_summary(facts, summary, sizeof(summary));
-    screen_outlook(facts, outlook, sizeof(outlook));
-    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1, "host",
-                     text(facts->host), "version", PACKAGE_VERSION, "time", q_json_time_s((time_t)facts->now),
-                     "summary", text(summary), "cluster", cluster(&facts->core), "arbiter",
-                     arbiter(&facts->device), "outlook", text(outlook), "served_clusters",
+    outlook_summary(facts, " ", outlook, sizeof(outlook));
+    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1,
+                     "host", text(facts->host), "version", PACKAGE_VERSION, "time",
+                     q_json_time_s((time_t)facts->now), "headline", headline(facts, findings), "summary",
+                     text(summary), "cluster", cluster(&facts->core), "arbiter", arbiter(facts), "outlook",
+                     text(outlook), "what_if", what_if(facts), "served_clusters",
                      served_clusters(&facts->arbiter), "findings", all_findings(findings), "events",
                      events(facts), "events_since", events_since(facts->history));
 }
@@ -177,4 +258,14 @@ void json_put(const struct facts *facts, const struct findings *findings, bool c
 {
     (void)colour;
     q_json_write(json_from(facts, findings), JSON_INDENT(2), out);
+}
+
+void json_put_stop_advice(const struct node_facts *node, const struct stop_advice *advice, struct q_buf *out)
+{
+    static const char *const answers[] = {"yes", "no", "unknown"};
+
+    q_json_write(json_pack("{s:i, s:o, s:s, s:o, s:o}", "schema", 1, "node",
+                           text(node != NULL ? node->name : ""), "answer", answers[advice->answer], "text",
+                           text(advice->text), "command", text(advice->command)),
+                 JSON_INDENT(2), out);
 }

@@ -11,11 +11,15 @@
 #include "common/control/json.h"
 #include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"
+#include "quorate/logic/outlook.h"
 
 /* The object itself; the caller owns it. NULL: no memory. */
 json_t *json_from(const struct facts *facts, const struct findings *findings);
 json_t *json_from_event(const struct event *event);
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);
+
+/* The answer of quorate can-stop. `node` may be NULL. */
+void json_put_stop_advice(const struct node_facts *node, const struct stop_advice *advice, struct q_buf *out);
 
 #endif

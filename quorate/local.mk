@@ -18,6 +18,10 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/facts.h \
 	quorate/logic/findings.c \
 	quorate/logic/findings.h \
+	quorate/logic/forecast.c \
+	quorate/logic/forecast.h \
+	quorate/logic/headline.c \
+	quorate/logic/headline.h \
 	quorate/logic/metrics.c \
 	quorate/logic/metrics.h \
 	quorate/logic/openmetrics.c \
@@ -32,8 +36,18 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/site.h \
 	quorate/logic/snapshot.c \
 	quorate/logic/snapshot.h \
+	quorate/logic/vote.c \
+	quorate/logic/vote.h \
 	quorate/logic/words.c \
 	quorate/logic/words.h
+
+# The code that really votes, for forecast.c. It is listed here because a build may lack the core.
+libquorate_logic_a_SOURCES += \
+	core/services/votequorum/rules.c \
+	qnetd/logic/ffsplit.c \
+	qnetd/logic/lms.c \
+	qnetd/logic/ranking.c \
+	qnetd/logic/verdict.c
 
 # Its directory has the name that it is installed by, so it is built there.
 bin_PROGRAMS += quorate/quorate

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* quorate: command line, and what each command prints. */
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 
 #include "common/base/text.h"
 #include "common/os/options.h"
+#include "common/os/terminal.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/findings.h"
@@ -22,18 +24,22 @@
 #define EXIT_NOT_DONE 3  /* 0 to 2 depend on the findings */
 
 static const char help[] =
-    "usage: " PROGRAM " [doctor | metrics | watch] [--format=text|json] [--timeout=SECONDS]\n"
+    "usage: " PROGRAM " [status | doctor | metrics | watch] [--format=text|json] [--timeout=SECONDS]\n"
+    "       " PROGRAM " can-stop [NODE] [--format=text|json] [--timeout=SECONDS]\n"
     "       " PROGRAM " serve [--listen=ADDRESS:PORT] [--public] [--user=NAME] [--timeout=SECONDS]\n"
-    "       " PROGRAM " report\n"
+    "       " PROGRAM " report | help\n"
     "\n"
     "Shows whether this node's cluster is quorate, and why, and what happens if one part fails. It "
     "changes nothing.\n"
     "\n"
+    "  status                  the state, its cause, and what happens next (default)\n"
+    "  can-stop [NODE]         whether this node, or NODE, can be shut down now\n"
     "  doctor                  all problems, worst first, and what to do\n"
     "  metrics                 the same for Prometheus\n"
     "  watch                   live status and events, until Ctrl-C\n"
     "  serve                   the same as a live page, metrics and JSON over HTTP\n"
     "  report                  write a support archive, without keys or passwords\n"
+    "  help                    this text\n"
     "\n"
     "      --format=text|json  json: for programs, see quorate(8)\n"
     "      --timeout=SECONDS   how long to wait for a daemon's answer (default: 2)\n"
@@ -44,15 +50,87 @@ static const char help[] =
     "  -h, --help              this text\n"
     "      --version           the version\n"
     "\n"
-    "Exit status: 0 all is well, 1 warnings, 2 trouble, 3 wrong usage or internal error.\n";
+    "Exit status: 0 all is well, 1 warnings, 2 trouble, 3 wrong usage or internal error.\n"
+    "For can-stop: 0 yes, 1 no, 2 unknown, 3 as above.\n";
 
 struct call {
     uint32_t patience_ms;
     bool json;
+    const char *argument; /* the word after the command; NULL: there is none */
     struct serve_options serve;
 };
 
+/* ---- input and output ---- */
+
+/* NULL after an error message. */
+static const struct facts *ask(const struct call *call, enum gather_depth depth)
+{
+    const struct facts *facts = gather(call->patience_ms, depth);
+
+    if (facts == NULL)
+        fprintf(stderr, PROGRAM ": Cannot start the processes that ask the daemons: %s\n", strerror(errno));
+    return facts;
+}
+
+/* Prints and frees the buffer. Returns `status` if that worked. */
+static int print(struct q_buf *out, int status)
+{
+    bool written =
+        !out->failed && fwrite(q_buf_bytes(out), 1, out->size, stdout) == out->size && fflush(stdout) == 0;
+
+    q_buf_fini(out);
+    return written ? status : EXIT_NOT_DONE;
+}
+
 /* ---- commands ---- */
+
+/* A name takes precedence over an ID. NULL: there is no such node. */
+static const struct node_facts *find_node(const struct core_facts *core, const char *word)
+{
+    const struct node_facts *found = NULL;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        char id[16];
+
+        snprintf(id, sizeof(id), "%" PRIu32, core->nodes[i].id);
+        if (strcmp(word, core->nodes[i].name) == 0)
+            return &core->nodes[i];
+        if (strcmp(word, id) == 0)
+            found = &core->nodes[i];
+    }
+    return found;
+}
+
+static int run_can_stop(const struct call *call)
+{
+    const struct facts *facts = ask(call, GATHER_NODE);
+    const struct node_facts *node;
+    struct stop_advice advice;
+    struct q_buf out;
+
+    if (facts == NULL)
+        return EXIT_NOT_DONE;
+    node = call->argument != NULL ? find_node(&facts->core, call->argument)
+                                  : facts_node(&facts->core, facts->core.own_id);
+    if (node == NULL && call->argument != NULL && facts->core.state == SOURCE_ANSWERS) {
+        fprintf(stderr, PROGRAM ": This cluster has no node \"%s\". Run " PROGRAM " to list its nodes.\n",
+                call->argument);
+        return EXIT_NOT_DONE;
+    }
+    outlook_can_stop(facts, node, &advice);
+    q_buf_init(&out);
+    if (call->json)
+        json_put_stop_advice(node, &advice, &out);
+    else
+        text_append(&out, "%s\n", advice.text);
+    return print(&out, (int)advice.answer);
+}
+
+static int run_help(const struct call *call)
+{
+    (void)call;
+    return fputs(help, stdout) >= 0 && fflush(stdout) == 0 ? 0 : EXIT_NOT_DONE;
+}
 
 static void put_doctor(const struct facts *facts, const struct findings *findings, bool colour,
                        struct q_buf *out)
@@ -97,47 +175,52 @@ static const struct command {
     enum gather_depth depth;
     put_function *put;
     int (*run)(const struct call *call); /* instead of printing once */
+    bool takes_argument;
 } commands[] = {
-    {"", GATHER_HOST, .put = screen_put},
+    {"status", GATHER_HOST, .put = screen_put},
+    {"can-stop", .run = run_can_stop, .takes_argument = true},
     {"doctor", GATHER_THOROUGH, .put = put_doctor},
     {"metrics", GATHER_HOST, .put = metrics_put},
     {"watch", .run = run_watch},
     {"serve", .run = run_serve},
     {"report", .run = report},
+    {"help", .run = run_help},
 };
 
-static const struct command *find_command(int argc, char **argv)
+/* NULL after an error message. */
+static const struct command *find_command(int count, char **words)
 {
-    const char *name = optind < argc ? argv[optind] : "";
+    const char *name = count > 0 ? words[0] : "status";
 
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        if (strcmp(commands[i].name, name) == 0 && argc - optind <= 1)
+        int allowed = commands[i].takes_argument ? 2 : 1;
+
+        if (strcmp(commands[i].name, name) != 0)
+            continue;
+        if (count <= allowed)
             return &commands[i];
+        fprintf(stderr, PROGRAM ": Unexpected argument \"%s\". Run " PROGRAM " help for the usage.\n",
+                words[allowed]);
+        return NULL;
     }
-    fprintf(stderr, PROGRAM ": There is no command \"%s\"; " PROGRAM " --help lists them\n",
-            argc - optind > 1 ? argv[optind + 1] : name);
+    fprintf(stderr, PROGRAM ": There is no command \"%s\". Run " PROGRAM " help to list them.\n", name);
     return NULL;
 }
 
 static int run(const struct command *command, const struct call *call)
 {
-    const struct facts *facts = gather(call->patience_ms, command->depth);
+    const struct facts *facts = ask(call, command->depth);
     put_function *put = call->json ? json_put : command->put;
     static struct findings findings;
     struct q_buf out;
-    bool written;
 
-    if (facts == NULL) {
-        fprintf(stderr, PROGRAM ": Cannot start the processes that ask the daemons: %s\n", strerror(errno));
+    if (facts == NULL)
         return EXIT_NOT_DONE;
-    }
     findings_find(facts, &findings);
     q_buf_init(&out);
-    put(facts, &findings, isatty(STDOUT_FILENO) == 1, &out);
-    written =
-        !out.failed && fwrite(q_buf_bytes(&out), 1, out.size, stdout) == out.size && fflush(stdout) == 0;
-    q_buf_fini(&out);
-    return written ? findings_exit_status(&findings) : EXIT_NOT_DONE;
+    words_set_columns(terminal_columns());
+    put(facts, &findings, terminal_has_colour(), &out);
+    return print(&out, findings_exit_status(&findings));
 }
 
 int main(int argc, char **argv)
@@ -152,8 +235,9 @@ int main(int argc, char **argv)
     };
 
     options_read(&program, rows, argc, argv);
-    command = find_command(argc, argv);
+    command = find_command(argc - optind, argv + optind);
     if (command == NULL)
         return EXIT_NOT_DONE;
+    call.argument = optind + 1 < argc ? argv[optind + 1] : NULL;
     return command->run != NULL ? command->run(&call) : run(command, &call);
 }

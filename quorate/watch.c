@@ -68,7 +68,7 @@ bool watch_run(uint64_t patience_ms, bool json)
 {
     static struct findings findings;
     static struct watch watch;
-    bool is_terminal = isatty(STDOUT_FILENO) == 1 && !json;
+    bool is_terminal = terminal_can_draw() && !json;
     struct terminal terminal = {0};
     struct q_buf screen;
 
@@ -83,11 +83,12 @@ bool watch_run(uint64_t patience_ms, bool json)
             return false;
         q_buf_reset(&watch.out);
         q_buf_reset(&screen);
+        words_set_columns(terminal_columns());
         put_events(&watch);
         findings_find(watch.facts, &findings);
         if (is_terminal) {
             q_buf_append_u8(&screen, '\n');
-            screen_put(watch.facts, &findings, true, &screen);
+            screen_put(watch.facts, &findings, terminal_has_colour(), &screen);
         }
         gather_free(watch.facts);
         terminal_erase(&terminal);

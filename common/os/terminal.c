@@ -3,6 +3,7 @@
 
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
@@ -14,6 +15,25 @@ static struct winsize measure(void)
     if (ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_col == 0 || size.ws_row == 0)
         size = (struct winsize){.ws_col = 80, .ws_row = 24};
     return size;
+}
+
+unsigned terminal_columns(void)
+{
+    return measure().ws_col;
+}
+
+bool terminal_can_draw(void)
+{
+    const char *type = getenv("TERM");
+
+    return isatty(STDOUT_FILENO) == 1 && (type == NULL || strcmp(type, "dumb") != 0);
+}
+
+bool terminal_has_colour(void)
+{
+    const char *refusal = getenv("NO_COLOR");
+
+    return terminal_can_draw() && (refusal == NULL || refusal[0] == '\0');
 }
 
 void terminal_erase(struct terminal *terminal)
@@ -57,7 +77,7 @@ void terminal_draw(struct terminal *terminal, const struct q_buf *text)
         size_t length = (size_t)((newline == NULL ? end : newline) - at),
                fits = fitting(at, length, size.ws_col);
 
-        printf("%.*s%s\n", (int)fits, at, fits < length ? "\033[0m" : "");
+        printf("%.*s%s\n", (int)fits, at, fits < length && terminal_has_colour() ? "\033[0m" : "");
         terminal->drawn++;
         at += length + 1;
     }

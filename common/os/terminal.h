@@ -8,7 +8,18 @@
 #ifndef QUORATE_COMMON_OS_TERMINAL_H
 #define QUORATE_COMMON_OS_TERMINAL_H
 
+#include <stdbool.h>
+
 #include "common/base/buf.h"
+
+/* Of standard output; 80 if that is not a terminal. */
+unsigned terminal_columns(void);
+
+/* Whether standard output is a terminal that understands escape sequences, which TERM=dumb denies. */
+bool terminal_can_draw(void);
+
+/* The same, unless the user has set NO_COLOR. */
+bool terminal_has_colour(void);
 
 struct terminal {
     int drawn; /* lines of the block; 0 at first */

@@ -9,6 +9,7 @@
 
 #include "common/control/tool.h"
 #include "common/os/clock.h"
+#include "common/os/terminal.h"
 
 #define PROGRAM "corosync-qdevice-tool"
 #define ERASED_POLL_MS 50
@@ -70,7 +71,7 @@ static enum tool_exit run_once(const struct control_tool *options)
 /* Until interrupted, or until the device stops answering. */
 static enum tool_exit run_watch(const struct control_tool *options)
 {
-    bool terminal = isatty(STDOUT_FILENO) == 1;
+    bool terminal = terminal_can_draw();
     enum tool_exit status;
 
     for (;;) {

@@ -145,7 +145,7 @@ static void refresh(const struct control_tool *options, struct status_watch *wat
 
 enum tool_exit tool_run_watch(const struct control_tool *options)
 {
-    struct status_watch watch = {.is_terminal = isatty(STDOUT_FILENO) == 1 && !options->json};
+    struct status_watch watch = {.is_terminal = terminal_can_draw() && !options->json};
     enum tool_exit result;
     /* A daemon that cannot do this, or is not running, is an error at the start; later the tool waits for
      * it. */

@@ -167,6 +167,8 @@ static void read_votes_of(votequorum_handle_t votequorum, struct node_facts *nod
     node->is_member = info.node_state == VOTEQUORUM_NODESTATE_MEMBER;
     node->has_device = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_ALIVE) != 0;
     node->has_device_vote = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
+    node->has_registered_device = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0;
+    node->master_wins = node->is_member && (info.flags & VOTEQUORUM_INFO_QDEVICE_MASTER_WINS) != 0;
 }
 
 static void on_members(votequorum_handle_t votequorum, uint64_t context, votequorum_ring_id_t ring,
@@ -192,6 +194,9 @@ static void read_votes(votequorum_handle_t votequorum, struct core_facts *core)
         core->counts_votes = true;
         core->quorate = (own.flags & VOTEQUORUM_INFO_QUORATE) != 0;
         core->two_node = (own.flags & VOTEQUORUM_INFO_TWONODE) != 0;
+        core->wait_for_all = (own.flags & VOTEQUORUM_INFO_WAIT_FOR_ALL) != 0;
+        core->auto_tie_breaker = (own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER) != 0;
+        core->allow_downscale = (own.flags & VOTEQUORUM_INFO_ALLOW_DOWNSCALE) != 0;
         core->own_expected_votes = own.node_expected_votes;
         core->expected_votes = own.highest_expected;
         core->total_votes = own.total_votes;
@@ -200,6 +205,10 @@ static void read_votes(votequorum_handle_t votequorum, struct core_facts *core)
     }
     for (uint32_t i = 0; i < core->node_count; i++)
         read_votes_of(votequorum, &core->nodes[i]);
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        if (!core->nodes[i].is_configured && !core->nodes[i].is_member)
+            core->removed_id = core->nodes[i].id;
+    }
 }
 
 /* ---- links ---- */
@@ -341,7 +350,7 @@ void gather_core(struct facts *facts)
     core->running.known = true;
     core->own_id = (uint32_t)number(cmap, "runtime.votequorum.this_node_id", &found);
     core->waits_for_all = number(cmap, "runtime.votequorum.wait_for_all_status", &found) != 0;
-    core->auto_tie_breaker = (enum tie_breaker)number(cmap, "runtime.votequorum.atb_type", &found);
+    core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier", &found);
     read_nodes(cmap, core);
     if (corosync.has_votequorum)
         read_votes(corosync.votequorum, core);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "quorate/logic/checks.h"
+#include "quorate/logic/outlook.h"
 
 #define NAMES_SIZE 512
 
@@ -215,21 +216,17 @@ bool check_missing(const struct facts *facts, struct finding *f)
 
 /* ---- how many nodes ---- */
 
+/* The outlook is about the nodes that are here, so it describes the configuration only if none is missing. */
 bool check_even(const struct facts *facts, struct finding *f)
 {
     uint32_t count = count_configured(&facts->core);
+    char names[NAMES_SIZE], weakness[sizeof(f->what)];
 
-    if (facts->core.state != SOURCE_ANSWERS || facts_device_is_configured(facts) || count == 0 ||
-        count % 2 != 0)
+    if (facts_device_is_configured(facts) || count % 2 != 0 ||
+        words_nodes(&facts->core, is_missing, names, sizeof(names)) > 0 ||
+        !outlook_weakness(facts, weakness, sizeof(weakness)))
         return false;
-    if (facts->core.two_node)
-        SAY(f->what, "There are two nodes and no arbiter: when they lose sight of each other, both keep "
-                     "running, and only fencing prevents both from running the services.");
-    else
-        SAY(f->what,
-            "There are %" PRIu32 " nodes and no arbiter: after a split into two equal partitions, neither "
-            "has quorum, and all services stop.",
-            count);
+    SAY(f->what, "There are %" PRIu32 " nodes and no arbiter. %s", count, weakness);
     SAY(f->remedy, "Add an arbiter on another machine: corosync-qdevice(8) says how.");
     return true;
 }
@@ -247,7 +244,8 @@ bool check_odd(const struct facts *facts, struct finding *f)
 {
     uint32_t count = count_configured(&facts->core);
 
-    if (!uses_ffsplit(&facts->core) || count % 2 == 0)
+    /* It does harm only if the device's vote has raised the quorum above a majority of the nodes. */
+    if (!uses_ffsplit(&facts->core) || count % 2 == 0 || facts->core.quorum <= count / 2 + 1)
         return false;
     SAY(f->what,
         "The arbiter's algorithm ffsplit is for an even number of nodes, and there are %" PRIu32
@@ -274,8 +272,9 @@ bool check_unequal_votes(const struct facts *facts, struct finding *f)
             continue;
         SAY(f->what,
             "%s has %" PRIu32 " votes, but the arbiter's algorithm ffsplit works only if every node has "
-            "exactly 1: a network partition could stop all nodes.",
+            "exactly 1.",
             node->name, node->votes);
+        (void)outlook_weakness(facts, f->evidence, sizeof(f->evidence));
         SAY(f->remedy, "Remove quorum_votes from corosync.conf on all nodes, and run corosync-cfgtool -R.");
         return true;
     }

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/wire/protocol_text.h"
+
 const char *const conf_key_names[CONF_KEY_COUNT] = {
     [CONF_CLUSTER_NAME] = "totem.cluster_name",
     [CONF_VERSION] = "totem.config_version",
@@ -16,6 +18,7 @@ const char *const conf_key_names[CONF_KEY_COUNT] = {
     [CONF_KEYFILE] = "totem.keyfile",
     [CONF_TWO_NODE] = "quorum.two_node",
     [CONF_EXPECTED_VOTES] = "quorum.expected_votes",
+    [CONF_TIE_BREAKER_NODE] = "quorum.auto_tie_breaker_node",
     [CONF_DEVICE_MODEL] = "quorum.device.model",
     [CONF_DEVICE_VOTES] = "quorum.device.votes",
     [CONF_DEVICE_HOST] = "quorum.device.net.host",
@@ -23,6 +26,9 @@ const char *const conf_key_names[CONF_KEY_COUNT] = {
     [CONF_DEVICE_TLS] = "quorum.device.net.tls",
     [CONF_DEVICE_ALGORITHM] = "quorum.device.net.algorithm",
     [CONF_DEVICE_SYNC_TIMEOUT] = "quorum.device.sync_timeout",
+    [CONF_DEVICE_TIE_BREAKER] = "quorum.device.net.tie_breaker",
+    [CONF_DEVICE_HEURISTICS] = "quorum.device.heuristics.mode",
+    [CONF_DEVICE_WITHOUT_ARBITER] = "quorum.device.net.without_arbiter",
 };
 
 bool facts_is_node(const struct facts *facts)
@@ -57,6 +63,68 @@ const struct node_facts *facts_node(const struct core_facts *core, uint32_t id)
             return &core->nodes[i];
     }
     return NULL;
+}
+
+const struct node_facts *facts_peer(const struct core_facts *core)
+{
+    const struct node_facts *peer = NULL;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        const struct node_facts *node = &core->nodes[i];
+
+        if (node->id == core->own_id || (!node->is_configured && !node->is_member))
+            continue;
+        if (peer != NULL || !node->is_member)
+            return NULL;
+        peer = node;
+    }
+    return peer;
+}
+
+/* Reads the words of the device's status as well as those of corosync.conf. */
+static struct wire_tie_breaker read_tie_breaker(const char *words)
+{
+    uint32_t id = (uint32_t)strtoul(words + strcspn(words, "0123456789"), NULL, 10);
+
+    if (id != 0)
+        return (struct wire_tie_breaker){.mode = WIRE_TIE_BREAKER_NODE_ID, .node_id = id};
+    return (struct wire_tie_breaker){.mode = strstr(words, "highest") != NULL ? WIRE_TIE_BREAKER_HIGHEST
+                                                                              : WIRE_TIE_BREAKER_LOWEST};
+}
+
+struct device_rules facts_device_rules(const struct facts *facts)
+{
+    const struct device_facts *device = &facts->device;
+    const struct config_file_facts *conf = &facts->core.running;
+    const char *mode = conf->value[CONF_DEVICE_HEURISTICS];
+    bool is_told = device->algorithm[0] != '\0';
+    struct device_rules rules = {
+        .algorithm = WIRE_ALGORITHM_FFSPLIT,
+        .tie_breaker = read_tie_breaker(is_told ? device->tie_breaker : conf->value[CONF_DEVICE_TIE_BREAKER]),
+        .has_heuristics = is_told ? device->has_heuristics : mode[0] != '\0' && strcmp(mode, "off") != 0};
+
+    for (uint32_t i = 0; i < WIRE_ALGORITHM_COUNT; i++) {
+        if (is_told ? strcmp(device->algorithm, algorithm_text(i)) == 0
+                    : strcmp(conf->value[CONF_DEVICE_ALGORITHM], wire_algorithm_name(i)) == 0)
+            rules.algorithm = (enum wire_algorithm)i;
+    }
+    return rules;
+}
+
+uint32_t facts_vote_lasts_s(const struct device_facts *device)
+{
+    uint32_t left_s = device->extended_left_s;
+
+    if (!device->votes_yes)
+        return 0;
+    if (device->elected || left_s == WIRE_FOREVER_S)
+        return WIRE_FOREVER_S;
+    if (left_s == 0)
+        return ((device->connected ? device->lease_ms : device->lease_left_ms) + 500) / 1000;
+    if (!device->connected)
+        return left_s;
+    /* The lease is renewed twice a second, so a little less than 300 s is left of "5 minutes". */
+    return left_s % 60 >= 55 ? left_s + 60 - left_s % 60 : left_s + 1;
 }
 
 /* The value of a line "NAME:<tabs>VALUE"; false: there is none. */
@@ -98,6 +166,17 @@ void facts_read_device(const char *text, struct device_facts *device)
         device->promised = !device->elected;
     }
     (void)read_line(text, "Without arbiter", device->without_arbiter, sizeof(device->without_arbiter));
+    device->election_is_blocked = strstr(device->without_arbiter, "No pre-election") != NULL;
+    device->has_agreement = strstr(device->without_arbiter, "A node that is left alone keeps") != NULL;
+    if (read_line(text, "Vote lease", value, sizeof(value)))
+        device->lease_ms = (uint32_t)strtoul(value, NULL, 10);
+    if (read_line(text, "Arbiter address", value, sizeof(value)))
+        device->arbiter_is_ours = strstr(value, "(honours leases)") != NULL;
+    if (read_line(text, "KAP Tie-breaker", value, sizeof(value)))
+        device->keeps_active = strcmp(value, "Enabled") == 0;
+    device->has_heuristics = read_line(text, "Heuristics result", value, sizeof(value));
+    if (device->has_heuristics && strncmp(value, "Undefined", strlen("Undefined")) != 0)
+        device->heuristics = value[0] == 'P' ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL;
     if (read_line(text, "Poll timer running", value, sizeof(value)))
         device->votes_yes = strcmp(value, "Yes (cast vote)") == 0;
 }

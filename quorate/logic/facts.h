@@ -38,6 +38,7 @@ enum conf_key {
     CONF_KEYFILE,
     CONF_TWO_NODE,
     CONF_EXPECTED_VOTES,
+    CONF_TIE_BREAKER_NODE,
     CONF_DEVICE_MODEL,
     CONF_DEVICE_VOTES,
     CONF_DEVICE_HOST,
@@ -45,13 +46,13 @@ enum conf_key {
     CONF_DEVICE_TLS,
     CONF_DEVICE_ALGORITHM,
     CONF_DEVICE_SYNC_TIMEOUT,
+    CONF_DEVICE_TIE_BREAKER,
+    CONF_DEVICE_HEURISTICS,
+    CONF_DEVICE_WITHOUT_ARBITER,
     CONF_KEY_COUNT
 };
 
 extern const char *const conf_key_names[CONF_KEY_COUNT];
-
-/* Which partition survives by quorum.auto_tie_breaker, in the numbers of runtime.votequorum.atb_type. */
-enum tie_breaker { TIE_BREAKER_NONE, TIE_BREAKER_LOWEST, TIE_BREAKER_HIGHEST, TIE_BREAKER_LIST };
 
 struct config_file_facts {
     bool known;
@@ -78,6 +79,8 @@ struct node_facts {
     bool is_member;             /* of this node's ring */
     bool has_device;            /* a member whose device is registered with its corosync and alive */
     bool has_device_vote;       /* a member that counts the device's votes */
+    bool has_registered_device; /* a member whose device is registered, even if it has died since */
+    bool master_wins;           /* its device has asked for that */
     uint64_t config_version;    /* of the configuration that a member runs with; 0: not set */
     char name[FACTS_TEXT_SIZE]; /* its name or address in the node list, or "node 7"; never "" */
     struct link_facts links[FACTS_LINKS_MAX];
@@ -106,7 +109,9 @@ struct core_facts {
     bool quorate;
     bool waits_for_all; /* quorum is withheld until all nodes have been seen at once */
     bool two_node;
-    enum tie_breaker auto_tie_breaker;
+    bool wait_for_all, auto_tie_breaker, allow_downscale; /* the options that are in force */
+    uint32_t expected_votes_barrier;                      /* allow_downscale does not go below it */
+    uint32_t removed_id; /* a former member that is no longer in the node list; 0: corosync remembers none */
     uint32_t own_id;
     char ring_id[32]; /* "1.1e", as corosync-quorumtool shows it */
     uint32_t own_expected_votes;
@@ -131,9 +136,16 @@ struct device_facts {
     bool votes_yes;
     bool has_lease; /* its vote ends unless the arbiter renews it */
     uint32_t lease_left_ms;
+    uint32_t lease_ms;        /* its whole length */
     uint32_t extended_left_s; /* of its extended lease; 0: it has none; WIRE_FOREVER_S: without end */
     bool elected;             /* pre-election: this node keeps the vote without the arbiter, */
     bool promised;            /* or the other node does */
+    bool election_is_blocked; /* without_arbiter is "always", but the nodes cannot elect */
+    bool has_agreement;       /* a node that is left alone will get an extended lease */
+    bool arbiter_is_ours;     /* only our device knows that, and only while it is connected */
+    bool keeps_active;        /* keep_active_partition_tie_breaker is in force */
+    bool has_heuristics;
+    enum wire_heuristics heuristics;      /* their latest result */
     char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */
     char arbiter[FACTS_TEXT_SIZE];        /* host:port */
     char algorithm[FACTS_TEXT_SIZE];      /* in the upstream tool's words, docs/spec/tools.md section 4 */
@@ -246,6 +258,21 @@ struct facts {
  */
 void facts_read_device(const char *text, struct device_facts *device);
 
+/* What the arbiter goes by: as this node's device has told it, or as configured if the device is silent. */
+struct device_rules {
+    enum wire_algorithm algorithm;
+    struct wire_tie_breaker tie_breaker;
+    bool has_heuristics;
+};
+
+struct device_rules facts_device_rules(const struct facts *facts);
+
+/*
+ * For how many seconds the device would keep its vote without the arbiter; WIRE_FOREVER_S: without end. 0: it
+ * has no vote, or does not say.
+ */
+uint32_t facts_vote_lasts_s(const struct device_facts *device);
+
 /* Whether this host is a node of a cluster, or is meant to be one. */
 bool facts_is_node(const struct facts *facts);
 
@@ -259,6 +286,9 @@ bool facts_is_refused(const struct facts *facts);
 
 /* Name or address of the arbiter that the running corosync knows; "": none. */
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);
+
+/* The other node of a two-node cluster, if it is a member; otherwise NULL. */
+const struct node_facts *facts_peer(const struct core_facts *core);
 
 /* NULL: no such node. */
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);

@@ -76,27 +76,10 @@ _Static_assert(ARRAY_COUNT(checks) <= FINDINGS_MAX, "there is room for every fin
 
 /* ---- votes to spare ---- */
 
-/* Whether this node has quorum, but loses it if one other node or the arbiter fails. */
-static bool is_fragile(const struct facts *facts)
-{
-    const struct core_facts *core = &facts->core;
-
-    if (core->state != SOURCE_ANSWERS || !core->quorate)
-        return false;
-    for (uint32_t i = 0; i < core->node_count; i++) {
-        const struct node_facts *node = &core->nodes[i];
-
-        if (node->is_member && node->id != core->own_id && !outlook_without_node(facts, node->id))
-            return true;
-    }
-    return facts->device.votes_yes && !facts->device.elected &&
-           facts->device.extended_left_s != WIRE_FOREVER_S && !outlook_without_arbiter(facts);
-}
-
 /* Reported only if no other finding says which vote is missing. */
 static bool check_no_reserve(const struct facts *facts, struct finding *f)
 {
-    if (!is_fragile(facts))
+    if (!outlook_is_fragile(facts))
         return false;
     SAY(f->what, "This node has no vote to spare: one more failure can cost it quorum.");
     if (facts_device_is_configured(facts))
@@ -187,7 +170,7 @@ static void insert(struct findings *findings, const struct finding *finding)
 
 void findings_find(const struct facts *facts, struct findings *findings)
 {
-    bool needs_every_vote = is_fragile(facts) || (facts->core.counts_votes && !facts->core.quorate);
+    bool needs_every_vote = outlook_is_fragile(facts) || (facts->core.counts_votes && !facts->core.quorate);
     bool vote_is_missing = false;
 
     findings->count = findings->problems = 0;

@@ -34,7 +34,7 @@ bool findings_can_silence(const char *name);
 /* Appends the names of those checks, separated by commas. */
 void findings_name_checks(char *text, size_t size);
 
-/* One finding as a paragraph of 80 columns; with colour if it is for a terminal. */
+/* One finding as a paragraph; with colour if it is for a terminal. */
 void findings_put(const struct finding *finding, bool colour, struct q_buf *out);
 
 /* What quorate doctor prints below the summary. */

@@ -1,26 +1,72 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What happens next if one part fails: who stays quorate without one node, without the arbiter, or when two
- * nodes lose sight of each other (docs/spec/votequorum.md, docs/spec/arbitration.md section 1). Pure.
- * Preconditions: corosync answers, and the cluster is quorate.
+ * What happens if one part fails, and how to say it. Each failure is played (forecast.h) under every
+ * combination of the assumptions that this host cannot check. What holds under all of them is known; the
+ * rest is unknown, and the assumption that makes the difference says which command would tell. Pure.
  */
 #ifndef QUORATE_QUORATE_OUTLOOK_H
 #define QUORATE_QUORATE_OUTLOOK_H
 
-#include "quorate/logic/facts.h"
+#include <stddef.h>
 
-/* Whether the nodes that are left stay quorate when this member fails; true if none is left. */
-bool outlook_without_node(const struct facts *facts, uint32_t id);
+#include "quorate/logic/forecast.h"
 
-/* Whether this node stays quorate when it loses the arbiter's vote. */
-bool outlook_without_arbiter(const struct facts *facts);
+#define OUTLOOK_TEXT_SIZE 2048
+#define OUTLOOK_FAILURES_MAX (2 * FACTS_NODES_MAX + 2)
+
+enum outcome { OUTCOME_CONTINUES, OUTCOME_STOPS_LATER, OUTCOME_STOPS, OUTCOME_SPLIT_BRAIN, OUTCOME_UNKNOWN };
+
+extern const char *const outcome_names[]; /* for programs: "split_brain" */
+
+struct outlook {
+    struct failure failure;
+    enum outcome outcome;
+    uint32_t after_s;               /* OUTCOME_STOPS_LATER */
+    bool surely[FACTS_NODES_MAX];   /* quorate afterwards, by index in core.nodes */
+    bool possibly[FACTS_NODES_MAX]; /* the same as `surely` if there is no doubt */
+    enum assumption doubt;          /* on which the outcome depends, or else which nodes are quorate */
+};
 
 /*
- * Which node stays quorate when the only two members no longer reach each other, though both reach the
- * arbiter, if there is one.
+ * Each member, the arbiter, each member cut off, and a split into halves. Returns how many: none unless this
+ * node is quorate.
  */
-enum split_outcome { SPLIT_NOBODY, SPLIT_ONE, SPLIT_BOTH };
-/* With SPLIT_ONE *winner is that node, or NULL if it is not known. */
-enum split_outcome outlook_split(const struct facts *facts, const struct node_facts **winner);
+size_t outlook_failures(const struct facts *facts, struct failure failures[OUTLOOK_FAILURES_MAX]);
+
+/* Precondition: this node is quorate. */
+void outlook_find(const struct facts *facts, struct failure failure, struct outlook *outlook);
+
+/* "If n1 fails, n2 keeps quorum." With a doubt, further sentences say what is not known and what to run. */
+void outlook_sentence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size);
+
+/* The command that would resolve the doubt; "" if there is no doubt, or no such command. */
+const char *outlook_command(const struct outlook *outlook);
+
+/* The sentence about a failure that is known to cause split brain or to stop the cluster. False: none is. */
+bool outlook_weakness(const struct facts *facts, char *text, size_t size);
+
+/* All failures in a few sentences, with `separator` between them; "" unless this node is quorate. */
+void outlook_summary(const struct facts *facts, const char *separator, char *text, size_t size);
+
+/*
+ * Whether this node is quorate, and is known to lose quorum, at once or when a lease ends, if one other node
+ * or the arbiter fails.
+ */
+bool outlook_is_fragile(const struct facts *facts);
+
+/* In this order they are the exit statuses of `quorate can-stop`. */
+enum can_stop { CAN_STOP_YES, CAN_STOP_NO, CAN_STOP_UNKNOWN };
+
+struct stop_advice {
+    enum can_stop answer;
+    char text[OUTLOOK_TEXT_SIZE]; /* one line, which begins with "Yes.", "No." or "Unknown." */
+    const char *command;          /* as from outlook_command() */
+};
+
+/*
+ * Whether all other members keep quorum if `node` is shut down cleanly. `node` may be NULL if corosync does
+ * not answer or counts no votes.
+ */
+void outlook_can_stop(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
 
 #endif

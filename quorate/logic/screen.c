@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "common/base/text.h"
+#include "quorate/logic/headline.h"
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/served.h"
+#include "quorate/logic/vote.h"
 #include "quorate/logic/words.h"
 
 #define NODES_SHOWN_MAX 16
@@ -54,7 +56,7 @@ void screen_summary(const struct facts *facts, char *text, size_t size)
 
 /* ---- nodes and arbiter ---- */
 
-static void put_links(const struct node_facts *node, struct q_buf *out)
+static void add_links(const struct node_facts *node, char *text, size_t size)
 {
     uint32_t up = 0, all = 0, latency_us = 0;
 
@@ -69,9 +71,19 @@ static void put_links(const struct node_facts *node, struct q_buf *out)
     }
     if (all == 0)
         return;
-    text_append(out, "%" PRIu32 " of %" PRIu32 " link%s up", up, all, words_plural(all));
+    words_add(text, size, "%" PRIu32 " of %" PRIu32 " link%s up", up, all, words_plural(all));
     if (up > 0 && latency_us > 0)
-        text_append(out, ", %" PRIu32 ".%" PRIu32 " ms", latency_us / 1000, latency_us % 1000 / 100);
+        words_add(text, size, ", %" PRIu32 ".%" PRIu32 " ms", latency_us / 1000, latency_us % 1000 / 100);
+}
+
+static void put_row(int width, const char *name, const char *state, uint32_t votes, const char *remark,
+                    struct q_buf *out)
+{
+    char first[2 * FACTS_TEXT_SIZE];
+
+    snprintf(first, sizeof(first), "  %-*s  %-9s  %" PRIu32 " vote%-3s", width, name, state, votes,
+             words_plural(votes));
+    words_wrap(out, first, remark);
 }
 
 static void put_nodes(const struct facts *facts, int width, struct q_buf *out)
@@ -81,18 +93,19 @@ static void put_nodes(const struct facts *facts, int width, struct q_buf *out)
 
     for (uint32_t i = 0; i < core->node_count; i++) {
         const struct node_facts *node = &core->nodes[i];
+        char remark[NAMES_SIZE] = "";
 
         if (node->is_member && i >= NODES_SHOWN_MAX) {
             left_out++;
             continue;
         }
-        text_append(out, "  %-*s  %-9s  %" PRIu32 " vote%-3s", width, node->name,
-                    node->is_member ? "online" : "MISSING", node->votes, words_plural(node->votes));
         if (node->id == core->own_id)
-            text_append(out, "this node");
+            SAY(remark, "this node");
         else
-            put_links(node, out);
-        text_append(out, "\n");
+            add_links(node, remark, sizeof(remark));
+        if (node->is_member && core->device_votes > 0 && !node->has_device_vote)
+            SAY(remark, "%swithout the arbiter's vote", remark[0] != '\0' ? ", " : "");
+        put_row(width, node->name, node->is_member ? "online" : "MISSING", node->votes, remark, out);
     }
     if (left_out > 0)
         text_append(out, "  and %" PRIu32 " more nodes, all online\n", left_out);
@@ -101,91 +114,44 @@ static void put_nodes(const struct facts *facts, int width, struct q_buf *out)
 static void put_arbiter(const struct facts *facts, int width, struct q_buf *out)
 {
     const struct device_facts *device = &facts->device;
-    char first[FACTS_TEXT_SIZE];
+    bool answers = device->state == SOURCE_ANSWERS;
 
     if (!facts_device_is_configured(facts))
         return;
-    text_append(out, "  %-*s  %-9s  %" PRIu32 " vote%-3s%s\n", width, "arbiter",
-                device->connected ? "connected" : "MISSING", facts->core.device_votes,
-                words_plural(facts->core.device_votes),
-                device->state == SOURCE_ANSWERS ? device->arbiter : "corosync-qdevice does not answer");
-    if (device->why[0] == '\0')
-        return;
-    snprintf(first, sizeof(first), "  %-*s  its vote for this node: ", width, "");
-    words_wrap(out, first, device->why);
+    put_row(width, "arbiter",
+            !answers            ? "unknown"
+            : device->connected ? "connected"
+                                : "MISSING",
+            facts->core.device_votes, answers ? device->arbiter : "corosync-qdevice does not answer", out);
 }
 
-/* ---- what happens next ---- */
+/* ---- votes, and what happens next ---- */
 
-static void add_split(const struct facts *facts, char *text, size_t size)
+static void put_paragraph(const char *text, struct q_buf *out)
 {
-    const struct node_facts *winner;
-
-    words_add(text, size, " If the nodes lose sight of each other, ");
-    switch (outlook_split(facts, &winner)) {
-    case SPLIT_NOBODY:
-        words_add(text, size, "both lose quorum, and services stop.");
-        break;
-    case SPLIT_ONE:
-        words_add(text, size, "%s goes on, and the other stops.",
-                  winner != NULL ? winner->name : "one of them");
-        break;
-    case SPLIT_BOTH:
-        words_add(text, size, "BOTH go on; only fencing keeps them from running the same services twice.");
-        break;
-    }
+    if (text[0] == '\0')
+        return;
+    text_append(out, "\n");
+    words_wrap(out, "", text);
 }
 
-static void say_alone(const struct facts *facts, char *text, size_t size)
+static void put_votes(const struct facts *facts, const struct headline *headline, struct q_buf *out)
 {
-    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    const struct device_facts *device = &facts->device;
-    uint32_t left_s = device->elected ? WIRE_FOREVER_S : device->extended_left_s;
-    char length[WIRE_DURATION_TEXT_SIZE];
+    char text[2 * NAMES_SIZE + FACTS_WHY_SIZE], vote[FACTS_WHY_SIZE];
 
-    /* The lease is renewed twice a second, so 299 s are left of "5 minutes". */
-    if (device->connected && left_s != WIRE_FOREVER_S && left_s % 60 >= 55)
-        left_s += 60 - left_s % 60;
-    words_add(text, size, "%s is alone. It keeps quorum %s %s.", own != NULL ? own->name : "This node",
-              wire_duration_text(left_s, length),
-              device->connected ? "even if the arbiter fails" : "without the arbiter");
-}
-
-void screen_outlook(const struct facts *facts, char *text, size_t size)
-{
-    const struct core_facts *core = &facts->core;
-    uint32_t members = 0;
-
-    text[0] = '\0';
-    if (core->state != SOURCE_ANSWERS || !core->quorate)
-        return;
-    for (uint32_t i = 0; i < core->node_count; i++) {
-        members += core->nodes[i].is_member;
-        if (core->nodes[i].is_member && !outlook_without_node(facts, core->nodes[i].id))
-            words_add(text, size, "%s%s", text[0] == '\0' ? "If " : " or ", core->nodes[i].name);
-    }
-    if (members == 1 && (facts->device.elected || facts->device.extended_left_s > 0)) {
-        say_alone(facts, text, size);
-        return;
-    }
-    if (facts->device.votes_yes && !outlook_without_arbiter(facts))
-        words_add(text, size, "%sthe arbiter", text[0] == '\0' ? "If " : " or ");
-    if (text[0] != '\0')
-        words_add(text, size, " fails, QUORUM IS LOST, and services stop.");
-    else
-        words_add(text, size, "If any one node%s fails, the others stay quorate.",
-                  facts->device.votes_yes ? " or the arbiter" : "");
-    if (members == 2)
-        add_split(facts, text, size);
+    screen_summary(facts, text, sizeof(text));
+    vote_describe(facts, vote, sizeof(vote));
+    if (vote[0] != '\0' && strstr(headline->cause, vote) == NULL)
+        SAY(text, " %s", vote);
+    put_paragraph(text, out);
 }
 
 static void put_outlook(const struct facts *facts, struct q_buf *out)
 {
-    char text[2 * NAMES_SIZE];
+    char text[OUTLOOK_TEXT_SIZE];
 
-    screen_outlook(facts, text, sizeof(text));
-    text_append(out, "\n");
-    words_wrap(out, "", text);
+    outlook_summary(facts, "\n", text, sizeof(text));
+    put_paragraph(text, out);
 }
 
 /* ---- the arbiter on this host ---- */
@@ -217,6 +183,7 @@ static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
 static void put_findings(const struct findings *findings, bool colour, struct q_buf *out)
 {
     unsigned shown = 0, more = 0;
+    char hint[64] = "";
 
     if (findings->problems == 0)
         text_append(out, "\nNo problems found.\n");
@@ -227,19 +194,28 @@ static void put_findings(const struct findings *findings, bool colour, struct q_
     for (unsigned i = shown; i < findings->count; i++)
         more += !findings->list[i].silenced;
     if (more > 0 && shown == 0)
-        text_append(out, "quorate doctor has advice on %u point%s.\n", more, words_plural(more));
+        SAY(hint, "quorate doctor has advice on %u point%s.", more, words_plural(more));
     else if (more > 0)
-        text_append(out, "\n%u more: run quorate doctor.\n", more);
+        SAY(hint, "quorate doctor shows %u more finding%s.", more, words_plural(more));
+    put_paragraph(hint, out);
 }
 
-static void put_summary(const struct facts *facts, bool colour, struct q_buf *out)
+static void put_headline(const struct headline *headline, bool colour, struct q_buf *out)
 {
-    char summary[2 * NAMES_SIZE];
+    static const char *const colours[] = {[HEADLINE_OK] = "1;32",
+                                          [HEADLINE_DEGRADED] = "1;33",
+                                          [HEADLINE_DOWN] = "1;31",
+                                          [HEADLINE_UNKNOWN] = "1"};
+    char sentence[sizeof(headline->text) + 1];
 
-    screen_summary(facts, summary, sizeof(summary));
-    text_append(out, "%s", colour ? "\033[1m" : "");
-    words_wrap(out, "", summary);
-    text_append(out, "%s", colour ? "\033[0m" : "");
+    snprintf(sentence, sizeof(sentence), "%s.", headline->text);
+    if (colour)
+        text_append(out, "\033[%sm", colours[headline->state]);
+    words_wrap(out, "", sentence);
+    if (colour)
+        text_append(out, "\033[0m");
+    if (headline->cause[0] != '\0')
+        words_wrap(out, "", headline->cause);
 }
 
 static void put_cluster(const struct facts *facts, struct q_buf *out)
@@ -252,15 +228,19 @@ static void put_cluster(const struct facts *facts, struct q_buf *out)
     text_append(out, "\n");
     put_nodes(facts, width, out);
     put_arbiter(facts, width, out);
-    if (core->quorate)
-        put_outlook(facts, out);
 }
 
 void screen_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)
 {
-    put_summary(facts, colour, out);
+    struct headline headline;
+
+    headline_find(facts, findings, &headline);
+    put_headline(&headline, colour, out);
     if (facts->core.state == SOURCE_ANSWERS)
         put_cluster(facts, out);
+    if (facts->core.state == SOURCE_ANSWERS || facts->arbiter.state == SOURCE_ANSWERS)
+        put_votes(facts, &headline, out);
+    put_outlook(facts, out);
     if (facts->arbiter.state == SOURCE_ANSWERS)
         put_clusters(&facts->arbiter, out);
     put_findings(findings, colour, out);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The first screen: whether the cluster is quorate and why, nodes, arbiter, what happens if one part fails,
- * and the worst finding. Pure; 80 columns.
+ * The first screen: the headline, nodes and arbiter, the votes, what happens if one part fails, and the worst
+ * finding. Pure.
  */
 #ifndef QUORATE_QUORATE_SCREEN_H
 #define QUORATE_QUORATE_SCREEN_H
@@ -12,9 +12,6 @@
 /* "Cluster alpha is quorate: n1, n2 and the arbiter have 3 of 3 votes; 2 are needed." Whatever is known, one
  * sentence. */
 void screen_summary(const struct facts *facts, char *text, size_t size);
-
-/* What happens if one part fails; "" unless the cluster is quorate. */
-void screen_outlook(const struct facts *facts, char *text, size_t size);
 
 /* With `colour` for a terminal; nothing that is said needs it. */
 void screen_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out);

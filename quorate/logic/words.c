@@ -8,8 +8,17 @@
 
 #include "common/base/text.h"
 
-#define COLUMNS 80
 #define NAMES_MAX 6
+/* Longer lines are hard to read, and shorter ones have no room for a word. */
+#define COLUMNS_MIN 20
+#define COLUMNS_MAX 120
+
+static size_t line_columns = 80;
+
+void words_set_columns(unsigned columns)
+{
+    line_columns = columns < COLUMNS_MIN ? COLUMNS_MIN : columns > COLUMNS_MAX ? COLUMNS_MAX : columns;
+}
 
 void words_add(char *text, size_t size, const char *format, ...)
 {
@@ -21,29 +30,39 @@ void words_add(char *text, size_t size, const char *format, ...)
     va_end(args);
 }
 
-uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *), char *text,
-                     size_t size)
+uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction, char *text,
+                      size_t size)
 {
     uint32_t count = 0, said = 0;
 
     text[0] = '\0';
     for (uint32_t i = 0; i < core->node_count; i++)
-        count += wanted(&core->nodes[i]);
+        count += chosen[i];
     for (uint32_t i = 0; i < core->node_count && said < count; i++) {
-        if (!wanted(&core->nodes[i]))
+        if (!chosen[i])
             continue;
         if (said == NAMES_MAX && count > NAMES_MAX + 1) {
-            words_add(text, size, " and %" PRIu32 " more", count - said);
+            words_add(text, size, " %s %" PRIu32 " more", conjunction, count - said);
             break;
         }
-        words_add(text, size, "%s%s",
-                  said == 0           ? ""
-                  : said + 1 == count ? " and "
-                                      : ", ",
-                  core->nodes[i].name);
+        if (said > 0 && said + 1 == count)
+            words_add(text, size, " %s ", conjunction);
+        else if (said > 0)
+            words_add(text, size, ", ");
+        words_add(text, size, "%s", core->nodes[i].name);
         said++;
     }
     return count;
+}
+
+uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *), char *text,
+                     size_t size)
+{
+    bool chosen[FACTS_NODES_MAX] = {0};
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        chosen[i] = wanted(&core->nodes[i]);
+    return words_chosen(core, chosen, "and", text, size);
 }
 
 const char *words_plural(uint64_t count)
@@ -63,22 +82,25 @@ static size_t width(const char *text, size_t size)
 
 void words_wrap(struct q_buf *out, const char *first, const char *text)
 {
-    size_t indent = width(first, strlen(first)), column = indent;
+    size_t column = width(first, strlen(first));
+    size_t indent = column <= line_columns * 2 / 3 ? column : 4;
+    bool is_start = true;
 
     text_append(out, "%s", first);
     while (text[0] != '\0') {
-        size_t length = strcspn(text, " "), columns = width(text, length);
+        size_t length = strcspn(text, " \n"), columns = width(text, length);
 
-        if (column > indent && column + 1 + columns > COLUMNS) {
+        if (column > indent && column + !is_start + columns > line_columns) {
             text_append(out, "\n%*s", (int)indent, "");
             column = indent;
-        } else if (column > indent) {
+        } else if (!is_start) {
             text_append(out, " ");
             column++;
         }
         q_buf_append(out, text, length);
-        column += columns;
-        text += length + strspn(text + length, " ");
+        column = text[length] == '\n' ? line_columns : column + columns;
+        is_start = false;
+        text += length + strspn(text + length, " \n");
     }
     text_append(out, "\n");
 }

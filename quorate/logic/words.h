@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Words for people: sentences in fixed buffers, names of nodes, paragraphs of 80 columns. Pure. A text that
+ * Words for people: sentences in fixed buffers, names of nodes, paragraphs. Pure. A text that
  * does not fit is cut off; it stays terminated.
  */
 #ifndef QUORATE_QUORATE_WORDS_H
@@ -19,11 +19,20 @@ void words_add(char *text, size_t size, const char *format, ...) __attribute__((
 uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct node_facts *), char *text,
                      size_t size);
 
+/* The same for the nodes whose index is set in `chosen`, with "and" or "or". */
+uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction, char *text,
+                      size_t size);
+
 /* "1 vote", "2 votes" and the like: the ending of a plural. */
 const char *words_plural(uint64_t count);
 
-/* Appends the text in lines of at most 80 columns: `first` before the first line, as many blanks before the
- * others. */
+/* The width of the terminal, for all paragraphs from now on. It is 80 until this is called. */
+void words_set_columns(unsigned columns);
+
+/*
+ * Appends the text in lines that fit the terminal: `first` before the first line, and as many blanks before
+ * the others, or fewer if the terminal is narrow. A newline in the text begins a new line.
+ */
 void words_wrap(struct q_buf *out, const char *first, const char *text);
 
 #endif

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Includes point one way: main -> shell -> logic -> common/wire, and components never at one another; but certs/, which
-itself uses no other component, is a library to all of them.
+itself uses no other component, is a library to all of them. BORROWED lists the exceptions.
 
 Pure files (common/wire, common/base, every logic directory) see each other and a short list
 of C's headers; the time, descriptors, and the libraries that do I/O are out of their sight.
@@ -22,6 +22,9 @@ C_HEADERS = {"assert.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "search
              "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h", "string.h", "strings.h",
              "sys/queue.h",  # only macros
              "syslog.h"}  # for its priorities; symbols.py finds the calls
+# quorate predicts with the code that really votes.
+BORROWED = {"quorate/logic/forecast.c": ("core/services/votequorum/rules.h", "core/services/votequorum/wire.h",
+                                         "qnetd/logic/ranking.h", "qnetd/logic/verdict.h")}
 INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)
 
@@ -56,7 +59,7 @@ def check(path, text, known):
             wrong = "is not a path from the top of the tree"
         else:
             other = header.split("/")[0]
-            if own in COMPONENTS and other in COMPONENTS and other not in (own, "certs"):
+            if own in COMPONENTS and other in COMPONENTS and other not in (own, "certs") and header not in BORROWED.get(path, ()):
                 wrong = "belongs to another component"
             elif own == "common" and other != "common":
                 wrong = "depends on common, not the other way round"

@@ -2,11 +2,10 @@
 # The unit tests of quorate/. tests/unit/local.mk says how to add one.
 
 UNIT_TESTS += tests/unit/quorate/test_quorate
-tests_unit_quorate_test_quorate_SOURCES = tests/unit/quorate/test_quorate.c qnetd/tool/what_if.c qnetd/tool/what_if.h
-tests_unit_quorate_test_quorate_LDADD = libquorate_logic.a libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+tests_unit_quorate_test_quorate_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/quorate/test_serve
 tests_unit_quorate_test_serve_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/quorate/test_events
-tests_unit_quorate_test_events_LDADD = libquorate_logic.a libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+tests_unit_quorate_test_events_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate: a healthy cluster has no finding; each fault is named first, with its remedy; sentences and
- * outlook match the votes. */
+/* quorate: a healthy cluster has no finding; each fault is named first, with its remedy; sentences
+ * match the votes. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -11,9 +11,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
-#include "qnetd/tool/what_if.h"
 #include "quorate/logic/findings.h"
-#include "quorate/logic/outlook.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/words.h"
 
@@ -37,6 +35,7 @@ static void count_votes(bool yes)
     core->expected_votes = core->device_votes;
     for (uint32_t i = 0; i < core->node_count; i++) {
         core->expected_votes += core->nodes[i].votes;
+        core->nodes[i].has_device_vote = yes && core->nodes[i].is_member;
         core->total_votes += core->nodes[i].is_member ? core->nodes[i].votes : 0;
     }
     core->total_votes += yes ? core->device_votes : 0;
@@ -62,7 +61,8 @@ static void healthy(uint32_t nodes, const char *algorithm)
                                     .votes = 1,
                                     .is_configured = true,
                                     .is_member = true,
-                                    .has_device = algorithm != NULL};
+                                    .has_device = algorithm != NULL,
+                                    .has_registered_device = algorithm != NULL};
         snprintf(node->name, sizeof(node->name), "n%u", i + 1);
         for (int link = 0; link < 2 && i > 0; link++)
             node->links[link] =
@@ -203,6 +203,7 @@ static void device_absent(void)
 static void device_silent(void)
 {
     facts.device = (struct device_facts){.state = SOURCE_SILENT};
+    facts.core.nodes[0].has_device_vote = false;
 }
 
 static void device_silent_while_its_vote_counts(void)
@@ -419,7 +420,7 @@ static const struct problem {
     {core_denied, "corosync", SEVERITY_PROBLEM, "sudo"},
     {device_absent, "device", SEVERITY_PROBLEM, "systemctl enable --now corosync-qdevice"},
     {device_silent, "device", SEVERITY_PROBLEM, "systemctl restart corosync-qdevice"},
-    {device_silent_while_its_vote_counts, "device", SEVERITY_PROBLEM, "while all nodes are online"},
+    {device_silent_while_its_vote_counts, "device", SEVERITY_WARNING, "while all nodes are online"},
     {device_not_at_boot, "device_boot", SEVERITY_WARNING, "systemctl enable corosync-qdevice"},
     {arbiter_unreachable, "arbiter", SEVERITY_PROBLEM, "arbiter:5403"},
     {arbiter_refuses, "arbiter", SEVERITY_PROBLEM, "corosync-qnetd-certutil --invite alpha"},
@@ -431,7 +432,7 @@ static const struct problem {
     {link_down, "link_down", SEVERITY_WARNING, "Link 1 to n2 (10.0.0.9) is down"},
     {one_link, "one_link", SEVERITY_ADVICE, "ring1_addr"},
     {two_without_device, "no_reserve", SEVERITY_PROBLEM, "Add a node, or an arbiter"},
-    {two_node_without_device, "even_without_device", SEVERITY_ADVICE, "only fencing"},
+    {two_node_without_device, "even_without_device", SEVERITY_ADVICE, "Only fencing"},
     {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_ADVICE, "algorithm: lms"},
     {unequal_votes, "unequal_votes", SEVERITY_PROBLEM, "n2 has 2 votes"},
     {loopback, "loopback_address", SEVERITY_PROBLEM, "/etc/hosts"},
@@ -471,120 +472,14 @@ static void each_problem_is_named_first(void **state)
         findings_find(&facts, &findings);
         assert_true(findings.count > 0);
         assert_string_equal(first->name, problem->name);
-        assert_int_equal(first->severity, problem->severity);
+        if (first->severity != problem->severity)
+            fail_msg("%s (%s): severity %d", problem->name, problem->words, first->severity);
         assert_true(first->what[0] != '\0' && first->remedy[0] != '\0');
         if (strstr(first->what, problem->words) == NULL && strstr(first->evidence, problem->words) == NULL &&
             strstr(first->remedy, problem->words) == NULL)
             fail_msg("%s: no \"%s\" in: %s %s %s", problem->name, problem->words, first->what,
                      first->evidence, first->remedy);
     }
-}
-
-/* ---- what happens next ---- */
-
-/* The case in which all nodes except those of `down` run and are together, or NULL. */
-static const struct what_if_case *find_case(const struct what_if_table *table, uint32_t down,
-                                            enum what_if_state others)
-{
-    for (uint32_t i = 0; i < table->count; i++) {
-        const struct what_if_case *one = &table->cases[i];
-        bool fits = one->partition_count == (down != 0 ? 2 : 1);
-
-        for (uint32_t k = 0; k < one->partition_count && fits; k++)
-            fits = one->partitions[k].state == (one->partitions[k].nodes == down ? WHAT_IF_DOWN : others);
-        if (fits)
-            return one;
-    }
-    return NULL;
-}
-
-static bool survives(const struct what_if_case *one)
-{
-    assert_non_null(one);
-    for (uint32_t i = 0; i < one->partition_count; i++) {
-        if (one->partitions[i].quorate)
-            return true;
-    }
-    return false;
-}
-
-/* Whichever node fails, the forecast is what the arbiter's own functions decide. */
-static void the_outlook_is_what_the_arbiter_decides(void **state)
-{
-    (void)state;
-    for (uint32_t nodes = 2; nodes <= 6; nodes++) {
-        for (int lms = 0; lms < 2; lms++) {
-            struct what_if_cluster cluster = {.algorithm = lms ? WIRE_ALGORITHM_LMS : WIRE_ALGORITHM_FFSPLIT,
-                                              .tie_breaker = {.mode = WIRE_TIE_BREAKER_LOWEST},
-                                              .node_count = nodes,
-                                              .partitions_max = 2};
-            struct what_if_table table = {0};
-
-            healthy(nodes, lms ? "lms" : "ffsplit");
-            cluster.device_votes = facts.core.device_votes;
-            for (uint32_t i = 0; i < nodes; i++) {
-                cluster.node_ids[i] = i + 1;
-                cluster.votes[i] = 1;
-            }
-            assert_int_equal(what_if_enumerate(&cluster, true, &table), Q_OK);
-            for (uint32_t i = 0; i < nodes; i++)
-                assert_int_equal(outlook_without_node(&facts, i + 1),
-                                 survives(find_case(&table, 1U << i, WHAT_IF_REACHES)));
-            assert_int_equal(outlook_without_arbiter(&facts),
-                             survives(find_case(&table, 0, WHAT_IF_UNREACHABLE)));
-            what_if_table_fini(&table);
-        }
-    }
-}
-
-/* Two nodes that only the arbiter still hears: it prefers whom the forecast names. */
-static void the_winner_is_the_one_the_arbiter_prefers(void **state)
-{
-    static const struct {
-        struct wire_tie_breaker tie_breaker;
-        const char *words;
-    } samples[] = {{{.mode = WIRE_TIE_BREAKER_LOWEST}, "Node with lowest node ID"},
-                   {{.mode = WIRE_TIE_BREAKER_HIGHEST}, "Node with highest node ID"},
-                   {{.mode = WIRE_TIE_BREAKER_NODE_ID, .node_id = 2}, "Node with node ID 2"}};
-
-    (void)state;
-    for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
-        struct what_if_cluster cluster = {.algorithm = WIRE_ALGORITHM_FFSPLIT,
-                                          .tie_breaker = samples[i].tie_breaker,
-                                          .node_count = 2,
-                                          .node_ids = {1, 2},
-                                          .votes = {1, 1},
-                                          .device_votes = 1,
-                                          .partitions_max = 2};
-        struct what_if_table table = {0};
-        const struct node_facts *winner;
-
-        healthy(2, "ffsplit");
-        snprintf(facts.device.tie_breaker, FACTS_TEXT_SIZE, "%s", samples[i].words);
-        assert_int_equal(outlook_split(&facts, &winner), SPLIT_ONE);
-        assert_int_equal(what_if_enumerate(&cluster, true, &table), Q_OK);
-        for (uint32_t k = 0; k < table.count; k++) {
-            const struct what_if_partition *sides = table.cases[k].partitions;
-
-            if (table.cases[k].partition_count != 2 || sides[0].state != WHAT_IF_REACHES ||
-                sides[1].state != WHAT_IF_REACHES)
-                continue;
-            assert_int_equal(sides[0].quorate ? sides[0].nodes : sides[1].nodes, 1U << (winner->id - 1));
-        }
-        what_if_table_fini(&table);
-    }
-}
-
-/* Of four nodes two are left: neither has quorum with the arbiter alone. */
-static void the_last_two_of_four_cannot_part(void **state)
-{
-    const struct node_facts *winner;
-
-    (void)state;
-    healthy(4, "ffsplit");
-    facts.core.nodes[2].is_member = facts.core.nodes[3].is_member = false;
-    count_votes(true);
-    assert_int_equal(outlook_split(&facts, &winner), SPLIT_NOBODY);
 }
 
 /* Only a node that knows why it has no arbiter is told that its own network is at fault. */
@@ -701,30 +596,6 @@ static void an_upstream_answer(void **state)
     assert_int_equal(device.lease_left_ms, 7250);
 }
 
-static void expect_outlook(const char *device_status, const char *wanted)
-{
-    char text[1024];
-
-    facts_read_device(device_status, &facts.device);
-    screen_outlook(&facts, text, sizeof(text));
-    assert_non_null(strstr(text, wanted));
-}
-
-static void the_outlook_without_the_arbiter(void **state)
-{
-    (void)state;
-    healthy(2, "ffsplit");
-    lose(2, true);
-    expect_outlook("", "If the arbiter fails, QUORUM IS LOST");
-    expect_outlook("Extended lease left:\t299s\n", "n1 is alone. It keeps quorum for 5 minutes even if");
-    expect_outlook("State:\tClosed\nExtended lease left:\t299s\n", "for 299 seconds without the arbiter");
-    healthy(2, "ffsplit");
-    expect_outlook("State:\tClosed\nPre-election:\tElected\n", "If n1 fails, QUORUM IS LOST");
-    count_votes(false);
-    expect_outlook("Pre-election:\tPromised\n", "If n2 fails, QUORUM IS LOST");
-    expect_outlook("", "n2 goes on, and the other stops");
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -734,11 +605,7 @@ int main(void)
         cmocka_unit_test(the_first_sentence),
         cmocka_unit_test(paragraphs),
         cmocka_unit_test(an_upstream_answer),
-        cmocka_unit_test(the_outlook_is_what_the_arbiter_decides),
-        cmocka_unit_test(the_winner_is_the_one_the_arbiter_prefers),
-        cmocka_unit_test(the_last_two_of_four_cannot_part),
         cmocka_unit_test(who_reaches_nobody),
-        cmocka_unit_test(the_outlook_without_the_arbiter),
     };
 
     cmocka_set_message_output(CM_OUTPUT_TAP);

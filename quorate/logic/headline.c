@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/headline.h"
+
+#include <string.h>
+
+#include "quorate/logic/vote.h"
+
+#define NAMES_SIZE 512
+
+const char *const headline_state_names[] = {"ok", "degraded", "down", "unknown"};
+
+static bool is_missing(const struct node_facts *node)
+{
+    return node->is_configured && !node->is_member;
+}
+
+/* The doctor puts causes before their effects. */
+static void say_first_problem(const struct findings *findings, struct headline *headline)
+{
+    if (headline->cause[0] == '\0' && findings->problems > 0)
+        SAY(headline->cause, "%s", findings->list[0].what);
+}
+
+/* ---- a node ---- */
+
+static void say_why_no_quorum(const struct facts *facts, const struct findings *findings,
+                              struct headline *headline)
+{
+    const struct device_facts *device = &facts->device;
+    char names[NAMES_SIZE];
+
+    if (findings->problems > 0 && strcmp(findings->list[0].name, "no_quorum") != 0)
+        return;
+    if (device->promised || (device->connected && !device->votes_yes && device->why[0] != '\0')) {
+        vote_describe(facts, headline->cause, sizeof(headline->cause));
+        return;
+    }
+    if (words_nodes(&facts->core, is_missing, names, sizeof(names)) == 0)
+        return;
+    SAY(headline->cause, "It has no contact with %s.", names);
+    if (device->state == SOURCE_ANSWERS && !device->votes_yes)
+        SAY(headline->cause, " %s",
+            device->connected ? "The arbiter does not give it the vote." : "It has no arbiter either.");
+}
+
+static void find_for_node(const struct facts *facts, const struct findings *findings,
+                          struct headline *headline)
+{
+    const struct core_facts *core = &facts->core;
+    const struct node_facts *own = facts_node(core, core->own_id);
+    const char *cluster = core->running.value[CONF_CLUSTER_NAME];
+    char names[NAMES_SIZE];
+    uint32_t missing = words_nodes(core, is_missing, names, sizeof(names));
+
+    if (core->state == SOURCE_ABSENT) {
+        headline->state = HEADLINE_DOWN;
+        SAY(headline->text, "This node is not in a cluster");
+    } else if (core->state != SOURCE_ANSWERS || !core->counts_votes) {
+        headline->state = HEADLINE_UNKNOWN;
+        SAY(headline->text, "It is unknown whether this node has quorum");
+        if (core->state == SOURCE_ANSWERS)
+            SAY(headline->cause, "corosync counts no votes, because quorum.provider is not set.");
+    } else if (!core->quorate) {
+        headline->state = HEADLINE_DOWN;
+        SAY(headline->text, "%s has no quorum", own != NULL ? own->name : "This node");
+        say_why_no_quorum(facts, findings, headline);
+    } else {
+        headline->state = findings->problems > 0 || missing > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
+        SAY(headline->text, "%s%s %s", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
+            headline->state == HEADLINE_OK ? "is healthy" : "has quorum, but needs attention");
+        if (vote_tells_of_split(core, facts->device.why))
+            vote_describe(facts, headline->cause, sizeof(headline->cause));
+        else if (missing > 0 && findings->problems == 0)
+            SAY(headline->cause, "%s %s missing.", names, missing == 1 ? "is" : "are");
+    }
+}
+
+/* ---- an arbiter's host ---- */
+
+static void find_for_arbiter(const struct facts *facts, const struct findings *findings,
+                             struct headline *headline)
+{
+    if (facts->arbiter.state != SOURCE_ANSWERS) {
+        headline->state = facts->arbiter.state == SOURCE_ABSENT ? HEADLINE_DOWN : HEADLINE_UNKNOWN;
+        SAY(headline->text, "The arbiter %s",
+            headline->state == HEADLINE_DOWN ? "is not running" : "does not answer");
+        return;
+    }
+    headline->state = findings->problems > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
+    SAY(headline->text, "The arbiter %s", findings->problems > 0 ? "needs attention" : "is healthy");
+}
+
+void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline)
+{
+    *headline = (struct headline){0};
+    if (!facts_is_node(facts) && (facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up))
+        find_for_arbiter(facts, findings, headline);
+    else
+        find_for_node(facts, findings, headline);
+    say_first_problem(findings, headline);
+}

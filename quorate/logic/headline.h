@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The state of this host in a few words, and its cause: the top of the screen and of the page. Pure. */
+#ifndef QUORATE_QUORATE_HEADLINE_H
+#define QUORATE_QUORATE_HEADLINE_H
+
+#include "quorate/logic/findings.h"
+
+enum headline_state { HEADLINE_OK, HEADLINE_DEGRADED, HEADLINE_DOWN, HEADLINE_UNKNOWN };
+
+extern const char *const headline_state_names[]; /* for programs: "degraded" */
+
+struct headline {
+    enum headline_state state;
+    char text[2 * FACTS_TEXT_SIZE]; /* without a full stop */
+    char cause[FACTS_WHY_SIZE];     /* whole sentences; "": all is well */
+};
+
+void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);
+
+#endif
