@@ -58,9 +58,8 @@ static void check_daemon_reads(struct check *check, const struct certs_place *pl
             continue;
         check_find(
             check, CHECK_PROBLEM, "daemon",
-            "%s cannot be read by the user %s, which the daemon runs as: run chgrp -R %s %s, and chmod g+r "
-            "%s.",
-            path, DAEMON_USER, DAEMON_USER, place->dir, path);
+            "%s cannot be read by the user %s, which the daemon runs as: run chgrp -R %s %s && chmod -R g+rX %s",
+            path, DAEMON_USER, DAEMON_USER, place->dir, place->dir);
         return;
     }
     check_find(check, CHECK_GOOD, "daemon", "the user %s can read what the daemon needs.", DAEMON_USER);

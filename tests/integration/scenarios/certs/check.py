@@ -102,6 +102,10 @@ def certs_check(lab):
     seen_from_outside(arbiter, f"{ARBITER_DB}/key4.db").chmod(0o600)
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
     check("chgrp" in found["daemon"], f"what the daemon cannot read: {found}")
+    arbiter.run(["/usr/bin/chmod", "-R", "go=", ARBITER_DB], ok=True)
+    remedy = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))["daemon"].partition(": run ")[2]
+    arbiter.run(["/bin/sh", "-ec", remedy], ok=True, env={"PATH": "/usr/bin"})
+    check("daemon" not in _problems(hands.qnetd("ours", "--check", "--format=json", status=1)), f"{remedy} does not help")
     # As on a machine where systemd-sysusers has not run since our programs were copied there.
     shutil.rmtree(seen_from_outside(arbiter, ARBITER_DB))
     arbiter.path("etc", "passwd").write_text("root:x:0:0:root:/root:/bin/sh\n", encoding="ascii")
