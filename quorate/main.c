@@ -17,6 +17,7 @@
 #include "quorate/logic/screen.h"
 #include "quorate/logic/words.h"
 #include "quorate/serve.h"
+#include "quorate/silence.h"
 #include "quorate/watch.h"
 
 #define PROGRAM "quorate"
@@ -27,14 +28,17 @@ static const char help[] =
     "usage: " PROGRAM " [status | doctor | metrics | watch] [--format=text|json] [--timeout=SECONDS]\n"
     "       " PROGRAM " can-stop [NODE] [--format=text|json] [--timeout=SECONDS]\n"
     "       " PROGRAM " serve [--listen=ADDRESS:PORT] [--public] [--user=NAME] [--timeout=SECONDS]\n"
+    "       " PROGRAM " silence CHECK | unsilence CHECK\n"
     "       " PROGRAM " report | help\n"
     "\n"
     "Shows whether this node's cluster is quorate, and why, and what happens if one part fails. It "
-    "changes nothing.\n"
+    "changes nothing in the cluster.\n"
     "\n"
     "  status                  the state, its cause, and what happens next (default)\n"
     "  can-stop [NODE]         whether this node, or NODE, can be shut down now\n"
-    "  doctor                  all problems, worst first, and what to do\n"
+    "  doctor                  problems, recent losses of quorum, and what to do\n"
+    "  silence CHECK           stop counting this advice or warning on this host\n"
+    "  unsilence CHECK         count it again\n"
     "  metrics                 the same for Prometheus\n"
     "  watch                   live status and events, until Ctrl-C\n"
     "  serve                   the same as a live page, metrics and JSON over HTTP\n"
@@ -142,6 +146,16 @@ static void put_doctor(const struct facts *facts, const struct findings *finding
     findings_put_all(facts, findings, colour, out);
 }
 
+static int run_silence(const struct call *call)
+{
+    return silence_add(call->argument) ? 0 : EXIT_NOT_DONE;
+}
+
+static int run_unsilence(const struct call *call)
+{
+    return silence_remove(call->argument) ? 0 : EXIT_NOT_DONE;
+}
+
 static int run_watch(const struct call *call)
 {
     return watch_run(call->patience_ms, call->json) ? 0 : EXIT_NOT_DONE;
@@ -180,6 +194,8 @@ static const struct command {
     {"status", GATHER_HOST, .put = screen_put},
     {"can-stop", .run = run_can_stop, .takes_argument = true},
     {"doctor", GATHER_THOROUGH, .put = put_doctor},
+    {"silence", .run = run_silence, .takes_argument = true},
+    {"unsilence", .run = run_unsilence, .takes_argument = true},
     {"metrics", GATHER_HOST, .put = metrics_put},
     {"watch", .run = run_watch},
     {"serve", .run = run_serve},

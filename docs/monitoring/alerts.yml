@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Alert rules for what `quorate metrics` tells about nodes and arbiters. Copy this file to the Prometheus server and name it in
 # rule_files of prometheus.yml. Labels say where: run `sudo quorate doctor` on that host.
+# A check that is silenced there (`quorate silence CHECK`) silences its alert, too.
 groups:
   - name: quorate
     rules:
@@ -16,15 +17,31 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "corosync is not running on {{ $labels.instance }}, or does not answer"
+      - alert: NoVoteToSpare
+        expr: quorate_finding{name=~"node_missing|no_reserve",severity="trouble"}
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} loses quorum if one more node or the arbiter fails"
+      # Such losses are usually over before the next scrape.
+      - alert: QuorumLostRepeatedly
+        expr: quorate_finding{name="quorum_losses",severity="warning",silenced="false"}
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has lost quorum at least three times in the last hour"
       # Of a node that has left, all links are down: that is another matter.
       - alert: ClusterLinkDown
-        expr: quorate_link_up == 0 and on (job, instance, node_id) ha_cluster_corosync_member_votes
+        expr: >-
+          (quorate_link_up == 0 and on (job, instance, node_id) ha_cluster_corosync_member_votes)
+          unless on (job, instance) quorate_finding{name=~"link_down|half_deaf",silenced="true"}
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not reach {{ $labels.node }} over link {{ $labels.link }}"
       - alert: ClusterLinkUnstable
-        expr: increase(quorate_link_down_total[1h]) > 3
+        expr: >-
+          (increase(quorate_link_down_total[1h]) > 3)
+          unless on (job, instance) quorate_finding{name="link_unstable",silenced="true"}
         labels: {severity: warning}
         annotations:
           summary: "Link {{ $labels.link }} from {{ $labels.instance }} to {{ $labels.node }} keeps going down"
@@ -35,13 +52,17 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is alone without its arbiter, and loses quorum when its extended lease ends"
       - alert: ArbiterNotReached
-        expr: quorate_device_connected == 0 or quorate_device_up == 0
+        expr: >-
+          (quorate_device_connected == 0 or quorate_device_up == 0)
+          unless on (job, instance) quorate_finding{name=~"arbiter|device",silenced="true"}
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost its arbiter: the next failure may cost the quorum"
       - alert: CertificateExpires
-        expr: quorate_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: >-
+          (quorate_certificate_expiry_timestamp_seconds - time() < 14 * 86400)
+          unless on (job, instance) quorate_finding{name="certificate_ends",silenced="true"}
         labels: {severity: warning}
         annotations:
           summary: "A certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}: then the arbiter's vote is lost"

@@ -102,6 +102,9 @@ def metrics_and_alerts(lab):
     lab.wires.unplug("lan", "n2")
     wait_names(one, ["link_down"])
     prometheus.scrape()
+    own_etc(one)
+    quorate(one, "silence", "link_down")
+    prometheus.scrape()
     lab.wires.heal("lan", "n2")
     wait_names(one, [])
 
@@ -114,7 +117,7 @@ def metrics_and_alerts(lab):
     wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
     prometheus.scrape()
     prometheus.check([*_DASHBOARDS, *(asked for asked in _our_dashboard() if lab.flavour == "ours" or "decisions" not in asked)],
-                     [[], ["ClusterLinkDown"], ["CertificateExpires"], ["ClusterWithoutQuorum", "ArbiterNotReached"]])
+                     [[], ["ClusterLinkDown"], [], ["CertificateExpires"], ["ClusterWithoutQuorum", "ArbiterNotReached"]])
 
     served = _metrics(lab.the_arbiter)
     check_equal(served["quorate_arbiter_up"], "1", "quorate_arbiter_up")
