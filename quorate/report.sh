@@ -26,6 +26,7 @@ take quorate.txt quorate
 take doctor.txt quorate doctor
 take quorate.json quorate doctor --format=json
 take metrics.txt quorate metrics
+take events.txt grep -hs . /run/quorate/events.old /run/quorate/events
 
 take quorumtool.txt corosync-quorumtool -s
 take cfgtool.txt corosync-cfgtool -s

@@ -137,6 +137,11 @@ static enum q_err greet(struct probe *p)
         return q_fail(p->why, Q_ERR_INVALID,
                       "%s, port %u, does not speak the arbiter's protocol: check host and port.",
                       p->wish->host, p->wish->port);
+    if (p->wish->without_tls && answer.u.preinit_reply.tls_supported == WIRE_TLS_REQUIRED)
+        return q_fail(p->why, Q_ERR_INVALID,
+                      "The arbiter requires TLS, but quorum.device.net.tls is off on this node.");
+    if (p->wish->without_tls)
+        return Q_OK;
     if (answer.u.preinit_reply.tls_supported == WIRE_TLS_UNSUPPORTED)
         return q_fail(p->why, Q_ERR_INVALID,
                       "The arbiter has TLS switched off (option -s off): certificates are not used "
@@ -157,6 +162,9 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
         if (!wait_for_channel(p, until_ms))
             return silent(p);
     }
+    if (err != Q_OK && strstr(tls_channel_error(&p->stream.channel), "expired") != NULL)
+        return q_fail(p->why, err, "%s. Check the clocks of this node and the arbiter; if both are right, renew the expired certificate.",
+                      tls_channel_error(&p->stream.channel));
     if (err != Q_OK)
         return q_fail(
             p->why, err,
@@ -201,13 +209,14 @@ enum q_err probe_arbiter(const struct probe_wish *wish, struct probe_result *res
     if (err != Q_OK)
         return err;
     message_stream_init(&p.stream, fd, &limits);
-    err = probe_credentials(wish->place, &credentials, why);
-    if (err == Q_OK)
-        err = greet(&p);
-    if (err == Q_OK)
-        err = shake_hands(&p, credentials);
-    if (err == Q_OK)
-        err = await_objection(&p, credentials);
+    err = greet(&p);
+    if (err == Q_OK && !wish->without_tls) {
+        err = probe_credentials(wish->place, &credentials, why);
+        if (err == Q_OK)
+            err = shake_hands(&p, credentials);
+        if (err == Q_OK)
+            err = await_objection(&p, credentials);
+    }
     message_stream_close(&p.stream, true);
     message_stream_fini(&p.stream);
     tls_credentials_unref(credentials);

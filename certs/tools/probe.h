@@ -23,16 +23,17 @@ enum probe_step {
 };
 
 struct probe_result {
-    enum probe_step step; /* the last one tried; with Q_OK PROBE_ACCEPTED */
+    enum probe_step step; /* the last one tried; with Q_OK PROBE_ACCEPTED, unless without TLS */
     char tls_version[16];
     time_t arbiter_not_after;
 };
 
 struct probe_wish {
-    const struct certs_place *place; /* a node's store, complete */
+    const struct certs_place *place; /* a node's store */
     const char *cluster_name;
     const char *host;
     uint16_t port;
+    bool without_tls; /* quorum.device.net.tls is off: the test ends with the greeting */
 };
 
 /* Anything but Q_OK: why says what went wrong in result->step, and what to do. */

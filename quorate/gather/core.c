@@ -205,10 +205,23 @@ static void read_votes(votequorum_handle_t votequorum, struct core_facts *core)
     }
     for (uint32_t i = 0; i < core->node_count; i++)
         read_votes_of(votequorum, &core->nodes[i]);
+}
+
+/* Corosync remembers every node that it has seen, also after it has been taken out of the node list. */
+static void drop_removed_nodes(struct core_facts *core)
+{
+    uint32_t kept = 0;
+    bool has_list = false;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        has_list = has_list || core->nodes[i].is_configured;
     for (uint32_t i = 0; i < core->node_count; i++) {
-        if (!core->nodes[i].is_configured && !core->nodes[i].is_member)
+        if (core->nodes[i].is_configured || core->nodes[i].is_member || !has_list)
+            core->nodes[kept++] = core->nodes[i];
+        else
             core->removed_id = core->nodes[i].id;
     }
+    core->node_count = kept;
 }
 
 /* ---- links ---- */
@@ -351,9 +364,13 @@ void gather_core(struct facts *facts)
     core->own_id = (uint32_t)number(cmap, "runtime.votequorum.this_node_id", &found);
     core->waits_for_all = number(cmap, "runtime.votequorum.wait_for_all_status", &found) != 0;
     core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier", &found);
+    core->reload_refused = number(cmap, "config.reload_status", &found) != CS_OK && found;
+    if (core->reload_refused)
+        text(cmap, "config.reload_error_message", core->reload_error);
     read_nodes(cmap, core);
     if (corosync.has_votequorum)
         read_votes(corosync.votequorum, core);
+    drop_removed_nodes(core);
     if (corosync.has_statistics)
         read_statistics(corosync.statistics, core);
     core->ring.token_ms = (uint32_t)number(cmap, "runtime.config.totem.token", &found);

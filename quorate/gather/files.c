@@ -73,6 +73,19 @@ static void gather_process(struct facts *facts)
         facts->corosync_started = st.st_mtime;
 }
 
+/* A device may run although its control socket is gone, or somewhere else. */
+static bool device_has_process(void)
+{
+    char line[LINE_SIZE], status[64];
+    int pid;
+
+    if (!find_line(Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid", "", line) || sscanf(line, "%d", &pid) != 1)
+        return false;
+    snprintf(status, sizeof(status), "/proc/%d/status", pid);
+    /* A zombie has no memory. */
+    return find_line(status, "Name:\tcorosync-qdevic", line) && find_line(status, "VmSize:", line);
+}
+
 /* What relies on the cluster, and what everything relies on. */
 static void gather_neighbours(struct facts *facts)
 {
@@ -109,6 +122,7 @@ void gather_files(struct facts *facts)
         stat(key_file[0] != '\0' ? key_file : Q_CONFDIR "/authkey", &st) == 0 && (st.st_mode & S_IROTH) != 0;
     gather_unit(&facts->device_unit);
     gather_process(facts);
+    facts->device_has_process = device_has_process();
     gather_neighbours(facts);
     silence_read(facts);
 }

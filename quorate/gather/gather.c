@@ -16,6 +16,7 @@
 
 #include "certs/enrol/reach.h"
 #include "certs/tools/probe.h"
+#include "common/base/text.h"
 #include "common/control/client.h"
 #include "common/os/clock.h"
 #include "quorate/logic/words.h"
@@ -62,8 +63,10 @@ static void gather_probe(struct facts *facts)
     struct q_failure why;
     enum q_err err;
     unsigned port;
+    bool uses_tls;
 
     facts_arbiter_host(facts, host);
+    wish.without_tls = text_parse_bool(conf->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
     if (sscanf(conf->value[CONF_DEVICE_PORT], "%u", &port) == 1)
         wish.port = (uint16_t)port;
     snprintf(facts->probe.why, sizeof(facts->probe.why),
@@ -73,6 +76,7 @@ static void gather_probe(struct facts *facts)
     err = probe_arbiter(&wish, &result, &why);
     if (err == Q_OK)
         why.text[0] = '\0';
+    facts->probe.has_passed = err == Q_OK;
     /* Without an answer, Q_ERR_AGAIN, it hangs. */
     facts->probe.is_refused = (result.step > PROBE_CONNECT && err == Q_ERR_ACCESS) ||
                               (result.step == PROBE_HANDSHAKE && err != Q_OK && err != Q_ERR_AGAIN);
@@ -82,8 +86,8 @@ static void gather_probe(struct facts *facts)
 
 static bool is_worth_a_probe(const struct facts *facts)
 {
-    return facts->core.running.value[CONF_DEVICE_HOST][0] != '\0' && facts->device.state == SOURCE_ANSWERS &&
-           !facts->device.connected && strcmp(facts->core.running.value[CONF_DEVICE_TLS], "off") != 0;
+    return facts->core.running.value[CONF_DEVICE_HOST][0] != '\0' && !facts->device.connected &&
+           (facts->device.state == SOURCE_ANSWERS || facts->device.state == SOURCE_ABSENT);
 }
 
 /* ---- all at once ---- */
@@ -248,6 +252,7 @@ const struct facts *gather(uint64_t patience_ms, enum gather_depth depth)
     if (facts == NULL)
         return NULL;
     facts->now = time(NULL);
+    strftime(facts->today, sizeof(facts->today), "%Y-%m-%d", localtime(&(time_t){facts->now}));
     facts->patience_ms = patience_ms;
     (void)gethostname(facts->host, sizeof(facts->host) - 1);
     facts->certificate = certificate;

@@ -45,7 +45,7 @@ check_function check_half_deaf, check_link_unstable, check_loss, check_latency, 
 /* checks_history.c */
 check_function check_quorum_losses, check_vote_losses;
 /* checks_host.c */
-check_function check_fencing, check_sbd, check_pauses, check_clock;
+check_function check_fencing, check_sbd, check_pauses, check_clock_behind, check_clock;
 /* checks_node.c */
 check_function check_loopback, check_link_down, check_one_link, check_file, check_versions, check_encryption,
     check_key_file, check_priority, check_memory;

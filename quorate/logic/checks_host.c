@@ -34,7 +34,7 @@ bool check_sbd(const struct facts *facts, struct finding *f)
     SAY(f->remedy,
         "Set SBD_WATCHDOG_TIMEOUT=%lu in /etc/default/sbd on all nodes, and Pacemaker's "
         "stonith-watchdog-timeout to "
-        "%lu; then restart the cluster. corosync-qnetd(8), section SBD, has shorter times that fit together.",
+        "%lu. That takes effect when the cluster is next started. corosync-qnetd(8), section SBD, has shorter times that fit together.",
         sync_ms / 1000 + 1, 2 * (sync_ms / 1000 + 1));
     return true;
 }
@@ -43,7 +43,8 @@ bool check_pauses(const struct facts *facts, struct finding *f)
 {
     const struct ring_facts *ring = &facts->core.ring;
 
-    if (ring->pause_ms == 0)
+    /* With a longer token timeout, which is the remedy, such a pause no longer matters. */
+    if (ring->pause_ms == 0 || 2 * (uint64_t)ring->pause_ms < ring->token_ms)
         return false;
     SAY(f->what,
         "corosync did not get to run for %" PRIu32 " ms, and after %" PRIu32
@@ -57,13 +58,19 @@ bool check_pauses(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_clock_behind(const struct facts *facts, struct finding *f)
+{
+    if (!facts->certificate.known || facts->now >= facts->certificate.not_before)
+        return false;
+    SAY(f->what, "This machine's clock is behind: it says that today is %s, which is before this node's "
+                 "certificate was issued.", facts->today);
+    SAY(f->evidence, "Upstream's corosync-qdevice does not connect to the arbiter with such a clock.");
+    SAY(f->remedy, "Set the clock, and run a time service such as chrony. The certificate is not the problem.");
+    return true;
+}
+
 bool check_clock(const struct facts *facts, struct finding *f)
 {
-    if (facts->certificate.known && facts->now < facts->certificate.not_before) {
-        SAY(f->what, "This machine's clock is behind: by it, this node's certificate is not valid yet.");
-        SAY(f->remedy, "Set the clock, and run a time service: apt-get install chrony.");
-        return true;
-    }
     if (!facts->clock_is_free)
         return false;
     SAY(f->what, "This machine's clock is not synchronised: logs of different machines cannot be compared, "

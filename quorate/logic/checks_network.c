@@ -39,16 +39,16 @@ bool check_link_unstable(const struct facts *facts, struct finding *f)
         for (int link = 0; link < FACTS_LINKS_MAX; link++) {
             uint32_t count = node->links[link].down_count;
 
-            if (count > DOWN_MAX && count > days)
+            if (node->is_member && count > DOWN_MAX && count > days)
                 SAY(f->evidence, "%sLink %d to %s (%s) went down %" PRIu32 " times.",
                     f->evidence[0] == '\0' ? "" : " ", link, node->name, node->links[link].address, count);
         }
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "A network between the nodes keeps going down.");
-    SAY(f->remedy, "Check the cable, switch and interface of that network; ip -s link counts errors. Restart "
-                   "corosync to reset the count.");
+    SAY(f->what, "A link between the nodes has gone down again and again.");
+    SAY(f->remedy, "Unless the other node was restarted that often, check the cable, switch and interface of that "
+                   "network; ip -s link counts errors. To reset the count, run corosync-cmapctl -C knet.");
     return true;
 }
 
@@ -62,7 +62,7 @@ bool check_loss(const struct facts *facts, struct finding *f)
     SAY(f->evidence, "corosync sent %" PRIu64 " messages and %" PRIu64 " retransmissions.", ring->messages,
         ring->sent_again);
     SAY(f->remedy, "Run ping -f -c 1000 to the other nodes, and look at what ip -s link counts as dropped. "
-                   "corosync-cmapctl -C totem resets the counts.");
+                   "To reset the counts, run corosync-cmapctl -C totem.");
     return true;
 }
 

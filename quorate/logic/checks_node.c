@@ -45,7 +45,7 @@ bool check_link_down(const struct facts *facts, struct finding *f)
             if (is_left_out(node, link))
                 SAY(f->evidence, "%sLink %d to %s (%s) could not be set up; corosync's log says why.", space,
                     link, node->name, node->links[link].address);
-            else if (node->links[link].known && !node->links[link].up)
+            else if (node->links[link].known && !node->links[link].up && !node->links[link].is_half_deaf)
                 SAY(f->evidence, "%sLink %d to %s (%s) is down.", space, link, node->name,
                     node->links[link].address);
         }
@@ -53,7 +53,7 @@ bool check_link_down(const struct facts *facts, struct finding *f)
     if (f->evidence[0] == '\0')
         return false;
     SAY(f->what,
-        "A network between the nodes is down. Another one still works; if that fails too, nodes are lost.");
+        "A network between the nodes is down. A node is lost when its last link fails.");
     SAY(f->remedy, "Check the cable, switch and interface of that network: ping the address above. corosync "
                    "uses the link again by itself.");
     return true;
@@ -81,10 +81,23 @@ bool check_one_link(const struct facts *facts, struct finding *f)
 
 /* ---- configuration ---- */
 
+static bool say_reload_refused(const struct core_facts *core, struct finding *f)
+{
+    if (!core->reload_refused)
+        return false;
+    SAY(f->what, "corosync refused to reload corosync.conf on this node, and still uses the previous settings.");
+    SAY(f->evidence, "%s", core->reload_error);
+    SAY(f->remedy, "Correct the file or undo the change; journalctl -u corosync -n 30 shows what corosync objects "
+                   "to. Until then, every reload fails in the same way. Afterwards, run corosync-cfgtool -R.");
+    return true;
+}
+
 bool check_file(const struct facts *facts, struct finding *f)
 {
     const struct config_file_facts *file = &facts->file, *running = &facts->core.running;
 
+    if (say_reload_refused(&facts->core, f))
+        return true;
     if (!file->known || !running->known)
         return false;
     for (int key = 0; key < CONF_KEY_COUNT; key++) {
@@ -92,11 +105,15 @@ bool check_file(const struct facts *facts, struct finding *f)
 
         if (strcmp(written, used) == 0)
             continue;
-        SAY(f->what, "The running corosync has not read the current corosync.conf of this node.");
+        SAY(f->what, "The running corosync does not use the current corosync.conf of this node.");
         SAY(f->evidence, "%s is %s in the file, and %s in corosync.", conf_key_names[key],
             written[0] != '\0' ? written : "not set", used[0] != '\0' ? used : "not set");
-        SAY(f->remedy,
-            "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of them.");
+        if (key == CONF_CLUSTER_NAME || key == CONF_TRANSPORT)
+            SAY(f->remedy, "A reload cannot change this setting, and a node that starts with it cannot join the "
+                           "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
+        else
+            SAY(f->remedy,
+                "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of them.");
         return true;
     }
     return false;
@@ -138,8 +155,9 @@ bool check_encryption(const struct facts *facts, struct finding *f)
     SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
                  "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");
     SAY(f->remedy,
-        "Make a key with corosync-keygen, copy /etc/corosync/authkey to all nodes, set transport: knet, "
-        "crypto_cipher: aes256 and crypto_hash: sha256 in the totem section, and restart the cluster.");
+        "Make a key with corosync-keygen, and copy /etc/corosync/authkey to all nodes. Then plan an outage: stop "
+        "corosync on all nodes, set transport: knet, crypto_cipher: aes256 and crypto_hash: sha256 in the totem section, "
+        "and start it again.");
     return true;
 }
 
@@ -157,14 +175,17 @@ bool check_key_file(const struct facts *facts, struct finding *f)
 
 /* ---- processes ---- */
 
+/* Nothing here is worth restarting a node that the cluster needs. */
+#define AT_NEXT_START "That takes effect when corosync next starts; ask quorate can-stop before you restart it."
+
 bool check_priority(const struct facts *facts, struct finding *f)
 {
     if (!facts->without_real_time)
         return false;
     SAY(f->what, "corosync runs without real-time priority: on a busy machine it answers late, and the other "
                  "nodes declare this one dead.");
-    SAY(f->remedy, "Remove sched_rr: no from corosync.conf. In a container, allow it real-time priority "
-                   "(CAP_SYS_NICE).");
+    SAY(f->remedy, "If corosync.conf has sched_rr: no, remove it. In a container, allow real-time priority "
+                   "(CAP_SYS_NICE). " AT_NEXT_START);
     return true;
 }
 
@@ -175,6 +196,6 @@ bool check_memory(const struct facts *facts, struct finding *f)
     SAY(f->what, "corosync's memory is not locked: when this machine swaps, corosync answers late, and the "
                  "other nodes declare this one dead.");
     SAY(f->remedy, "Let it lock memory: LimitMEMLOCK=infinity in its systemd unit; in a container, "
-                   "CAP_IPC_LOCK and CAP_SYS_RESOURCE, too. Then restart corosync.");
+                   "CAP_IPC_LOCK and CAP_SYS_RESOURCE, too. " AT_NEXT_START);
     return true;
 }

@@ -5,6 +5,7 @@
 
 #include "quorate/logic/checks.h"
 #include "quorate/logic/outlook.h"
+#include "quorate/logic/vote.h"
 
 #define NAMES_SIZE 512
 
@@ -51,7 +52,7 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
     SAY(f->what, "corosync.conf on this node has both two_node and a quorum device: corosync does not start "
                  "with both.");
     SAY(f->remedy, "Remove the two_node line from the quorum section on every node. Then run %s.",
-        facts->core.state == SOURCE_ANSWERS ? "corosync-cfgtool -R" : "systemctl restart corosync");
+        facts->core.state == SOURCE_ABSENT ? "systemctl start corosync" : "corosync-cfgtool -R");
     return true;
 }
 
@@ -79,9 +80,10 @@ bool check_core(const struct facts *facts, struct finding *f)
     SAY(f->what,
         "corosync runs on this node but does not answer: it is hung, or this machine is overloaded.");
     SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->patience_ms);
-    SAY(f->remedy, "Look at the load of this machine with top. If it is low, run systemctl restart corosync; "
-                   "the services of this node move away "
-                   "meanwhile.");
+    SAY(f->remedy, "Look at the load of this machine with top, and run quorate on the other nodes. If the load "
+                   "is low and they have quorum without this node, run systemctl restart corosync here.");
+    if (facts->device.elected || facts->device.extended_left_s > 0)
+        SAY(f->remedy, " This node can keep quorum without the arbiter now, but not after a restart.");
     return true;
 }
 
@@ -102,18 +104,14 @@ static bool arbiter_refuses(const struct facts *facts)
     return facts->device.connected && !facts->device.votes_yes;
 }
 
-/* An upstream device does not say why it is not connected; a probe does. */
 static bool reaches_nobody(const struct facts *facts)
 {
-    const char *why = facts->probe.why[0] != '\0' ? facts->probe.why : facts->device.why;
-
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         if (facts->core.nodes[i].is_member && facts->core.nodes[i].id != facts->core.own_id)
             return false;
     }
-    /* A host that refuses a connection is reachable. */
-    return facts->device.state == SOURCE_ANSWERS && !facts->device.connected && !facts_is_refused(facts) &&
-           why[0] != '\0' && strstr(why, "refused") == NULL;
+    return facts->device.state == SOURCE_ANSWERS && !facts->device.connected &&
+           facts_obstacle(facts) == OBSTACLE_NETWORK;
 }
 
 /* What has enough votes to bring quorum back, each alone; or that several are needed. */
@@ -133,16 +131,57 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
     SAY(f->remedy,
         "Run quorate on the missing nodes. If they have quorum, the services run there, and only the "
         "network to this node needs repair. If they are off, switch ");
-    if (helpful > 0)
+    if (lacking == 0)
+        SAY(f->remedy, "them on");
+    else if (helpful > 0)
         SAY(f->remedy, "%s on", names);
     else
         SAY(f->remedy, "them on until %" PRIu32 " more vote%s here", lacking, lacking == 1 ? " is" : "s are");
     SAY(f->remedy,
         "%s. Do not force quorum on this node unless you have seen for yourself that they are off.",
-        core->device_votes >= lacking && !facts->device.connected ? ", or bring the arbiter back" : "");
+        lacking > 0 && core->device_votes >= lacking && !facts->device.connected
+            ? ", or get the arbiter's vote back"
+            : "");
 }
 
-static void say_why_no_quorum(const struct facts *facts, struct finding *f)
+/* The device's status names the command, with the cluster and the node that it waits for. */
+static void say_how_to_confirm(const struct facts *facts, struct finding *f)
+{
+    const char *on_arbiter = strstr(facts->device.why, "corosync-qnetd-tool");
+    const char *command = on_arbiter != NULL ? on_arbiter : strstr(facts->device.why, "corosync-qdevice-tool");
+    const char *option = command != NULL ? strstr(command, "--confirm-off ") : NULL;
+
+    SAY(f->remedy, "The missing node can run without the arbiter, so the services may be running there. Switch "
+                   "it on, or fix the network to it.");
+    if (option == NULL)
+        return;
+    option += strlen("--confirm-off ");
+    SAY(f->remedy, " Only if you have seen for yourself that it is off, run %.*s on %s.",
+        (int)(option + strcspn(option, " .,)") - command), command,
+        on_arbiter != NULL ? "the arbiter's host" : "this node");
+}
+
+static void say_what_refusal_means(const struct facts *facts, struct finding *f)
+{
+    bool holders[FACTS_NODES_MAX];
+    char names[NAMES_SIZE];
+    uint32_t unlisted = vote_unlisted_node(&facts->core, facts->device.why);
+
+    if (unlisted != 0) {
+        SAY(f->remedy, "Node %" PRIu32 " is not in the node list, but talks to the arbiter. If it was removed from the "
+                       "cluster, run systemctl disable --now corosync-qdevice corosync there.", unlisted);
+    } else if (vote_went_elsewhere(&facts->core, facts->device.why, holders)) {
+        words_chosen(&facts->core, holders, "and", names, sizeof(names));
+        SAY(f->remedy, "The arbiter's vote went to %s, so look for the services there. Do not force quorum on this "
+                       "node: fix the network between the nodes, and it rejoins by itself.", names);
+    } else {
+        SAY(f->remedy, "The missing nodes may have the vote and run the services: corosync-qnetd-tool -l on the "
+                       "arbiter's host shows who has it. Do not force quorum on this node. Switch the missing "
+                       "nodes on, or fix the network to them.");
+    }
+}
+
+static void say_why_no_quorum(const struct facts *facts, uint32_t missing, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
     uint32_t lacking = core->quorum > core->total_votes ? core->quorum - core->total_votes : 0;
@@ -151,30 +190,23 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
     /* Whoever forces quorum on a node must know that the others are off: to this node, a partition looks
      * the same. */
     if (lacking == 0 && core->waits_for_all && !arbiter_refuses(facts)) {
-        SAY(f->evidence,
-            " After a start with wait_for_all, corosync waits until it has seen all nodes at once.");
+        SAY(f->what, " After a start with wait_for_all, corosync waits until it has seen all nodes at once.");
         SAY(f->remedy, "Switch the missing nodes on, or fix the network to them. Only if you have seen for "
                        "yourself that they are switched off, run corosync-cmapctl -s "
                        "quorum.cancel_wait_for_all u8 1: if they are running, the services will run twice.");
     } else if (removed > 0 && !arbiter_refuses(facts) &&
                core->total_votes > (core->expected_votes - removed) / 2) {
-        SAY(f->evidence,
-            " %" PRIu32 " of the expected votes belong%s to nodes that are no longer in the node list.",
-            removed, removed == 1 ? "s" : "");
-        SAY(f->remedy, "If those nodes are switched off for good, run corosync-quorumtool -e %" PRIu32 ".",
-            core->expected_votes - removed);
+        SAY(f->what, " Corosync expects %" PRIu32 " vote%s more than the node list provides.", removed,
+            words_plural(removed));
+        SAY(f->remedy, "If the nodes that had those votes are switched off for good, run corosync-quorumtool -e "
+                       "%" PRIu32 ".", core->expected_votes - removed);
     } else if (facts->device.promised || strstr(facts->device.why, "--confirm-off") != NULL) {
-        SAY(f->evidence, " Does this node have the device's vote? %s.", facts->device.why);
-        SAY(f->remedy,
-            "The missing node can run without the arbiter, so the services may be running there. Switch it "
-            "on, or fix the network to it. Only if you have seen for yourself that it is off, run the "
-            "command above.");
+        say_how_to_confirm(facts, f);
     } else if (arbiter_refuses(facts)) {
-        SAY(f->evidence, " The arbiter does not give its vote to this node%s%s.",
-            facts->device.why[0] != '\0' ? ": " : "", facts->device.why[0] != '\0' ? facts->device.why : "");
-        SAY(f->remedy, "The services most likely run on the nodes that are missing here. Do not force quorum "
-                       "on this node: fix the network to them, and it joins them by itself. If they are "
-                       "switched off, this node gets the vote within half a minute.");
+        say_what_refusal_means(facts, f);
+    } else if (missing == 0) {
+        SAY(f->remedy, "No configured node is missing. Run corosync-quorumtool to see which votes corosync "
+                       "expects, and compare corosync.conf on all nodes.");
     } else {
         say_what_helps(facts, lacking, f);
     }
@@ -183,17 +215,20 @@ static void say_why_no_quorum(const struct facts *facts, struct finding *f)
 bool check_quorum(const struct facts *facts, struct finding *f)
 {
     const struct core_facts *core = &facts->core;
-    char names[NAMES_SIZE];
+    char names[NAMES_SIZE], vote[FACTS_WHY_SIZE];
+    uint32_t missing = words_nodes(core, is_missing, names, sizeof(names));
 
     if (core->state != SOURCE_ANSWERS || !core->counts_votes || core->quorate)
         return false;
-    SAY(f->what,
-        "This node has no quorum: it counts %" PRIu32 " of %" PRIu32 " votes, and needs %" PRIu32
-        ". Services do not run here.",
-        core->total_votes, core->expected_votes, core->quorum);
-    if (words_nodes(core, is_missing, names, sizeof(names)) > 0)
-        SAY(f->evidence, "Missing: %s.", names);
-    say_why_no_quorum(facts, f);
+    SAY(f->what, "This node has no quorum, so services do not run here.");
+    if (missing > 0)
+        SAY(f->what, " It has no contact with %s.", names);
+    SAY(f->evidence, "It counts %" PRIu32 " of %" PRIu32 " votes, and needs %" PRIu32 ".", core->total_votes,
+        core->expected_votes, core->quorum);
+    vote_describe(facts, vote, sizeof(vote));
+    if (vote[0] != '\0')
+        SAY(f->evidence, " %s", vote);
+    say_why_no_quorum(facts, missing, f);
     return true;
 }
 
@@ -210,7 +245,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
     SAY(f->what, "%s %s missing: this node does not hear %s.", names, count == 1 ? "is" : "are",
         count == 1 ? "it" : "them");
     SAY(f->remedy, "Run quorate doctor there. If the machine is up and corosync runs on it, fix the network "
-                   "to it (corosync needs UDP port 5405).");
+                   "to it (by default, corosync uses UDP port 5405).");
     return true;
 }
 

@@ -117,7 +117,7 @@ static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
         {"the core does not answer", "corosync did not answer on this node."},
         {"has not decided yet", "The arbiter did not decide before the vote's lease ended."},
         {"tie-breaker", "The cluster was split, and the tie-breaker favoured the other side."},
-        {"heuristics", "The arbiter preferred the nodes whose heuristics did better."},
+        {"score ", "The cluster was split, and the other side scored higher in connected nodes and heuristics."},
         {"arbiter refused it", "The arbiter decided against this node's partition."},
         {"not registered", "corosync had dropped the device's registration."},
         {"0 votes", "corosync gave the device no votes."},

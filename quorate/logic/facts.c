@@ -44,9 +44,52 @@ bool facts_device_is_configured(const struct facts *facts)
     return conf->value[CONF_DEVICE_MODEL][0] != '\0';
 }
 
-bool facts_is_refused(const struct facts *facts)
+/* The words are those of certs/tools/probe.c, common/tls and qdevice/logic. The first match counts. */
+static enum obstacle obstacle_in(const char *why)
 {
-    return facts->probe.is_refused || strstr(facts->device.why, "refuses this node") != NULL;
+    static const struct {
+        const char *words;
+        enum obstacle obstacle;
+    } signs[] = {
+        {"Connection refused", OBSTACLE_PORT},
+        {"has no address", OBSTACLE_PORT},
+        {"does not speak", OBSTACLE_PORT},
+        {"accepts the connection but", OBSTACLE_PORT},
+        {"does not answer", OBSTACLE_NETWORK},
+        {"No route to host", OBSTACLE_NETWORK},
+        {"unreachable", OBSTACLE_NETWORK},
+        {"timed out", OBSTACLE_NETWORK},
+        {"quorum.device.net.tls is off", OBSTACLE_TLS_OFF_HERE},
+        {"TLS switched off", OBSTACLE_TLS_OFF_THERE},
+        {"does not offer TLS", OBSTACLE_TLS_OFF_THERE},
+        {"offers no TLS", OBSTACLE_TLS_OFF_THERE},
+        {"alert \"certificate expired", OBSTACLE_EXPIRED_THERE},
+        {"expired", OBSTACLE_EXPIRED_HERE},
+        {"database", OBSTACLE_NO_CERTIFICATE},
+        {" file /", OBSTACLE_NO_CERTIFICATE},
+        {"refuses this node", OBSTACLE_REFUSED},
+        {"TLS handshake failed", OBSTACLE_REFUSED},
+        {"other nodes use a different", OBSTACLE_SETTINGS},
+        {"another connection uses", OBSTACLE_SETTINGS},
+        {"another cluster of this name", OBSTACLE_SETTINGS},
+    };
+
+    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
+        if (strstr(why, signs[i].words) != NULL)
+            return signs[i].obstacle;
+    }
+    return OBSTACLE_UNKNOWN;
+}
+
+enum obstacle facts_obstacle(const struct facts *facts)
+{
+    enum obstacle obstacle = obstacle_in(facts->probe.why);
+
+    if (facts->probe.has_passed)
+        return OBSTACLE_SETTINGS;
+    if (obstacle == OBSTACLE_UNKNOWN)
+        obstacle = facts->probe.is_refused ? OBSTACLE_REFUSED : obstacle_in(facts->device.why);
+    return obstacle;
 }
 
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])

@@ -122,6 +122,8 @@ struct core_facts {
     char loopback_name
         [FACTS_TEXT_SIZE]; /* this node's address in the node list, if it is a name for 127.x.y.z */
     char loopback_address[FACTS_TEXT_SIZE];
+    bool reload_refused; /* the latest corosync-cfgtool -R failed on this node, */
+    char reload_error[FACTS_TEXT_SIZE]; /* for this reason, if corosync tells */
     struct config_file_facts running;
     struct ring_facts ring;
     struct interface_facts interfaces[FACTS_LINKS_MAX]; /* by link */
@@ -161,6 +163,7 @@ struct unit_facts {
 
 /* An attempt to reach the arbiter as a device would, made when the device does not reach it. */
 struct probe_facts {
+    bool has_passed; /* nothing was wrong */
     bool is_refused; /* the arbiter answers, but does not accept this node, or this node does not trust it */
     char why[FACTS_WHY_SIZE]; /* what went wrong, and what to do; "": nothing */
 };
@@ -229,6 +232,7 @@ struct history; /* events.h */
 
 struct facts {
     int64_t now;          /* seconds since 1970 */
+    char today[16]; /* the same as a local date: "2026-12-31" */
     uint64_t patience_ms; /* how long daemons had to answer */
     char host[FACTS_TEXT_SIZE];
     struct core_facts core;
@@ -239,6 +243,7 @@ struct facts {
     struct certificate_facts arbiter_certificate;
     struct arbiter_facts arbiter;
     struct config_file_facts file; /* corosync.conf */
+    bool device_has_process; /* its pid file names a running corosync-qdevice */
     bool key_is_public;            /* totem's key file can be read by every user */
     int64_t corosync_started;      /* seconds since 1970; 0: not known */
     bool without_real_time;        /* corosync runs, at an ordinary priority */
@@ -280,9 +285,20 @@ bool facts_is_node(const struct facts *facts);
  * run. */
 bool facts_device_is_configured(const struct facts *facts);
 
-/* Whether the arbiter answers, but does not accept this node, or the node does not trust it: by a probe, or
- * by the words of our device. */
-bool facts_is_refused(const struct facts *facts);
+/* What keeps a device that is not connected from its arbiter: by a probe, or by the words of our device. */
+enum obstacle {
+    OBSTACLE_UNKNOWN,
+    OBSTACLE_NETWORK,           /* nothing comes back from the arbiter's host */
+    OBSTACLE_PORT,              /* the name does not resolve, or no arbiter answers on that port */
+    OBSTACLE_NO_CERTIFICATE,    /* this node has none that it can use */
+    OBSTACLE_TLS_OFF_HERE,      /* but the arbiter requires it */
+    OBSTACLE_TLS_OFF_THERE,     /* but this node wants it */
+    OBSTACLE_EXPIRED_HERE,      /* by this node's clock, a certificate has expired */
+    OBSTACLE_EXPIRED_THERE,     /* by the arbiter's clock, this node's certificate has expired */
+    OBSTACLE_REFUSED,           /* the arbiter does not accept this node, or this node does not trust it */
+    OBSTACLE_SETTINGS           /* network and certificates are fine */
+};
+enum obstacle facts_obstacle(const struct facts *facts);
 
 /* Name or address of the arbiter that the running corosync knows; "": none. */
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);

@@ -3,9 +3,10 @@
 
 import json
 import pathlib
+import re
 
 from .cluster import program
-from .wait import Failure, check_equal, wait_for
+from .wait import Failure, check, check_equal, wait_for
 
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _NOTICED_S = 2
@@ -51,7 +52,7 @@ def findings(node, wanted=(), **options):
 
 
 def wait_first(node, name, words, **options):
-    """Wait until the doctor names this first, with these words in what it says."""
+    """Wait until the doctor names this first, with these words in what it says; returns the finding."""
     seen = []
 
     def named():
@@ -62,6 +63,7 @@ def wait_first(node, name, words, **options):
     except Failure as failure:
         raise Failure(f"{failure}; it says {seen}") from None
     node.lab.note(f"doctor: {seen[0]['what']}")
+    return seen[0]
 
 
 def healthy_cluster(lab, totem=None, links=2, **options):
@@ -87,3 +89,60 @@ def wait_names(node, names):
         wait_for(f"the doctor to find {names}", found, _NOTICED_S)
     except Failure as failure:
         raise Failure(f"{failure}; it finds {seen}") from None
+
+
+def wait_finding(node, name, words="", **options):
+    """Wait until the doctor has this finding, with these words in it; returns the finding."""
+    seen = []
+
+    def found():
+        seen[:] = findings(node, [name], **options)
+        return next((one for one in seen if one["name"] == name and words in f"{one['what']} {one['evidence']} {one['remedy']}"), None)
+    try:
+        return wait_for(f"the doctor to find {name}: {words}", found, _NOTICED_S)
+    except Failure as failure:
+        raise Failure(f"{failure}; it says {seen}") from None
+
+
+def wait_gone(node, name):
+    """Wait until the doctor no longer has this finding."""
+    wait_for(f"the doctor to be content about {name}", lambda: name not in [one["name"] for one in findings(node, [name])], _NOTICED_S)
+
+
+def command_in(finding, start):
+    """The words of the command in a remedy that starts like this. It ends where the sentence goes on."""
+    found = re.search(rf"[Rr]un ({re.escape(start)}.*?)(?:[.,:](?: |$)| on | there| here| and )", finding["remedy"])
+    check(found, f"no command {start} in {finding}")
+    return found[1].split()
+
+
+def follow(node, finding, start, where=None):
+    """Run that command as the administrator would, on this node or another host. The lab stands in for systemd."""
+    where = where or node
+    words = command_in(finding, start)
+    node.lab.note(f"remedy: {' '.join(words)}")
+    if words[0] == "systemctl":
+        return _systemctl(where, words[1:])
+    if words[0] == "quorate":
+        return quorate(where, *words[1:])
+    if words[0].startswith("corosync-q") and words[0] != "corosync-quorumtool":
+        words[0] = program(words[0], "ours")
+    return where.host.run(["/usr/bin/env", "PATH=/usr/sbin:/usr/bin", *words], ok=True)
+
+
+def _systemctl(where, words):
+    match words:
+        case ["start", "corosync"]:
+            where.start_corosync()
+        case ["enable", "--now", "corosync-qdevice"]:
+            where.start_device()
+        case ["restart", "corosync-qdevice"]:
+            where.device.kill()
+            where.start_device()
+        case ["enable", "--now", "corosync-qnetd"]:
+            where.start()
+        case ["restart", "corosync-qnetd"]:
+            where.stop()
+            where.start()
+        case _:
+            raise Failure(f"the lab cannot run systemctl {words}")

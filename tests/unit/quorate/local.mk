@@ -9,3 +9,6 @@ tests_unit_quorate_test_serve_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_L
 
 UNIT_TESTS += tests/unit/quorate/test_events
 tests_unit_quorate_test_events_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/quorate/test_findings
+tests_unit_quorate_test_findings_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

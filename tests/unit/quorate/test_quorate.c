@@ -198,10 +198,12 @@ static void device_absent(void)
 {
     facts.device = (struct device_facts){.state = SOURCE_ABSENT};
     facts.device_unit.starts_at_boot = false;
+    count_votes(false);
 }
 
 static void device_silent(void)
 {
+    count_votes(false);
     facts.device = (struct device_facts){.state = SOURCE_SILENT};
     facts.core.nodes[0].has_device_vote = false;
 }
@@ -404,7 +406,7 @@ static const struct problem {
     enum severity severity;
     const char *words;
 } problems[] = {
-    {alone, "no_quorum", SEVERITY_PROBLEM, "switch n2 on, or bring the arbiter back"},
+    {alone, "no_quorum", SEVERITY_PROBLEM, "switch n2 on, or get the arbiter's vote back"},
     {alone_and_refused, "no_quorum", SEVERITY_PROBLEM, "Do not force quorum on this node"},
     {three_without_two, "no_quorum", SEVERITY_PROBLEM, "switch n2 or n3 on."},
     {five_without_four, "no_quorum", SEVERITY_PROBLEM, "until 2 more votes are here"},
@@ -413,7 +415,7 @@ static const struct problem {
     {waits_for_all_and_refused, "no_quorum", SEVERITY_PROBLEM, "Do not force quorum on this node"},
     {removed_nodes_count, "no_quorum", SEVERITY_PROBLEM, "corosync-quorumtool -e 2."},
     {one_lost, "node_missing", SEVERITY_PROBLEM, "n2 is missing"},
-    {two_node_in_file, "two_node_with_device", SEVERITY_PROBLEM, "systemctl restart corosync"},
+    {two_node_in_file, "two_node_with_device", SEVERITY_PROBLEM, "systemctl start corosync"},
     {device_on_neighbour_only, "two_node_with_device", SEVERITY_PROBLEM, "This node runs with two_node"},
     {core_absent, "corosync", SEVERITY_PROBLEM, "systemctl start corosync"},
     {core_silent, "corosync", SEVERITY_PROBLEM, "systemctl restart corosync"},
@@ -427,7 +429,7 @@ static const struct problem {
     {device_says_refused, "arbiter", SEVERITY_PROBLEM, "corosync-qnetd-certutil --invite alpha"},
     {certificate_ended, "certificate_ended", SEVERITY_PROBLEM, "3 days ago"},
     {certificate_ends, "certificate_ends", SEVERITY_WARNING, "in 9 days"},
-    {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "is not running on n2"},
+    {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "casts no vote on n2"},
     {link_left_out, "link_down", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) could not be set up"},
     {link_down, "link_down", SEVERITY_WARNING, "Link 1 to n2 (10.0.0.9) is down"},
     {one_link, "one_link", SEVERITY_ADVICE, "ring1_addr"},
@@ -454,7 +456,7 @@ static const struct problem {
     {machine_pauses, "pauses", SEVERITY_WARNING, "set token: 3000"},
     {no_fencing, "no_fencing", SEVERITY_ADVICE, "stonith-enabled=true"},
     {watchdog_too_short, "sbd_watchdog", SEVERITY_WARNING, "SBD_WATCHDOG_TIMEOUT=31"},
-    {clock_behind, "clock", SEVERITY_ADVICE, "clock is behind"},
+    {clock_behind, "clock_behind", SEVERITY_WARNING, "clock is behind"},
     {clock_free, "clock", SEVERITY_ADVICE, "chrony"},
 };
 

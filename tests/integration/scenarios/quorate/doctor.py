@@ -7,7 +7,7 @@ import time
 
 from lab import runner
 from lab.cluster import program
-from lab.doctor import OF_THE_MACHINE, healthy_cluster, quorate, wait_first, wait_names
+from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
 from lab.siege import sanitized
 from lab.wait import check
 
@@ -37,9 +37,9 @@ def doctor_two_nodes(lab):
     _files(lab, one)
 
     two.kill_device()
-    wait_first(two, "device", "systemctl enable --now corosync-qdevice")
-    wait_first(one, "neighbour_device", "is not running on n2")
-    two.start_device_alone()
+    found = wait_first(two, "device", "systemctl enable --now corosync-qdevice")
+    wait_first(one, "neighbour_device", "casts no vote on n2")
+    follow(two, found, "systemctl")
     wait_names(one, [])
 
     lab.the_arbiter.stop()
@@ -78,8 +78,8 @@ def _files(lab, node):
     wait_first(node, "two_node_with_device", "Remove the two_node line")
     conf.write_text(text, encoding="ascii")
     key.chmod(0o444)
-    wait_first(node, "key_file", "chmod 400 /etc/corosync/authkey")
-    key.chmod(0o400)
+    follow(node, wait_first(node, "key_file", "chmod 400 /etc/corosync/authkey"), "chmod")
+    wait_names(node, [])
     env = {"LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)), "ASAN_OPTIONS": "verify_asan_link_order=0"}
     wait_first(node, "certificate_ended", "--renew", env={**env, "CLOCK_SHIFT_S": str(120 * 365 * _DAY_S)})
     ends_s = int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(node, "metrics").out)[1])
@@ -121,10 +121,8 @@ def doctor_without_device(lab):
     wait_names(one, ["one_link", "not_encrypted", "priority"])
     one.host.run(["/usr/sbin/corosync-quorumtool", "-e", "5"], ok=True)
     three.stop_corosync()
-    wait_first(one, "no_quorum", "run corosync-quorumtool -e 3.")
-    one.host.run(["/usr/sbin/corosync-quorumtool", "-e", "3"], ok=True)
-    wait_first(one, "no_quorum", "quorum.cancel_wait_for_all")
-    one.host.run(["/usr/sbin/corosync-cmapctl", "-s", "quorum.cancel_wait_for_all", "u8", "1"], ok=True)
+    follow(one, wait_first(one, "no_quorum", "run corosync-quorumtool -e 3."), "corosync-quorumtool")
+    follow(one, wait_first(one, "no_quorum", "quorum.cancel_wait_for_all"), "corosync-cmapctl")
     cluster.wait_quorate([1, 2], not_quorate=[3])
 
 
@@ -144,4 +142,5 @@ def doctor_two_node_left(lab):
     wait_first(one, "neighbour_device", "does not set two_node")
     wait_first(lab.the_arbiter, "clusters_partly", "alpha: node 2 is not connected")
     lab.the_arbiter.stop()
-    wait_first(lab.the_arbiter, "arbiter_daemon", "systemctl enable --now corosync-qnetd")
+    follow(lab.the_arbiter, wait_first(lab.the_arbiter, "arbiter_daemon", "systemctl enable --now corosync-qnetd"), "systemctl")
+    wait_gone(lab.the_arbiter, "arbiter_daemon")

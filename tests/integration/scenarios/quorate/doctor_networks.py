@@ -2,10 +2,11 @@
 """quorate doctor: networks that work, but badly, or that fail together; machines that pause; files that differ."""
 
 import ctypes
+import re
 import signal
 
 from lab.cpg import Groups
-from lab.doctor import findings, healthy_cluster, wait_first, wait_names
+from lab.doctor import findings, follow, healthy_cluster, wait_first, wait_gone, wait_names
 from lab.wait import check_equal, pause_ms, wait_for
 
 from .. import scenario
@@ -28,6 +29,16 @@ def _move_addresses(cluster, old, new):
         conf.write_text(conf.read_text(encoding="ascii").replace(f"_addr: {old}", f"_addr: {new}"), encoding="ascii")
 
 
+def _set_token(cluster, finding):
+    """Follow a remedy that names a token timeout."""
+    token = re.search(r"token: \d+", finding["remedy"])[0]
+    for node in cluster.nodes.values():
+        conf = node.host.path("etc", "corosync.conf")
+        conf.write_text(re.sub(r"token: \d+", token, conf.read_text(encoding="ascii")), encoding="ascii")
+    follow(cluster.nodes[1], finding, "corosync-cfgtool")
+    wait_gone(cluster.nodes[1], finding["name"])
+
+
 @scenario()
 def doctor_slow_network(lab):
     """Nodes 120 ms apart, for whom the token timeout is short."""
@@ -36,7 +47,7 @@ def doctor_slow_network(lab):
     lab.bad_line("lan", "n2", delay_ms=120)
     cluster.start()
     cluster.wait_all()
-    wait_first(cluster.nodes[1], "latency", "Set token: ")
+    _set_token(cluster, wait_first(cluster.nodes[1], "latency", "Set token: "))
 
 
 @scenario()
@@ -45,12 +56,16 @@ def doctor_lossy_network(lab):
     lab.arbiter(lab.flavour)
     # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
     cluster = lab.cluster(totem={"interface": {"linknumber": 0, "knet_ping_interval": 250, "knet_ping_timeout": 5000}})
-    lab.bad_line("lan", "n2", delay_ms=0.1).lose(10)
+    line = lab.bad_line("lan", "n2", delay_ms=0.1)
+    line.lose(10)
     groups = Groups(cluster)
     groups.add(1, "talk", 500, 1000)
     groups.add(2, "talk", 500, 1000)
     groups.talk(1500)
-    wait_first(cluster.nodes[1], "packets_lost", "retransmissions")
+    found = wait_first(cluster.nodes[1], "packets_lost", "retransmissions")
+    line.lose(0)
+    wait_for("the counts to stay low after a reset",
+             lambda: follow(cluster.nodes[1], found, "corosync-cmapctl") and "packets_lost" not in [one["name"] for one in findings(cluster.nodes[1])], _KEPT_S)
 
 
 @scenario()
@@ -67,7 +82,8 @@ def doctor_unstable_link(lab):
     cluster.nodes[2].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-i", "lan", "-j", "DROP"], ok=True)
     wait_first(one, "half_deaf", "n2 is heard here, but does not hear this node")
     cluster.nodes[2].host.run(["/usr/sbin/iptables", "-F"], ok=True)
-    wait_first(one, "link_unstable", "Link 0 to n2 (10.1.0.2) went down ")
+    follow(one, wait_first(one, "link_unstable", "Link 0 to n2 (10.1.0.2) went down "), "corosync-cmapctl")
+    wait_gone(one, "link_unstable")
 
 
 @scenario()
@@ -126,7 +142,7 @@ def doctor_machines(lab):
     one.corosync.signal(signal.SIGSTOP)
     pause_ms(2600)
     one.corosync.signal(signal.SIGCONT)
-    wait_first(one, "pauses", "set token: ")
+    _set_token(cluster, wait_first(one, "pauses", "set token: "))
 
     defaults = two.host.path("etc", "default")
     defaults.mkdir()

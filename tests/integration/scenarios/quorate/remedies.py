@@ -1,0 +1,202 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""quorate doctor names the cause, and its remedy works. Commands are taken from what it prints."""
+
+import json
+import re
+import shutil
+import time
+
+from lab import certs, runner
+from lab.doctor import findings, follow, own_etc, quorate, wait_finding, wait_first, wait_gone
+from lab.enrolment import Door
+from lab.wait import check, check_equal, wait_for
+
+from .. import scenario
+from .serve import Serve
+
+_YEAR_S = 365 * 86400
+_NOTICED_S = 4
+
+
+def _edit(nodes, old, new):
+    for node in nodes:
+        conf = node.host.path("etc", "corosync.conf")
+        text, count = re.subn(old, new, conf.read_text(encoding="ascii"))
+        check(count > 0, f"no {old} in corosync.conf")
+        conf.write_text(text, encoding="ascii")
+
+
+def _names(node, **options):
+    return [one["name"] for one in findings(node, **options)]
+
+
+def _shifted(lab, seconds):
+    return {"LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)), "ASAN_OPTIONS": "verify_asan_link_order=0", "CLOCK_SHIFT_S": str(seconds)}
+
+
+@scenario()
+def remedy_tls_off(lab):
+    """TLS is off on the nodes but required by the arbiter; then the other way round; then the arbiter is stopped."""
+    arbiter = lab.arbiter(lab.flavour, ["-s", "req"])
+    cluster = lab.cluster(tls="off", wait=False)
+    one = cluster.nodes[1]
+    cluster.wait_quorate([1, 2])
+    # Upstream's device exits over such a mismatch.
+    name = "arbiter" if lab.device_flavour == "ours" else "device"
+    found = wait_first(one, name, "TLS is off on this node")
+    check("neighbour_device" not in _names(one), "what merely follows is left out")
+    check("Set tls: on" in found["remedy"], str(found))
+    for node in cluster.nodes.values():
+        certs.install_device(node.host, lab.certificates, cluster.config.name)
+    _edit(cluster.nodes.values(), "tls: off", "tls: required")
+    follow(one, found, "corosync-cfgtool")
+    if name == "device":
+        follow(one, found, "systemctl")
+    wait_for("the connection", one.connected, _NOTICED_S * 5)
+    wait_gone(one, name)
+
+    arbiter.stop()
+    arbiter.options = ["-s", "off"]
+    follow(one, wait_first(one, "arbiter", "finds no arbiter"), "systemctl", where=arbiter)
+    found = wait_first(one, name, "TLS is off on the arbiter")
+    check("Remove -s off" in found["remedy"], str(found))
+    arbiter.options = []
+    follow(one, found, "systemctl restart", where=arbiter)
+    if name == "device":
+        follow(one, found, "systemctl enable")
+    wait_for("the connection", one.connected, _NOTICED_S * 5)
+    wait_gone(one, name)
+
+
+@scenario(ours_only=True)
+def remedy_no_certificate(lab):
+    """A node has lost its certificate."""
+    door = Door(lab)
+    for node, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
+        door.join(node, code)
+    door.start_cluster()
+    one = door.hands.cluster.nodes[1]
+    one.device.stop()
+    shutil.rmtree(one.host.path("etc", "qdevice", "net"))
+    one.start_device()
+    found = wait_first(one, "arbiter", "has no usable certificate")
+    if lab.device_flavour == "ours":
+        wait_for("the first screen to know it too, without a probe",
+                 lambda: "has no usable certificate" in json.loads(quorate(one, "--format=json").out)["findings"][0]["what"], _NOTICED_S)
+    printed = follow(one, found, "corosync-qnetd-certutil", where=door.arbiter)
+    check("corosync-qdevice-net-certutil --join" in printed.err, str(printed))
+    door.join(one.host, printed.out.strip())
+    wait_gone(one, "arbiter")
+
+
+@scenario(ours_only=True)
+def remedy_wrong_clock(lab):
+    """A clock that is years ahead or behind, on a node or on the arbiter, is not answered with a new certificate."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster()
+    one = cluster.nodes[1]
+    cluster.block_arbiter(2)
+    for shift_s, name in ((120 * _YEAR_S, "certificate_ended"), (-2 * _YEAR_S, "clock_behind")):
+        found = wait_finding(one, name, env=_shifted(lab, shift_s))
+        check("clock" in found["what"] and re.match("(If that date is wrong, s|S)et the clock", found["remedy"]), str(found))
+    wait_finding(one, "neighbour_device", "does not count on n2, although corosync-qdevice runs there")
+
+    ends_s = int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(one, "metrics").out)[1])
+    arbiter.stop()
+    arbiter.wrapper = ["/usr/bin/env", *(f"{key}={value}" for key, value in _shifted(lab, ends_s - int(time.time()) + 86400).items())]
+    arbiter.start()
+    found = wait_finding(one, "arbiter", "One of the two clocks is wrong")
+    check("--invite" not in found["remedy"], str(found))
+
+
+@scenario()
+def remedy_device_runs(lab):
+    """A device that runs is not said to be stopped, whether it hangs or its socket is gone."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster()
+    one, two = cluster.nodes.values()
+    two.host.run(["/usr/bin/rm", "/run/corosync-qdevice/corosync-qdevice.sock"], ok=True)
+    wait_first(two, "device", "corosync still counts the arbiter's vote")
+    two.freeze_device()
+    found = wait_first(two, "device", "runs on this node but does not answer")
+    check("is not running" not in wait_finding(one, "neighbour_device")["what"], "n1 says that a device that hangs is not running")
+    follow(two, found, "systemctl")
+    wait_gone(two, "device")
+    wait_gone(one, "neighbour_device")
+
+
+@scenario()
+def remedy_reload(lab):
+    """A changed file, a reload that is refused, a setting that no reload changes, and a node that is removed."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster(nodes=3)
+    one, two, three = cluster.nodes.values()
+    _edit([one, two, three], "version: 2", "version: 2\n    config_version: 7")
+    _edit([one], "10.1.0.2", "10.1.0.22")
+    wait_finding(one, "file_not_read", "config_version is 7 in the file")
+    check(one.host.run(["/usr/sbin/corosync-cfgtool", "-R"]).status != 0, "the reload with another address is refused")
+    found = wait_finding(one, "file_not_read", "refused to reload")
+    check(found["remedy"].startswith("Correct the file"), str(found))
+    _edit([one], "10.1.0.22", "10.1.0.2")
+    follow(one, found, "corosync-cfgtool")
+    wait_gone(one, "file_not_read")
+
+    _edit([one], "cluster_name: alpha", "cluster_name: beta")
+    check("cfgtool" not in wait_finding(one, "file_not_read", "cluster_name")["remedy"], "a reload is advised although it cannot help")
+    _edit([one], "cluster_name: beta", "cluster_name: alpha")
+
+    three.stop()
+    wait_finding(one, "node_missing", "n3 is missing")
+    _edit([one, two], r"    node \{\n[^}]*name: n3\n    \}\n", "")
+    one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    wait_gone(one, "node_missing")
+    check_equal([node["name"] for node in json.loads(quorate(one, "--format=json").out)["cluster"]["nodes"]], ["n1", "n2"], "the nodes shown")
+
+    three.start()
+    wait_finding(three, "no_quorum")
+    lab.note(quorate(three, "doctor").out)
+    lab.note(quorate(one, "doctor").out)
+    lab.note(quorate(lab.the_arbiter, "doctor").out)
+    for host in (one, three, lab.the_arbiter):
+        check("lms" not in quorate(host, "doctor").out, "lms is advised because a removed node is running")
+
+
+@scenario()
+def silenced_checks(lab):
+    """Advice does not count, a silenced warning does not either, and trouble always does: in the exit status, /health and metrics."""
+    lab.arbiter(lab.flavour)
+    cluster = lab.cluster()
+    one, two = cluster.nodes.values()
+    own_etc(one)
+    serve = Serve(lab, one.host, "lan", 1)
+    check_equal(quorate(one, "silence", "pauses").status, 0, "silencing what a busy machine causes")
+
+    def expect(status, health):
+        wait_for(f"exit status {status}", lambda: quorate(one).status == quorate(one, "doctor").status == status, _NOTICED_S)
+        wait_for(f"health {health}", lambda: serve.ask("health")[0] == health, _NOTICED_S)
+
+    check_equal(wait_finding(one, "one_link")["severity"], "advice", "what one network is")
+    for name in ("quorum_losses", "vote_losses", "link_unstable"):
+        quorate(one, "silence", name)
+    expect(0, 200)
+    _edit([one], "version: 2", "version: 2\n    config_version: 7")
+    expect(1, 200)
+    check_equal(quorate(one, "silence", "file_not_read").status, 0, "exit status of quorate silence")
+    expect(0, 200)
+    check("file_not_read" in quorate(one, "doctor").out, "the doctor lists what is silenced")
+    wait_for("the metric", lambda: 'quorate_finding{name="file_not_read",severity="warning",silenced="true"}' in serve.metrics(), _NOTICED_S)
+
+    for name in ("one_lnk", "no_quorum", "../x"):
+        result = quorate(one, "silence", name)
+        check(result.status == 3 and "one_link" in result.err, f"silencing {name}: {result}")
+    one.host.run(["/usr/bin/touch", "/etc/quorate/silenced/one_lnk"], ok=True)
+    follow(one, wait_first(one, "silenced_unknown", "one_link"), "quorate")
+    expect(0, 200)
+
+    quorate(one, "silence", "node_missing")
+    two.stop()
+    expect(2, 503)
+    two.start()
+    check_equal(quorate(one, "unsilence", "file_not_read").status, 0, "exit status of quorate unsilence")
+    _edit([one], "\n    config_version: 7", "\n    config_version: 8")
+    expect(1, 200)
