@@ -462,7 +462,9 @@ static void deliver(struct arbiter *a, struct cluster *cluster, const struct vie
 
 static void warn_about_configuration(struct arbiter *a, struct cluster *cluster, const struct view *view)
 {
-    bool odd = algorithm_table[cluster->algorithm].single_vote && view->config->count % 2 == 1;
+    /* A disputed list may be odd only because a node that was removed has been switched on again. */
+    bool odd = algorithm_table[cluster->algorithm].single_vote && view->config->count % 2 == 1 &&
+               !view->config_disputed;
     bool stray = cluster->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID &&
                  !node_set_has(view->config, cluster->tie_breaker.node_id);
 

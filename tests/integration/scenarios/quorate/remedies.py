@@ -152,11 +152,13 @@ def remedy_reload(lab):
     wait_gone(one, "node_missing")
     check_equal([node["name"] for node in json.loads(quorate(one, "--format=json").out)["cluster"]["nodes"]], ["n1", "n2"], "the nodes shown")
 
+    wait_for("both nodes to have told the arbiter", lambda: all(
+        lab.the_arbiter.listing("alpha")[i].get("Configured node list") == "1, 2" for i in (1, 2)), _NOTICED_S * 5)
+    logged = len(lab.the_arbiter.log)
     three.start()
     wait_finding(three, "no_quorum")
-    lab.note(quorate(three, "doctor").out)
-    lab.note(quorate(one, "doctor").out)
-    lab.note(quorate(lab.the_arbiter, "doctor").out)
+    cluster.wait_listed([1, 2, 3])
+    check("Use lms" not in lab.the_arbiter.log[logged:], "the arbiter advises lms because a removed node is running")
     for host in (one, three, lab.the_arbiter):
         check("lms" not in quorate(host, "doctor").out, "lms is advised because a removed node is running")
 
