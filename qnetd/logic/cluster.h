@@ -53,8 +53,9 @@ struct member_vote {
     enum wire_vote latest;         /* in any message, for status; WIRE_VOTE_UNDEFINED: none yet */
     /* The extended lease that the newest VOTE_INFO granted; before the first, the one that INIT reported. */
     uint32_t extended_s;
-    uint32_t waits_for;   /* the node whose extended lease the newest NACK named; 0: none */
-    uint32_t available_s; /* the extended lease that it was told it would get if it were alone */
+    uint32_t waits_for;    /* the node whose extended lease the newest NACK named; 0: none */
+    uint32_t available_s;  /* the extended lease that it was told it would get if it were alone */
+    bool knows_of_dispute; /* the reason in the newest VOTE_INFO dates from a time of differing node lists */
 };
 
 enum grant_state {
@@ -183,6 +184,7 @@ struct cluster {
     /* The verdict in force, and its delivery. */
     enum cluster_phase phase;
     struct verdict verdict;
+    bool config_disputed;   /* the nodes had different node lists when that was decided */
     uint64_t decided_ms;    /* when it was reached */
     struct node_set winner; /* membership of the winning partition; empty: nobody */
     struct wire_ring_id winner_ring;

@@ -148,6 +148,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     member->vote.ring = member->reported.ring;
     member->vote.latest = vote;
     member->vote.is_due = false;
+    member->vote.knows_of_dispute = cluster->config_disputed;
     member->vote.unconfirmed = true;
     member->vote.withdrawing = false;
     member->vote.sent_ms = a->now_ms;
@@ -192,13 +193,22 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     deadline_set(&a->deadlines, &cluster->deadline, at);
 }
 
+/*
+ * Whether a holder's ACK is worth repeating. A removed node that connects with its old node list does not take
+ * the vote away, but changes who would get it after a failure. Our device learns of it from the reason.
+ */
+static bool has_news(const struct cluster *cluster, const struct member *member)
+{
+    return member->vote.extended_s != extended_offer_s(cluster, member) ||
+           (member->has_lease && member->vote.knows_of_dispute != cluster->config_disputed);
+}
+
 /* Ends every change to a cluster: updates extended leases, the agreement and their record, and the timer. */
 static void conclude(struct arbiter *a, struct cluster *cluster)
 {
     extended_plan(a, cluster);
     for (struct member *m = cluster->members; m != NULL && cluster->phase == CLUSTER_SETTLED; m = m->next)
-        if (delivery_is_winner(cluster, m) && has_verdict(m, WIRE_VOTE_ACK) &&
-            m->vote.extended_s != extended_offer_s(cluster, m))
+        if (delivery_is_winner(cluster, m) && has_verdict(m, WIRE_VOTE_ACK) && has_news(cluster, m))
             send_verdict(a, cluster, m, WIRE_VOTE_ACK);
     agreement_negotiate(a, cluster);
     durable_update(a, cluster);
@@ -533,6 +543,7 @@ static void decide(struct arbiter *a, struct cluster *cluster, const struct view
         cluster->decided_ms = a->now_ms;
     }
     cluster->verdict = verdict;
+    cluster->config_disputed = view->config_disputed;
     warn_about_configuration(a, cluster, view);
 }
 
