@@ -165,7 +165,7 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
 {
     bool holders[FACTS_NODES_MAX];
     char names[NAMES_SIZE];
-    uint32_t unlisted = vote_unlisted_node(&facts->core, facts->device.why);
+    uint32_t unlisted = vote_unlisted(&facts->core, facts->device.why).id;
 
     if (unlisted != 0) {
         SAY(f->remedy, "Node %" PRIu32 " is not in the node list, but talks to the arbiter. If it was removed from the "

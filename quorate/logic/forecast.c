@@ -93,17 +93,18 @@ static bool votes_without_arbiter(const struct device_facts *device)
     return device->elected || device->extended_left_s > 0;
 }
 
-/* A node that was removed from the node list and may still be connected to the arbiter. 0: no sign of one. */
-static uint32_t removed_node(const struct facts *facts)
+/*
+ * A node that was removed from the node list may have been switched on again. Our arbiter tells our device
+ * when such a node connects. Otherwise the only sign is that corosync remembers the node. Its effect can be
+ * worked out if it is the only one, and no heuristics count.
+ */
+static bool removed_nodes_are_known(const struct facts *facts, const struct device_rules *rules)
 {
-    const struct device_facts *device = &facts->device;
-    uint32_t named;
+    uint32_t count = vote_unlisted(&facts->core, facts->device.why).count;
 
-    /* The arbiter ends the agreement on an extended lease as soon as any third node connects. */
-    if (device->has_agreement || votes_without_arbiter(device))
-        return 0;
-    named = vote_unlisted_node(&facts->core, device->why);
-    return named != 0 ? named : facts->core.removed_id;
+    if (!arbiter_is_known(facts) || !facts->device.arbiter_is_ours)
+        return facts->core.removed_id == 0;
+    return count == 0 || (count == 1 && !rules->has_heuristics);
 }
 
 static unsigned questions_about_device(const struct facts *facts, struct failure failure)
@@ -122,8 +123,8 @@ static unsigned questions_about_device(const struct facts *facts, struct failure
             return open;
         open |= ASSUME_SPARE_ARBITER;
     }
-    if (removed_node(facts) != 0)
-        open |= ASSUME_REMOVED_CONNECTED;
+    if (!removed_nodes_are_known(facts, &rules))
+        open |= ASSUME_REMOVED_INTERFERE;
     if (device->state == SOURCE_SILENT)
         open |= ASSUME_DEVICE_HANGS;
     if (arbiter_withholds(facts))
@@ -296,6 +297,7 @@ static void add_removed_node(uint32_t id, struct arbiter_input *input)
 static void build_arbiter_input(const struct play *play, struct arbiter_input *input)
 {
     const struct core_facts *core = &play->facts->core;
+    uint32_t removed_id = vote_unlisted(core, play->facts->device.why).id;
     bool is_optional = algorithm_table[play->rules.algorithm].keeps_active;
 
     /* With the lms algorithms our arbiter always prefers the active partition, and upstream's never does. */
@@ -312,8 +314,8 @@ static void build_arbiter_input(const struct play *play, struct arbiter_input *i
     }
     for (enum side side = SIDE_REST; side < SIDE_COUNT; side++)
         add_side(play, side, input);
-    if (assumes(play, ASSUME_REMOVED_CONNECTED))
-        add_removed_node(removed_node(play->facts), input);
+    if (removed_id != 0)
+        add_removed_node(removed_id, input);
 }
 
 static bool any_partition(const struct view *view, const struct view_partition *partition)
@@ -324,17 +326,15 @@ static bool any_partition(const struct view *view, const struct view_partition *
 }
 
 /*
- * Where an upstream arbiter gives a node of the winning side no vote. With ffsplit it decides nothing while
- * node lists differ (docs/spec/arbitration.md section 4.3). With the lms algorithms, a tie-breaker that is a
- * node ID favours only that very node (docs/defects.md U9, U23).
+ * With the lms algorithms and a tie-breaker that is a node ID, an upstream arbiter decides a tie in favour of
+ * only that very node, and not of its partition (docs/defects.md U9, U23).
  */
 static bool upstream_passes_over(const struct view *view, uint32_t id)
 {
     enum ranking_criterion decided_by;
 
-    if (algorithm_table[view->algorithm].needs_config)
-        return view->config_disputed;
-    if (view->tie_breaker.mode != WIRE_TIE_BREAKER_NODE_ID || id == view->tie_breaker.node_id)
+    if (algorithm_table[view->algorithm].needs_config || view->tie_breaker.mode != WIRE_TIE_BREAKER_NODE_ID ||
+        id == view->tie_breaker.node_id)
         return false;
     decided_by = ranking_best(view, any_partition).decided_by;
     return decided_by == RANKING_TIE_BREAKER || decided_by == RANKING_LOWEST_NODE;
@@ -347,6 +347,8 @@ static void ask_arbiter(struct play *play)
     struct verdict verdict = {.winner = VERDICT_NOBODY};
     struct arbiter_input input;
 
+    if (assumes(play, ASSUME_REMOVED_INTERFERE))
+        return;
     build_arbiter_input(play, &input);
     if (algorithm->decide != NULL && input.view.partition_count > 0)
         algorithm->decide(&input.view, &verdict);

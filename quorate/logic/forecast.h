@@ -27,13 +27,12 @@ struct failure {
 /* What this host cannot always know. A set of these is an `unsigned`. */
 enum assumption {
     ASSUME_NOTHING = 0,
-    ASSUME_REMOVED_CONNECTED =
-        1 << 0,                      /* a removed node is connected to the arbiter, with its old node list */
-    ASSUME_MISSING_RUN = 1 << 1,     /* the missing nodes run as one partition and reach the arbiter */
-    ASSUME_PEER_TWO_NODE = 1 << 2,   /* the other node, which has no device, runs with two_node */
-    ASSUME_ARBITER_GRANTS = 1 << 3,  /* the arbiter withholds its vote now, but will grant it */
-    ASSUME_VOTES_LEFT_OVER = 1 << 4, /* devices still cast the vote, but have lost the arbiter */
-    ASSUME_REST_PASSES = 1 << 5,     /* the heuristics of a side's other nodes pass; otherwise they fail */
+    ASSUME_REMOVED_INTERFERE = 1 << 0, /* removed nodes are connected, and cost the others the vote */
+    ASSUME_MISSING_RUN = 1 << 1,       /* the missing nodes run as one partition and reach the arbiter */
+    ASSUME_PEER_TWO_NODE = 1 << 2,     /* the other node, which has no device, runs with two_node */
+    ASSUME_ARBITER_GRANTS = 1 << 3,    /* the arbiter withholds its vote now, but will grant it */
+    ASSUME_VOTES_LEFT_OVER = 1 << 4,   /* devices still cast the vote, but have lost the arbiter */
+    ASSUME_REST_PASSES = 1 << 5,       /* the heuristics of a side's other nodes pass; otherwise they fail */
     ASSUME_CUT_OFF_PASSES = 1 << 6,
     ASSUME_MISSING_PASS = 1 << 7,
     ASSUME_SPARE_ARBITER = 1 << 8, /* another arbiter of the group takes over */

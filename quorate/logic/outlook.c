@@ -169,7 +169,7 @@ static const struct doubt {
     const char *command; /* NULL: nothing can tell beforehand */
     const char *where;
 } doubts[] = {
-    {ASSUME_REMOVED_CONNECTED,
+    {ASSUME_REMOVED_INTERFERE,
      "A node that was removed from the cluster may still be connected to the arbiter.", LIST_CLIENTS,
      ON_ARBITER},
     {ASSUME_MISSING_RUN, "A missing node may still be running behind a broken network.", "quorate",
@@ -425,9 +425,11 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
     else if (!spares_all(core, outlook.failure, outlook.surely))
         advice->answer = CAN_STOP_UNKNOWN;
     words_add(advice->text, sizeof(advice->text), "%s", words[advice->answer]);
-    add_prediction(core, &outlook, advice->text, sizeof(advice->text));
-    if (advice->answer != CAN_STOP_UNKNOWN)
+    if (advice->answer != CAN_STOP_UNKNOWN) {
+        add_prediction(core, &outlook, advice->text, sizeof(advice->text));
         return;
+    }
+    words_add(advice->text, sizeof(advice->text), "Shutting down %s may cost other nodes their quorum.", node->name);
     add_doubt(&outlook, advice->text, sizeof(advice->text));
     advice->command = outlook_command(&outlook);
 }

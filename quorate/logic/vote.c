@@ -17,7 +17,7 @@ struct decision {
     bool is_refusal;
     bool wins[FACTS_NODES_MAX]; /* by index in core.nodes */
     uint32_t loser_count;       /* of configured nodes */
-    uint32_t unlisted;          /* a node that is not configured; 0: none */
+    struct unlisted unlisted;
 };
 
 static bool begins(const char *text, const char *start)
@@ -37,7 +37,7 @@ static const char *read_nodes(const struct core_facts *core, const char *at, str
         const struct node_facts *node = facts_node(core, id);
 
         if (node == NULL || !node->is_configured)
-            decision->unlisted = id;
+            decision->unlisted = (struct unlisted){decision->unlisted.count + 1, id};
         else if (are_winners)
             decision->wins[node - core->nodes] = true;
         else
@@ -76,11 +76,24 @@ bool vote_went_elsewhere(const struct core_facts *core, const char *why, bool ho
     return memchr(holders, true, core->node_count) != NULL;
 }
 
-uint32_t vote_unlisted_node(const struct core_facts *core, const char *why)
+/* Ffsplit also counts nodes that are off, if they are in the list of a connected node. */
+struct unlisted vote_unlisted(const struct core_facts *core, const char *why)
 {
+    const char *ffsplit = strstr(why, "(ffsplit: ");
+    uint32_t listed = 0, counted = 0, side;
     struct decision decision;
 
-    return read_decision(core, why, &decision) ? decision.unlisted : 0;
+    if (!read_decision(core, why, &decision) || ffsplit == NULL)
+        return decision.unlisted;
+    if (sscanf(ffsplit, "(ffsplit: %*u against %" SCNu32, &side) == 1)
+        counted = 2 * side;
+    else if (sscanf(ffsplit, "(ffsplit: %*u of %" SCNu32, &side) == 1)
+        counted = side;
+    for (uint32_t i = 0; i < core->node_count; i++)
+        listed += core->nodes[i].is_configured;
+    if (decision.unlisted.count > 0 && counted > listed + decision.unlisted.count)
+        decision.unlisted.count = counted - listed;
+    return decision.unlisted;
 }
 
 /* The texts of ranking_text() and of the algorithms, most specific first. */
@@ -139,9 +152,9 @@ static void add_decision(const struct core_facts *core, const char *why, const s
         words_add(text, size, "%s ",
                   decision->is_refusal ? "The cluster is split." : "The cluster has split.");
     add_winners(core, why, decision, text, size);
-    if (decision->unlisted != 0)
-        words_add(text, size, " Node %" PRIu32 " was connected to it then, but is not in the node list.",
-                  decision->unlisted);
+    if (decision->unlisted.id != 0)
+        words_add(text, size, " Node %" PRIu32 " is connected to it, but is not in the node list.",
+                  decision->unlisted.id);
 }
 
 /* ---- the device's own reasons (vote_explain() in qdevice/logic/vote.c) ---- */

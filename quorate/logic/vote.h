@@ -26,7 +26,12 @@ bool vote_tells_of_split(const struct core_facts *core, const char *why);
 /* Whether `why` says that the arbiter voted for other nodes. If so, sets their indexes in `holders`. */
 bool vote_went_elsewhere(const struct core_facts *core, const char *why, bool holders[FACTS_NODES_MAX]);
 
-/* A node that the arbiter's decision in `why` names, but that is not in the node list; 0: none. */
-uint32_t vote_unlisted_node(const struct core_facts *core, const char *why);
+/* Nodes that the arbiter's decision in `why` counts, but that are not in this node's list. */
+struct unlisted {
+    uint32_t count;
+    uint32_t id; /* one of them that is connected; 0: none is */
+};
+
+struct unlisted vote_unlisted(const struct core_facts *core, const char *why);
 
 #endif
