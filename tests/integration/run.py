@@ -112,8 +112,12 @@ SHORT = tuple("""
 """What `make check` runs, the longest first: each algorithm, each of our programs alone and together, killed, frozen and replaced;
 groups and votes compared with the upstream core; certificates; hostile peers."""
 
-LONGEST = ("hostile_rush", "hostile_handshake_flood", "hostile_key_updates_at_once", "core_group_pauses", "doctor_unstable_link", "metrics_and_alerts")
+LONGEST = ("hostile_rush", "hostile_handshake_flood", "hostile_key_updates_at_once", "core_group_pauses", "doctor_unstable_link", "metrics_and_alerts",
+           "predict_ffsplit_", "predict_lms_", "predict_master_wins", "predict_last_man", "predict_tie_breaker_list")
 """These take a minute or more. They start first, so that the run does not end waiting for them."""
+
+PREDICTIONS = "predict_"
+"""These wait even more than the others, so two of them count as one job."""
 
 
 def casts(arguments):
@@ -131,10 +135,10 @@ def possible(scenario, cast):
 def plays(scenario, cast):
     """Whether `make check-all` runs a scenario with this cast in this build. Each runs once: attacks, half of the others and a quarter
     of the core's under sanitizers, with all programs ours if possible; the rest in the plain build, half of those about votes
-    and rings with the upstream core."""
+    and rings with the upstream core. The predictions choose their own programs, and run in the plain build."""
     number = zlib.crc32(scenario.name.encode())
     under_sanitizers = scenario.name.startswith("hostile_") or number % (4 if scenario.name.startswith("core_") else 2) == 1
-    if SANITIZED != under_sanitizers:
+    if SANITIZED != (under_sanitizers and not scenario.name.startswith(PREDICTIONS)):
         return False
     if SANITIZED and scenario.either_device:
         return cast is ALL_OURS
@@ -233,7 +237,7 @@ def run_all(works, scratch, arguments):
     waiting, active, number, failures = [(*work, 1) for work in works], [], 0, 0
     try:
         while waiting or active:
-            while waiting and len(active) < arguments.jobs:
+            while waiting and sum(0.5 if one.work.startswith(PREDICTIONS) else 1 for one in active) < arguments.jobs:
                 active.append(Running(*waiting.pop(0), scratch, arguments))
             for running in [one for one in active if one.over()]:
                 active.remove(running)
