@@ -39,7 +39,7 @@ static const char help[] =
     "  doctor                  problems, recent losses of quorum, and what to do\n"
     "  silence CHECK           stop counting this advice or warning on this host\n"
     "  unsilence CHECK         count it again\n"
-    "  metrics                 the same for Prometheus\n"
+    "  metrics                 the state for Prometheus\n"
     "  watch                   live status and events, until Ctrl-C\n"
     "  serve                   the same as a live page, metrics and JSON over HTTP\n"
     "  report                  write a support archive, without keys or passwords\n"

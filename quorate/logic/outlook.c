@@ -429,7 +429,8 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
         add_prediction(core, &outlook, advice->text, sizeof(advice->text));
         return;
     }
-    words_add(advice->text, sizeof(advice->text), "Shutting down %s may cost other nodes their quorum.", node->name);
+    words_add(advice->text, sizeof(advice->text), "Shutting down %s may cost other nodes their quorum.",
+              node->name);
     add_doubt(&outlook, advice->text, sizeof(advice->text));
     advice->command = outlook_command(&outlook);
 }

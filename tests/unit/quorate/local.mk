@@ -12,3 +12,6 @@ tests_unit_quorate_test_events_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_
 
 UNIT_TESTS += tests/unit/quorate/test_findings
 tests_unit_quorate_test_findings_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/quorate/test_outlook
+tests_unit_quorate_test_outlook_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

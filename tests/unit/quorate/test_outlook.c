@@ -1,0 +1,340 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * quorate's outlook, headline and sentences about the vote. Whether predictions come true is tested on real
+ * daemons (tests/integration/scenarios/quorate/predictions.py); here are the words, and the rarer cases.
+ */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "qnetd/logic/verdict.h"
+#include "quorate/logic/headline.h"
+#include "quorate/logic/outlook.h"
+#include "quorate/logic/screen.h"
+#include "quorate/logic/vote.h"
+
+#define STOPS "the cluster loses quorum and services stop."
+
+static struct facts facts;
+static char text[OUTLOOK_TEXT_SIZE];
+
+static void set(enum conf_key key, const char *value)
+{
+    snprintf(facts.core.running.value[key], FACTS_TEXT_SIZE, "%s", value);
+}
+
+/* This is n1, and all nodes are members. */
+static void without_device(uint32_t count)
+{
+    struct core_facts *core = &facts.core;
+
+    memset(&facts, 0, sizeof(facts));
+    core->state = SOURCE_ANSWERS;
+    core->counts_votes = core->quorate = core->running.known = true;
+    core->own_id = 1;
+    core->node_count = core->expected_votes = core->total_votes = count;
+    core->quorum = count / 2 + 1;
+    for (uint32_t i = 0; i < count; i++) {
+        core->nodes[i] =
+            (struct node_facts){.id = i + 1, .votes = 1, .is_configured = true, .is_member = true};
+        snprintf(core->nodes[i].name, FACTS_TEXT_SIZE, "n%u", i + 1);
+    }
+    set(CONF_CLUSTER_NAME, "alpha");
+}
+
+/* Our device and our arbiter, with ffsplit. `status` has further lines of the device. */
+static void with_device(uint32_t count, const char *status)
+{
+    without_device(count);
+    set(CONF_DEVICE_MODEL, "net");
+    facts.core.device_votes = 1;
+    facts.core.expected_votes = facts.core.total_votes = count + 1;
+    facts.core.quorum = (count + 1) / 2 + 1;
+    for (struct node_facts *node = facts.core.nodes; node < facts.core.nodes + count; node++)
+        node->has_device = node->has_registered_device = node->has_device_vote = true;
+    facts.device.state = SOURCE_ANSWERS;
+    facts_read_device(
+        "Algorithm:\tFifty-Fifty split\nTie-breaker:\tNode with lowest node ID\nState:\tConnected\n"
+        "Poll timer running:\tYes (cast vote)\nArbiter address:\t10.0.0.9 (honours leases)\n"
+        "Vote:\tYes: the arbiter granted it (no reason given)\n",
+        &facts.device);
+    facts_read_device(status, &facts.device);
+}
+
+static void lose(uint32_t id)
+{
+    struct node_facts *node = &facts.core.nodes[id - 1];
+
+    node->is_member = node->has_device = node->has_registered_device = node->has_device_vote = false;
+}
+
+static const char *summary(void)
+{
+    outlook_summary(&facts, " ", text, sizeof(text));
+    return text;
+}
+
+static const char *if_fails(enum failure_kind kind, uint32_t id)
+{
+    struct outlook outlook;
+
+    outlook_find(&facts, (struct failure){kind, facts_node(&facts.core, id)}, &outlook);
+    outlook_sentence(&facts, &outlook, text, sizeof(text));
+    return text;
+}
+
+static const char *finding(const char *name)
+{
+    static struct findings findings;
+
+    findings_find(&facts, &findings);
+    for (unsigned i = 0; i < findings.count; i++) {
+        if (strcmp(findings.list[i].name, name) == 0)
+            return findings.list[i].what;
+    }
+    return "";
+}
+
+static void assert_contains(const char *whole, const char *part)
+{
+    if (strstr(whole, part) == NULL)
+        fail_msg("no \"%s\" in: %s", part, whole);
+}
+
+/* ---- the outlook ---- */
+
+static void all_failures_in_short(void **state)
+{
+    (void)state;
+    with_device(2, "");
+    assert_string_equal(summary(),
+                        "If any one node or the arbiter fails, the others keep quorum. If n1 and n2 "
+                        "lose contact with each other, only n1 keeps quorum.");
+    facts.core.nodes[1].has_device_vote = false;
+    assert_string_equal(summary(),
+                        "If n1 fails, " STOPS " If n1 and n2 lose contact with each other, only n1 "
+                        "keeps quorum.");
+    without_device(4);
+    assert_string_equal(summary(), "If any one node fails, the others keep quorum. If n3 and n4 are cut off "
+                                   "from the other nodes, " STOPS);
+    without_device(FACTS_NODES_MAX - 1);
+    assert_string_equal(summary(), "If any one node fails, the others keep quorum.");
+    facts.core.quorate = false;
+    assert_string_equal(summary(), "");
+}
+
+static void the_doctor_agrees_with_the_outlook(void **state)
+{
+    (void)state;
+    without_device(2);
+    facts.core.auto_tie_breaker = true;
+    assert_string_equal(finding("even_without_device"),
+                        "There are 2 nodes and no arbiter. If n1 fails, " STOPS);
+    without_device(2);
+    facts.core.nodes[1].votes = 2;
+    facts.core.expected_votes = 3;
+    assert_string_equal(finding("even_without_device"),
+                        "There are 2 nodes and no arbiter. If n2 fails, " STOPS);
+    without_device(4);
+    facts.core.auto_tie_breaker = true;
+    assert_string_equal(finding("even_without_device"), "");
+}
+
+static void a_lease_that_ends_is_said_to_end(void **state)
+{
+    (void)state;
+    with_device(2, "Extended lease left:\t299s\n");
+    lose(2);
+    assert_string_equal(if_fails(FAILURE_ARBITER, 0),
+                        "If the arbiter fails, n1 keeps quorum for 5 minutes, and then services stop.");
+    assert_true(outlook_is_fragile(&facts));
+    facts_read_device("State:\tConnect failed\nExtended lease left:\t200s\n", &facts.device);
+    assert_contains(if_fails(FAILURE_ARBITER, 0), "for 200 seconds");
+    facts_read_device("Extended lease left:\talways\n", &facts.device);
+    assert_string_equal(if_fails(FAILURE_ARBITER, 0), "If the arbiter fails, n1 keeps quorum.");
+    assert_false(outlook_is_fragile(&facts));
+}
+
+static void what_cannot_be_known_is_unknown(void **state)
+{
+    struct stop_advice advice;
+
+    (void)state;
+    with_device(2, "");
+    lose(2);
+    set(CONF_DEVICE_HOST, "a1 a2");
+    assert_contains(if_fails(FAILURE_ARBITER, 0), "unknown. That depends on whether another arbiter");
+
+    with_device(2, "Poll timer running:\tYes\n");
+    facts.core.nodes[0].has_device_vote = facts.core.nodes[1].has_device_vote = false;
+    assert_contains(if_fails(FAILURE_NODE, 1), "unknown. The arbiter is connected, but withholds its vote.");
+
+    /* Both nodes are in the last seconds of their lease, or only this one is. */
+    with_device(2, "State:\tConnect failed\n");
+    outlook_can_stop(&facts, &facts.core.nodes[0], &advice);
+    assert_int_equal(advice.answer, CAN_STOP_UNKNOWN);
+    assert_string_equal(advice.command, "corosync-qnetd-tool -l -v");
+    outlook_can_stop(&facts, &facts.core.nodes[1], &advice);
+    assert_int_equal(advice.answer, CAN_STOP_NO);
+
+    /* The removed node's list has nodes that this host has never heard of. */
+    with_device(
+        4, "Vote:\tYes: the arbiter granted it (ffsplit: 4 of 7 nodes: nodes 1,2,3,4 get the vote, node 7 "
+           "does not)\n");
+    assert_int_equal(vote_unlisted(&facts.core, facts.device.why).count, 3);
+    with_device(2, "Algorithm:\tLMS\nVote:\tYes: the arbiter granted it (lms: keep active partition: nodes "
+                   "1,2 get the vote, nodes 3,4 do not)\n");
+    assert_contains(if_fails(FAILURE_NODE, 2), "unknown. A node that was removed");
+}
+
+/* ---- why this node has the vote, or not ---- */
+
+/* What our device says when the arbiter has decided between these two nodes. */
+static const char *refusal(struct view view, uint32_t passes)
+{
+    static char why[FACTS_WHY_SIZE];
+    uint32_t ids[] = {1, 2};
+    struct node_set config = {ids, 2};
+    struct view_partition sides[2];
+    struct verdict verdict;
+
+    for (uint32_t i = 0; i < 2; i++)
+        sides[i] = (struct view_partition){.members = {&ids[i], 1},
+                                           .reporting = 1,
+                                           .pass = ids[i] == passes,
+                                           .lowest_reporting = ids[i],
+                                           .highest_reporting = ids[i],
+                                           .incumbent = i == 1};
+    view.config = &config;
+    view.partitions = sides;
+    view.partition_count = 2;
+    algorithm_table[view.algorithm].decide(&view, &verdict);
+    snprintf(why, sizeof(why), "No: the arbiter refused it (%s)", verdict.reason);
+    return why;
+}
+
+static void a_decision_becomes_sentences(void **state)
+{
+    static const struct {
+        struct wire_tie_breaker tie_breaker;
+        bool keeps_active;
+        uint32_t passes;
+        const char *words;
+    } samples[] = {
+        {{WIRE_TIE_BREAKER_LOWEST, 0}, false, 0, "n1, because it has the lowest node ID."},
+        {{WIRE_TIE_BREAKER_HIGHEST, 0}, false, 0, "n2, because it has the highest node ID."},
+        {{WIRE_TIE_BREAKER_NODE_ID, 2}, false, 0, "n2, because it is the tie-breaker node."},
+        {{WIRE_TIE_BREAKER_NODE_ID, 9}, false, 0, "n1, because it has the lowest node ID."},
+        {{WIRE_TIE_BREAKER_LOWEST, 0}, true, 0, "n2, because it had the vote before."},
+        {{WIRE_TIE_BREAKER_LOWEST, 0},
+         false,
+         2,
+         "n2, because it scores higher in connected nodes and heuristics."},
+    };
+
+    (void)state;
+    with_device(2, "");
+    for (size_t i = 0; i < 2 * ARRAY_COUNT(samples); i++) {
+        struct view view = {.algorithm = i % 2 == 0 ? WIRE_ALGORITHM_FFSPLIT : WIRE_ALGORITHM_LMS,
+                            .tie_breaker = samples[i / 2].tie_breaker,
+                            .keep_active_partition = samples[i / 2].keeps_active};
+        char wanted[256];
+
+        snprintf(wanted, sizeof(wanted), "The cluster is split. The arbiter voted for %s",
+                 samples[i / 2].words);
+        vote_sentence(&facts.core, refusal(view, samples[i / 2].passes), text, sizeof(text));
+        assert_string_equal(text, wanted);
+    }
+}
+
+static void other_reasons_become_sentences(void **state)
+{
+    static const char *const samples[][2] = {
+        {"No: the arbiter refused it (ffsplit: 3 of 4 nodes: nodes 2,3,4 get the vote, node 1 does not)",
+         "The cluster is split. The arbiter voted for n2, n3 and n4, because they are the majority."},
+        {"No: the arbiter refused it (ffsplit: no partition has half of the 4 nodes: nodes 1 | 2 do not get "
+         "the "
+         "vote)",
+         "The arbiter voted for nobody, because no partition has half of the nodes."},
+        {"No: the arbiter refused it (lms: keep active partition: node 9 gets the vote, node 1 does not)",
+         "The arbiter voted for a node that is no longer in the node list. Node 9 is connected to it, but is "
+         "not "
+         "in the node list."},
+        {"No, for at most another 9 s: node 2 may still be running with an extended lease. If it is off, run",
+         "The arbiter withholds its vote, because n2 may still be running with an extended lease."},
+        {"No: this node has promised the vote to node 2, which may be running without the arbiter.",
+         "This node has promised the vote to n2, which may be running without the arbiter."},
+        {"Yes: the arbiter cannot be reached, but the extended lease holds for 9 seconds (timeout)",
+         "This node has lost the arbiter, but keeps its vote for 9 seconds."},
+        {"No: no arbiter can be reached (node 2)",
+         "This node has no vote, because it cannot reach the arbiter."},
+        {"No: the arbiter refused it (: nodes ,,|. node", "The arbiter voted for nobody."},
+        {"Something new", "This node does not have the arbiter's vote."},
+    };
+
+    (void)state;
+    with_device(4, "");
+    for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
+        vote_sentence(&facts.core, samples[i][0], text, sizeof(text));
+        assert_string_equal(text, samples[i][1]);
+    }
+}
+
+/* ---- the screen ---- */
+
+static void the_losing_side_of_a_split(void **state)
+{
+    static struct findings findings;
+    struct headline headline;
+
+    (void)state;
+    with_device(2, "Poll timer running:\tYes\n");
+    lose(2);
+    facts.core.quorate = facts.core.nodes[0].has_device_vote = false;
+    facts.core.total_votes = 1;
+    snprintf(facts.device.why, sizeof(facts.device.why), "%s",
+             refusal((struct view){.algorithm = WIRE_ALGORITHM_FFSPLIT,
+                                   .tie_breaker = {WIRE_TIE_BREAKER_HIGHEST, 0}},
+                     0));
+    findings_find(&facts, &findings);
+    headline_find(&facts, &findings, &headline);
+    assert_int_equal(headline.state, HEADLINE_DOWN);
+    assert_string_equal(headline.text, "n1 has no quorum");
+    assert_string_equal(
+        headline.cause,
+        "The cluster is split. The arbiter voted for n2, because it has the highest node ID.");
+    for (unsigned columns = 40; columns <= 120; columns++) {
+        struct q_buf out;
+
+        q_buf_init(&out);
+        words_set_columns(columns);
+        screen_put(&facts, &findings, false, &out);
+        q_buf_append_u8(&out, '\0');
+        assert_null(strstr((const char *)q_buf_bytes(&out), "No: "));
+        for (const char *line = (const char *)q_buf_bytes(&out); *line != '\0'; line = strchr(line, '\n') + 1)
+            assert_in_range(strcspn(line, "\n"), 0, columns);
+        q_buf_fini(&out);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_failures_in_short),
+        cmocka_unit_test(the_doctor_agrees_with_the_outlook),
+        cmocka_unit_test(a_lease_that_ends_is_said_to_end),
+        cmocka_unit_test(what_cannot_be_known_is_unknown),
+        cmocka_unit_test(a_decision_becomes_sentences),
+        cmocka_unit_test(other_reasons_become_sentences),
+        cmocka_unit_test(the_losing_side_of_a_split),
+    };
+
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
