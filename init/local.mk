@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Service files: units, sysusers.d, example defaults files.
+# Service files: units, sysusers.d, example defaults files, bash completion.
 
 SERVICES = corosync-qnetd
 USERS = corosync-qnetd
+COMPLETED = corosync-qnetd-tool
 if BUILD_DEVICE
 SERVICES += corosync-qdevice
+COMPLETED += corosync-qdevice-tool
 endif
 if BUILD_CORE
 SERVICES += corosync-core
@@ -12,6 +14,7 @@ endif
 if BUILD_QUORATE
 SERVICES += quorate
 USERS += quorate
+COMPLETED += quorate
 endif
 
 UNITS = $(SERVICES:%=init/%.service)
@@ -49,3 +52,10 @@ endif
 # Installed only as an example, so that an administrator's own defaults file is never overwritten.
 exampledir = $(docdir)/examples
 example_DATA = $(SERVICES:%=init/%.default) docs/monitoring/alerts.yml docs/monitoring/grafana-arbiter.json
+
+# Bash looks for a file with the name of the program.
+completiondir = $(datadir)/bash-completion/completions
+completion_DATA = $(COMPLETED:%=init/completions/%)
+CLEANFILES += $(completion_DATA)
+$(completion_DATA): $(top_srcdir)/init/completion.bash
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && cp -f $< $@

@@ -26,6 +26,7 @@ UPSTREAM = {
 CORE_TOOLS = {"corosync-" + name: "/usr/sbin/corosync-" + name for name in ("blackbox", "cfgtool", "cmapctl", "cpgtool", "keygen", "quorumtool")}
 FILES = (r"(/usr)?/lib/systemd/system/corosync-(qnetd|qdevice|core)\.service", r"/usr/lib/sysusers\.d/corosync-qnetd\.conf",
          r"(/usr)?/lib/systemd/system/quorate\.service", r"/usr/lib/sysusers\.d/quorate\.conf", r"/usr/libexec/quorate-http",
+         r"/usr/share/bash-completion/completions/quorate",
          r"/usr/share/doc/quorate/examples/(corosync-(qnetd|qdevice|core)\.default|alerts\.yml|grafana-arbiter\.json)")
 # Keeps libknet from retrying a failed send for ever.
 LIBC_OVERRIDES = {"corosync-core": {"sendmsg", "sendto"}}
@@ -90,7 +91,7 @@ def main():
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, encoding="utf-8")
         tap.ok(done.returncode == 0, "make install-core-tools", done.stdout)
         paths = installed(top)
-        programs = sorted(path for path in paths if os.path.basename(path) in {**UPSTREAM, **CORE_TOOLS})
+        programs = sorted(path for path in paths if os.path.basename(path) in {**UPSTREAM, **CORE_TOOLS} and "/share/" not in path)
         if prefix == "/usr":
             tree.tell(tap, "programs are where upstream's are",
                       [path for path in programs if path != {**UPSTREAM, **CORE_TOOLS}[os.path.basename(path)]])

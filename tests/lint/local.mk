@@ -16,6 +16,7 @@ LINT_TESTS += \
 
 if BUILD_EVERYTHING
 LINT_TESTS += \
+	tests/lint/completion.py \
 	tests/lint/install.py \
 	tests/lint/services.py \
 	tests/lint/symbols.py
