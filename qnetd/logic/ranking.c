@@ -82,16 +82,18 @@ static enum ranking_criterion first_difference(const struct view *view, const st
 
 /*
  * That a rival has just arrived is true for a few seconds only, so a lasting reason is the better one to
- * give.
+ * give. And whoever wins a tie is the active partition from then on, which does not explain why it won.
  */
 static enum ranking_criterion deciding_criterion(const struct view *view, const struct view_partition *winner,
                                                  const struct view_partition *rival)
 {
     enum ranking_criterion first = first_difference(view, winner, rival, RANKING_RECOVERY);
     enum ranking_criterion lasting = first_difference(view, winner, rival, RANKING_SCORE);
+    enum ranking_criterion tie = first_difference(view, winner, rival, RANKING_TIE_BREAKER);
 
-    return first == RANKING_ARRIVAL && key(view, winner, lasting) > key(view, rival, lasting) ? lasting
-                                                                                              : first;
+    if (first == RANKING_ARRIVAL && key(view, winner, lasting) > key(view, rival, lasting))
+        first = lasting;
+    return first == RANKING_KEEP_ACTIVE && key(view, winner, tie) > key(view, rival, tie) ? tie : first;
 }
 
 struct ranking_result ranking_best(const struct view *view, ranking_filter may_win)
