@@ -30,8 +30,8 @@ typedef bool check_function(const struct facts *facts, struct finding *f);
 #define SAY(text, ...) words_add(text, sizeof(text), __VA_ARGS__)
 
 /* checks_quorum.c */
-check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_even, check_odd,
-    check_unequal_votes;
+check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
+    check_odd, check_unequal_votes;
 /* checks_device.c */
 check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
     check_arbiter, check_neighbours;

@@ -220,6 +220,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
     const struct device_facts *device = &facts->device;
     enum obstacle obstacle = facts_obstacle(facts);
     bool may_be_certificate = obstacle == OBSTACLE_UNKNOWN || obstacle >= OBSTACLE_EXPIRED_HERE;
+    char vote[FACTS_WHY_SIZE];
 
     if (device->state != SOURCE_ANSWERS || device->connected)
         return false;
@@ -228,19 +229,20 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
                                                       facts->now < facts->certificate.not_before)))
         return false;
     say_obstacle(facts, obstacle, f);
+    vote_sentence(&facts->core, device->why, vote, sizeof(vote));
     if (!device->votes_yes)
         SAY(f->what, " This node lacks the arbiter's vote.");
     else if (!device->elected && device->extended_left_s == 0)
         SAY(f->what, " This node is about to lose the arbiter's vote.");
     if (device->elected || device->promised || device->extended_left_s > 0)
-        SAY(f->what, " %s", device->without_arbiter);
+        SAY(f->what, " %s", vote);
     if (device->elected || device->extended_left_s > 0)
         SAY(f->remedy, " Until then, do not restart corosync or corosync-qdevice here: the node would lose "
                        "the vote.");
     if (facts->probe.why[0] != '\0')
         SAY(f->evidence, "%s", facts->probe.why);
-    else
-        vote_sentence(&facts->core, device->why, f->evidence, sizeof(f->evidence));
+    else if (strstr(f->what, vote) == NULL)
+        SAY(f->evidence, "%s", vote);
     return true;
 }
 

@@ -80,8 +80,9 @@ bool check_core(const struct facts *facts, struct finding *f)
     SAY(f->what,
         "corosync runs on this node but does not answer: it is hung, or this machine is overloaded.");
     SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->patience_ms);
-    SAY(f->remedy, "Look at the load of this machine with top, and run quorate on the other nodes. If the load "
-                   "is low and they have quorum without this node, run systemctl restart corosync here.");
+    SAY(f->remedy,
+        "Look at the load of this machine with top, and run quorate on the other nodes. If the load "
+        "is low and they have quorum without this node, run systemctl restart corosync here.");
     if (facts->device.elected || facts->device.extended_left_s > 0)
         SAY(f->remedy, " This node can keep quorum without the arbiter now, but not after a restart.");
     return true;
@@ -148,11 +149,13 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
 static void say_how_to_confirm(const struct facts *facts, struct finding *f)
 {
     const char *on_arbiter = strstr(facts->device.why, "corosync-qnetd-tool");
-    const char *command = on_arbiter != NULL ? on_arbiter : strstr(facts->device.why, "corosync-qdevice-tool");
+    const char *command =
+        on_arbiter != NULL ? on_arbiter : strstr(facts->device.why, "corosync-qdevice-tool");
     const char *option = command != NULL ? strstr(command, "--confirm-off ") : NULL;
 
-    SAY(f->remedy, "The missing node can run without the arbiter, so the services may be running there. Switch "
-                   "it on, or fix the network to it.");
+    SAY(f->remedy,
+        "The missing node can run without the arbiter, so the services may be running there. Switch "
+        "it on, or fix the network to it.");
     if (option == NULL)
         return;
     option += strlen("--confirm-off ");
@@ -168,16 +171,21 @@ static void say_what_refusal_means(const struct facts *facts, struct finding *f)
     uint32_t unlisted = vote_unlisted(&facts->core, facts->device.why).id;
 
     if (unlisted != 0) {
-        SAY(f->remedy, "Node %" PRIu32 " is not in the node list, but talks to the arbiter. If it was removed from the "
-                       "cluster, run systemctl disable --now corosync-qdevice corosync there.", unlisted);
+        SAY(f->remedy,
+            "Node %" PRIu32 " is not in the node list, but talks to the arbiter. If it was removed from the "
+            "cluster, run systemctl disable --now corosync-qdevice corosync there.",
+            unlisted);
     } else if (vote_went_elsewhere(&facts->core, facts->device.why, holders)) {
         words_chosen(&facts->core, holders, "and", names, sizeof(names));
-        SAY(f->remedy, "The arbiter's vote went to %s, so look for the services there. Do not force quorum on this "
-                       "node: fix the network between the nodes, and it rejoins by itself.", names);
+        SAY(f->remedy,
+            "The arbiter's vote went to %s, so look for the services there. Do not force quorum on this "
+            "node: fix the network between the nodes, and it rejoins by itself.",
+            names);
     } else {
-        SAY(f->remedy, "The missing nodes may have the vote and run the services: corosync-qnetd-tool -l on the "
-                       "arbiter's host shows who has it. Do not force quorum on this node. Switch the missing "
-                       "nodes on, or fix the network to them.");
+        SAY(f->remedy,
+            "The missing nodes may have the vote and run the services: corosync-qnetd-tool -l on the "
+            "arbiter's host shows who has it. Do not force quorum on this node. Switch the missing "
+            "nodes on, or fix the network to them.");
     }
 }
 
@@ -198,8 +206,10 @@ static void say_why_no_quorum(const struct facts *facts, uint32_t missing, struc
                core->total_votes > (core->expected_votes - removed) / 2) {
         SAY(f->what, " Corosync expects %" PRIu32 " vote%s more than the node list provides.", removed,
             words_plural(removed));
-        SAY(f->remedy, "If the nodes that had those votes are switched off for good, run corosync-quorumtool -e "
-                       "%" PRIu32 ".", core->expected_votes - removed);
+        SAY(f->remedy,
+            "If the nodes that had those votes are switched off for good, run corosync-quorumtool -e "
+            "%" PRIu32 ".",
+            core->expected_votes - removed);
     } else if (facts->device.promised || strstr(facts->device.why, "--confirm-off") != NULL) {
         say_how_to_confirm(facts, f);
     } else if (arbiter_refuses(facts)) {
@@ -246,6 +256,21 @@ bool check_missing(const struct facts *facts, struct finding *f)
         count == 1 ? "it" : "them");
     SAY(f->remedy, "Run quorate doctor there. If the machine is up and corosync runs on it, fix the network "
                    "to it (by default, corosync uses UDP port 5405).");
+    return true;
+}
+
+bool check_removed(const struct facts *facts, struct finding *f)
+{
+    uint32_t id = vote_unlisted(&facts->core, facts->device.why).id;
+
+    if (id == 0 || !facts->core.quorate)
+        return false;
+    SAY(f->what,
+        "Node %" PRIu32
+        " is not in the node list, but is connected to the arbiter, which counts it as a rival.",
+        id);
+    SAY(f->remedy,
+        "If it was removed from the cluster, run systemctl disable --now corosync-qdevice corosync there.");
     return true;
 }
 

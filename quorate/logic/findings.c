@@ -39,6 +39,7 @@ static const struct check {
     {"clusters_vanished", check_clusters_vanished, .severity = SEVERITY_PROBLEM},
     {"clusters_without_vote", check_clusters_without_vote, .severity = SEVERITY_PROBLEM},
     {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, .costs_vote = true},
+    {"removed_node", check_removed, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING},
     {"even_without_device", check_even, .severity = SEVERITY_ADVICE},
     {"no_reserve", check_no_reserve, .severity = SEVERITY_PROBLEM},

@@ -191,6 +191,7 @@ static void what_cannot_be_known_is_unknown(void **state)
     with_device(2, "Algorithm:\tLMS\nVote:\tYes: the arbiter granted it (lms: keep active partition: nodes "
                    "1,2 get the vote, nodes 3,4 do not)\n");
     assert_contains(if_fails(FAILURE_NODE, 2), "unknown. A node that was removed");
+    assert_contains(finding("removed_node"), "Node 4 is not in the node list");
 }
 
 /* ---- why this node has the vote, or not ---- */

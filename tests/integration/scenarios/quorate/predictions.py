@@ -112,6 +112,7 @@ def _removed_and_on(cluster):
     cluster.wait_listed([1, 2, 3])
     if cluster.lab.device_flavour == _OURS:
         wait_for("the news of n3", lambda: all("node 3 does not" in cluster.nodes[i].device_tool("-s").out for i in (1, 2)), 10)
+        check("removed_node" in [one["name"] for one in _ask(cluster.nodes[1])["findings"]], "the doctor does not name the removed node")
 
 
 def _two_node_left(cluster):
@@ -127,10 +128,6 @@ def _two_node_left(cluster):
 def _heuristics(passing):
     return {"heuristics": {"mode": "on", "interval": 1000, "timeout": 5000, "sync_timeout": 5000,
                            "exec_host": f"/bin/grep -qx n{passing} /proc/sys/kernel/hostname"}}
-
-
-def _agreed(cluster):
-    wait_agreed(cluster)
 
 
 _ALL_OURS, _ALL_UP = (_OURS, _OURS, _OURS), (_UP, _UP, _UP)
@@ -163,7 +160,7 @@ ROWS = (
     Row("ffsplit_three", (_OURS, _UP, _OURS), {"nodes": 3}),
     Row("lms_three", (_OURS, _OURS, _UP), {"nodes": 3, "algorithm": "lms"}),
     Row("lms_two", (_UP, _UP, _OURS), {"algorithm": "lms", "tie_breaker": "2"}),
-    Row("2nodelms", (_UP, _OURS, _OURS), {"algorithm": "2nodelms"}, _agreed),
+    Row("2nodelms", (_UP, _OURS, _OURS), {"algorithm": "2nodelms"}, wait_agreed),
     Row("heuristics", _ALL_OURS, _heuristics(1)),
     Row("heuristics_against_tie_breaker", (_UP, _UP, _OURS), _heuristics(2), unknown=("*: cut n2",)),
     Row("2nodelms_upstream", _ALL_UP, {"algorithm": "2nodelms"}, unknown=("*: crash n1", "n1: stop n1", "n2: * n2")),
