@@ -56,10 +56,10 @@ static void check_daemon_reads(struct check *check, const struct certs_place *pl
         snprintf(path, sizeof(path), "%s/%s", place->dir, names[i]);
         if (stat(path, &st) != 0 || may(&st, user->pw_uid, user->pw_gid, i == 0 ? S_IXUSR : S_IRUSR))
             continue;
-        check_find(
-            check, CHECK_PROBLEM, "daemon",
-            "%s cannot be read by the user %s, which the daemon runs as: run chgrp -R %s %s && chmod -R g+rX %s",
-            path, DAEMON_USER, DAEMON_USER, place->dir, place->dir);
+        check_find(check, CHECK_PROBLEM, "daemon",
+                   "%s cannot be read by the user %s, which the daemon runs as: run chgrp -R %s %s && chmod "
+                   "-R g+rX %s",
+                   path, DAEMON_USER, DAEMON_USER, place->dir, place->dir);
         return;
     }
     check_find(check, CHECK_GOOD, "daemon", "the user %s can read what the daemon needs.", DAEMON_USER);

@@ -163,7 +163,9 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
             return silent(p);
     }
     if (err != Q_OK && strstr(tls_channel_error(&p->stream.channel), "expired") != NULL)
-        return q_fail(p->why, err, "%s. Check the clocks of this node and the arbiter; if both are right, renew the expired certificate.",
+        return q_fail(p->why, err,
+                      "%s. Check the clocks of this node and the arbiter; if both are right, renew the "
+                      "expired certificate.",
                       tls_channel_error(&p->stream.channel));
     if (err != Q_OK)
         return q_fail(

@@ -79,7 +79,8 @@ static bool device_has_process(void)
     char line[LINE_SIZE], status[64];
     int pid;
 
-    if (!find_line(Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid", "", line) || sscanf(line, "%d", &pid) != 1)
+    if (!find_line(Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid", "", line) ||
+        sscanf(line, "%d", &pid) != 1)
         return false;
     snprintf(status, sizeof(status), "/proc/%d/status", pid);
     /* A zombie has no memory. */

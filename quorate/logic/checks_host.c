@@ -34,7 +34,8 @@ bool check_sbd(const struct facts *facts, struct finding *f)
     SAY(f->remedy,
         "Set SBD_WATCHDOG_TIMEOUT=%lu in /etc/default/sbd on all nodes, and Pacemaker's "
         "stonith-watchdog-timeout to "
-        "%lu. That takes effect when the cluster is next started. corosync-qnetd(8), section SBD, has shorter times that fit together.",
+        "%lu. That takes effect when the cluster is next started. corosync-qnetd(8), section SBD, has "
+        "shorter times that fit together.",
         sync_ms / 1000 + 1, 2 * (sync_ms / 1000 + 1));
     return true;
 }
@@ -62,10 +63,13 @@ bool check_clock_behind(const struct facts *facts, struct finding *f)
 {
     if (!facts->certificate.known || facts->now >= facts->certificate.not_before)
         return false;
-    SAY(f->what, "This machine's clock is behind: it says that today is %s, which is before this node's "
-                 "certificate was issued.", facts->today);
+    SAY(f->what,
+        "This machine's clock is behind: it says that today is %s, which is before this node's "
+        "certificate was issued.",
+        facts->today);
     SAY(f->evidence, "Upstream's corosync-qdevice does not connect to the arbiter with such a clock.");
-    SAY(f->remedy, "Set the clock, and run a time service such as chrony. The certificate is not the problem.");
+    SAY(f->remedy,
+        "Set the clock, and run a time service such as chrony. The certificate is not the problem.");
     return true;
 }
 

@@ -47,8 +47,9 @@ bool check_link_unstable(const struct facts *facts, struct finding *f)
     if (f->evidence[0] == '\0')
         return false;
     SAY(f->what, "A link between the nodes has gone down again and again.");
-    SAY(f->remedy, "Unless the other node was restarted that often, check the cable, switch and interface of that "
-                   "network; ip -s link counts errors. To reset the count, run corosync-cmapctl -C knet.");
+    SAY(f->remedy,
+        "Unless the other node was restarted that often, check the cable, switch and interface of that "
+        "network; ip -s link counts errors. To reset the count, run corosync-cmapctl -C knet.");
     return true;
 }
 

@@ -52,8 +52,7 @@ bool check_link_down(const struct facts *facts, struct finding *f)
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what,
-        "A network between the nodes is down. A node is lost when its last link fails.");
+    SAY(f->what, "A network between the nodes is down. A node is lost when its last link fails.");
     SAY(f->remedy, "Check the cable, switch and interface of that network: ping the address above. corosync "
                    "uses the link again by itself.");
     return true;
@@ -85,10 +84,12 @@ static bool say_reload_refused(const struct core_facts *core, struct finding *f)
 {
     if (!core->reload_refused)
         return false;
-    SAY(f->what, "corosync refused to reload corosync.conf on this node, and still uses the previous settings.");
+    SAY(f->what,
+        "corosync refused to reload corosync.conf on this node, and still uses the previous settings.");
     SAY(f->evidence, "%s", core->reload_error);
-    SAY(f->remedy, "Correct the file or undo the change; journalctl -u corosync -n 30 shows what corosync objects "
-                   "to. Until then, every reload fails in the same way. Afterwards, run corosync-cfgtool -R.");
+    SAY(f->remedy,
+        "Correct the file or undo the change; journalctl -u corosync -n 30 shows what corosync objects "
+        "to. Until then, every reload fails in the same way. Afterwards, run corosync-cfgtool -R.");
     return true;
 }
 
@@ -109,8 +110,9 @@ bool check_file(const struct facts *facts, struct finding *f)
         SAY(f->evidence, "%s is %s in the file, and %s in corosync.", conf_key_names[key],
             written[0] != '\0' ? written : "not set", used[0] != '\0' ? used : "not set");
         if (key == CONF_CLUSTER_NAME || key == CONF_TRANSPORT)
-            SAY(f->remedy, "A reload cannot change this setting, and a node that starts with it cannot join the "
-                           "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
+            SAY(f->remedy,
+                "A reload cannot change this setting, and a node that starts with it cannot join the "
+                "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
         else
             SAY(f->remedy,
                 "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of them.");
@@ -154,10 +156,11 @@ bool check_encryption(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
                  "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");
-    SAY(f->remedy,
-        "Make a key with corosync-keygen, and copy /etc/corosync/authkey to all nodes. Then plan an outage: stop "
-        "corosync on all nodes, set transport: knet, crypto_cipher: aes256 and crypto_hash: sha256 in the totem section, "
-        "and start it again.");
+    SAY(f->remedy, "Make a key with corosync-keygen, and copy /etc/corosync/authkey to all nodes. Then plan "
+                   "an outage: stop "
+                   "corosync on all nodes, set transport: knet, crypto_cipher: aes256 and crypto_hash: "
+                   "sha256 in the totem section, "
+                   "and start it again.");
     return true;
 }
 
@@ -176,7 +179,8 @@ bool check_key_file(const struct facts *facts, struct finding *f)
 /* ---- processes ---- */
 
 /* Nothing here is worth restarting a node that the cluster needs. */
-#define AT_NEXT_START "That takes effect when corosync next starts; ask quorate can-stop before you restart it."
+#define AT_NEXT_START                                                                                        \
+    "That takes effect when corosync next starts; ask quorate can-stop before you restart it."
 
 bool check_priority(const struct facts *facts, struct finding *f)
 {

@@ -122,7 +122,7 @@ struct core_facts {
     char loopback_name
         [FACTS_TEXT_SIZE]; /* this node's address in the node list, if it is a name for 127.x.y.z */
     char loopback_address[FACTS_TEXT_SIZE];
-    bool reload_refused; /* the latest corosync-cfgtool -R failed on this node, */
+    bool reload_refused;                /* the latest corosync-cfgtool -R failed on this node, */
     char reload_error[FACTS_TEXT_SIZE]; /* for this reason, if corosync tells */
     struct config_file_facts running;
     struct ring_facts ring;
@@ -232,7 +232,7 @@ struct history; /* events.h */
 
 struct facts {
     int64_t now;          /* seconds since 1970 */
-    char today[16]; /* the same as a local date: "2026-12-31" */
+    char today[16];       /* the same as a local date: "2026-12-31" */
     uint64_t patience_ms; /* how long daemons had to answer */
     char host[FACTS_TEXT_SIZE];
     struct core_facts core;
@@ -243,7 +243,7 @@ struct facts {
     struct certificate_facts arbiter_certificate;
     struct arbiter_facts arbiter;
     struct config_file_facts file; /* corosync.conf */
-    bool device_has_process; /* its pid file names a running corosync-qdevice */
+    bool device_has_process;       /* its pid file names a running corosync-qdevice */
     bool key_is_public;            /* totem's key file can be read by every user */
     int64_t corosync_started;      /* seconds since 1970; 0: not known */
     bool without_real_time;        /* corosync runs, at an ordinary priority */
@@ -288,15 +288,15 @@ bool facts_device_is_configured(const struct facts *facts);
 /* What keeps a device that is not connected from its arbiter: by a probe, or by the words of our device. */
 enum obstacle {
     OBSTACLE_UNKNOWN,
-    OBSTACLE_NETWORK,           /* nothing comes back from the arbiter's host */
-    OBSTACLE_PORT,              /* the name does not resolve, or no arbiter answers on that port */
-    OBSTACLE_NO_CERTIFICATE,    /* this node has none that it can use */
-    OBSTACLE_TLS_OFF_HERE,      /* but the arbiter requires it */
-    OBSTACLE_TLS_OFF_THERE,     /* but this node wants it */
-    OBSTACLE_EXPIRED_HERE,      /* by this node's clock, a certificate has expired */
-    OBSTACLE_EXPIRED_THERE,     /* by the arbiter's clock, this node's certificate has expired */
-    OBSTACLE_REFUSED,           /* the arbiter does not accept this node, or this node does not trust it */
-    OBSTACLE_SETTINGS           /* network and certificates are fine */
+    OBSTACLE_NETWORK,        /* nothing comes back from the arbiter's host */
+    OBSTACLE_PORT,           /* the name does not resolve, or no arbiter answers on that port */
+    OBSTACLE_NO_CERTIFICATE, /* this node has none that it can use */
+    OBSTACLE_TLS_OFF_HERE,   /* but the arbiter requires it */
+    OBSTACLE_TLS_OFF_THERE,  /* but this node wants it */
+    OBSTACLE_EXPIRED_HERE,   /* by this node's clock, a certificate has expired */
+    OBSTACLE_EXPIRED_THERE,  /* by the arbiter's clock, this node's certificate has expired */
+    OBSTACLE_REFUSED,        /* the arbiter does not accept this node, or this node does not trust it */
+    OBSTACLE_SETTINGS        /* network and certificates are fine */
 };
 enum obstacle facts_obstacle(const struct facts *facts);
 

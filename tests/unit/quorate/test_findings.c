@@ -105,11 +105,16 @@ static void the_exit_status_follows_the_manual(void **state)
         uint32_t extended_s;
         int status;
     } rows[] = {
-        {2, 2, VOTES, 0, 0},    {2, 1, VOTES, 0, 2},    {2, 1, VOTES, 300, 2}, {2, 1, VOTES, WIRE_FOREVER_S, 1},
-        {2, 2, GONE, 0, 2},     {2, 1, GONE, 0, 2},     {4, 4, VOTES, 0, 0},   {4, 3, VOTES, 0, 1},
-        {4, 2, VOTES, 0, 2},    {4, 4, GONE, 0, 1},     {4, 3, GONE, 0, 2},    {1, 1, NONE, 0, 0},
-        {2, 2, NONE, 0, 2},     {3, 3, NONE, 0, 0},     {3, 2, NONE, 0, 2},    {3, 1, NONE, 0, 2},
-        {4, 4, NONE, 0, 0},     {4, 3, NONE, 0, 2},     {5, 4, NONE, 0, 1},    {5, 3, NONE, 0, 2},
+        {2, 2, VOTES, 0, 0},    {2, 1, VOTES, 0, 2},
+        {2, 1, VOTES, 300, 2},  {2, 1, VOTES, WIRE_FOREVER_S, 1},
+        {2, 2, GONE, 0, 2},     {2, 1, GONE, 0, 2},
+        {4, 4, VOTES, 0, 0},    {4, 3, VOTES, 0, 1},
+        {4, 2, VOTES, 0, 2},    {4, 4, GONE, 0, 1},
+        {4, 3, GONE, 0, 2},     {1, 1, NONE, 0, 0},
+        {2, 2, NONE, 0, 2},     {3, 3, NONE, 0, 0},
+        {3, 2, NONE, 0, 2},     {3, 1, NONE, 0, 2},
+        {4, 4, NONE, 0, 0},     {4, 3, NONE, 0, 2},
+        {5, 4, NONE, 0, 1},     {5, 3, NONE, 0, 2},
         {2, 2, TWO_NODE, 0, 0}, {2, 1, TWO_NODE, 0, 1},
     };
 
@@ -148,10 +153,12 @@ static void each_obstacle_has_its_remedy(void **state)
          "--invite alpha", "port"},
         {"No: no arbiter can be reached (it requires TLS, but quorum.device.net.tls is off: set that to on)",
          "tls: on", "port"},
-        {"No: no arbiter can be reached (it offers no TLS, though this node has a certificate)", "-s off", "port"},
+        {"No: no arbiter can be reached (it offers no TLS, though this node has a certificate)", "-s off",
+         "port"},
         {"No: the arbiter refuses this node (the peer refused with alert \"certificate expired\")", "clock",
          "--invite"},
-        {"No: no arbiter can be reached (TLS handshake failed: the peer's certificate: certificate has expired)",
+        {"No: no arbiter can be reached (TLS handshake failed: the peer's certificate: certificate has "
+         "expired)",
          "clock", "--invite"},
         {"No: no arbiter can be reached (other nodes use a different algorithm)", "same algorithm", "port"},
         {"", "quorate doctor", "port"},

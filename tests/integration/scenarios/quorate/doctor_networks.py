@@ -160,4 +160,4 @@ def doctor_machines(lab):
 def doctor_no_arbiter(lab):
     """Two nodes without an arbiter."""
     cluster = lab.cluster(device=False, quorum={"two_node": 1})
-    wait_first(cluster.nodes[1], "even_without_device", "only fencing prevents")
+    wait_first(cluster.nodes[1], "even_without_device", "Only fencing then prevents")

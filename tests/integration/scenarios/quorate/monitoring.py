@@ -68,7 +68,7 @@ class _Prometheus:
         questions.append((f"count(ALERTS{{alertname='{_UNSTABLE}',instance='n9'}})", "9m", 1))
         series = sorted({name for stage in self.stages for name in stage})
         test = {"interval": "15s",
-                "input_series": [{"series": name, "values": " ".join(f"{stage[name]:.10g}x19" if name in stage else "stale _x18" for stage in self.stages)}
+                "input_series": [{"series": name, "values": " ".join(f"{stage[name]:.10g}x19" if name in stage else "stale _x19" for stage in self.stages)}
                                  for name in series] + [{"series": "quorate_link_down_total{instance='n9'}", "values": "0+1x40"}],
                 "promql_expr_test": [{"expr": question, "eval_time": at, "exp_samples": [{"labels": "{}", "value": value}]}
                                      for question, at, value in questions]}
