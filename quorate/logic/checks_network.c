@@ -8,6 +8,7 @@
 #define DAY_S 86400
 #define DOWN_MAX 3         /* a link that goes down more often, and more than once a day, is unstable */
 #define SENT_AGAIN_MIN 100 /* fewer are lost when nodes come and go */
+#define UNMEASURED_MTU 576 /* libknet reports less until it has measured the path */
 #define HEADERS_MAX 200    /* of IP, UDP, libknet and encryption, in each packet */
 
 bool check_half_deaf(const struct facts *facts, struct finding *f)
@@ -111,7 +112,8 @@ bool check_packet_size(const struct facts *facts, struct finding *f)
             const struct link_facts *link = &node->links[number];
             const struct interface_facts *interface = &facts->core.interfaces[number];
 
-            if (link->up && link->mtu > 0 && link->mtu + HEADERS_MAX < interface->mtu)
+            if (node->is_member && link->up && link->mtu > UNMEASURED_MTU &&
+                link->mtu + HEADERS_MAX < interface->mtu)
                 SAY(f->evidence,
                     "%s%s takes packets of %" PRIu32 " bytes; those with more than %" PRIu32
                     " bytes of data do not reach %s.",

@@ -237,7 +237,11 @@ static struct event *read_quorum(struct history *history, int64_t time_ms, bool 
         loss = add(history, time_ms, "quorum_lost", name, "%s lost quorum%s.", name,
                    history->after_gap ? " at some time before this, while nothing was recording" : "");
         history->quorum.loss = history->count;
-        explain_quorum(history, loss);
+        history->lost_in_gap = history->after_gap;
+        if (!history->lost_in_gap)
+            explain_quorum(history, loss);
+        else if (history->vote.state == POSSESSION_LACKING) /* only what was seen before the gap is known */
+            memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
     }
     history->quorum.state = quorate ? POSSESSION_HELD : POSSESSION_LACKING;
     history->after_gap = false;
@@ -264,7 +268,7 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
     quorum_loss = latest_loss(history, &history->quorum);
     if (is_same_change(quorum_loss, time_ms) && history->quorum.state == POSSESSION_LACKING &&
-        history->member_count > 0)
+        history->member_count > 0 && !history->lost_in_gap)
         explain_quorum(history, quorum_loss);
 }
 

@@ -46,6 +46,7 @@ struct history {
     struct possession quorum, vote;
     char vote_cause[EVENTS_CAUSE_SIZE]; /* why the vote was last lost */
     bool after_gap;                     /* quorum has not been logged since a gap */
+    bool lost_in_gap;                   /* the latest loss of quorum was noticed only after one */
     uint32_t member_count;              /* 0: not known */
     uint32_t members[FACTS_NODES_MAX];
     int64_t certificate_told; /* expiry of the certificate that was last reported */

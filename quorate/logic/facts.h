@@ -2,8 +2,8 @@
 /*
  * What is known about this host and its cluster at one moment. The shell gathers it
  * (quorate/gather/gather.h); findings, sentences and metrics are made from it. Plain values without pointers
- * (but for the arbiter's clusters and the history), because processes of their own fill parts of it in shared memory.
- * Everything that is not known is 0 or "".
+ * (but for the arbiter's clusters and the history), because processes of their own fill parts of it in
+ * shared memory. Everything that is not known is 0 or "".
  */
 #ifndef QUORATE_QUORATE_FACTS_H
 #define QUORATE_QUORATE_FACTS_H

@@ -115,8 +115,8 @@ static void a_gap_is_admitted(void **state)
     log_line(9000, "begin");
     log_line(0, "members 2");
     log_line(0, "quorum 0");
-    expect("quorum_lost", "n2 lost quorum at some time before this, while nothing was recording.",
-           "n1 was missing.");
+    log_line(0, REFUSED); /* true now, but not known to be the cause */
+    expect("quorum_lost", "n2 lost quorum at some time before this, while nothing was recording.", "");
     assert_int_equal(events_known_since_ms(&history), now_ms);
     history.is_recorded = false;
     assert_int_equal(events_known_since_ms(&history), 0);

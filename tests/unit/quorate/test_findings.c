@@ -187,6 +187,12 @@ static void effects_are_left_out(void **state)
     facts.core.counts_votes = false;
     assert_null(found("device"));
 
+    /* The path to a node that is leaving cannot be measured. */
+    cluster(3, 3, NONE);
+    facts.core.interfaces[0] = (struct interface_facts){"eth0", 1500};
+    facts.core.nodes[1].links[0].mtu = 522;
+    assert_null(found("packet_size"));
+
     /* A node that was removed while it was off still has three nodes in its list. */
     cluster(3, 1, GONE);
     assert_null(found("odd_with_ffsplit"));
