@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -24,6 +25,7 @@
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
 #define PROBE_MS 3000
 #define LISTEN_MS 2000 /* some pings, with the default token timeout */
+#define COLLECT_MS 100
 #define PORT_DEFAULT 5403
 #define CERTIFICATE_S 60
 
@@ -265,6 +267,8 @@ const struct facts *gather(uint64_t patience_ms, enum gather_depth depth)
     if (started) {
         if (depth > GATHER_NODE)
             gather_arbiter(facts);
+        /* A slow arbiter may have used up the time. The answers that have arrived meanwhile still count. */
+        end_ms = MAX(end_ms, clock_monotonic_ms() + COLLECT_MS);
         finish(&crew, end_ms);
         hear_core(&facts->core, end_ms);
         gather_history(facts);

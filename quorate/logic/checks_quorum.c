@@ -60,7 +60,7 @@ bool check_two_node_with_device(const struct facts *facts, struct finding *f)
 
 bool check_core(const struct facts *facts, struct finding *f)
 {
-    if (!facts_is_node(facts) && facts->arbiter.is_set_up)
+    if (!facts_is_node(facts) && (facts->arbiter.is_set_up || facts->arbiter.state == SOURCE_ANSWERS))
         return false;
     switch (facts->core.state) {
     case SOURCE_ANSWERS:
