@@ -5,11 +5,12 @@ import json
 
 from lab.doctor import quorate
 from lab.group import Group
+from lab.our_device import our_cluster, wait_agreed, wait_extended
 from lab.wait import Failure, check, check_equal, wait_for
 
 from .. import scenario
 
-_NOTICED_S = 30
+_NOTICED_S = 15
 _REFUSED = 4
 
 
@@ -41,9 +42,15 @@ def _forget(arbiter):
 
 
 def _wait_written(arbiter, what, condition):
+    """Wait until the text of the roster's files meets the condition."""
     directory = arbiter.host.path("lib", "corosync-qnetd")
-    wait_for(f"the arbiter's disk to {what}", lambda: condition("".join(path.read_text(encoding="utf-8") for path in directory.glob("seen-*"))),
-             _NOTICED_S)
+
+    def written():
+        try:
+            return condition("".join(path.read_text(encoding="utf-8") for path in directory.glob("seen-*")))
+        except FileNotFoundError:
+            return False
+    wait_for(f"the arbiter's disk to {what}", written, _NOTICED_S)
 
 
 @scenario()
@@ -65,7 +72,7 @@ def arbiter_sees_split(lab):
 
 @scenario(ours_only=True)
 def arbiter_misses_cluster(lab):
-    """A cluster that has vanished is reported, also after a reboot of the arbiter, until it is forgotten. Forgetting ends no vote."""
+    """A cluster that has vanished is reported, also after a reboot of the arbiter, until it is forgotten."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     refusal = _forget(arbiter)
@@ -94,18 +101,29 @@ def arbiter_misses_cluster(lab):
     arbiter.start()
     check("alpha: last seen before the arbiter restarted" in _words(arbiter), _words(arbiter))
 
-    arbiter.kill()
-    arbiter.start()
-    before = json.loads(arbiter.tool("-l", "--format=json").out)["clusters"]
     check_equal(_forget(arbiter).status, 0, "exit status of --forget")
-    after = json.loads(arbiter.tool("-l", "--format=json").out)
-    owed = {node["node_id"] for one in before for node in one["nodes"] if node["ghost_until"] > after["time"]}
-    check(owed <= {node["node_id"] for one in after["clusters"] for node in one["nodes"]}, f"a vote was forgotten: {before}, {after}")
     check_equal(_served(arbiter), [], "clusters after --forget")
     check_equal(_forget(arbiter).status, _REFUSED, "forgetting it twice")
     arbiter.stop()
     arbiter.start()
     check_equal(_served(arbiter), [], "clusters after --forget and a restart")
+
+
+@scenario(ours_only=True, no_device=True)
+def arbiter_forget_keeps_lease(lab):
+    """Forgetting a cluster does not end the extended lease of a node that is cut off, not even after a reboot of the arbiter."""
+    arbiter, cluster = our_cluster(lab, timeout_ms=0, net={"without_arbiter": 3600})
+    wait_agreed(cluster)
+    cluster.nodes[1].stop()
+    wait_extended(cluster.nodes[2])
+    cluster.block_arbiter(2)
+    _wait_state(arbiter, "vanished")
+    check("stays in force" in _forget(arbiter).out, "what --forget says about the lease")
+    _wait_written(arbiter, "forget the cluster", lambda text: not text)
+    arbiter.power_off()
+    arbiter.boot()
+    (listed,) = json.loads(arbiter.tool("-l", "--format=json").out)["clusters"]
+    check_equal([(node["node_id"], node["extended_lease"]) for node in listed["nodes"]], [(2, 3600)], "extended leases")
 
 
 @scenario(ours_only=True, no_device=True)
