@@ -254,8 +254,10 @@ bool check_missing(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "%s %s missing: this node does not hear %s.", names, count == 1 ? "is" : "are",
         count == 1 ? "it" : "them");
-    SAY(f->remedy, "Run quorate doctor there. If the machine is up and corosync runs on it, fix the network "
-                   "to it (by default, corosync uses UDP port 5405).");
+    SAY(f->remedy,
+        "Check that %s %s switched on, and run quorate doctor there. If corosync runs there, fix "
+        "the network between the nodes (by default, corosync uses UDP port 5405).",
+        names, count == 1 ? "is" : "are");
     return true;
 }
 

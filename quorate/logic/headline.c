@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "quorate/logic/served.h"
 #include "quorate/logic/vote.h"
 
 #define NAMES_SIZE 512
@@ -80,14 +81,32 @@ static void find_for_node(const struct facts *facts, const struct findings *find
 static void find_for_arbiter(const struct facts *facts, const struct findings *findings,
                              struct headline *headline)
 {
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+    enum cluster_state worst = arbiter->cluster_count > 0 ? arbiter->clusters[0].state : CLUSTER_WHOLE;
+    bool is_serious = findings_worst(findings) == SEVERITY_PROBLEM;
+
     if (facts->arbiter.state != SOURCE_ANSWERS) {
         headline->state = facts->arbiter.state == SOURCE_ABSENT ? HEADLINE_DOWN : HEADLINE_UNKNOWN;
         SAY(headline->text, "The arbiter %s",
             headline->state == HEADLINE_DOWN ? "is not running" : "does not answer");
         return;
     }
-    headline->state = findings->problems > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
-    SAY(headline->text, "The arbiter %s", findings->problems > 0 ? "needs attention" : "is healthy");
+    /* The arbiter's own problem comes first, unless a cluster's is at least as bad. */
+    if (is_serious ? strncmp(findings->list[0].name, "clusters_", strlen("clusters_")) != 0
+                   : worst == CLUSTER_WHOLE && findings->problems > 0) {
+        headline->state = is_serious ? HEADLINE_DOWN : HEADLINE_DEGRADED;
+        SAY(headline->text, "The arbiter needs attention");
+        return;
+    }
+    served_title(arbiter, headline->text, sizeof(headline->text));
+    if (worst != CLUSTER_WHOLE) {
+        headline->state = worst >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;
+        served_describe_all(arbiter, worst, headline->cause, sizeof(headline->cause));
+    } else if (!arbiter->is_ours) {
+        headline->state = arbiter->cluster_count > 0 ? HEADLINE_OK : HEADLINE_UNKNOWN;
+        SAY(headline->cause,
+            "The upstream arbiter does not remember clusters, so it is unknown whether one has vanished.");
+    }
 }
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline)

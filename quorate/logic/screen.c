@@ -238,7 +238,9 @@ void screen_put(const struct facts *facts, const struct findings *findings, bool
     put_headline(&headline, colour, out);
     if (facts->core.state == SOURCE_ANSWERS)
         put_cluster(facts, out);
-    if (facts->core.state == SOURCE_ANSWERS || facts->arbiter.state == SOURCE_ANSWERS)
+    if (facts->core.state == SOURCE_ANSWERS ||
+        (facts->arbiter.state == SOURCE_ANSWERS &&
+         facts->arbiter.in_state[CLUSTER_WHOLE] == facts->arbiter.cluster_count))
         put_votes(facts, &headline, out);
     put_outlook(facts, out);
     if (facts->arbiter.state == SOURCE_ANSWERS)

@@ -14,7 +14,7 @@ import os
 from .wait import Failure, check, wait_for
 
 PROGRAM = "/usr/bin/chromium"
-FLAGS = ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+FLAGS = ("--headless", "--disable-gpu", "--hide-scrollbars", "--disable-quic", "--no-first-run", "--disable-background-networking",
          "--disable-component-update", "--disable-sync", "--remote-debugging-pipe", "about:blank")
 _SHOWN_S = 20
 _KEYS = {"\t": ("Tab", 9), "\n": ("Enter", 13)}
@@ -25,7 +25,7 @@ class Browser:
 
     def __init__(self, host, url, size=(1100, 800)):
         check(os.path.exists(PROGRAM), "Chromium is missing: apt-get install chromium")
-        self.url = url
+        self.urls = []
         self.events = []
         self._last_id = 0
         self._unread = b""
@@ -41,8 +41,8 @@ class Browser:
         self._session = {"sessionId": self.call("Target.attachToTarget", targetId=target["targetId"], flatten=True)["sessionId"]}
         for domain in ("Runtime", "Log", "Network", "Page"):
             self.call(f"{domain}.enable")
-        self.call("Emulation.setDeviceMetricsOverride", width=size[0], height=size[1], deviceScaleFactor=1, mobile=False)
-        self.call("Page.navigate", url=url)
+        self.resize(size)
+        self.visit(url)
 
     def __enter__(self):
         return self
@@ -71,6 +71,17 @@ class Browser:
                 return message["result"]
             self.events.append(message)
 
+    def visit(self, url):
+        """Go to this page, unless it is there already."""
+        if self.urls[-1:] != [url]:
+            self.urls.append(url)
+            self.call("Page.navigate", url=url)
+
+    def resize(self, size):
+        """Give the window this width and height, and let the page react."""
+        self.call("Emulation.setDeviceMetricsOverride", width=size[0], height=size[1], deviceScaleFactor=1, mobile=False)
+        self.value("new Promise((resolve) => requestAnimationFrame(resolve))")
+
     def value(self, expression):
         """What a JavaScript expression is in the page."""
         result = self.call("Runtime.evaluate", expression=expression, returnByValue=True, awaitPromise=True)
@@ -97,7 +108,7 @@ class Browser:
         for key in keys:
             name, code = _KEYS.get(key, (key, ord(key.upper())))
             described = {"key": name, "windowsVirtualKeyCode": code}
-            self.call("Input.dispatchKeyEvent", type="keyDown", **described, **({"text": key} if name == key else {}))
+            self.call("Input.dispatchKeyEvent", type="keyDown", **described, **({} if key == "\t" else {"text": key.replace("\n", "\r")}))
             self.call("Input.dispatchKeyEvent", type="keyUp", **described)
 
     def dark(self, on):
@@ -105,9 +116,11 @@ class Browser:
         self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark" if on else "light"}])
 
     def screenshot(self, path):
-        """Write what is visible as PNG."""
+        """Write the whole page as PNG."""
+        page = self.call("Page.getLayoutMetrics")["cssContentSize"]
+        shot = self.call("Page.captureScreenshot", captureBeyondViewport=True, clip={**page, "scale": 1})
         with open(path, "wb") as file:
-            file.write(base64.b64decode(self.call("Page.captureScreenshot")["data"]))
+            file.write(base64.b64decode(shot["data"]))
 
     def check_clean(self):
         """Nobody has complained on the console, and nothing was loaded but from the page's own host."""
@@ -115,6 +128,6 @@ class Browser:
         faults = [event for event in self.events if event["method"] in ("Runtime.exceptionThrown", "Log.entryAdded", "Runtime.consoleAPICalled")]
         check(not faults, f"on the console: {faults[:3]}")
         loaded = {event["params"]["request"]["url"] for event in self.events if event["method"] == "Network.requestWillBeSent"}
-        check(self.url in loaded, f"the page was not loaded: {loaded}")
-        foreign = [url for url in loaded if not url.startswith((self.url, "data:"))]
+        check(set(self.urls) <= loaded, f"the page was not loaded: {loaded}")
+        foreign = [url for url in loaded if not url.startswith((*self.urls, "data:"))]
         check(not foreign, f"loaded from elsewhere: {foreign}")

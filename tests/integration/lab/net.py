@@ -94,7 +94,7 @@ class Wires:
 
     def attach(self, net, number):
         """Put the sandbox itself on a net, as host `number`, for peers that are not cluster nodes."""
-        _ip(f"addr add {self.address(net, number)}/24 dev {self._bridge(net, 0)}")
+        _ip(f"addr replace {self.address(net, number)}/24 dev {self._bridge(net, 0)}")
 
     def split(self, net, groups):
         """Only hosts named in the same group hear each other. Hosts not named stay where they are."""

@@ -18,7 +18,7 @@ import urllib.request
 
 from lab.browser import Browser
 from lab.cluster import program
-from lab.doctor import healthy_cluster
+from lab.doctor import healthy_cluster, own_etc, quorate
 from lab.host import wait_gone
 from lab.siege import sanitized
 from lab.wait import Failure, check, check_equal, now_ns, wait_for
@@ -33,6 +33,8 @@ _CLIENT_LIFE_S = 20
 _CLUSTERS = 9000
 _GUEST = 99
 _FOLLOWED_MS = 1000
+_SHOWN_S = 10
+_SCREENS = {"desktop": (1280, 800), "phone": (375, 667)}
 
 
 class Serve:
@@ -244,7 +246,7 @@ class CrowdedArbiter:
 
 
 def _keep_screenshot(browser, name):
-    """With Q_SCREENSHOTS=DIRECTORY, as docs/ shows it."""
+    """Only with Q_SCREENSHOTS=DIRECTORY."""
     directory = os.environ.get("Q_SCREENSHOTS")
     if directory:
         browser.screenshot(pathlib.Path(directory, name))
@@ -252,31 +254,137 @@ def _keep_screenshot(browser, name):
 
 @scenario(ours_only=True)
 def page_node(lab):
-    """A node's page in Chromium: nothing from elsewhere, no errors, by keyboard, and a cut link within a second, even after a slow answer."""
+    """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no colours
+    without news, and a cut link within a second, even after a slow answer."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
+    one.host.run(["/usr/bin/mkdir", "-p", "/run/corosync-qnetd"], ok=True)
+    served = CrowdedArbiter(one.host, 2).clusters[1]
     serve = start(one.host)
     wait_for("the port", lambda: one.host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
     with Browser(one.host, f"http://127.0.0.1:{_PORT}/") as browser:
-        browser.wait_text("Cluster alpha is quorate: n1 and n2, with the arbiter, have 3 of 3 votes")
         browser.wait_text("link 0 up")
-        os.kill(_http_pid(serve), signal.SIGSTOP)
+        check_equal(browser.value("document.querySelector('#host').textContent"), one.host.run(["/usr/bin/uname", "-n"]).out.strip(), "the header")
+        colour = "getComputedStyle(document.querySelector('.group .state')).color"
+        green = browser.value(colour)
+        both = (serve.pid, _http_pid(serve))  # the collector would give up on an HTTP process that hangs
+        for pid in both:
+            os.kill(pid, signal.SIGSTOP)
         browser.wait_text("quorate serve does not answer")
-        os.kill(_http_pid(serve), signal.SIGCONT)
+        check(browser.value(colour) != green and browser.value("document.title").startswith("?"), "old news looks fine")
+        _keep_screenshot(browser, "node-stale-desktop-light.png")
+        for pid in reversed(both):
+            os.kill(pid, signal.SIGCONT)
         lab.wires.unplug("lan", "n2")
-        wait_for("corosync to notice", lambda: "link 0 DOWN" in browser.text() or _link_is_down(one), 20)
+        wait_for("corosync to notice", lambda: "link 0 down" in browser.text() or _link_is_down(one), 20)
         start_ns = now_ns()
-        browser.wait_text("link 0 DOWN (10.1.0.2)")
+        browser.wait_text("link 0 down (10.1.0.2)")
         lab.check_took("following a cut link", (now_ns() - start_ns) / 1e6, _FOLLOWED_MS * (5 if sanitized() else 1), start_ns)
-        browser.wait_text("Warning: A network between the nodes is down.")
+        browser.wait_text("A network between the nodes is down.")
         check(browser.value("document.title").startswith("▲"), "the title's sign of a warning")
-        _keep_screenshot(browser, "page.png")
         light = browser.value("getComputedStyle(document.body).backgroundColor")
         browser.dark(True)
         check(browser.value("getComputedStyle(document.body).backgroundColor") != light, "dark and light look the same")
+
         browser.type("\t")
         check_equal(browser.value("document.activeElement.tagName"), "OL", "the events, to be scrolled by keyboard, have the focus")
+        browser.type("/\t\t\n")
+        browser.wait("the second served cluster", "document.querySelector('#chosen').innerText.includes('n2.site1')")
+        lab.wires.heal("lan", "n2")
+        browser.wait_text("link 0 up")
+        check_equal(browser.value("document.activeElement.textContent"), "cluster-0001", "what has the focus after the page has changed")
+        served["nodes"] = [served["nodes"][0] | {"node_id": node, "name": f"n{node}.site1", "vote": node < 4, "partition": 1 if node < 4 else 4}
+                           for node in range(1, 6)]
+        browser.wait("five nodes in two partitions", "document.querySelectorAll('#chosen .tall .group').length === 2")
+        for screen, size in _SCREENS.items():
+            browser.resize(size)
+            check(browser.value("document.documentElement.scrollWidth") <= size[0], f"five nodes are too wide for a {screen}")
+            _keep_screenshot(browser, f"node-and-arbiter-{screen}-dark.png")
+        browser.check_clean()
+
+
+# The headline's tone and words; the arbiter's tone; each group with its tone, its words, and its nodes with their wires.
+_SEEN = """(() => {
+    const tone = (element) => ["good", "warn", "bad", "told", "unknown"].find((name) => element?.classList.contains(name)) ?? null;
+    const node = (one) => `${one.querySelector("b").textContent} ${tone(one.querySelector(".wire"))}: ${one.querySelector(".wire")?.textContent}`;
+    const headline = document.querySelector("#headline");
+    return {url: location.href, tone: tone(headline), headline: headline?.innerText ?? "", arbiter: tone(document.querySelector(".arbiter")),
+        groups: [...document.querySelectorAll(".group")].map((group) =>
+            [tone(group), group.lastChild.textContent, ...[...group.querySelectorAll(".node")].map(node)])};
+})()"""
+
+
+def _look(browser, serve, name, headline, arbiter, *groups):
+    """Wait until the page shows this: `headline` is a tone and words, the rest as in _SEEN. Then check that it fits each screen."""
+    seen = {}
+
+    def shown():
+        seen.update(browser.value(_SEEN))
+        return ((seen["url"], seen["tone"], seen["arbiter"], seen["groups"]) == (serve.url, headline[0], arbiter, list(groups))
+                and headline[1] in seen["headline"])
+    browser.visit(serve.url)
+    try:
+        wait_for(f"the page to show {name}", shown, _SHOWN_S)
+    except Failure as failure:
+        raise Failure(f"{failure}; it shows {seen}") from None
+    for screen, (width, height) in _SCREENS.items():
+        browser.resize((width, height))
+        check(browser.value("document.documentElement.scrollWidth") <= width, f"{name} is too wide for a {screen}")
+        check(browser.value("document.querySelector('.picture')?.getBoundingClientRect().bottom ?? 0") <= height,
+              f"on a {screen}, the picture of {name} is not on the first screen")
+        for scheme in ("dark", "light") if os.environ.get("Q_SCREENSHOTS") else ():
+            browser.dark(scheme == "dark")
+            _keep_screenshot(browser, f"{name}-{screen}-{scheme}.png")
+
+
+@scenario(ours_only=True, no_device=True)
+def page_states(lab):
+    """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone, cluster vanished."""
+    lab.device_flavour = "ours"
+    arbiter = lab.arbiter()
+    cluster = healthy_cluster(lab, links=1)
+    one, two = cluster.nodes.values()
+    for node in (one, two):
+        own_etc(node)
+        check_equal(quorate(node, "silence", "pauses").status, 0, "silencing what a busy machine causes")
+    first, second, third = (Serve(lab, host, "arb", number) for host, number in ((one.host, 1), (two.host, 2), (arbiter.host, 254)))
+    runs, stops = "Services can run here", "Services cannot run here"
+    both = ["good", runs, "n1 good: has vote", "n2 good: has vote"]
+    winner = ["good", runs, "n1 good: has vote"]
+    loser = ["bad", stops, "n2 bad: no vote"]
+    missing = ["unknown", "Switched off or cut off", "n2 unknown: unknown"]
+    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), first.url) as browser:
+        _look(browser, first, "node-healthy", ("good", "alpha is healthy"), "good", both)
+        check("If n2 fails, n1 keeps quorum." in browser.text(), f"what if: {browser.text()}")
+        check("quorate silence one_link" not in browser.text(), "advice is not folded away")
+        _look(browser, third, "arbiter-healthy", ("good", "alpha is healthy"), "good", both)
+
+        cluster.partition([1], [2])
+        _look(browser, second, "node-split-loser", ("bad", "n2 has no quorum"), "told", loser,
+              ["told", "Services probably run there", "n1 told: has vote"])
+        browser.wait("the loss on the timeline", "document.querySelector('.track .bad') !== null")
+        _look(browser, first, "node-split-winner", ("warn", "has quorum"), "good", winner, missing)
+        _look(browser, third, "arbiter-split", ("warn", "alpha is split"), "good", winner, loser)
+        cluster.heal()
+        cluster.wait_all()
+
+        arbiter.kill()
+        _look(browser, third, "arbiter-arbiter-gone", ("bad", "is not running"), None)
+        _look(browser, first, "node-arbiter-gone", ("warn", "has quorum"), "bad", ["good", runs, "n1 bad: no contact", "n2 warn: no vote"])
+        arbiter.start()
+        cluster.wait_all()
+
+        two.stop()
+        _look(browser, first, "node-one-off", ("warn", "n2"), "good", winner, missing)
+        _look(browser, third, "arbiter-one-off", ("warn", "n2 is not connected"), "good", winner, [*missing[:2], "n2 bad: no contact"])
+
+        one.stop()
+        _look(browser, first, "node-vanished", ("bad", "corosync"), None)
+        _look(browser, third, "arbiter-vanished", ("bad", "alpha: last seen"), "unknown",
+              ["unknown", "Unknown whether services run there", "n1 bad: no contact", "n2 bad: no contact"])
+        status, _, text = third.ask("health")
+        check(status == 503 and "alpha: last seen" in text, f"health of an arbiter that misses a cluster: {status} {text}")
         browser.check_clean()
 
 
@@ -334,7 +442,7 @@ def crowded_page(lab):
     start(host)
     wait_for("the port", lambda: host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
     with Browser(host, f"http://127.0.0.1:{_PORT}/") as browser:
-        browser.wait_text(f"This arbiter serves {_CLUSTERS} clusters.")
+        browser.wait_text(f"{_CLUSTERS} clusters are healthy")
         yield arbiter, browser
 
 
@@ -346,8 +454,9 @@ def page_arbiter(lab):
         browser.type("/")
         check_equal(browser.value("document.activeElement.id"), "filter", "what has the focus after the key /")
         browser.type("cluster-8999")
-        check_equal(browser.value("document.querySelectorAll('#rows tbody tr').length"), 1, "clusters that the filter finds")
+        check_equal(browser.value("document.querySelectorAll('#rows tbody').length"), 1, "clusters that the filter finds")
         arbiter.lose_node(8999)
-        browser.wait_text("partly")
+        browser.wait_text("Degraded 1")
         browser.wait_text("cluster-8999: ffsplit: 1 of 2 nodes")
+        _keep_screenshot(browser, "arbiter-crowded-desktop-light.png")
         browser.check_clean()
