@@ -91,8 +91,8 @@ enum wire_tlv {
      *        that length. With NACK: the extended lease of another node is in the way for that long. Any
      *        other VOTE_INFO ends the receiver's extended lease. In a SET_OPTION_REPLY that answers no
      *        request, for status only: the node would be granted this if it were left alone.
-     * NODE_NAME text, at most WIRE_NODE_NAME_SIZE_MAX bytes, in INIT, for status only: what corosync.conf calls
-     *        the node.
+     * NODE_NAME text, at most WIRE_NODE_NAME_SIZE_MAX bytes, in INIT, for status only: what corosync.conf
+     *        calls the node.
      */
     WIRE_TLV_LEASE = 0x5101,
     WIRE_TLV_REASON = 0x5102,

@@ -53,10 +53,10 @@ void server_actions_release(struct server_actions *actions, uint64_t keepalive);
 /* Takes the oldest queued event. Returns false if there is none. */
 bool server_actions_take_event(struct server_actions *actions, struct arbiter_event *event);
 
-/* Marks the connection as a member's, and enters the node in the roster, if the arbiter has accepted its INIT. */
+/* If the arbiter has accepted the connection's INIT, marks it as a member's and tells the roster. */
 void server_actions_note_member(struct server_actions *actions, struct connection *connection);
 
-/* These take what the roster needs from a valid message: the first before the arbiter's step, the second after. */
+/* What the roster needs from a valid message. Call the first before the arbiter's step, the second after. */
 void server_actions_note_name(struct connection *connection, const struct wire_message *message);
 void server_actions_note_nodes(struct server_actions *actions, struct connection *connection,
                                const struct wire_message *message);
