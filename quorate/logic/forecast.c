@@ -151,6 +151,8 @@ unsigned forecast_open_questions(const struct facts *facts, struct failure failu
         if (node->is_configured && !node->is_member && (has_device || core->two_node) &&
             !votes_without_arbiter(&facts->device))
             open |= ASSUME_MISSING_RUN;
+        if (node->is_configured && !node->is_member && core->allow_downscale)
+            open |= ASSUME_NOT_DOWNSCALED;
         /* An arbiter was added, and the other node has not been given the new corosync.conf yet? */
         if (has_device && core->node_count == 2 && node->is_member && !is_own(facts, node) &&
             !node->has_registered_device && !core->two_node)
@@ -488,6 +490,19 @@ static void build_core_input(const struct play *play, enum side side, struct cor
     input->view.highest_node_id = node_set_highest(&input->before.set);
 }
 
+/* Corosync does not show another node's quorum. 0 makes the rules count it from the expected votes. */
+static uint32_t quorum_of_peer(const struct play *play, const struct core_input *input)
+{
+    const struct core_facts *core = &play->facts->core;
+    uint32_t listed_votes = 0;
+
+    if (!assumes(play, ASSUME_NOT_DOWNSCALED))
+        return core->allow_downscale || core->two_node != input->options.two_node ? 0 : core->quorum;
+    for (uint32_t i = 0; i < core->node_count; i++)
+        listed_votes += core->nodes[i].is_configured ? core->nodes[i].votes : 0;
+    return votequorum_quorum_if(&input->view, listed_votes);
+}
+
 static bool is_quorate(const struct play *play, struct core_input *input, size_t voter)
 {
     const struct core_facts *core = &play->facts->core;
@@ -502,10 +517,7 @@ static bool is_quorate(const struct play *play, struct core_input *input, size_t
             assumes(play, ASSUME_PEER_TWO_NODE) || (core->two_node && !node->has_registered_device);
     input->view.own = voter;
     input->view.master_wins = node->master_wins;
-    input->view.quorum = core->quorum;
-    /* This node's two_node has not lowered the quorum of a node without it. */
-    if (core->two_node && !input->options.two_node)
-        input->view.quorum = 0;
+    input->view.quorum = is_own(play->facts, node) ? core->quorum : quorum_of_peer(play, input);
     return votequorum_decide(&input->view, (struct votequorum_question){downscales, downscales}).quorate;
 }
 
@@ -517,8 +529,8 @@ static void count_side(const struct play *play, enum side side, struct forecast 
 
     build_core_input(play, side, &input);
     for (size_t i = 0; i < input.view.voter_count; i++) {
-        /* Nodes without a device all come to the same result. That saves much time in a large cluster. */
-        if (i == 0 || core->device_votes > 0)
+        /* Usually, nodes without a device all come to one result. That saves much time in a large cluster. */
+        if (i == 0 || core->device_votes > 0 || core->allow_downscale)
             quorate = is_quorate(play, &input, i);
         result->quorate[input.index[i]] = quorate;
         any = any || quorate;

@@ -39,8 +39,9 @@ enum assumption {
     ASSUME_UPSTREAM_ARBITER = 1 << 9,
     ASSUME_UPSTREAM_DEVICES = 1 << 10, /* on the other nodes */
     ASSUME_UPSTREAM_CORE = 1 << 11,
-    ASSUME_LATE_NOTICE = 1 << 12,  /* the arbiter notices a crash later than the other nodes do */
-    ASSUME_DEVICE_HANGS = 1 << 13, /* this node's device, which does not answer, is not merely slow */
+    ASSUME_LATE_NOTICE = 1 << 12,    /* the arbiter notices a crash later than the other nodes do */
+    ASSUME_DEVICE_HANGS = 1 << 13,   /* this node's device, which does not answer, is not merely slow */
+    ASSUME_NOT_DOWNSCALED = 1 << 14, /* allow_downscale has not lowered the quorum on the other nodes */
 };
 
 /* The assumptions that the facts neither prove nor rule out, as far as they can matter to this failure. */

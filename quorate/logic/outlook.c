@@ -191,6 +191,8 @@ static const struct doubt {
      "corosync -v", "on each node"},
     {ASSUME_DEVICE_HANGS, "corosync-qdevice does not answer, so it may hang.", "corosync-qdevice-tool -s",
      "here"},
+    {ASSUME_NOT_DOWNSCALED, "With allow_downscale, each node has its own quorum.", "corosync-quorumtool",
+     "on each node"},
     {ASSUME_LATE_NOTICE, "With 2nodelms, that depends on how soon upstream's arbiter notices the failure.",
      NULL, NULL},
 };

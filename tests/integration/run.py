@@ -113,11 +113,11 @@ SHORT = tuple("""
 groups and votes compared with the upstream core; certificates; hostile peers."""
 
 LONGEST = ("hostile_rush", "hostile_handshake_flood", "hostile_key_updates_at_once", "core_group_pauses", "doctor_unstable_link", "metrics_and_alerts",
-           "predict_ffsplit_", "predict_lms_", "predict_master_wins", "predict_last_man", "predict_tie_breaker_list")
+           "predict_ffsplit_four", "predict_master_wins")
 """These take a minute or more. They start first, so that the run does not end waiting for them."""
 
 PREDICTIONS = "predict_"
-"""These wait even more than the others, so two of them count as one job."""
+"""These wait even more than the others, so three of them count as two jobs."""
 
 
 def casts(arguments):
@@ -237,7 +237,7 @@ def run_all(works, scratch, arguments):
     waiting, active, number, failures = [(*work, 1) for work in works], [], 0, 0
     try:
         while waiting or active:
-            while waiting and sum(0.5 if one.work.startswith(PREDICTIONS) else 1 for one in active) < arguments.jobs:
+            while waiting and sum(2 / 3 if one.work.startswith(PREDICTIONS) else 1 for one in active) < arguments.jobs:
                 active.append(Running(*waiting.pop(0), scratch, arguments))
             for running in [one for one in active if one.over()]:
                 active.remove(running)

@@ -175,6 +175,13 @@ static void what_cannot_be_known_is_unknown(void **state)
     facts.core.nodes[0].has_device_vote = facts.core.nodes[1].has_device_vote = false;
     assert_contains(if_fails(FAILURE_NODE, 1), "unknown. The arbiter is connected, but withholds its vote.");
 
+    without_device(4);
+    lose(4);
+    facts.core.allow_downscale = true;
+    facts.core.expected_votes = 3;
+    facts.core.quorum = 2;
+    assert_contains(if_fails(FAILURE_NODE, 1), "unknown. With allow_downscale");
+
     /* Both nodes are in the last seconds of their lease, or only this one is. */
     with_device(2, "State:\tConnect failed\n");
     outlook_can_stop(&facts, &facts.core.nodes[0], &advice);

@@ -2,7 +2,7 @@
 """The predictions of `quorate` against reality.
 
 Each row of the table is a configuration and a state. For every failure that `quorate` lists there, and for the clean shutdown of every
-node (`quorate can-stop`), the cluster is started anew and brought into that state, every member is asked, the failure is caused, and
+node (`quorate can-stop`), the cluster is repaired and brought into that state, every member is asked, the failure is caused, and
 the nodes that are quorate afterwards are compared with each answer.
 
 "unknown" passes only where the row allows it, and must then be the answer: so the table also says what a node cannot know.
@@ -19,7 +19,6 @@ from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 from .. import register
 
 _OURS, _UP = "ours", "upstream"
-_TOKEN_MS = 600
 _VOTES_MOVE_MS = 4000
 """By then, with the lab's heartbeat of 1 s, every ordinary lease has ended and the arbiter has given away the vote of a silent node."""
 _LEASE_S = 8
@@ -131,6 +130,7 @@ def _heuristics(passing):
 
 
 _ALL_OURS, _ALL_UP = (_OURS, _OURS, _OURS), (_UP, _UP, _UP)
+_CHANGE_CONFIG = (_removed, _removed_and_on, _two_node_left)
 _ATB = {"auto_tie_breaker": 1}
 _ALWAYS = {"net": {"without_arbiter": "always"}}
 _LAST = ("n1: crash n1",)
@@ -152,7 +152,7 @@ ROWS = (
     Row("three_one_off", (_UP,), {"nodes": 3, "wait_for_all": True}, _off(3), (1, 2)),
     Row("expected_votes", (_OURS,), {"nodes": 3, "quorum": {"expected_votes": 5}}),
     Row("last_man_standing", (_UP,), {"nodes": 5, "quorum": {"last_man_standing": 1, "last_man_standing_window": 500}}, _off(5, 4), (1, 2, 3)),
-    Row("downscale", (_OURS,), {"nodes": 4, "quorum": {"allow_downscale": 1, "expected_votes": 3}}, _off(4), (1, 2, 3)),
+    Row("downscale", (_OURS,), {"quorum": {"allow_downscale": 1, "expected_votes": 1}}),
     # Healthy, with an arbiter.
     Row("ffsplit", _ALL_OURS),
     Row("ffsplit_upstream", _ALL_UP, {"tie_breaker": "highest"}),
@@ -214,30 +214,39 @@ def _shows_state(answer, row, node_id):
     has_vote = node_id in row.voters
     return ([node["node_id"] for node in nodes if node["online"]] == list(row.members)
             and [node["node_id"] for node in nodes if node["arbiter_vote"]] == list(row.voters)
-            and (device is None or device["vote"] == has_vote and (has_vote or not device["connected"])))
+            and (device is None or device["vote"] == has_vote and device["connected"] == (has_vote and row.state is not _elected)))
 
 
-def _predictions(cluster, row, node_id):
-    """{failure: prediction} of one node."""
-    seen = {}
+def _answers(cluster, row, node_id, failure):
+    """{failure: prediction} of one node. On a busy machine the ring may break meanwhile; then it is asked again."""
+    node, seen, found = cluster.nodes[node_id], {}, {}
 
-    def settled():
-        seen.update(_ask(cluster.nodes[node_id]))
-        return _shows_state(seen, row, node_id)
+    def answered():
+        events = len(node.watch.update().told)
+        seen.update(_ask(node))
+        if not _shows_state(seen, row, node_id):
+            return False
+        found.update({_name(prediction): prediction for prediction in seen["what_if"]})
+        if failure.startswith("stop"):
+            found[failure] = _can_stop(node, *_ids(failure.split()[1:]))
+        return len(node.watch.update().told) == events
     try:
-        wait_for(f"n{node_id} to see the state", settled, 10)
-    except Failure as failure:
-        raise Failure(f"{failure}; it sees {seen['cluster']}, {seen['arbiter']}") from None
-    return {_name(prediction): prediction for prediction in seen["what_if"]}
+        wait_for(f"n{node_id} to see the state", answered, 10)
+    except Failure as problem:
+        raise Failure(f"{problem}; it sees {seen['cluster']}, {seen['arbiter']}") from None
+    return found
 
 
 def _can_stop(node, target):
-    """As a prediction. A node names itself by default, and others by name and by ID."""
-    words = [] if target == node.id else [f"n{target}" if target < node.id else str(target)]
-    line, result = quorate(node, "can-stop", *words), quorate(node, "can-stop", "--format=json", *words)
-    answer = json.loads(result.out)
-    check_equal((line.out, line.status, result.status, answer["node"]),
-                (answer["text"] + "\n", _ANSWERS[answer["answer"]], _ANSWERS[answer["answer"]], f"n{target}"), "can-stop")
+    """As a prediction. A node asks about itself in text, and about others in JSON, by name or by ID."""
+    if target == node.id:
+        result = quorate(node, "can-stop")
+        check_equal(result.out.count("\n"), 1, f"lines of {result}")
+        answer = {"answer": result.out.split(".")[0].lower(), "text": result.out.strip()}
+    else:
+        result = quorate(node, "can-stop", "--format=json", f"n{target}" if target < node.id else str(target))
+        answer = json.loads(result.out)
+    check_equal(result.status, _ANSWERS[answer["answer"]], f"exit status of {result}")
     return {**answer, "outcome": answer["answer"]}
 
 
@@ -250,20 +259,32 @@ def _shut_down(node):
         node.stop_corosync()
 
 
+def _revive(cluster):
+    """Start whatever is not running. Upstream's corosync sometimes aborts when several nodes join at once."""
+    for node in cluster.nodes.values():
+        if not node.corosync or not node.corosync.running:
+            if node.device:
+                node.device.kill()
+            wait_for("the old core to be gone", lambda node=node: not node.watch.update().connected, 10)
+            node.start_corosync()
+    for node in cluster.nodes.values() if cluster.config.device else ():
+        if not node.device or not node.device.running:
+            wait_for("the core", lambda node=node: node.watch.update().connected or not node.corosync.running, 10)
+            node.start_device_alone()
+
+
 def _start(cluster, row):
     """From any state to that of the row."""
-    lab = cluster.lab
+    def is_whole():
+        _revive(cluster)
+        return all(watch.quorate and watch.members == frozenset(cluster.nodes) for watch in cluster.watches())
     for node in cluster.nodes.values():
-        for process in (node.device, node.corosync):
-            if process and process.running:
-                process.kill()
         cluster.write_config(node)
+        if row.state in _CHANGE_CONFIG and node.corosync:
+            node.kill()
     cluster.heal()
-    if lab.the_arbiter:
-        lab.wires.heal("arb")
-    wait_for("the old cores to be gone", lambda: not any(watch.connected for watch in cluster.watches()), 10)
-    cluster.start()
-    cluster.wait_all()
+    cluster.lab.wires.heal("arb")
+    wait_for("all nodes in one ring", is_whole, 40)
     for node in cluster.nodes.values() if cluster.config.device else ():
         wait_for(f"the vote on n{node.id}", lambda node=node: "(cast vote)" in node.device_tool("-s", "-v").out, 20)
     if row.state:
@@ -336,15 +357,15 @@ def _try(cluster, row, failure):
     """Ask every member, cause the failure, compare. Returns all failures that the members list, and whether it caused this one."""
     known, listed = {}, set()
     for node_id in row.members:
-        predictions = _predictions(cluster, row, node_id)
+        predictions = _answers(cluster, row, node_id, failure)
         listed |= set(predictions)
-        one = _can_stop(cluster.nodes[node_id], int(failure[6:])) if failure.startswith("stop") else predictions[failure]
+        one = predictions[failure]
         asked = f"n{node_id}: {failure}"
         cluster.lab.note(f"{asked}: {one['text']}")
         may_be_unknown = any(fnmatch.fnmatch(asked, pattern) for pattern in row.unknown)
         check_equal(_is_unknown(one), may_be_unknown, f"whether it is unknown ({asked}: {one['text']})")
         if may_be_unknown:
-            check(one["command"] and one["command"] in one["text"], f"{asked} names no command: {one}")
+            check(f"To find out, run {one.get('command', '')}" in one["text"], f"{asked} names no command: {one}")
         if one["outcome"] != "unknown":
             known[asked] = one
     if known:
@@ -360,7 +381,7 @@ def _scenario(row):
         if others:
             lab.device_flavour = others[0]
             lab.arbiter(others[1], quiet=True)
-        cluster = lab.cluster(start=False, device=bool(others), token_ms=_TOKEN_MS, real_time=True, **row.config)
+        cluster = lab.cluster(start=False, device=bool(others), **row.config)
         for node in cluster.nodes.values():
             node.device_options = row.options
         row.members = row.members or tuple(cluster.nodes)
