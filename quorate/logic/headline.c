@@ -78,6 +78,11 @@ static void find_for_node(const struct facts *facts, const struct findings *find
 
 /* ---- an arbiter's host ---- */
 
+static bool is_about_served_cluster(const struct findings *findings)
+{
+    return findings->problems > 0 && strncmp(findings->list[0].name, "clusters_", strlen("clusters_")) == 0;
+}
+
 static void find_for_arbiter(const struct facts *facts, const struct findings *findings,
                              struct headline *headline)
 {
@@ -92,8 +97,7 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
         return;
     }
     /* The arbiter's own problem comes first, unless a cluster's is at least as bad. */
-    if (is_serious ? strncmp(findings->list[0].name, "clusters_", strlen("clusters_")) != 0
-                   : worst == CLUSTER_WHOLE && findings->problems > 0) {
+    if (is_serious ? !is_about_served_cluster(findings) : worst == CLUSTER_WHOLE && findings->problems > 0) {
         headline->state = is_serious ? HEADLINE_DOWN : HEADLINE_DEGRADED;
         SAY(headline->text, "The arbiter needs attention");
         return;
@@ -112,7 +116,9 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline)
 {
     *headline = (struct headline){0};
-    if (!facts_is_node(facts) && (facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up))
+    /* On a host that is both, another cluster's problem must not be taken for that of its own. */
+    if (facts_is_node(facts) ? facts->core.quorate && is_about_served_cluster(findings)
+                             : facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up)
         find_for_arbiter(facts, findings, headline);
     else
         find_for_node(facts, findings, headline);

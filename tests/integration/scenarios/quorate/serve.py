@@ -297,6 +297,7 @@ def page_node(lab):
         served["nodes"] = [served["nodes"][0] | {"node_id": node, "name": f"n{node}.site1", "vote": node < 4, "partition": 1 if node < 4 else 4}
                            for node in range(1, 6)]
         browser.wait("five nodes in two partitions", "document.querySelectorAll('#chosen .tall .group').length === 2")
+        browser.wait("which cluster is split", "document.title.includes('Cluster cluster-0001 is split')")
         for screen, size in _SCREENS.items():
             browser.resize(size)
             check(browser.value("document.documentElement.scrollWidth") <= size[0], f"five nodes are too wide for a {screen}")
@@ -353,19 +354,22 @@ def page_states(lab):
     both = ["good", runs, "n1 good: has vote", "n2 good: has vote"]
     winner = ["good", runs, "n1 good: has vote"]
     loser = ["bad", stops, "n2 bad: no vote"]
+    # The arbiter knows who has its vote, but not who has quorum.
+    holds = ["good", "Services probably run here"]
     missing = ["unknown", "Switched off or cut off", "n2 unknown: unknown"]
     with Browser(lab.host("viewer", {"arb": _GUEST + 1}), first.url) as browser:
         _look(browser, first, "node-healthy", ("good", "alpha is healthy"), "good", both)
         check("If n2 fails, n1 keeps quorum." in browser.text(), f"what if: {browser.text()}")
         check("quorate silence one_link" not in browser.text(), "advice is not folded away")
-        _look(browser, third, "arbiter-healthy", ("good", "alpha is healthy"), "good", both)
+        _look(browser, third, "arbiter-healthy", ("good", "alpha is healthy"), "good", holds + both[2:])
 
         cluster.partition([1], [2])
         _look(browser, second, "node-split-loser", ("bad", "n2 has no quorum"), "told", loser,
               ["told", "Services probably run there", "n1 told: has vote"])
         browser.wait("the loss on the timeline", "document.querySelector('.track .bad') !== null")
         _look(browser, first, "node-split-winner", ("warn", "has quorum"), "good", winner, missing)
-        _look(browser, third, "arbiter-split", ("warn", "alpha is split"), "good", winner, loser)
+        _look(browser, third, "arbiter-split", ("warn", "alpha is split"), "good", holds + winner[2:],
+              ["bad", "Services should have stopped", "n2 bad: no vote"])
         cluster.heal()
         cluster.wait_all()
 
@@ -377,7 +381,7 @@ def page_states(lab):
 
         two.stop()
         _look(browser, first, "node-one-off", ("warn", "n2"), "good", winner, missing)
-        _look(browser, third, "arbiter-one-off", ("warn", "n2 is not connected"), "good", winner, [*missing[:2], "n2 bad: no contact"])
+        _look(browser, third, "arbiter-one-off", ("warn", "n2 is not connected"), "good", holds + winner[2:], [*missing[:2], "n2 bad: no contact"])
 
         one.stop()
         _look(browser, first, "node-vanished", ("bad", "corosync"), None)
