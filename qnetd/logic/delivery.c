@@ -194,8 +194,8 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
 }
 
 /*
- * Whether a holder's ACK is worth repeating. A removed node that connects with its old node list does not take
- * the vote away, but changes who would get it after a failure. Our device learns of it from the reason.
+ * Whether a holder's ACK is worth repeating. A removed node that connects with its old node list does not
+ * take the vote away, but changes who would get it after a failure. Our device learns of it from the reason.
  */
 static bool has_news(const struct cluster *cluster, const struct member *member)
 {
