@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "tests/bench/phases.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -327,6 +328,8 @@ static pid_t start_crowd(struct fleet *fleet, const struct phase_limits *limits,
     fleet->options.window = fleet->device_count;
     run_connect(fleet, limits, 0);
     fflush(stdout);
+    /* An exit would close all connections at once, and the voters' last return would wait for that. */
+    raise(SIGSTOP);
     _exit(0);
 }
 
@@ -362,12 +365,13 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
     uint64_t end_ns = deadline(limits->connect_s);
     struct effort votes, returns, first_return;
     unsigned tried = 0;
+    bool crowd_is_done = false;
 
     effort_init(&votes, 2 * RUSH_SAMPLES_MAX);
     effort_init(&returns, RUSH_SAMPLES_MAX);
     effort_init(&first_return, 1); /* it waits until the crowd's previous connections are closed */
     fleet->wrong_verdicts = fleet->early_verdicts = 0;
-    while (waitpid(crowd, NULL, WNOHANG) == 0 && tried < RUSH_SAMPLES_MAX && fleet->failed == 0) {
+    while (!crowd_is_done && tried < RUSH_SAMPLES_MAX && fleet->failed == 0) {
         struct cluster *cluster = &fleet->clusters[tried % voters];
         unsigned first = tried++ / voters % FLEET_NODES;
 
@@ -375,8 +379,12 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
         change_alone(fleet, cluster, false, first, end_ns, &votes);
         if (one_address) /* otherwise whoever comes now is one of the crowd */
             leave_and_return(fleet, &cluster->nodes[first], end_ns, tried == 1 ? &first_return : &returns);
+        crowd_is_done = waitpid(crowd, NULL, WNOHANG | WUNTRACED) != 0;
     }
-    waitpid(crowd, NULL, 0); /* its result comes first, even if a voter has failed */
+    if (!crowd_is_done) /* its result comes first, even if a voter has failed */
+        waitpid(crowd, NULL, WUNTRACED);
+    kill(crowd, SIGCONT);
+    waitpid(crowd, NULL, 0);
     printf(
         "{\"phase\": \"%s\", \"tried\": %u, \"decided\": %zu, \"returned\": %zu, \"wrong\": %u, \"early\": "
         "%u, ",
