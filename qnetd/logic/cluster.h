@@ -53,9 +53,9 @@ struct member_vote {
     enum wire_vote latest;         /* in any message, for status; WIRE_VOTE_UNDEFINED: none yet */
     /* The extended lease that the newest VOTE_INFO granted; before the first, the one that INIT reported. */
     uint32_t extended_s;
-    uint32_t waits_for;    /* the node whose extended lease the newest NACK named; 0: none */
-    uint32_t available_s;  /* the extended lease that it was told it would get if it were alone */
-    bool knows_of_dispute; /* the reason in the newest VOTE_INFO dates from a time of differing node lists */
+    uint64_t waits_until_ms; /* the end of the extended lease that the newest NACK named; 0: none */
+    uint32_t available_s;    /* the extended lease that it was told it would get if it were alone */
+    bool knows_of_dispute;   /* node lists differed when the newest VOTE_INFO was sent */
 };
 
 enum grant_state {

@@ -95,6 +95,13 @@ bool delivery_is_due(const struct cluster *cluster, const struct member *member)
 
 /* ---- sending ---- */
 
+/* When the extended lease that keeps everybody from the vote ends; 0: there is none. */
+static uint64_t refusal_end_ms(const struct cluster *cluster)
+{
+    return cluster->waits_for == 0 ? 0
+                                   : grant_end_ms(&cluster_find_member(cluster, cluster->waits_for)->grant);
+}
+
 /* Adds to a VOTE_INFO the extended lease that an ACK grants, or that is the reason for a NACK. */
 static void add_extended(struct arbiter *a, const struct cluster *cluster, struct member *member,
                          struct wire_message *message)
@@ -109,11 +116,11 @@ static void add_extended(struct arbiter *a, const struct cluster *cluster, struc
                       member->node_id, wire_duration_text(offer_s, length));
     }
     member->vote.extended_s = offer_s;
-    member->vote.waits_for = is_ack ? 0 : cluster->waits_for;
+    member->vote.waits_until_ms = is_ack ? 0 : refusal_end_ms(cluster);
     if (offer_s > 0) {
         message->u.vote.extended = (struct wire_extended){member->node_id, offer_s};
-    } else if (member->vote.waits_for != 0 && member->has_state) {
-        uint64_t end_ms = grant_end_ms(&cluster_find_member(cluster, cluster->waits_for)->grant);
+    } else if (member->vote.waits_until_ms != 0 && member->has_state) {
+        uint64_t end_ms = member->vote.waits_until_ms;
         uint64_t left_s = (end_ms - earliest(a->now_ms, end_ms)) / 1000 + 1;
 
         message->u.vote.extended =
@@ -162,7 +169,7 @@ static void send_nacks(struct arbiter *a, struct cluster *cluster)
 {
     for (struct member *m = cluster->members; m != NULL; m = m->next)
         if (member_is_reporting(cluster, m) && !in_winning_partition(cluster, m) &&
-            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.waits_for != cluster->waits_for))
+            (!has_verdict(m, WIRE_VOTE_NACK) || m->vote.waits_until_ms != refusal_end_ms(cluster)))
             send_verdict(a, cluster, m, WIRE_VOTE_NACK);
 }
 

@@ -480,6 +480,18 @@ static void a_running_arbiter_is_suspicious_again_of_a_newer_agreement(void **st
     expect_refusal(1, 2);
 }
 
+static void the_rival_is_told_when_its_wait_gets_longer(void **state)
+{
+    (void)state;
+    together();
+    boot("");
+    join(1, "1");
+    expect_refusal(1, 2);
+    nodes[1].state.stored = (struct wire_agreement){7, WIRE_FOREVER_S}; /* a slow write has finished */
+    send_state(1);
+    assert_int_equal(d.extended[1].seconds, WIRE_FOREVER_S);
+}
+
 static void a_node_that_never_agreed_waits_for_ordinary_leases_only(void **state)
 {
     (void)state;
@@ -672,6 +684,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_lost_or_old_record_makes_the_rival_wait_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_running_arbiter_is_suspicious_again_of_a_newer_agreement, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(the_rival_is_told_when_its_wait_gets_longer, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_node_that_never_agreed_waits_for_ordinary_leases_only, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(the_holder_is_served_at_once_with_or_without_the_record, set_up,
