@@ -12,6 +12,8 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/checks_network.c \
 	quorate/logic/checks_node.c \
 	quorate/logic/checks_quorum.c \
+	quorate/logic/conf_edit.c \
+	quorate/logic/conf_edit.h \
 	quorate/logic/events.c \
 	quorate/logic/events.h \
 	quorate/logic/facts.c \
