@@ -30,6 +30,8 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/openmetrics.h \
 	quorate/logic/outlook.c \
 	quorate/logic/outlook.h \
+	quorate/logic/rollout.c \
+	quorate/logic/rollout.h \
 	quorate/logic/screen.c \
 	quorate/logic/screen.h \
 	quorate/logic/served.c \
@@ -72,11 +74,21 @@ quorate_quorate_SOURCES = \
 	quorate/serve.h \
 	quorate/silence.c \
 	quorate/silence.h \
+	quorate/setup/cluster.c \
+	quorate/setup/cluster.h \
+	quorate/setup/conf_file.c \
+	quorate/setup/conf_file.h \
+	quorate/setup/invite.c \
+	quorate/setup/node.c \
+	quorate/setup/setup.h \
 	quorate/watch.c \
 	quorate/watch.h
-# `quorate report` runs it, from the same directory.
-bin_SCRIPTS += quorate/quorate-report
-CLEANFILES += quorate/quorate-report
+# quorate runs these, from the same directory.
+bin_SCRIPTS += quorate/quorate-backup quorate/quorate-report
+CLEANFILES += quorate/quorate-backup quorate/quorate-report
+quorate/quorate-backup: quorate/setup/backup.sh Makefile
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && sed -e 's|[@]sysconfdir@|$(sysconfdir)|g' -e 's|[@]localstatedir@|$(localstatedir)|' \
+	    -e 's|[@]runstatedir@|$(runstatedir)|' $< >$@ && chmod 755 $@
 quorate/quorate-report: quorate/report.sh
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && cp $(srcdir)/quorate/report.sh $@ && chmod 755 $@
 quorate_quorate_LDADD = libquorate_logic.a $(CERTS_LIBS) $(COROSYNC_LIBS)

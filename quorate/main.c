@@ -17,6 +17,7 @@
 #include "quorate/logic/screen.h"
 #include "quorate/logic/words.h"
 #include "quorate/serve.h"
+#include "quorate/setup/setup.h"
 #include "quorate/silence.h"
 #include "quorate/watch.h"
 
@@ -29,10 +30,13 @@ static const char help[] =
     "       " PROGRAM " can-stop [NODE] [--format=text|json] [--timeout=SECONDS]\n"
     "       " PROGRAM " serve [--listen=ADDRESS:PORT] [--public] [--user=NAME] [--timeout=SECONDS]\n"
     "       " PROGRAM " silence CHECK | unsilence CHECK\n"
+    "       " PROGRAM " join HOST [--port=PORT] [--replace] [--yes] [--dry-run] [--wait]\n"
+    "       " PROGRAM " leave [--yes] [--dry-run] [--wait]\n"
+    "       " PROGRAM " invite CLUSTER NODE... [--host=HOST] [--port=PORT]\n"
+    "       " PROGRAM " backup FILE | restore FILE [--replace]\n"
     "       " PROGRAM " report | help\n"
     "\n"
-    "Shows whether this node's cluster is quorate, and why, and what happens if one part fails. It "
-    "changes nothing in the cluster.\n"
+    "Shows whether this node's cluster is quorate, and why, and what happens if one part fails.\n"
     "\n"
     "  status                  the state, its cause, and what happens next (default)\n"
     "  can-stop [NODE]         whether this node, or NODE, can be shut down now\n"
@@ -45,12 +49,27 @@ static const char help[] =
     "  report                  write a support archive, without keys or passwords\n"
     "  help                    this text\n"
     "\n"
+    "On each node:\n"
+    "  join HOST               add the arbiter at HOST to the running cluster\n"
+    "  leave                   remove the arbiter from the running cluster\n"
+    "\n"
+    "On the arbiter:\n"
+    "  invite CLUSTER NODE...  print the join command and a code for each node\n"
+    "  backup FILE             save its keys, certificates and settings\n"
+    "  restore FILE            bring them back\n"
+    "\n"
     "      --format=text|json  json: for programs, see quorate(8)\n"
     "      --timeout=SECONDS   how long to wait for a daemon's answer (default: 2)\n"
     "      --listen=ADDRESS:PORT\n"
     "                          where serve listens (default: " SERVE_LISTEN ")\n"
     "      --public            serve: allow access from other hosts\n"
     "      --user=NAME         serve: the user of its HTTP process (default: " SERVE_USER ")\n"
+    "      --host=HOST         invite: the name or address at which nodes reach the arbiter\n"
+    "      --port=PORT         invite, join: the arbiter's port (default: 5403)\n"
+    "      --replace           join: replace another arbiter; restore: replace this host's\n"
+    "      --yes               join, leave: do not ask before changing corosync.conf\n"
+    "      --dry-run           join, leave: only show the change\n"
+    "      --wait              join, leave: wait for the other nodes in the foreground\n"
     "  -h, --help              this text\n"
     "      --version           the version\n"
     "\n"
@@ -60,7 +79,9 @@ static const char help[] =
 struct call {
     uint32_t patience_ms;
     bool json;
-    const char *argument; /* the word after the command; NULL: there is none */
+    const char *const *words; /* the command and its arguments, then NULL */
+    int argument_count;
+    struct setup_options setup;
     struct serve_options serve;
 };
 
@@ -114,11 +135,11 @@ static int run_can_stop(const struct call *call)
 
     if (facts == NULL)
         return EXIT_NOT_DONE;
-    node = call->argument != NULL ? find_node(&facts->core, call->argument)
+    node = call->words[1] != NULL ? find_node(&facts->core, call->words[1])
                                   : facts_node(&facts->core, facts->core.own_id);
-    if (node == NULL && call->argument != NULL && facts->core.state == SOURCE_ANSWERS) {
+    if (node == NULL && call->words[1] != NULL && facts->core.state == SOURCE_ANSWERS) {
         fprintf(stderr, PROGRAM ": This cluster has no node \"%s\". Run " PROGRAM " to list its nodes.\n",
-                call->argument);
+                call->words[1]);
         return EXIT_NOT_DONE;
     }
     outlook_can_stop(facts, node, &advice);
@@ -148,12 +169,12 @@ static void put_doctor(const struct facts *facts, const struct findings *finding
 
 static int run_silence(const struct call *call)
 {
-    return silence_add(call->argument) ? 0 : EXIT_NOT_DONE;
+    return silence_add(call->words[1]) ? 0 : EXIT_NOT_DONE;
 }
 
 static int run_unsilence(const struct call *call)
 {
-    return silence_remove(call->argument) ? 0 : EXIT_NOT_DONE;
+    return silence_remove(call->words[1]) ? 0 : EXIT_NOT_DONE;
 }
 
 static int run_watch(const struct call *call)
@@ -169,19 +190,60 @@ static int run_serve(const struct call *call)
 typedef void put_function(const struct facts *facts, const struct findings *findings, bool colour,
                           struct q_buf *out);
 
-/* A shell script beside this program. */
-static int report(const struct call *call)
+static int conclude(enum q_err err, const struct q_failure *why)
+{
+    if (err == Q_OK)
+        return fflush(stdout) == 0 ? 0 : EXIT_NOT_DONE;
+    fprintf(stderr, PROGRAM ": %s\n", why->text);
+    return EXIT_NOT_DONE;
+}
+
+static int run_invite(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(
+        setup_invite(&call->setup, call->words[1], call->words + 2, (size_t)call->argument_count - 1, &why),
+        &why);
+}
+
+static int run_join(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(setup_join(&call->setup, call->words[1], &why), &why);
+}
+
+static int run_leave(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(setup_leave(&call->setup, &why), &why);
+}
+
+/* A shell script beside this program, whose name ends with `suffix`. */
+static int run_script(const char *suffix, const char *first, const char *second, const char *third)
 {
     char path[PATH_MAX];
-    ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - sizeof("-report"));
+    ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - strlen(suffix) - 1);
 
-    (void)call;
     if (size > 0) {
-        memcpy(path + size, "-report", sizeof("-report"));
-        execl(path, path, NULL);
+        memcpy(path + size, suffix, strlen(suffix) + 1);
+        execl(path, path, first, second, third, NULL);
     }
-    fprintf(stderr, PROGRAM ": Cannot run " PROGRAM "-report: %s\n", strerror(errno));
+    fprintf(stderr, PROGRAM ": Cannot run " PROGRAM "%s: %s\n", suffix, strerror(errno));
     return EXIT_NOT_DONE;
+}
+
+static int run_report(const struct call *call)
+{
+    (void)call;
+    return run_script("-report", NULL, NULL, NULL);
+}
+
+static int run_backup(const struct call *call)
+{
+    return run_script("-backup", call->words[0], call->words[1], call->setup.replace ? "--replace" : NULL);
 }
 
 static const struct command {
@@ -189,17 +251,23 @@ static const struct command {
     enum gather_depth depth;
     put_function *put;
     int (*run)(const struct call *call); /* instead of printing once */
-    bool takes_argument;
+    int arguments_min, arguments_max;
+    bool has_dry_run;
 } commands[] = {
     {"status", GATHER_HOST, .put = screen_put},
-    {"can-stop", .run = run_can_stop, .takes_argument = true},
+    {"can-stop", .run = run_can_stop, .arguments_max = 1},
     {"doctor", GATHER_THOROUGH, .put = put_doctor},
-    {"silence", .run = run_silence, .takes_argument = true},
-    {"unsilence", .run = run_unsilence, .takes_argument = true},
+    {"silence", .run = run_silence, .arguments_max = 1},
+    {"unsilence", .run = run_unsilence, .arguments_max = 1},
     {"metrics", GATHER_HOST, .put = metrics_put},
     {"watch", .run = run_watch},
     {"serve", .run = run_serve},
-    {"report", .run = report},
+    {"invite", .run = run_invite, .arguments_min = 2, .arguments_max = 1 + FACTS_NODES_MAX},
+    {"join", .run = run_join, .arguments_min = 1, .arguments_max = 1, .has_dry_run = true},
+    {"leave", .run = run_leave, .has_dry_run = true},
+    {"backup", .run = run_backup, .arguments_min = 1, .arguments_max = 1},
+    {"restore", .run = run_backup, .arguments_min = 1, .arguments_max = 1},
+    {"report", .run = run_report},
     {"help", .run = run_help},
 };
 
@@ -209,10 +277,14 @@ static const struct command *find_command(int count, char **words)
     const char *name = count > 0 ? words[0] : "status";
 
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        int allowed = commands[i].takes_argument ? 2 : 1;
+        int allowed = 1 + commands[i].arguments_max;
 
         if (strcmp(commands[i].name, name) != 0)
             continue;
+        if (count > 0 && count <= commands[i].arguments_min) {
+            fprintf(stderr, PROGRAM ": %s needs more arguments. Run " PROGRAM " help for the usage.\n", name);
+            return NULL;
+        }
         if (count <= allowed)
             return &commands[i];
         fprintf(stderr, PROGRAM ": Unexpected argument \"%s\". Run " PROGRAM " help for the usage.\n",
@@ -245,15 +317,31 @@ int main(int argc, char **argv)
     const struct command *command;
     struct call call = {.patience_ms = PATIENCE_MS, .serve = {.listen = SERVE_LISTEN, .user = SERVE_USER}};
     const struct option_row rows[] = {
-        {0, "format", .json = &call.json},         {0, "timeout", OPTION_SECONDS(&call.patience_ms)},
-        {0, "listen", .text = &call.serve.listen}, {0, "public", .flag = &call.serve.is_public},
-        {0, "user", .text = &call.serve.user},     {0},
+        {0, "format", .json = &call.json},
+        {0, "timeout", OPTION_SECONDS(&call.patience_ms)},
+        {0, "listen", .text = &call.serve.listen},
+        {0, "public", .flag = &call.serve.is_public},
+        {0, "user", .text = &call.serve.user},
+        {0, "host", .text = &call.setup.host},
+        {0, "port", .number32 = &call.setup.port, .min = 1, .max = UINT16_MAX,
+         .expected = "is not a port (1 to 65535)"},
+        {0, "replace", .flag = &call.setup.replace},
+        {0, "yes", .flag = &call.setup.yes},
+        {0, "dry-run", .flag = &call.setup.dry_run},
+        {0, "wait", .flag = &call.setup.wait},
+        {0},
     };
 
     options_read(&program, rows, argc, argv);
     command = find_command(argc - optind, argv + optind);
     if (command == NULL)
         return EXIT_NOT_DONE;
-    call.argument = optind + 1 < argc ? argv[optind + 1] : NULL;
+    if (call.setup.dry_run && !command->has_dry_run) {
+        fprintf(stderr, PROGRAM ": Only join and leave have --dry-run.\n");
+        return EXIT_NOT_DONE;
+    }
+    call.words = (const char *const *)argv + optind;
+    call.argument_count = argc - optind - 1;
+    call.setup.timeout_ms = call.patience_ms;
     return command->run != NULL ? command->run(&call) : run(command, &call);
 }

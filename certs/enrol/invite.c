@@ -11,7 +11,6 @@
 
 #include "certs/enrol/identities.h"
 #include "certs/enrol/invitations.h"
-#include "common/os/clock.h"
 
 /* Invitations are kept this long after their end, so that an expired code is told from an unknown one. */
 #define REMEMBERED_S ((int64_t)30 * 86400)
@@ -171,10 +170,9 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
 }
 
 /* `one` has what is the same for all nodes. */
-static enum q_err invite_one(struct certs_directory *directory, struct invitation one, const char *node,
-                             struct q_failure *why)
+static enum q_err invite_one(const struct invite_params *params, struct certs_directory *directory,
+                             struct invitation one, const char *node, struct q_failure *why)
 {
-    char until[CLOCK_TEXT_SIZE];
     enum q_err err;
 
     if (!code_new(one.code))
@@ -182,13 +180,8 @@ static enum q_err invite_one(struct certs_directory *directory, struct invitatio
     code_id(one.code, one.id);
     snprintf(one.node, sizeof(one.node), "%s", node);
     err = invitation_write(directory, &one, why);
-    if (err == Q_OK) {
-        clock_text_s((time_t)one.expires_s, until);
-        fprintf(stderr, "%s%s%s cluster \"%s\", once, until %s, this code:\n",
-                node[0] == '\0' ? "For one node of" : "For node \"", node, node[0] == '\0' ? "" : "\" of",
-                one.cluster, until);
-        printf("%s\n", one.code);
-    }
+    if (err == Q_OK)
+        params->show(params->context, &one);
     invitation_fini(&one);
     return err;
 }
@@ -210,12 +203,9 @@ enum q_err invite_nodes(const struct invite_params *params, struct q_failure *wh
     if (err == Q_OK)
         err = certs_ca_now_ms(stores.ca, &one.created_ms, why);
     if (err == Q_OK && params->node_count == 0)
-        err = invite_one(&stores.invitations, one, "", why);
+        err = invite_one(params, &stores.invitations, one, "", why);
     for (size_t i = 0; err == Q_OK && i < params->node_count; i++)
-        err = invite_one(&stores.invitations, one, params->nodes[i], why);
-    if (err == Q_OK)
-        fprintf(stderr, "On the node, as root: corosync-qdevice-net-certutil --join - --host THIS_ARBITER "
-                        "(it asks for the code)\n");
+        err = invite_one(params, &stores.invitations, one, params->nodes[i], why);
     arbiter_stores_close(&stores);
     return err;
 }

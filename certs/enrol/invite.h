@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "certs/enrol/invitations.h"
 #include "certs/failure.h"
 #include "certs/logic/revocations.h"
 #include "certs/store/ca.h"
@@ -26,9 +27,12 @@ struct invite_params {
     const char *const *nodes; /* checked: certs_node_name_problem */
     size_t node_count;        /* 0: one invitation, for whichever node has the code */
     int64_t valid_s;          /* 1 to INVITE_VALID_MAX_S */
+    void (*show)(void *context,
+                 const struct invitation *invitation); /* called for each, once it is on disk */
+    void *context;
 };
 
-/* Codes go to standard output, a line each; what to do with them to standard error. */
+/* Notes go to standard error. */
 enum q_err invite_nodes(const struct invite_params *params, struct q_failure *why);
 
 /* "90", "90s", "30m", "2h", "7d": seconds, 1 to INVITE_VALID_MAX_S. Q_ERR_INVALID. */

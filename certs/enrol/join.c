@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "certs/enrol/ask.h"
 #include "certs/store/directory.h"
@@ -196,6 +197,13 @@ static enum q_err read_store(struct joining *j)
         certs_name_field(X509_get_subject_name(j->present.cert), NID_commonName, j->cluster,
                          sizeof(j->cluster));
     return err;
+}
+
+bool join_read_code(char text[JOIN_TYPED_SIZE])
+{
+    if (isatty(STDIN_FILENO))
+        fputs("Code: ", stderr);
+    return fgets(text, JOIN_TYPED_SIZE, stdin) != NULL;
 }
 
 enum q_err join_cluster(const struct join_params *params, char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1],

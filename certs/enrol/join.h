@@ -15,6 +15,7 @@
 #include "certs/store/place.h"
 
 #define JOIN_PORT_DEFAULT 5403
+#define JOIN_TYPED_SIZE 256
 
 struct join_params {
     const struct certs_place *place;
@@ -30,5 +31,11 @@ struct join_params {
  * refuses. */
 enum q_err join_cluster(const struct join_params *params, char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1],
                         struct q_failure *why);
+
+/*
+ * Reads a code from standard input, with a prompt on a terminal; every user can see a program's arguments.
+ * False: there is no line.
+ */
+bool join_read_code(char text[JOIN_TYPED_SIZE]);
 
 #endif

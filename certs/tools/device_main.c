@@ -218,14 +218,6 @@ static int import_packed(const struct node_certutil *call)
 
 /* --- --join and --renew ----------------------------------------------------------------------------- */
 
-/* So that a code need not be among the arguments, which everybody on the host can see. */
-static bool read_code(char text[256])
-{
-    if (isatty(STDIN_FILENO))
-        fputs("Code: ", stderr);
-    return fgets(text, 256, stdin) != NULL;
-}
-
 static const char *own_name(const struct node_certutil *call, char name[256])
 {
     if (call->node != NULL)
@@ -237,8 +229,8 @@ static const char *own_name(const struct node_certutil *call, char name[256])
 
 static int enrol(const struct node_certutil *call)
 {
-    char typed[256], host_name[256] = "", configured[CONF_VALUE_SIZE],
-                     cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "";
+    char typed[JOIN_TYPED_SIZE], host_name[256] = "", configured[CONF_VALUE_SIZE],
+                                 cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "";
     struct join_params params = {.place = &call->place,
                                  .code = call->common.operation == OPTION_JOIN ? call->code : NULL,
                                  .host = call->host,
@@ -257,7 +249,7 @@ static int enrol(const struct node_certutil *call)
     if (call->node != NULL && certs_node_name_problem(call->node) != NULL)
         return tool_fail_text(TOOL_ARGUMENT, "The node name %s.", certs_node_name_problem(call->node));
     if (params.code != NULL && strcmp(params.code, "-") == 0) {
-        if (!read_code(typed))
+        if (!join_read_code(typed))
             return tool_fail_text(TOOL_ARGUMENT, "There is no code on standard input.");
         params.code = typed;
     }

@@ -24,6 +24,7 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/identity.h"
 #include "common/base/text.h"
+#include "common/os/clock.h"
 
 #define PORT_DEFAULT 5403
 #define SERVER_NAMES_MAX 16
@@ -258,6 +259,21 @@ static int sign_request(const struct qnetd_certutil *call)
 
 /* --- --invite -------------------------------------------------------------------------------------- */
 
+/* Only the codes go to standard output. */
+static void show_invitation(void *context, const struct invitation *one)
+{
+    char until[CLOCK_TEXT_SIZE];
+
+    (void)context;
+    clock_text_s((time_t)one->expires_s, until);
+    if (one->node[0] == '\0')
+        fprintf(stderr, "For one node of cluster \"%s\", once, until %s, this code:\n", one->cluster, until);
+    else
+        fprintf(stderr, "For node \"%s\" of cluster \"%s\", once, until %s, this code:\n", one->node,
+                one->cluster, until);
+    printf("%s\n", one->code);
+}
+
 static int invite(const struct qnetd_certutil *call)
 {
     const struct invite_params params = {.place = &call->place,
@@ -266,6 +282,7 @@ static int invite(const struct qnetd_certutil *call)
                                          .node_count = call->node_count,
                                          .identity = call->identity,
                                          .another = call->another,
+                                         .show = show_invitation,
                                          .valid_s =
                                              call->valid_s != 0 ? call->valid_s : INVITE_VALID_DEFAULT_S};
     struct q_failure why;
@@ -276,7 +293,11 @@ static int invite(const struct qnetd_certutil *call)
         return tool_fail_text(
             TOOL_ARGUMENT,
             "--another creates a cluster and --identity selects an existing one: use only one of them.");
-    return invite_nodes(&params, &why) == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
+    if (invite_nodes(&params, &why) != Q_OK)
+        return tool_fail(&why, TOOL_FAILED);
+    fprintf(stderr, "On the node, as root: corosync-qdevice-net-certutil --join - --host THIS_ARBITER "
+                    "(it asks for the code)\n");
+    return TOOL_OK;
 }
 
 /* --- Whole stores ------------------------------------------------------------------------------------ */

@@ -289,7 +289,7 @@ bool check_even(const struct facts *facts, struct finding *f)
         !outlook_weakness(facts, weakness, sizeof(weakness)))
         return false;
     SAY(f->what, "There are %" PRIu32 " nodes and no arbiter. %s", count, weakness);
-    SAY(f->remedy, "Add an arbiter on another machine: corosync-qdevice(8) says how.");
+    SAY(f->remedy, "Add an arbiter on another machine: see invite and join in quorate(8).");
     return true;
 }
 

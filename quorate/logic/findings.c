@@ -88,7 +88,7 @@ static bool check_no_reserve(const struct facts *facts, struct finding *f)
         SAY(f->remedy, "Run corosync-quorumtool to see which votes count, and corosync-qdevice-tool -s -v to "
                        "see whether this node has the arbiter's vote.");
     else
-        SAY(f->remedy, "Add a node, or an arbiter on another machine: corosync-qdevice(8) says how.");
+        SAY(f->remedy, "Add a node, or an arbiter on another machine: see invite and join in quorate(8).");
     return true;
 }
 

@@ -19,26 +19,48 @@ def follow(machine, commands):
     return machine.play(commands.replace("apt install", "apt install -y -o Dpkg::Options::=--force-confdef"))
 
 
+def service_history(nodes):
+    """What changes if a daemon restarts, or the resource is stopped or moved."""
+    return [node.run("systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/resource-agents/Dummy-service.state")[1]
+            for node in nodes]
+
+
+def start_service(nodes):
+    nodes[0].play("crm_attribute -n stonith-enabled -v false && cibadmin -C -o resources -X "
+                  """'<primitive id="service" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="a">"""
+                  """<nvpair id="b" name="state" value="/run/resource-agents/Dummy-service.state"/></instance_attributes></primitive>'""")
+    holds("a resource runs", lambda: "is running on" in nodes[0].run("crm_resource -r service --locate")[1],
+          lambda: nodes[0].run("crm_mon -1")[1])
+
+
+def join(readme, nodes, codes):
+    for node, code in zip(nodes, codes):
+        text = follow(node, readme["sh", "join"].replace("sudo quorate", f"echo {code} | sudo quorate --yes"))
+    check(text.endswith("The cluster has 3 of 3 votes.\n"), "the last node counts the votes", text)
+    wait_three_votes(nodes, "after joining")
+
+
 def install(readme, machines):
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     for machine in machines.values():
         for package in PACKAGES.glob("*.deb"):
             shutil.copy(package, machine.tree / "root")
+    holds("Pacemaker runs", lambda: "Current DC: n" in nodes[0].run("crm_mon -1")[1], lambda: nodes[0].run("crm_mon -1")[1])
+    start_service(nodes)
+    before = service_history(nodes)
     codes = re.findall(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", follow(arbiter, readme["sh", "arbiter"]))
     check(len(codes) == len(nodes), "a code for each node", codes)
-    for node, code in zip(nodes, codes):
-        follow(node, readme["sh", "join"].replace("sudo corosync-", f"echo {code} | sudo corosync-"))
+    join(readme, nodes, codes)
     for node in nodes:
-        path = node.tree / "etc/corosync/corosync.conf"
-        path.write_text(re.sub(r"^quorum \{.*?^\}\n", lambda _: readme["conf", ""], path.read_text(), flags=re.M | re.S))
-    # A person is slower than the restart of the second core.
-    for node in reversed(nodes):
-        holds(f"{node.name} is in a ring of two", lambda: re.search(r"^Nodes:\s+2$", node.run("corosync-quorumtool -s")[1], re.M),  # pylint: disable=cell-var-from-loop
-              lambda: node.run("corosync-quorumtool -s")[1])  # pylint: disable=cell-var-from-loop
-    follow(nodes[0], readme["sh", "reload"])
+        text = follow(node, readme["sh", "leave"].replace("sudo quorate", "sudo quorate --yes"))
+    check(text.endswith("The cluster has 2 of 2 votes.\n"), "after leaving there are two votes", text)
+    join(readme, nodes, ["none", "none"])
+    arbiter.play("quorate backup /tmp/arbiter.tar.gz && quorate restore /tmp/arbiter.tar.gz --replace")
+    wait_three_votes(nodes, "with a restored arbiter")
+    check(service_history(nodes) == before, "the resource, corosync and Pacemaker ran throughout", (before, service_history(nodes)))
     for node in nodes:
-        follow(node, readme["sh", "start"])
-    wait_three_votes(nodes, "after the installation")
+        follow(node, readme["sh", "core"])
+        wait_three_votes(nodes, f"with our core on {node.name}")
 
 
 def look(readme, machines):

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Replaces systemctl on a lab's host, where no systemd runs: mounted over /usr/bin/systemctl by pcs_trial.py.
+"""Replaces systemctl on a lab's host, where no systemd runs: mount it over /usr/bin/systemctl.
 
-Supports what pcs uses, with the machine's own unit files and those in /run/systemd/system: start, stop, kill, enable, disable, is-active,
+Supports what pcs uses, with the machine's own unit files and those in /run/systemd/system: start, stop, restart, kill, enable, disable, is-active,
 is-enabled, list-unit-files. In a unit it evaluates ExecStart, ExecStop, EnvironmentFile, Type=notify (start returns when the daemon says
 that it is ready), User, RuntimeDirectory and Requires, the last both ways. Enabled and running units are recorded under /run/units.
 """
@@ -147,6 +147,9 @@ def main(verb, *names):
     for unit in map(Unit, names):
         marker = STATE / f"{unit.name}.enabled"
         if verb == "start":
+            unit.start()
+        elif verb == "restart":
+            unit.stop()
             unit.start()
         elif verb == "stop":
             unit.stop()

@@ -18,10 +18,10 @@ import pathlib
 
 EITHER_DEVICE = ("arbiter.restarts", "arbiter.chaos", "arbiter.partitions", "quorate.doctor", "quorate.doctor_networks",
                  "arbiter.failures", "arbiter.hung", "arbiter.killpoints", "quorate.monitoring", "arbiter.tools",
-                 "arbiter.transport", "quorate.vanished", "quorate.events", "quorate.remedies")
+                 "arbiter.transport", "quorate.vanished", "quorate.events", "quorate.remedies", "quorate.setup")
 EITHER_CORE = ("arbiter.restarts", "arbiter.partitions", "device.partitions", "device.lost", "device.processes", "device.stopped",
                "quorate.doctor", "quorate.doctor_networks", "arbiter.failures", "arbiter.hung", "device.outages", "quorate.events",
-               "quorate.remedies")
+               "quorate.remedies", "quorate.setup")
 
 
 @dataclasses.dataclass(frozen=True)

@@ -15,3 +15,6 @@ tests_unit_quorate_test_findings_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCK
 
 UNIT_TESTS += tests/unit/quorate/test_outlook
 tests_unit_quorate_test_outlook_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/quorate/test_setup
+tests_unit_quorate_test_setup_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Adds or removes the device on this node, in step with the same command on the other nodes
+ * (quorate/logic/rollout.h). The barriers are CPG groups, so the nodes need nothing but their ring.
+ */
+#ifndef QUORATE_QUORATE_SETUP_CLUSTER_H
+#define QUORATE_QUORATE_SETUP_CLUSTER_H
+
+#include "quorate/logic/conf_edit.h"
+
+struct cluster_change {
+    struct conf_wish wish;
+    bool has_new_certificate; /* then a running device is restarted */
+    bool is_patient;          /* wait a day for the other nodes, instead of seconds */
+    uint64_t timeout_ms;      /* for an answer from a daemon */
+};
+
+/*
+ * Blocks, and reports each step on standard output. The last line says how many votes the cluster has.
+ * Q_ERR_AGAIN: other nodes have not got that far, and `why` names them.
+ */
+enum q_err cluster_change(const struct cluster_change *change, struct q_failure *why);
+
+#endif

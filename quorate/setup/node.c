@@ -1,0 +1,237 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `quorate join` and `quorate leave`, up to the point at which the cluster is changed (cluster.c). */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "certs/enrol/join.h"
+#include "certs/tools/probe.h"
+#include "common/os/event_log.h"
+#include "common/os/options.h"
+#include "quorate/gather/gather.h"
+#include "quorate/setup/cluster.h"
+#include "quorate/setup/conf_file.h"
+#include "quorate/setup/setup.h"
+
+#define RUN_DIR EVENT_LOG_DIRECTORY
+#define LOCK_FILE RUN_DIR "/setup.lock"
+#define LOG_FILE RUN_DIR "/setup.log"
+
+/* ---- before anything is changed ---- */
+
+static enum q_err check_node(const struct facts *facts, struct q_failure *why)
+{
+    if (facts == NULL)
+        return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask corosync.");
+    if (geteuid() != 0)
+        return q_fail(why, Q_ERR_ACCESS, "Run this command with sudo.");
+    if (facts->core.state != SOURCE_ANSWERS)
+        return q_fail(why, Q_ERR_IO, "corosync must be running on this node. Run quorate doctor.");
+    if (facts->core.running.value[CONF_CLUSTER_NAME][0] == '\0')
+        return q_fail(why, Q_ERR_INVALID,
+                      "The cluster needs a name: set totem.cluster_name in corosync.conf.");
+    return Q_OK;
+}
+
+static void print_buffer(FILE *file, const struct q_buf *text)
+{
+    if (text->size > 0)
+        fwrite(q_buf_bytes(text), 1, text->size, file);
+}
+
+static enum q_err explain_refusal(const char *path, const struct conf_wish *wish, const struct facts *facts,
+                                  struct q_failure *why)
+{
+    struct q_buf section = {0};
+    uint32_t node_count = 0;
+
+    fprintf(stderr, "Cannot edit %s. %s\n", path, why->text);
+    if (wish->host == NULL)
+        return q_fail(
+            why, Q_ERR_INVALID,
+            "Nothing was changed. Fix that, or remove the device section by hand on every node, stop "
+            "corosync-qdevice, and run corosync-cfgtool -R.");
+    for (uint32_t i = 0; i < facts->core.node_count; i++)
+        node_count += facts->core.nodes[i].is_configured;
+    conf_edit_section(wish, node_count, &section);
+    fprintf(stderr,
+            "\nTo do it by hand, put this into the quorum section on every node, remove two_node, and "
+            "run\ncorosync-cfgtool -R:\n\n");
+    print_buffer(stderr, &section);
+    q_buf_fini(&section);
+    return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
+}
+
+static enum q_err ask(struct q_failure *why)
+{
+    char answer[16];
+
+    if (isatty(STDIN_FILENO) != 1)
+        return q_fail(why, Q_ERR_INVALID, "Nothing was changed. Without a terminal, confirm with --yes.");
+    fputs("Continue? [y/N] ", stderr);
+    if (fgets(answer, sizeof(answer), stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y'))
+        return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
+    return Q_OK;
+}
+
+/* Shows the change to corosync.conf, and has it confirmed. */
+static enum q_err propose(const struct setup_options *options, const struct conf_wish *wish,
+                          const struct facts *facts, struct q_failure *why)
+{
+    const char *path = conf_file_is_shared() ? CONF_FILE_SHARED : CONF_FILE_OWN;
+    struct conf_edit edit;
+    enum q_err err = conf_file_plan(path, wish, &edit, why);
+
+    if (err == Q_ERR_INVALID)
+        err = explain_refusal(path, wish, facts, why);
+    if (err == Q_ERR_BUSY)
+        strcat(why->text, " To move to the new one, add --replace.");
+    if (err == Q_OK && edit.changes.size == 0)
+        printf("%s needs no change.\n", path);
+    if (err == Q_OK && edit.changes.size > 0) {
+        printf("When this command has been run on every node, %s changes:\n\n", path);
+        print_buffer(stdout, &edit.changes);
+        printf("\nThen corosync reloads it, and corosync-qdevice is %s. Services keep running.\n",
+               wish->host != NULL ? "enabled and started" : "stopped and disabled");
+        err = options->yes || options->dry_run ? Q_OK : ask(why);
+    }
+    conf_edit_fini(&edit);
+    return err;
+}
+
+/* ---- the certificate ---- */
+
+/* Asks for a code unless the arbiter already accepts this node. */
+static enum q_err enrol(const struct facts *facts, struct cluster_change *change, struct q_failure *why)
+{
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+    const char *cluster = facts->core.running.value[CONF_CLUSTER_NAME];
+    char code[JOIN_TYPED_SIZE], certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
+    struct certs_place place;
+    const struct probe_wish probe = {
+        .place = &place, .cluster_name = cluster, .host = change->wish.host, .port = change->wish.port};
+    const struct join_params params = {
+        .place = &place,
+        .code = code,
+        .host = change->wish.host,
+        .port = change->wish.port,
+        .cluster = cluster,
+        .node = own != NULL && certs_node_name_problem(own->name) == NULL ? own->name : NULL,
+        .replace = change->wish.replace};
+    struct probe_result result = {.step = PROBE_HANDSHAKE};
+    enum q_err err;
+
+    certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
+    if (facts->certificate.known && probe_arbiter(&probe, &result, why) == Q_OK)
+        return Q_OK;
+    if (result.step < PROBE_HANDSHAKE) /* a new certificate would not help */
+        return Q_ERR_IO;
+    if (!join_read_code(code))
+        return q_fail(why, Q_ERR_INVALID, "This node needs a code from quorate invite, on standard input.");
+    err = join_cluster(&params, certified, why);
+    explicit_bzero(code, sizeof(code));
+    change->has_new_certificate = true;
+    return err == Q_OK ? probe_arbiter(&probe, &result, why) : err;
+}
+
+/* ---- waiting for the other nodes ---- */
+
+/* Ends an earlier command that is still waiting, since the newest wish counts. Returns the lock, or -1. */
+static int take_over(void)
+{
+    const struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    struct flock holder = lock;
+    int fd;
+
+    (void)mkdir(RUN_DIR, 0755);
+    fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    if (fcntl(fd, F_GETLK, &holder) == 0 && holder.l_type != F_UNLCK && holder.l_pid > 0)
+        kill(holder.l_pid, SIGTERM);
+    return fcntl(fd, F_SETLKW, &lock) == 0 ? fd : -1;
+}
+
+/* Runs the same command with --wait, in the background. */
+static enum q_err detach(const struct cluster_change *change, struct q_failure *why)
+{
+    const struct conf_wish *wish = &change->wish;
+    const char *argv[9] = {"quorate", wish->host != NULL ? "join" : "leave", "--yes", "--wait",
+                           options_keep("--timeout=%.3f", (double)change->timeout_ms / 1000)};
+    posix_spawn_file_actions_t actions;
+    posix_spawnattr_t attributes;
+    pid_t pid;
+
+    if (wish->host != NULL) {
+        argv[5] = wish->host;
+        argv[6] = options_keep("--port=%u", (unsigned)wish->port);
+        argv[7] = wish->replace ? "--replace" : NULL;
+    }
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, LOG_FILE,
+                                     O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, 0600);
+    posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO);
+    errno =
+        posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, (char *const *)(uintptr_t)argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    posix_spawnattr_destroy(&attributes);
+    if (errno != 0)
+        return q_fail(why, Q_ERR_IO, "Cannot wait in the background: %s. Add --wait.", strerror(errno));
+    printf("This node finishes by itself within a day, and logs to " LOG_FILE ".\n");
+    printf("%s Run the same command there.\n", why->text);
+    return Q_OK;
+}
+
+static enum q_err carry_out(const struct cluster_change *change, struct q_failure *why)
+{
+    int lock = take_over();
+    enum q_err err;
+
+    if (lock < 0)
+        return q_fail(why, Q_ERR_IO, "Cannot lock " LOCK_FILE ": %s.", strerror(errno));
+    err = cluster_change(change, why);
+    close(lock);
+    if (err == Q_ERR_AGAIN && change->is_patient)
+        strcat(why->text, " Giving up after a day: run this command again on every node.");
+    return err == Q_ERR_AGAIN && !change->is_patient ? detach(change, why) : err;
+}
+
+/* ---- the commands ---- */
+
+static enum q_err change_node(const struct setup_options *options, const char *host, struct q_failure *why)
+{
+    const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
+    struct cluster_change change = {
+        .wish = {.host = host,
+                 .port = options->port != 0 ? (uint16_t)options->port : CONF_EDIT_PORT_DEFAULT,
+                 .replace = options->replace},
+        .is_patient = options->wait,
+        .timeout_ms = options->timeout_ms};
+    enum q_err err = check_node(facts, why);
+
+    setvbuf(stdout, NULL, _IOLBF, 0); /* other programs write in between */
+    if (err == Q_OK)
+        err = propose(options, &change.wish, facts, why);
+    if (err == Q_OK && !options->dry_run && host != NULL)
+        err = enrol(facts, &change, why);
+    gather_free(facts);
+    return err == Q_OK && !options->dry_run ? carry_out(&change, why) : err;
+}
+
+enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why)
+{
+    if (!conf_edit_is_host(host))
+        return q_fail(why, Q_ERR_INVALID, "The arbiter must be given as a host name or an IP address.");
+    return change_node(options, host, why);
+}
+
+enum q_err setup_leave(const struct setup_options *options, struct q_failure *why)
+{
+    return change_node(options, NULL, why);
+}

@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* `quorate invite`, `join` and `leave`: what they check, ask and print. quorate(8) describes them. */
+#ifndef QUORATE_QUORATE_SETUP_SETUP_H
+#define QUORATE_QUORATE_SETUP_SETUP_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/base/err.h"
+
+struct setup_options {
+    const char *host; /* invite: how nodes reach this arbiter; NULL: guess */
+    uint32_t port;    /* 0: the default */
+    bool yes, dry_run, replace, wait;
+    uint32_t timeout_ms; /* for an answer from a daemon */
+};
+
+/* All of them block. With anything but Q_OK, `why` says what is wrong. */
+enum q_err setup_invite(const struct setup_options *options, const char *cluster, const char *const *nodes,
+                        size_t node_count, struct q_failure *why);
+enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why);
+enum q_err setup_leave(const struct setup_options *options, struct q_failure *why);
+
+#endif

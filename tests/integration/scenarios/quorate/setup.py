@@ -1,0 +1,284 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`quorate invite`, `join`, `leave`, `backup` and `restore` on running clusters. lab/systemctl.py stands in for systemd."""
+
+import os
+import pathlib
+import re
+import shlex
+
+from lab import doctor
+from lab.certs_by_hand import run
+from lab.cluster import program
+from lab.wait import check, check_equal, now_ns, wait_for
+
+from .. import scenario
+
+_SYSTEMCTL = pathlib.Path(doctor.__file__).with_name("systemctl.py")
+_LINE = re.compile(r"^(\S+):  sudo quorate (join \S+)    code (\S+)$", re.M)
+_SHARED = "/etc/pve/corosync.conf"
+
+# Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
+_PMXCFS = f"""
+while sleep 0.2; do
+    cmp -s {_SHARED} /etc/corosync/corosync.conf && continue
+    cp {_SHARED} /etc/corosync/new && mv /etc/corosync/new /etc/corosync/corosync.conf && /usr/sbin/corosync-cfgtool -R
+done
+"""
+
+
+def _root(host, path):
+    return pathlib.Path(f"/proc/{host.pid}/root{path}")
+
+
+def _quorate(host, *words, stdin=None, status=0):
+    result = host.run([program("quorate/quorate", "ours"), "--timeout=20", *words], stdin=stdin, timeout_s=180)
+    check_equal(result.status, status, f"status of quorate {' '.join(words)} on {host.name}: {result}")
+    return result
+
+
+def _add_unit(host, name, flavour, *options):
+    _root(host, "/run/systemd/system").mkdir(parents=True, exist_ok=True)
+    _root(host, f"/run/systemd/system/{name}.service").write_text(
+        f"[Service]\nExecStart={program(name, flavour)} -f {' '.join(options)}\n", encoding="ascii")
+    run(host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
+    run(host, "/usr/bin/mount", "--bind", _SYSTEMCTL, "/usr/bin/systemctl")
+
+
+def _unit_is(node, verb):
+    return node.host.run(["/usr/bin/systemctl", verb, "corosync-qdevice"]).status == 0
+
+
+def _conf(node):
+    return node.host.path("etc", "corosync.conf").read_text()
+
+
+def _votes(node):
+    shown = node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
+    return tuple(int(re.search(rf"^{name} votes: +(\d+)", shown, re.M)[1]) for name in ("Total", "Expected"))
+
+
+def _wait_votes(nodes, votes):
+    wait_for(f"{votes} of {votes} votes", lambda: all(_votes(node) == (votes, votes) for node in nodes), 60)
+
+
+def _fresh_certificates(lab, arbiter):
+    run(arbiter.host, "/usr/bin/rm", "-rf", "/etc/corosync/qnetd", "/var/lib/corosync-qnetd", "/run/corosync-qnetd/state")
+    run(arbiter.host, program("corosync-qnetd-certutil", "ours"), "-i")
+    lab.note("the arbiter has a new CA")
+
+
+def _without_arbiter(lab, **config):
+    """A running cluster that knows nothing of the running arbiter."""
+    arbiter = lab.arbiter(start=False)
+    _fresh_certificates(lab, arbiter)
+    arbiter.start()
+    cluster = lab.cluster(device=False, start=False, **config)
+    for node in cluster.nodes.values():
+        _add_unit(node.host, "corosync-qdevice", lab.device_flavour)
+    return arbiter, cluster, list(cluster.nodes.values())
+
+
+def _start(cluster):
+    cluster.start()
+    cluster.wait_all()
+    return now_ns()
+
+
+def _invite(arbiter, nodes):
+    """For each node, the words of its command and its code."""
+    result = _quorate(arbiter.host, "invite", "alpha", *(f"n{node.id}" for node in nodes), f"--host={arbiter.address}")
+    lines = _LINE.findall(result.out)
+    check_equal([name for name, _, _ in lines], [f"n{node.id}" for node in nodes], f"one line for each node: {result}")
+    check_equal(len(result.out.splitlines()), len(nodes), "nothing else on standard output")
+    return [(shlex.split(command), code + "\n") for _, command, code in lines]
+
+
+def _in_turn(nodes, commands, votes):
+    """Each node but the last says whom it waits for; the last one counts the votes."""
+    for index, (node, (words, stdin)) in enumerate(zip(nodes, commands)):
+        last_line = _quorate(node.host, *words, "--yes", stdin=stdin).out.splitlines()[-1]
+        later = ", ".join(f"n{other.id}" for other in nodes[index + 1:])
+        if later:
+            check(re.match(rf"Waiting for (n\d, )*{later}\.", last_line), f"n{node.id} waits for {later}: {last_line}")
+        elif not last_line.startswith("Waiting"):  # on a busy machine, a background command may start too late
+            check_equal(last_line, f"The cluster has {votes} of {votes} votes.", "the last line")
+    _wait_votes(nodes, votes)
+
+
+def _join(arbiter, nodes, votes, *options):
+    _in_turn(nodes, [([*words, *options], code) for words, code in _invite(arbiter, nodes)], votes)
+
+
+def _leave(nodes):
+    _in_turn(nodes, [(["leave"], None)] * len(nodes), len(nodes))
+
+
+def _waiters(node):
+    """Processes of the host that run `quorate ... --wait`."""
+    own = os.readlink(f"/proc/{node.host.pid}/ns/net")
+    found = []
+    for path in pathlib.Path("/proc").glob("[0-9]*"):
+        try:
+            if os.readlink(path / "ns/net") == own and b"\0--wait\0" in (path / "cmdline").read_bytes():
+                found.append(int(path.name))
+        except OSError:
+            pass
+    return found
+
+
+@scenario(ours_only=True)
+def setup_two_nodes(lab):
+    """One command on the arbiter and one on each node give a two_node cluster its third vote. Repeating them changes nothing. Leaving
+    brings the old file back. Quorum is never lost."""
+    arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
+    since_ns, before = _start(cluster), _conf(nodes[0])
+    _join(arbiter, nodes, 3)
+    for node in nodes:
+        check(_unit_is(node, "is-enabled"), "the device starts at boot")
+        check_equal([path.read_text() for path in node.host.path("etc").glob("corosync.conf.*")], [before], "one backup")
+        again = _quorate(node.host, "join", arbiter.address).out
+        check(again.endswith("The cluster has 3 of 3 votes.\n") and "needs no change" in again, f"nothing is left to do: {again}")
+    wait_for("the background commands to end", lambda: not any(map(_waiters, nodes)), 30)
+    _leave(nodes)
+    for node in nodes:
+        check_equal(_conf(node), before, "the file after leaving")
+        check(not _unit_is(node, "is-enabled") and not _unit_is(node, "is-active"), "the device is disabled and stopped")
+    nodes[1].kill_corosync()
+    cluster.wait_quorate([1], members=[1])
+    cluster.check_quorate_since([1], since_ns)
+
+
+@scenario(ours_only=True)
+def setup_three_nodes(lab):
+    """An odd number of nodes gets lms, and keeps quorum while it joins and leaves."""
+    arbiter, cluster, nodes = _without_arbiter(lab, nodes=3)
+    since_ns = _start(cluster)
+    _join(arbiter, nodes, 5)
+    check("algorithm: lms" in _conf(nodes[0]), "lms")
+    _leave(nodes)
+    cluster.check_quorate_since([1, 2, 3], since_ns)
+
+
+@scenario(ours_only=True)
+def setup_shared_file(lab):
+    """On Proxmox, the shared file is edited once, with config_version raised, and only when every node is ready."""
+    arbiter, cluster, nodes = _without_arbiter(lab, totem={"config_version": 7})
+    shared = lab.scratch / "pve"
+    shared.mkdir()
+    (shared / "corosync.conf").write_text(_conf(nodes[0]), encoding="ascii")
+    since_ns, before = _start(cluster), _conf(nodes[0])
+    for node in nodes:
+        doctor.own_etc(node)
+        run(node.host, "/usr/bin/mount", "--mkdir", "--bind", shared, "/etc/pve")
+        node.host.start(["/usr/bin/sh", "-c", _PMXCFS], log="pmxcfs")
+    commands = _invite(arbiter, nodes)
+    _quorate(nodes[1].host, *commands[1][0], "--yes", stdin=commands[1][1])
+    check_equal((shared / "corosync.conf").read_text(), before, "the file while n1 is not ready")
+    _quorate(nodes[0].host, *commands[0][0], "--yes", stdin=commands[0][1])
+    _wait_votes(nodes, 3)
+    check("config_version: 8\n" in _conf(nodes[1]), f"the version is raised once: {_conf(nodes[1])}")
+    _leave(nodes)
+    check_equal((shared / "corosync.conf").read_text(), before.replace("config_version: 7", "config_version: 9"), "after leaving")
+    cluster.check_quorate_since([1, 2], since_ns)
+
+
+@scenario(ours_only=True)
+def setup_refusals(lab):
+    """Without confirmation, with a wrong code, or with a file that is in doubt, nothing changes. Nodes that name different arbiters
+    do not meet. `leave` cancels a join that is waiting."""
+    arbiter, cluster, (first, second) = _without_arbiter(lab, quorum={"two_node": 1})
+    _start(cluster)
+    before = _conf(first)
+    (words, code), (_, other_code) = _invite(arbiter, [first, second])
+    shown = _quorate(first.host, *words, "--dry-run").out
+    check(re.search(r"^- +two_node: 1$", shown, re.M) and re.search(r"^\+ +algorithm: ffsplit$", shown, re.M), f"the change: {shown}")
+    check("--yes" in _quorate(first.host, *words, stdin=code, status=3).err, "a script must confirm")
+    check("code" in _quorate(first.host, *words, "--yes", status=3).err, "a code is needed")
+    _quorate(first.host, *words, "--yes", stdin="AAAAA-AAAAA\n", status=3)
+    first.host.path("etc", "corosync.conf").write_text(before + "quorum {\n}\n", encoding="ascii")
+    refusal = _quorate(first.host, *words, "--yes", stdin=code, status=3).err
+    check("second \"quorum\"" in refusal and f"host: {arbiter.address}" in refusal, f"the reason, and the section to paste: {refusal}")
+    first.host.path("etc", "corosync.conf").write_text(before, encoding="ascii")
+
+    _quorate(first.host, *words, "--yes", stdin=code)
+    with second.host.hosts_file.open("a") as hosts:
+        hosts.write(f"{arbiter.address} other.example\n")
+    check("Waiting for n1." in _quorate(second.host, "join", "other.example", "--yes", stdin=other_code).out, "n2 waits")
+    for node in (first, second):
+        wait_for("the background command", lambda node=node: _root(node.host, "/run/quorate/setup.log").read_text(), 30)
+        wait_for("it to be cancelled", lambda node=node: _quorate(node.host, "leave") and not _waiters(node), 30)
+        check(_conf(node) == before and not _unit_is(node, "is-enabled"), "nothing has changed")
+        check(not list(node.host.path("etc").glob("corosync.conf.*")), "there is no backup either")
+
+
+@scenario(ours_only=True)
+def setup_interrupted(lab):
+    """n1 is killed after it has edited its file, and restarts with it; n2 has not edited its own. Repeating the command finishes."""
+    arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
+    first, second = nodes
+    _start(cluster)
+    (words, code), (_, other_code) = _invite(arbiter, nodes)
+    unit = _root(second.host, "/run/systemd/system/corosync-qdevice.service")
+    text = unit.read_text()
+    unit.unlink()
+    _quorate(first.host, *words, "--yes", stdin=code)
+    result = _quorate(second.host, *words, "--yes", "--wait", stdin=other_code, status=3)
+    check("systemctl enable" in result.err, f"n2 says what has failed: {result}")
+    # n1 edits its file only if it has looked while n2 was there.
+    wait_for("n1 to edit its file", lambda: "device {" in _conf(first) or
+             _quorate(second.host, *words, "--yes", "--wait", status=3) is None, 60)
+    check("device {" not in _conf(second) and _votes(first) == (2, 2), "there was no reload")
+    for pid in _waiters(first):
+        os.kill(pid, 9)
+    first.stop_corosync()
+    first.start_corosync()
+    cluster.wait_all()
+    unit.write_text(text, encoding="ascii")
+    for node in nodes:
+        _quorate(node.host, *words, "--yes")
+    _wait_votes(nodes, 3)
+
+
+@scenario(ours_only=True)
+def setup_backup_and_replace(lab):
+    """Nodes return untouched to an arbiter that was restored from a backup, which has no record of any grant. Without a backup, they
+    move to a new arbiter with --replace."""
+    arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
+    host, backup = arbiter.host, "/var/log/backup.tar.gz"
+    since_ns = _start(cluster)
+    _join(arbiter, nodes, 3)
+    if lab.device_flavour == "ours":
+        wait_for("the agreement", lambda: list(host.path("lib", "corosync-qnetd").glob("agreement-*")), 30)
+    (words, unused_code), = _invite(arbiter, nodes[:1])
+    _quorate(host, "backup", backup)
+    check_equal(host.path("log", "backup.tar.gz").stat().st_mode & 0o777, 0o600, "mode of the backup")
+    check("exists" in _quorate(host, "backup", backup, status=3).err, "a backup is not overwritten")
+
+    arbiter.stop()
+    _fresh_certificates(lab, arbiter)
+    arbiter.start()
+    run(host, "/usr/bin/mount", "--bind", "/usr/bin/false", "/usr/bin/systemctl")
+    check("--replace" in _quorate(host, "restore", backup, status=3).err, "nothing is overwritten silently")
+    check("not a backup" in _quorate(host, "restore", _other_archive(host), "--replace", status=3).err, "only a backup is restored")
+    check("is running" in _quorate(host, "restore", backup, "--replace", status=3).err, "a running arbiter is left alone")
+    arbiter.stop()
+    _quorate(host, "restore", backup, "--replace")
+    check(not _root(host, "/run/corosync-qnetd/state").exists() and not list(host.path("lib").glob("*/agreement-*")), "no records")
+    arbiter.start()
+    _wait_votes(nodes, 3)
+    run(nodes[0].host, program("corosync-qdevice-net-certutil", "ours"), "--join", unused_code.strip(), "--host", arbiter.address)
+
+    arbiter.stop()
+    _fresh_certificates(lab, arbiter)
+    arbiter.start()
+    commands = _invite(arbiter, nodes)
+    check("--replace" in _quorate(nodes[0].host, *words, stdin=commands[0][1], status=3).err, "another arbiter needs --replace")
+    for node, (words, code) in zip(nodes, commands):
+        _quorate(node.host, *words, "--replace", stdin=code)
+    _wait_votes(nodes, 3)
+    cluster.check_quorate_since([1, 2], since_ns)
+
+
+def _other_archive(host):
+    run(host, "/usr/bin/tar", "-czf", "/var/log/other.tar.gz", "-C", "/", "etc/hosts")
+    return "/var/log/other.tar.gz"
