@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/base/array.h"
@@ -253,7 +254,7 @@ static void on_kill(const struct cfg *cfg, const struct service_event *event, st
 {
     const uint8_t *bytes = event->u.delivered.bytes;
     enum totem_order order = event->u.delivered.order;
-    char reason[KILL_REASON_SIZE + 1];
+    char reason[KILL_REASON_SIZE + 1], sentence[KILL_REASON_SIZE + 256];
     size_t length;
 
     if (event->u.delivered.size < KILL_SIZE || totem_get_u32(bytes + KILL_NODE, order) != cfg->node_id)
@@ -261,7 +262,15 @@ static void on_kill(const struct cfg *cfg, const struct service_event *event, st
     length = totem_get_u16(bytes + KILL_REASON_LENGTH, order);
     printable(reason, bytes + KILL_REASON, length < KILL_REASON_SIZE ? length : KILL_REASON_SIZE);
     outbox_note(out, SERVICE_CFG, LOG_NOTICE, "Killed by node %u : %s", event->u.delivered.sender, reason);
-    outbox_task(out, OUTBOX_DIE, 0, reason);
+    if (strcmp(reason, "dlm_controld") == 0) /* it gives only its name */
+        snprintf(sentence, sizeof(sentence),
+                 "Exiting because dlm_controld on node %u asked for it: this node's locks can no longer be "
+                 "trusted, for example after a network partition. Fence or reboot this node.",
+                 event->u.delivered.sender);
+    else
+        snprintf(sentence, sizeof(sentence), "Exiting because a program on node %u asked for it: %s",
+                 event->u.delivered.sender, reason);
+    outbox_task(out, OUTBOX_DIE, 0, sentence);
 }
 
 /* ---- steps ---- */

@@ -294,7 +294,13 @@ static void a_member_is_killed(void **state)
     ipc_put_u32(bytes, 16, ME);
     deliver(1, bytes, 288);
     assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "Killed by node 1 : because");
-    assert_string_equal(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)), "because");
+    assert_string_equal(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)),
+                        "Exiting because a program on node 1 asked for it: because");
+    memcpy(bytes + 32, "dlm_controld", 13);
+    ipc_put_u16(bytes, 24, 13);
+    deliver(1, bytes, 288);
+    assert_non_null(
+        strstr(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)), "dlm_controld on node 1 asked"));
 }
 
 static void reasons_are_what_they_may_be(void **state)
@@ -318,10 +324,10 @@ static void reasons_are_what_they_may_be(void **state)
     totem_put_u16(bytes + 24, 5, TOTEM_BIG_ENDIAN);
     memcpy(bytes + 32, "a\n\x1b\xff+more", 9);
     driver_deliver(&driver, 3, TOTEM_BIG_ENDIAN, bytes, 288);
-    assert_string_equal(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)), "a???+");
+    assert_string_equal(out_text(&driver, out_item(&driver, OUTBOX_NOTE, 0)), "Killed by node 3 : a???+");
     memset(bytes + 24, 'x', 264);
     driver_deliver(&driver, 3, TOTEM_BIG_ENDIAN, bytes, 288);
-    assert_int_equal(strlen(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE))), 256);
+    assert_int_equal(strlen(strstr(out_text(&driver, out_task(&driver, 0, OUTBOX_DIE)), "xxx")), 256);
     for (size_t size = 0; size < 288; size++) {
         driver_deliver(&driver, 3, TOTEM_BIG_ENDIAN, bytes, size);
         assert_int_equal(driver.out.list.count, 0);
