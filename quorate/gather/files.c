@@ -87,6 +87,22 @@ static bool device_has_process(void)
     return find_line(status, "Name:\tcorosync-qdevic", line) && find_line(status, "VmSize:", line);
 }
 
+/* From the attributes of Pacemaker's nvpair. Its value is in seconds, unless it has a unit. */
+static int32_t read_duration_s(const char *attributes)
+{
+    const char *value = strstr(attributes, "value=\"");
+    char unit[8] = "";
+    int number;
+
+    if (value == NULL || sscanf(value, "value=\"%7d%7[a-z]", &number, unit) < 1)
+        return 0;
+    if (number < 0)
+        return -1;
+    if (strncmp(unit, "ms", 2) == 0)
+        return number / 1000;
+    return unit[0] == 'm' ? number * 60 : unit[0] == 's' || unit[0] == '\0' ? number : 0;
+}
+
 /* What relies on the cluster, and what everything relies on. */
 static void gather_neighbours(struct facts *facts)
 {
@@ -96,6 +112,8 @@ static void gather_neighbours(struct facts *facts)
     facts->without_fencing =
         find_line(Q_STATEDIR "/pacemaker/cib/cib.xml", "name=\"stonith-enabled\"", line) &&
         strstr(line, "value=\"false\"") != NULL;
+    if (find_line(Q_STATEDIR "/pacemaker/cib/cib.xml", "name=\"stonith-watchdog-timeout\"", line))
+        facts->fence_wait_s = read_duration_s(line);
     if (access(Q_RUNDIR "/sbd.pid", F_OK) == 0 &&
         find_line("/etc/default/sbd", "SBD_WATCHDOG_TIMEOUT=", line))
         facts->sbd_watchdog_s = (uint32_t)strtoul(line + strspn(line, "\"'"), NULL, 10);

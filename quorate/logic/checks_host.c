@@ -18,27 +18,70 @@ bool check_fencing(const struct facts *facts, struct finding *f)
     return true;
 }
 
-bool check_sbd(const struct facts *facts, struct finding *f)
+/* ---- SBD ---- */
+
+/* In a trial on emulated machines, sbd took about 4 s to act on a loss of quorum. */
+#define SBD_NOTICE_S 4
+#define SBD_MARGIN_S 3
+
+/*
+ * The loser of a partition shows its old quorum for up to sync_timeout if its device hangs. Then sbd has to
+ * notice, and the watchdog has to fire. Pacemaker's own rule, twice the watchdog timeout, is the minimum.
+ */
+uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s)
+{
+    uint32_t reset_s = sync_timeout_ms / 1000 + (sync_timeout_ms % 1000 != 0) + SBD_NOTICE_S + watchdog_s;
+
+    return reset_s + SBD_MARGIN_S > 2 * watchdog_s ? reset_s + SBD_MARGIN_S : 2 * watchdog_s;
+}
+
+static uint32_t sync_timeout_ms(const struct facts *facts)
 {
     const char *set = facts->core.running.value[CONF_DEVICE_SYNC_TIMEOUT];
-    unsigned long sync_ms = set[0] != '\0' ? strtoul(set, NULL, 10) : SYNC_TIMEOUT_MS;
 
-    if (facts->sbd_watchdog_s == 0 || !facts_device_is_configured(facts) ||
-        sync_ms < facts->sbd_watchdog_s * 1000UL)
+    return set[0] != '\0' ? (uint32_t)strtoul(set, NULL, 10) : SYNC_TIMEOUT_MS;
+}
+
+static bool uses_sbd(const struct facts *facts)
+{
+    return facts->sbd_watchdog_s > 0 && facts_device_is_configured(facts);
+}
+
+bool check_sbd(const struct facts *facts, struct finding *f)
+{
+    uint32_t sync_ms = sync_timeout_ms(facts), watchdog_s = sync_ms / 1000 + 1;
+
+    if (!uses_sbd(facts) || facts->sbd_watchdog_s >= watchdog_s)
         return false;
     SAY(f->what,
-        "SBD's watchdog may reset this node while corosync still waits for the arbiter: that takes up to %lu "
-        "ms, and "
-        "the watchdog fires after %" PRIu32 " s.",
+        "SBD's watchdog may reset this node while corosync still waits for the arbiter: that takes up to "
+        "%" PRIu32 " ms, and the watchdog fires after %" PRIu32 " s.",
         sync_ms, facts->sbd_watchdog_s);
     SAY(f->remedy,
-        "Set SBD_WATCHDOG_TIMEOUT=%lu in /etc/default/sbd on all nodes, and Pacemaker's "
-        "stonith-watchdog-timeout to "
-        "%lu. That takes effect when the cluster is next started. corosync-qnetd(8), section SBD, has "
-        "shorter times that fit together.",
-        sync_ms / 1000 + 1, 2 * (sync_ms / 1000 + 1));
+        "Set SBD_WATCHDOG_TIMEOUT=%" PRIu32 " in /etc/default/sbd on all nodes, and Pacemaker's "
+        "stonith-watchdog-timeout to %" PRIu32 ". That takes effect when the cluster is next started. "
+        "corosync-qnetd(8), section SBD, has shorter times that fit together.",
+        watchdog_s, sbd_fence_wait_s(sync_ms, watchdog_s));
     return true;
 }
+
+bool check_sbd_fence_wait(const struct facts *facts, struct finding *f)
+{
+    uint32_t needed_s = sbd_fence_wait_s(sync_timeout_ms(facts), facts->sbd_watchdog_s);
+    /* A negative value tells Pacemaker to take twice the watchdog timeout. */
+    uint32_t set_s = facts->fence_wait_s < 0 ? 2 * facts->sbd_watchdog_s : (uint32_t)facts->fence_wait_s;
+
+    if (!uses_sbd(facts) || set_s == 0 || set_s >= needed_s)
+        return false;
+    SAY(f->what,
+        "After a network partition, Pacemaker may start services before SBD has reset the other node.");
+    SAY(f->evidence, "It waits %" PRIu32 " s for that reset, and should wait %" PRIu32 " s.", set_s,
+        needed_s);
+    SAY(f->remedy, "Run crm_attribute -n stonith-watchdog-timeout -v %" PRIu32 ".", needed_s);
+    return true;
+}
+
+/* ---- this machine ---- */
 
 bool check_pauses(const struct facts *facts, struct finding *f)
 {

@@ -250,8 +250,9 @@ struct facts {
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
     bool without_fencing;          /* it is disabled in Pacemaker */
     uint32_t sbd_watchdog_s;       /* 0: SBD does not run */
-    bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
-    char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
+    int32_t fence_wait_s;       /* Pacemaker's stonith-watchdog-timeout, which may be negative; 0: not set */
+    bool clock_is_free;         /* the clock is not synchronised; known under systemd only */
+    char arbiter_interface[16]; /* by which this node sends to its arbiter; "": not known */
     const struct history *history; /* NULL: not known */
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* names of checks, as the administrator gave them */

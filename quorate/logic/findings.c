@@ -52,6 +52,7 @@ static const struct check {
     {"latency", check_latency, .severity = SEVERITY_WARNING},
     {"packet_size", check_packet_size, .severity = SEVERITY_WARNING},
     {"sbd_watchdog", check_sbd, .severity = SEVERITY_WARNING},
+    {"sbd_fence_wait", check_sbd_fence_wait, {"sbd_watchdog"}, .severity = SEVERITY_WARNING},
     {"clusters_split", check_clusters_split, .severity = SEVERITY_WARNING},
     {"clusters_partly", check_clusters_partly, .severity = SEVERITY_WARNING},
     {"arbiter_group", check_arbiter_group, .severity = SEVERITY_WARNING},
