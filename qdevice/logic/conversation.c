@@ -252,7 +252,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
                      "arbiters use the same etcd cluster and etcd_prefix");
         return;
     }
-    /* Another arbiter of the group may have served the cluster since INIT was sent (qnetd/logic/extended.c). */
+    /* Another arbiter of the group may have served the cluster since INIT (qnetd/logic/extended.c). */
     if (reply->group != 0 && a->told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
         vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
         link_drop(a, "it answered only after this node had stopped holding the vote alone");
