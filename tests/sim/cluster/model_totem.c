@@ -183,7 +183,7 @@ void model_totem_resumed(struct node *node, uint64_t since_ms)
         schedule_form(node, node->cluster->settings.consensus_ms);
         return;
     }
-    if (in_ring(node) && mask_count(node->members) > 1 && (long_pause || is_broken(node))) {
+    if (in_ring(node) && mask_count(node->members) > 1 && (long_pause || loses_token(node))) {
         enter_gather(node); /* the token timer has run out, or joins of the others lie in the socket */
     } else if (node->ring_state == RING_SYNC) {
         model_totem_check_barrier(node); /* the others may have passed it */

@@ -319,10 +319,9 @@ static void confirm_off(struct node *node)
     }
 }
 
-static void confirm_off_on_peer(struct node *node)
+static void confirm_off_on(struct node *peer, const struct node *node)
 {
     struct device_event event = {.type = DEVICE_EV_CONFIRM_OFF, .node_id = node->id};
-    struct node *peer = peer_of(node);
     uint64_t until_ms;
 
     if (!node->up && peer->rights.promised && !node_device_frozen(peer, &until_ms)) {
@@ -391,7 +390,7 @@ void scenario_pair_fault(struct sim_cluster *cluster, struct node *node)
         fault_power(node);
     } else {
         confirm_off(node->up ? peer_of(node) : node);
-        confirm_off_on_peer(node->up ? peer_of(node) : node);
+        confirm_off_on(node->up ? node : peer_of(node), node->up ? peer_of(node) : node);
     }
 }
 
@@ -473,22 +472,27 @@ static bool switch_off_for(struct node *node, struct node *absent)
     }
     node_crash(absent);
     confirm_off(absent);
-    confirm_off_on_peer(absent);
+    confirm_off_on(node, absent);
     return node->attended_ms == node->world->now_ms;
 }
 
+/* A promise also outlives a longer node list, until all nodes of that list have been in one ring. */
 static bool attend_promise(struct node *node)
 {
-    struct node *peer;
+    struct sim_cluster *cluster = node->cluster;
+    bool is_pair = mask_count(cluster->config) == 2, waits = false;
 
-    if (!node->rights.promised || is_absent(node) || mask_count(node->cluster->config) != 2) {
-        return false;
+    for (unsigned i = 0; i < cluster->node_count && node->rights.promised && !is_absent(node); i++) {
+        struct node *other = &cluster->nodes[i];
+
+        if ((node_responds(other) && other->color == node->color) || (is_pair && other != peer_of(node))) {
+            continue;
+        }
+        if (!is_pair || is_absent(other) || other->rights.promised) {
+            waits = switch_off_for(node, other) || waits;
+        }
     }
-    peer = peer_of(node);
-    if (node_responds(peer) && peer->color == node->color) {
-        return false;
-    }
-    return (is_absent(peer) || peer->rights.promised) && switch_off_for(node, peer);
+    return waits;
 }
 
 static bool attend_refusal(struct node *node)
