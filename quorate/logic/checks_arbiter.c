@@ -23,8 +23,8 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
         SAY(f->remedy,
             "Look at the load of this machine with top. If it is low, run systemctl restart corosync-qnetd.");
     } else {
-        SAY(f->what, "This host has an arbiter's certificates, but corosync-qnetd is not running: its "
-                     "clusters have no third vote.");
+        SAY(f->what, "corosync-qnetd is not running on this host, so its clusters have no third vote. "
+                     "Services keep running in those whose nodes all see each other.");
         SAY(f->remedy, "Run systemctl enable --now corosync-qnetd. If it does not stay up, journalctl -u "
                        "corosync-qnetd -n 30 shows why.");
     }

@@ -66,7 +66,8 @@ bool check_core(const struct facts *facts, struct finding *f)
     case SOURCE_ANSWERS:
         return false;
     case SOURCE_ABSENT:
-        SAY(f->what, "corosync is not running on this node, so the node is not part of its cluster.");
+        SAY(f->what, "corosync is not running on this node, so services cannot run here. Only another node "
+                     "can tell whether they run elsewhere.");
         SAY(f->remedy,
             "Run systemctl start corosync. If it does not stay up, journalctl -u corosync -n 30 shows why.");
         return true;
@@ -254,6 +255,13 @@ bool check_missing(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "%s %s missing: this node does not hear %s.", names, count == 1 ? "is" : "are",
         count == 1 ? "it" : "them");
+    if (vote_tells_of_split(&facts->core, facts->device.why)) {
+        SAY(f->remedy,
+            "Fix the network between this node and %s, which the arbiter could still reach when the "
+            "cluster split. By default, corosync uses UDP port 5405.",
+            names);
+        return true;
+    }
     SAY(f->remedy,
         "Check that %s %s switched on, and run quorate doctor there. If corosync runs there, fix "
         "the network between the nodes (by default, corosync uses UDP port 5405).",

@@ -55,7 +55,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
 
     if (core->state == SOURCE_ABSENT) {
         headline->state = HEADLINE_DOWN;
-        SAY(headline->text, "This node is not in a cluster");
+        SAY(headline->text, "corosync is stopped on this node");
     } else if (core->state != SOURCE_ANSWERS || !core->counts_votes) {
         headline->state = HEADLINE_UNKNOWN;
         SAY(headline->text, "It is unknown whether this node has quorum");

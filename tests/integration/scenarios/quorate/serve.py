@@ -367,7 +367,9 @@ def page_states(lab):
         _look(browser, second, "node-split-loser", ("bad", "n2 has no quorum"), "told", loser,
               ["told", "Services probably run there", "n1 told: has vote"])
         browser.wait("the loss on the timeline", "document.querySelector('.track .bad') !== null")
-        _look(browser, first, "node-split-winner", ("warn", "has quorum"), "good", winner, missing)
+        _look(browser, first, "node-split-winner", ("warn", "has quorum"), "good", winner,
+              ["unknown", "Was running when the cluster split", missing[2]])
+        check("Fix the network between this node and n2" in browser.text(), f"the remedy: {browser.text()}")
         _look(browser, third, "arbiter-split", ("warn", "alpha is split"), "good", holds + winner[2:],
               ["bad", "Services should have stopped", "n2 bad: no vote"])
         cluster.heal()
