@@ -273,6 +273,19 @@ def _revive(cluster):
             node.start_device_alone()
 
 
+def _gets_vote(node, row):
+    """With the lms algorithms, upstream's arbiter refuses the node that reports a merged ring first, and never revises that
+    (docs/defects.md U12). The device has to ask again."""
+    config = node.cluster.config
+    if "(cast vote)" in node.device_tool("-s", "-v").out:
+        return True
+    if row.cast[2] == _UP and config.algorithm != "ffsplit" and node.lab.the_arbiter.votes(config.name).get(node.id) == "NACK":
+        node.lab.note(f"upstream's arbiter refuses n{node.id} in a whole ring: restarting its device")
+        node.device.stop()
+        node.start_device_alone()
+    return False
+
+
 def _start(cluster, row):
     """From any state to that of the row."""
     def is_whole():
@@ -286,7 +299,7 @@ def _start(cluster, row):
     cluster.lab.wires.heal("arb")
     wait_for("all nodes in one ring", is_whole, 40)
     for node in cluster.nodes.values() if cluster.config.device else ():
-        wait_for(f"the vote on n{node.id}", lambda node=node: "(cast vote)" in node.device_tool("-s", "-v").out, 20)
+        wait_for(f"the vote on n{node.id}", lambda node=node: _gets_vote(node, row), 20)
     if row.state:
         row.state(cluster)
 
