@@ -534,7 +534,8 @@ static void refuse_rivals(struct cluster *cluster, struct verdict *verdict)
              holder->node_id, cluster->label, holder->node_id);
 }
 
-static void decide(struct arbiter *a, struct cluster *cluster, const struct view *view)
+/* False without memory. The previous verdict then remains, and does not fit this view. */
+static bool decide(struct arbiter *a, struct cluster *cluster, const struct view *view)
 {
     struct verdict verdict;
 
@@ -542,7 +543,7 @@ static void decide(struct arbiter *a, struct cluster *cluster, const struct view
     if (set_winner(cluster, view, verdict.winner) != Q_OK ||
         node_set_copy(&cluster->config, view->config) != Q_OK) {
         a->out->failed = true;
-        return;
+        return false;
     }
     refuse_rivals(cluster, &verdict);
     if (strcmp(verdict.reason, cluster->verdict.reason) != 0) {
@@ -552,6 +553,7 @@ static void decide(struct arbiter *a, struct cluster *cluster, const struct view
     cluster->verdict = verdict;
     cluster->config_disputed = view->config_disputed;
     warn_about_configuration(a, cluster, view);
+    return true;
 }
 
 static void wait_for_agreement(struct arbiter *a, struct cluster *cluster, const char *why)
@@ -590,7 +592,8 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
     case VIEW_STABLE:
         if (storage.why[0] == '\0')
             cluster->unstable_until_ms = ARBITER_NEVER;
-        decide(a, cluster, &storage.view);
+        if (!decide(a, cluster, &storage.view))
+            break;
         grace_note_reports(a, cluster, &storage);
         deliver(a, cluster, &storage);
         break;
