@@ -92,7 +92,9 @@ void server_actions_note_name(struct connection *connection, const struct wire_m
     if (message->type == WIRE_INIT && !connection->member && name.size > 0 &&
         printable_is_plain(name.data, name.size)) {
         free(connection->node_name);
-        connection->node_name = strndup((const char *)name.data, name.size);
+        connection->node_name = calloc(1, name.size + 1);
+        if (connection->node_name != NULL)
+            memcpy(connection->node_name, name.data, name.size);
     }
 }
 
