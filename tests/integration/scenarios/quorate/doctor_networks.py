@@ -7,7 +7,7 @@ import signal
 
 from lab.cpg import Groups
 from lab.doctor import findings, follow, healthy_cluster, wait_first, wait_gone, wait_names
-from lab.wait import check_equal, pause_ms, wait_for
+from lab.wait import check, check_equal, pause_ms, wait_for
 
 from .. import scenario
 
