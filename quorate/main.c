@@ -308,6 +308,7 @@ static int run(const struct command *command, const struct call *call)
     q_buf_init(&out);
     words_set_columns(terminal_columns());
     put(facts, &findings, terminal_has_colour(), &out);
+    gather_free(facts);
     return print(&out, findings_exit_status(&findings));
 }
 
