@@ -14,7 +14,7 @@ LIBRARIES = ("libwire.a", "libcommon.a", "libqnetd_logic.a", "libqdevice_logic.a
 ALLOWED = set("""
     memchr memcmp memcpy memmove memset explicit_bzero strchr strrchr strcmp strncmp strcasecmp strncasecmp strlen strnlen
     strcpy strncpy stpcpy strcat strncat strstr strspn strcspn strpbrk strtok_r
-    strtol strtoll strtoul strtoull __isoc23_strtol __isoc23_strtoul __isoc23_strtoull
+    strtol strtoll strtoul strtoull __isoc23_strtol __isoc23_strtoll __isoc23_strtoul __isoc23_strtoull
     __ctype_b_loc __ctype_tolower_loc __ctype_toupper_loc tolower toupper
     malloc calloc realloc reallocarray strdup strndup free qsort bsearch tsearch tfind tdelete twalk tdestroy
     snprintf vsnprintf sscanf __isoc99_sscanf __isoc23_sscanf bcmp __popcountdi2 __popcountsi2
