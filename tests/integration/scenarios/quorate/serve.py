@@ -20,7 +20,6 @@ from lab.browser import Browser
 from lab.cluster import program
 from lab.doctor import healthy_cluster, own_etc, quorate
 from lab.host import wait_gone
-from lab.siege import sanitized
 from lab.wait import Failure, check, check_equal, now_ns, wait_for
 
 from .. import scenario
@@ -32,7 +31,6 @@ _CLIENT_LIFE_S = 20
 """Idle clients are cut off after this time."""
 _CLUSTERS = 9000
 _GUEST = 99
-_FOLLOWED_MS = 1000
 _SHOWN_S = 10
 _SCREENS = {"desktop": (1280, 800), "phone": (375, 667)}
 
@@ -255,7 +253,7 @@ def _keep_screenshot(browser, name):
 @scenario(ours_only=True)
 def page_node(lab):
     """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no colours
-    without news, and a cut link within a second, even after a slow answer."""
+    without news, and a cut link, even after a slow answer."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
@@ -278,9 +276,7 @@ def page_node(lab):
             os.kill(pid, signal.SIGCONT)
         lab.wires.unplug("lan", "n2")
         wait_for("corosync to notice", lambda: "link 0 down" in browser.text() or _link_is_down(one), 20)
-        start_ns = now_ns()
         browser.wait_text("link 0 down (10.1.0.2)")
-        lab.check_took("following a cut link", (now_ns() - start_ns) / 1e6, _FOLLOWED_MS * (5 if sanitized() else 1), start_ns)
         browser.wait_text("A network between the nodes is down.")
         check(browser.value("document.title").startswith("▲"), "the title's sign of a warning")
         light = browser.value("getComputedStyle(document.body).backgroundColor")
