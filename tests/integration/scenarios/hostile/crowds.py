@@ -324,7 +324,7 @@ def _start_crowded(lab):
 
 @scenario(ours_only=True)
 def hostile_rush_seen(lab):
-    """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak-rush`, answers within its default timeout of 2 s."""
+    """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak-rush`, answers within a second."""
     arbiter, play = _start_crowded(lab)
     crowd = arbiter.host.start([*play, "-e", 600, "connect", "echo=50"])
     wait_for("the crowd", lambda: "\n" in crowd.text(), 600)
@@ -335,7 +335,7 @@ def hostile_rush_seen(lab):
         lab.note(f"quorate {' '.join(words)} took {took_ms:.0f} ms")
         check(str(_RUSH // 2) in seen.out, f"{_RUSH // 2} clusters in {seen}")
         if not sanitized():
-            lab.check_took("quorate", took_ms, 2000, start_ns)
+            lab.check_took("quorate", took_ms, 1000, start_ns)
     crowd.kill()
 
 
