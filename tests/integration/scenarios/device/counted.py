@@ -84,7 +84,8 @@ def device_restarted_in_ring_change_alone(lab):
     """The same on a node that ends up alone, where upstream corosync also forgets the device's name. The device blames no
     other device, and gets the vote when the other node fails."""
     lab.core_flavour = "upstream"
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    # While node 1's device is away, node 2 could get an extended lease, for which node 1 would rightly wait after the crash.
+    _, cluster = our_cluster(lab, timeout_ms=0, net={"without_arbiter": 0})
     node = cluster.nodes[1]
     _restart_in_ring_change(cluster, node, [1])
     cluster.nodes[2].kill()
