@@ -97,7 +97,7 @@ help:
 	@echo 'sudo make soak-rush       18,000 clients that return at once, while other clusters vote'
 	@echo 'sudo make soak-without-arbiter'
 	@echo '                          two nodes through long outages of their arbiter'
-	@echo 'sudo make bench           the figures of docs/performance.md'
+	@echo 'sudo make bench           the figures of docs/design/performance.md'
 	@echo 'sudo make bench-without-arbiter'
 	@echo '                          what those outages cost, with upstream'\''s daemons and ours'
 	@echo 'tests/README.md           what each of these runs, and how to run one test'

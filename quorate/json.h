@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Facts and findings as one JSON object, the same for every command (docs/json.md). Called by main.
+ * Facts and findings as one JSON object, the same for every command (docs/reference/json.md). Called by main.
  */
 #ifndef QUORATE_QUORATE_JSON_H
 #define QUORATE_QUORATE_JSON_H

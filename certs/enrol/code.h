@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The code with which a node joins (docs/enrolment.md): 19 random characters and one that checks them, in
- * four groups. The text is the pre-shared key of the TLS handshake, and its hash tells the arbiter which
+ * The code with which a node joins (docs/design/enrolment.md): 19 random characters and one that checks them,
+ * in four groups. The text is the pre-shared key of the TLS handshake, and its hash tells the arbiter which
  * invitation is meant. Used by both certificate tools and by the enrolment program.
  */
 #ifndef QUORATE_CERTS_ENROL_CODE_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node and its arbiter send one message each over TLS 1.3 (docs/enrolment.md). The handshake authenticates
- * both: by a code, which is its pre-shared key, or by certificates. Blocks until a deadline. Both sides use
- * it: `arbiter` and `node` say who calls what. A value that exchange_open fills and exchange_close frees.
+ * A node and its arbiter send one message each over TLS 1.3 (docs/design/enrolment.md). The handshake
+ * authenticates both: by a code, which is its pre-shared key, or by certificates. Blocks until a deadline.
+ * Both sides use it: `arbiter` and `node` say who calls what. A value that exchange_open fills and
+ * exchange_close frees.
  */
 #ifndef QUORATE_CERTS_ENROL_EXCHANGE_H
 #define QUORATE_CERTS_ENROL_EXCHANGE_H

@@ -265,7 +265,7 @@ static enum q_err check_order(const struct certs_ca *a, const struct certs_order
     if (a->store.material.ca_key == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND,
                       "The private key of the CA is not in %s: it signs elsewhere. Have the request "
-                      "signed there, as docs/certificates.md says under \"Someone else's CA\".",
+                      "signed there, as docs/howto/certificates.md says under \"Someone else's CA\".",
                       a->store.directory.path);
     return certs_ca_check_case(a, order->common_name, why);
 }

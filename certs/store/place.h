@@ -14,7 +14,7 @@
 
 enum certs_form {
     CERTS_NSS, /* cert9.db and key4.db, nicknames as in certificates.md 2 */
-    CERTS_PEM  /* files, see docs/certificates.md */
+    CERTS_PEM  /* files, see docs/howto/certificates.md */
 };
 
 struct certs_place {

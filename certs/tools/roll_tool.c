@@ -149,7 +149,7 @@ int roll_run(const struct certs_place *place, const struct certs_ca_params *para
         err = roll_over_begin(stores.ca, params, &why);
         done = "There is a new CA, beside the present one; a running corosync-qnetd takes it within "
                "seconds. Now run on each node: corosync-qdevice-net-certutil --renew --host THIS_ARBITER "
-               "(for upstream tools see docs/certificates.md). Then, here: --roll-over finish";
+               "(for upstream tools see docs/howto/certificates.md). Then, here: --roll-over finish";
     } else if (err == Q_OK) {
         err = check_ready(stores.ca, place, force, &why);
         if (err == Q_OK)

@@ -2,7 +2,7 @@
 /*
  * Whether certificates are what the other side will accept: signed by a CA of the list, for the
  * purpose, with a name, not expired. This is where certificates from someone else's CA are
- * checked, so every sentence names the field that is at fault (docs/certificates.md, "Someone else's
+ * checked, so every sentence names the field that is at fault (docs/howto/certificates.md, "Someone else's
  * CA"). In memory only.
  */
 #ifndef QUORATE_CERTS_CHAIN_H

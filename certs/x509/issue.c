@@ -183,7 +183,7 @@ static enum q_err set_times(struct making *m)
     if (!certs_validity(now, m->order->lifetime_s, issuer_end, &validity))
         return q_fail(m->why, Q_ERR_EXPIRED,
                       "The CA itself has expired: nobody would accept what it signs. See \"When the "
-                      "CA ends\" in docs/certificates.md.");
+                      "CA ends\" in docs/howto/certificates.md.");
     if (ASN1_TIME_set(X509_getm_notBefore(m->cert), (time_t)validity.not_before) == NULL ||
         ASN1_TIME_set(X509_getm_notAfter(m->cert), (time_t)validity.not_after) == NULL)
         return certs_fail_memory(m->why);

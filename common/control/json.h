@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* JSON between daemons, tools and scripts (docs/json.md). Objects are built with Jansson's json_pack. */
+/*
+ * JSON between daemons, tools and scripts (docs/reference/json.md). Objects are built with Jansson's
+ * json_pack.
+ */
 #ifndef QUORATE_COMMON_CONTROL_JSON_H
 #define QUORATE_COMMON_CONTROL_JSON_H
 

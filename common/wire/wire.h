@@ -205,7 +205,7 @@ struct wire_lease {
 /* The length of an extended lease that never ends (quorum.device.net.without_arbiter: always). */
 #define WIRE_FOREVER_S UINT32_MAX
 
-/* What the nodes of a cluster have agreed to (docs/safety.md, "The extended lease"). */
+/* What the nodes of a cluster have agreed to (docs/design/safety.md, "The extended lease"). */
 struct wire_agreement {
     uint64_t id;      /* random; 0: none */
     uint32_t seconds; /* no node holds a longer extended lease */

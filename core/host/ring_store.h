@@ -11,8 +11,8 @@
  * A file is written completely or not at all: a truncated one could lead to a ring id being used twice. The
  * ring's file stays open and its 8 bytes are overwritten, which needs neither a descriptor nor disk space; if
  * that failed, the node could not continue. Nothing is synced, so that a busy disk does not hold up the ring:
- * a reboot outlasts every ring that could be confused (but not a recording: docs/safety.md), and a killed
- * process leaves the page cache.
+ * a reboot outlasts every ring that could be confused (but not a recording: docs/design/safety.md), and a
+ * killed process leaves the page cache.
  */
 #ifndef QUORATE_CORE_HOST_RING_STORE_H
 #define QUORATE_CORE_HOST_RING_STORE_H

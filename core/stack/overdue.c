@@ -2,7 +2,7 @@
 /*
  * While a ring forms and synchronises, clients see the former ring's quorum. Lost datagrams and
  * flapping links can prolong that without end, while the other nodes go on. So the quorum is suspended when
- * the new ring is overdue (docs/safety.md), and sooner if this process was paused.
+ * the new ring is overdue (docs/design/safety.md), and sooner if this process was paused.
  */
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 /*
  * What corosync-quorumtool shows: quorum, votes and members as this node sees them, read from the running
  * core, ours or upstream's, through its client libraries; and the same as text (docs/spec/votequorum.md
- * section 9) and as JSON (docs/json.md).
+ * section 9) and as JSON (docs/reference/json.md).
  */
 #ifndef QUORATE_CORE_TOOLS_QUORUM_STATUS_H
 #define QUORATE_CORE_TOOLS_QUORUM_STATUS_H

@@ -3,7 +3,7 @@
  * Two members have not heard each other by the consensus timeout, and no survey settles it: one of them is
  * just returning, or some nodes run the upstream daemon. Each accuses the other: it names it as failed in its
  * JOIN. In plain Totem the rest believes both, and the accused accuse the believers, so healthy nodes are
- * expelled. These rules make a single node go instead (docs/ring.md).
+ * expelled. These rules make a single node go instead (docs/design/ring.md).
  *
  * Safety: a node is given up only after a whole consensus timeout, or because of its own JOIN, which shows
  * that it no longer serves the old ring.

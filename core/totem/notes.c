@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Log lines about lost nodes and lost packets. Support tools and runbooks search for upstream's phrases, so
- * these are an interface (docs/observed.md). Our own explanation follows on a separate line.
+ * these are an interface (docs/spec/observed.md). Our own explanation follows on a separate line.
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the ring's machine knows about a half-deaf network (docs/ring.md): survey.c finds out who hears whom,
- * parting.c decides from that which nodes to ignore. Part of struct totem (machine.h). All zero unless a
- * survey is running, so nothing is carried over from one fault to the next.
+ * What the ring's machine knows about a half-deaf network (docs/design/ring.md): survey.c finds out who hears
+ * whom, parting.c decides from that which nodes to ignore. Part of struct totem (machine.h). All zero unless
+ * a survey is running, so nothing is carried over from one fault to the next.
  */
 #ifndef QUORATE_CORE_TOTEM_SURVEY_H
 #define QUORATE_CORE_TOTEM_SURVEY_H

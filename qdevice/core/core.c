@@ -427,7 +427,7 @@ static enum q_err explain_refusal(struct q_failure *why)
 }
 
 /*
- * Upstream corosync can be left with a device that is registered under the empty name (docs/observed.md,
+ * Upstream corosync can be left with a device that is registered under the empty name (docs/spec/observed.md,
  * "A device that restarts during a ring change"). It then refuses every request that names the device, and
  * libvotequorum refuses to send an empty name. So this one request is sent without the library; its layout is
  * in docs/spec/corosync-ipc.md.

@@ -3,9 +3,9 @@
  * Waits until the ring has delivered what an earlier device on this node has left in corosync's send queue.
  *
  * One of those messages can turn the "registered" flag back on. If upstream corosync delivers our
- * registration after it, it never answers, and libvotequorum waits for ever (docs/observed.md, "A device that
- * restarts during a ring change"). The queue keeps its order, so it is enough to send one harmless message
- * and wait for it to come back: we join a process group.
+ * registration after it, it never answers, and libvotequorum waits for ever (docs/spec/observed.md, "A device
+ * that restarts during a ring change"). The queue keeps its order, so it is enough to send one harmless
+ * message and wait for it to come back: we join a process group.
  */
 #ifndef QUORATE_QDEVICE_CORE_RING_BARRIER_H
 #define QUORATE_QDEVICE_CORE_RING_BARRIER_H

@@ -5,7 +5,7 @@
  * own with /dev/null as input and bounded pipes as output, kills whole groups when a run is over, and reports
  * through the pipe. Neither a hanging, forking, failing or endlessly printing command nor the worker's death
  * stalls or ends the daemon: a dead worker is started again and a run under way counts as failed.
- * (docs/spec/qdevice-daemon.md sections 13, 14; docs/defects.md, device 20.)
+ * (docs/spec/qdevice-daemon.md sections 13, 14; docs/spec/defects.md, device 20.)
  */
 #ifndef QUORATE_QDEVICE_HEURISTICS_HEURISTICS_H
 #define QUORATE_QDEVICE_HEURISTICS_HEURISTICS_H

@@ -2,7 +2,7 @@
 /*
  * Name lookup that never blocks the daemon: a child process asks the resolver and sends the addresses back
  * through a socket. An IP address needs no lookup and no process. One lookup at a time; a new one, or
- * resolver_cancel, ends the previous one. (docs/defects.md, device 9.)
+ * resolver_cancel, ends the previous one. (docs/spec/defects.md, device 9.)
  */
 #ifndef QUORATE_QDEVICE_LINK_RESOLVER_H
 #define QUORATE_QDEVICE_LINK_RESOLVER_H

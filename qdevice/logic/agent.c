@@ -216,7 +216,8 @@ static void on_quorum(struct agent *a, const struct agent_event *event)
     a->in_sync = false;
     /*
      * Upstream's votequorum may have restored an earlier state of the device from a message that was
-     * delivered late (docs/observed.md). That can bring a withdrawn vote back, or remove the present one.
+     * delivered late (docs/spec/observed.md). That can bring a withdrawn vote back, or remove the present
+     * one.
      */
     if (a->cast == (a->quorate ? AGENT_CAST_NO : AGENT_CAST_YES))
         a->cast_again = true;

@@ -81,7 +81,7 @@ struct agent_config {
     enum wire_algorithm algorithm;
     struct wire_tie_breaker tie_breaker;
     bool keep_active_partition;
-    bool wait_for_all;          /* quorum.wait_for_all: only shown to the administrator, see docs/safety.md */
+    bool wait_for_all; /* quorum.wait_for_all: only shown to the administrator, see docs/design/safety.md */
     uint32_t without_arbiter_s; /* the longest extended lease; WIRE_FOREVER_S: "always" */
     uint32_t election_delay_ms; /* "always": how long the arbiter must be away before a node is elected */
     enum agent_tls tls;

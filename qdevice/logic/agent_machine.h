@@ -163,7 +163,7 @@ struct agent {
     uint64_t cast_sequence;
     uint64_t polled_sequence; /* the newest that asked for a poll */
     uint64_t done_sequence;   /* the newest that the voter has carried out */
-    /* poll even if nothing has changed: votequorum may have lost the vote (docs/observed.md) */
+    /* poll even if nothing has changed: votequorum may have lost the vote (docs/spec/observed.md) */
     bool cast_again;
     bool confirm_pending; /* VOTE_INFO to be confirmed when the voter has carried out what is cast */
     uint32_t confirm_seq;

@@ -4,7 +4,7 @@
  * newline ends, backslash takes the next character literally, "..." groups and knows \" and \\, '...' groups
  * and knows no escapes; an empty pair of quotes is an empty argument. Nothing is expanded. An unterminated
  * quote is an error, unlike in the upstream device, which then runs something other than intended.
- * (docs/spec/qdevice-daemon.md section 13; docs/defects.md, device 20.)
+ * (docs/spec/qdevice-daemon.md section 13; docs/spec/defects.md, device 20.)
  */
 #ifndef QUORATE_QDEVICE_LOGIC_COMMAND_LINE_H
 #define QUORATE_QDEVICE_LOGIC_COMMAND_LINE_H

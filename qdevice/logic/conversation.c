@@ -2,7 +2,7 @@
 /*
  * The messages sent to an arbiter, and what its answers mean (docs/spec/qnet-protocol.md sections 3, 6, 11;
  * qdevice-daemon.md section 10). An unexpected message from an arbiter costs the connection, never the device
- * (docs/defects.md, device 3).
+ * (docs/spec/defects.md, device 3).
  */
 #include <stdlib.h>
 #include <string.h>

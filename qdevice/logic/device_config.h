@@ -3,7 +3,7 @@
  * From keys to what the device works with: checks every value that docs/spec/qdevice-daemon.md section 5
  * names, with its defaults and ranges. Pure. A reading either is valid as a whole or is refused with a
  * sentence that names the key, its value and what is allowed; the daemon then keeps the previous one
- * (docs/defects.md, device 2).
+ * (docs/spec/defects.md, device 2).
  */
 #ifndef QUORATE_QDEVICE_LOGIC_DEVICE_CONFIG_H
 #define QUORATE_QDEVICE_LOGIC_DEVICE_CONFIG_H

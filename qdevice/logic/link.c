@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Reaching an arbiter: lookup, addresses in turn, hosts in turn, pauses that grow and differ from node to
- * node. Everything is a deadline; nothing waits. (docs/defects.md, device 8 to 10.)
+ * node. Everything is a deadline; nothing waits. (docs/spec/defects.md, device 8 to 10.)
  */
 #include <stdarg.h>
 #include <stdio.h>

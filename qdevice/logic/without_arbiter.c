@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Voting while the arbiter is away (docs/safety.md, "The extended lease"). A node may do that with an
+ * Voting while the arbiter is away (docs/design/safety.md, "The extended lease"). A node may do that with an
  * extended lease, or because it was elected. Both rights exist only in this process: a node that has
  * restarted holds nothing, which is why "I have switched it off" is enough for an administrator to say.
  *
@@ -121,7 +121,8 @@ void without_arbiter_on_hung(struct agent *a)
 /*
  * If the machine or its core has stood still for quorum.device.timeout, votequorum has dropped the vote. Our
  * core then distrusts every YES until the device has said NO, because an upstream device may be repeating an
- * ACK that has long expired (docs/safety.md, "An upstream device whose upstream core hangs"). So say NO once.
+ * ACK that has long expired (docs/design/safety.md, "An upstream device whose upstream core hangs"). So say
+ * NO once.
  */
 static void notice_lapse(struct agent *a)
 {

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * This arbiter as one of a group that shares etcd (docs/several-arbiters.md). This module performs the I/O
- * for qnetd/logic/owner.h, and stores the grant records in place of the state directory. The server opens a
- * group if the option etcd is set. If memory runs out, the process aborts.
+ * This arbiter as one of a group that shares etcd (docs/howto/several-arbiters.md). This module performs the
+ * I/O for qnetd/logic/owner.h, and stores the grant records in place of the state directory. The server opens
+ * a group if the option etcd is set. If memory runs out, the process aborts.
  *
  * The arbiter writes keep-alives to etcd, and the others evict it when those stop. An answer may be sent to
  * a client only after a later keep-alive has succeeded, which proves that the arbiter had not been evicted

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The agreement: a random ID that the arbiter and all nodes of a cluster have on their disks, together with
- * the length of an extended lease (docs/safety.md, "The extended lease").
+ * the length of an extended lease (docs/design/safety.md, "The extended lease").
  *
  * The ID tells the arbiter whether its own disk can be trusted. If a node comes with the recorded ID, no
  * other arbiter has offered an extended lease since the record was written, because that arbiter would first

@@ -3,7 +3,7 @@
  * From reports to votes: one decision per cluster, and its delivery in the only safe order. Losers are told
  * NACK at once; winners are told ACK when no node outside the winning partition can still be casting an
  * earlier ACK: each has confirmed a NACK for its present ring, or its lease has ended. Before an ACK leaves,
- * the grant is on record (record.c). The rule lives here and nowhere else. (docs/safety.md.)
+ * the grant is on record (record.c). The rule lives here and nowhere else. (docs/design/safety.md.)
  */
 #include <assert.h>
 #include <stdio.h>
@@ -19,9 +19,9 @@
 /*
  * A confirmed NACK has been cast, but votequorum withdraws the vote only when its own message about it has
  * gone round the ring: not before a new ring has formed, if the old one has just lost a member
- * (docs/observed.md). That takes the time of token and consensus, by default 2.2 x (3 s + 0.65 s for each
- * node beyond two). The node's quorum list says when it is done; this is the longest wait for that, enough
- * for a token timeout of 13 s.
+ * (docs/spec/observed.md). That takes the time of token and consensus, by default 2.2 x (3 s + 0.65 s for
+ * each node beyond two). The node's quorum list says when it is done; this is the longest wait for that,
+ * enough for a token timeout of 13 s.
  */
 #define WITHDRAWING_MS_MAX 30000
 
@@ -678,9 +678,9 @@ void delivery_on_lost_quorum(struct arbiter *a, struct session *session)
 }
 
 /*
- * Votequorum can turn a vote on again that the device has just withdrawn (docs/observed.md). No arbiter can
- * prevent it, but a repeated NACK makes the device poll at once instead of seconds later. A winner that has
- * not been sent its ACK yet waits for that.
+ * Votequorum can turn a vote on again that the device has just withdrawn (docs/spec/observed.md). No arbiter
+ * can prevent it, but a repeated NACK makes the device poll at once instead of seconds later. A winner that
+ * has not been sent its ACK yet waits for that.
  */
 void delivery_on_relapse(struct arbiter *a, struct session *session)
 {

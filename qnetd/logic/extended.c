@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The extended lease lets the last running node of a two-node cluster keep the vote while the arbiter is away
- * (docs/safety.md, "The extended lease"; the rules are checked in tests/sim/model).
+ * (docs/design/safety.md, "The extended lease"; the rules are checked in tests/sim/model).
  *
  * It is part of the node's grant, and travels in the same VOTE_INFO as the ACK. The arbiter counts it from
  * the moment the offer is sent until one of these happens: the node confirms a later VOTE_INFO without it,

@@ -2,7 +2,7 @@
 /*
  * Fifty-fifty split: the vote goes to the partition with more than half of the configured nodes, else to one
  * of the exact halves. Invariant: two partitions never hold it at once; more than half always wins.
- * (docs/spec/arbitration.md sections 4.4, 7.1, 7.2; docs/defects.md U2, U3, U6, U14, U18.)
+ * (docs/spec/arbitration.md sections 4.4, 7.1, 7.2; docs/spec/defects.md U2, U3, U6, U14, U18.)
  */
 #include <stdio.h>
 

@@ -2,7 +2,7 @@
 /*
  * The startup grace period. An arbiter that starts without complete records does not know who holds a vote,
  * so it grants no exclusive vote until every earlier lease must have ended, or all nodes are accounted for.
- * (docs/safety.md, "Startup grace period without a record".)
+ * (docs/design/safety.md, "Startup grace period without a record".)
  */
 #include "common/base/mutation.h"
 #include "qnetd/logic/lease.h"

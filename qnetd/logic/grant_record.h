@@ -2,8 +2,8 @@
 /*
  * What must survive a restart of the arbiter: for one cluster, which nodes may hold a vote, for how long at
  * most after the arbiter's death, and which partition was active last. Pure. One record is one small file,
- * replaced atomically before an ACK leaves (docs/safety.md). The encoding is text, closed by a checksum;
- * anything damaged is refused as a whole, which the shell reports as incomplete knowledge.
+ * replaced atomically before an ACK leaves (docs/design/safety.md). The encoding is text, closed by a
+ * checksum; anything damaged is refused as a whole, which the shell reports as incomplete knowledge.
  *
  * The agreement and the extended leases must also survive a reboot. A single arbiter keeps them in a second
  * record of the same format (durable.c); in etcd, one record holds everything.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * How long a vote can outlive what the arbiter sees of its holder. Pure arithmetic; the arguments are in
- * docs/safety.md, what the upstream arbiter does instead in docs/defects.md (U1, U21).
+ * docs/design/safety.md, what the upstream arbiter does instead in docs/spec/defects.md (U1, U21).
  *
  * An upstream device with heartbeat H (0.8 x quorum.device.timeout, so that timeout = 1.25 H):
  *  - on a silent path it gives up at the echo tick 2 H after it sent the last echo that was answered;

@@ -3,7 +3,7 @@
  * Last man standing: the device brings N-1 votes, so the partition that holds the vote is quorate, down to a
  * single node. Invariant: two partitions never hold it at once, whatever their sizes. There is one decision
  * for the whole cluster; the upstream arbiter decides for each client alone. (docs/spec/arbitration.md
- * sections 6, 7.3; docs/defects.md U7, U9 to U12.)
+ * sections 6, 7.3; docs/spec/defects.md U7, U9 to U12.)
  */
 #include <stdio.h>
 

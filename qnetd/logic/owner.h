@@ -10,7 +10,7 @@
  *   arbiters/ID     an arbiter's keep-alive, written every 100 ms. ID is random, and new with every start
  *   clusters/NAME   the ID of the arbiter that serves the cluster, or 0, and the grant record. Never deleted
  *
- * The rules (docs/safety.md says why they suffice):
+ * The rules (docs/design/safety.md says why they suffice):
  *  - No clock says whether an arbiter may speak. The shell keeps back all that it has to say to a node that
  *    has sent INIT, in order, until a keep-alive that left later has been taken: owner_next_keepalive() when
  *    it is queued, OWNER_ACT_PROVEN when it may leave.

@@ -2,7 +2,7 @@
 /*
  * What must be on record before ACKs leave: every node that will hold a grant, for how long it may use it
  * after a restart of the arbiter, and the partition that is active. Knows what the newest record says,
- * written or on its way; delivery.c decides when one is needed. (docs/safety.md.)
+ * written or on its way; delivery.c decides when one is needed. (docs/design/safety.md.)
  */
 #include <stdlib.h>
 

@@ -7,7 +7,7 @@
 /*
  * 2nodelms decides as lms does: with one client on each side the score is 2, 1 or 0 for heuristics pass,
  * undefined or fail, which is the upstream order, and then the tie-breaker decides (docs/spec/arbitration.md
- * sections 5, 7.4; docs/defects.md U8).
+ * sections 5, 7.4; docs/spec/defects.md U8).
  */
 const struct algorithm algorithm_table[WIRE_ALGORITHM_COUNT] = {
     [WIRE_ALGORITHM_TEST] = {.decide = NULL},

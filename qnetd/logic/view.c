@@ -3,7 +3,7 @@
  * From committed reports to what an algorithm sees. Clients with the same ring and the same membership are
  * one partition. The reports are consistent when partitions do not overlap: that covers both directions of
  * "everybody I list who reports must report the same as I", and two partitions that claim the same silent
- * node. (docs/spec/arbitration.md section 4.3; docs/defects.md P8, U13 to U15.)
+ * node. (docs/spec/arbitration.md section 4.3; docs/spec/defects.md P8, U13 to U15.)
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The commands of the arbiter's control socket (docs/spec/tools.md section 3, docs/json.md). Opened by the
- * daemon. */
+/*
+ * The commands of the arbiter's control socket (docs/spec/tools.md section 3, docs/reference/json.md). Opened
+ * by the daemon.
+ */
 #ifndef QUORATE_QNETD_STATUS_CONTROL_H
 #define QUORATE_QNETD_STATUS_CONTROL_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The schema is documented in docs/json.md: fields may be added, never changed or removed. */
+/* The schema is documented in docs/reference/json.md: fields may be added, never changed or removed. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

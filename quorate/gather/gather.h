@@ -39,8 +39,8 @@ void gather_history(struct facts *facts); /* in the process itself, after the co
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
 
 /*
- * What the arbiter on this host has decided since the last call, as events in JSON (docs/json.md): the first
- * time the latest few. An upstream one does not say. The caller owns the array.
+ * What the arbiter on this host has decided since the last call, as events in JSON (docs/reference/json.md):
+ * the first time the latest few. An upstream one does not say. The caller owns the array.
  */
 json_t *gather_decisions(const struct facts *facts);
 

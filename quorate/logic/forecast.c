@@ -249,7 +249,7 @@ static bool is_upstream_arbiter(const struct play *play)
 
 /*
  * With 2nodelms an upstream arbiter decides once, when the survivor asks. If it has not noticed the crash by
- * then, the dead node counts as a rival, and the decision is never revised (docs/defects.md U12).
+ * then, the dead node counts as a rival, and the decision is never revised (docs/spec/defects.md U12).
  */
 static enum side side_for_arbiter(const struct play *play, uint32_t index)
 {
@@ -329,7 +329,7 @@ static bool any_partition(const struct view *view, const struct view_partition *
 
 /*
  * With the lms algorithms and a tie-breaker that is a node ID, an upstream arbiter decides a tie in favour of
- * only that very node, and not of its partition (docs/defects.md U9, U23).
+ * only that very node, and not of its partition (docs/spec/defects.md U9, U23).
  */
 static bool upstream_passes_over(const struct view *view, uint32_t id)
 {
@@ -366,8 +366,8 @@ static void ask_arbiter(struct play *play)
 /* ---- the devices ---- */
 
 /*
- * Of two nodes, the one that casts the vote whatever an arbiter says (docs/without-arbiter.md). The other
- * one then casts none. NULL: the arbiter decides.
+ * Of two nodes, the one that casts the vote whatever an arbiter says (docs/howto/without-arbiter.md). The
+ * other one then casts none. NULL: the arbiter decides.
  */
 static const struct node_facts *sole_voter(const struct play *play)
 {

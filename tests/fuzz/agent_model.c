@@ -42,7 +42,7 @@ static uint64_t grant_until_ms(const struct agent_model *model)
     return earliest(until_ms, model->grant.undecided_until_ms);
 }
 
-/* The promise of docs/safety.md: an ACK for the present ring, whose lease holds. */
+/* The promise of docs/design/safety.md: an ACK for the present ring, whose lease holds. */
 static bool may_cast_yes(const struct agent_model *model)
 {
     return model->has_ring && !model->shutting_down && model->grant.ack &&

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A device's agent in a fuzz target, and beside it a model, independent of the agent, of what it may send and
- * cast (docs/safety.md, "Our device"; the table in agent.h). Each event goes to both; then the agent's
+ * cast (docs/design/safety.md, "Our device"; the table in agent.h). Each event goes to both; then the agent's
  * behaviour is checked against the model: its actions one by one, and what is cast, shown and due afterwards.
  * One per run of an input.
  */

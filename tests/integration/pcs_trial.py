@@ -5,7 +5,7 @@
 Three hosts made of namespaces, each with Debian's pcs and pcsd: an arbiter and two nodes (a third one joins later). Our
 programs and unit files are mounted over upstream's, as `make install` puts them. There is no systemd in a namespace;
 lab/systemctl.py replaces it, and a sleeping process replaces pacemaker, which pcs requires. Every command's exit
-status and output are compared; docs/pcs.md has the result. Needs root, pcs (apt-get install --no-install-recommends
+status and output are compared; docs/howto/pcs.md has the result. Needs root, pcs (apt-get install --no-install-recommends
 pcs) and two minutes; not a part of `make check`. Q_BUILD names the directory of our build (default: build/).
 """
 

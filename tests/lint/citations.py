@@ -19,7 +19,7 @@ FOLD = re.compile(r"\n[ \t]*(?:\*(?!/)|#|//)?[ \t]*")
 
 def find_page(path, name):
     """A page is cited by its path from the top, by its path from the citing file's directory, or by its name alone."""
-    for directory in ("", os.path.dirname(path), "docs", SPEC):
+    for directory in ("", os.path.dirname(path), SPEC, "docs", "docs/design", "docs/howto", "docs/reference"):
         found = os.path.normpath(os.path.join(directory, name))
         if os.path.isfile(os.path.join(tree.SRC, found)):
             return found

@@ -91,7 +91,7 @@ def main():
         names = scenario_names()
         tree.tell(tap, "documents name scenarios that exist",
                   [finding for path in documents for finding in check_scenarios(path, tree.read(path), names)])
-        tour, sources = tree.read("docs/architecture.md"), tree.files(".c", ".h")
+        tour, sources = tree.read("docs/design/architecture.md"), tree.files(".c", ".h")
         tree.tell(tap, "the architecture tour matches the tree", check_tour(tour, sources))
         tree.tell_sample(tap, "a directory that the tour lacks", check_tour(tour, sources + ["qnetd/new/a.c"]))
         tree.tell_sample(tap, "a file of the tour that does not exist", check_tour(tour + "`nothing.c`", sources))

@@ -40,7 +40,7 @@ def check_settings(path):
     if os.path.basename(path) in SANDBOXED:
         wanted |= sandbox
     if os.path.basename(path) == DEVICE:
-        wanted |= {"KillMode=process", "OOMPolicy=continue",  # the voter outlives the daemon (docs/safety.md)
+        wanted |= {"KillMode=process", "OOMPolicy=continue",  # the voter outlives the daemon (docs/design/safety.md)
                    "ProtectSystem=full"}
     if os.path.basename(path) == CORE:
         wanted |= {"StateDirectory=corosync", "Alias=corosync.service",  # for hosts that never had the upstream core

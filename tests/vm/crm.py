@@ -13,7 +13,7 @@ def play(machines):
     arbiter, nodes = install(machines, "crm", "pacemaker crmsh")
     first, second = nodes
     allow_ssh(machines.values())
-    page = blocks("docs/pcs.md")
+    page = blocks("docs/howto/pcs.md")
     arbiter.play(page["sh", "crm-arbiter"])
     for node in nodes:
         node.play(page["sh", "crm-node"])

@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The five commands of docs/several-arbiters.md, taken from its text: each of the three machines gets a member of etcd and an arbiter."""
+"""The five commands of docs/howto/several-arbiters.md, taken from its text: each of the three machines gets a member of etcd and an arbiter."""
 import concurrent.futures
 import shutil
 
@@ -14,7 +14,7 @@ def tree():
 
 def follow(machine, step):
     """Run that step of the document, with the addresses of these machines."""
-    commands = blocks("docs/several-arbiters.md")["sh", step].replace("ME=10.0.0.1", f"ME={HOSTS[machine.name]}")
+    commands = blocks("docs/howto/several-arbiters.md")["sh", step].replace("ME=10.0.0.1", f"ME={HOSTS[machine.name]}")
     for number, address in enumerate(HOSTS.values(), 1):
         commands = commands.replace(f"10.0.0.{number}", address)
     machine.play(commands.replace("apt install", "apt install -y --no-install-recommends"))  # there is no network

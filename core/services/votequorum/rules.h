@@ -25,9 +25,9 @@
  *  master wins  Quorate: our device has said that masters win, even if it has since stopped, and some voter
  *               whose device casts its vote says so too.
  *
- * The tie-breaker is stricter than the upstream daemon's, where both partitions can win (docs/observed.md).
- * For a node that has never been quorate by votes, the previous ring stands in for that membership, and all
- * members count as having been away.
+ * The tie-breaker is stricter than the upstream daemon's, where both partitions can win
+ * (docs/spec/observed.md). For a node that has never been quorate by votes, the previous ring stands in for
+ * that membership, and all members count as having been away.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_RULES_H

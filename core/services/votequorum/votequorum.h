@@ -17,9 +17,9 @@
  *
  * A node is the CA for its own vote. The upstream daemon takes its own flags, even that of a vote cast
  * by the device, from its own broadcasts as they come back; one that waited for the token when the ring was
- * partitioned comes back on the next ring and turns a withdrawn vote on again (docs/observed.md, "relapse").
- * Here only local events, a poll, a timeout or the end of the device, change this node's flags; its own
- * broadcast coming back is merely an occasion to recount. If that broadcast is out of date, a new one
+ * partitioned comes back on the next ring and turns a withdrawn vote on again (docs/spec/observed.md,
+ * "relapse"). Here only local events, a poll, a timeout or the end of the device, change this node's flags;
+ * its own broadcast coming back is merely an occasion to recount. If that broadcast is out of date, a new one
  * follows, so that peers do not keep the old state either. A withdrawn vote stops counting at once, not when
  * the ring has delivered the message: there may no longer be a ring. There is one exception: expected votes
  * in an own broadcast that are higher than those announced by another node meanwhile are adopted, since the

@@ -208,7 +208,7 @@ static enum q_err fail(const char *what, struct q_failure *why)
     return q_fail(why, Q_ERR_IO, "libknet cannot %s: %s", what, strerror(errno));
 }
 
-/* Only at start: libknet can neither switch it off nor undo a refused change (docs/observed.md). */
+/* Only at start: libknet can neither switch it off nor undo a refused change (docs/spec/observed.md). */
 static enum q_err set_compression(struct knet *k, const struct totem_settings *totem, struct q_failure *why)
 {
     struct knet_handle_compress_cfg wanted = {.compress_threshold = totem->knet_compression_threshold,
@@ -253,7 +253,7 @@ static void set_local(struct knet *k, const struct core_config *config)
             k->local[i] = config->links[i].local;
 }
 
-/* Only where it differs: each change waits for all of libknet's threads (docs/observed.md). */
+/* Only where it differs: each change waits for all of libknet's threads (docs/spec/observed.md). */
 static void set_log_level(struct knet *k)
 {
     uint8_t level = logging_wants(LOGGING_KNET, LOG_DEBUG) ? KNET_LOG_DEBUG : KNET_LOG_INFO;

@@ -8,7 +8,7 @@ A client's log is cut into views: what it received between two rings. Of two cli
 And of each one: no sender's message twice or out of order, nothing damaged, and its own messages complete.
 
 There are two exceptions. A message whose beginning was sent in one ring is not delivered to nodes that were not in that ring.
-And upstream nodes that join upstream senders may miss what follows it, too (docs/observed.md): in the ring that they join, the
+And upstream nodes that join upstream senders may miss what follows it, too (docs/spec/observed.md): in the ring that they join, the
 first messages of all processes of that node, but none after the first one received.
 """
 

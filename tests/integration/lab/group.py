@@ -19,7 +19,7 @@ from .wait import check, wait_for
 
 _READY_S = 20
 _SETTINGS = ["--heartbeat-interval=25", "--election-timeout=500", "--auto-compaction-retention=5m", "--pre-vote"]
-"""As in docs/several-arbiters.md."""
+"""As in docs/howto/several-arbiters.md."""
 _PROMPT = ["/bin/sh", "-c", '(echo -10 >/proc/self/autogroup) 2>/dev/null; exec nice -n -10 "$@"', "sh"]
 """In real life these programs do not share two processors with eight other scenarios. Where the kernel schedules by session,
 only the session's priority counts."""

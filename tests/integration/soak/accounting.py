@@ -3,7 +3,7 @@
 
 Split brain: two nodes tell their clients "quorate" although one has dropped the other (lab/watch.py). A node whose core is paused
 serves nobody and does not count, but its old answer counts again from the moment it wakes. Each instant of split brain is either
-within the detection time (`_is_detecting`), or belongs to a case that docs/safety.md names (`NAMED_CASES`), or is unexplained.
+within the detection time (`_is_detecting`), or belongs to a case that docs/design/safety.md names (`NAMED_CASES`), or is unexplained.
 
 Owed quorum: a partition has had the votes for token + consensus + 3 s, and one of its nodes is not quorate (`owed`).
 Waiting for the extended lease of a crashed survivor is the stated price of that lease, and is counted separately.
@@ -162,7 +162,7 @@ def _is_detecting(record, node, began_ns, at_ns):
                                                          for break_ns in _ring_breaks(record, node, at_ns) if break_ns <= began_ns)
 
 
-# ---- the cases that docs/safety.md names; each tests the node whose answer is outdated ----
+# ---- the cases that docs/design/safety.md names; each tests the node whose answer is outdated ----
 
 def _one_way_loss_on_lan(record, at_ns):
     lost = {outage.subject for outage in record.outages if outage.kind == "loss" and outage.covers(at_ns) and ARBITER not in outage.subject}

@@ -131,5 +131,5 @@ def _network_target(rng, kind, nodes, host):
 
 
 def _collide(accident, earlier):
-    """A host's programs have one accident at a time, as docs/safety.md assumes. Network accidents combine with anything."""
+    """A host's programs have one accident at a time, as docs/design/safety.md assumes. Network accidents combine with anything."""
     return not accident.on_network and not earlier.on_network and accident.hosts == earlier.hosts and accident.at_s < earlier.end_s

@@ -14,8 +14,10 @@
 
 /* ---- the ledger ---------------------------------------------------------------------------------------- */
 
-/* votequorum withdraws a vote when its message has gone round, in a new ring if need be: docs/safety.md
- * assumes this. */
+/*
+ * votequorum withdraws a vote when its message has gone round, in a new ring if need be:
+ * docs/design/safety.md assumes this.
+ */
 #define RING_FORMED_MS 30000
 
 static uint64_t later(uint64_t a, uint64_t b)
@@ -356,8 +358,10 @@ void check_on_node_off(struct node *node)
     node->world->counts[COUNT_CONFIRMED_OFF]++;
 }
 
-/* NACKs confirmed without effect are not on record: after a restart a lease must do (docs/safety.md, "What is
- * left"). */
+/*
+ * NACKs confirmed without effect are not on record: after a restart a lease must do (docs/design/safety.md,
+ * "What is left").
+ */
 void check_on_arbiter_start(struct world *world)
 {
     for (unsigned i = 0; i < world->cluster_count; i++) {
@@ -448,7 +452,7 @@ void check_on_record(const struct sim_cluster *cluster)
 /* ---- safety -------------------------------------------------------------------------------------------- */
 
 /*
- * votequorum itself has just turned a withdrawn vote on again (docs/observed.md). No arbiter can prevent
+ * votequorum itself has just turned a withdrawn vote on again (docs/spec/observed.md). No arbiter can prevent
  * it; the next poll ends it, at most half a device timeout later.
  */
 static bool has_relapsed(const struct node *node)
@@ -467,7 +471,7 @@ static bool is_excused(const struct node *node)
 
 /*
  * Upstream cores let a new node stand in for one that has not yet read of it. That side is then quorate
- * without the arbiter (docs/safety.md, "Nodes that are added during a partition").
+ * without the arbiter (docs/design/safety.md, "Nodes that are added during a partition").
  */
 static bool has_stand_in(const struct node *node, const struct node *rival)
 {

@@ -107,7 +107,7 @@ struct quorum_view {
     uint32_t quorum;
     bool cast;         /* the device's vote, as it was taken last */
     bool sync_waiting; /* the synchronisation waits for the device's vote on the new ring */
-    /* the modelled core: a withdrawn vote has come back, until the next poll (docs/observed.md) */
+    /* the modelled core: a withdrawn vote has come back, until the next poll (docs/spec/observed.md) */
     bool relapsed;
 };
 

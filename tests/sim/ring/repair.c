@@ -141,7 +141,7 @@ void repair_link(struct ring_world *world, uint64_t *whole_us)
 
 /*
  * Do an affected node and one of the others both run upstream? Then the second believes whatever the
- * first says about healthy nodes, and no JOIN can take that back (docs/ring.md).
+ * first says about healthy nodes, and no JOIN can take that back (docs/design/ring.md).
  */
 static bool has_upstream_believer(const struct ring_world *world, uint32_t degraded)
 {
@@ -500,7 +500,7 @@ void repair_mixed_any(struct ring_world *world, uint64_t *whole_us)
         printf("# upstream nodes, as bits: %#x\n", world->upstream);
     deafen(world, a, b, prng_between(&world->prng, 1, 3));
     if ((world->upstream & ends) == ends && world->upstream != ends) {
-        /* Both ends and a node between them are upstream: they never stop fighting (docs/ring.md). */
+        /* Both ends and a node between them are upstream: they never stop fighting (docs/design/ring.md). */
         talk_for(world, false, SETTLE_US);
         *whole_us = repair(world, false, BACKOFF_US);
         return;

@@ -28,7 +28,7 @@ void repair_narrow(struct ring_world *world, uint64_t *whole_us);
 void repair_deaf(struct ring_world *world, uint64_t *whole_us);
 /* Two of three nodes do not hear each other. They are upstream nodes, or the third one is. */
 void repair_mixed(struct ring_world *world, uint64_t *whole_us);
-/* One pair, and upstream nodes anywhere. It demands what the table in docs/ring.md promises. */
+/* One pair, and upstream nodes anywhere. It demands what the table in docs/design/ring.md promises. */
 void repair_mixed_any(struct ring_world *world, uint64_t *whole_us);
 /* All nodes start at once. They must be one ring before any token timeout expires. */
 void repair_start(struct ring_world *world, uint64_t *whole_us);

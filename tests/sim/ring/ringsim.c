@@ -516,8 +516,8 @@ static bool run_quarrel(enum quarrel quarrel, uint64_t seed, bool all_upstream, 
 }
 
 /*
- * Our nodes cannot end a quarrel of upstream ones (docs/ring.md), but must not make it much worse. The order
- * of datagrams decides each run, so the margins leave room for chance in 1,000 seeds.
+ * Our nodes cannot end a quarrel of upstream ones (docs/design/ring.md), but must not make it much worse. The
+ * order of datagrams decides each run, so the margins leave room for chance in 1,000 seeds.
  */
 static bool compare(uint64_t first, uint64_t last, bool verbose)
 {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How a tool reacts to a daemon that answers, hangs up, hangs, or sends garbage. (docs/defects.md, tools 1
- * and 2.) */
+/*
+ * How a tool reacts to a daemon that answers, hangs up, hangs, or sends garbage. (docs/spec/defects.md, tools
+ * 1 and 2.)
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

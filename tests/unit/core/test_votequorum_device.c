@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * votequorum and its quorum device: registration, polls and timeouts, the synchronisation that waits for a
- * vote, and when a vote counts (docs/spec/votequorum.md 5.3, 6.2, 9.2; docs/observed.md). Flags and numbers
- * are those of the upstream daemon.
+ * vote, and when a vote counts (docs/spec/votequorum.md 5.3, 6.2, 9.2; docs/spec/observed.md). Flags and
+ * numbers are those of the upstream daemon.
  */
 #include <stdarg.h>
 #include <stddef.h>
@@ -372,8 +372,9 @@ static void a_vote_for_the_ring_before_is_none(void **state)
 /* ---- withdrawn votes ----------------------------------------------------------------------------------- */
 
 /*
- * docs/observed.md, "relapse": the broadcast of an ACK waits for the token when the ring is partitioned, and
- * is delivered after that of the NACK for the new ring. `keeps_stale`: with a transport that cannot drop it.
+ * docs/spec/observed.md, "relapse": the broadcast of an ACK waits for the token when the ring is partitioned,
+ * and is delivered after that of the NACK for the new ring. `keeps_stale`: with a transport that cannot drop
+ * it.
  */
 static void check_no_relapse(bool keeps_stale)
 {
@@ -416,7 +417,7 @@ static void peers_do_not_keep_an_old_vote_either(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 2, 2)->flags, 0xc0);
 }
 
-/* docs/observed.md, "a confirmed NACK is not a withdrawn vote": here it is, without a token. */
+/* docs/spec/observed.md, "a confirmed NACK is not a withdrawn vote": here it is, without a token. */
 static void a_withdrawn_vote_is_gone_although_the_ring_delivers_nothing(void **state)
 {
     (void)state;

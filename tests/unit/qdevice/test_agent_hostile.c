@@ -15,7 +15,7 @@
 
 static struct agent_driver d; /* large */
 
-/* docs/safety.md, several hosts: it casts NO, then introduces itself. */
+/* docs/design/safety.md, several hosts: it casts NO, then introduces itself. */
 static void the_voter_hears_of_another_arbiter_first(void **state)
 {
     (void)state;

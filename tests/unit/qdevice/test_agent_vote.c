@@ -89,7 +89,7 @@ static void a_nack_is_confirmed_only_when_it_was_cast(void **state)
     agent_driver_fini(&d);
 }
 
-/* docs/observed.md: votequorum may have turned the vote on again. */
+/* docs/spec/observed.md: votequorum may have turned the vote on again. */
 static void a_repeated_nack_is_cast_again(void **state)
 {
     (void)state;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the upstream arbiter does wrong, tried on ours: one test for each defect that takes more than one
- * module to show. The U and P numbers are those of docs/defects.md, which lists them all.
+ * module to show. The U and P numbers are those of docs/spec/defects.md, which lists them all.
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -422,7 +422,7 @@ static void a_configuration_under_way_costs_nobody_the_vote(void **state)
     driver_fini(&d);
 }
 
-/* docs/observed.md: votequorum brings a withdrawn vote back. */
+/* docs/spec/observed.md: votequorum brings a withdrawn vote back. */
 static void a_loser_that_says_it_is_quorate_is_told_again(void **state)
 {
     (void)state;
@@ -438,7 +438,7 @@ static void a_loser_that_says_it_is_quorate_is_told_again(void **state)
     driver_fini(&d);
 }
 
-/* docs/observed.md: without a token votequorum cannot withdraw what the device has withdrawn. */
+/* docs/spec/observed.md: without a token votequorum cannot withdraw what the device has withdrawn. */
 static void a_loser_that_is_quorate_is_waited_for_until_it_says_it_is_not(void **state)
 {
     (void)state;

@@ -2,7 +2,7 @@
 /*
  * Two clusters of one name, told apart by the identities in their certificates: the text of an identity, and
  * which nodes the arbiter serves while others are connected, have left, or have left a vote behind.
- * (docs/safety.md.)
+ * (docs/design/safety.md.)
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How long a vote can outlive its holder: the upstream device's bounds (docs/safety.md), our device's, and
- * what a hostile one may claim.
+ * How long a vote can outlive its holder: the upstream device's bounds (docs/design/safety.md), our device's,
+ * and what a hostile one may claim.
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -2,7 +2,7 @@
 /*
  * The verdicts of lms and 2nodelms for every way in which one to six nodes can be split, compared with our
  * own rules and the specification's tables; and the upstream arbiter's mistakes. (docs/spec/arbitration.md
- * sections 5, 6, 7.3, 7.4; docs/defects.md.)
+ * sections 5, 6, 7.3, 7.4; docs/spec/defects.md.)
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter starts: with records of its earlier grants, without any, and with devices of both kinds. The
- * upstream arbiter forgets (defects U5, U22). (docs/safety.md.)
+ * upstream arbiter forgets (defects U5, U22). (docs/design/safety.md.)
  */
 #include <stdarg.h>
 #include <stddef.h>

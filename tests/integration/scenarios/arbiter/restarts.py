@@ -190,7 +190,7 @@ def killed_again_and_again(lab):
 @scenario(ours_only=True)
 def relapse_repaired(lab):
     """The devices cast ACK after the LAN was partitioned but before the nodes notice: the loser's votequorum then turns its
-    withdrawn vote on again (docs/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at once, not
+    withdrawn vote on again (docs/spec/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at once, not
     at the device's next poll."""
     arbiter = lab.arbiter(lab.flavour)
     cluster = lab.cluster(timeout_ms=5000, token_ms=3000, sync_timeout_ms=20000, net={"connect_timeout": 1000})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Several arbiters that act as one, on a real etcd (docs/several-arbiters.md)."""
+"""Several arbiters that act as one, on a real etcd (docs/howto/several-arbiters.md)."""
 
 import contextlib
 import os

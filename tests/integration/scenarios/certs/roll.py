@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The arbiter's certificate, and then its CA, are changed while clusters vote (docs/certificates.md, "When the CA
+"""The arbiter's certificate, and then its CA, are changed while clusters vote (docs/howto/certificates.md, "When the CA
 ends")."""
 
 import json
@@ -34,7 +34,7 @@ class _Arbiter:
         check(not any(word in result.err for word in not_words), f"none of {not_words} in {result}")
 
     def trust_by_hand(self, host):
-        """The steps in docs/certificates.md for nodes with upstream tools."""
+        """The steps in docs/howto/certificates.md for nodes with upstream tools."""
         exported = run(self.hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNet CA", "-a").out
         seen_from_outside(host, NEXT).write_text(exported)
         run(host, "/usr/bin/certutil", "-A", "-d", NODE_DB, "-f", f"{NODE_DB}/pwdfile.txt", "-n", "QNet CA 2", "-t", "CT,c,c", "-i", NEXT)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Networks that are half broken: some nodes do not hear others, or only large datagrams are lost (docs/ring.md)."""
+"""Networks that are half broken: some nodes do not hear others, or only large datagrams are lost (docs/design/ring.md)."""
 
 from lab.cpg import Groups
 from lab.wait import check_equal, now_ns, wait_for
@@ -70,7 +70,7 @@ def _half_deaf(letters, transport, pairs, stay):
             for node_id in stay:
                 _wait_said(cluster.nodes[node_id], f"continuing without node {gone}")
         if letters[gone - 1] == "p":
-            # The upstream core may go on showing its former quorum, among its own kind too (docs/ring.md).
+            # The upstream core may go on showing its former quorum, among its own kind too (docs/design/ring.md).
             lab.safety_demanded = False
         else:
             cluster.wait_quorate(members, not_quorate=[gone])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The extended lease must never cause split brain, and where it is not available, status must say why (docs/safety.md)."""
+"""The extended lease must never cause split brain, and where it is not available, status must say why (docs/design/safety.md)."""
 
 import shutil
 import signal

@@ -90,7 +90,7 @@ def device_voter_killed(lab):
 @scenario(ours_only=True)
 def device_and_voter_killed(lab):
     """Agent and voter are killed at once, which takes two SIGKILLs by pid: votequorum drops the vote after its timeout, and
-    the other node gets it. (Here the vote outlives the device, docs/safety.md; not checked for overlap.)"""
+    the other node gets it. (Here the vote outlives the device, docs/design/safety.md; not checked for overlap.)"""
     _, cluster = our_cluster(lab)
     lab.safety_demanded = False
     node = cluster.nodes[1]

@@ -275,7 +275,7 @@ def _revive(cluster):
 
 def _gets_vote(node, row):
     """With the lms algorithms, upstream's arbiter refuses the node that reports a merged ring first, and never revises that
-    (docs/defects.md U12). The device has to ask again."""
+    (docs/spec/defects.md U12). The device has to ask again."""
     config = node.cluster.config
     if "(cast vote)" in node.device_tool("-s", "-v").out:
         return True

@@ -206,7 +206,7 @@ def hostile_http(lab):
 
 
 class CrowdedArbiter:
-    """The control socket of an arbiter with thousands of clusters, as quorate sees it (docs/json.md)."""
+    """The control socket of an arbiter with thousands of clusters, as quorate sees it (docs/reference/json.md)."""
 
     def __init__(self, host, count):
         self.decisions = []
