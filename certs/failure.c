@@ -21,7 +21,7 @@ static const char *remedy(int reason)
         return " The file system is mounted read-only.";
     case ENOSPC:
     case EDQUOT:
-        return " Make room there and repeat the command: it goes on where it stopped.";
+        return " Free some space and repeat the command; it continues where it stopped.";
     default:
         return "";
     }

@@ -208,7 +208,7 @@ int core_daemon_start(struct core_daemon *daemon, const struct core_settings *se
     if (status == 0) {
         daemon->loop = qb_loop_create();
         if (daemon->loop == NULL || !handle_signals(daemon))
-            status = fail(NODE_EXIT_FATAL, "Can't create the event loop");
+            status = fail(NODE_EXIT_FATAL, "Cannot create the event loop");
     }
     if (status != 0) {
         config_loaded_fini(loaded);

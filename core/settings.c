@@ -41,11 +41,13 @@ enum q_err core_settings_parse(struct core_settings *settings, int argc, char **
 const char *core_settings_usage(void)
 {
     return "usage: corosync-core [-ftvh] [-c config_file] [-l lock_file]\n"
-           "  -c, --config-file FILE  configuration, default " Q_CONFDIR "/corosync.conf\n"
+           "\n"
+           "Keeps track of a cluster's members and quorum, in place of corosync.\n"
+           "\n"
+           "  -c, --config-file FILE  default: " Q_CONFDIR "/corosync.conf\n"
            "  -f, --foreground        stay in the foreground\n"
-           "  -l, --lock-file FILE    process id, and lock against a second daemon, default " Q_RUNDIR
-           "/corosync.pid\n"
+           "  -l, --lock-file FILE    default: " Q_RUNDIR "/corosync.pid\n"
            "  -t, --test              test the configuration and exit\n"
-           "  -v, --version           version, crypto and compression models\n"
-           "  -h, --help              this text\n";
+           "  -v, --version           print the version and the supported crypto and compression\n"
+           "  -h, --help              print this text\n";
 }

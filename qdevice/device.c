@@ -535,12 +535,12 @@ static enum q_err start(struct device *device, const struct qdevice_settings *se
         loop_timer_open(&device->timer, device->loop, QB_LOOP_HIGH, on_timer, device) != Q_OK ||
         state_file_open(&device->state, device->loop, settings->durable_dir, step, device) != Q_OK ||
         getrandom(&device->instance, sizeof(device->instance), 0) != (ssize_t)sizeof(device->instance))
-        return q_fail(why, Q_ERR_NO_MEMORY, "Can't create the event loop");
+        return q_fail(why, Q_ERR_NO_MEMORY, "Cannot create the event loop");
     err = pid_lock_take(&device->lock, settings->daemon.lock_file, why);
     if (err != Q_OK)
         return err;
     if (!event_log_open(EVENT_LOG_DEVICE))
-        log_line(LOG_NOTICE, "Can't write to %s: %s. quorate doctor will not know of past losses of quorum",
+        log_line(LOG_NOTICE, "Cannot write to %s: %s. quorate doctor will not know of past losses of quorum",
                  EVENT_LOG_DIRECTORY, strerror(errno));
     arbiter_link_init(&device->link, device->loop, &limits, on_link_event, device);
     voter_watch_attach(&device->voter, device->loop, &voter_handlers, device);

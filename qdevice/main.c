@@ -12,7 +12,7 @@
 #include "qdevice/settings.h"
 #include "qdevice/status/status.h"
 
-#define NO_CORE "The core is not running, so nothing is known yet"
+#define NO_CORE "Corosync is not running, so nothing is known yet"
 
 static struct qdevice_settings command_line;
 
@@ -74,7 +74,7 @@ static int run(void)
 {
     static const struct control_command commands[] = {
         {"status", on_status, "Can't get QDevice status"},
-        {"confirm-off", on_confirm_off, "Can't end the promise"},
+        {"confirm-off", on_confirm_off, "Cannot end the promise"},
         {"promise-erased", on_promise_erased, "Can't get QDevice status"},
         {"shutdown", control_on_shutdown, "Can't shut down"},
     };
@@ -90,7 +90,14 @@ static void show_version(void)
 int main(int argc, char **argv)
 {
     static const char usage[] = "usage: corosync-qdevice [-dfhv] [-S option=value[,option2=value2,...]]\n"
-                                "       corosync-qdevice --help | --version\n";
+                                "\n"
+                                "Casts the arbiter's vote on this node. It is configured in corosync.conf.\n"
+                                "\n"
+                                "  -f               stay in the foreground, and log to standard error too\n"
+                                "  -d               log debug messages\n"
+                                "  -S OPTION=VALUE  advanced settings; see corosync-qdevice(8)\n"
+                                "  -h, --help       print this text\n"
+                                "  -v, --version    print the version\n";
     const struct daemon_program program = {"corosync-qdevice", usage, show_version, run};
     struct q_failure why;
     enum q_err parsed = qdevice_settings_parse(&command_line, argc, argv, &why);

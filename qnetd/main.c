@@ -94,8 +94,8 @@ static void restore(struct daemon *daemon)
         log_line(LOG_INFO, "The votes granted before the restart are known");
     else
         log_line(LOG_NOTICE,
-                 "Votes granted by an earlier arbiter are not known for certain (%s): no exclusive votes are "
-                 "granted until those must have expired",
+                 "Votes granted before this start are not known for certain (%s). A partition that needs the "
+                 "vote has to wait until they have expired",
                  daemon->state.start_reason);
     server_step(&daemon->server, &event);
     state_dir_touch(&daemon->state);
@@ -185,7 +185,7 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
     daemon->loop =
         daemon_loop_new((struct daemon_handlers){.reload = reload, .tick = on_tick, .context = daemon});
     if (daemon->loop == NULL)
-        return q_fail(why, Q_ERR_NO_MEMORY, "Can't create the event loop");
+        return q_fail(why, Q_ERR_NO_MEMORY, "Cannot create the event loop");
     err = pid_lock_take(&daemon->lock, settings->daemon.lock_file, why);
     if (err != Q_OK)
         return err;
@@ -263,10 +263,23 @@ static void show_version(void)
 
 int main(int argc, char **argv)
 {
-    static const char usage[] = "usage: corosync-qnetd [-46dfhv] [-l listen_addr] [-p listen_port] [-s tls]\n"
-                                "              [-c client_cert_required] [-m max_clients] [-S "
-                                "option=value[,option2=value2,...]]\n"
-                                "       corosync-qnetd --help | --version\n";
+    static const char usage[] =
+        "usage: corosync-qnetd [-46dfhv] [-l listen_addr] [-p listen_port] [-s tls]\n"
+        "              [-c client_cert_required] [-m max_clients] [-S option=value[,...]]\n"
+        "\n"
+        "The arbiter: decides which partition of a split Corosync cluster gets its vote.\n"
+        "\n"
+        "  -l ADDRESS       listen on this address only\n"
+        "  -p PORT          listen on this TCP port (default: 5403)\n"
+        "  -4, -6           listen on IPv4 only, or on an IPv6 socket\n"
+        "  -s req|on|off    require, allow or disable TLS (default: req)\n"
+        "  -c on|off        require client certificates (default: on)\n"
+        "  -m NUMBER        accept at most this many clients (default: no limit)\n"
+        "  -f               stay in the foreground, and log to standard error too\n"
+        "  -d               log debug messages\n"
+        "  -S OPTION=VALUE  advanced settings; see corosync-qnetd(8)\n"
+        "  -h, --help       print this text\n"
+        "  -v, --version    print the version\n";
     const struct daemon_program program = {"corosync-qnetd", usage, show_version, run};
     struct q_failure why;
     enum q_err parsed = settings_parse(&command_line, argc, argv, &why);

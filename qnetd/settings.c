@@ -111,7 +111,7 @@ static enum q_err read_etcd(struct settings *settings, struct q_failure *why)
     /* An arbiter that was meant to be one of several must not run on its own. */
     if (url == NULL && (settings->etcd_prefix != NULL || settings->etcd_ca_file != NULL ||
                         settings->etcd_cert_file != NULL || settings->etcd_user != NULL))
-        return q_fail(why, Q_ERR_INVALID, "The settings etcd_... need the setting etcd");
+        return q_fail(why, Q_ERR_INVALID, "The etcd_* settings require the etcd setting");
     if (url == NULL)
         return Q_OK;
     if (!settings->logic.strict)

@@ -30,7 +30,7 @@ static enum q_err take_apart(const struct q_buf *text, struct ask_answer *answer
     char line[sizeof(answer->reason) + 64], *word;
     size_t left;
 
-    (void)q_fail(why, Q_ERR_INVALID, "it does not keep to the protocol");
+    (void)q_fail(why, Q_ERR_INVALID, "it violates the protocol");
     if (end == NULL || !printable_is_plain(at, (size_t)(end - at)) || (size_t)(end - at) >= sizeof(line))
         return Q_ERR_INVALID;
     snprintf(line, sizeof(line), "%.*s", (int)(end - at), at);
@@ -71,8 +71,8 @@ static enum q_err explain(const char *host, uint16_t port, enum q_err err, const
     if (err == Q_ERR_CLOSED || err == Q_ERR_AGAIN)
         return q_fail(
             why, err,
-            "%s, port %u, does not answer: it does not offer this (an upstream corosync-qnetd, or -S "
-            "enrolment=off), or too many nodes ask at the moment. The arbiter's log says which. Try again.",
+            "%s, port %u, does not answer. Either it has no enrolment (upstream's corosync-qnetd, or -S "
+            "enrolment=off), or too many nodes are enrolling. Check the arbiter's log, then retry.",
             host, port);
     return q_fail(why, err, "%s, port %u: %s", host, port, x->why.text);
 }

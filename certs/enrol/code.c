@@ -72,8 +72,7 @@ enum q_err code_read(const char *typed, char code[CODE_SIZE], struct q_failure *
         if (*typed == '-' || isspace((unsigned char)*typed))
             continue;
         if (found == NULL)
-            return q_fail(why, Q_ERR_INVALID,
-                          "The code is mistyped: its character number %u cannot be in a code.", count + 1);
+            return q_fail(why, Q_ERR_INVALID, "The code is mistyped: character %u is not valid.", count + 1);
         if (count < LENGTH)
             values[count] = (uint8_t)(found - alphabet);
         count++;

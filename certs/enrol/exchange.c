@@ -72,7 +72,7 @@ static int look_code_up(SSL *ssl, const unsigned char *id, size_t size, SSL_SESS
         }
     }
     x->peer_err = q_fail(&x->why, Q_ERR_ACCESS,
-                         "no invitation has this code (it is another arbiter's, or was withdrawn)");
+                         "no invitation has this code (it was withdrawn, or comes from another arbiter)");
     return 1;
 }
 
@@ -94,11 +94,10 @@ static int verify_peer(X509_STORE_CTX *store, void *context)
         return 1;
     }
     if (x->side->code != NULL)
-        x->peer_err = q_fail(
-            &x->why, Q_ERR_INVALID,
-            "This host does not know the code. Either the code was withdrawn, or --host names another "
-            "arbiter than the one that made it, or somebody sits between this node and the arbiter. Nothing "
-            "has been sent to it.");
+        x->peer_err =
+            q_fail(&x->why, Q_ERR_INVALID,
+                   "This host does not know the code. Either the code was withdrawn, it comes from a "
+                   "different arbiter, or the connection is being intercepted. Nothing was sent.");
     else
         x->peer_err = chain_check_server(&shown, &x->why);
     if (x->peer_err == Q_OK || (x->peer_err == Q_ERR_EXPIRED && x->side->any_time)) {

@@ -96,11 +96,10 @@ static enum q_err refuse(const struct identities *identities, const char *name, 
         cluster_identity_text(&identities->items[i].identity, text);
         used += (size_t)snprintf(list + used, sizeof(list) - used, "%s%s", used > 0 ? ", " : "", text);
     }
-    return q_fail(
-        why, Q_ERR_INVALID,
-        "Clusters named \"%s\" have these identities: %s. Say which one is meant with --identity and its "
-        "first digits; an identity that this arbiter has lost must be given in full.",
-        name, used > 0 ? list : "none");
+    return q_fail(why, Q_ERR_INVALID,
+                  "Clusters named \"%s\" have these identities: %s. Select one with --identity and its first "
+                  "digits. If this arbiter has lost the identity, give it in full.",
+                  name, used > 0 ? list : "none");
 }
 
 enum q_err identities_choose(const struct identities *identities, const char *name, const char *wanted,
@@ -128,7 +127,7 @@ enum q_err identities_choose(const struct identities *identities, const char *na
         return refuse(identities, name, why);
     if (name_of(identities, identity) == NULL)
         return Q_OK;
-    return q_fail(why, Q_ERR_INVALID, "This identity is that of the cluster \"%s\".",
+    return q_fail(why, Q_ERR_INVALID, "This identity belongs to the cluster \"%s\".",
                   name_of(identities, identity));
 }
 

@@ -99,8 +99,8 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
     invitations_free(all);
     if (unnamed > 0)
         fprintf(stderr,
-                "Note: the node \"%s\" could have joined again with a code that names no node, so all unused "
-                "ones of the cluster \"%s\" were withdrawn (%u). If other nodes need one, make new ones: "
+                "Note: the node \"%s\" could have joined again with a code that names no node, so all such "
+                "codes of the cluster \"%s\" were withdrawn (%u). If other nodes need a code, run: "
                 "corosync-qnetd-certutil --invite %s\n",
                 node, revocation->cluster, unnamed, revocation->cluster);
     return err;
@@ -119,12 +119,11 @@ static enum q_err check_spelling(const struct invite_params *params, const struc
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
         if (one->used_s == 0 && one->expires_s > now_s && certs_name_same(one->cluster, params->cluster) &&
             strcmp(one->cluster, params->cluster) != 0)
-            err = q_fail(
-                why, Q_ERR_INVALID,
-                "There are codes for the cluster \"%s\", whose name differs from \"%s\" in the case of "
-                "letters only. Use that spelling, or withdraw them first: corosync-qnetd-certutil --revoke "
-                "%s",
-                one->cluster, params->cluster, one->cluster);
+            err =
+                q_fail(why, Q_ERR_INVALID,
+                       "There are codes for the cluster \"%s\", whose name differs from \"%s\" only in case. "
+                       "Use that spelling, or withdraw them first: corosync-qnetd-certutil --revoke %s",
+                       one->cluster, params->cluster, one->cluster);
     }
     invitations_free(all);
     return err;
@@ -134,7 +133,7 @@ static enum q_err check_spelling(const struct invite_params *params, const struc
 static enum q_err draw_identity(struct cluster_identity *identity, struct q_failure *why)
 {
     if (RAND_bytes(identity->bytes, sizeof(identity->bytes)) != 1)
-        return certs_fail_openssl(why, "An identity cannot be drawn");
+        return certs_fail_openssl(why, "Cannot generate an identity");
     identity->bytes[6] = (uint8_t)((identity->bytes[6] & 0x0f) | 0x40);
     identity->bytes[8] = (uint8_t)((identity->bytes[8] & 0x3f) | 0x80);
     return Q_OK;
@@ -158,12 +157,11 @@ static enum q_err choose_identity(struct arbiter_stores *stores, const struct in
                   : identities_choose(&identities, params->cluster, params->identity, identity, &known, why);
     identities_fini(&identities);
     if (err == Q_OK && !known)
-        fprintf(
-            stderr,
-            "Note: this arbiter did not know a cluster \"%s\" with the identity %s, and accepts it because "
-            "you gave it in full. If it is not the one in the certificates of its nodes, withdraw this "
-            "code: corosync-qnetd-certutil --revoke %s --identity %s\n",
-            params->cluster, params->identity, params->cluster, params->identity);
+        fprintf(stderr,
+                "Note: this arbiter did not know a cluster \"%s\" with the identity %s, and accepts it "
+                "because you gave it in full. If the nodes' certificates have a different identity, withdraw "
+                "this code: corosync-qnetd-certutil --revoke %s --identity %s\n",
+                params->cluster, params->identity, params->cluster, params->identity);
     if (err == Q_ERR_NOT_FOUND)
         err = draw_identity(identity, why);
     return err == Q_OK && !known ? identities_add(&stores->invitations, params->cluster, identity, why) : err;
@@ -176,7 +174,7 @@ static enum q_err invite_one(const struct invite_params *params, struct certs_di
     enum q_err err;
 
     if (!code_new(one.code))
-        return certs_fail_openssl(why, "A code cannot be made");
+        return certs_fail_openssl(why, "Cannot generate a code");
     code_id(one.code, one.id);
     snprintf(one.node, sizeof(one.node), "%s", node);
     err = invitation_write(directory, &one, why);

@@ -42,7 +42,7 @@ static enum q_err prepare_key(struct joining *j)
         code_id(j->code, id);
     snprintf(j->pending, sizeof(j->pending), "enrol-%s.key", id);
     j->key_is_unseen = !certs_directory_has(&directory, j->pending);
-    puts(j->key_is_unseen ? "Making a key" : "Going on with the key of an interrupted run");
+    puts(j->key_is_unseen ? "Making a key" : "Reusing the key from an interrupted run");
     err = j->key_is_unseen ? certs_key_new(CERTS_KIND_CLIENT, &j->key, j->why)
                            : certs_directory_read_pem(&directory, j->pending, NULL, &j->key, j->why);
     if (err == Q_OK && j->key_is_unseen)
@@ -88,7 +88,7 @@ static enum q_err ask(struct joining *j, struct ask_answer *answer)
         if (err != Q_ERR_CLOSED || attempt == TRIES)
             break;
         if (attempt == 1)
-            printf("No answer yet. Port %u/tcp must be open in the firewall of the arbiter\n", params->port);
+            printf("No answer yet. Port %u/tcp must be open in the arbiter's firewall\n", params->port);
         printf("Trying again in %d s\n", attempt);
         nanosleep(&pause, NULL);
         err = Q_OK;
@@ -106,19 +106,17 @@ static enum q_err refused(struct joining *j, const struct ask_answer *answer)
     bool ended = answer->reason[0] != '\0' && answer->reason[strlen(answer->reason) - 1] == '.';
 
     if (answer->outcome == ASK_FAILED)
-        return q_fail(
-            j->why, Q_ERR_IO,
-            "The arbiter could not do its part: its log says why. Then run the same command again.");
+        return q_fail(j->why, Q_ERR_IO,
+                      "The arbiter could not issue the certificate. Check its log, then retry.");
     remove_key(j);
     if (j->present.cert != NULL)
         certs_name_field(X509_get_subject_name(j->present.cert), NID_commonName, own, sizeof(own));
     if (j->params->code == NULL || own[0] == '\0')
         return q_fail(j->why, Q_ERR_ACCESS, "The arbiter refuses: %s%s", answer->reason, ended ? "" : ".");
-    return q_fail(
-        j->why, Q_ERR_ACCESS,
-        "The arbiter refuses: %s%s This node has its certificate already, for cluster \"%s\": if you joined "
-        "it with this code yourself, nothing is wrong (--check tells more).",
-        answer->reason, ended ? "" : ".", own);
+    return q_fail(j->why, Q_ERR_ACCESS,
+                  "The arbiter refuses: %s%s This node already has a certificate for cluster \"%s\". If you "
+                  "used this code here before, nothing is wrong; --check confirms that.",
+                  answer->reason, ended ? "" : ".", own);
 }
 
 /* Codes are easily mixed up. */
@@ -154,8 +152,8 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
     enum q_err err = Q_OK;
 
     if (identity.cert == NULL || X509_check_private_key(identity.cert, identity.key) != 1)
-        err = q_fail(j->why, Q_ERR_INVALID,
-                     "The certificate that the arbiter sent is not the one that was asked for.");
+        err =
+            q_fail(j->why, Q_ERR_INVALID, "The arbiter sent a certificate that does not match the request.");
     else if (!replace)
         err = q_fail(
             j->why, Q_ERR_BUSY,

@@ -66,5 +66,5 @@ enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failur
                   strerror(error),
                   error == EHOSTUNREACH || error == ENETUNREACH
                       ? "The host is off, or the network to it is down."
-                      : "Check that corosync-qnetd runs there, and that no firewall is between.");
+                      : "Check that corosync-qnetd is running there, and that no firewall blocks the port.");
 }

@@ -71,8 +71,8 @@ static enum q_err add_entry(const struct revoke_params *params, const struct rev
         revocations_encode(&list, &text);
     if (err == Q_ERR_LIMIT)
         q_fail(why, err,
-               "There are more than %d revocations. Revoke a cluster that no longer exists as a whole: that "
-               "replaces the entries of its nodes.",
+               "There are more than %d revocations. If a cluster no longer exists, revoke the whole cluster: "
+               "that replaces the entries for its nodes.",
                REVOCATIONS_MAX);
     else if (err != Q_OK || text.failed)
         err = certs_fail_memory(why);
@@ -117,9 +117,8 @@ enum q_err revoke_certificates(const struct revoke_params *params, size_t *count
     if (err == Q_OK && !certs_ca_can_sign(stores.ca))
         err = q_fail(
             why, Q_ERR_NOT_FOUND,
-            "The certificates of this arbiter come from someone else's CA, whose serial numbers do "
-            "not say when a certificate was made: nothing can be revoked here. Have the nodes that are to "
-            "stay certified by another issuing CA, and --import that one.");
+            "The certificates of this arbiter come from an external CA, so they cannot be revoked here. Give "
+            "the remaining nodes certificates from a new issuing CA, and --import that CA.");
     if (err == Q_OK)
         err = certs_ca_issued(stores.ca, &issued, NULL, why);
     if (err == Q_OK)

@@ -105,12 +105,12 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
                       cluster);
     if (one->certificate != NULL && EVP_PKEY_eq(X509_get0_pubkey(one->certificate), key) != 1)
         return REFUSE(v,
-                      "the code has been used %" PRId64
+                      "the code was used %" PRId64
                       " minutes ago, from %s. Each node needs a code of its own. If it was not one of "
                       "your nodes, revoke its certificate",
                       (now_s - one->used_s) / 60, one->used_from);
     if (now_s >= one->expires_s)
-        return REFUSE(v, "the code expired %" PRId64 " minutes ago: have a new one made on the arbiter",
+        return REFUSE(v, "the code expired %" PRId64 " minutes ago: create a new one on the arbiter",
                       (now_s - one->expires_s) / 60);
     return check_not_revoked(v, one);
 }
@@ -128,12 +128,12 @@ static enum q_err check_certificate(struct enrol_session *v, struct tls_peer_nam
     if (v->exchange.peer_err != Q_OK)
         return REFUSE(v, "%s", v->exchange.why.text);
     if (v->exchange.peer == NULL)
-        return REFUSE(v, "the node has shown neither a code nor a certificate");
+        return REFUSE(v, "the node presented neither a code nor a certificate");
     if (tls_peer_names_new(v->exchange.peer, names, &reason) != Q_OK)
         return REFUSE(v, "%s", reason.text);
     err = revoked_read(v->setting->place.dir, &revoked, &v->why);
     if (err == Q_OK && revoked_when(&revoked, *names) != 0)
-        err = refuse_revoked(v, "the certificate that the node has shown");
+        err = refuse_revoked(v, "the node's certificate");
     revocations_fini(&revoked);
     return err;
 }
@@ -161,7 +161,7 @@ static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
 
     *one = (struct invitation){.created_ms = clock_wall_ms(), .expires_s = time(NULL)};
     if (err == Q_OK && (names->count != 1 || certs_name_problem(names->names[0]) != NULL))
-        err = REFUSE(v, "the certificate that the node has shown is not a cluster's");
+        err = REFUSE(v, "the node's certificate does not belong to a cluster");
     if (err == Q_OK) {
         set_who(v, names->names[0], names->node);
         snprintf(one->cluster, sizeof(one->cluster), "%s", names->names[0]);
@@ -271,7 +271,7 @@ static void log_result(const struct enrol_session *v, bool asked, enum q_err err
         log_line(LOG_INFO, "Enrolment: %s has asked about its certificate: %s", peer,
                  err == Q_OK ? "it is accepted" : v->why.text);
     else if (err == Q_OK)
-        log_line(LOG_NOTICE, "Enrolment: %s has got a certificate (%s)", peer, v->who);
+        log_line(LOG_NOTICE, "Enrolment: %s was issued a certificate (%s)", peer, v->who);
     else
         log_line(err == Q_ERR_ACCESS ? LOG_WARNING : LOG_ERR, "Enrolment: %s %s: %s%s%s%s", peer,
                  err == Q_ERR_ACCESS ? "refused" : "got no certificate", v->why.text,

@@ -18,9 +18,9 @@ static const char *text_problem(const char *name)
     if (strchr(name, '/') != NULL)
         return "contains a slash, and would become part of a file name";
     if (strchr(name, '*') != NULL)
-        return "contains an asterisk, which the upstream arbiter takes for a wildcard";
+        return "contains an asterisk, which the upstream arbiter treats as a wildcard";
     if (name[0] == ' ' || name[length - 1] == ' ')
-        return "begins or ends with a blank, which other tools drop";
+        return "begins or ends with a space, which other tools drop";
     return NULL;
 }
 

@@ -40,7 +40,7 @@ static enum q_err draw_serial(int64_t made_ms, const X509 *former, uint64_t *ser
     uint64_t random, former_serial;
 
     if (RAND_bytes((unsigned char *)&random, sizeof(random)) != 1)
-        return certs_fail_openssl(why, "A serial number cannot be drawn");
+        return certs_fail_openssl(why, "Cannot generate a serial number");
     if (former != NULL && ASN1_INTEGER_get_uint64(&former_serial, X509_get0_serialNumber(former)) == 1)
         *serial = certs_serial_renewed(former_serial, made_ms, random);
     else
@@ -126,12 +126,11 @@ static enum q_err check_nothing_issued(const struct certs_directory *directory, 
     sk_X509_pop_free(issued, X509_free);
     if (count == 0)
         return Q_OK;
-    return q_fail(
-        why, Q_ERR_BUSY,
-        "The certificates in %s are damaged: the CA that signed those on record is missing, or "
-        "its key is. Restore the directory from a backup. To start over, which locks out all nodes, "
-        "delete it first",
-        directory->path);
+    return q_fail(why, Q_ERR_BUSY,
+                  "The certificates in %s are damaged: certificates have been issued, but their CA or its "
+                  "key is missing. Restore the directory from a backup. To start over, which locks out all "
+                  "nodes, delete it first",
+                  directory->path);
 }
 
 static enum q_err complete(struct store_material *m, const struct certs_directory *directory,
@@ -141,11 +140,10 @@ static enum q_err complete(struct store_material *m, const struct certs_director
     enum q_err err = Q_OK;
 
     if (ca_signing(m) != NULL && m->own.cert != NULL && m->own.key != NULL)
-        return q_fail(
-            why, Q_ERR_BUSY,
-            "Certificate database (%s) already exists. Delete it to initialize new db, which locks out all "
-            "nodes. To let a node join, go on with --invite",
-            directory->path);
+        return q_fail(why, Q_ERR_BUSY,
+                      "Certificate database (%s) already exists. Delete it to initialize new db, which locks "
+                      "out all nodes. To add a node, use --invite",
+                      directory->path);
     if (!signs)
         err = check_nothing_issued(directory, why);
     if (err == Q_OK && !signs) {
@@ -257,15 +255,15 @@ static enum q_err check_order(const struct certs_ca *a, const struct certs_order
     if (problem != NULL)
         return q_fail(why, Q_ERR_INVALID, "The cluster name %s.", problem);
     if (order->node_name != NULL && (problem = certs_node_name_problem(order->node_name)) != NULL)
-        return q_fail(why, Q_ERR_INVALID, "The name of the node %s.", problem);
+        return q_fail(why, Q_ERR_INVALID, "The node name %s.", problem);
     if (order->lifetime_s != 0 &&
         (order->lifetime_s < CERTS_LIFETIME_MIN_S || order->lifetime_s > CERTS_LIFETIME_MAX_S))
         return q_fail(why, Q_ERR_INVALID, "A certificate cannot be valid for %lld seconds.",
                       (long long)order->lifetime_s);
     if (a->store.material.ca_key == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND,
-                      "The private key of the CA is not in %s: it signs elsewhere. Have the request "
-                      "signed there, as docs/howto/certificates.md says under \"Someone else's CA\".",
+                      "The CA's private key is not in %s, because this arbiter uses an external CA. Have "
+                      "that CA sign the request; see docs/howto/certificates.md.",
                       a->store.directory.path);
     return certs_ca_check_case(a, order->common_name, why);
 }

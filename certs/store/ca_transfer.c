@@ -20,9 +20,8 @@ enum q_err certs_ca_import(const struct certs_place *place, const struct certs_i
     err = store_load(&store, place, &ca_owner, CERTS_CREATE, why);
     if (err == Q_OK && store.material.ca_key != NULL)
         err = q_fail(why, Q_ERR_BUSY,
-                     "The arbiter has a CA of its own in %s, whose certificates its clusters use. To "
-                     "change to another one, move that directory away first; every cluster then needs a "
-                     "certificate of the new one.",
+                     "The arbiter already has a CA of its own in %s. To switch to another CA, move that "
+                     "directory away first. Every cluster will then need a new certificate.",
                      place->dir);
     if (err == Q_OK)
         err = store_save(&store, &material, why);

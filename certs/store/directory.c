@@ -123,16 +123,15 @@ static enum q_err take_lock(const struct certs_directory *directory, struct q_fa
 
     for (unsigned waited_ms = 0; flock(directory->lock, LOCK_EX | LOCK_NB) != 0; waited_ms += LOCK_RETRY_MS) {
         if (errno != EWOULDBLOCK && errno != EINTR)
-            return certs_fail_errno(why, "Cannot lock the directory above", directory->path);
+            return certs_fail_errno(why, "Cannot lock the parent directory of", directory->path);
         find_holder(directory->lock, holder);
         if (waited_ms >= certs_directory_patience_ms)
-            return q_fail(
-                why, Q_ERR_BUSY,
-                "%s has been working on %s for more than %u s. Run this again when it has ended; if it "
-                "hangs, end it.",
-                holder, directory->path, certs_directory_patience_ms / 1000);
+            return q_fail(why, Q_ERR_BUSY,
+                          "%s has been working on %s for more than %u s. Retry when it has finished, or kill "
+                          "it if it hangs.",
+                          holder, directory->path, certs_directory_patience_ms / 1000);
         if (waited_ms == 0)
-            fprintf(stderr, "Waiting for %s, which works on %s\n", holder, directory->path);
+            fprintf(stderr, "Waiting for %s, which is using %s\n", holder, directory->path);
         nanosleep(&pause, NULL);
     }
     return Q_OK;

@@ -40,7 +40,8 @@ enum q_err issued_add(struct certs_directory *directory, X509 *cert, struct q_fa
     if (err != Q_OK)
         return err;
     if (!file_of(cert, name))
-        return q_fail(why, Q_ERR_INVALID, "The certificate has a serial number that was not given out here.");
+        return q_fail(why, Q_ERR_INVALID,
+                      "The certificate has a serial number that this arbiter did not issue.");
     err = certs_encode_der(cert, &der, why);
     if (err == Q_OK)
         err = certs_directory_write(directory, name, q_buf_bytes(&der), der.size, CERTS_MODE_SHARED, why);
@@ -126,12 +127,11 @@ enum q_err issued_check_case(const struct certs_directory *directory, const char
     for (int i = 0; err == Q_OK && i < sk_X509_num(issued); i++) {
         certs_name_field(X509_get_subject_name(sk_X509_value(issued, i)), NID_commonName, name, sizeof(name));
         if (certs_name_same(name, cluster_name) && strcmp(name, cluster_name) != 0)
-            err = q_fail(
-                why, Q_ERR_INVALID,
-                "There is a certificate for the cluster \"%s\", whose name differs from \"%s\" in the case "
-                "of letters only: upstream arbiters ignore that, so each could pose as the other. Use that "
-                "spelling if you mean that cluster; otherwise choose another name.",
-                name, cluster_name);
+            err = q_fail(why, Q_ERR_INVALID,
+                         "There is a certificate for the cluster \"%s\", whose name differs from \"%s\" only "
+                         "in case. Upstream's arbiter ignores case, so each could pose as the other. Use "
+                         "that spelling if you mean that cluster; otherwise choose another name.",
+                         name, cluster_name);
     }
     sk_X509_pop_free(issued, X509_free);
     return err;

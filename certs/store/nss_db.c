@@ -127,7 +127,7 @@ enum q_err nss_db_close(struct nss_db *db, enum q_err err, struct q_failure *why
     if (db->slot != NULL)
         PK11_FreeSlot(db->slot);
     if (db->context != NULL && NSS_ShutdownContext(db->context) != SECSuccess && err == Q_OK)
-        err = fail_nss(why, db, "NSS did not let go of");
+        err = fail_nss(why, db, "NSS cannot close");
     free(db->dir);
     free(db);
     return err;
@@ -198,7 +198,7 @@ enum q_err nss_db_put_cert(struct nss_db *db, X509 *cert, const char *nickname, 
     memset(&flags, 0, sizeof(flags));
     if (err == Q_OK && (item == NULL || CERT_DecodeTrustString(&flags, trust) != SECSuccess ||
                         PK11_ImportCert(db->slot, item, CK_INVALID_HANDLE, name, PR_FALSE) != SECSuccess))
-        err = fail_nss(why, db, "Cannot put a certificate into");
+        err = fail_nss(why, db, "Cannot add a certificate to");
     if (err == Q_OK && !is_trusted(item, &flags) &&
         CERT_ChangeCertTrust(CERT_GetDefaultCertDB(), item, &flags) != SECSuccess)
         err = fail_nss(why, db, "Cannot set the trust of a certificate in");
@@ -235,7 +235,7 @@ enum q_err nss_db_find_own(struct nss_db *db, const char *nickname, X509 **cert,
         err = q_fail(why, Q_ERR_INVALID, "The certificate \"%s\" in the database %s is damaged.", nickname,
                      db->dir);
     else if (nss_key_export(db->slot, found_key, key) != Q_OK)
-        err = fail_nss(why, db, "Cannot take a private key out of");
+        err = fail_nss(why, db, "Cannot export a private key from");
     if (found != NULL)
         CERT_DestroyCertificate(found);
     SECKEY_DestroyPrivateKey(found_key);
@@ -369,11 +369,11 @@ enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *ni
     enum q_err err = Q_OK;
 
     if (length <= 0 || !public_value(key, &value))
-        err = certs_fail_openssl(why, "A private key cannot be written");
+        err = certs_fail_openssl(why, "Cannot encode a private key");
     else if ((there = find_private(db, &value)) == NULL &&
              PK11_ImportDERPrivateKeyInfo(db->slot, &der, &name, &value, PR_TRUE, PR_TRUE, KU_ALL, NULL) !=
                  SECSuccess)
-        err = fail_nss(why, db, "Cannot put a private key into");
+        err = fail_nss(why, db, "Cannot add a private key to");
     SECKEY_DestroyPrivateKey(there);
     OPENSSL_free(value.data);
     OPENSSL_clear_free(bytes, length > 0 ? (size_t)length : 0);
@@ -393,7 +393,7 @@ enum q_err nss_db_find_key(struct nss_db *db, const X509 *cert, EVP_PKEY **key, 
         return q_fail(why, Q_ERR_NOT_FOUND, "The database %s has no private key for this certificate.",
                       db->dir);
     if (nss_key_export(db->slot, found, key) != Q_OK)
-        err = fail_nss(why, db, "Cannot take a private key out of");
+        err = fail_nss(why, db, "Cannot export a private key from");
     SECKEY_DestroyPrivateKey(found);
     return err;
 }

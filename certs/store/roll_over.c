@@ -29,11 +29,10 @@ static enum q_err save(struct certs_ca *a, struct q_failure *why)
 static enum q_err check_own(const struct certs_ca *a, struct q_failure *why)
 {
     if (a->store.material.ca_key == NULL)
-        return q_fail(
-            why, Q_ERR_NOT_FOUND,
-            "The arbiter's certificate in %s is not from a CA of its own: have a new one made where "
-            "the present one comes from, and take it with --import.",
-            a->store.directory.path);
+        return q_fail(why, Q_ERR_NOT_FOUND,
+                      "The arbiter's certificate in %s comes from an external CA. Get a new one from that "
+                      "CA, and install it with --import.",
+                      a->store.directory.path);
     if (a->store.material.own.cert == NULL)
         return q_fail(why, Q_ERR_NOT_FOUND, "The certificates in %s are not complete: run -i first.",
                       a->store.directory.path);
@@ -47,7 +46,7 @@ enum q_err roll_over_renew(struct certs_ca *a, const struct certs_ca_params *par
     if (err == Q_OK && roll_over_has_begun(a))
         err =
             q_fail(why, Q_ERR_BUSY,
-                   "The CA is being changed: --roll-over finish makes a new certificate of the arbiter too.");
+                   "A CA rollover is in progress. --roll-over finish also renews the arbiter's certificate.");
     if (err == Q_OK)
         err = ca_new_server(&a->store.material, params, why);
     return err == Q_OK ? save(a, why) : err;

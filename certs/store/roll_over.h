@@ -2,7 +2,7 @@
 /*
  * Changes of an arbiter's identity, in its store: a new certificate and key of its own, and another
  * CA, in two steps between which the arbiter trusts both and gives nodes both to trust
- * (docs/howto/certificates.md, "When the CA ends"). Every step is a change of the store as a whole, and can
+ * (docs/howto/certificates.md, "Replace the CA"). Every step is a change of the store as a whole, and can
  * be repeated. Whether nodes are ready for it is for the caller to find out. Called by
  * corosync-qnetd-certutil on a store that is open for CERTS_CHANGE, and is to be closed after a failure.
  *

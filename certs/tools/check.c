@@ -87,8 +87,7 @@ void check_permissions(struct check *check, const char *dir, const char *const *
         found++;
         check_find(check, CHECK_PROBLEM, "permissions",
                    "%s, which holds a private key, can be %s by every user of this machine: run chmod o= %s, "
-                   "and if others use this "
-                   "machine, make a new key.",
+                   "and replace the key if this machine has other users.",
                    path, (st.st_mode & S_IROTH) != 0 ? "read" : "changed", path);
     }
     if (found == 0)
@@ -134,14 +133,13 @@ void check_dates(struct check *check, const char *what, X509 *cert)
         check_find(check, CHECK_WARNING, what, "%s %s: renew it before.", subject, text);
         break;
     case EXPIRY_EXPIRED:
-        check_find(check, CHECK_PROBLEM, what, "%s %s: have a new one issued.", subject, text);
+        check_find(check, CHECK_PROBLEM, what, "%s %s: renew it.", subject, text);
         break;
     case EXPIRY_NOT_YET_VALID:
-        check_find(
-            check, CHECK_WARNING, what,
-            "%s is %s: this machine's clock is behind, or the issuer's was ahead. Quorate accepts it, but "
-            "upstream's corosync-qnetd goes by its clock. Set the clock, preferably with NTP.",
-            subject, text);
+        check_find(check, CHECK_WARNING, what,
+                   "%s is %s: this machine's clock is behind, or the issuer's was ahead. Quorate accepts it, "
+                   "but upstream's corosync-qnetd may not. Set the clock, preferably with NTP.",
+                   subject, text);
         break;
     }
 }

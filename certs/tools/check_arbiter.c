@@ -85,7 +85,7 @@ static void check_issued(struct check *check, const struct certs_ca *ca)
                    "%zu files that should hold issued certificates cannot be read.", unreadable);
     else
         check_find(check, CHECK_GOOD, "issued",
-                   "%d certificates were issued, %u of them have ended; --list shows them.",
+                   "%d certificates were issued, %u of them have expired; --list shows them.",
                    sk_X509_num(issued), ended);
     sk_X509_pop_free(issued, X509_free);
 }
@@ -120,20 +120,19 @@ static void check_shown(struct check *check, const struct certs_identity *identi
 
     if (err == Q_ERR_INVALID) {
         check_find(check, CHECK_PROBLEM, "daemon",
-                   "what answers on port %u does not show a certificate of this CA. %s Start corosync-qnetd "
-                   "with these certificates, or name its port with --port.",
+                   "the server on port %u does not present a certificate from this CA. %s Start "
+                   "corosync-qnetd with these certificates, or name its port with --port.",
                    port, why.text);
         return;
     }
     if (err != Q_OK)
         return; /* an upstream one, or busy: it says nothing about itself */
     if (answer.arbiter != NULL && certs_same(answer.arbiter, identity->cert))
-        check_find(check, CHECK_GOOD, "daemon", "it shows the certificate above.");
+        check_find(check, CHECK_GOOD, "daemon", "the daemon uses the certificate above.");
     else
-        check_find(
-            check, CHECK_WARNING, "daemon",
-            "it shows another certificate than the one above. It takes new ones within seconds; if this "
-            "stays so, it was started with others (options -S): its log says which.");
+        check_find(check, CHECK_WARNING, "daemon",
+                   "the daemon uses a different certificate. It loads new ones within seconds; if this "
+                   "persists, check its -S options and its log.");
     ask_answer_fini(&answer);
 }
 
@@ -151,8 +150,8 @@ static void check_listening(struct check *check, const struct certs_identity *id
     }
     close(fd);
     check_find(check, CHECK_GOOD, "port",
-               "corosync-qnetd answers on port %u. Whether a firewall lets nodes through, only "
-               "corosync-qdevice-net-certutil --check on a node can tell.",
+               "corosync-qnetd answers on port %u. To test the firewall, run corosync-qdevice-net-certutil "
+               "--check on a node.",
                port);
     check_shown(check, identity, port);
 }
@@ -182,10 +181,10 @@ static void check_clock_kept(struct check *check)
 
     if (adjtimex(&status) == TIME_ERROR)
         check_find(check, CHECK_WARNING, "clock",
-                   "no time service keeps this machine's clock: certificates become valid and expire by it. "
-                   "Install one (chrony, systemd-timesyncd) here and on the nodes.");
+                   "the clock is not synchronised, so certificate checks may fail. Install chrony or "
+                   "systemd-timesyncd here and on the nodes.");
     else
-        check_find(check, CHECK_GOOD, "clock", "it is kept by a time service.");
+        check_find(check, CHECK_GOOD, "clock", "the clock is synchronised.");
 }
 
 /* --- All --------------------------------------------------------------------------------------------- */
@@ -198,7 +197,7 @@ static void check_server(struct check *check, const struct certs_identity *ident
         check_dates(check, "authority", sk_X509_value(identity->ca_certs, i));
     if (identity->cert == NULL) {
         check_find(check, CHECK_PROBLEM, "certificate",
-                   "the arbiter has no certificate of its own. Run -i: it completes what is missing.");
+                   "the arbiter has no certificate of its own. Run -i to create it.");
         return;
     }
     check_dates(check, "certificate", identity->cert);

@@ -60,13 +60,12 @@ void check_device_section(struct check *check, const char *conf_path, const char
     if (!runs)
         check_find(check, CHECK_PROBLEM, "corosync",
                    "it is not running: run systemctl start corosync. If it does not stay up, journalctl -u "
-                   "corosync tells why.");
+                   "corosync shows why.");
     if (conf_value(text, size, "quorum.two_node", value) && strcmp(value, "0") != 0)
-        check_find(
-            check, CHECK_PROBLEM, "configuration",
-            "%s has two_node: %s beside a quorum device: corosync does not start with both. Remove that "
-            "line on all nodes, then run %s.",
-            conf_path, value, runs ? "corosync-cfgtool -R" : "systemctl start corosync");
+        check_find(check, CHECK_PROBLEM, "configuration",
+                   "%s has two_node: %s and a quorum device: corosync does not start with both. Remove that "
+                   "line on all nodes, then run %s.",
+                   conf_path, value, runs ? "corosync-cfgtool -R" : "systemctl start corosync");
     else if (status == 0)
         compare_with_running(check, conf_path, text, size, shown);
 }

@@ -39,7 +39,7 @@ static void find_port(struct check *check, const char *text, size_t size, struct
         target->port = (uint16_t)port;
     else
         check_find(check, CHECK_PROBLEM, "configuration",
-                   "quorum.device.net.port is \"%s\": say a number from 1 to 65535.", value);
+                   "quorum.device.net.port is \"%s\": it must be a number from 1 to 65535.", value);
 }
 
 static void read_configuration(struct check *check, const struct check_node_params *params,
@@ -71,7 +71,7 @@ static void read_configuration(struct check *check, const struct check_node_para
     if (conf_value(text, size, "quorum.device.net.tls", value) && strcmp(value, "off") == 0)
         check_find(check, CHECK_WARNING, "configuration",
                    "quorum.device.net.tls is off: certificates are not used, and anybody can pose as this "
-                   "cluster. Say on or required.");
+                   "cluster. Set it to on or required.");
     free(text);
 }
 
@@ -119,15 +119,15 @@ static bool check_identity(struct check *check, const struct certs_identity *ide
         check_dates(check, "authority", sk_X509_value(identity->ca_certs, i));
     if (identity->cert == NULL || identity->key == NULL) {
         check_find(check, CHECK_PROBLEM, "certificate",
-                   "there is no certificate with its key. Have one made with --join, or with -r on one node, "
-                   "-s on the arbiter, -M and -m.");
+                   "there is no certificate with a matching key. Get one with --join, or with -r on one "
+                   "node, -s on the arbiter, -M and -m.");
         return false;
     }
     check_dates(check, "certificate", identity->cert);
     err = chain_check_client(identity, &why);
     if (err == Q_OK)
         check_find(check, CHECK_GOOD, "certificate",
-                   "it is from the CA above, for clients, and its key is here.");
+                   "it is a client certificate from the CA above, and its key is present.");
     else if (err != Q_ERR_EXPIRED)
         check_find(check, CHECK_PROBLEM, "certificate", "%s", why.text);
     check_names(check, identity->cert, target);
@@ -156,11 +156,11 @@ static bool probe_as_device(struct check *check, const struct certs_place *place
     if (result.step <= PROBE_HANDSHAKE)
         return result.step == PROBE_HANDSHAKE;
     check_find(check, CHECK_GOOD, "arbiter",
-               "%s, port %u, speaks %s and shows a certificate that this node trusts.", target->host,
+               "%s, port %u, speaks %s and presents a certificate that this node trusts.", target->host,
                target->port, result.tls_version);
     if (expiry_check(0, result.arbiter_not_after, (time_t)check->now) != EXPIRY_VALID) {
         expiry_text(0, result.arbiter_not_after, (time_t)check->now, expiry, sizeof(expiry));
-        check_find(check, CHECK_WARNING, "arbiter", "its certificate %s: have it renewed.", expiry);
+        check_find(check, CHECK_WARNING, "arbiter", "its certificate %s: renew it.", expiry);
     }
     return true;
 }
@@ -176,10 +176,9 @@ static void ask_whether_accepted(struct check *check, const struct certs_identit
 
     if (ask_arbiter(target->host, target->port, &side, &nothing, &answer, &why) != Q_OK) {
         if (accepted)
-            check_find(
-                check, CHECK_GOOD, "acceptance",
-                "the arbiter does not object to this node's certificate. (Only our arbiter, with enrolment "
-                "on, tells more.)");
+            check_find(check, CHECK_GOOD, "acceptance",
+                       "the arbiter does not object to this node's certificate. (Only Quorate's arbiter, "
+                       "with enrolment on, can confirm that it accepts it.)");
         check_find(check, CHECK_WARNING, "clock",
                    "cannot be compared with the arbiter's: compare the output of \"date -u\" on both hosts.");
         return;
@@ -187,8 +186,9 @@ static void ask_whether_accepted(struct check *check, const struct certs_identit
     if (answer.outcome != ASK_GRANTED)
         check_find(check, answer.outcome == ASK_REFUSED ? CHECK_PROBLEM : CHECK_WARNING, "acceptance",
                    "the arbiter says: %s",
-                   answer.outcome == ASK_REFUSED ? answer.reason
-                                                 : "it could not look, and its log says why.");
+                   answer.outcome == ASK_REFUSED
+                       ? answer.reason
+                       : "the arbiter could not check the certificate. See its log.");
     else if (accepted)
         check_find(check, CHECK_GOOD, "acceptance",
                    "the arbiter says that it accepts this node's certificate.");

@@ -23,11 +23,10 @@ void check_unit_state(struct check *check, const char *unit, const char *shown)
     if (!says(shown, "LoadState=loaded") && !says(shown, "LoadState=masked"))
         return;
     if (!runs)
-        check_find(
-            check, CHECK_PROBLEM, "service",
-            "%s is not running%s: run systemctl enable --now %s. If it does not stay up, journalctl -u %s "
-            "tells why.",
-            unit, off ? ", nor is it started at boot" : "", unit, unit);
+        check_find(check, CHECK_PROBLEM, "service",
+                   "%s is not running%s: run systemctl enable --now %s. If it does not stay up, journalctl "
+                   "-u %s shows why.",
+                   unit, off ? ", and is not started at boot" : "", unit, unit);
     else if (off)
         check_find(check, CHECK_PROBLEM, "service",
                    "%s runs, but will not after a reboot: run systemctl enable %s.", unit, unit);

@@ -105,9 +105,8 @@ static enum q_err hear(struct probe *p, uint64_t until_ms, struct wire_message *
 static enum q_err objected(struct probe *p, const struct wire_message *message)
 {
     return q_fail(p->why, Q_ERR_ACCESS,
-                  "The arbiter refuses this node: %s. The arbiter's log says more; most often the "
-                  "certificate is for another "
-                  "cluster, or from a CA that is not the arbiter's.",
+                  "The arbiter refuses this node: %s. The arbiter's log says more; usually the certificate "
+                  "is for another cluster, or from another CA.",
                   wire_error_text(message->u.server_error.error));
 }
 
@@ -192,7 +191,7 @@ static enum q_err await_objection(struct probe *p, struct tls_credentials *crede
     if (err == Q_OK && answer.type == WIRE_SERVER_ERROR)
         return objected(p, &answer);
     return q_fail(p->why, Q_ERR_ACCESS,
-                  "The arbiter ends the connection after the handshake%s%s: it does not accept this node's "
+                  "The arbiter closed the connection after the handshake%s%s: it does not accept this node's "
                   "certificate, %s, for the cluster \"%s\". Its log (journalctl -u corosync-qnetd) says why.",
                   tls_channel_error(&p->stream.channel)[0] != '\0' ? ", " : "",
                   tls_channel_error(&p->stream.channel), tls_credentials_facts(credentials)->own.subject,

@@ -54,38 +54,40 @@ static void usage(const char *program)
 {
     printf("Usage: %s [-i|-s] [-c certificate] [-G] [-n cluster_name] [--pem]\n"
            "\n"
-           "  -i                  make the certificates of this arbiter: its CA and its own\n"
-           "     --server-name NAME  a host name or address of the arbiter, for other TLS clients; may be "
-           "repeated\n"
-           "  -s -c FILE -n NAME  sign the request in FILE for the cluster NAME\n"
-           "     --days N            valid for N days (with -i too)\n"
-           "  --invite CLUSTER    make a code with which a node joins the cluster, see "
-           "corosync-qdevice-net-certutil --join\n"
-           "     --node NAME         for this node; may be repeated, each gets a code of its own\n"
-           "     --expires TIME      90s, 30m, 2h, 7d; default 1h\n"
-           "     --another           a new cluster whose name is already in use\n"
-           "     --identity ID       which cluster of that name (see --list); the first digits are enough "
-           "unless this arbiter has lost it\n"
-           "  --revoke CLUSTER    no longer accept the cluster's certificates, and withdraw its codes\n"
-           "     --node NAME         only those of this node\n"
-           "     --identity ID       which cluster of that name; or none, or all\n"
-           "  --renew             replace the arbiter's own certificate and key\n"
-           "     --server-name NAME, --days N  as with -i; default: the names that it has\n"
-           "  --roll-over begin   add a new CA beside the current one; then have each node --renew\n"
-           "  --roll-over finish  stop accepting the old CA\n"
-           "     --force             even if that locks nodes out\n"
-           "  --check             diagnose problems and suggest fixes\n"
-           "     --port PORT         of the daemon; default 5403\n"
-           "  --list              list the certificates and their expiry dates\n"
-           "     --format=json       for programs\n"
-           "  --import --cert FILE --key FILE --ca FILE  use a certificate from someone else's CA\n"
-           "  --convert pem|nss   copy the certificates to the other format\n"
-           "  --pem               with PEM files in " CERTS_ARBITER_PEM " instead of the database\n"
-           "  -G                  accepted for compatibility: nothing is ever group writable\n"
-           "  -h, --help          this text\n"
-           "      --version       the version\n"
+           "Manages the arbiter's CA and certificates.\n"
            "\n"
-           "The database is " CERTS_ARBITER_NSS ". See corosync-qnetd-certutil(8).\n",
+           "  -i                      create the CA and the arbiter's certificate\n"
+           "    --server-name NAME      add a host name or address; may be repeated\n"
+           "    --days N                validity (default: 100 years)\n"
+           "  -s -c FILE -n CLUSTER   sign the request in FILE; accepts --days\n"
+           "  --invite CLUSTER        create a code with which a node enrols\n"
+           "    --node NAME             for this node; may be repeated\n"
+           "    --expires TIME          such as 30m, 2h or 7d (default: 1h)\n"
+           "    --another               for a second cluster with the same name\n"
+           "    --identity ID           select among clusters with the same name\n"
+           "  --revoke CLUSTER        revoke its certificates and unused codes\n"
+           "    --node NAME             only those of this node\n"
+           "    --identity ID|none|all  select among clusters with the same name\n"
+           "  --renew                 replace the arbiter's certificate and key;\n"
+           "                          accepts --server-name and --days\n"
+           "  --roll-over begin       add a new CA; then renew each node\n"
+           "  --roll-over finish      stop accepting the old CA\n"
+           "    --force                 even if that locks nodes out\n"
+           "  --check                 diagnose problems and suggest fixes\n"
+           "    --port PORT             the daemon's port (default: 5403)\n"
+           "  --list                  list certificates, codes and expiry dates\n"
+           "  --import --cert FILE --key FILE --ca FILE\n"
+           "                          install a certificate from an external CA\n"
+           "  --convert pem|nss       copy the certificates to the other format\n"
+           "\n"
+           "  --pem                   use PEM files instead of the NSS database\n"
+           "  --format=text|json      output of --check and --list\n"
+           "  -G                      ignored; files are never group writable\n"
+           "  -h, --help              print this text\n"
+           "  --version               print the version\n"
+           "\n"
+           "The database is " CERTS_ARBITER_NSS ", the PEM files are in\n"
+           "" CERTS_ARBITER_PEM ". See corosync-qnetd-certutil(8).\n",
            program);
 }
 
@@ -150,11 +152,10 @@ static int initialize(struct qnetd_certutil *call)
     enum q_err err;
 
     if (!daemon_has_user())
-        return tool_fail_text(
-            TOOL_FAILED,
-            "The user %s, which corosync-qnetd runs as, does not exist yet, so it could not read the "
-            "certificates. Nothing was made. Run systemd-sysusers, then this again.",
-            INVITATIONS_USER);
+        return tool_fail_text(TOOL_FAILED,
+                              "The user %s, which corosync-qnetd runs as, does not exist yet, so no "
+                              "certificates were created. Run systemd-sysusers, then retry.",
+                              INVITATIONS_USER);
     add_host_name(call);
     if (!certs_place_exists(&place))
         puts("Creating new key and cert db\nCreating new CA");
@@ -192,13 +193,12 @@ static enum q_err note_other_key(const struct certs_ca *ca, const char *cluster,
     }
     sk_X509_pop_free(issued, X509_free);
     if (other)
-        fprintf(
-            stderr,
-            "Note: the cluster \"%s\" had a certificate for another key. It stays on record, and good until "
-            "it is revoked. If this is another cluster of the same name, the arbiter cannot tell their "
-            "nodes apart: give one of them another name (totem.cluster_name), or have its nodes join with "
-            "codes of --invite --another.\n",
-            cluster);
+        fprintf(stderr,
+                "Note: the cluster \"%s\" already has a certificate for another key, which stays valid until "
+                "it is revoked. If this is another cluster of the same name, the arbiter cannot tell their "
+                "nodes apart: give one of them another name (totem.cluster_name), or have its nodes join "
+                "with codes of --invite --another.\n",
+                cluster);
     return err;
 }
 
@@ -221,11 +221,10 @@ static int sign_key(const struct qnetd_certutil *call, EVP_PKEY *key)
     if (err == Q_OK)
         err = certs_ca_export(ca, call->name, cert, path, &why);
     if (err == Q_OK && roll_over_has_begun(ca))
-        fputs(
-            "Note: the CA is being changed, and this certificate is of the new one. A node has to "
-            "trust both before -M takes it: its -i takes both from the arbiter's file, for one that was set "
-            "up before see corosync-qnetd-certutil(8), --roll-over.\n",
-            stderr);
+        fputs("Note: a CA rollover is in progress. Make the node trust both CAs before you import this "
+              "certificate with -M. On a new node, -i does that; for existing nodes, see "
+              "docs/howto/certificates.md.\n",
+              stderr);
     if (err == Q_OK)
         tool_stored("Certificate", path);
     X509_free(cert);
@@ -267,9 +266,9 @@ static void show_invitation(void *context, const struct invitation *one)
     (void)context;
     clock_text_s((time_t)one->expires_s, until);
     if (one->node[0] == '\0')
-        fprintf(stderr, "For one node of cluster \"%s\", once, until %s, this code:\n", one->cluster, until);
+        fprintf(stderr, "Code for one node of cluster \"%s\", valid once until %s:\n", one->cluster, until);
     else
-        fprintf(stderr, "For node \"%s\" of cluster \"%s\", once, until %s, this code:\n", one->node,
+        fprintf(stderr, "Code for node \"%s\" of cluster \"%s\", valid once until %s:\n", one->node,
                 one->cluster, until);
     printf("%s\n", one->code);
 }
@@ -413,7 +412,7 @@ static int revoke_all(const struct qnetd_certutil *call)
         printf("Revoked: %zu certificates of the node \"%s\" of the cluster \"%s\"\n", count, params.node,
                params.cluster);
     else
-        printf("Revoked: all certificates of the cluster \"%s\" that there are so far (%zu on record)\n",
+        printf("Revoked: all certificates of the cluster \"%s\" issued so far (%zu on record)\n",
                params.cluster, count);
     if (count == 0)
         fprintf(stderr, "No certificate of a cluster \"%s\" is on record: compare the name with --list.\n",
@@ -457,8 +456,8 @@ static void take_days(void *call, const char *argument)
 static void take_server_name(void *call, const char *argument)
 {
     if (!add_server_name(call, argument))
-        exit(
-            tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a host name or address, or one too many", argument));
+        exit(tool_fail_text(TOOL_ARGUMENT,
+                            "\"%s\" is not a host name or address, or there are too many names", argument));
 }
 
 static void take_node(void *context, const char *argument)
@@ -477,7 +476,7 @@ static void take_node(void *context, const char *argument)
 static void take_expiry(void *call, const char *argument)
 {
     if (invite_parse_time(argument, &((struct qnetd_certutil *)call)->valid_s) != Q_OK)
-        exit(tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a time from 1s to 30d (say 90s, 30m, 2h or 7d)",
+        exit(tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a time from 1s to 30d (such as 90s, 30m, 2h or 7d)",
                             argument));
 }
 

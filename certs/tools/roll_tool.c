@@ -104,11 +104,10 @@ void roll_check(struct check *check, const struct certs_ca *ca, const struct cer
     if (count_waiting(ca, place, NULL, &count, &why) != Q_OK)
         check_find(check, CHECK_PROBLEM, "authority", "%s", why.text);
     else
-        check_find(
-            check, CHECK_WARNING, "authority",
-            "it is being changed, and %zu certificates on record are still of the former one: --roll-over "
-            "finish names them.",
-            count);
+        check_find(check, CHECK_WARNING, "authority",
+                   "a rollover is in progress, and %zu certificates are still from the old CA. --roll-over "
+                   "finish lists them.",
+                   count);
 }
 
 /* ---- steps --------------------------------------------------------------------------------------------- */
@@ -122,9 +121,9 @@ static enum q_err check_ready(const struct certs_ca *ca, const struct certs_plac
 
     if (err == Q_OK && count > 0 && !force)
         err = q_fail(why, Q_ERR_BUSY,
-                     "These have no certificate of the new CA yet and would be locked out, so nothing was "
-                     "changed. Renew there; for nodes that no longer exist: --revoke CLUSTER --node NAME. To "
-                     "continue anyway, add --force.");
+                     "These nodes have no certificate from the new CA yet and would be locked out, so "
+                     "nothing was changed. Run --renew on them. If a node no longer exists, run --revoke "
+                     "CLUSTER --node NAME. To continue anyway, add --force.");
     return err;
 }
 
@@ -144,12 +143,12 @@ int roll_run(const struct certs_place *place, const struct certs_ca_params *para
     if (err == Q_OK && step == NULL) {
         err = roll_over_renew(stores.ca, params, &why);
         done =
-            "The arbiter has a new certificate and key. A running corosync-qnetd takes them within seconds";
+            "The arbiter has a new certificate and key. A running corosync-qnetd loads them within seconds";
     } else if (err == Q_OK && begins) {
         err = roll_over_begin(stores.ca, params, &why);
-        done = "There is a new CA, beside the present one; a running corosync-qnetd takes it within "
-               "seconds. Now run on each node: corosync-qdevice-net-certutil --renew --host THIS_ARBITER "
-               "(for upstream tools see docs/howto/certificates.md). Then, here: --roll-over finish";
+        done = "A new CA was added; a running corosync-qnetd loads it within seconds. Now run on each node: "
+               "corosync-qdevice-net-certutil --renew --host THIS_ARBITER (for upstream tools see "
+               "docs/howto/certificates.md). Then run --roll-over finish here.";
     } else if (err == Q_OK) {
         err = check_ready(stores.ca, place, force, &why);
         if (err == Q_OK)

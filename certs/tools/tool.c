@@ -112,9 +112,8 @@ bool tool_check_name(const char *name)
     problem = certs_name_problem(name);
     if (problem != NULL)
         fprintf(stderr,
-                "The cluster name %s. Give the name that totem.cluster_name has in corosync.conf; if it is "
-                "this one, "
-                "change it there first.\n",
+                "The cluster name %s. Use the value of totem.cluster_name in corosync.conf. If this is that "
+                "value, rename the cluster first.\n",
                 problem);
     return problem == NULL;
 }

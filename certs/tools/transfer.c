@@ -22,8 +22,8 @@ int transfer_read(const struct transfer_files *files, struct certs_identity *out
     if (status == TOOL_OK && EVP_PKEY_eq(out->key, X509_get0_pubkey(out->cert)) != 1)
         status = tool_fail_text(
             TOOL_CONTENT,
-            "The key in %s does not belong to the first certificate in %s (field subjectPublicKey): the own "
-            "certificate must come first, and both must be from the same request.",
+            "The key in %s does not belong to the first certificate in %s (field subjectPublicKey): this "
+            "host's certificate must come first, and both must be from the same request.",
             files->key, files->cert);
     if (status != TOOL_OK)
         certs_identity_fini(out);
@@ -37,7 +37,7 @@ int transfer_places(const char *to_form, const char *nss_dir, const char *pem_di
 
     if (strcmp(to_form, "pem") != 0 && strcmp(to_form, "nss") != 0)
         return tool_fail_text(TOOL_ARGUMENT,
-                              "\"%s\" is not a form of certificates: use --convert pem or --convert nss.",
+                              "\"%s\" is not a certificate format: use --convert pem or --convert nss.",
                               to_form);
     *to = strcmp(to_form, "pem") == 0 ? pem : nss;
     *from = to->form == CERTS_PEM ? nss : pem;
@@ -51,9 +51,9 @@ int transfer_places(const char *to_form, const char *nss_dir, const char *pem_di
 
 void transfer_done(const char *daemon, const struct certs_place *from, const struct certs_place *to)
 {
-    printf("Certificates of %s are in %s too\n", from->dir, to->dir);
+    printf("Copied the certificates from %s to %s\n", from->dir, to->dir);
     if (to->form == CERTS_PEM)
-        printf("%s uses the database as long as it is there: to have it use the files, move %s away and "
+        printf("%s uses the database as long as it exists. To switch to the PEM files, move %s away and "
                "restart it\n",
                daemon, from->dir);
     else

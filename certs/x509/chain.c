@@ -27,16 +27,16 @@ enum q_err chain_check_ca_certs(const STACK_OF(X509) * ca_certs, struct q_failur
     char subject[SUBJECT_SIZE];
 
     if (sk_X509_num(ca_certs) < 1)
-        return q_fail(why, Q_ERR_INVALID, "There is no certificate of a CA.");
+        return q_fail(why, Q_ERR_INVALID, "There is no CA certificate.");
     for (int i = 0; i < sk_X509_num(ca_certs); i++) {
         X509 *cert = sk_X509_value(ca_certs, i);
 
         if (X509_check_ca(cert) == 0)
-            return q_fail(
-                why, Q_ERR_INVALID,
-                "The certificate %s is not a CA's (basicConstraints is not CA:TRUE, or keyUsage "
-                "lacks keyCertSign): give the one that signs, on an arbiter of ours qnetd-cacert.crt.",
-                subject_of(cert, subject));
+            return q_fail(why, Q_ERR_INVALID,
+                          "The certificate %s is not a CA certificate (basicConstraints is not CA:TRUE, or "
+                          "keyUsage lacks keyCertSign). Use the signing CA's certificate, normally the "
+                          "arbiter's qnetd-cacert.crt.",
+                          subject_of(cert, subject));
     }
     return Q_OK;
 }
@@ -52,9 +52,8 @@ static const char *remedy(int code)
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-        return " (field issuer: none of the CAs signed it). Use the CA that signed it, and "
-               "put intermediates "
-               "between the two into the file of the certificate";
+        return " (field issuer: none of the CAs signed it). Use the CA that signed it, and append any "
+               "intermediates to the certificate file";
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
         return " (field issuer: a CA of this name is trusted here, but another one signed it). The "
                "arbiter's "
@@ -62,7 +61,7 @@ static const char *remedy(int code)
     case X509_V_ERR_INVALID_PURPOSE:
         return " (field extendedKeyUsage or keyUsage)";
     case X509_V_ERR_CERT_HAS_EXPIRED:
-        return " (field notAfter). Have a new one issued";
+        return " (field notAfter). Get a new certificate";
     case X509_V_ERR_EE_KEY_TOO_SMALL:
     case X509_V_ERR_CA_KEY_TOO_SMALL:
         return " (field subjectPublicKey). Make a key of 2048 bits or more";
@@ -150,7 +149,7 @@ static enum q_err check_name(X509 *cert, const char *wanted, const char *who, st
                       "The certificate cannot be used, field subject or subjectAltName: %s.", reason.text);
     if (names->count == 0)
         err = q_fail(why, Q_ERR_INVALID,
-                     "The certificate names nobody: field subject needs a CN, the name of the cluster%s.",
+                     "The certificate has no name: field subject needs a CN, the name of the cluster%s.",
                      wanted != NULL ? " or of the arbiter" : "");
     else if (wanted != NULL && !goes_by(names, wanted))
         err = q_fail(

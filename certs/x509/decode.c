@@ -135,7 +135,7 @@ static enum q_err pem_certificates(const char *name, BIO *bio, STACK_OF(X509) * 
     ERR_clear_error();
     if (ERR_GET_LIB(code) == ERR_LIB_PEM && ERR_GET_REASON(code) == PEM_R_NO_START_LINE)
         return Q_OK;
-    return q_fail(why, Q_ERR_INVALID, "Certificate %d in %s is damaged: put a good copy there.",
+    return q_fail(why, Q_ERR_INVALID, "Certificate %d in %s is damaged: replace it with a valid copy.",
                   sk_X509_num(list) + 1, name);
 }
 
@@ -202,11 +202,10 @@ enum q_err certs_decode_key(const char *name, const void *bytes, size_t size, EV
     if (*out != NULL)
         return Q_OK;
     if (contains(bytes, size, "ENCRYPTED"))
-        return q_fail(
-            why, Q_ERR_INVALID,
-            "The private key in %s is encrypted: a daemon cannot ask for its passphrase. Store it without "
-            "(openssl pkey -in FILE -out FILE.new); its file mode protects it.",
-            name);
+        return q_fail(why, Q_ERR_INVALID,
+                      "The private key in %s is encrypted: a daemon cannot ask for its passphrase. Store it "
+                      "unencrypted (openssl pkey -in FILE -out FILE.new); its file mode protects it.",
+                      name);
     return wrong(name, "private key", bytes, size, why);
 }
 

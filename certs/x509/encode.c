@@ -29,7 +29,7 @@ static enum q_err finish(BIO *bio, bool good, struct q_buf *out, struct q_failur
         OPENSSL_cleanse(bytes, (size_t)size);
     BIO_free(bio);
     if (!good)
-        return certs_fail_openssl(why, "A certificate or key cannot be written");
+        return certs_fail_openssl(why, "Cannot encode a certificate or key");
     return out->failed ? certs_fail_memory(why) : Q_OK;
 }
 

@@ -25,7 +25,7 @@
 enum q_err certs_key_new(enum certs_kind kind, EVP_PKEY **out, struct q_failure *why)
 {
     *out = kind == CERTS_KIND_SERVER ? EVP_EC_gen("P-256") : EVP_RSA_gen(KEY_BITS);
-    return *out != NULL ? Q_OK : certs_fail_openssl(why, "A key cannot be made");
+    return *out != NULL ? Q_OK : certs_fail_openssl(why, "Cannot generate a key");
 }
 
 static bool usable_curve(EVP_PKEY *key)
@@ -100,7 +100,7 @@ enum q_err certs_request_new(EVP_PKEY *key, const char *common_name, const char 
         (common_name[0] != '\0' && !add_to_name(X509_REQ_get_subject_name(request), "CN", common_name)) ||
         X509_REQ_set_pubkey(request, key) != 1 || X509_REQ_sign(request, key, EVP_sha256()) == 0) {
         X509_REQ_free(request);
-        return certs_fail_openssl(why, "A request cannot be made");
+        return certs_fail_openssl(why, "Cannot create a request");
     }
     *out = request;
     return Q_OK;
@@ -156,7 +156,7 @@ static enum q_err set_names(struct making *m)
     snprintf(number, sizeof(number), "number %llu", (unsigned long long)m->order->serial);
     if ((m->order->numbered && !add_to_name(subject, "OU", number)) ||
         !add_to_name(subject, "CN", m->order->common_name))
-        return certs_fail_openssl(m->why, "The name cannot be put into a certificate");
+        return certs_fail_openssl(m->why, "Cannot add the name to the certificate");
     issuer = m->signer->cert != NULL ? X509_get_subject_name(m->signer->cert) : subject;
     return X509_set_issuer_name(m->cert, issuer) == 1 ? Q_OK : certs_fail_memory(m->why);
 }
@@ -182,8 +182,7 @@ static enum q_err set_times(struct making *m)
         issuer_end = tls_time(X509_get0_notAfter(m->signer->cert));
     if (!certs_validity(now, m->order->lifetime_s, issuer_end, &validity))
         return q_fail(m->why, Q_ERR_EXPIRED,
-                      "The CA itself has expired: nobody would accept what it signs. See \"When the "
-                      "CA ends\" in docs/howto/certificates.md.");
+                      "The CA has expired. See \"Replace the CA\" in docs/howto/certificates.md.");
     if (ASN1_TIME_set(X509_getm_notBefore(m->cert), (time_t)validity.not_before) == NULL ||
         ASN1_TIME_set(X509_getm_notAfter(m->cert), (time_t)validity.not_after) == NULL)
         return certs_fail_memory(m->why);
@@ -198,7 +197,7 @@ static enum q_err add_extension(struct making *m, X509V3_CTX *context, const cha
     if (extension != NULL)
         added = X509_add_ext(m->cert, extension, -1);
     X509_EXTENSION_free(extension);
-    return added == 1 ? Q_OK : certs_fail_openssl(m->why, "An extension cannot be made");
+    return added == 1 ? Q_OK : certs_fail_openssl(m->why, "Cannot create an extension");
 }
 
 /* Adds a name of a type to the list. Takes over the value; NULL: it could not be made. */
@@ -294,7 +293,7 @@ static enum q_err add_names(struct making *m)
     }
     if (err == Q_OK && sk_GENERAL_NAME_num(names) > 0 &&
         X509_add1_ext_i2d(m->cert, NID_subject_alt_name, names, 0, X509V3_ADD_DEFAULT) != 1)
-        err = certs_fail_openssl(m->why, "An extension cannot be made");
+        err = certs_fail_openssl(m->why, "Cannot create an extension");
     GENERAL_NAMES_free(names);
     return err;
 }
@@ -328,12 +327,12 @@ static enum q_err make(struct making *m)
     if (err != Q_OK)
         return err;
     if (X509_set_version(m->cert, X509_VERSION_3) != 1 || X509_set_pubkey(m->cert, m->order->public_key) != 1)
-        return certs_fail_openssl(m->why, "The public key cannot be put into a certificate");
+        return certs_fail_openssl(m->why, "Cannot add the public key to the certificate");
     err = add_extensions(m);
     if (err != Q_OK)
         return err;
     if (X509_sign(m->cert, m->signer->key, EVP_sha256()) == 0)
-        return certs_fail_openssl(m->why, "The certificate cannot be signed");
+        return certs_fail_openssl(m->why, "Cannot sign the certificate");
     return Q_OK;
 }
 

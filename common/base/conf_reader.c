@@ -62,7 +62,7 @@ static enum conf_event read_section(struct conf_reader *reader, const char *line
         return fail(
             reader, strchr(bracket, '}') == NULL ? CONF_EVENT_SECTION : NOTHING,
             "Extra characters after opening bracket '{'",
-            "nothing may follow the bracket in its line, not even a comment; a value cannot contain one");
+            "nothing may follow the bracket, not even a comment, and a value cannot contain a bracket");
     return enter(reader, CONF_EVENT_SECTION);
 }
 
@@ -98,7 +98,7 @@ static bool read_line(struct conf_reader *reader, char line[CONF_LINE_MAX + 1])
     reader->next = newline == NULL ? reader->end : newline + 1;
     reader->line++;
     if (size > CONF_LINE_MAX) {
-        fail(reader, NOTHING, "Line too long", "a line, a comment too, may have 510 characters");
+        fail(reader, NOTHING, "Line too long", "lines, including comments, are limited to 510 characters");
         return false;
     }
     if (memchr(start, '\0', size) != NULL) {

@@ -262,7 +262,7 @@ enum q_err control_server_new(const struct control_server_config *config, struct
     server->config = *config;
     server->fd = open_socket(config->options);
     if (server->fd < 0) {
-        (void)q_fail(why, Q_ERR_IO, "Can't open control socket %s: %s", config->options->local_socket_file,
+        (void)q_fail(why, Q_ERR_IO, "Cannot open control socket %s: %s", config->options->local_socket_file,
                      strerror(errno));
         control_server_free(server);
         return Q_ERR_IO;

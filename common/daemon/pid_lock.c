@@ -94,12 +94,12 @@ enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failu
     if (fd < 0 && errno == ENOENT)
         fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0640);
     if (fd < 0)
-        return q_fail(why, Q_ERR_IO, "Can't open lock file %s: %s", path, strerror(errno));
+        return q_fail(why, Q_ERR_IO, "Cannot open lock file %s: %s", path, strerror(errno));
     if (fcntl(fd, F_SETLK, &request) != 0) {
         if (errno == EACCES || errno == EAGAIN)
             return close_with(
                 fd, q_fail(why, Q_ERR_BUSY, "Another instance is running: lock file %s is held", path));
-        return close_with(fd, q_fail(why, Q_ERR_IO, "Can't lock %s: %s", path, strerror(errno)));
+        return close_with(fd, q_fail(why, Q_ERR_IO, "Cannot lock %s: %s", path, strerror(errno)));
     }
     if (!is_still_at(fd, path))
         return close_with(
@@ -109,7 +109,7 @@ enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failu
 
     length = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
     if (ftruncate(fd, 0) != 0 || pwrite(fd, text, (size_t)length, 0) != length)
-        return close_with(fd, q_fail(why, Q_ERR_IO, "Can't write lock file %s: %s", path, strerror(errno)));
+        return close_with(fd, q_fail(why, Q_ERR_IO, "Cannot write lock file %s: %s", path, strerror(errno)));
     read_trace(fd, &lock->own);
     lock->path = strdup(path);
     if (lock->path == NULL)

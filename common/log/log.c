@@ -132,8 +132,7 @@ static void write_limited(struct log_budget *budget, enum logging_subsystem subs
     if (left_out == 0)
         logging_line(subsystem, priority, "%s", text);
     else
-        logging_line(subsystem, priority, "%s (%" PRIu64 " similar lines before this one were left out)",
-                     text, left_out);
+        logging_line(subsystem, priority, "%s (%" PRIu64 " similar lines were suppressed)", text, left_out);
 }
 
 void logging_refusal(const char *format, ...)

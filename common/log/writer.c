@@ -68,7 +68,7 @@ static void write_records(const struct q_buf *records, uint64_t lost_count)
             char told[96];
             int length = snprintf(
                 told, sizeof(told),
-                "%" PRIu64 " lines were left out: the log could not be written fast enough\n", lost_count);
+                "%" PRIu64 " lines were dropped: the log could not be written fast enough\n", lost_count);
 
             write_all(record.fd, told, (size_t)length);
             lost_count = 0;

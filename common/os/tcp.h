@@ -9,7 +9,7 @@
 /*
  * Makes TCP send small, rare, urgent messages at once, and repeat them at an even pace until they are
  * acknowledged: about four times a second, where TCP would double the interval each time and be silent for 1,
- * then 2 seconds of a lease of 2.5 (docs/design/safety.md). Settings that the kernel refuses are skipped:
+ * then 2 seconds of a lease of 2.5. Settings that the kernel refuses are skipped:
  * that only costs time.
  */
 void tcp_be_prompt(int fd);

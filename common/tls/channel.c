@@ -244,7 +244,7 @@ enum q_err tls_channel_handshake(struct tls_channel *ch)
         err = result == 1 ? Q_OK : sort_out(ch, result);
     } while (result != 1 && err == Q_OK);
     if (err == Q_ERR_AGAIN && ch->cut_short && ++ch->cut_count > HANDSHAKE_CUTS_MAX) {
-        tls_explain(&ch->error, "TLS handshake failed: the peer sends it in too many pieces");
+        tls_explain(&ch->error, "TLS handshake failed: the peer sent it in too many fragments");
         return die(ch, TLS_END_REFUSED);
     }
     if (err != Q_OK)

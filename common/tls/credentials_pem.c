@@ -29,8 +29,8 @@ static enum q_err open_file(const char *path, const char *kind, BIO **bio, struc
                           path);
         if (reason == EACCES || reason == EPERM)
             return q_fail(why, Q_ERR_ACCESS,
-                          "The %s file %s cannot be read: %s. Let the user of the daemon read it and pass "
-                          "through its directories.",
+                          "The %s file %s cannot be read: %s. Give the daemon's user access to the file and "
+                          "its directories.",
                           kind, path, strerror(reason));
         return q_fail(why, Q_ERR_IO, "The %s file %s cannot be opened: %s.", kind, path, strerror(reason));
     }

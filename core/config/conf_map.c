@@ -313,7 +313,7 @@ static bool name_key(struct map_reading *r, enum conf_section section, const cha
         snprintf(name, NAME_SIZE, "%s%s%s", r->path, r->path[0] == '\0' ? "" : ".", key);
     if (strlen(r->path) + 1 + strlen(key) <= CONF_PATH_MAX)
         return true;
-    fail(r, NULL, "its name, with those of all its sections, may have at most 254 characters",
+    fail(r, NULL, "the full name, including all sections, is limited to 254 characters",
          "New key makes total cmap path too long");
     return false;
 }
@@ -389,7 +389,7 @@ static bool check_section(struct map_reading *r, enum conf_section outer, const 
         return false;
     }
     if (strlen(r->path) + 1 + strlen(name) > CONF_PATH_MAX) {
-        fail(r, NULL, "a key's name, with those of all its sections, may have at most 254 characters",
+        fail(r, NULL, "a key's full name, including all sections, is limited to 254 characters",
              "Start of section makes total cmap path too long");
         return false;
     }

@@ -116,7 +116,7 @@ enum q_err config_load(struct config_loaded *loaded, const char *path, const str
     err = host_facts_begin(&facts, running);
     if (err == Q_ERR_IO) {
         conf_report_add(&loaded->report, LOG_ERR, CONF_STAGE_READ, (struct conf_place){.file = NULL}, NULL,
-                        "Can't find out this host's name and addresses: %s", strerror(errno));
+                        "Cannot determine this host's name and addresses: %s", strerror(errno));
         err = Q_ERR_INVALID;
     }
     while (err == Q_OK || err == Q_ERR_AGAIN) {

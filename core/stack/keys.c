@@ -144,7 +144,7 @@ void keys_on_changed(struct stack *stack, const char *name)
     else if (strcmp(name, "runtime.blackbox.dump_flight_data") == 0)
         outbox_note(&stack->out->services, SERVICE_MAIN, LOG_WARNING,
                     "There is no black box to write: an fdata file in the state directory comes from another "
-                    "daemon. Everything that this one reports is in the log.");
+                    "daemon. This daemon reports everything in its log.");
 }
 
 /* ---- the configuration, read again --------------------------------------------------------------------- */

@@ -28,7 +28,7 @@ static const char help[] =
     "  -h, --help              this text\n"
     "      --version           the version of Quorate\n"
     "\n"
-    "Exit status: 0 done, 1 there is no black box, 127 qb-blackbox (package libqb-tools) is not installed.\n";
+    "Exit status: 0 success, 1 no black box, 127 qb-blackbox (package libqb-tools) is missing.\n";
 
 /* Any change of these keys is a request. */
 static cs_error_t request_dump(void)
@@ -68,8 +68,8 @@ int main(int argc, char **argv)
     if (error != CS_OK)
         core_tool_fail(error, "Failed to initialize the cmap API. Error %s", cs_strerror(error));
     if (after == 0 || (error == CS_OK && before == after)) {
-        fprintf(stderr, "There is no black box: corosync-core keeps none, and others may be told not to "
-                        "(logging.blackbox). See the log: journalctl -t corosync\n");
+        fprintf(stderr, "There is no black box: corosync-core keeps none, and upstream's may have "
+                        "logging.blackbox: off. See the log: journalctl -t corosync\n");
         return CORE_TOOL_FAILED;
     }
     execlp("qb-blackbox", "qb-blackbox", NEWEST, NULL);

@@ -22,7 +22,7 @@ static const char help[] =
     "\n"
     "Generates a key for encrypting cluster traffic. Copy it to all nodes, readable only by root.\n"
     "\n"
-    "  -k, --key-file=FILE     where to write it (default: " Q_CONFDIR "/authkey); an older key is replaced\n"
+    "  -k, --key-file=FILE     output file (default: " Q_CONFDIR "/authkey); it is overwritten\n"
     "  -s, --size=BYTES        128 to 4096 (default: 256)\n"
     "  -r, --random-file=FILE  where random bytes come from (default: /dev/urandom)\n"
     "  -l, --less-secure       ignored\n"

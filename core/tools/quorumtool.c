@@ -22,8 +22,7 @@ static const char help[] =
     "  -m, --monitor           the status, and again after each change, until interrupted\n"
     "  -e, --expected=VOTES    change the votes that the cluster expects\n"
     "  -v, --votes=VOTES       change the votes of a node\n"
-    "  -f, --unregister        unregister the quorum device of this node, which then has no vote; its "
-    "daemon is not told\n"
+    "  -f, --unregister        unregister this node's quorum device, without stopping its daemon\n"
     "\n"
     "  -n, --node=NODE_ID      with -v: the node (default: this one)\n"
     "  -o, --order=a|n|i       list members unsorted, by name or by node id\n"
@@ -36,7 +35,7 @@ static const char help[] =
     "      --version           the version of Quorate\n"
     "  -h, --help              this text\n"
     "\n"
-    "Exit status: 0 done, for -s: with quorum; 1 failed; 2 for -s: without quorum.\n";
+    "Exit status: 0 success, 1 failure, 2 (with -s) this node has no quorum.\n";
 
 enum {
     STATUS = 's',

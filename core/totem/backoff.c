@@ -76,8 +76,8 @@ void backoff_on_ring(struct totem *m, bool is_same)
     put_off(m, ++b->futile_rings, false);
     if (b->futile_rings == FUTILE_MIN)
         act_note(m, LOG_WARNING,
-                 "node %u is audible, but no ring forms with it: continuing without node %u and trying less "
-                 "often. Check that it reaches all nodes",
+                 "node %u can send to this node, but no ring forms with it: continuing without node %u and "
+                 "trying less often. Check that it reaches all nodes",
                  left_out, left_out);
 }
 

@@ -147,8 +147,9 @@ static void explain(struct totem *m, int index)
 
     if (!(s->live & SURVEY_BIT(index))) {
         act_note(m, LOG_WARNING,
-                 "node %u is audible but does not answer: continuing without node %u until it does", node->id,
-                 node->id);
+                 "node %u can send to this node but does not receive from it: continuing without node %u "
+                 "until it does",
+                 node->id, node->id);
         return;
     }
     if (conflicts == 0) {

@@ -166,7 +166,7 @@ static void on_datagram(struct totem *m, const uint8_t *bytes, size_t size, cons
     case TOTEM_MERGE:
         if (!totem_ring_equal(&message->u.merge.ring, &m->ring))
             membership_on_foreign(m, message->u.merge.system_from, &message->u.merge.ring,
-                                  "another ring is within reach");
+                                  "another ring was detected");
         break;
     case TOTEM_JOIN:
         /*
@@ -216,9 +216,8 @@ static uint64_t first_ring_seq(struct totem *m, uint64_t stored)
     if (stored <= RING_SEQ_STORED_MAX)
         return stored + 1;
     act_note(m, LOG_ERR,
-             "ringid_%u in the state directory is damaged: it holds %llu, and no cluster ever forms so many "
-             "rings. "
-             "This node starts from 0 and replaces the file",
+             "ringid_%u in the state directory is damaged: it holds %llu, which is implausibly large. This "
+             "node starts from 0 and replaces the file",
              m->me, (unsigned long long)stored);
     return 1;
 }

@@ -568,7 +568,7 @@ static void try_again_later(struct core *core)
 
     if (!qb_loop_timer_is_running(loop, core->retry_timer) &&
         qb_loop_timer_add(loop, QB_LOOP_MED, RETRY_NS, core, try_to_attach, &core->retry_timer) != 0)
-        log_line(LOG_CRIT, "Cannot set a timer: this daemon will not look for the core again");
+        log_line(LOG_CRIT, "Cannot set a timer: this daemon will not reconnect to corosync");
 }
 
 static void detach(struct core *core, bool unregister)
@@ -599,10 +599,10 @@ static void on_not_attached(struct core *core, enum q_err err, const struct q_fa
         core->refusal.text[0] = '\0';
     if (err == Q_ERR_BUSY) { /* an impostor, whose configuration would name commands that we run as root */
         if (strcmp(core->impostor.text, why->text) != 0)
-            log_line(LOG_ERR, "Not attached to the core: %s", why->text);
+            log_line(LOG_ERR, "Not connected to corosync: %s", why->text);
         core->impostor = *why;
     } else if (err != Q_ERR_ACCESS) {
-        log_line(LOG_DEBUG, "Cannot connect to the core yet: %s", why->text);
+        log_line(LOG_DEBUG, "Cannot connect to corosync yet: %s", why->text);
     } else if (strcmp(core->refusal.text, why->text) != 0) {
         core->refusal = *why;
         core->config.on_refused(core->config.context, why->text);
@@ -622,7 +622,7 @@ static void try_to_attach(void *data)
     }
     core->attached = true;
     core->refusal.text[0] = '\0';
-    log_line(LOG_NOTICE, "Connected to the core");
+    log_line(LOG_NOTICE, "Connected to corosync");
     core->keys_changed = true;
     /*
      * No one could use the ring that votequorum is about to report; it reports it again after the next
@@ -641,7 +641,7 @@ static void core_lose(struct core *core, const char *why)
         return;
     event.u.core_lost.ended = core_votequorum_has_ended(core);
     detach(core, false);
-    log_line(LOG_WARNING, "Lost the connection to the core: %s", why);
+    log_line(LOG_WARNING, "Lost the connection to corosync: %s", why);
     core->config.on_event(core->config.context, &event);
     try_again_later(core);
 }
@@ -659,7 +659,7 @@ enum q_err core_new(const struct core_params *config, struct core **out)
     *out = core;
     try_to_attach(core);
     if (!core->attached && core->refusal.text[0] == '\0')
-        log_line(LOG_NOTICE, "The core is not running yet: waiting for corosync.service");
+        log_line(LOG_NOTICE, "Waiting for corosync to start");
     return Q_OK;
 }
 

@@ -270,20 +270,20 @@ static void start_run(struct worker *worker, const struct heuristics_message *me
     worker->run = message->number;
     worker->run_until_ms = clock_monotonic_ms() + message->timeout_ms;
     if (worker->leftover_count + worker->command_count > worker->processes_max) {
-        log_to_daemon(worker, LOG_ERR, "Heuristics fail: %zu commands of earlier runs are still running",
+        log_to_daemon(worker, LOG_ERR, "Heuristics failed: %zu commands of earlier runs are still running",
                       worker->leftover_count);
         report(worker, false);
         return;
     }
     if (worker->incomplete || worker->command_count == 0) {
-        log_to_daemon(worker, LOG_ERR, "Heuristics fail: not all commands are known to the worker");
+        log_to_daemon(worker, LOG_ERR, "Heuristics failed: not all commands are known to the worker");
         report(worker, false);
         return;
     }
     for (size_t i = 0; i < worker->command_count; i++) {
         if (start_command(worker, &worker->commands[i]))
             continue;
-        log_to_daemon(worker, LOG_ERR, "Heuristics fail: exec_%s cannot be started: %s",
+        log_to_daemon(worker, LOG_ERR, "Heuristics failed: exec_%s cannot be started: %s",
                       worker->commands[i].name, strerror(errno));
         report(worker, false);
         return;
@@ -304,11 +304,11 @@ static void explain_failure(struct worker *worker, struct command *command, int 
     const char *words = last_words(command, text, sizeof(text));
 
     if (WIFSIGNALED(status))
-        log_to_daemon(worker, LOG_WARNING, "Heuristics fail: exec_%s was killed by signal %d: %s",
+        log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s was killed by signal %d: %s",
                       command->name, WTERMSIG(status), words);
     else
-        log_to_daemon(worker, LOG_WARNING, "Heuristics fail: exec_%s ended with status %d: %s", command->name,
-                      WEXITSTATUS(status), words);
+        log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s exited with status %d: %s",
+                      command->name, WEXITSTATUS(status), words);
 }
 
 static void command_ended(struct worker *worker, struct command *command, int status)
@@ -363,7 +363,7 @@ static void on_time(struct worker *worker)
         char text[4 * OUTPUT_SIZE];
 
         if (worker->commands[i].pid != 0)
-            log_to_daemon(worker, LOG_WARNING, "Heuristics fail: exec_%s did not finish in time: %s",
+            log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s did not finish in time: %s",
                           worker->commands[i].name, last_words(&worker->commands[i], text, sizeof(text)));
     }
     report(worker, false);

@@ -81,7 +81,7 @@ static int32_t on_readable(int32_t fd, int32_t revents, void *data)
     resolver_cancel(resolver);
     if (size != (ssize_t)sizeof(answer)) {
         answer.count = 0;
-        snprintf(answer.text, sizeof(answer.text), "the lookup has failed");
+        snprintf(answer.text, sizeof(answer.text), "the lookup failed");
     }
     resolver->on_answer(resolver->context, &answer);
     return 0;

@@ -242,7 +242,7 @@ static void on_core_lost(struct agent *a, bool ended)
     a->in_sync = false;
     a->run_pending = false;
     a->session = 0;
-    agent_act_note(a, LOG_WARNING, "lost the connection to the core; waiting for it");
+    agent_act_note(a, LOG_WARNING, "lost the connection to corosync; waiting for it");
     vote_on_core_lost(a);
 }
 
@@ -254,12 +254,12 @@ static void on_core_hung(struct agent *a, bool hung)
     if (hung) {
         without_arbiter_on_hung(a);
         agent_act_note(a, LOG_WARNING,
-                       "the core does not answer (corosync hangs, or the machine is overloaded): leaving the "
+                       "corosync does not answer (it hangs, or the machine is overloaded): leaving the "
                        "arbiter until it does, so that the other nodes need not wait for this one");
         link_leave(a, MUTATION(hung_vote));
         return;
     }
-    agent_act_note(a, LOG_NOTICE, "the core answers again");
+    agent_act_note(a, LOG_NOTICE, "corosync answers again");
     if (a->has_ring && !a->shutting_down)
         link_return(a);
 }

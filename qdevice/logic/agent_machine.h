@@ -331,7 +331,7 @@ uint64_t without_arbiter_valid_until_ms(const struct agent *a);
 uint64_t without_arbiter_deadline_ms(const struct agent *a);
 /* The other node of a two-node cluster; 0 in any other cluster. */
 uint32_t without_arbiter_peer(const struct agent *a);
-/* What is left of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
+/* Known gaps of the extended lease, in seconds; WIRE_FOREVER_S if it has no end. */
 uint32_t extended_left_s(const struct agent *a);
 void without_arbiter_explain(const struct agent *a, char *text, size_t size);
 

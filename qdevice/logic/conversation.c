@@ -100,10 +100,8 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
     }
     /* Anyone on the path could claim this, and grant the vote to each partition of a split cluster. */
     if (a->config.tls == AGENT_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->has_certificate) {
-        link_drop(
-            a,
-            "it offers no TLS, though this node has a certificate: start it with TLS, or accept that anyone "
-            "on the way can forge votes and set quorum.device.net.tls: off");
+        link_drop(a, "it offers no TLS, but this node has a certificate: start it with TLS, or set "
+                     "quorum.device.net.tls: off, which lets anyone on the path forge votes");
         return;
     }
     if (a->config.tls == AGENT_TLS_OFF && offered == WIRE_TLS_REQUIRED) {
@@ -131,9 +129,10 @@ static void on_init_refused(struct agent *a, enum wire_error error)
 {
     switch (error) {
     case WIRE_ERROR_DUPLICATE_NODE_ID:
-        link_drop(
-            a, "another connection uses node id %u; if it is an old one of this node, it will end by itself",
-            a->config.node_id);
+        link_drop(a,
+                  "another connection uses node id %u; if that is this node's previous connection, it will "
+                  "time out",
+                  a->config.node_id);
         return;
     case WIRE_ERROR_TIE_BREAKER_DIFFERS:
         link_drop(a, "other nodes use a different tie-breaker: set quorum.device.net.tie_breaker to the same "
@@ -144,10 +143,9 @@ static void on_init_refused(struct agent *a, enum wire_error error)
                      "value on all nodes");
         return;
     case WIRE_ERROR_NAME_TAKEN:
-        link_drop(
-            a, "it serves another cluster of this name, whose certificates have another identity: rename one "
-               "of them (totem.cluster_name) and let its nodes join again; if they are one cluster, the "
-               "arbiter's log says what to do");
+        link_drop(a, "it serves another cluster of this name, whose certificates have another identity: "
+                     "rename one of them (totem.cluster_name) and enrol its nodes again; if they are the "
+                     "same cluster, see the arbiter's log");
         return;
     case WIRE_ERROR_NONE:
     case WIRE_ERROR_UNSUPPORTED_NEEDED_MESSAGE:

@@ -144,7 +144,7 @@ static const char *why_withdraw(const struct agent *a)
     if (a->shutting_down)
         return "the device is stopping";
     if (!a->has_ring)
-        return "the core is gone";
+        return "corosync has stopped";
     if (a->config.node_count != 2 || (a->members.count > 1 && !ring_is_pair(a)))
         return "the node list has changed";
     if (!is_eligible(a))
@@ -261,7 +261,7 @@ const char *agent_check_confirm_off(const struct agent *agent, uint32_t node_id)
         return "This node has not promised the vote to another node. If it waits for the arbiter, run "
                "corosync-qnetd-tool --confirm-off on the arbiter";
     if (!a->has_ring)
-        return "The core is not running, so it is not known which nodes are in the ring";
+        return "Corosync is not running, so it is not known which nodes are in the ring";
     if (node_set_has(&a->members, node_id))
         return "That node is not off: it is a member of the ring";
     if (a->election.partner != 0 ? node_id != a->election.partner : !is_listed)

@@ -334,7 +334,7 @@ static void note_refusal(struct agent *a, const char *text)
 {
     char words[AGENT_TEXT_SIZE];
 
-    snprintf(words, sizeof(words), "corosync-qdevice-net-certutil --check tells why; %s", text);
+    snprintf(words, sizeof(words), "corosync-qdevice-net-certutil --check shows why; %s", text);
     note_problem(a, "it refuses this node: %s", words);
     remember_problem(a, words);
     a->refused = true;
@@ -355,7 +355,7 @@ void link_on_disconnected(struct agent *a, const char *text)
     else if (a->link == AGENT_INIT && a->secured)
         note_refusal(a, text);
     else if (a->link == AGENT_SECURING)
-        note_problem(a, "%s; corosync-qdevice-net-certutil --check tells you more", text);
+        note_problem(a, "%s; corosync-qdevice-net-certutil --check shows why", text);
     else
         note_problem(a, "%s", text);
     resume_or_fail(a);

@@ -166,7 +166,7 @@ static void forget_ended_verdict(struct agent *a)
     else if (a->hung)
         agent_act_note(
             a, LOG_WARNING,
-            "the vote's lease has expired while the core does not answer; casting NO as soon as it does");
+            "the vote's lease has expired while corosync does not answer; casting NO as soon as it does");
     else
         agent_act_note(a, LOG_WARNING,
                        "the vote's lease has expired: no answer from the arbiter for %u ms; casting NO",
@@ -347,7 +347,7 @@ void vote_begin_stop(struct agent *a)
 
 void vote_on_core_lost(struct agent *a)
 {
-    extended_limit(a, 0, "the core is gone");
+    extended_limit(a, 0, "corosync has stopped");
     a->verdict = WIRE_VOTE_UNDEFINED;
     a->undecided_until_ms = AGENT_NEVER;
     a->ride_until_ms = 0;
@@ -454,7 +454,7 @@ void vote_explain(const struct agent *a, char *text, size_t size)
     const char *reason = a->reason[0] != '\0' ? a->reason : "no reason given";
 
     if (!a->has_ring)
-        snprintf(text, size, "No: the core has not formed a ring yet");
+        snprintf(text, size, "No: corosync has not formed a ring yet");
     else if (election_has_promised(a))
         election_explain_promise(a, text, size);
     else if (a->cast == AGENT_CAST_NOTHING && without_arbiter_may_vote(a))
@@ -468,9 +468,9 @@ void vote_explain(const struct agent *a, char *text, size_t size)
     else if (a->cast == AGENT_CAST_YES)
         snprintf(text, size, "Yes: the arbiter granted it (%s)", reason);
     else if (a->hung)
-        snprintf(text, size,
-                 "No: the core does not answer (is corosync hanging?); the device stays away from the "
-                 "arbiter until it does");
+        snprintf(
+            text, size,
+            "No: corosync does not answer; the device stays disconnected from the arbiter until it does");
     else if (verdict_is_current(a) && a->verdict == WIRE_VOTE_NACK)
         explain_refusal(a, reason, text, size);
     else if (a->link == AGENT_READY)

@@ -280,7 +280,7 @@ static enum q_err check_files(const struct settings *settings, struct q_failure 
 
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
         if (paths[i] != NULL && access(paths[i], R_OK) != 0)
-            return q_fail(why, Q_ERR_ACCESS, "Can't read %s, which is needed for etcd: %s", paths[i],
+            return q_fail(why, Q_ERR_ACCESS, "Cannot read %s, which is needed for etcd: %s", paths[i],
                           strerror(errno));
     return Q_OK;
 }
@@ -314,7 +314,7 @@ enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, str
     if ((err = check_files(settings, why)) != Q_OK)
         return err;
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
-        return q_fail(why, Q_ERR_IO, "Can't initialise libcurl");
+        return q_fail(why, Q_ERR_IO, "Cannot initialise libcurl");
     *out = client = malloc(sizeof(*client));
     if (client == NULL)
         return q_fail(why, Q_ERR_NO_MEMORY, "Out of memory");
@@ -324,7 +324,7 @@ enum q_err etcd_client_new(qb_loop_t *loop, const struct settings *settings, str
     if (client->multi == NULL || client->epoll_fd < 0 ||
         loop_timer_open(&client->timer, loop, QB_LOOP_HIGH, on_timer, client) != Q_OK ||
         qb_loop_poll_add(loop, QB_LOOP_HIGH, client->epoll_fd, EPOLLIN, client, on_sockets) != 0)
-        return q_fail(why, Q_ERR_IO, "Can't create the client for etcd: %s", strerror(errno));
+        return q_fail(why, Q_ERR_IO, "Cannot create the client for etcd: %s", strerror(errno));
     curl_multi_setopt(client->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
     curl_multi_setopt(client->multi, CURLMOPT_SOCKETDATA, client);
     curl_multi_setopt(client->multi, CURLMOPT_TIMERFUNCTION, set_timer);

@@ -270,9 +270,8 @@ static void end_registration(struct etcd_group *group)
 
 static void register_again(struct etcd_group *group)
 {
-    log_line(LOG_WARNING,
-             "This arbiter is no longer registered in etcd: it stood still or did not reach etcd, or "
-             "etcd lost its data. It closes all connections and registers again");
+    log_line(LOG_WARNING, "This arbiter is no longer registered in etcd: it was paused or could not reach "
+                          "etcd, or etcd lost its data. It closes all connections and registers again");
     group->view.rejoined++;
     group->callbacks.on_evicted(group->callbacks.data);
     end_registration(group);
@@ -421,7 +420,7 @@ enum q_err group_open(qb_loop_t *loop, const struct settings *settings,
     group->callbacks = *callbacks;
     STAILQ_INIT(&group->writes);
     if (loop_timer_open(&group->timer, loop, QB_LOOP_HIGH, on_timer, group) != Q_OK)
-        return q_fail(why, Q_ERR_IO, "Can't create a timer: %s", strerror(errno));
+        return q_fail(why, Q_ERR_IO, "Cannot create a timer: %s", strerror(errno));
     err = etcd_client_new(loop, settings, &group->etcd, why);
     if (err != Q_OK)
         return err;

@@ -268,7 +268,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
         char nodes[64];
 
         node_set_text(&cluster->winner, nodes, sizeof(nodes));
-        emit_decision(a, cluster, "the wait is over: ACK to %s", nodes);
+        emit_decision(a, cluster, "the wait is over: granting the vote to %s", nodes);
     }
     cluster->waited = false;
     set_phase(cluster, CLUSTER_SETTLED);

@@ -142,14 +142,12 @@ static void note_taken(struct arbiter *a, struct session *session, const struct 
 
     cluster_identity_text(&cluster->identity, served);
     cluster_identity_text(&session->identity, shown);
-    emit_session_note(
-        a, LOG_WARNING, session,
-        "cluster \"%s\" is being served with the identity %.8s, the client's certificate has %.8s: these are "
-        "two "
-        "clusters of one name. Rename one (totem.cluster_name) and let its nodes join again. If they are one "
-        "cluster: "
-        "corosync-qnetd-certutil --invite NAME --identity %.8s here, --join --replace on that node",
-        cluster->label, served, shown, served);
+    emit_session_note(a, LOG_WARNING, session,
+                      "cluster \"%s\" is being served with the identity %.8s, the client's certificate has "
+                      "%.8s: these are two clusters of one name. Rename one (totem.cluster_name) and enrol "
+                      "its nodes again. If they are the same cluster, run corosync-qnetd-certutil --invite "
+                      "NAME --identity %.8s here, and --join --replace on that node",
+                      cluster->label, served, shown, served);
 }
 
 /* A device of ours has reconnected: its old connection is dead, whatever TCP thinks. */

@@ -110,7 +110,7 @@ enum q_err listener_open(const struct settings *settings, int *fd, struct q_fail
         return Q_OK;
     if (reason == NULL)
         reason = strerror(errno);
-    return q_fail(why, Q_ERR_IO, "Can't listen on %s, port %u: can't %s: %s",
+    return q_fail(why, Q_ERR_IO, "Cannot listen on %s, port %u: cannot %s: %s",
                   settings->listen_address == NULL ? "any address" : settings->listen_address,
                   (unsigned)settings->listen_port, step, reason);
 }

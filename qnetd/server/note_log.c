@@ -22,7 +22,8 @@ static bool unauthenticated_may(struct note_log *log, uint64_t now_ms)
     bool may = log_budget_take(&log->unauthenticated, NOTE_LOG_BURST, NOTE_LOG_REFILL_MS, now_ms, &left_out);
 
     if (left_out > 0)
-        log_line(LOG_WARNING, "%" PRIu64 " lines about clients outside any cluster were left out", left_out);
+        log_line(LOG_WARNING, "%" PRIu64 " lines about clients outside any cluster were suppressed",
+                 left_out);
     return may;
 }
 
@@ -37,7 +38,7 @@ static bool cluster_may(struct note_log *log, uint64_t name_hash, const char *pr
     may = log_budget_take(&place->budget, NOTE_LOG_CLUSTER_BURST, NOTE_LOG_CLUSTER_REFILL_MS, now_ms,
                           &left_out);
     if (left_out > 0)
-        log_line(LOG_WARNING, "%s%" PRIu64 " lines were left out: it caused too many", prefix, left_out);
+        log_line(LOG_WARNING, "%s%" PRIu64 " lines were suppressed by the rate limit", prefix, left_out);
     return may;
 }
 

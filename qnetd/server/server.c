@@ -713,7 +713,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
 
     if (connection_table_init(table, &limits) != Q_OK ||
         loop_timer_open(&server->timer, server->loop, QB_LOOP_HIGH, on_timer, server) != Q_OK)
-        return q_fail(why, Q_ERR_IO, "Can't create epoll instances and a timer: %s", strerror(errno));
+        return q_fail(why, Q_ERR_IO, "Cannot create epoll instances and a timer: %s", strerror(errno));
     table->on_member_closed = server_actions_on_member_closed;
     table->context = &server->actions;
     if (listener_open(settings, &server->listener_fd, why) != Q_OK)
@@ -724,7 +724,7 @@ enum q_err server_init(struct server *server, struct q_failure *why)
             0 ||
         qb_loop_poll_add(server->loop, QB_LOOP_HIGH, table->unauthenticated_epoll, EPOLLIN, server,
                          on_unauthenticated) != 0)
-        return q_fail(why, Q_ERR_NO_MEMORY, "Can't register with the event loop");
+        return q_fail(why, Q_ERR_NO_MEMORY, "Cannot register with the event loop");
     return settings->etcd != NULL ? open_group(server, why) : Q_OK;
 }
 

@@ -94,8 +94,8 @@ static bool restore_record(void *context, const struct q_buf *bytes)
 void durable_dir_restore(struct durable_dir *dir)
 {
     durable_dir_read(dir, RECORD_PREFIX, restore_record, dir,
-                     "Until all nodes of a cluster have connected, a node that comes alone may have to wait "
-                     "for the vote");
+                     "Until all nodes of a cluster have connected, a node that connects alone may have to "
+                     "wait for the vote");
 }
 
 static bool replace(struct durable_dir *dir, const char *prefix, struct wire_bytes cluster_name,

@@ -218,12 +218,12 @@ static void create_marker(struct state_dir *state)
         return;
     fd = openat(state->fd, MARKER_NAME, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        log_line(LOG_WARNING, "Can't create %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
+        log_line(LOG_WARNING, "Cannot create %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
         return;
     }
     state->marker_fd = fd;
     if (!write_marker(state, false, NULL)) {
-        log_line(LOG_WARNING, "Can't write %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
+        log_line(LOG_WARNING, "Cannot write %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
         unlinkat(state->fd, MARKER_NAME, 0);
         close(fd);
         state->marker_fd = -1;
@@ -345,7 +345,7 @@ enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wi
         return ARBITER_PERSIST_DONE;
     }
     if (was_working)
-        log_line(LOG_WARNING, "Can't write %s/%s (%s): a restart will make clusters wait", state->path, name,
+        log_line(LOG_WARNING, "Cannot write %s/%s (%s): a restart will make clusters wait", state->path, name,
                  strerror(errno));
     add_failed(state, name);
     return revoke_trust(state);

@@ -69,6 +69,6 @@ const char *state_marker_doubt(const struct state_marker *marker, const char *bo
         return "another arbiter has run in the meantime, or the lock file was replaced";
     }
     if (now_boot_ms < marker->alive_ms || now_boot_ms - marker->alive_ms > away_ms_max)
-        return "no arbiter ran for longer than votes last";
+        return "the arbiter was stopped for longer than a lease";
     return NULL;
 }

@@ -175,11 +175,11 @@ enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct co
     static const struct control_command commands[] = {
         {"status", on_status, "Can't get QNetd status"},
         {"list", on_list, "Can't get QNetd cluster list"},
-        {"overview", on_overview, "Can't get the clusters"},
+        {"overview", on_overview, "Cannot get the clusters"},
         {"decisions", on_decisions, "Can't get QNetd decisions"},
-        {"history", on_history, "Can't get what the nodes reported"},
-        {"confirm-off", on_confirm_off, "Can't end the vote"},
-        {"forget", on_forget, "Can't forget the cluster"},
+        {"history", on_history, "Cannot get the history"},
+        {"confirm-off", on_confirm_off, "Cannot end the vote"},
+        {"forget", on_forget, "Cannot forget the cluster"},
         {"shutdown", control_on_shutdown, "Can't shut down"},
     };
     struct control_server_config config = {

@@ -187,8 +187,8 @@ void status_warnings(const struct status_source *source, struct status_warnings 
     if (quarantine_end_ms > source->now_ms) {
         clock_text(status_wall_ms(source, quarantine_end_ms), text);
         warn(warnings,
-             "Votes granted by an earlier arbiter are not known: no exclusive votes are granted until %s at "
-             "the latest",
+             "Votes granted before this start are not known: a partition that needs the vote may have to "
+             "wait until %s",
              text);
     }
     if (source->identity == NULL || source->identity->credentials == NULL)

@@ -15,8 +15,7 @@
 #define USAGE "usage: " TOOL_PROGRAM " [-Hhlsv] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
 
 static const char help[] = USAGE
-    "       " TOOL_PROGRAM
-    " --decisions | --history | --watch[=SECONDS] [-c cluster_name] [-p qnetd_ipc_socket_path]\n"
+    "       " TOOL_PROGRAM " --decisions | --history | --watch[=SECONDS] [-c cluster_name]\n"
     "       " TOOL_PROGRAM " -c cluster_name --confirm-off NODE_ID [--yes]\n"
     "       " TOOL_PROGRAM " -c cluster_name --forget\n"
     "       " TOOL_PROGRAM " --what-if --nodes N [...]     (no daemon needed; --what-if --help)\n"
@@ -31,7 +30,7 @@ static const char help[] = USAGE
     "      --watch[=SECONDS]   refresh the screen and print decisions as they are made (default: 1)\n"
     "      --confirm-off=ID    this node is switched off: stop waiting for its vote to expire\n"
     "      --forget            stop reporting that this cluster has vanished\n"
-    "      --what-if           which partition survives: prints a table for a change request\n"
+    "      --what-if           print a table of which partition survives each split\n"
     "\n"
     "  -v, --verbose           more detail\n"
     "  -c, --cluster=NAME      only this cluster\n"

@@ -124,7 +124,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         break;
     case OBSTACLE_EXPIRED_THERE:
         SAY(f->what,
-            "The arbiter, %s, takes this node's certificate for expired, although it is valid by this "
+            "The arbiter, %s, considers this node's certificate expired, although it is valid by this "
             "machine's clock. One of the two clocks is wrong.",
             arbiter);
         SAY(f->remedy,

@@ -91,12 +91,12 @@ bool check_pauses(const struct facts *facts, struct finding *f)
     if (ring->pause_ms == 0 || 2 * (uint64_t)ring->pause_ms < ring->token_ms)
         return false;
     SAY(f->what,
-        "corosync did not get to run for %" PRIu32 " ms, and after %" PRIu32
+        "corosync was not scheduled for %" PRIu32 " ms, and after %" PRIu32
         " ms the other nodes declare this one dead.",
         ring->pause_ms, ring->token_ms);
     SAY(f->remedy,
-        "Find out what pauses this machine: snapshots and migration of a virtual machine, or overload. If it "
-        "cannot be helped, set token: %" PRIu32
+        "Find out what pauses this machine: snapshots and migration of a virtual machine, or overload. If "
+        "you cannot avoid that, set token: %" PRIu32
         " in the totem section on all nodes, and run corosync-cfgtool -R.",
         (2 * ring->pause_ms / 1000 + 1) * 1000);
     return true;

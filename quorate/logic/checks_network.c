@@ -47,7 +47,7 @@ bool check_link_unstable(const struct facts *facts, struct finding *f)
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "A link between the nodes has gone down again and again.");
+    SAY(f->what, "A link between the nodes keeps going down.");
     SAY(f->remedy,
         "Unless the other node was restarted that often, check the cable, switch and interface of that "
         "network; ip -s link counts errors. To reset the count, run corosync-cmapctl -C knet.");
@@ -115,7 +115,7 @@ bool check_packet_size(const struct facts *facts, struct finding *f)
             if (node->is_member && link->up && link->mtu > UNMEASURED_MTU &&
                 link->mtu + HEADERS_MAX < interface->mtu)
                 SAY(f->evidence,
-                    "%s%s takes packets of %" PRIu32 " bytes; those with more than %" PRIu32
+                    "%s%s is set up for packets of %" PRIu32 " bytes; those with more than %" PRIu32
                     " bytes of data do not reach %s.",
                     f->evidence[0] == '\0' ? "" : " ", interface->name, interface->mtu, link->mtu,
                     node->name);
@@ -123,7 +123,7 @@ bool check_packet_size(const struct facts *facts, struct finding *f)
     }
     if (f->evidence[0] == '\0')
         return false;
-    SAY(f->what, "Large packets are lost between the nodes. corosync makes do with small ones, but other "
+    SAY(f->what, "Large packets are lost between the nodes. corosync falls back to small ones, but other "
                  "programs may hang.");
     SAY(f->remedy,
         "Give all interfaces and switches of that network the same MTU; 1500 always works: ip link set dev "

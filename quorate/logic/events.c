@@ -114,7 +114,7 @@ static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
         {"refuses this node", "The arbiter did not accept this node's connection."},
         {"promised the vote", "This node had promised the vote to the other node."},
         {"extended lease", "The other node might still have held the vote under an extended lease."},
-        {"the core does not answer", "corosync did not answer on this node."},
+        {"corosync does not answer", "corosync did not answer on this node."},
         {"has not decided yet", "The arbiter did not decide before the vote's lease ended."},
         {"tie-breaker", "The cluster was split, and the tie-breaker favoured the other side."},
         {"score ",

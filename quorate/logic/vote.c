@@ -177,7 +177,7 @@ static const struct {
      "This node has the vote, because it was elected to continue without the arbiter.", NULL},
     {"may still be running with an extended lease", "The arbiter withholds its vote, because ",
      " may still be running with an extended lease."},
-    {"the core does not answer", "This node has no vote, because corosync does not answer.", NULL},
+    {"corosync does not answer", "This node has no vote, because corosync does not answer.", NULL},
     {"has not decided yet", "The arbiter has not decided yet.", NULL},
     {"its grant still holds", "This node has lost the arbiter, and keeps its vote for a few more seconds.",
      NULL},

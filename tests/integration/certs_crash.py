@@ -233,7 +233,7 @@ def try_point(step, call, number):
     again = quiet(step.argv)
     complete = again.returncode == 1 and step.argv[1] == "-i" and "already exists" in again.stdout
     # Killed when only the message was missing.
-    complete = complete or (again.returncode == 3 and step.argv[1] == "--join" and "has its certificate already" in again.stdout)
+    complete = complete or (again.returncode == 3 and step.argv[1] == "--join" and "already has a certificate" in again.stdout)
     if again.returncode != 0 and not complete:
         return f"the next run ends with status {again.returncode}: {again.stdout}"
     wrong = check_whole(step, True)

@@ -392,9 +392,8 @@ static enum q_err set_dscp(struct knet *k, uint8_t dscp, struct q_failure *why)
 #else
     (void)k;
     (void)why;
-    logging_line(
-        LOGGING_TOTEM, LOG_WARNING,
-        "totem.ip_dscp has no effect: the libknet that this was built with cannot set it, later ones can");
+    logging_line(LOGGING_TOTEM, LOG_WARNING,
+                 "totem.ip_dscp has no effect: this build's libknet is too old to set it");
 #endif
     return Q_OK;
 }

@@ -108,7 +108,7 @@ static void take(struct knet_log *log, struct knet_log_msg *message)
         return;
     left_out += atomic_exchange(&log->dropped_count, 0);
     if (left_out > 0)
-        logging_line(LOGGING_KNET, LOG_WARNING, "%" PRIu64 " lines were left out", left_out);
+        logging_line(LOGGING_KNET, LOG_WARNING, "%" PRIu64 " lines were suppressed", left_out);
     if (count > 0)
         logging_line(LOGGING_KNET, priority, "%s: %s (and %" PRIu64 " times since it was last logged)",
                      knet_log_get_subsystem_name(message->subsystem), message->msg, count);

@@ -11,7 +11,7 @@ from .wait import Failure, check, check_equal, wait_for
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _NOTICED_S = 2
 """Of pauses between attempts, which take longer themselves."""
-OF_THE_MACHINE = {"pauses": "did not get to run", "memory_not_locked": "memory is not locked"}
+OF_THE_MACHINE = {"pauses": "was not scheduled", "memory_not_locked": "memory is not locked"}
 """Found wherever tests run on a busy machine, or in a container; with words of the finding."""
 _OF_THE_PAST = ("quorum_losses", "vote_losses")
 _STATUS = {"advice": 0, "warning": 1, "trouble": 2}

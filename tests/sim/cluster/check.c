@@ -360,7 +360,7 @@ void check_on_node_off(struct node *node)
 
 /*
  * NACKs confirmed without effect are not on record: after a restart a lease must do (docs/design/safety.md,
- * "What is left").
+ * "Known gaps").
  */
 void check_on_arbiter_start(struct world *world)
 {

@@ -56,7 +56,7 @@ static void a_unit_that_does_not_run(void **state)
     assert_said("LoadState=loaded\nActiveState=activating\nUnitFileState=enabled\n", "problem",
                 "is not running");
     assert_said("LoadState=masked\nActiveState=inactive\nUnitFileState=masked\n", "problem",
-                "nor is it started at boot");
+                "and is not started at boot");
 }
 
 static void where_there_is_no_unit_nothing_is_said(void **state)

@@ -226,7 +226,7 @@ static void a_code_makes_one_certificate(void **state)
     ask_answer_fini(&again);
     ask_answer_fini(&answer);
     assert_refused(join(w, code, w->other_key, "alpha", &answer), &answer,
-                   "has been used 0 minutes ago, from 192.0.2.1:5");
+                   "was used 0 minutes ago, from 192.0.2.1:5");
 }
 
 /* The arbiter's user writes these files, and root reads them on a terminal. */

@@ -80,7 +80,7 @@ static void a_pipe_that_nobody_reads_holds_nobody(void **state)
     while (fgets(read_line, sizeof(read_line), reader) != NULL) {
         if (strcmp(read_line, line) == 0)
             lines++;
-        else if (strstr(read_line, "lines were left out") != NULL)
+        else if (strstr(read_line, "lines were dropped") != NULL)
             told++;
         else
             fail_msg("%s", read_line);

@@ -634,7 +634,7 @@ static void a_core_that_hangs_is_no_business_of_the_arbiter(void **state)
     assert_string_equal(agent_driver_core_hung(&d, true), "CLOSE");
     assert_string_equal(agent_driver_pass(&d, 60000), "NO");
     agent_get_status(d.agent, &status);
-    assert_non_null(strstr(status.why, "the core does not answer"));
+    assert_non_null(strstr(status.why, "corosync does not answer"));
     assert_string_equal(agent_driver_core_hung(&d, true), "");
     assert_string_equal(agent_driver_core_hung(&d, false), "RESOLVE a");
     agent_driver_fini(&d);

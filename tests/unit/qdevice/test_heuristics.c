@@ -378,7 +378,7 @@ static void last_words_are_logged(void **state)
     text[size] = '\0';
     fclose(log);
     assert_int_equal(result, WIRE_HEURISTICS_FAIL);
-    assert_non_null(strstr(text, "exec_a ended with status 3: the disk is gone"));
+    assert_non_null(strstr(text, "exec_a exited with status 3: the disk is gone"));
 }
 
 static void newer_run_voids_the_former(void **state)

@@ -126,7 +126,7 @@ static void quorum_ends_with_corosync(void **state)
 {
     (void)state;
     log_line(5000, "stopped");
-    log_line(0, "vote 0 No: the core has not formed a ring yet");
+    log_line(0, "vote 0 No: corosync has not formed a ring yet");
     expect("quorum_lost", "n2 lost quorum.", "corosync was stopped, or crashed, on this node.");
     expect_no_more();
 }

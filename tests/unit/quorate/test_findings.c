@@ -153,7 +153,7 @@ static void each_obstacle_has_its_remedy(void **state)
          "--invite alpha", "port"},
         {"No: no arbiter can be reached (it requires TLS, but quorum.device.net.tls is off: set that to on)",
          "tls: on", "port"},
-        {"No: no arbiter can be reached (it offers no TLS, though this node has a certificate)", "-s off",
+        {"No: no arbiter can be reached (it offers no TLS, but this node has a certificate)", "-s off",
          "port"},
         {"No: the arbiter refuses this node (the peer refused with alert \"certificate expired\")", "clock",
          "--invite"},

@@ -448,7 +448,7 @@ static const struct problem {
     {packets_lost, "packets_lost", SEVERITY_WARNING, "100 retransmissions"},
     {slow_network, "latency", SEVERITY_WARNING, "Set token: 3000"},
     {large_packets_lost, "packet_size", SEVERITY_WARNING,
-     "eth1 takes packets of 9000 bytes; those with more than 1397 bytes of data do not reach n2"},
+     "eth1 is set up for packets of 9000 bytes; those with more than 1397 bytes of data do not reach n2"},
     {one_interface, "shared_interface", SEVERITY_ADVICE, "the same interface, eth0"},
     {arbiter_on_the_same_network, "arbiter_network", SEVERITY_ADVICE, "only network, eth0"},
     {other_file_on_neighbour, "files_differ", SEVERITY_WARNING, "n2 runs with config_version 3"},

@@ -106,14 +106,14 @@ def several_etcd_problems(lab):
     beta.send(qnet.init(1))
     wait_for("the key to be named", lambda: "unknown format: beta" in (arbiter.view()["trouble"] or ""), 10)
     patient.echo()
-    check("earlier arbiter are not known" not in arbiter.tool("-s", "-v").out, "a cluster on record is trusted")
+    check("before this start are not known" not in arbiter.tool("-s", "-v").out, "a cluster on record is trusted")
 
     member.ctl("del", "--prefix", "/quorate/")
     patient.expect_closed("after etcd lost its data")
     beta.expect_closed("after etcd lost its data")
     group.wait_complete()
     with _probe(lab, arbiter).join("alpha", 1):
-        check("earlier arbiter are not known" in arbiter.tool("-s", "-v").out, "a cluster without a record is distrusted")
+        check("before this start are not known" in arbiter.tool("-s", "-v").out, "a cluster without a record is distrusted")
 
     arbiter.stop()
     wait_for("its key to be deleted", lambda: not member.ctl("get", "--prefix", "/quorate/arbiters/").out, 10)

@@ -38,9 +38,9 @@ def certs_check(lab):
 
     check_equal(node_check(status=0), {}, "problems of a healthy node")
     check_equal(_problems(hands.qnetd("ours", "--check", "--format=json")), {}, "problems of a healthy arbiter")
-    check("shows the certificate above" in hands.qnetd("ours", "--check").out, "the daemon's certificate")
+    check("uses the certificate above" in hands.qnetd("ours", "--check").out, "the daemon's certificate")
     text = hands.device(node, "ours", "--check", "--host", f"{lab.the_arbiter.address}, 127.0.0.1", status=1).out
-    check("shows a certificate that this node trusts" in text and "127.0.0.1" in text, f"each host of a list is checked: {text}")
+    check("presents a certificate that this node trusts" in text and "127.0.0.1" in text, f"each host of a list is checked: {text}")
     text = hands.device(node, "ours", "--check").out
     check("speaks TLSv1.3" in text and "says that it accepts" in text and "differs from the arbiter's by" in text, text)
 
@@ -74,7 +74,7 @@ def certs_check(lab):
     # The daemon uses other certificates than the ones that are checked.
     hands.qnetd("ours", "-i", "--pem")
     found = _problems(hands.qnetd("ours", "--check", "--pem", "--format=json", status=1))
-    check("does not show a certificate of this CA" in found["daemon"], f"another CA's daemon: {found}")
+    check("does not present a certificate from this CA" in found["daemon"], f"another CA's daemon: {found}")
 
     # An upstream arbiter cannot be asked; ours knows what is revoked.
     hands.arbiter.stop()
@@ -129,7 +129,7 @@ def certs_check_of_a_new_node(lab):
     check("this machine looks like an arbiter: check it with corosync-qnetd-certutil --check" in result.out, f"on an arbiter: {result}")
 
     unreached = node.start([tool, "--join", door.invite()[0], "--host", door.arbiter.address, "--port", "5999"])
-    wait_for("advice about a port that does not answer", lambda: "5999/tcp must be open in the firewall of the arbiter" in unreached.text(), 60)
+    wait_for("advice about a port that does not answer", lambda: "5999/tcp must be open in the arbiter's firewall" in unreached.text(), 60)
     check(unreached.running, f"--join has given up: {unreached.text()}")
     unreached.stop()
 

@@ -108,14 +108,14 @@ def certs_identity_lost(lab):
     identity = identities().pop()
     hands.qnetd("ours", "--revoke", "alpha")
     next(register.glob("*.cluster")).unlink()
-    _refused(hands.qnetd("ours", "--invite", "alpha", "--identity", identity[:8], status=None), 1, "must be given in full")
+    _refused(hands.qnetd("ours", "--invite", "alpha", "--identity", identity[:8], status=None), 1, "give it in full")
     said = hands.qnetd("ours", "--invite", "alpha", "--identity", identity)
     check("accepts it because you gave it in full" in said.err and f"--revoke alpha --identity {identity}" in said.err, f"the note: {said}")
     said = hands.qnetd("ours", "--invite", "alpha", "--identity", identity[:8])
     check("in full" not in said.err, f"known afterwards: {said}")
     check_equal(identities(), {identity}, "identities of alpha")
-    _refused(hands.qnetd("ours", "--invite", "beta", "--identity", identity, status=None), 1, 'is that of the cluster "alpha"')
-    _refused(hands.qnetd("ours", "--revoke", "beta", "--identity", identity, status=None), 1, 'is that of the cluster "alpha"')
+    _refused(hands.qnetd("ours", "--invite", "beta", "--identity", identity, status=None), 1, 'belongs to the cluster "alpha"')
+    _refused(hands.qnetd("ours", "--revoke", "beta", "--identity", identity, status=None), 1, 'belongs to the cluster "alpha"')
     lost = "5" * 8 + identity[8:]
     said = hands.qnetd("ours", "--revoke", "alpha", "--identity", lost)
     check(f'knows no cluster "alpha" with the identity {lost}' in said.err and "(0 on record)" in said.out, f"what it cannot know: {said}")
@@ -167,7 +167,7 @@ def certs_lifetimes_and_list(lab):
     run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null", "-subj", "/CN=x", "-out",
         "/etc/corosync/another")
     said = [hands.qnetd("ours", "-s", "-c", "/etc/corosync/another", "-n", "alpha").err for _ in range(2)]
-    check_equal(["had a certificate for another key" in words for words in said], [True, False], "whether there was another key")
+    check_equal(["already has a certificate for another key" in words for words in said], [True, False], "whether there was another key")
     recorded = [one["serial"] for one in json.loads(hands.qnetd("ours", "--list", "--format=json").out) if one["name"] == "alpha"]
     check(len(recorded) == 3 and recorded[0] == serials[2], f"certificates of alpha on record: {recorded}")
     _refused(hands.qnetd("ours", "-i", "--days", "0", status=None), 1, "not a number of days")

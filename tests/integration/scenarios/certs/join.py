@@ -105,8 +105,8 @@ def certs_join_refused(lab):
     check_equal(list(seen_from_outside(first, "/etc/corosync/qdevice/net").iterdir()), [], "what a refused node keeps")
 
     door.join(first, used)
-    door.refused(second, used, "the code has been used")
-    door.refused(first, used, "the code has been used")
+    door.refused(second, used, "the code was used")
+    door.refused(first, used, "the code was used")
     check(not seen_from_outside(second, NODE_DB).exists(), "a refused node has no database")
     check_equal(len(_invitations(door)), 3, "invitations left: used, other, expired")
 
@@ -121,9 +121,9 @@ def certs_join_interrupted(lab):
     in_the_way = seen_from_outside(first, NODE_DB)
     in_the_way.write_text("in the way")
     check(door.try_join(first, code).status != 0, "it cannot be installed")
-    wait_for("the grant in the arbiter's log", lambda: "has got a certificate" in door.arbiter.log, 5)
+    wait_for("the grant in the arbiter's log", lambda: "was issued a certificate" in door.arbiter.log, 5)
     in_the_way.unlink()
-    door.refused(second, code, "the code has been used")
+    door.refused(second, code, "the code was used")
     door.join(first, code)
     check_equal(list(seen_from_outside(first, "/etc/corosync/qdevice/net").glob("*.key")), [], "keys left behind")
     door.invite()
@@ -196,7 +196,7 @@ def certs_join_man_in_the_middle(lab):
     code, another = door.invite(nodes=["n1", "n2"])
     with Middle(lab, door.arbiter.address, forge(lab.scratch)) as middle:
         door.refused(first, code, "does not know the code", where=middle.address, logged="")
-        door.refused(first, code, "Nothing has been sent to it", where=middle.address, logged="")
+        door.refused(first, code, "Nothing was sent", where=middle.address, logged="")
         check_equal((middle.handshakes, middle.heard), (0, b""), "what the man in the middle got")
     with Relay(lab, door.arbiter.address) as relay:
         door.join(first, code, where=relay.address)

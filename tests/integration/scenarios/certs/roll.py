@@ -73,7 +73,7 @@ def certs_roll_over(lab):
     arbiter.refused("--renew", words=["--roll-over finish"])
     door.hands.device(first, "ours", "--renew", "--host", door.arbiter.address)
     arbiter.refused("--roll-over", "finish", words=["n2", "g1", "would be locked out"], not_words=["n1"])
-    check("2 certificates on record" in door.hands.qnetd("ours", "--check").out, "--check reports the change")
+    check("2 certificates are still from the old CA" in door.hands.qnetd("ours", "--check").out, "--check reports the change")
     door.join(second, unused)  # an older code is as good as --renew
     arbiter.trust_by_hand(guest)
     arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])

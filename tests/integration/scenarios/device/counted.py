@@ -74,7 +74,7 @@ def device_restarted_behind_full_queue(lab):
     check_equal(node.device.stop(), 0, "exit status")
     wait_for("the new ring", lambda: node.watch.update().members == {1, 2, 3}, 20)
     node.start_device_alone()
-    wait_for("the device to register", lambda: "Connected to the core" in node.device.text(), 20)
+    wait_for("the device to register", lambda: "Connected to corosync" in node.device.text(), 20)
     wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
     lab.safety_demanded = False  # upstream's core does not read the device's polls while its queue is full
 

@@ -71,8 +71,8 @@ def _misbehaving(command, words):
         _wait_result(cluster, "fail")
         wait_for(f"{words!r} in the log", lambda: words in cluster.nodes[1].device.text(), 10)
         before_kib = cluster.nodes[1].device.rss_kib()
-        count = cluster.nodes[1].device.text().count("Heuristics fail: exec_bad")
-        wait_for("three more runs", lambda: cluster.nodes[1].device.text().count("Heuristics fail: exec_bad") >= count + 3, 20)
+        count = cluster.nodes[1].device.text().count("Heuristics failed: exec_bad")
+        wait_for("three more runs", lambda: cluster.nodes[1].device.text().count("Heuristics failed: exec_bad") >= count + 3, 20)
         grown_kib = cluster.nodes[1].device.rss_kib() - before_kib
         check(grown_kib < 1024, f"the device grew by {grown_kib} KiB")
         check(len(cluster.nodes[1].device.text()) < 200000, "what a command prints does not fill the log")

@@ -118,7 +118,7 @@ def _core_restarted(arbiter):
             node.watch.update().died(now_ns())
             lab.note("corosync of node 1 killed")
             cluster.wait_quorate([2])
-            check("Lost the connection to the core" in node.device.text(), "the log says so")
+            check("Lost the connection to corosync" in node.device.text(), "the log says so")
             node.start_corosync()
             cluster.wait_all()
             cluster.check_quorate_since([2], start)
@@ -143,13 +143,13 @@ def _core_hangs(algorithm, nodes):
         node.hang_corosync()
         cluster.wait_quorate(others)
         cluster.wait_listed(others)
-        check("the core does not answer" in node.device.text(), "the log says so")
+        check("corosync does not answer" in node.device.text(), "the log says so")
         cluster.hold("a core hangs", others, 3)
         cluster.check_quorate_since(others, start)
         cluster.wait_listed(others)
         node.wake_corosync()
         cluster.wait_all()
-        check("the core answers again" in node.device.text(), "the log says so")
+        check("corosync answers again" in node.device.text(), "the log says so")
         check_no_overlap(lab)
     return run
 
@@ -167,7 +167,7 @@ def device_ends_beside_hung_core(lab):
     _, cluster = our_cluster(lab, timeout_ms=0)
     node = cluster.nodes[1]
     node.hang_corosync()
-    wait_for("the device to notice", lambda: "the core does not answer" in node.device.text(), 20)
+    wait_for("the device to notice", lambda: "corosync does not answer" in node.device.text(), 20)
     check_equal(node.device.stop(), 0, "exit status of the device")
     cluster.wait_quorate([2])
 

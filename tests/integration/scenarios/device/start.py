@@ -70,7 +70,7 @@ def _first_device(core):
             check_equal(node.device.wait(10), 1, "exit status")
             for word in words:
                 check(word in node.device.text(), f"{word} is named: {node.device.text()[-400:]}")
-            check("The core is not running" not in node.device.text(), "a core that runs is not called missing")
+            check("Corosync is not running" not in node.device.text(), "a core that runs is not called missing")
 
         for each in cluster.nodes.values():
             cluster.write_config(each)
@@ -113,9 +113,9 @@ def device_log_messages(lab):
     certs.install_device(node.host, lab.certificates, "beta")
     node.start_device()
     wait_for("the arbiter's objection in the log",
-             lambda: "it refuses this node: corosync-qdevice-net-certutil --check tells why" in node.device.text(), 10)
+             lambda: "it refuses this node: corosync-qdevice-net-certutil --check shows why" in node.device.text(), 10)
     wait_for("it in the status, which says so without being asked for more",
-             lambda: re.search(r"^Vote:\t+No: the arbiter refuses this node \(corosync-qdevice-net-certutil --check tells why",
+             lambda: re.search(r"^Vote:\t+No: the arbiter refuses this node \(corosync-qdevice-net-certutil --check shows why",
                                node.device_tool("-s").out, re.M), 30)
     wait_for("the refusal in the arbiter's status", lambda: "(the certificate is for another cluster)" in arbiter.tool("-s").out, 10)
     wait_first(node, "arbiter", "corosync-qnetd-certutil --invite alpha")

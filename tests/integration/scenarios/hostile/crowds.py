@@ -84,7 +84,7 @@ def hostile_member_comes_and_goes(lab):
     siege = Siege(lab)
     for _ in range(2000):
         siege.member(1, "beta").close()
-        if "lines were left out" in siege.arbiter.log:
+        if "lines were suppressed" in siege.arbiter.log:
             return
     check(False, f"{siege.arbiter.log.count('beta')} lines about one cluster")
 

@@ -107,7 +107,7 @@ def doctor_large_packets(lab):
     lab.wires.narrow("lan", ["n1"], ["n2"])
     cluster.start()
     cluster.wait_all()
-    wait_first(cluster.nodes[1], "packet_size", "lan takes packets of 9000 bytes")
+    wait_first(cluster.nodes[1], "packet_size", "lan is set up for packets of 9000 bytes")
 
 
 @scenario()
