@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sentences for the failures that certs/ meets everywhere (common/base/err.h): what is wrong (file, field,
- * reason) and what to do.
+ * Error messages that are common in certs/ (common/base/err.h). Each names the file or field, the reason, and
+ * what to do.
  */
 #ifndef QUORATE_CERTS_FAILURE_H
 #define QUORATE_CERTS_FAILURE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The core's process: what is opened at the start and closed at the end, in order, and the signals and clock
- * ticks that concern the process as a whole. One, owned by main.
+ * The core as a process: opening its parts in order, closing them in reverse, and handling signals. There is
+ * one instance, owned by main().
  */
 #ifndef QUORATE_CORE_DAEMON_H
 #define QUORATE_CORE_DAEMON_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-core: the membership core. Command line, start into the background, exit status
+ * The main program of the core, corosync-core: command line, startup and exit status
  * (docs/spec/corosync-conf.md section 1).
  */
 #include <errno.h>

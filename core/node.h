@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The whole node (core/stack/stack.h) in the loop: turns datagrams, clients, time and signals into events for
- * the stack, and carries out its actions. Owned by the daemon, which opens the parts before it and closes
- * them after it.
+ * The shell around the stack (core/stack/stack.h). It turns datagrams, client requests, timers and signals
+ * into events, and carries out the resulting actions. The daemon owns it.
  *
- * Steps never nest. Consequences of an action come later: reloaded files right after the step, disconnected
- * clients from the loop.
+ * Steps never nest. A reloaded configuration is passed in right after the step that asked for it, and a
+ * disconnected client is reported from the loop.
  */
 #ifndef QUORATE_CORE_NODE_H
 #define QUORATE_CORE_NODE_H

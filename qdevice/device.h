@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The device as a running daemon: the agent, and around it everything that acts for it and reports to it: the
- * core, the link to the arbiter, the voter, heuristics, the control socket, one timer. Made by main, lives
- * until the loop ends.
+ * The device's shell. It connects the agent (logic/agent.h) to corosync, the arbiter, the voter, the
+ * heuristics worker, the control socket and one timer. main() creates it, and it lives until the loop ends.
  */
 #ifndef QUORATE_QDEVICE_DEVICE_H
 #define QUORATE_QDEVICE_DEVICE_H

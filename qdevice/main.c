@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-qdevice: the device. Command line, start into the background, exit status
+ * The main program of the device, corosync-qdevice: command line, startup and exit status
  * (docs/spec/qdevice-daemon.md section 2).
  */
 #include <stdio.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the device's administrator can set on its command line: options and the advanced settings of -S
- * (docs/spec/qdevice-daemon.md sections 2 and 17, and those of ours, described in corosync-qdevice(8)). The
- * rest is configured in corosync.conf. Filled once by main, constant afterwards.
+ * The device's command line, including the advanced settings of -S. Everything else is in corosync.conf. See
+ * corosync-qdevice(8), and for upstream's options docs/spec/qdevice-daemon.md sections 2 and 17. main() fills
+ * them in once.
  */
 #ifndef QUORATE_QDEVICE_SETTINGS_H
 #define QUORATE_QDEVICE_SETTINGS_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-qnetd, the arbiter's process: command line, everything that is opened at start and closed at the
- * end, in order, and the exit status (docs/spec/tools.md section 6).
+ * The main program of the arbiter, corosync-qnetd. It parses the command line, opens each part in order, runs
+ * the event loop, and closes them in reverse (docs/spec/tools.md section 6).
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the arbiter's administrator can set: the command line and the advanced settings of -S
- * (docs/spec/tools.md sections 6 and 7, and those of ours, described in corosync-qnetd(8)). Filled once by
- * main, constant afterwards.
+ * The arbiter's command line, including the advanced settings of -S. See corosync-qnetd(8), and for
+ * upstream's options docs/spec/tools.md sections 6 and 7. main() fills them in once.
  */
 #ifndef QUORATE_QNETD_SETTINGS_H
 #define QUORATE_QNETD_SETTINGS_H

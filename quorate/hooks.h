@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The administrator's hooks: programs in HOOKS_DIRECTORY, each of which is run once for every event, in the
- * events' order, with the event's name, the node's name, a sentence and the cause as arguments. Each has
- * a process of its own that runs it, with a time limit, so a hook that hangs holds up neither the others
- * nor the collector. Nothing blocks.
+ * Runs the administrator's programs in HOOKS_DIRECTORY, once for each event and in the order of the events.
+ * The arguments are the event, the node, a sentence and the cause. Each hook has its own runner process and a
+ * time limit, so one that hangs delays neither the others nor the collector.
  */
 #ifndef QUORATE_QUORATE_HOOKS_H
 #define QUORATE_QUORATE_HOOKS_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * quorate serve: the collector, which asks the daemons on this host again and again, and passes finished
- * texts on to the HTTP process (http/main.c). It reads nothing from the network, nor from the HTTP process.
+ * The collector of `quorate serve`. It queries the daemons on this host at intervals, and sends finished
+ * responses to the HTTP process (http/main.c). It runs as root, so it reads nothing from the network or from
+ * that process.
  */
 #ifndef QUORATE_QUORATE_SERVE_H
 #define QUORATE_QUORATE_SERVE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node's side of an enrolment, a renewal or a question (docs/design/enrolment.md): connects to the arbiter,
- * and parses its answer. Blocks, with a limit on each step. Used by --join, --renew and --check.
+ * The node's side of the enrolment protocol (docs/design/enrolment.md), for --join, --renew and --check. It
+ * connects to the arbiter and parses the answer. Each step blocks, with a timeout.
  */
 #ifndef QUORATE_CERTS_ENROL_ASK_H
 #define QUORATE_CERTS_ENROL_ASK_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node and its arbiter send one message each over TLS 1.3 (docs/design/enrolment.md). The handshake
- * authenticates both: by a code, which is its pre-shared key, or by certificates. Blocks until a deadline.
- * Both sides use it: `arbiter` and `node` say who calls what. A value that exchange_open fills and
- * exchange_close frees.
+ * The transport of the enrolment protocol: one message each way over TLS 1.3 (docs/design/enrolment.md). The
+ * handshake authenticates both sides, with the code as pre-shared key or with certificates. Calls block until
+ * a deadline. The names of the functions say whether the arbiter or the node calls them.
  */
 #ifndef QUORATE_CERTS_ENROL_EXCHANGE_H
 #define QUORATE_CERTS_ENROL_EXCHANGE_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How the arbiter passes a client's connection on to the enrolment program: one datagram with the
- * connection's descriptor and where it comes from, over a socket that the program was started with. Neither
- * ever waits. Used by both.
+ * Passes a client's connection from the arbiter to the enrolment program, as one datagram with the descriptor
+ * (SCM_RIGHTS) and the peer's address. Neither side blocks.
  */
 #ifndef QUORATE_CERTS_ENROL_HANDOVER_H
 #define QUORATE_CERTS_ENROL_HANDOVER_H

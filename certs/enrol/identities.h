@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Which clusters an arbiter has invited nodes of, told apart by their identities
- * (common/base/cluster_identity.h): a file IDENTITY.cluster with the name in the directory of invitations,
- * for ever, since certificates with that identity may be out; and, should that be lost, what the certificates
- * on record say. Used by corosync-qnetd-certutil. A value; identities_fini frees it.
+ * The identities of the clusters that this arbiter has invited (common/base/cluster_identity.h). Each has a
+ * file IDENTITY.cluster in the directory of invitations, which is never deleted, because certificates with
+ * that identity may still be in use. If the file is lost, the identity is recovered from the issued
+ * certificates. Free the result with identities_fini().
  */
 #ifndef QUORATE_CERTS_ENROL_IDENTITIES_H
 #define QUORATE_CERTS_ENROL_IDENTITIES_H

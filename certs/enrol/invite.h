@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's administrator invites nodes: corosync-qnetd-certutil --invite. Makes a code for each node,
- * and leaves its invitation for the enrolment program. Run as root by the tool.
+ * Implements corosync-qnetd-certutil --invite: generates a code for each node, and stores an invitation for
+ * the enrolment program.
  */
 #ifndef QUORATE_CERTS_ENROL_INVITE_H
 #define QUORATE_CERTS_ENROL_INVITE_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node joins, or renews: corosync-qdevice-net-certutil --join and --renew. Makes a key, which never leaves
- * the node, has the arbiter certify it, and installs what it gets. A run that was interrupted anywhere is
- * repeated with the same command, and goes on with the same key. Run as root by the tool; blocks.
+ * Implements corosync-qdevice-net-certutil --join and --renew: generates a key, has the arbiter certify it,
+ * and installs the result. An interrupted run can be repeated, and then reuses the same key. These functions
+ * block.
  */
 #ifndef QUORATE_CERTS_ENROL_JOIN_H
 #define QUORATE_CERTS_ENROL_JOIN_H

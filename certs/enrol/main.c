@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-qnetd-enrol: started by the arbiter when a node wants to enrol, with a socket as descriptor 3 over
- * which connections come. Each gets a process of its own with a short life and the lowest priority. So
- * nothing that a node that enrols does, or costs, reaches the process that votes.
+ * corosync-qnetd-enrol, which the arbiter starts when a node wants to enrol. It receives connections over
+ * descriptor 3, and serves each in a short-lived process at the lowest priority. That isolates the process
+ * that votes from whatever an enrolling client does.
  */
 #include <poll.h>
 #include <signal.h>

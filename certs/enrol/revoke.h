@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The arbiter's administrator revokes certificates: corosync-qnetd-certutil --revoke. Run as root by the
- * tool. */
+/*
+ * Implements corosync-qnetd-certutil --revoke: adds an entry to the list of revocations, and withdraws unused
+ * codes.
+ */
 #ifndef QUORATE_CERTS_ENROL_REVOKE_H
 #define QUORATE_CERTS_ENROL_REVOKE_H
 

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's side of one enrolment, renewal or question (docs/design/enrolment.md), from the handshake to
- * the answer; what comes of it is in the arbiter's log. Blocks for SERVE_PATIENCE_MS at most for the node,
- * and may wait for the lock on the invitations. Called once by the enrolment program, in a process of its
- * own.
+ * The arbiter's side of one enrolment, renewal or check, from the handshake to the answer
+ * (docs/design/enrolment.md). It logs the result. It waits up to SERVE_PATIENCE_MS for the node, and may also
+ * wait for the lock on the invitations, so each call has its own process.
  */
 #ifndef QUORATE_CERTS_ENROL_SERVE_H
 #define QUORATE_CERTS_ENROL_SERVE_H

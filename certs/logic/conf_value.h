@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Single values out of the text of a corosync.conf, by their path ("quorum.device.net.host"). Pure. For the
- * tools, which look up what a node is configured to be; whether the configuration is valid is the core's to
- * say.
+ * Looks up a single value in the text of a corosync.conf by its path, such as "quorum.device.net.host". Pure.
+ * It does not validate the configuration; the core does that.
  */
 #ifndef QUORATE_CERTS_LOGIC_CONF_VALUE_H
 #define QUORATE_CERTS_LOGIC_CONF_VALUE_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The rules for a cluster's name in a certificate. Pure. The name becomes the certificate's common name, by
- * which the arbiter knows the cluster, and part of a file name; whatever could be taken for another name,
- * there or here, is refused before anything is made (certificates.md, pain points 1 and 7). Used by both
- * tools and by enrolment.
+ * Validates the names of clusters and nodes. Pure. A cluster's name becomes the common name of its
+ * certificate, and part of a file name. So any name that could be mistaken for another in either place is
+ * refused (certificates.md, pain points 1 and 7).
  */
 #ifndef QUORATE_CERTS_LOGIC_NAME_H
 #define QUORATE_CERTS_LOGIC_NAME_H

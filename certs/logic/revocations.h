@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The certificates that an arbiter does not accept any more, and the text of the file "revoked" in its store,
- * which says so. Pure. An entry covers everything that a cluster, or a node of it, had up to a moment: also
- * renewed certificates, and those of the upstream script, which keeps no record. Later certificates are
- * valid. If clusters share a name, an entry can be limited to one identity, or to certificates without one.
- * Written by corosync-qnetd-certutil, read by the arbiter and by the enrolment program.
+ * The list of revoked certificates, and the format of the file "revoked". Pure.
+ *
+ * An entry covers all certificates that a cluster or node was issued up to some moment, including their
+ * renewals and those from upstream's script, which keeps no record. Later certificates are valid. If clusters
+ * share a name, an entry can be limited to one identity, or to certificates without one.
  */
 #ifndef QUORATE_CERTS_LOGIC_REVOCATIONS_H
 #define QUORATE_CERTS_LOGIC_REVOCATIONS_H

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The serial number of a certificate: the millisecond in which it was made, then 20 random bits. So nobody
- * keeps a count, and everything up to a moment can be revoked at once. The upstream script counts from 100,
- * and NSS derives its own numbers from the clock in 32 bits: read like ours they are of 1970, older than any
- * revocation. Pure.
+ * Serial numbers of certificates: the time of issue in milliseconds, followed by 20 random bits. Pure.
+ *
+ * This needs no counter, and lets one entry revoke everything up to a given time. Upstream's script counts
+ * from 100, and NSS uses 32-bit numbers. Read as ours, both date from 1970, so every revocation covers them.
  */
 #ifndef QUORATE_CERTS_LOGIC_SERIAL_H
 #define QUORATE_CERTS_LOGIC_SERIAL_H

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's store of certificates: its CA (certificate and key), its own server certificate, and a
- * copy of every certificate it has issued. In one of two forms with the same operations: the NSS database
- * that the upstream programs know, or PEM files. Changes are made under a lock on its parent; every file is
- * complete, and has its owner and mode, before it gets its name; the one that makes the store exist comes
- * last.
+ * The arbiter's certificate store: its CA, its server certificate, and a copy of every certificate that it
+ * has issued. The store is an NSS database or PEM files, with the same operations.
  *
- * Called by corosync-qnetd-certutil and by enrolment. With CERTS_READ nothing is locked or written, and read
- * permission on the store is enough (the arbiter's daemon, in its group): it can issue certificates, of which
- * root's next command takes a copy. NSS is initialised and left within certs_ca_open and
- * certs_ca_create: an open store is objects of OpenSSL in memory, and a descriptor that holds the
- * lock.
+ * Changes are made under a lock, and each file is replaced atomically (directory.h). The file that marks a
+ * store as existing is written last.
+ *
+ * With CERTS_READ, nothing is locked or written, and read permission is enough. That is how the enrolment
+ * program issues certificates; the next command that root runs adds them to the record.
+ *
+ * NSS is used only inside certs_ca_open and certs_ca_create. An open store consists of OpenSSL objects in
+ * memory, and the descriptor that holds the lock.
  */
 #ifndef QUORATE_CERTS_STORE_CA_H
 #define QUORATE_CERTS_STORE_CA_H

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Shared by the files of the arbiter's store: an open store, and new certificates. Nobody else includes
- * this. */
+/*
+ * Internal to the arbiter's store (ca.h): the definition of an open store, and the functions that issue
+ * certificates.
+ */
 #ifndef QUORATE_CERTS_STORE_CA_INTERNAL_H
 #define QUORATE_CERTS_STORE_CA_INTERNAL_H
 

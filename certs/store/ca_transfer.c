@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whole arbiters' stores: from someone else's CA, and from one form to the other. */
+/* Creates an arbiter's store by importing from an external CA, or by converting between NSS and PEM. */
 #include <stdlib.h>
 
 #include "certs/store/ca_internal.h"

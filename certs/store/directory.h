@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A directory of certificates whose files are replaced as wholes. Everything is written into the directory's
- * own subdirectory ".new" (mode 0700, without subdirectories), gets owner and mode there, reaches the disk,
- * and is then renamed to its name; a reader sees the old file or the new one. A lock keeps programs from
- * working at the same time: it is on the parent directory, which outlives replacement of the directory
- * itself. Opening the directory for change removes anything that an interrupted run left in ".new". Used by
- * the stores; a value that is initialised by certs_directory_open and freed by certs_directory_close.
+ * Replaces the files of a certificate directory atomically.
+ *
+ * Each file is written to the subdirectory ".new" (mode 0700), gets its owner and mode, is synced, and is
+ * then renamed into place. A reader sees either the old file or the new one. Opening the directory for
+ * writing removes whatever an interrupted run left in ".new".
+ *
+ * Writers exclude each other with a lock on the parent directory, which stays in place even if the directory
+ * itself is replaced.
  */
 #ifndef QUORATE_CERTS_STORE_DIRECTORY_H
 #define QUORATE_CERTS_STORE_DIRECTORY_H

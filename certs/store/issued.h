@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's record of what it has issued: a copy of every certificate as issued/SERIAL.crt in its store,
- * and the cluster-NAME.crt of clusters that the upstream script signed, which keeps no other record. On an
- * open directory; used by the arbiter's store only.
+ * The arbiter's record of the certificates that it has issued. Each is copied to issued/SERIAL.crt in the
+ * store. Upstream's script keeps only cluster-NAME.crt, so those files count too. The caller must have opened
+ * the directory.
  */
 #ifndef QUORATE_CERTS_ISSUED_H
 #define QUORATE_CERTS_ISSUED_H

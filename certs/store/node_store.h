@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A node's store of certificates: the CAs by which it knows its arbiter, the key and certificate with
- * which the arbiter knows its cluster, and the keys of requests that have not been answered. In the form of
- * an NSS database or of PEM files (place.h), with the same operations. Each operation is whole or not done:
- * the files of the store are written beside it and renamed under a lock on the parent directory, and what an
- * interrupted run leaves is cleaned up or completed by the next. Called by corosync-qdevice-net-certutil and
- * by enrolment. NSS is initialised and left within each call.
+ * A node's certificate store: the CAs that it trusts, its key and certificate, and the keys of pending
+ * requests. The store is an NSS database or PEM files (place.h), with the same operations.
+ *
+ * Each operation is atomic (directory.h). The next one cleans up or completes whatever an interrupted run has
+ * left. NSS is initialised and shut down within each call.
  */
 #ifndef QUORATE_CERTS_NODE_STORE_H
 #define QUORATE_CERTS_NODE_STORE_H

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One NSS database (cert9.db, key4.db, without password) in a directory, in terms of OpenSSL's objects:
- * certificates under nicknames with trust flags, and private keys. The only file of certs/ that calls NSS.
- * One database may be open at a time in a process; opening initialises NSS in a context of its own, closing
- * leaves it. Writes happen in place, with NSS's own transactions: the stores therefore work on copies in a
- * directory's stage (directory.h) and publish them when they are complete.
+ * Reads and writes an NSS database (cert9.db and key4.db) in terms of OpenSSL objects: certificates with
+ * nicknames and trust flags, and private keys. This is the only file in certs/ that calls NSS.
+ *
+ * A process may have one database open at a time. Writes happen in place, so the stores work on a copy in the
+ * staging directory (directory.h), and publish it when it is complete.
  */
 #ifndef QUORATE_CERTS_NSS_DB_H
 #define QUORATE_CERTS_NSS_DB_H

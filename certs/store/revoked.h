@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The file "revoked" beside an arbiter's certificates (certs/logic/revocations.h), and whom it concerns. Read
- * by the arbiter, the enrolment program and corosync-qnetd-certutil, which changes it (certs/enrol/revoke.h).
+ * Reads the file "revoked" in the arbiter's store, and tells whether a certificate is on it. For the format,
+ * see certs/logic/revocations.h; for changing it, certs/enrol/revoke.h.
  */
 #ifndef QUORATE_CERTS_STORE_REVOKED_H
 #define QUORATE_CERTS_STORE_REVOKED_H

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Changes of an arbiter's identity, in its store: a new certificate and key of its own, and another
- * CA, in two steps between which the arbiter trusts both and gives nodes both to trust
- * (docs/howto/certificates.md, "Replace the CA"). Every step is a change of the store as a whole, and can
- * be repeated. Whether nodes are ready for it is for the caller to find out. Called by
- * corosync-qnetd-certutil on a store that is open for CERTS_CHANGE, and is to be closed after a failure.
+ * Renews the arbiter's certificate, and replaces its CA. A rollover has two steps, between which the arbiter
+ * and the nodes trust both CAs (docs/howto/certificates.md, "Replace the CA"). Each step is atomic and can be
+ * repeated. The caller must check that the nodes are ready, open the store with CERTS_CHANGE, and close it
+ * after a failure.
  *
  *            signs for nodes   signed the arbiter's own   the arbiter trusts, nodes are given
  *            A                 A                          A

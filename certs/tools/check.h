@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * --check of both tools: findings, each with its remedy, as text lines as they come or as a JSON array at the
- * end; and the two lists of checks. Nothing is changed anywhere.
+ * Implements --check of both certificate tools. Each finding comes with a remedy. Text is printed as findings
+ * are made, and JSON at the end. The checks change nothing.
  */
 #ifndef QUORATE_CERTS_CHECK_H
 #define QUORATE_CERTS_CHECK_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Findings about what runs on this host besides certificates: units that are stopped or not started at boot,
- * and a corosync that does not run or does not know what corosync.conf says. Without the programs that tell,
- * systemctl and corosync-cmapctl, nothing is said about them.
+ * The parts of --check that are not about certificates: whether the units are running and enabled, and
+ * whether corosync has read the current corosync.conf. A check is skipped if systemctl or corosync-cmapctl is
+ * missing.
  */
 #ifndef QUORATE_CERTS_CHECK_HOST_H
 #define QUORATE_CERTS_CHECK_HOST_H

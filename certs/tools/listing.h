@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Certificates, and invitations, for people and programs: what --list of both tools prints, a line or a JSON
- * object each. Lines are printed as they are added, JSON at the end. A value; begun, added to and ended by
- * one operation.
+ * Prints the certificates and invitations for --list of both tools. Text is printed line by line as entries
+ * are added, and JSON at the end.
  */
 #ifndef QUORATE_CERTS_LISTING_H
 #define QUORATE_CERTS_LISTING_H

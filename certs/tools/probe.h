@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Tests whether the arbiter accepts these certificates, without becoming one of its clients: connects, says
- * which cluster it is (PREINIT), goes over to TLS, and listens for an objection; no INIT is sent, so that a
- * device that runs on the node is not disturbed. Blocks for some seconds at most. Used by --check.
+ * Tests whether the arbiter accepts this node's certificate. It connects, sends PREINIT, starts TLS, and
+ * waits briefly for a refusal. It never sends INIT, so it does not disturb a device that is running on the
+ * node. Blocks for a few seconds at most.
  */
 #ifndef QUORATE_CERTS_PROBE_H
 #define QUORATE_CERTS_PROBE_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * corosync-qnetd-certutil --renew and --roll-over: a step of roll_over.h, said in words. The second step of a
- * CA rollover is refused, with their names, while there are nodes on record that it would lock out.
- * Called once per run of the tool.
+ * Implements corosync-qnetd-certutil --renew and --roll-over on top of certs/store/roll_over.h. It refuses to
+ * finish a rollover while that would lock out nodes, and names them.
  */
 #ifndef QUORATE_CERTS_ROLL_TOOL_H
 #define QUORATE_CERTS_ROLL_TOOL_H

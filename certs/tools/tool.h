@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Shared by the two certificate tools: messages and exit statuses of the upstream scripts (certificates.md 3
- * and 4), which front ends know, the choice of the store, and reading the files that are named to them. Steps
- * and "stored in" lines go to standard output, everything that failed to standard error.
+ * Code shared by the two certificate tools: choosing the store, reading input files, and the messages and
+ * exit statuses of upstream's scripts, which cluster managers parse (certificates.md 3 and 4). Progress goes
+ * to standard output, and errors to standard error.
  */
 #ifndef QUORATE_CERTS_TOOL_H
 #define QUORATE_CERTS_TOOL_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Operations of both tools on whole identities: reading one from the files that --import names, and choosing
- * the two stores of --convert. Says on standard error what is wrong.
+ * Code shared by both tools for --import and --convert: reading the given files, and choosing the source and
+ * target stores. Errors are printed to standard error.
  */
 #ifndef QUORATE_CERTS_TRANSFER_H
 #define QUORATE_CERTS_TRANSFER_H

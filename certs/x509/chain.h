@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whether certificates are what the other side will accept: signed by a CA of the list, for the
- * purpose, with a name, not expired. This is where certificates from someone else's CA are
- * checked, so every sentence names the field that is at fault (docs/howto/certificates.md, "Someone else's
- * CA"). In memory only.
+ * Checks that a peer would accept a certificate: that a trusted CA signed it, and that its purpose, name and
+ * expiry are right. It is used for certificates from external CAs, so each error names the field that is
+ * wrong (docs/reference/certificate-files.md). No I/O.
  */
 #ifndef QUORATE_CERTS_CHAIN_H
 #define QUORATE_CERTS_CHAIN_H

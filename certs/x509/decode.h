@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Certificates, requests and keys from the bytes of a file, in whichever usual form: DER, PEM, or PEM after
- * other text, as certutil exports it; PKCS #12 with an empty password. In memory only, and no byte is
- * trusted. An error says what the file is instead, if that is known. Every object that comes out is the
- * caller's to free.
+ * Decodes certificates, requests and keys from untrusted bytes: DER, PEM (also after other text, as certutil
+ * exports it), or PKCS #12 with an empty password. If the bytes are something else that it recognises, the
+ * error says what. The caller frees the returned objects. No I/O.
  */
 #ifndef QUORATE_CERTS_DECODE_H
 #define QUORATE_CERTS_DECODE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Certificates, requests and keys as the bytes of files. In memory only; everything is appended to a buffer
- * of the caller's, who cleans it (OPENSSL_cleanse) where it holds a key.
+ * Encodes certificates, requests and keys, and appends them to the caller's buffer. If that then holds a key,
+ * the caller must wipe it with OPENSSL_cleanse(). No I/O.
  */
 #ifndef QUORATE_CERTS_ENCODE_H
 #define QUORATE_CERTS_ENCODE_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Makes keys, requests and certificates, in memory only, with OpenSSL. A certificate contains what
- * certs/logic/profile.h says, the common name the caller says, and the public key: whatever else a request
- * asks for is left out. Used by the two stores (ca.h, node_store.h) and by enrolment. Every object
- * that comes out is the caller's to free.
+ * Creates keys, requests and certificates with OpenSSL. A certificate gets the extensions from
+ * certs/logic/profile.h and the common name that the caller gives. Only the public key is taken from a
+ * request. The caller frees the returned objects. No I/O.
  */
 #ifndef QUORATE_CERTS_ISSUE_H
 #define QUORATE_CERTS_ISSUE_H

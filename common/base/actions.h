@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The output of a pure machine's step: a list of actions, each of the machine's own type, and behind them the
- * bytes and texts that they name by spans. The shell owns the list, hands it to the step, carries the actions
- * out in their order, and resets it.
+ * The list of actions that a state machine's step returns. Each machine has its own action type, and actions
+ * refer to their bytes and texts by spans in the list. The shell owns the list, passes it to the step,
+ * carries out the actions in order, and resets it. Pure.
  *
- * Appending never fails for the caller: without memory `failed` is set, the step reports Q_ERR_NO_MEMORY, and
- * the shell carries out nothing of it. Pure.
+ * Callers need not check each append. If memory runs out, `failed` is set, the step returns Q_ERR_NO_MEMORY,
+ * and the shell must carry out none of the actions.
  */
 #ifndef QUORATE_COMMON_BASE_ACTIONS_H
 #define QUORATE_COMMON_BASE_ACTIONS_H

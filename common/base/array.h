@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Arrays that grow as items are appended: a pointer to the items, their count, and a capacity, in the
- * structure that owns and frees them. Pure, but for memory.
+ * Helpers for growable arrays. The owning struct holds the pointer, the count and the capacity, and frees the
+ * items. No I/O.
  */
 #ifndef QUORATE_COMMON_BASE_ARRAY_H
 #define QUORATE_COMMON_BASE_ARRAY_H

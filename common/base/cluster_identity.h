@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Distinguishes clusters with the same name: a random number that an arbiter draws when it first invites a
- * node of a cluster, and puts into every certificate issued for its invitations, as an alternative name of
- * the form "quorate-cluster:UUID". (Not "urn:uuid:", which a company's CA may have used for something
- * that differs from node to node.) Pure. A value; all zero means no identity, as in certificates of the
- * upstream flow.
+ * A random ID that distinguishes clusters with the same name. Pure. All zeros means that there is none, as in
+ * certificates from upstream's procedure.
+ *
+ * The arbiter generates it when it first invites a node of a cluster, and puts it into each certificate as
+ * the alternative name "quorate-cluster:UUID". We avoid "urn:uuid:", because an external CA may already use
+ * that for something that differs between nodes.
  */
 #ifndef QUORATE_COMMON_BASE_CLUSTER_IDENTITY_H
 #define QUORATE_COMMON_BASE_CLUSTER_IDENTITY_H

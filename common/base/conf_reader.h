@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The grammar of corosync.conf (docs/spec/corosync-conf.md section 2): from text to sections and keys, line
- * by line, with what is wrong about a line. Pure. The text is the caller's and stays where it is; name and
- * value live until the next step. After an error reading goes on with what was most likely meant, so that one
- * slip is one finding.
+ * Parses the text of corosync.conf into sections and keys, one line at a time (docs/spec/corosync-conf.md
+ * section 2). Pure. The caller owns the text; a name or value is valid until the next call. After a syntax
+ * error, the parser continues with what was most likely meant, so that one typo gives one error.
  */
 #ifndef QUORATE_COMMON_BASE_CONF_READER_H
 #define QUORATE_COMMON_BASE_CONF_READER_H

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The one set of error values of the project. Functions that can fail because of the environment or of their
- * input return one of these: zero is success, errors are negative. A *peer's* mistake is never an error here;
- * it becomes an action (reply, close). Our own bugs are assertions.
+ * The project's error codes. Functions that can fail because of their input or environment return one: zero
+ * is success, and errors are negative. A peer's protocol error is not returned, but becomes an action such as
+ * a reply or a close. Our own bugs are assertions.
  *
- * Functions whose failures people read about also take a struct q_failure, owned by the caller, for the
- * sentences that say what is wrong and what to do. On success it is not touched, unless the function's
- * comment says so.
+ * If people will read about a failure, the function also takes the caller's struct q_failure, and writes into
+ * it what went wrong and what to do. It leaves the struct alone on success, unless its comment says
+ * otherwise.
  */
 #ifndef QUORATE_COMMON_BASE_ERR_H
 #define QUORATE_COMMON_BASE_ERR_H

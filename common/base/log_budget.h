@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Limits how many log lines one source may cause: a burst, then one more per so many milliseconds. Embedded
- * in whatever represents the source; all zero is a source that has not caused any yet.
+ * A rate limit for the log lines from one source: a burst, and then one line per interval. Embed it in
+ * whatever represents the source. All zeros is a valid initial state.
  */
 #ifndef QUORATE_COMMON_BASE_LOG_BUDGET_H
 #define QUORATE_COMMON_BASE_LOG_BUDGET_H

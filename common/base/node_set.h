@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A set of node ids, kept as an ascending array without duplicates. Pure. Embedded; owns its array.
- * Sets are compared and printed, never mutated in place except by assignment, so that two views of a
- * membership either are the same set or are not.
+ * A set of node IDs, stored as a sorted array without duplicates, which the set owns. Pure. Sets are assigned
+ * as a whole, compared and printed, but never edited in place.
  */
 #ifndef QUORATE_COMMON_BASE_NODE_SET_H
 #define QUORATE_COMMON_BASE_NODE_SET_H

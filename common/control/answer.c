@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* From a request to the bytes of its reply; the socket around it is server.c. */
+/* Dispatches a request and formats its reply. The socket is handled in server.c. */
 #include <string.h>
 #include <strings.h>
 

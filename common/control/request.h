@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One request line at a daemon's control socket, cut into words (docs/spec/tools.md section 3.1). Pure. Words
- * may contain any byte but NUL; use common/printable to show one.
+ * Splits a request line from a daemon's control socket into words (docs/spec/tools.md section 3.1). Pure. A
+ * word may contain any byte except NUL, so use common/base/printable.h to display it.
  */
 #ifndef QUORATE_COMMON_CONTROL_REQUEST_H
 #define QUORATE_COMMON_CONTROL_REQUEST_H

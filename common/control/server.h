@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A daemon's control socket: a Unix stream socket with one request line and one reply per connection, for the
- * tools (docs/spec/tools.md section 3). Knows nothing of what the daemon does: commands are a table. Bounded
- * in clients, bytes and time, so that neither silent nor greedy clients can lock an administrator out.
- * Heap object, made by the daemon, registered in its libqb loop.
+ * A daemon's control socket: a Unix stream socket that takes one request line and sends one reply per
+ * connection (docs/spec/tools.md section 3). The daemon supplies a table of commands and its libqb loop. The
+ * number of clients, their bytes and their time are limited, so a stuck client cannot lock the administrator
+ * out.
  */
 #ifndef QUORATE_COMMON_CONTROL_SERVER_H
 #define QUORATE_COMMON_CONTROL_SERVER_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Going into the background: the process that was started returns only when its child has started up
- * completely, or, if that fails, with the child's exit status. Called by main, once.
+ * Forks a daemon into the background. The parent exits only when the child has finished starting, or with the
+ * child's exit status if that fails. main() calls this once.
  */
 #ifndef QUORATE_COMMON_DAEMON_DAEMONIZE_H
 #define QUORATE_COMMON_DAEMON_DAEMONIZE_H

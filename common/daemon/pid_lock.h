@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The file that keeps a second instance out and tells the process id: an fcntl record lock on the whole file,
- * as the upstream daemons use it, so that ours and theirs exclude each other. Held by the process that took
- * it (a lock does not survive fork) until released or its end. The previous content is kept, because it tells
- * whether another daemon has run in the meantime (qnetd/state/state_dir.h).
+ * The PID file, which also keeps a second instance from starting. It is locked with fcntl(), as upstream's
+ * daemons do, so that theirs and ours exclude each other. The lock does not survive fork(). The file's
+ * previous content is remembered, because it shows whether another daemon has run in the meantime
+ * (qnetd/state/state_dir.h).
  */
 #ifndef QUORATE_COMMON_DAEMON_PID_LOCK_H
 #define QUORATE_COMMON_DAEMON_PID_LOCK_H

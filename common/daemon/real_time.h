@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Processor time on a busy machine: real-time priority (SCHED_RR) for the calling thread and those it makes,
- * or the best that the system permits instead. Called once, at the start. Shell.
+ * Gives the calling thread, and those it creates, real-time priority (SCHED_RR). If the system refuses, it
+ * uses the highest priority that is allowed. Call it once, at startup.
  */
 #ifndef QUORATE_COMMON_DAEMON_REAL_TIME_H
 #define QUORATE_COMMON_DAEMON_REAL_TIME_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The way to the system's log daemon that never waits for it: syslog(3) blocks while journald is busy or
- * stuck, and an arbiter that waits for a log takes votes from healthy clusters. Lines that the socket does
- * not accept are queued up to a limit and sent with later ones; lines beyond it are dropped and counted, and
- * the count is logged. One, owned by common/log.
+ * Sends lines to the system's log daemon without blocking. syslog(3) blocks while journald is busy, and an
+ * arbiter that waits for it would let leases expire. Lines that the socket does not accept are queued. If the
+ * queue is full they are dropped, and their number is logged later. There is one instance, owned by log.c.
  */
 #ifndef QUORATE_COMMON_LOG_SYSLOG_SOCKET_H
 #define QUORATE_COMMON_LOG_SYSLOG_SOCKET_H

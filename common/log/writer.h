@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Writes lines to files, and to whatever standard error leads to, from a thread of its own: a disk that is
- * busy, or a pipe that nobody reads, must not delay the token. Lines keep their order. Lines beyond
- * LOG_WRITER_MAX are dropped and counted, and the count is logged. One per process, owned by
- * common/log/log.c; the thread has ordinary priority, so it is started before the process gets a higher
- * one.
+ * Writes log lines to files and to standard error from a separate thread, so that a busy disk or a full pipe
+ * cannot delay the token. Lines keep their order. Beyond LOG_WRITER_MAX they are dropped, and their number is
+ * logged. There is one instance, owned by log.c. Start it before the process gets real-time priority, so that
+ * the thread does not inherit that.
  */
 #ifndef QUORATE_COMMON_LOG_WRITER_H
 #define QUORATE_COMMON_LOG_WRITER_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One deadline in the loop, based on a descriptor: libqb counts in milliseconds and spins through the last
- * one before one of its own timers expires, which would be most of an idle node's work. Embedded.
+ * A timer for libqb's loop, based on a timerfd. libqb's own timers busy-wait during their last millisecond,
+ * which would be most of an idle node's CPU time.
  */
 #ifndef QUORATE_COMMON_OS_LOOP_TIMER_H
 #define QUORATE_COMMON_OS_LOOP_TIMER_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The TCP settings for both ends of a device's connection. Called once per socket, by the arbiter for the
- * listening one, whose connections inherit it. Holds nothing.
+ * Sets the TCP options for both ends of a device's connection. Call it once per socket. The arbiter calls it
+ * on its listening socket, from which accepted connections inherit the options.
  */
 #ifndef QUORATE_COMMON_OS_TCP_H
 #define QUORATE_COMMON_OS_TCP_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Output for people.
- *
- * For tools that watch: a block of text that stays at the bottom of the terminal and is kept current, while
- * lines scroll by above it. Erase it, print the lines, draw it again, flush standard output.
+ * Terminal output for tools that keep a status block at the bottom of the screen while log lines scroll above
+ * it. To update the screen, erase the block, print the lines, draw the block again, and flush standard
+ * output.
  */
 #ifndef QUORATE_COMMON_OS_TERMINAL_H
 #define QUORATE_COMMON_OS_TERMINAL_H

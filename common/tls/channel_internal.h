@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The part of a channel that is in channel_bio.c. Nobody but channel.c includes this. */
+/*
+ * The functions of channel_bio.c, which connects OpenSSL to a channel's socket. Only channel.c includes this
+ * header.
+ */
 #ifndef QUORATE_COMMON_TLS_CHANNEL_INTERNAL_H
 #define QUORATE_COMMON_TLS_CHANNEL_INTERNAL_H
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Own certificate, private key and trusted CAs, ready for handshakes, in one immutable object
- * with a reference count. A program loads it at its start and again when told to reload; a failed load
- * leaves no trace, so the caller simply goes on with the object it has, and every channel keeps the one
- * it was started with. Credentials come from an existing NSS database, which is only read, or from PEM
- * files. Besides the ready TLS context the object holds the facts that status and log show. One thread.
+ * A certificate, its private key and the trusted CAs, as one immutable, reference-counted object with a ready
+ * TLS context. They are loaded from PEM files or from an NSS database, which is only read.
+ *
+ * A failed reload changes nothing, so the caller can keep using the object that it has. Each channel keeps
+ * the object with which it was started. Not thread-safe.
  */
 #ifndef QUORATE_COMMON_TLS_CREDENTIALS_H
 #define QUORATE_COMMON_TLS_CREDENTIALS_H

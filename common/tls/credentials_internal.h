@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Shared by the files of common/tls: the inside of struct tls_credentials, the raw material the two sources
- * deliver, and small helpers on certificates. Nobody else includes this.
+ * Internal to common/tls: the definition of struct tls_credentials, the raw material that the NSS and PEM
+ * loaders return, and small helpers for certificates.
  */
 #ifndef QUORATE_COMMON_TLS_CREDENTIALS_INTERNAL_H
 #define QUORATE_COMMON_TLS_CREDENTIALS_INTERNAL_H

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Arithmetic and words about the end of a certificate's validity. Pure: the current time is an
- * argument. Used for status output and for the daily warning of the daemons. All times are seconds
- * since 1970 UTC.
+ * Computes and describes when a certificate expires, for status and for the daemons' daily warning. Pure.
+ * Times are seconds since 1970 UTC.
  *
- * A certificate that is not yet valid is accepted everywhere, with a warning. That it exists shows that this
- * machine's clock is behind (or that the issuer's was ahead), as on a board without a battery before NTP has
- * answered, and a wrong clock must not cost a cluster its quorum.
+ * A certificate that is not valid yet is accepted, with a warning. The usual cause is a clock that is behind,
+ * as on a board without a battery before NTP has answered, and that must not cost a cluster its quorum.
  */
 #ifndef QUORATE_COMMON_TLS_EXPIRY_H
 #define QUORATE_COMMON_TLS_EXPIRY_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whether the files that credentials come from have changed since they were loaded, so that a daemon loads
- * new ones by itself. Looked at every few seconds: inode, time and size of each, no content. A change counts
- * when it has been the same for two looks: a database is two files, which are replaced one after the other.
- * Embedded beside the credentials.
+ * Detects that the files of the credentials have changed, so that a daemon can reload them. It compares
+ * inode, time and size every few seconds. A change is reported only when two checks in a row agree, because
+ * the two files of an NSS database are replaced one after the other.
  */
 #ifndef QUORATE_COMMON_TLS_FILE_WATCH_H
 #define QUORATE_COMMON_TLS_FILE_WATCH_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Helpers of the two credential sources: error sentences, warnings, facts of certificates. */
+/* Helpers for the NSS and PEM loaders: error messages, warnings, and details of certificates. */
 #include "common/tls/credentials_internal.h"
 
 #include <stdarg.h>

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Single steps on an NSS database that has been opened: finding a certificate with its key, and turning NSS's
- * objects into OpenSSL's. Used by credentials_nss.c, which only reads, and by the certificate tools, which
- * also write. Between initialisation and shutdown of an NSS context only; every object that comes out must
- * have been freed by the time of shutdown.
+ * Operations on an open NSS database: finding a certificate with its key, and converting NSS objects to
+ * OpenSSL's. Call them only while an NSS context is open, and free all returned NSS objects before closing
+ * it.
  */
 #ifndef QUORATE_COMMON_TLS_NSS_OBJECTS_H
 #define QUORATE_COMMON_TLS_NSS_OBJECTS_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The identity a peer's certificate gives it: the dNSName alternative names if there is any, else the common
- * name (the last one, as NSS does), and the end of validity. A channel makes the object when the handshake
- * completes and drops the certificate itself; the caller compares names. Every name is free of NUL and
- * control characters, never empty, at most TLS_PEER_NAME_LENGTH_MAX bytes.
+ * The names and expiry date in a peer's certificate, kept after the handshake so that the certificate can be
+ * freed. The names are its dNSName alternative names or, if there are none, its last common name, as in NSS.
+ * Each name is non-empty, has no control characters, and is at most TLS_PEER_NAME_LENGTH_MAX bytes long.
  */
 #ifndef QUORATE_COMMON_TLS_PEER_NAMES_H
 #define QUORATE_COMMON_TLS_PEER_NAMES_H

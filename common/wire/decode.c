@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Two passes over a message: the first walks the TLVs, checks each against its rule and notes where the last
- * of each kind lies; the second picks the values the message's type is made of. No allocation, no recursion.
+ * Decodes a message in two passes. The first validates each TLV and notes the position of the last one of
+ * each type. The second extracts the values that this message type needs. Neither allocates memory.
  */
 #include "common/wire/wire.h"
 

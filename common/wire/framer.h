@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Cuts a byte stream into messages (docs/spec/qnet-protocol.md section 5.1). Pure; one per connection,
- * embedded. The owner asks how many bytes may be read next, reads that many at most into framer memory, and
- * is told when a whole message is ready, or one had to be skipped. Memory follows the bytes that have
- * arrived, never the announced length, and is given back when the connection is idle.
+ * Splits a byte stream into messages (docs/spec/qnet-protocol.md section 5.1). Pure; one per connection.
+ *
+ * The owner asks how many bytes it may read, reads at most that many into the framer's buffer, and learns
+ * whether a message is complete or was skipped. The buffer grows with the bytes that have arrived, never with
+ * the length that the peer announces, and is freed when the connection is idle.
  */
 #ifndef QUORATE_COMMON_WIRE_FRAMER_H
 #define QUORATE_COMMON_WIRE_FRAMER_H

@@ -1,18 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a node must remember across a restart, kept in its state directory: the sequence of the newest ring
- * it has entered, and the highest expected votes it has seen (docs/spec/totem-protocol.md section 14,
- * corosync-conf.md section 6). The same files as the upstream daemon's, in the same format, so that each
- * continues where the other stopped:
+ * Stores what a node must remember across a restart: the sequence number of its latest ring, and the highest
+ * expected votes that it has seen (docs/spec/totem-protocol.md section 14, corosync-conf.md section 6). The
+ * files are the same as upstream's, so either daemon can continue after the other:
  *
- *   ringid_<node id>   8 bytes, u64 in the order of this machine
- *   ev_tracking        4 bytes, u32 likewise
+ *   ringid_<node id>   u64 in host byte order
+ *   ev_tracking        u32 in host byte order
  *
- * A file is written completely or not at all: a truncated one could lead to a ring id being used twice. The
- * ring's file stays open and its 8 bytes are overwritten, which needs neither a descriptor nor disk space; if
- * that failed, the node could not continue. Nothing is synced, so that a busy disk does not hold up the ring:
- * a reboot outlasts every ring that could be confused (but not a recording: docs/design/safety.md), and a
- * killed process leaves the page cache.
+ * A file is written completely or not at all, because a truncated one could cause a ring ID to be reused. The
+ * ring's file stays open and is overwritten in place, which needs neither a new descriptor nor disk space.
+ *
+ * Nothing is synced, so that a busy disk cannot delay the ring. What a killed process wrote is in the page
+ * cache, and no datagram of an old ring outlives a reboot.
  */
 #ifndef QUORATE_CORE_HOST_RING_STORE_H
 #define QUORATE_CORE_HOST_RING_STORE_H

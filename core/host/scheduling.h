@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Keeps the token from having to wait for other programs: real-time priority, locked memory, and leaving a
- * control group that does not allow real-time priority (docs/spec/corosync-conf.md section 7.3). Applied
- * once, before threads are made and after the configuration is read. Whatever the system refuses is logged,
- * and the daemon continues without it.
+ * Keeps other programs from delaying the token: sets real-time priority, locks memory, and leaves a control
+ * group that forbids real-time priority (docs/spec/corosync-conf.md section 7.3). Call it once, after reading
+ * the configuration and before creating threads. If the system refuses a step, that is logged, and the daemon
+ * continues.
  */
 #ifndef QUORATE_CORE_HOST_SCHEDULING_H
 #define QUORATE_CORE_HOST_SCHEDULING_H

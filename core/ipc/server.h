@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The local clients: libqb's servers of all services under the upstream names (docs/spec/corosync-ipc.md
- * section 1). One per process (libqb's handlers have no context), owned by the daemon, whose handler passes
- * events on to the stack; it is called from the loop only, never from within a sending function of this file.
+ * Serves local clients over libqb, under upstream's service names (docs/spec/corosync-ipc.md section 1).
+ * There is one instance per process, because libqb's handlers take no context. The daemon's handler is called
+ * only from the loop, never from a sending function.
  *
- * Requests are copied out of the memory shared with the client before they are examined, and a client may
- * only make so many at a time that datagrams, which have priority in the loop, need not wait. What a client
- * does not read is queued for it and offered again from a timer; beyond IPC_QUEUE_MAX the client is
- * disconnected.
+ * Requests are copied out of the memory shared with the client before they are parsed. A client gets only a
+ * few requests per turn, so that it cannot delay datagrams. Events that a client does not read are queued and
+ * retried from a timer. Beyond IPC_QUEUE_MAX, the client is disconnected.
  */
 #ifndef QUORATE_CORE_IPC_SERVER_H
 #define QUORATE_CORE_IPC_SERVER_H

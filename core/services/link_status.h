@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How the transport sees other nodes, for the answers of cfg (docs/spec/corosync-ipc.md sections 9.1 and 9.9)
- * and the map of statistics. A plain table, filled by the transport, read by the services.
+ * The transport's view of the other nodes and their links, as a plain table. The transport fills it in. The
+ * services read it to answer cfg requests (docs/spec/corosync-ipc.md sections 9.1 and 9.9) and for
+ * statistics.
  */
 #ifndef QUORATE_CORE_SERVICES_LINK_STATUS_H
 #define QUORATE_CORE_SERVICES_LINK_STATUS_H

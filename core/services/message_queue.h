@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Messages that cannot be sent yet, in their order: to the ring while it has no room, to a client that does
- * not read. Pure, but for memory. Embedded; all zero is an empty one.
+ * A FIFO queue of messages that cannot be sent yet, because the ring has no room or a client is not reading.
+ * All zeros is an empty queue. No I/O.
  */
 #ifndef QUORATE_CORE_SERVICES_MESSAGE_QUEUE_H
 #define QUORATE_CORE_SERVICES_MESSAGE_QUEUE_H

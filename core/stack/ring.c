@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Between the ring and the services: messages to their groups and functions, changes of the membership, and
- * back. */
+/*
+ * Connects the ring to the services: dispatches delivered messages and membership changes, and sends the
+ * services' messages.
+ */
 #include <string.h>
 
 #include "core/services/cpg/wire.h"

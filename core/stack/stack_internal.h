@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The inside of the whole node (stack.h): its machines, and what its files offer one another. Each function
- * belongs to the file named above it. Nobody outside of core/stack includes this.
+ * Internal to core/stack: the state machines that make up a node (stack.h), and the functions that its files
+ * share, grouped by the file that defines them.
  */
 #ifndef QUORATE_CORE_STACK_STACK_INTERNAL_H
 #define QUORATE_CORE_STACK_STACK_INTERNAL_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The synchronisation calls the services: carries out the actions of sync.h and returns the services' answers
- * to it.
+ * Drives the services through a synchronisation: carries out the actions of sync.h, and passes their answers
+ * back.
  */
 #include "core/stack/stack_internal.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How the tools identify a node: its name in the configuration, its addresses. Asks the core through the
- * caller's handles of libcmap and libcfg, and keeps nothing.
+ * Looks up a node's configured name and its addresses for the tools, through the caller's cmap and cfg
+ * handles. It keeps no state.
  */
 #ifndef QUORATE_CORE_TOOLS_NODES_H
 #define QUORATE_CORE_TOOLS_NODES_H

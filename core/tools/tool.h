@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the core's tools (corosync-quorumtool and the others) have in common: what an error of the client
- * libraries means. They run one command and exit with CORE_TOOL_OK or CORE_TOOL_FAILED, unless their manual
- * page says otherwise.
+ * Code shared by the core's tools, such as corosync-quorumtool: explanations for the client libraries'
+ * errors. The tools exit with CORE_TOOL_OK or CORE_TOOL_FAILED, unless their manual page says otherwise.
  */
 #ifndef QUORATE_CORE_TOOLS_TOOL_H
 #define QUORATE_CORE_TOOLS_TOOL_H

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Frames back into messages, per sender (docs/spec/totem-wire.md section 6.3). Pure, but for memory. A table
- * belongs to the machine, which has two: frames delivered during a synchronisation must not be joined to an
+ * Reassembles messages from frames, separately for each sender (docs/spec/totem-wire.md section 6.3). No I/O.
+ *
+ * The ring has two such tables, because frames delivered during a synchronisation must not be joined to an
  * earlier incomplete message.
  *
- * After a frame that does not continue the one before (its sender began while this node was not in its ring),
- * the message without a beginning is dropped and everything else is delivered. (The upstream daemon drops
- * more: every item up to a frame that ends or begins a message, and the rest of that one.)
+ * A node that joins a ring may miss the first fragments of a message. That message is dropped, and all others
+ * are delivered. Upstream's daemon may drop the following ones too.
  */
 #ifndef QUORATE_CORE_TOTEM_ASSEMBLY_H
 #define QUORATE_CORE_TOTEM_ASSEMBLY_H

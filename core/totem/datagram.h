@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A counted block of bytes: a datagram as it was sent or received, or a message put together from several.
- * The ring keeps a multicast until all nodes have it, resends it unchanged, and passes pieces of it up; all
- * of this refers to the same block. Pure, but for memory.
+ * A reference-counted block of bytes: a datagram, or a message assembled from several. The ring keeps a
+ * multicast until all nodes have it, resends it, and delivers parts of it, all without copying. No I/O.
  */
 #ifndef QUORATE_CORE_TOTEM_DATAGRAM_H
 #define QUORATE_CORE_TOTEM_DATAGRAM_H

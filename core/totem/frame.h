@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is inside a plain MCAST: a frame of items, each a message or a piece of one, and the list of groups
- * that every message begins with (docs/spec/totem-wire.md sections 6 and 7). Pure views of bytes that
- * somebody else owns; packing.c writes frames, assembly.c puts pieces together, and the services look at the
- * groups.
+ * Parses the payload of an MCAST (docs/spec/totem-wire.md sections 6 and 7). It is a frame of items, each a
+ * message or a fragment of one, and each message begins with a list of groups. The results point into the
+ * caller's bytes. packing.c writes frames, and assembly.c joins fragments. Pure.
  */
 #ifndef QUORATE_CORE_TOTEM_FRAME_H
 #define QUORATE_CORE_TOTEM_FRAME_H

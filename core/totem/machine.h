@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The inside of the ring's machine (totem.h): its state, and what its files offer one another. Each function
- * belongs to the file named above it. Nobody outside of core/totem includes this.
+ * Internal to core/totem: the ring's state (totem.h), and the functions that its files share, grouped by the
+ * file that defines them.
  */
 #ifndef QUORATE_CORE_TOTEM_MACHINE_H
 #define QUORATE_CORE_TOTEM_MACHINE_H

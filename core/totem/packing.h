@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Messages into frames: small ones share a frame, large ones are cut into several (docs/spec/totem-wire.md
- * section 6). What is not yet full waits for the token's next visit or for more. Pure, but for memory.
- * Embedded in the machine, which owns the queue that the frames go to; each is a datagram with room for the
- * MCAST header in front.
+ * Packs messages into frames: small ones share a frame, and large ones are fragmented
+ * (docs/spec/totem-wire.md section 6). A frame that is not full waits for more messages or for the token.
+ * Finished frames go to the ring's send queue, as datagrams with room for the MCAST header. No I/O.
  */
 #ifndef QUORATE_CORE_TOTEM_PACKING_H
 #define QUORATE_CORE_TOTEM_PACKING_H

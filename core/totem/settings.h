@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The timers and limits of the ring and its transport as they are in effect, under the names of corosync.conf
- * with their units behind (docs/spec/corosync-conf.md section 4, totem-protocol.md section 4). Pure, plain
- * data: core/config/totem_config.h knows the defaults, what is derived from what, and the minima.
+ * The timers and limits of the ring and its transport, named as in corosync.conf with the unit appended
+ * (docs/spec/corosync-conf.md section 4, totem-protocol.md section 4). This is plain data;
+ * core/config/totem_config.h has the defaults and minimums.
  */
 #ifndef QUORATE_CORE_TOTEM_SETTINGS_H
 #define QUORATE_CORE_TOTEM_SETTINGS_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The messages of one ring by sequence number, starting after the newest one that all nodes have
- * ("released"), up to TOTEM_WINDOW of them. Pure, but for memory. Each number also counts how often it was
- * missed: by this node until it has the message, then by others.
+ * Holds up to TOTEM_WINDOW messages of one ring by sequence number, starting after the newest one that all
+ * nodes have ("released"). For each number it also counts how often the message was found missing: by this
+ * node until it arrives, and by other nodes afterwards. No I/O.
  */
 #ifndef QUORATE_CORE_TOTEM_STORE_H
 #define QUORATE_CORE_TOTEM_STORE_H

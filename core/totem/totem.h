@@ -24,7 +24,7 @@
  *  LEAVE                 | -> LEFT from every state; nothing comes out of LEFT
  *
  * Contract of the shell:
- *  - The same machine is given START once, before all others but TIME. Time never goes back between events.
+ *  - START comes once, before any other event except TIME. Time never goes back between events.
  *  - What an action points to is valid until the actions are reset or ended, even if the machine is freed.
  *  - A datagram to target 0 goes to all other nodes; a node's messages to itself never leave its machine, and
  *    a copy that the transport brings back does no harm.

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Datagrams that have been read from a socket, several with one call, but not handed over yet. Embedded in a
- * transport; owns one buffer for a batch. A batch may be dropped while one of its datagrams is being
- * processed; that one stays valid.
+ * Reads several datagrams with one system call, and hands them over one by one. Embedded in a transport. If
+ * the batch is dropped while one of its datagrams is being processed, that datagram stays valid.
  */
 #ifndef QUORATE_CORE_TRANSPORT_RECEIVE_BATCH_H
 #define QUORATE_CORE_TRANSPORT_RECEIVE_BATCH_H

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The node's core (corosync or ours) as the device sees it: votequorum notifications and configuration in
- * cmap. Owns both client handles, survives the core's end and attaches to it again. Turns callbacks into
- * calls of the handlers below, from its libqb loop. Polling is not done here but by the voter.
+ * The device's connection to corosync, ours or upstream's: votequorum's notifications, and the configuration
+ * in cmap. It runs in the libqb loop and calls the handlers below. Votes are cast by the voter, not here.
  *
- * Order at every attach: votequorum (initialise, register the device, get info, track), then cmap (read,
- * track). While votequorum says TRY_AGAIN, or there is no core, it is tried again every second (a timer, no
- * sleep). (docs/spec/qdevice-daemon.md sections 3, 5, 7, 8.)
+ * It connects to votequorum first (initialise, register the device, get info, track), and then to cmap (read,
+ * track). While corosync is busy or not running, it retries every second, so the device survives a restart of
+ * corosync. See docs/spec/qdevice-daemon.md sections 3, 5, 7, 8.
  */
 #ifndef QUORATE_QDEVICE_CORE_CORE_H
 #define QUORATE_QDEVICE_CORE_CORE_H

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Heuristics: the administrator's commands, run by an isolated worker process. The worker is forked early,
- * has no descriptors of the daemon's but its pipe, runs each command in a process group and session of its
- * own with /dev/null as input and bounded pipes as output, kills whole groups when a run is over, and reports
- * through the pipe. Neither a hanging, forking, failing or endlessly printing command nor the worker's death
- * stalls or ends the daemon: a dead worker is started again and a run under way counts as failed.
- * (docs/spec/qdevice-daemon.md sections 13, 14; docs/spec/defects.md, device 20.)
+ * Runs the administrator's heuristics commands in a separate worker process (docs/spec/qdevice-daemon.md
+ * sections 13, 14; docs/spec/defects.md, device 20).
+ *
+ * A command may hang, fork or print without end, and none of that may stall the daemon. So the worker runs
+ * each command in its own session, with /dev/null as input and a bounded pipe as output, and kills all its
+ * processes when the run is over. If the worker dies, it is restarted, and the current run counts as failed.
  */
 #ifndef QUORATE_QDEVICE_HEURISTICS_HEURISTICS_H
 #define QUORATE_QDEVICE_HEURISTICS_HEURISTICS_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the daemon and its heuristics worker say to each other over a SOCK_SEQPACKET pair: one struct a
- * message, followed by text where the kind has any. Private to heuristics.c and worker.c, which
- * are one program.
+ * The messages between the daemon and its heuristics worker, over a SOCK_SEQPACKET socket pair. Each is one
+ * struct, for some kinds followed by text. Both ends are the same program, so the format can change freely.
  */
 #ifndef QUORATE_QDEVICE_HEURISTICS_PROTOCOL_H
 #define QUORATE_QDEVICE_HEURISTICS_PROTOCOL_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The device's connection to its arbiter: carries out what the agent decides about it (look up, connect,
- * start TLS, send, close), and reports everything that happens as events for the agent. One connection at a
- * time, in a libqb loop; never blocks. Events of a connection that the agent has closed are not delivered.
+ * The device's connection to its arbiter. It carries out the agent's actions (resolve, connect, start TLS,
+ * send, close) and reports the results as events. It has one connection at a time, and never blocks. No
+ * events are delivered for a connection that the agent has closed.
  */
 #ifndef QUORATE_QDEVICE_LINK_ARBITER_LINK_H
 #define QUORATE_QDEVICE_LINK_ARBITER_LINK_H

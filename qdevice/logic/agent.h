@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The device as a pure machine: one node's side of the conversation with the arbiter, and what the node's
- * vote is at every moment. The shell turns what happens in votequorum, cmap, on the network, in the
- * heuristics worker and on the clock into events, and carries actions out in their order. Nothing here
- * blocks, waits or reads a clock.
+ * The device's logic, called the agent: a pure state machine that talks to the arbiter and decides the node's
+ * vote at every moment. The shell turns what happens in votequorum, cmap, on the network, in the heuristics
+ * worker and on the clock into events, and carries actions out in their order. Nothing here blocks, waits or
+ * reads a clock.
  *
  * The vote is a lease. AGENT_ACT_CAST tells the *voter*, a small process of its own that alone polls
  * votequorum, what to cast, for which ring, and until when at most; the voter casts NO, for whichever ring

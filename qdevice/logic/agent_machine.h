@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The agent's insides, shared by the files of qdevice/logic and by nobody else. One step works on one event;
- * `now_ms`, `random` and `out` are only meaningful during it.
+ * Internal interface of the agent's files in qdevice/logic. A step handles one event, and `now_ms`, `random`
+ * and `out` are valid only during it.
  */
 #ifndef QUORATE_QDEVICE_LOGIC_AGENT_MACHINE_H
 #define QUORATE_QDEVICE_LOGIC_AGENT_MACHINE_H

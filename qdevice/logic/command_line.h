@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A command line as the administrator writes it, cut into arguments. Pure. As in a shell: blanks separate, a
- * newline ends, backslash takes the next character literally, "..." groups and knows \" and \\, '...' groups
- * and knows no escapes; an empty pair of quotes is an empty argument. Nothing is expanded. An unterminated
- * quote is an error, unlike in the upstream device, which then runs something other than intended.
- * (docs/spec/qdevice-daemon.md section 13; docs/spec/defects.md, device 20.)
+ * Splits a heuristics command into arguments (docs/spec/qdevice-daemon.md section 13). Pure.
+ *
+ * Quoting works as in a shell. Spaces separate arguments, and a newline ends the command. A backslash escapes
+ * the next character. Double quotes allow \" and \\ inside them, single quotes allow no escapes, and an empty
+ * pair of quotes is an empty argument. Nothing is expanded. An unterminated quote is an error, whereas
+ * upstream's device runs the command anyway (docs/spec/defects.md, device 20).
  */
 #ifndef QUORATE_QDEVICE_LOGIC_COMMAND_LINE_H
 #define QUORATE_QDEVICE_LOGIC_COMMAND_LINE_H

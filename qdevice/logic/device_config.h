@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * From keys to what the device works with: checks every value that docs/spec/qdevice-daemon.md section 5
- * names, with its defaults and ranges. Pure. A reading either is valid as a whole or is refused with a
- * sentence that names the key, its value and what is allowed; the daemon then keeps the previous one
- * (docs/spec/defects.md, device 2).
+ * Turns cmap keys into the device's configuration, with the defaults and ranges of
+ * docs/spec/qdevice-daemon.md section 5. Pure.
+ *
+ * A configuration is accepted or refused as a whole. The error names the key, its value and what is allowed,
+ * and the daemon then keeps the previous configuration (docs/spec/defects.md, device 2).
  */
 #ifndef QUORATE_QDEVICE_LOGIC_DEVICE_CONFIG_H
 #define QUORATE_QDEVICE_LOGIC_DEVICE_CONFIG_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Reaching an arbiter: lookup, addresses in turn, hosts in turn, pauses that grow and differ from node to
- * node. Everything is a deadline; nothing waits. (docs/spec/defects.md, device 8 to 10.)
+ * Decides how to reach an arbiter: resolve a host, try its addresses, then try the next host. Failed attempts
+ * are followed by exponential backoff with jitter. See docs/spec/defects.md, device 8 to 10.
  */
 #include <stdarg.h>
 #include <stdio.h>

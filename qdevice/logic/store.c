@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the node keeps on disk: its agreement with the arbiter, and its promise to the other node. Other files
- * change a->to_store. They tell nobody of the change before it has arrived in a->stored.
+ * Tracks what the node keeps on disk: its agreement with the arbiter, and its promise to the other node.
+ * Other files request a change by writing to a->to_store. They must not announce the change until it has been
+ * written, which a->stored shows.
  */
 #include "qdevice/logic/agent_machine.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * All times of the device, derived in one place from what the administrator set. Pure. Milliseconds.
+ * Derives all the device's intervals from the configuration, in milliseconds. Pure.
  *
  * The heartbeat interval H follows the ring's timeouts. The other nodes notice a dead node only after the
  * token and consensus timeouts, so a lease that ends before then delays no failover, and every second of it

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is cast at every moment (the table in agent.h). The arbiter counts on two things: that a YES ends with
- * the lease, and that a confirmed NACK has been carried out. Both are decided here and nowhere else.
+ * Decides which vote is cast at each moment; see the table in agent.h. The arbiter relies on two things, both
+ * enforced only here: a YES ends with its lease, and a NACK is confirmed only after it has taken effect.
  */
 #include <stdio.h>
 #include <string.h>

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the voter polls, and when: the decisions of the voter process, pure. Its shell
+ * The voter's logic: what it polls, and when. Pure. Its shell
  * (qdevice/voter/process.c) owns the handle to votequorum and the socket to the agent, reports commands,
- * rings and results to this machine, and polls as it says; the simulator runs the same machine, so that what
- * is tested there is what is cast here.
+ * rings and results to this machine, and polls as it says. The simulator runs the same machine.
  *
- * Every command ends: `until_ms` is the time from which on it is void unless another has come. Then, and when
- * the agent has gone, the voter casts NO by itself, for the newest ring votequorum has told of, and for each
- * newer one at once, until it is told otherwise. So neither a YES nor votequorum's wait for the device
- * (during which it shows its clients the old answer, perhaps "quorate") outlasts what the arbiter has
- * granted, whatever happens to the agent.
+ * Every command expires at `until_ms`, unless a new one replaces it. After that, or when the agent has
+ * exited, the voter casts NO by itself, for the newest ring that votequorum has reported, and for each newer
+ * one at once, until it is told otherwise. So neither a YES nor votequorum's wait for the device (during
+ * which it shows its clients the old answer, perhaps "quorate") outlasts what the arbiter has granted,
+ * whatever happens to the agent.
  *
  *   command, in force        | polled
  *   YES, NO                  | at once if asked for, and every poll_ms, for the ring it names

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The device's state for people and programs: the upstream tool's text (docs/spec/tools.md section 4) and
- * JSON (docs/reference/json.md). Preconditions: the device is configured.
+ * Formats the device's status as upstream's text (docs/spec/tools.md section 4) or as JSON
+ * (docs/reference/json.md). The device must have read its configuration.
  */
 #ifndef QUORATE_QDEVICE_STATUS_STATUS_H
 #define QUORATE_QDEVICE_STATUS_STATUS_H

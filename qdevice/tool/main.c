@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-qdevice-tool: command line, and the operations in the upstream tool's text (docs/spec/tools.md
- * sections 1, 2.1). */
+/*
+ * corosync-qdevice-tool, which queries and controls the running device (docs/spec/tools.md sections 1, 2.1).
+ */
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * What the voter does in its own process; see voter.h. Called by voter.c right after fork.
- */
+/* The main loop of the voter process (voter.h). voter.c calls it in the child, right after fork(). */
 #ifndef QUORATE_QDEVICE_VOTER_PROCESS_H
 #define QUORATE_QDEVICE_VOTER_PROCESS_H
 

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The voter: a small process that alone polls votequorum, so that no vote outlives its grant. The agent tells
- * it what to cast, for which ring, and until when; the voter casts NO by itself when that time has passed,
- * when the agent has died (its end of the socket closes) or has been stopped (qdevice/logic/voting.h). It is
- * forked before anything else, has no other descriptors and no TLS, allocates nothing while it runs, and has
- * a name of its own so that `killall corosync-qdevice` leaves it alone. When the agent has ended it casts NO,
- * stays as long as votequorum considers the device alive, so that a new ring need not wait for an answer that
- * cannot come, and then ends; at once if another daemon has started.
+ * The voter is a small process that does all polling of votequorum, so that no vote outlives its grant.
  *
- * logic/supervisor.h supervises it. If the core goes away, the voter reconnects at the next poll.
+ * The agent tells it what to cast, for which ring, and until when. The voter casts NO by itself when that
+ * time has passed or the agent's socket closes (qdevice/logic/voting.h). It is forked before anything else is
+ * opened, and allocates nothing while it runs. It has its own process name, so `killall corosync-qdevice`
+ * does not hit it.
+ *
+ * After the agent has exited, the voter casts NO for as long as votequorum considers the device alive.
+ * Otherwise a new ring would wait for a vote that never comes. It exits early if another daemon starts. If
+ * corosync restarts, the voter reconnects at its next poll. logic/supervisor.h decides when it is replaced.
  */
 #ifndef QUORATE_QDEVICE_VOTER_VOTER_H
 #define QUORATE_QDEVICE_VOTER_VOTER_H

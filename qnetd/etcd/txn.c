@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* etcd's JSON has bytes in base64 and 64-bit numbers in strings, and omits whatever is false, 0 or empty. */
+/*
+ * In etcd's JSON, bytes are base64 and 64-bit numbers are strings. Fields that are false, 0 or empty are
+ * omitted.
+ */
 #include "qnetd/etcd/txn.h"
 
 #include <inttypes.h>

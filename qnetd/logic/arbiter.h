@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter as a pure machine: all connections, all clusters, every vote. The shell turns what happens on
- * sockets, timers and disk into events, hands each to arbiter_step and carries out the actions that come
- * back, in their order. Nothing here reads a clock, a socket or a file.
+ * The arbiter's logic, as a pure state machine that covers all connections and clusters. The shell turns what
+ * happens on sockets, timers and disk into events, hands each to arbiter_step and carries out the actions
+ * that come back, in their order. Nothing here reads a clock, a socket or a file.
  *
  * Contract of the shell:
- *  - Connections are named by ids the shell makes: a slot index in the low 32 bits (small and reused, the
+ *  - The shell assigns an ID to each connection: a slot index in the low 32 bits (small and reused, the
  *    arbiter indexes an array by it) and a generation above (never the same twice for one slot, never 0).
  *  - Time is monotonic milliseconds and never goes back between events. arbiter_deadline_ms() says when
- *    ARBITER_EV_TIME is due at the latest; coming early or late is harmless.
+ *    ARBITER_EV_TIME is due at the latest; an early or late event is harmless.
  *  - After ARBITER_ACT_CLOSE for a connection no event of that id may follow (one that does is ignored).
- *    What was sent before the close is still to be flushed as far as that does not block.
+ *    The shell still flushes what was sent before, as far as it can without blocking.
  *  - A failed or impossible send is reported as ARBITER_EV_DISCONNECTED of that connection.
- *  - ARBITER_ACT_PERSIST (always behind all other actions of its step) must be answered by
- *    ARBITER_EV_PERSISTED, at once or later; until then no ACK that depends on it leaves.
+ *  - ARBITER_ACT_PERSIST (always the last action of its step) must be answered by
+ *    ARBITER_EV_PERSISTED, at once or later; no ACK that depends on it is sent until then.
  *  - ARBITER_ACT_SAVE must be answered by ARBITER_EV_SAVED, however late. The disk may hang, so the shell
  *    must not wait for it. Only the offer of an extended lease depends on the answer for longer than a
  *    second.
- *  - Q_ERR_NO_MEMORY means that actions may be missing: carry none of the step's out and end the process at
- *    once, to be started again. Grants are on record, and devices of ours ride through.
+ *  - Q_ERR_NO_MEMORY means that actions may be missing: carry out none of them, and exit at once so that the
+ *    service is restarted. The grants are on record, and our devices keep their votes meanwhile.
  *  - On orderly shutdown just close the sockets: grants stay recorded, clients keep their state.
  *
  * Session states (per connection):

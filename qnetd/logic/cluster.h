@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One cluster as the arbiter knows it: its members (connected clients, and expiring grants of clients that
- * vanished holding a vote), what they reported, and what was granted to whom. Owned by the arbiter; created
- * at the first INIT or from a grant record, freed when the last client has left and the last expiring grant
- * has ended, unless it has an agreement to remember (cluster_is_idle). The shell reads these structs for
- * status and never writes them. Nobody outside qnetd/logic may keep a pointer across a step.
+ * A cluster as the arbiter knows it: its members, what they have reported, and what they were granted. A
+ * member is a connected client, or the expiring grant of one that vanished while it held the vote.
+ *
+ * The arbiter creates a cluster at its first INIT or from a grant record. It frees the cluster when the last
+ * client has left and the last grant has expired, unless there is an agreement to remember (cluster_is_idle).
+ * The shell may read these structs for status, but must not change them or keep a pointer across a step.
  */
 #ifndef QUORATE_QNETD_LOGIC_CLUSTER_H
 #define QUORATE_QNETD_LOGIC_CLUSTER_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The registry of clusters, and the list of members in each. Lookup by name is a balanced tree of libc; order
- * of iteration is order of appearance (clusters) and node id (members), never memory order.
+ * The registry of clusters, and each cluster's list of members. Clusters are looked up by name with
+ * tsearch(3). To keep the logic deterministic, they are iterated in the order in which they appeared, and
+ * members in the order of their node IDs.
  */
 #include <search.h>
 #include <stdio.h>

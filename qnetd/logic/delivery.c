@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * From reports to votes: one decision per cluster, and its delivery in the only safe order. Losers are told
- * NACK at once; winners are told ACK when no node outside the winning partition can still be casting an
- * earlier ACK: each has confirmed a NACK for its present ring, or its lease has ended. Before an ACK leaves,
- * the grant is on record (record.c). The rule lives here and nowhere else. (docs/design/safety.md.)
+ * Makes one decision per cluster, and delivers it in the only safe order (docs/design/safety.md, "How the
+ * arbiter keeps it").
+ *
+ * The losers get NACK at once. The winners get ACK only when no node outside their partition can still be
+ * casting an earlier ACK: each of those must have confirmed a NACK for its present ring, or its lease must
+ * have ended. The new grants are recorded (record.c) before the ACKs are sent. No other file implements any
+ * part of this rule.
  */
 #include <assert.h>
 #include <stdio.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Fifty-fifty split: the vote goes to the partition with more than half of the configured nodes, else to one
- * of the exact halves. Invariant: two partitions never hold it at once; more than half always wins.
- * (docs/spec/arbitration.md sections 4.4, 7.1, 7.2; docs/spec/defects.md U2, U3, U6, U14, U18.)
+ * The algorithm ffsplit ("fifty-fifty split"). The vote goes to the partition with more than half of the
+ * configured nodes. If there is none, it goes to one of the exact halves, chosen by ranking.h.
+ *
+ * See docs/spec/arbitration.md sections 4.4, 7.1, 7.2, and docs/spec/defects.md U2, U3, U6, U14 and U18.
  */
 #include <stdio.h>
 

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What must survive a restart of the arbiter: for one cluster, which nodes may hold a vote, for how long at
- * most after the arbiter's death, and which partition was active last. Pure. One record is one small file,
- * replaced atomically before an ACK leaves (docs/design/safety.md). The encoding is text, closed by a
- * checksum; anything damaged is refused as a whole, which the shell reports as incomplete knowledge.
+ * The record that lets one cluster's grants survive a restart of the arbiter: which nodes may hold a vote,
+ * for how long after the arbiter dies, and which partition was last active. Pure. One record is one small
+ * file, replaced atomically before an ACK leaves (docs/design/safety.md). The encoding is text, with a
+ * checksum at the end. A damaged record is rejected as a whole, and the arbiter then starts with a grace
+ * period.
  *
  * The agreement and the extended leases must also survive a reboot. A single arbiter keeps them in a second
  * record of the same format (durable.c); in etcd, one record holds everything.

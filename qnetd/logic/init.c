@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * INIT: a connection becomes a member of a cluster. Everything is checked against a message, nothing is
- * stored before all checks have passed (defect P2); the order of the checks and their error codes, in which
- * two later faults outrank earlier ones, is the upstream arbiter's. (docs/spec/qnet-protocol.md section 7.)
+ * Handles INIT, with which a connection joins a cluster (docs/spec/qnet-protocol.md section 7).
+ *
+ * Nothing is stored until all checks have passed, so a refused INIT has no side effects (defect P2). The
+ * order of the checks and their error codes match upstream's arbiter, including two late checks whose errors
+ * override earlier ones.
  */
 #include <stdio.h>
 #include <stdlib.h>

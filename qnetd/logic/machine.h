@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's insides, shared by the files of qnetd/logic and by nobody else: the machine, a session (one
- * connection's protocol state), and what each file offers the others. One step works on one event; `now_ms`
- * and `out` are only set during it. A session that must be closed in the middle of a step is marked and
- * closed when the step ends, so that nothing disappears under a loop.
+ * Internal interface of the files in qnetd/logic: the arbiter's state, the state of one connection (a
+ * session), and the functions that they share.
+ *
+ * A step handles one event, and `now_ms` and `out` are valid only during it. A session that must be closed is
+ * only marked, and is freed at the end of the step, so that no loop loses the entry that it is working on.
  */
 #ifndef QUORATE_QNETD_LOGIC_MACHINE_H
 #define QUORATE_QNETD_LOGIC_MACHINE_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One of several arbiters that share their records: which clusters are its own. A pure machine beside the
- * arbiter's (arbiter.h), with the same contract: an event and the time go in, actions come out. It stands
- * where a single arbiter has its disk: CLAIM, PERSIST and FORGET of the arbiter are its events, CLAIMED and
- * PERSISTED its actions.
+ * Decides which clusters this arbiter serves, when several share their records in etcd. This is a pure state
+ * machine with the same contract as the arbiter's (arbiter.h), and it takes the place of a single arbiter's
+ * disk. The arbiter's CLAIM, PERSIST and FORGET are its events, and CLAIMED and PERSISTED are its actions.
  *
  * The store keeps two kinds of keys. Each has the revision at which it was last written; revisions only grow.
  *
@@ -11,21 +10,20 @@
  *   clusters/NAME   the ID of the arbiter that serves the cluster, or 0, and the grant record. Never deleted
  *
  * The rules (docs/design/safety.md says why they suffice):
- *  - No clock says whether an arbiter may speak. The shell keeps back all that it has to say to a node that
- *    has sent INIT, in order, until a keep-alive that left later has been taken: owner_next_keepalive() when
- *    it is queued, OWNER_ACT_PROVEN when it may leave.
- *  - Who has had six keep-alives of its own taken since the last one of another arbiter deletes that one's
- *    key. An arbiter whose key is gone learns it from its next keep-alive, ends, and starts over under
- *    another ID.
- *  - A cluster is taken only if its record names nobody, this arbiter, or one whose key is gone. Then follows
- *    what follows a restart: all holders on record may hold a vote until their leases have passed.
- *  - A record is written only over the one that is known, one write at a time, and by nobody whose key is
- *    gone. Only a write that succeeds is reported: one that was refused or not answered says nothing, and is
- *    repeated.
+ *  - An arbiter may have been paused, so its clock cannot tell it whether it was evicted. The shell therefore
+ *    holds back each message to a member, in order, until a later keep-alive has succeeded. It notes
+ *    owner_next_keepalive() when it queues the message, and sends it on OWNER_ACT_PROVEN.
+ *  - An arbiter evicts another, by deleting its key, if six of its own keep-alives have succeeded since the
+ *    other's last one. The evicted arbiter learns that from its next keep-alive, and starts over with a new
+ *    ID.
+ *  - A cluster can be claimed only if its record names no arbiter, this one, or an evicted one. As after a
+ *    restart, all recorded holders then count until their leases have ended.
+ *  - A write succeeds only if the record's revision is the expected one and the writer's key still exists.
+ *    There is one write at a time. A write that was refused or not answered proves nothing, and is repeated.
  *
- * Contract of the shell: each KEEPALIVE and WRITE is answered exactly once, by KEEPALIVE_DONE and WRITTEN;
- * without an answer of the store after OWNER_PATIENCE_MS by OWNER_UNANSWERED, and the next goes to another
- * member. The store may still carry out what it has not answered, at any time, even twice.
+ * Contract of the shell: each KEEPALIVE and WRITE is answered exactly once, by KEEPALIVE_DONE and WRITTEN. If
+ * the store has not answered after OWNER_PATIENCE_MS, the result is OWNER_UNANSWERED, and the next request
+ * goes to another member. The store may still carry out an unanswered request at any time, even twice.
  */
 #ifndef QUORATE_QNETD_LOGIC_OWNER_H
 #define QUORATE_QNETD_LOGIC_OWNER_H

@@ -1,11 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The order in which rival partitions are preferred, shared by all algorithms:
- * whoever held the vote before an outage (only until all of them are back), then whoever has not only just
- * arrived, then score = reporting +
- * heuristics pass - heuristics fail, then reporting nodes, then keep-active-partition, then the tie-breaker,
- * then the lowest reporting node id (only reached when the tie-breaker names no node of the rivals). Pure and
- * total: two disjoint partitions never compare equal.
+ * Chooses between rival partitions, for all algorithms. Pure. The first criterion that differs decides:
+ *
+ *  1. It held the vote before an outage. This counts only until all former holders are back.
+ *  2. It has not only just connected (arrival.c).
+ *  3. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
+ *  4. The number of reporting nodes.
+ *  5. It is the active partition, if keep-active-partition is on.
+ *  6. The tie-breaker.
+ *  7. The lowest reporting node ID, if the tie-breaker names a node in neither.
+ *
+ * Two disjoint partitions therefore never compare equal.
  */
 #ifndef QUORATE_QNETD_LOGIC_RANKING_H
 #define QUORATE_QNETD_LOGIC_RANKING_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What must be on record before ACKs leave: every node that will hold a grant, for how long it may use it
- * after a restart of the arbiter, and the partition that is active. Knows what the newest record says,
- * written or on its way; delivery.c decides when one is needed. (docs/design/safety.md.)
+ * Builds the record that must be stored before ACKs are sent: the nodes that will hold a grant, how long each
+ * could use it after the arbiter dies, and the active partition. This file tracks what the newest record
+ * says, whether or not it has been written yet. delivery.c decides when a new one is needed.
  */
 #include <stdlib.h>
 

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a READY client tells and asks: node lists, heuristics, votes, options. Each report is checked,
- * committed, and only then is the cluster decided again, so that no decision mixes old and new data (defects
- * U2, U11). The vote in a reply never says more than has been decided: changes travel as VOTE_INFO.
- * (docs/spec/qnet-protocol.md section 8, arbitration.md sections 3 to 6.)
+ * Handles the messages of a cluster member: node lists, heuristics, requests for the vote, and options
+ * (docs/spec/qnet-protocol.md section 8, arbitration.md sections 3 to 6).
+ *
+ * Each report is validated and committed before the cluster is decided again, so no decision mixes old and
+ * new data (defects U2, U11). A reply only repeats what has already been decided. A changed vote is always
+ * sent as VOTE_INFO, which the device must confirm.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One connection's protocol: what is allowed in which state, TLS policy, identity, deadlines. (The table is
- * in arbiter.h; docs/spec/qnet-protocol.md sections 5.3, 6, 9, 10; defects P3, P4, P9, P10, P12.)
+ * The protocol of one connection: which messages are allowed in which state (see the table in arbiter.h), the
+ * TLS policy, the check of the client's certificate, and timeouts. See docs/spec/qnet-protocol.md sections
+ * 5.3, 6, 9, 10, and defects P3, P4, P9, P10 and P12.
  */
 #include <assert.h>
 #include <stdio.h>

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What an algorithm sees and what it answers. A view is the committed state of one cluster: the partitions
- * its clients report, disjoint and in ascending order of their lowest reporting node, and what ranks them. An
- * algorithm is a pure function of a const view to a verdict; it sends nothing and remembers nothing, so the
- * same reports give the same verdict in whatever order they arrived. The what-if table calls the same
- * functions. (docs/spec/arbitration.md sections 4 to 6.)
+ * The interface of the algorithms (docs/spec/arbitration.md sections 4 to 6).
+ *
+ * The input is a view: the disjoint partitions that a cluster's clients report, sorted by their lowest
+ * reporting node, with the data needed to rank them. The output is a verdict. An algorithm sends nothing and
+ * has no state, so the same reports give the same verdict in whatever order they arrived. The what-if table
+ * and quorate's predictions call the same functions.
  */
 #ifndef QUORATE_QNETD_LOGIC_VERDICT_H
 #define QUORATE_QNETD_LOGIC_VERDICT_H

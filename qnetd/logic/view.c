@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * From committed reports to what an algorithm sees. Clients with the same ring and the same membership are
- * one partition. The reports are consistent when partitions do not overlap: that covers both directions of
- * "everybody I list who reports must report the same as I", and two partitions that claim the same silent
- * node. (docs/spec/arbitration.md section 4.3; docs/spec/defects.md P8, U13 to U15.)
+ * Builds the view that an algorithm sees from the committed reports (docs/spec/arbitration.md section 4.3;
+ * docs/spec/defects.md P8, U13 to U15).
+ *
+ * Clients that report the same ring and the same members form one partition. The reports are consistent if no
+ * two partitions overlap. That one test catches both a node that lists another which disagrees, and two
+ * partitions that claim the same silent node.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The latest decisions, for the tools: a ring of fixed length, numbered from 1 since the start of the daemon.
- * The server adds, the control socket reads. Nothing here outlives the daemon; the log is the archive.
+ * A ring buffer of the latest decisions, numbered from 1 since the daemon started. The server adds to it, and
+ * the control socket reads it. It is not saved, because the log already has every decision.
  */
 #ifndef QUORATE_QNETD_SERVER_DECISIONS_H
 #define QUORATE_QNETD_SERVER_DECISIONS_H

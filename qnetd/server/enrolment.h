@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The way of a node that wants to enrol (docs/design/enrolment.md) past the arbiter: a client that begins
- * with TLS instead of a message is passed on, socket and all, to the program corosync-qnetd-enrol, which is
- * started when there is need of it. The arbiter reads none of that client's bytes and waits for nothing.
- * Embedded in main's daemon.
+ * Hands nodes that want to enrol to the program corosync-qnetd-enrol, starting it if necessary
+ * (docs/design/enrolment.md). Such a client begins with TLS instead of a message. The arbiter passes its
+ * socket on without reading from it, and never waits for the program. Embedded in the daemon.
  */
 #ifndef QUORATE_QNETD_SERVER_ENROLMENT_H
 #define QUORATE_QNETD_SERVER_ENROLMENT_H

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the nodes told the arbiter lately, and what it decided, written as traces
- * (tests/trace/README.md): whoever gets a bug report can play them against the same logic. A trace
- * begins whenever all nodes of a cluster are connected and have the vote, a state that is described in a few
- * lines; what changes nothing in that state is left out. So a healthy cluster takes no room, and the
- * oldest lines of the others make room for new ones. The server reports each step of the arbiter, before
- * and after. Never fails: without memory, lines are missing.
+ * Records what the nodes recently reported and what the arbiter decided, as traces (tests/trace/README.md). A
+ * developer can replay them against the same logic to reproduce a bug.
+ *
+ * A new trace starts whenever the cluster is healthy, with a short snapshot. Messages that change nothing are
+ * left out, so a healthy cluster takes no space. When the buffer is full, the oldest lines are dropped. The
+ * server calls this module before and after each step. If memory runs out, lines are missing.
  */
 #ifndef QUORATE_QNETD_SERVER_HISTORY_H
 #define QUORATE_QNETD_SERVER_HISTORY_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's own certificate and the CAs it trusts: loaded at start, loaded again on SIGHUP (the
- * old ones stay in use if that fails), and watched for expiry. Embedded in main's daemon; without TLS (-s
- * off) it stays empty.
+ * The arbiter's certificate and its trusted CAs. They are loaded at startup, reloaded on SIGHUP or when their
+ * files change, and checked for expiry. If a reload fails, the old ones stay in use. Embedded in the daemon,
+ * and empty with -s off.
  */
 #ifndef QUORATE_QNETD_SERVER_IDENTITY_H
 #define QUORATE_QNETD_SERVER_IDENTITY_H

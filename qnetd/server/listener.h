@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The listening TCP socket: one wildcard socket for both address families, or the one that -4, -6 and -l ask
- * for (docs/spec/qnet-protocol.md section 1). Opened once at start by the server.
+ * Opens the arbiter's listening TCP socket, once at startup. By default it is a wildcard socket for IPv4 and
+ * IPv6; -4, -6 and -l restrict it (docs/spec/qnet-protocol.md section 1).
  */
 #ifndef QUORATE_QNETD_SERVER_LISTENER_H
 #define QUORATE_QNETD_SERVER_LISTENER_H

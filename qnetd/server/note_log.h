@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's notes as log lines: who (cluster, node, ring, or the peer's address) before what. The number
- * of lines is limited for each cluster, and for all unauthenticated clients together, so that none can fill
- * the log or drown out the others. Used by the server while it carries actions out.
+ * Writes the logic's notes to the log, each prefixed with its cluster, node and ring, or with the peer's
+ * address. Each cluster has its own rate limit, and all unauthenticated clients share one, so that nobody can
+ * flood the log or hide the lines of others.
  */
 #ifndef QUORATE_QNETD_SERVER_NOTE_LOG_H
 #define QUORATE_QNETD_SERVER_NOTE_LOG_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Clients that were recently refused because of a certificate, theirs or ours. After an administrator has
- * replaced the arbiter's certificates, this may be the only sign that nodes cannot connect. One entry per
- * address, which is removed when the client is accepted, or after a while. Pure but for the shape of
- * addresses; part of the server.
+ * Remembers which clients were recently refused because of a certificate, theirs or the arbiter's. After an
+ * administrator has replaced the arbiter's certificates, this may be the only sign that nodes cannot connect.
+ * There is one entry per address, which is removed when that client is accepted, or after a while. No I/O.
  */
 #ifndef QUORATE_QNETD_SERVER_REFUSALS_H
 #define QUORATE_QNETD_SERVER_REFUSALS_H

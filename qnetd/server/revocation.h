@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The certificates that the arbiter does not accept any more: the file "revoked" beside its own ones
- * (certs/store/revoked.h), read at the start and whenever it is replaced, so that corosync-qnetd-certutil
- * --revoke need not talk to the daemon. No file means an empty list. If the list cannot be read, the previous
- * one stays in force; at the start there is no previous one, so every certificate is refused until the file
- * is repaired. Embedded in main's daemon.
+ * The arbiter's copy of the list of revoked certificates (certs/store/revoked.h). The file is read at startup
+ * and whenever it is replaced, so corosync-qnetd-certutil --revoke does not have to talk to the daemon.
+ *
+ * A missing file is an empty list. If the file is unreadable, the previous list stays in force. At startup
+ * there is no previous list, so all certificates are refused until the file is repaired.
  */
 #ifndef QUORATE_QNETD_SERVER_REVOCATION_H
 #define QUORATE_QNETD_SERVER_REVOCATION_H

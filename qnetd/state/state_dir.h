@@ -1,17 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The grants on disk: one record file per cluster, replaced by rename, and a marker that tells a later start
- * whether these files are complete. They are if (a) the marker is of this boot of the machine, (b) the lock
- * file is exactly as the marker's writer left it, so that no other arbiter ran in between, (c) the writer was
- * alive not longer ago than a vote can last, and (d) the writer knew everything itself and could write every
- * record. In any other case the arbiter is told that its knowledge is incomplete, which only costs time. If
- * only the writer's own knowledge was incomplete, the startup grace period is counted from when that began: a
- * restart changes nothing.
+ * Stores the grant records: one file per cluster, replaced by rename. A marker file tells the next arbiter
+ * whether it can trust them. It can if all of these hold:
  *
- * Nothing is synced to the disk: what a killed process wrote is in the kernel's page cache and is found by
- * its successor; after a crash of the machine the boot id differs, and the votes have run out anyway.
+ *  - The marker was written during this boot.
+ *  - The lock file is exactly as the marker's writer left it, so no other arbiter has run since.
+ *  - The writer was alive more recently than a vote can last.
+ *  - The writer knew all grants itself, and could write every record.
  *
- * Embedded in main's daemon, used by the server. Failing to open or write is never fatal.
+ * Otherwise the arbiter starts with a grace period, which only costs time. If the writer was itself in a
+ * grace period, that period continues; a restart does not extend it.
+ *
+ * Nothing is synced. What a killed process wrote is in the page cache, and after a crash of the machine the
+ * boot ID differs. A failure to open or write the directory is never fatal.
  */
 #ifndef QUORATE_QNETD_STATE_STATE_DIR_H
 #define QUORATE_QNETD_STATE_STATE_DIR_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The marker beside the grant records, as text of a fixed length, and what it says about them. Pure: used by
- * state_dir.c, and by tests.
+ * Encodes and decodes the marker file beside the grant records, which is text of a fixed length, and decides
+ * from it whether the records can be trusted (state_dir.h). Pure.
  */
 #ifndef QUORATE_QNETD_STATE_STATE_MARKER_H
 #define QUORATE_QNETD_STATE_STATE_MARKER_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the tools show of the arbiter, as text (docs/spec/tools.md section 5, byte for byte, with lines of our
- * own only at the end of verbose blocks) and as JSON (docs/reference/json.md). Reads the daemon's state,
- * changes nothing; called by the control socket's commands and by tests.
+ * Formats the arbiter's status for the control socket. The text matches upstream's byte for byte
+ * (docs/spec/tools.md section 5), with our own lines only at the end of verbose blocks. For JSON, see
+ * docs/reference/json.md. These functions only read the daemon's state.
  */
 #ifndef QUORATE_QNETD_STATUS_STATUS_H
 #define QUORATE_QNETD_STATUS_STATUS_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The tool's operations that speak JSON with the daemon (docs/reference/json.md). */
+/* The commands of corosync-qnetd-tool that ask the daemon for JSON (docs/reference/json.md). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

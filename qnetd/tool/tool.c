@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-qnetd-tool: command line, and the operations in the upstream tool's text (docs/spec/tools.md
- * section 2). */
+/*
+ * The command line of corosync-qnetd-tool, and the commands that it shares with upstream's tool
+ * (docs/spec/tools.md section 2).
+ */
 #include "qnetd/tool/tool.h"
 
 #include <inttypes.h>

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Which partition survives? Answers without any daemon, by the very functions that vote: enumerates how a
- * cluster can split (who sees whom, who reaches the arbiter, who is down) and works out the vote and the
- * quorum in each case. Pure; called by what_if_main.c and by tests. History is ignored: no node held the vote
- * before.
+ * Computes which partition would survive, without a daemon. It enumerates the ways in which a cluster can
+ * split, lose nodes or lose the arbiter, and runs the real algorithms on each. It assumes that no node held
+ * the vote before. Pure.
  */
 #ifndef QUORATE_QNETD_TOOL_WHAT_IF_H
 #define QUORATE_QNETD_TOOL_WHAT_IF_H

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The command line of --what-if: options in, a Markdown table (or JSON) out, ready for a change request.
- */
+/* Parses the options of --what-if, and prints the result as a Markdown table or as JSON. */
 #include <getopt.h>
 #include <inttypes.h>
 #include <stdio.h>

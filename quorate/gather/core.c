@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Corosync's part of the facts, from cmap and votequorum (docs/spec/votequorum.md section 7). */
+/* Gathers the facts that corosync knows, from cmap and votequorum (docs/spec/votequorum.md section 7). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

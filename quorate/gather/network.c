@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The interfaces by which this node sends to the other nodes and to its arbiter. Asks the kernel and,
- * for the arbiter's name, the resolver.
- */
+/* Finds the interfaces through which this node reaches the other nodes and its arbiter. */
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netdb.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * page.html as the program has it: embed.py makes page.c from it. Constants, used by the server only.
+ * The contents of page.html, which embed.py turns into page.c at build time. Only the HTTP server uses them.
  */
 #ifndef QUORATE_QUORATE_HTTP_PAGE_H
 #define QUORATE_QUORATE_HTTP_PAGE_H

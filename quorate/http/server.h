@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Connections and answers of `quorate serve`, by libmicrohttpd. Owned by the HTTP process (main.c). Nothing
- * that clients do makes it grow beyond CLIENTS_MAX connections, or wait.
+ * The HTTP server of `quorate serve`, built on libmicrohttpd and owned by main.c. It holds at most
+ * CLIENTS_MAX connections, and never waits for a client.
  */
 #ifndef QUORATE_QUORATE_HTTP_SERVER_H
 #define QUORATE_QUORATE_HTTP_SERVER_H

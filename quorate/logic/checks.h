@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The doctor's checks, shared by the files that have them. Each returns whether there is something to report
- * and then has filled in the texts of the finding, which are empty before; its name and severity come from
- * the table in findings.c. A check may raise the severity.
+ * The doctor's checks. Each one returns true if it has found something, and then fills in the texts of the
+ * finding, which start empty. The name and severity come from the table in findings.c, though a check may
+ * raise the severity.
  */
 #ifndef QUORATE_QUORATE_CHECKS_H
 #define QUORATE_QUORATE_CHECKS_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What has gone wrong recently, although it may be over. */
+/* Checks for recent losses of quorum and of the vote, even if they are over. */
 #include <string.h>
 
 #include "quorate/logic/checks.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The machine under corosync, and what relies on the cluster. */
+/* Checks of the host's clock and scheduling, and of Pacemaker's fencing. */
 #include <inttypes.h>
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Networks that work, but not well, or not independently of one another. */
+/* Checks for networks that are slow, lossy, or not independent of each other. */
 #include <inttypes.h>
 #include <string.h>
 

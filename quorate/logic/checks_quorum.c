@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Who has votes, and whether the configuration counts them as people expect. */
+/* Checks of quorum, missing nodes, and settings that count votes wrongly. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What `quorate serve` answers to which request. Pure. There are no files: a path is one of a handful of
- * names, or not found.
+ * Maps each HTTP request of `quorate serve` to its response. Pure. No files are served: a path is one of a
+ * few fixed names, or gets 404.
  */
 #ifndef QUORATE_QUORATE_SITE_H
 #define QUORATE_QUORATE_SITE_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What `quorate serve` knows at one moment, as finished texts: the collector writes them into a pipe, the
- * HTTP process reads them. Pure.
+ * The finished responses of `quorate serve` at one moment. The collector encodes them into a pipe, and the
+ * HTTP process decodes them. Pure.
  */
 #ifndef QUORATE_QUORATE_SNAPSHOT_H
 #define QUORATE_QUORATE_SNAPSHOT_H

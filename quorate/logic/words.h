@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Words for people: sentences in fixed buffers, names of nodes, paragraphs. Pure. A text that
- * does not fit is cut off; it stays terminated.
+ * Helpers for text that people read: sentences in fixed buffers, lists of node names, and wrapped paragraphs.
+ * Pure. Text that does not fit is truncated, and is always NUL-terminated.
  */
 #ifndef QUORATE_QUORATE_WORDS_H
 #define QUORATE_QUORATE_WORDS_H

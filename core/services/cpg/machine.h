@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * What the files of cpg share: cpg.c (connections, the step), group.c (the table of members),
- * cpg_client.c (requests), iteration.c, event.c (what clients are told), delivered.c (messages of
+ * client.c (requests), iteration.c, event.c (what clients are told), delivered.c (messages of
  * nodes), sync.c and check.c. No other file includes it.
  */
 #ifndef QUORATE_CORE_SERVICES_CPG_MACHINE_H

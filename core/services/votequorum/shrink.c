@@ -11,7 +11,7 @@
  *    expected votes.
  *
  * Until then two_node is not in force either. The administrator can end the wait with corosync-quorumtool -e.
- * A node that has read the new list no longer talks to an unlisted one: that is the transports' part. With a
+ * A node that has read the new list no longer talks to an unlisted one: the transports see to that. With a
  * quorum device the expected votes fall at once: the arbiter decides which part of the cluster continues.
  */
 #include <stdlib.h>

@@ -15,9 +15,9 @@
  *   yes           | any      | unseen                     | no
  *   yes           | ACTIVATE | at once; -> no             | always
  *
- * A node is the CA for its own vote. The upstream daemon takes its own flags, even that of a vote cast
- * by the device, from its own broadcasts as they come back; one that waited for the token when the ring was
- * partitioned comes back on the next ring and turns a withdrawn vote on again (docs/spec/observed.md,
+ * Only the node itself decides its own vote. The upstream daemon takes its own flags, even that of a vote
+ * cast by the device, from its own broadcasts as they come back; one that waited for the token when the ring
+ * was partitioned comes back on the next ring and turns a withdrawn vote on again (docs/spec/observed.md,
  * "relapse"). Here only local events, a poll, a timeout or the end of the device, change this node's flags;
  * its own broadcast coming back is merely an occasion to recount. If that broadcast is out of date, a new one
  * follows, so that peers do not keep the old state either. A withdrawn vote stops counting at once, not when

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Tells when the interface that carries an address may have come up or gone down (docs/spec/totem-protocol.md
- * section 10.8), from the kernel's messages, without polling; those about other interfaces are ignored.
- * Embedded in a transport; if there are no such messages, as in a sandbox, nothing is reported.
+ * Uses netlink to report when the interface with a given address may have gone up or down
+ * (docs/spec/totem-protocol.md section 10.8). Embedded in a transport. Where netlink is not available, as in
+ * some sandboxes, it reports nothing.
  */
 #ifndef QUORATE_CORE_TRANSPORT_UDP_INTERFACE_WATCH_H
 #define QUORATE_CORE_TRANSPORT_UDP_INTERFACE_WATCH_H
