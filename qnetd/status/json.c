@@ -386,7 +386,15 @@ static uint32_t partition_of(const struct cluster *cluster, const struct member 
     return 0;
 }
 
-/* `cluster` is NULL if the logic no longer knows it. */
+/*
+ * One node as a row, which quorate/gather/arbiter.c reads:
+ *
+ *   [ID, name, address, connected, vote, extended lease, partition, last contact, before restart,
+ *    certificate expiry]
+ *
+ * Times are in seconds. Objects with ten keys each made `quorate` several times slower on a large arbiter.
+ * `cluster` is NULL if the logic no longer knows it.
+ */
 static json_t *overview_node(const struct status_source *source, const struct cluster *cluster,
                              const struct roster_node *node)
 {
@@ -394,13 +402,11 @@ static json_t *overview_node(const struct status_source *source, const struct cl
     bool is_connected = member != NULL && member->conn != 0;
     int64_t contact_s = is_connected ? status_wall_ms(source, member->heard_ms) / 1000 : node->last_seen_s;
 
-    return json_pack("{s:o, s:s, s:s, s:b, s:b, s:o, s:o, s:I, s:b, s:I}", "node_id", number(node->id),
-                     "name", node->name != NULL ? node->name : "", "address", node->address, "connected",
-                     is_connected, "vote", member != NULL && member->grant.state != GRANT_NONE,
-                     "extended_lease_s", number(member != NULL ? member->grant.extended_s : 0), "partition",
-                     number(partition_of(cluster, member, node->id)), "last_contact_s", (json_int_t)contact_s,
-                     "before_restart", !is_connected && node->is_before_restart, "certificate_expires_s",
-                     (json_int_t)node->certificate_expires_s);
+    return json_pack("[o, s, s, b, b, o, o, I, b, I]", number(node->id), node->name != NULL ? node->name : "",
+                     node->address, is_connected, member != NULL && member->grant.state != GRANT_NONE,
+                     number(member != NULL ? member->grant.extended_s : 0),
+                     number(partition_of(cluster, member, node->id)), (json_int_t)contact_s,
+                     !is_connected && node->is_before_restart, (json_int_t)node->certificate_expires_s);
 }
 
 static json_t *overview_value(const struct status_source *source, const struct roster_cluster *entry)

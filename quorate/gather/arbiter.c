@@ -74,10 +74,15 @@ static struct served_node *get_node(struct arbiter_facts *arbiter, struct cluste
 
 /* ---- ours ---- */
 
+static void copy_text(const char *text, char *shown, size_t size)
+{
+    snprintf(shown, size, "%s", text);
+    printable_disarm(shown, strlen(shown), false); /* it may end within a character */
+}
+
 static void take_text(const json_t *object, const char *key, char *shown, size_t size)
 {
-    snprintf(shown, size, "%s", q_json_string(object, key));
-    printable_disarm(shown, strlen(shown), false); /* it may end within a character */
+    copy_text(q_json_string(object, key), shown, size);
 }
 
 /* The answer to one request; NULL: none, or not in JSON, which the arbiter's state tells apart. */
@@ -98,31 +103,36 @@ static json_t *ask(const char *request, uint64_t patience_ms, struct arbiter_fac
     return value;
 }
 
-static uint32_t count(const json_t *object, const char *key)
-{
-    return (uint32_t)json_integer_value(json_object_get(object, key));
-}
-
 /* 0 if it is not a plausible time. */
-static int64_t moment(const json_t *object, const char *key)
+static int64_t moment(json_int_t seconds)
 {
-    json_int_t seconds = json_integer_value(json_object_get(object, key));
-
     return seconds > 0 && seconds <= TIME_MAX_S ? seconds : 0;
 }
 
-static void read_node(const json_t *object, struct served_node *node)
+/* The row is described at overview_node() in qnetd/status/json.c. */
+static void read_node(json_t *row, struct cluster_facts *cluster, struct arbiter_facts *arbiter)
 {
-    if (q_json_string(object, "name")[0] != '\0')
-        take_text(object, "name", node->name, sizeof(node->name));
-    take_text(object, "address", node->address, sizeof(node->address));
-    node->partition = count(object, "partition");
-    node->extended_s = count(object, "extended_lease_s");
-    node->connected = json_is_true(json_object_get(object, "connected"));
-    node->has_vote = json_is_true(json_object_get(object, "vote"));
-    node->before_restart = json_is_true(json_object_get(object, "before_restart"));
-    node->last_contact = moment(object, "last_contact_s");
-    node->certificate_expires = moment(object, "certificate_expires_s");
+    json_int_t id, extended_s, partition, contact_s, expires_s;
+    int connected, has_vote, before_restart;
+    const char *name, *address;
+    struct served_node *node;
+
+    if (json_unpack(row, "[I, s, s, b, b, I, I, I, b, I]", &id, &name, &address, &connected, &has_vote,
+                    &extended_s, &partition, &contact_s, &before_restart, &expires_s) != 0)
+        return;
+    node = get_node(arbiter, cluster, (uint32_t)id);
+    if (node == NULL)
+        return;
+    if (name[0] != '\0')
+        copy_text(name, node->name, sizeof(node->name));
+    copy_text(address, node->address, sizeof(node->address));
+    node->partition = (uint32_t)partition;
+    node->extended_s = (uint32_t)extended_s;
+    node->connected = connected;
+    node->has_vote = has_vote;
+    node->before_restart = before_restart;
+    node->last_contact = moment(contact_s);
+    node->certificate_expires = moment(expires_s);
 }
 
 static void read_cluster(const json_t *object, struct cluster_facts *cluster, struct arbiter_facts *arbiter)
@@ -134,10 +144,7 @@ static void read_cluster(const json_t *object, struct cluster_facts *cluster, st
     take_text(object, "decision", cluster->decision, sizeof(cluster->decision));
     json_array_foreach(json_object_get(object, "nodes"), index, one)
     {
-        struct served_node *node = get_node(arbiter, cluster, count(one, "node_id"));
-
-        if (node != NULL)
-            read_node(one, node);
+        read_node(one, cluster, arbiter);
     }
 }
 

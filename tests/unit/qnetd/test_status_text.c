@@ -255,9 +255,9 @@ static void the_overview_lists_nodes(void **state)
     assert_non_null(json_string_value(json_object_get(cluster, "decision")));
     nodes = json_object_get(cluster, "nodes");
     assert_int_equal(json_array_size(nodes), 2);
-    assert_string_equal(json_string_value(json_object_get(json_array_get(nodes, 1), "name")), "n2");
-    assert_true(json_is_true(json_object_get(json_array_get(nodes, 1), "vote")));
-    assert_int_equal(json_integer_value(json_object_get(json_array_get(nodes, 1), "partition")), 1);
+    assert_string_equal(json_string_value(json_array_get(json_array_get(nodes, 1), 1)), "n2");
+    assert_true(json_is_true(json_array_get(json_array_get(nodes, 1), 4)));
+    assert_int_equal(json_integer_value(json_array_get(json_array_get(nodes, 1), 6)), 1);
     json_decref(root);
     roster_fini(&roster);
 }

@@ -205,6 +205,12 @@ def hostile_http(lab):
     check(serve.process.running, "quorate serve has ended")
 
 
+def _row(cluster, node, connected=True, vote=True, partition=1):
+    """A node in the arbiter's overview."""
+    return [node, f"n{node}.site{cluster}", f"10.{cluster // 256}.{cluster % 256}.{node}", connected, vote, 0, partition,
+            int(time.time()), False, 4000000000]
+
+
 class CrowdedArbiter:
     """The control socket of an arbiter with thousands of clusters, as quorate sees it (docs/reference/json.md)."""
 
@@ -218,13 +224,12 @@ class CrowdedArbiter:
 
     @staticmethod
     def _cluster(number):
-        nodes = [{"node_id": node, "name": f"n{node}.site{number}", "address": f"10.{number // 256}.{number % 256}.{node}", "connected": True,
-                  "vote": True, "partition": 1, "last_contact_s": int(time.time()), "certificate_expires_s": 4000000000} for node in (1, 2)]
+        nodes = [_row(number, node) for node in (1, 2)]
         return {"name": f"cluster-{number:04}", "nodes": nodes, "decision": "ffsplit: 2 of 2 nodes are together: nodes 1,2 get the vote"}
 
     def lose_node(self, number):
         """A node of this cluster is gone."""
-        self.clusters[number]["nodes"][1] |= {"connected": False, "vote": False, "partition": 0}
+        self.clusters[number]["nodes"][1] = _row(number, 2, connected=False, vote=False, partition=0)
         self.decisions.append({"time": "2026-12-31T23:59:59.000+01:00", "cluster": self.clusters[number]["name"], "node_id": None,
                                "text": "ffsplit: 1 of 2 nodes: node 1 gets the vote"})
 
@@ -290,8 +295,7 @@ def page_node(lab):
         lab.wires.heal("lan", "n2")
         browser.wait_text("link 0 up")
         check_equal(browser.value("document.activeElement.textContent"), "cluster-0001", "what has the focus after the page has changed")
-        served["nodes"] = [served["nodes"][0] | {"node_id": node, "name": f"n{node}.site1", "vote": node < 4, "partition": 1 if node < 4 else 4}
-                           for node in range(1, 6)]
+        served["nodes"] = [_row(1, node, vote=node < 4, partition=1 if node < 4 else 4) for node in range(1, 6)]
         browser.wait("five nodes in two partitions", "document.querySelectorAll('#chosen .tall .group').length === 2")
         browser.wait("which cluster is split", "document.title.includes('Cluster cluster-0001 is split')")
         for screen, size in _SCREENS.items():
