@@ -79,6 +79,8 @@ quorate_quorate_SOURCES = \
 	quorate/setup/conf_file.c \
 	quorate/setup/conf_file.h \
 	quorate/setup/invite.c \
+	quorate/setup/job.c \
+	quorate/setup/job.h \
 	quorate/setup/node.c \
 	quorate/setup/setup.h \
 	quorate/watch.c \

@@ -195,18 +195,31 @@ static bool ask_core(void)
     return asker.channel >= 0 && asker.pid > 0 && write(asker.channel, "", 1) == 1;
 }
 
-static void hear_core(struct core_facts *core, uint64_t end_ms)
+static void stop_asker(void)
 {
-    uint8_t byte;
-
-    if (certs_wait(asker.channel, POLLIN, end_ms) && read(asker.channel, &byte, 1) == 1) {
-        *core = asker.facts->core;
-        return;
-    }
     kill(asker.pid, SIGKILL);
     waitpid(asker.pid, NULL, 0);
     close(asker.channel);
     asker.channel = -1;
+}
+
+void gather_stop(void)
+{
+    if (asker.channel >= 0 && asker.pid > 0)
+        stop_asker();
+    if (asker.facts != NULL)
+        munmap(asker.facts, sizeof(*asker.facts));
+    asker.facts = NULL;
+}
+
+static void hear_core(struct core_facts *core, uint64_t end_ms)
+{
+    uint8_t byte;
+
+    if (certs_wait(asker.channel, POLLIN, end_ms) && read(asker.channel, &byte, 1) == 1)
+        *core = asker.facts->core;
+    else
+        stop_asker();
 }
 
 /* Whether the other end of a link that is down can be heard: looks a second time, a while later. */

@@ -24,6 +24,9 @@ enum gather_depth {
 const struct facts *gather(uint64_t patience_ms, enum gather_depth depth);
 void gather_free(const struct facts *facts); /* NULL is allowed */
 
+/* Ends the process that gather() keeps for its next call. Call it before a fork whose child gathers. */
+void gather_stop(void);
+
 /*
  * For commands that keep running: from now on gather() also records events, and facts->history says which
  * are new since the previous call.

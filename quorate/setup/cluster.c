@@ -19,6 +19,7 @@
 #include "quorate/logic/rollout.h"
 #include "quorate/logic/words.h"
 #include "quorate/setup/conf_file.h"
+#include "quorate/setup/job.h"
 
 #define LOOK_MS 300
 #define READY_MS 3000 /* the other nodes' administrator may be minutes away, so do not wait long */
@@ -42,6 +43,7 @@ struct run {
     struct rollout_state state;
     struct barrier ready, prepared;
     bool was_applied; /* before this run */
+    bool is_patient;  /* it has said whom it waits for, and now waits up to a day */
     unsigned reloads;
     uint64_t reload_ms;
     char awaited[512]; /* the names of the nodes that the present step waits for */
@@ -242,15 +244,34 @@ static enum q_err finish(struct run *run)
     return call(run, "systemctl", is_stale && all(run, is_member) ? "restart" : "start", UNIT);
 }
 
-/* Q_ERR_AGAIN once the step has taken too long. */
+/* Names the nodes in run->awaited, and keeps waiting for them. This node stays at its barriers. */
+static enum q_err become_patient(struct run *run)
+{
+    const char *awaited = run->awaited[0] != '\0' ? run->awaited : "corosync";
+    char line[sizeof(run->awaited) + 64];
+
+    if (run->is_patient)
+        return q_fail(run->why, Q_ERR_IO,
+                      "Gave up waiting for %s after a day. Run this command again on every node.", awaited);
+    run->is_patient = true;
+    snprintf(line, sizeof(line), "Waiting for %s. Run the same command there.", awaited);
+    if (run->change->stays_in_foreground) {
+        puts(line);
+        return Q_OK;
+    }
+    gather_free(run->facts);
+    run->facts = NULL;
+    return job_detach(line, run->why);
+}
+
 static enum q_err wait_for(struct run *run, enum rollout_step step, uint64_t since_ms)
 {
     const struct core_facts *core = &run->facts->core;
     const struct node_facts *own = facts_node(core, core->own_id);
     bool has_own_vote = own != NULL && own->has_device_vote;
-    bool is_for_people =
-        step == ROLLOUT_WAIT_READY || (step == ROLLOUT_WAIT_FINISHED && has_own_vote && run->was_applied);
-    uint64_t limit_ms = run->change->is_patient ? PATIENT_MS : is_for_people ? READY_MS : STEP_MS;
+    bool is_for_people = (step == ROLLOUT_WAIT_READY && own != NULL && is_ready(run, own)) ||
+                         (step == ROLLOUT_WAIT_FINISHED && has_own_vote && run->was_applied);
+    uint64_t limit_ms = run->is_patient ? PATIENT_MS : is_for_people ? READY_MS : STEP_MS;
 
     if (clock_monotonic_ms() - since_ms < limit_ms) {
         poll(NULL, 0, LOOK_MS);
@@ -268,12 +289,14 @@ static enum q_err wait_for(struct run *run, enum rollout_step step, uint64_t sin
     all(run, step == ROLLOUT_WAIT_READY      ? is_ready
              : step == ROLLOUT_WAIT_PREPARED ? is_prepared
                                              : is_finished);
-    return q_fail(run->why, Q_ERR_AGAIN, "Waiting for %s.",
-                  run->awaited[0] != '\0' ? run->awaited : "corosync");
+    return become_patient(run);
 }
 
 static enum q_err take(struct run *run, enum rollout_step step, uint64_t since_ms)
 {
+    if (job_is_superseded())
+        return q_fail(run->why, Q_ERR_BUSY,
+                      "Stopped, because a newer join or leave was started on this node.");
     switch (step) {
     case ROLLOUT_PREPARE:
         return prepare(run);
@@ -301,8 +324,10 @@ enum q_err cluster_change(const struct cluster_change *change, struct q_failure 
     struct run run = {.change = change, .state.is_shared = conf_file_is_shared(), .why = why};
     enum rollout_step step, last = ROLLOUT_DONE;
     uint64_t since_ms = 0;
-    enum q_err err = barrier_join(&run, &run.ready, "ready");
+    enum q_err err = job_begin(why);
 
+    if (err == Q_OK)
+        err = barrier_join(&run, &run.ready, "ready");
     while (err == Q_OK && (err = look(&run)) == Q_OK && (step = rollout_next(&run.state)) != ROLLOUT_DONE) {
         if (step != last)
             since_ms = clock_monotonic_ms();

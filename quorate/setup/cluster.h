@@ -11,13 +11,13 @@
 struct cluster_change {
     struct conf_wish wish;
     bool has_new_certificate; /* then a running device is restarted */
-    bool is_patient;          /* wait a day for the other nodes, instead of seconds */
+    bool stays_in_foreground; /* while it waits for the other nodes */
     uint64_t timeout_ms;      /* for an answer from a daemon */
 };
 
 /*
  * Blocks, and reports each step on standard output. The last line says how many votes the cluster has.
- * Q_ERR_AGAIN: other nodes have not got that far, and `why` names them.
+ * If other nodes have not got that far, it names them and continues in the background (job.h).
  */
 enum q_err cluster_change(const struct cluster_change *change, struct q_failure *why);
 

@@ -1,26 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* `quorate join` and `quorate leave`, up to the point at which the cluster is changed (cluster.c). */
-#include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "certs/enrol/join.h"
 #include "certs/tools/probe.h"
-#include "common/os/event_log.h"
-#include "common/os/options.h"
 #include "quorate/gather/gather.h"
 #include "quorate/setup/cluster.h"
 #include "quorate/setup/conf_file.h"
 #include "quorate/setup/setup.h"
-
-#define RUN_DIR EVENT_LOG_DIRECTORY
-#define LOCK_FILE RUN_DIR "/setup.lock"
-#define LOG_FILE RUN_DIR "/setup.log"
 
 /* ---- before anything is changed ---- */
 
@@ -139,69 +128,6 @@ static enum q_err enrol(const struct facts *facts, struct cluster_change *change
     return err == Q_OK ? probe_arbiter(&probe, &result, why) : err;
 }
 
-/* ---- waiting for the other nodes ---- */
-
-/* Ends an earlier command that is still waiting, since the newest wish counts. Returns the lock, or -1. */
-static int take_over(void)
-{
-    const struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    struct flock holder = lock;
-    int fd;
-
-    (void)mkdir(RUN_DIR, 0755);
-    fd = open(LOCK_FILE, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-    if (fcntl(fd, F_GETLK, &holder) == 0 && holder.l_type != F_UNLCK && holder.l_pid > 0)
-        kill(holder.l_pid, SIGTERM);
-    return fcntl(fd, F_SETLKW, &lock) == 0 ? fd : -1;
-}
-
-/* Runs the same command with --wait, in the background. */
-static enum q_err detach(const struct cluster_change *change, struct q_failure *why)
-{
-    const struct conf_wish *wish = &change->wish;
-    const char *argv[9] = {"quorate", wish->host != NULL ? "join" : "leave", "--yes", "--wait",
-                           options_keep("--timeout=%.3f", (double)change->timeout_ms / 1000)};
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    pid_t pid;
-
-    if (wish->host != NULL) {
-        argv[5] = wish->host;
-        argv[6] = options_keep("--port=%u", (unsigned)wish->port);
-        argv[7] = wish->replace ? "--replace" : NULL;
-    }
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, LOG_FILE,
-                                     O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW, 0600);
-    posix_spawn_file_actions_adddup2(&actions, STDOUT_FILENO, STDERR_FILENO);
-    errno =
-        posix_spawn(&pid, "/proc/self/exe", &actions, &attributes, (char *const *)(uintptr_t)argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
-    if (errno != 0)
-        return q_fail(why, Q_ERR_IO, "Cannot wait in the background: %s. Add --wait.", strerror(errno));
-    printf("This node finishes by itself within a day, and logs to " LOG_FILE ".\n");
-    printf("%s Run the same command there.\n", why->text);
-    return Q_OK;
-}
-
-static enum q_err carry_out(const struct cluster_change *change, struct q_failure *why)
-{
-    int lock = take_over();
-    enum q_err err;
-
-    if (lock < 0)
-        return q_fail(why, Q_ERR_IO, "Cannot lock " LOCK_FILE ": %s.", strerror(errno));
-    err = cluster_change(change, why);
-    close(lock);
-    if (err == Q_ERR_AGAIN && change->is_patient)
-        strcat(why->text, " Giving up after a day: run this command again on every node.");
-    return err == Q_ERR_AGAIN && !change->is_patient ? detach(change, why) : err;
-}
-
 /* ---- the commands ---- */
 
 static enum q_err change_node(const struct setup_options *options, const char *host, struct q_failure *why)
@@ -211,7 +137,7 @@ static enum q_err change_node(const struct setup_options *options, const char *h
         .wish = {.host = host,
                  .port = options->port != 0 ? (uint16_t)options->port : CONF_EDIT_PORT_DEFAULT,
                  .replace = options->replace},
-        .is_patient = options->wait,
+        .stays_in_foreground = options->wait,
         .timeout_ms = options->timeout_ms};
     enum q_err err = check_node(facts, why);
 
@@ -221,7 +147,7 @@ static enum q_err change_node(const struct setup_options *options, const char *h
     if (err == Q_OK && !options->dry_run && host != NULL)
         err = enrol(facts, &change, why);
     gather_free(facts);
-    return err == Q_OK && !options->dry_run ? carry_out(&change, why) : err;
+    return err == Q_OK && !options->dry_run ? cluster_change(&change, why) : err;
 }
 
 enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why)

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`quorate invite`, `join`, `leave`, `backup` and `restore` on running clusters. lab/systemctl.py stands in for systemd."""
 
+import contextlib
 import os
 import pathlib
 import re
 import shlex
+import signal
 
 from lab import doctor
 from lab.certs_by_hand import run
@@ -98,10 +100,8 @@ def _in_turn(nodes, commands, votes):
     for index, (node, (words, stdin)) in enumerate(zip(nodes, commands)):
         last_line = _quorate(node.host, *words, "--yes", stdin=stdin).out.splitlines()[-1]
         later = ", ".join(f"n{other.id}" for other in nodes[index + 1:])
-        if later:
-            check(re.match(rf"Waiting for (n\d, )*{later}\.", last_line), f"n{node.id} waits for {later}: {last_line}")
-        elif not last_line.startswith("Waiting"):  # on a busy machine, a background command may start too late
-            check_equal(last_line, f"The cluster has {votes} of {votes} votes.", "the last line")
+        wanted = f"Waiting for {later}. Run the same command there." if later else f"The cluster has {votes} of {votes} votes."
+        check_equal(last_line, wanted, f"the last line on n{node.id}")
     _wait_votes(nodes, votes)
 
 
@@ -113,17 +113,31 @@ def _leave(nodes):
     _in_turn(nodes, [(["leave"], None)] * len(nodes), len(nodes))
 
 
-def _waiters(node):
-    """Processes of the host that run `quorate ... --wait`."""
-    own = os.readlink(f"/proc/{node.host.pid}/ns/net")
+def _commands(node):
+    """The pids of `quorate` on this host, including its child processes. A fork shows the same program from its first moment."""
+    wanted = (os.readlink(f"/proc/{node.host.pid}/ns/net"), program("quorate/quorate", "ours"))
     found = []
     for path in pathlib.Path("/proc").glob("[0-9]*"):
-        try:
-            if os.readlink(path / "ns/net") == own and b"\0--wait\0" in (path / "cmdline").read_bytes():
+        with contextlib.suppress(OSError):
+            if (os.readlink(path / "ns/net"), os.readlink(path / "exe")) == wanted:
                 found.append(int(path.name))
-        except OSError:
-            pass
     return found
+
+
+def _wait_idle(nodes):
+    wait_for("the background commands to end", lambda: not any(map(_commands, nodes)), 60)
+
+
+def _background_log(node):
+    return _root(node.host, "/run/quorate/setup.log").read_text()
+
+
+def _start_waiting(node, *words):
+    """Start a command that needs no code, and return its process once it waits for other nodes in the foreground."""
+    process = node.host.start([program("quorate/quorate", "ours"), "--timeout=20", *words, "--yes", "--wait"])
+    wait_for(f"n{node.id} to wait", lambda: "Waiting for" in process.text() or not process.running, 60)
+    check(process.running, f"n{node.id} waits: {process.text()}")
+    return process
 
 
 @scenario(ours_only=True)
@@ -133,12 +147,13 @@ def setup_two_nodes(lab):
     arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
     since_ns, before = _start(cluster), _conf(nodes[0])
     _join(arbiter, nodes, 3)
+    _wait_idle(nodes)
+    check(_background_log(nodes[0]).endswith("The cluster has 3 of 3 votes.\n"), f"the log of n1: {_background_log(nodes[0])}")
     for node in nodes:
         check(_unit_is(node, "is-enabled"), "the device starts at boot")
         check_equal([path.read_text() for path in node.host.path("etc").glob("corosync.conf.*")], [before], "one backup")
         again = _quorate(node.host, "join", arbiter.address).out
         check(again.endswith("The cluster has 3 of 3 votes.\n") and "needs no change" in again, f"nothing is left to do: {again}")
-    wait_for("the background commands to end", lambda: not any(map(_waiters, nodes)), 30)
     _leave(nodes)
     for node in nodes:
         check_equal(_conf(node), before, "the file after leaving")
@@ -205,10 +220,28 @@ def setup_refusals(lab):
         hosts.write(f"{arbiter.address} other.example\n")
     check("Waiting for n1." in _quorate(second.host, "join", "other.example", "--yes", stdin=other_code).out, "n2 waits")
     for node in (first, second):
-        wait_for("the background command", lambda node=node: _root(node.host, "/run/quorate/setup.log").read_text(), 30)
-        wait_for("it to be cancelled", lambda node=node: _quorate(node.host, "leave") and not _waiters(node), 30)
+        _quorate(node.host, "leave")
+        _wait_idle([node])
         check(_conf(node) == before and not _unit_is(node, "is-enabled"), "nothing has changed")
         check(not list(node.host.path("etc").glob("corosync.conf.*")), "there is no backup either")
+
+
+@scenario(ours_only=True)
+def setup_newest_command_counts(lab):
+    """A command stops an earlier one that waits on the same node, even if that one has only just moved to the background. The earlier
+    command says why it has stopped."""
+    arbiter, cluster, (first, _) = _without_arbiter(lab, quorum={"two_node": 1})
+    _start(cluster)
+    (words, code), = _invite(arbiter, [first])
+    quorate = shlex.join([program("quorate/quorate", "ours"), "--timeout=20", "--yes"])
+    result = first.host.run(["/usr/bin/sh", "-c", f"{quorate} {shlex.join(words)} && {quorate} leave"], stdin=code, timeout_s=180)
+    check(result.status == 0 and result.out.endswith("The cluster has 2 of 2 votes.\n"), f"leave right after join: {result}")
+    _wait_idle([first])
+    check("a newer join or leave" in _background_log(first), f"the log of the join: {_background_log(first)}")
+
+    waiting = _start_waiting(first, *words)
+    check("Stopping an earlier" in _quorate(first.host, "leave").out, "the newer command says what it does")
+    check(waiting.wait(60) == 3 and "a newer join or leave" in waiting.text(), f"so does the earlier one: {waiting.text()}")
 
 
 @scenario(ours_only=True)
@@ -218,24 +251,25 @@ def setup_interrupted(lab):
     first, second = nodes
     _start(cluster)
     (words, code), (_, other_code) = _invite(arbiter, nodes)
-    unit = _root(second.host, "/run/systemd/system/corosync-qdevice.service")
-    text = unit.read_text()
-    unit.unlink()
-    _quorate(first.host, *words, "--yes", stdin=code)
-    result = _quorate(second.host, *words, "--yes", "--wait", stdin=other_code, status=3)
-    check("systemctl enable" in result.err, f"n2 says what has failed: {result}")
-    # n1 edits its file only if it has looked while n2 was there.
-    wait_for("n1 to edit its file", lambda: "device {" in _conf(first) or
-             _quorate(second.host, *words, "--yes", "--wait", status=3) is None, 60)
+    for node, node_code in zip(nodes, (code, other_code)):
+        run(node.host, program("corosync-qdevice-net-certutil", "ours"), "--join", node_code.strip(), "--host", arbiter.address)
+    # n2 is frozen at the first barrier, so n1 passes it alone.
+    frozen = _start_waiting(second, *words)
+    frozen.signal(signal.SIGSTOP)
+    waiting = first.host.start([program("quorate/quorate", "ours"), "--timeout=20", *words, "--yes", "--wait"])
+    wait_for("n1 to edit its file", lambda: "device {" in _conf(first), 60)
+    waiting.kill()
+    frozen.kill()
     check("device {" not in _conf(second) and _votes(first) == (2, 2), "there was no reload")
-    for pid in _waiters(first):
-        os.kill(pid, 9)
     first.stop_corosync()
     first.start_corosync()
     cluster.wait_all()
-    unit.write_text(text, encoding="ascii")
-    for node in nodes:
-        _quorate(node.host, *words, "--yes")
+    _quorate(first.host, *words, "--yes")
+    unit = _root(second.host, "/run/systemd/system/corosync-qdevice.service")
+    unit.rename(unit.with_suffix(".away"))
+    check("systemctl enable" in _quorate(second.host, *words, "--yes", status=3).err, "n2 says what has failed")
+    unit.with_suffix(".away").rename(unit)
+    _quorate(second.host, *words, "--yes")
     _wait_votes(nodes, 3)
 
 
