@@ -7,9 +7,13 @@ enum rollout_step rollout_next(const struct rollout_state *state)
 
     if (!state->is_prepared)
         return is_applied || state->all_ready ? ROLLOUT_PREPARE : ROLLOUT_WAIT_READY;
+    if (is_applied && !state->has_confirmed)
+        return ROLLOUT_CONFIRM;
+    /* This node stays at the barriers meanwhile, so that the others can still pass them. */
+    if (is_applied && !state->all_confirmed)
+        return ROLLOUT_WAIT_CONFIRMED;
     if (is_applied && !state->has_finished)
         return ROLLOUT_FINISH;
-    /* This node stays at the barriers meanwhile, in case another one has been interrupted and returns. */
     if (is_applied)
         return state->all_finished ? ROLLOUT_DONE : ROLLOUT_WAIT_FINISHED;
     if (!state->all_prepared)

@@ -33,6 +33,7 @@ struct barrier {
     struct cpg_name name;
     cpg_handle_t cpg;
     bool is_joined;
+    bool is_known; /* the latest look has shown the members */
     int count;
     struct cpg_address members[CPG_MEMBERS_MAX];
 };
@@ -41,7 +42,7 @@ struct run {
     const struct cluster_change *change;
     const struct facts *facts;
     struct rollout_state state;
-    struct barrier ready, prepared;
+    struct barrier ready, prepared, confirmed;
     bool was_applied; /* before this run */
     bool is_patient;  /* it has said whom it waits for, and now waits up to a day */
     unsigned reloads;
@@ -99,6 +100,12 @@ static enum q_err barrier_join(struct run *run, struct barrier *barrier, const c
     return Q_OK;
 }
 
+static void barrier_close(struct barrier *barrier)
+{
+    if (barrier->is_joined)
+        cpg_finalize(barrier->cpg);
+}
+
 static enum q_err barrier_look(struct run *run, struct barrier *barrier)
 {
     cs_error_t error = CS_ERR_TRY_AGAIN;
@@ -108,7 +115,8 @@ static enum q_err barrier_look(struct run *run, struct barrier *barrier)
         (void)cpg_dispatch(barrier->cpg, CS_DISPATCH_ALL);
         error = cpg_membership_get(barrier->cpg, &barrier->name, barrier->members, &barrier->count);
     }
-    if (error != CS_OK)
+    barrier->is_known = error == CS_OK;
+    if (!barrier->is_known)
         barrier->count = 0;
     if (error != CS_OK && error != CS_ERR_TRY_AGAIN)
         return q_fail(run->why, Q_ERR_IO, "corosync has stopped. When it runs again, repeat this command.");
@@ -133,6 +141,12 @@ static bool is_ready(const struct run *run, const struct node_facts *node)
 static bool is_prepared(const struct run *run, const struct node_facts *node)
 {
     return is_at(&run->prepared, node);
+}
+
+/* A node on which the command does not run has nothing to confirm. */
+static bool has_confirmed(const struct run *run, const struct node_facts *node)
+{
+    return is_at(&run->confirmed, node) || (run->ready.is_known && !is_ready(run, node));
 }
 
 static bool is_finished(const struct run *run, const struct node_facts *node)
@@ -186,7 +200,8 @@ static enum q_err look(struct run *run)
 
     state->is_edited = edit.changes.size == 0;
     conf_edit_fini(&edit);
-    if (err != Q_OK || barrier_look(run, &run->ready) != Q_OK || barrier_look(run, &run->prepared) != Q_OK)
+    if (err != Q_OK || barrier_look(run, &run->ready) != Q_OK || barrier_look(run, &run->prepared) != Q_OK ||
+        barrier_look(run, &run->confirmed) != Q_OK)
         return Q_ERR_IO;
     gather_free(run->facts);
     run->facts = gather(run->change->timeout_ms, GATHER_NODE);
@@ -196,6 +211,7 @@ static enum q_err look(struct run *run)
     state->is_running = corosync_has_change(run);
     state->all_ready = all(run, is_ready);
     state->all_prepared = all(run, is_prepared);
+    state->all_confirmed = all(run, has_confirmed);
     state->all_finished = all(run, is_finished);
     return Q_OK;
 }
@@ -206,12 +222,12 @@ static enum q_err prepare(struct run *run)
 {
     enum q_err err = call(run, "systemctl", is_joining(run) ? "enable" : "disable", UNIT);
 
+    run->was_applied = run->state.is_edited && run->state.is_running;
     /* Corosync ignores two_node while a device is registered. All nodes are up, so none needs its vote. */
-    if (err == Q_OK && !is_joining(run))
+    if (err == Q_OK && !(is_joining(run) && run->was_applied))
         err = call(run, "systemctl", "stop", UNIT);
     if (err == Q_OK && !run->state.is_shared)
         err = conf_file_change(CONF_FILE_OWN, &run->change->wish, run->why);
-    run->was_applied = run->state.is_edited && run->state.is_running;
     run->state.is_prepared = true;
     return err == Q_OK ? barrier_join(run, &run->prepared, "prepared") : err;
 }
@@ -230,18 +246,25 @@ static enum q_err reload(struct run *run)
     return Q_OK;
 }
 
+static bool has_own_vote(const struct run *run)
+{
+    const struct node_facts *own = facts_node(&run->facts->core, run->facts->core.own_id);
+
+    return own != NULL && own->has_device_vote;
+}
+
 /*
- * Upstream's device reads certificates and the arbiter's address only when it starts. But a restart takes the
- * vote away, so it is left out while a node is missing.
+ * A device reads its certificate when it starts, and an interrupted run may have left a new one. But a
+ * restart takes the vote away, so it is left out if this node has the vote while another node is missing.
  */
 static enum q_err finish(struct run *run)
 {
-    bool is_stale = run->change->has_new_certificate || !run->was_applied;
+    bool needs_restart = !has_own_vote(run) || (run->change->has_new_certificate && all(run, is_member));
 
     run->state.has_finished = true;
     if (!is_joining(run))
         return Q_OK;
-    return call(run, "systemctl", is_stale && all(run, is_member) ? "restart" : "start", UNIT);
+    return call(run, "systemctl", needs_restart ? "restart" : "start", UNIT);
 }
 
 /* Names the nodes in run->awaited, and keeps waiting for them. This node stays at its barriers. */
@@ -268,16 +291,17 @@ static enum q_err wait_for(struct run *run, enum rollout_step step, uint64_t sin
 {
     const struct core_facts *core = &run->facts->core;
     const struct node_facts *own = facts_node(core, core->own_id);
-    bool has_own_vote = own != NULL && own->has_device_vote;
-    bool is_for_people = (step == ROLLOUT_WAIT_READY && own != NULL && is_ready(run, own)) ||
-                         (step == ROLLOUT_WAIT_FINISHED && has_own_vote && run->was_applied);
+    bool is_for_people =
+        (step == ROLLOUT_WAIT_READY && own != NULL && is_ready(run, own)) ||
+        (step == ROLLOUT_WAIT_CONFIRMED && own != NULL && is_at(&run->confirmed, own) && run->was_applied) ||
+        (step == ROLLOUT_WAIT_FINISHED && has_own_vote(run) && run->was_applied);
     uint64_t limit_ms = run->is_patient ? PATIENT_MS : is_for_people ? READY_MS : STEP_MS;
 
     if (clock_monotonic_ms() - since_ms < limit_ms) {
         poll(NULL, 0, LOOK_MS);
         return Q_OK;
     }
-    if (step == ROLLOUT_WAIT_FINISHED && is_joining(run) && !has_own_vote)
+    if (step == ROLLOUT_WAIT_FINISHED && is_joining(run) && !has_own_vote(run))
         return q_fail(
             run->why, Q_ERR_IO,
             "The device is set up, but this node does not have the arbiter's vote. Run quorate doctor.");
@@ -286,9 +310,10 @@ static enum q_err wait_for(struct run *run, enum rollout_step step, uint64_t sin
                       "The change has not reached " CONF_FILE_OWN
                       ". Check that pve-cluster runs on all nodes, "
                       "then run this command again.");
-    all(run, step == ROLLOUT_WAIT_READY      ? is_ready
-             : step == ROLLOUT_WAIT_PREPARED ? is_prepared
-                                             : is_finished);
+    all(run, step == ROLLOUT_WAIT_READY       ? is_ready
+             : step == ROLLOUT_WAIT_PREPARED  ? is_prepared
+             : step == ROLLOUT_WAIT_CONFIRMED ? has_confirmed
+                                              : is_finished);
     return become_patient(run);
 }
 
@@ -300,6 +325,12 @@ static enum q_err take(struct run *run, enum rollout_step step, uint64_t since_m
     switch (step) {
     case ROLLOUT_PREPARE:
         return prepare(run);
+    case ROLLOUT_CONFIRM:
+        run->state.has_confirmed = true;
+        return barrier_join(run, &run->confirmed, "confirmed");
+    case ROLLOUT_WAIT_CONFIRMED:
+        run->state.has_finished = false; /* the arbiter may have refused a device that started early */
+        break;
     case ROLLOUT_FINISH:
         return finish(run);
     case ROLLOUT_RELOAD:
@@ -337,10 +368,9 @@ enum q_err cluster_change(const struct cluster_change *change, struct q_failure 
     if (err == Q_OK)
         printf("The cluster has %" PRIu32 " of %" PRIu32 " votes.\n", run.facts->core.total_votes,
                run.facts->core.expected_votes);
-    if (run.ready.is_joined)
-        cpg_finalize(run.ready.cpg);
-    if (run.prepared.is_joined)
-        cpg_finalize(run.prepared.cpg);
+    barrier_close(&run.ready);
+    barrier_close(&run.prepared);
+    barrier_close(&run.confirmed);
     gather_free(run.facts);
     return err;
 }

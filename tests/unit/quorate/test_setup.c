@@ -135,9 +135,9 @@ static void a_host_cannot_smuggle_in_other_lines(void **state)
 static void nothing_changes_before_all_nodes_have_passed_the_barrier(void **state)
 {
     (void)state;
-    for (unsigned bits = 0; bits < 1 << 9; bits++) {
-        const struct rollout_state s = {bits & 1,  bits & 2,  bits & 4,   bits & 8,  bits & 16,
-                                        bits & 32, bits & 64, bits & 128, bits & 256};
+    for (unsigned bits = 0; bits < 1 << 11; bits++) {
+        const struct rollout_state s = {bits & 1,  bits & 2,   bits & 4,   bits & 8,   bits & 16,  bits & 32,
+                                        bits & 64, bits & 128, bits & 256, bits & 512, bits & 1024};
         enum rollout_step step = rollout_next(&s);
         bool is_applied = s.is_edited && s.is_running;
 
@@ -148,7 +148,9 @@ static void nothing_changes_before_all_nodes_have_passed_the_barrier(void **stat
         if (step == ROLLOUT_EDIT_SHARED)
             assert_true(s.all_prepared && s.is_shared && s.is_lowest);
         if (step == ROLLOUT_FINISH || step == ROLLOUT_DONE)
-            assert_true(is_applied && s.is_prepared);
+            assert_true(is_applied && s.is_prepared && s.has_confirmed && s.all_confirmed);
+        if (step == ROLLOUT_CONFIRM)
+            assert_true(is_applied);
     }
 }
 

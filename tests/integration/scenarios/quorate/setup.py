@@ -132,12 +132,58 @@ def _background_log(node):
     return _root(node.host, "/run/quorate/setup.log").read_text()
 
 
+def _start_command(node, *words, wrapper=()):
+    """Start a command that needs no code and stays in the foreground."""
+    return node.host.start([*wrapper, program("quorate/quorate", "ours"), "--timeout=20", *words, "--yes", "--wait"], log="quorate")
+
+
 def _start_waiting(node, *words):
-    """Start a command that needs no code, and return its process once it waits for other nodes in the foreground."""
-    process = node.host.start([program("quorate/quorate", "ours"), "--timeout=20", *words, "--yes", "--wait"])
+    """The same; returns when the command waits for other nodes."""
+    process = _start_command(node, *words)
     wait_for(f"n{node.id} to wait", lambda: "Waiting for" in process.text() or not process.running, 60)
     check(process.running, f"n{node.id} waits: {process.text()}")
     return process
+
+
+def _enrol(arbiter, nodes):
+    """Give the nodes their certificates. Returns the words of the join command, which then needs no code."""
+    commands = _invite(arbiter, nodes)
+    for node, (_, code) in zip(nodes, commands):
+        run(node.host, program("corosync-qdevice-net-certutil", "ours"), "--join", code.strip(), "--host", arbiter.address)
+    return commands[0][0]
+
+
+def _interrupt_after_edit(nodes, words):
+    """Freeze the command of n2 at the first barrier, and kill that of n1 when it has edited its file. Returns the frozen process."""
+    first, second = nodes
+    before = _conf(first)
+    frozen = _start_waiting(second, *words)
+    frozen.signal(signal.SIGSTOP)
+    command = _start_command(first, *words)
+    wait_for("n1 to edit its file", lambda: _conf(first) != before, 60)
+    command.kill()
+    return frozen
+
+
+def _shut_down(node):
+    run(node.host, "/usr/bin/systemctl", "stop", "corosync-qdevice")
+    node.stop_corosync()
+
+
+def _boot(node):
+    node.start_corosync()
+    wait_for(f"corosync of n{node.id}", lambda: node.watch.update().connected, 60)
+    if _unit_is(node, "is-enabled"):
+        run(node.host, "/usr/bin/systemctl", "start", "corosync-qdevice")
+
+
+def _reboot(cluster, nodes):
+    """All nodes must have quorum afterwards."""
+    for node in nodes:
+        _shut_down(node)
+    for node in nodes:
+        _boot(node)
+    cluster.wait_all()
 
 
 @scenario(ours_only=True)
@@ -250,20 +296,11 @@ def setup_interrupted(lab):
     arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
     first, second = nodes
     _start(cluster)
-    (words, code), (_, other_code) = _invite(arbiter, nodes)
-    for node, node_code in zip(nodes, (code, other_code)):
-        run(node.host, program("corosync-qdevice-net-certutil", "ours"), "--join", node_code.strip(), "--host", arbiter.address)
-    # n2 is frozen at the first barrier, so n1 passes it alone.
-    frozen = _start_waiting(second, *words)
-    frozen.signal(signal.SIGSTOP)
-    waiting = first.host.start([program("quorate/quorate", "ours"), "--timeout=20", *words, "--yes", "--wait"])
-    wait_for("n1 to edit its file", lambda: "device {" in _conf(first), 60)
-    waiting.kill()
+    words = _enrol(arbiter, nodes)
+    frozen = _interrupt_after_edit(nodes, words)
     frozen.kill()
     check("device {" not in _conf(second) and _votes(first) == (2, 2), "there was no reload")
-    first.stop_corosync()
-    first.start_corosync()
-    cluster.wait_all()
+    _reboot(cluster, [first])
     _quorate(first.host, *words, "--yes")
     unit = _root(second.host, "/run/systemd/system/corosync-qdevice.service")
     unit.rename(unit.with_suffix(".away"))
@@ -271,6 +308,90 @@ def setup_interrupted(lab):
     unit.with_suffix(".away").rename(unit)
     _quorate(second.host, *words, "--yes")
     _wait_votes(nodes, 3)
+
+
+@scenario(ours_only=True)
+def setup_restart_before_reload(lab):
+    """During `join --replace`, and during `leave`, n1 restarts between its edit and the reload, and so has the change before n2. Its
+    repeated command waits until n2 has the change too."""
+    arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
+    first, second = nodes
+    _start(cluster)
+    _join(arbiter, nodes, 3)
+    for words, votes in ((["join", "arbiter4", "--replace"], 3), (["leave"], 2)):
+        frozen = _interrupt_after_edit(nodes, words)
+        if words == ["leave"]:  # as if n2 had got this far; otherwise n1 would wait for that device anyway
+            run(second.host, "/usr/bin/systemctl", "stop", "corosync-qdevice")
+        _reboot(cluster, [first])
+        repeated = _start_waiting(first, *words)
+        frozen.signal(signal.SIGCONT)
+        for command in (repeated, frozen):
+            check(command.wait(180) == 0 and command.text().endswith(f"{votes} of {votes} votes.\n"), f"{words}: {command.text()}")
+        check_equal(_conf(first), _conf(second), "the two files")
+
+
+def _killed_at(lab, steps):
+    """`steps` has a name and a wrapper for each kill. n2 is the victim; the command on n1 gets as far as it can."""
+    arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
+    first, second = nodes
+    _start(cluster)
+    join, without_device = _enrol(arbiter, nodes), _conf(first)
+    for step, wrapper in steps:
+        for words, votes in ((join, 3), (["leave"], 2)):
+            before = _conf(first)
+            other, victim = _start_command(first, *words), _start_command(second, *words, wrapper=wrapper)
+            if words != join and step == "before systemctl start":  # leave starts nothing
+                check_equal((victim.wait(180), other.wait(180)), (0, 0), "the statuses of leave")
+                continue
+            check_equal(victim.wait(180), -signal.SIGKILL, f"{words[0]} is killed {step}: {victim.text()}")
+            lab.note(f"{words[0]} killed {step}")
+            _kill_command(other)
+            _reboot(cluster, nodes)
+            # A node that already has the change ends at once unless another is waiting for it, so it goes last.
+            for node in sorted(nodes, key=lambda node, before=before: _conf(node) != before):
+                _quorate(node.host, *words, "--yes")
+            _wait_idle(nodes)
+            _wait_votes(nodes, votes)
+            check_equal(_conf(first), _conf(second), "the two files")
+            check_equal([_unit_is(node, "is-enabled") for node in nodes], [words == join] * 2, "whether the devices start at boot")
+        check_equal(_conf(second), without_device, "the file after leaving")
+
+
+def _kill_command(process):
+    """Returns when the programs that it has called, such as systemctl, have ended too."""
+    def is_group_empty():
+        try:
+            os.killpg(process.pid, 0)
+        except ProcessLookupError:
+            return True
+        return False
+
+    process.kill()
+    wait_for(f"the children of {process.name} to end", is_group_empty, 120)
+
+
+@scenario(ours_only=True)
+def setup_killed_between_steps(lab):
+    """join and leave are killed after each change to the device's unit, and join also after the reload. Each time the whole cluster
+    restarts with quorum, and repeating the command finishes the change."""
+    def wrapper(name, script):
+        path = lab.scratch / name / "systemctl"
+        path.parent.mkdir()
+        path.write_text(f"#!/bin/sh\n{script}\n", encoding="ascii")
+        path.chmod(0o755)
+        return ["/usr/bin/env", f"PATH={path.parent}:/usr/sbin:/usr/bin"]
+
+    real = '/usr/bin/systemctl "$@" || exit'
+    _killed_at(lab, [("after systemctl enable or disable", wrapper("able", f"{real}; case $1 in *able) kill -9 $PPID; esac")),
+                     ("after systemctl stop", wrapper("stop", f"{real}; case $1 in stop) kill -9 $PPID; esac")),
+                     ("before systemctl start", wrapper("start", f"case $1 in *start) kill -9 $PPID; exit; esac; {real}"))])
+
+
+@scenario(ours_only=True)
+def setup_killed_while_editing(lab):
+    """The same with a kill before and after each rename, of the backup and of corosync.conf."""
+    _killed_at(lab, [(f"at fsync {number}", ["/usr/bin/strace", "-o", "/dev/null", "-e", "trace=fsync", "-e", f"inject=fsync:signal=KILL:when={number}"])
+                     for number in range(1, 5)])
 
 
 @scenario(ours_only=True)
