@@ -23,6 +23,8 @@ enum item {
     DEVICE,
     HOST,
     PORT,
+    ALGORITHM,
+    DEVICE_VOTES,
     VERSION,
     LAST_MAN_STANDING,
     AUTO_TIE_BREAKER,
@@ -39,6 +41,8 @@ static const char *const item_paths[ITEM_COUNT] = {
     [DEVICE] = "quorum.device.",
     [HOST] = "quorum.device.net.host",
     [PORT] = "quorum.device.net.port",
+    [ALGORITHM] = "quorum.device.net.algorithm",
+    [DEVICE_VOTES] = "quorum.device.votes",
     [VERSION] = "totem.config_version",
     [LAST_MAN_STANDING] = "quorum.last_man_standing",
     [AUTO_TIE_BREAKER] = "quorum.auto_tie_breaker",
@@ -255,22 +259,30 @@ static void put_address(const struct layout *layout, const struct conf_wish *wis
         put_line(layout, 3, "port: ", port, out);
 }
 
+static bool is_even(const struct layout *layout)
+{
+    return layout->node_count % 2 == 0;
+}
+
+static const char *fitting_algorithm(const struct layout *layout)
+{
+    return is_even(layout) ? "ffsplit" : "lms";
+}
+
 static void put_section(const struct layout *layout, const struct conf_wish *wish, struct q_buf *out)
 {
-    bool is_even = layout->node_count % 2 == 0;
-
     put_line(layout, 1, "device {", "", out);
     if (is_on(layout, TWO_NODE))
         put_line(layout, 2, REPLACES "two_node: ", "1", out);
     if (is_on(layout, EXPECTED_VOTES))
         put_line(layout, 2, REPLACES "expected_votes: ", layout->items[EXPECTED_VOTES].value, out);
     put_line(layout, 2, "model: ", "net", out);
-    if (is_even)
+    if (is_even(layout))
         put_line(layout, 2, "votes: ", "1", out);
     put_line(layout, 2, "net {", "", out);
     put_address(layout, wish, out);
     put_line(layout, 3, "tls: ", "required", out);
-    put_line(layout, 3, "algorithm: ", is_even ? "ffsplit" : "lms", out);
+    put_line(layout, 3, "algorithm: ", fitting_algorithm(layout), out);
     put_line(layout, 2, "}", "", out);
     put_line(layout, 1, "}", "", out);
 }
@@ -303,8 +315,40 @@ static enum q_err add_device(const struct layout *layout, const struct conf_wish
     return Q_OK;
 }
 
-static enum q_err move_device(const struct layout *layout, const struct conf_wish *wish,
-                              struct splices *splices, struct q_failure *why)
+/* Votes that the administrator has distributed, and algorithms for special purposes, are left alone. */
+static bool sets_algorithm(const struct layout *layout, const struct conf_wish *wish)
+{
+    const char *algorithm = has(layout, ALGORITHM) ? layout->items[ALGORITHM].value : "ffsplit";
+
+    if (!has(layout, DEVICE))
+        return true;
+    if (wish->replace || layout->node_count < 2 || layout->has_unequal_votes || is_on(layout, EXPECTED_VOTES))
+        return false;
+    if (strcmp(algorithm, "2nodelms") == 0)
+        return layout->node_count > 2;
+    return strcmp(algorithm, is_even(layout) ? "lms" : "ffsplit") == 0;
+}
+
+/* The lines of the item, or else the empty range at `otherwise`. */
+static struct q_buf *set_item(const struct layout *layout, enum item item, const char *otherwise,
+                              struct splices *splices)
+{
+    return has(layout, item) ? replace_item(layout, item, splices) : splice(splices, otherwise, otherwise);
+}
+
+static void change_algorithm(const struct layout *layout, struct splices *splices)
+{
+    struct q_buf *votes;
+
+    put_line(layout, 3, "algorithm: ", fitting_algorithm(layout),
+             set_item(layout, ALGORITHM, layout->items[HOST].end, splices));
+    votes = set_item(layout, DEVICE_VOTES, layout->items[DEVICE].last_line, splices);
+    if (is_even(layout))
+        put_line(layout, 2, "votes: ", "1", votes);
+}
+
+static enum q_err update_device(const struct layout *layout, const struct conf_wish *wish,
+                                struct splices *splices, struct q_failure *why)
 {
     uint64_t port = CONF_EDIT_PORT_DEFAULT;
 
@@ -313,8 +357,11 @@ static enum q_err move_device(const struct layout *layout, const struct conf_wis
         return q_fail(why, Q_ERR_INVALID, "Its device section has no valid host and port.");
     if (is_on(layout, TWO_NODE))
         return q_fail(why, Q_ERR_INVALID, "It has both a device section and two_node. Remove two_node.");
-    if (strcmp(layout->items[HOST].value, wish->host) == 0 && port == wish->port)
+    if (strcmp(layout->items[HOST].value, wish->host) == 0 && port == wish->port) {
+        if (sets_algorithm(layout, wish))
+            change_algorithm(layout, splices);
         return Q_OK;
+    }
     if (!wish->replace)
         return q_fail(why, Q_ERR_BUSY, "This cluster already has an arbiter: %s, port %" PRIu64 ".",
                       layout->items[HOST].value, port);
@@ -379,7 +426,7 @@ static enum q_err plan(struct layout *layout, const struct conf_wish *wish, stru
     if (wish->host == NULL)
         err = remove_device(layout, splices, why);
     else if (has(layout, DEVICE))
-        err = move_device(layout, wish, splices, why);
+        err = update_device(layout, wish, splices, why);
     else
         err = add_device(layout, wish, splices, why);
     return err == Q_OK && splices->count > 0 && wish->raise_version ? raise_version(layout, splices, why)
@@ -401,9 +448,12 @@ enum q_err conf_edit(const void *text, size_t size, const struct conf_wish *wish
     struct splices splices = {0};
     enum q_err err = plan(&layout, wish, &splices, why);
 
-    *edit = (struct conf_edit){0};
+    *edit = (struct conf_edit){.node_count = layout.node_count};
     if (err == Q_OK)
         apply(&layout, &splices, edit);
+    if (err == Q_OK && wish->host != NULL)
+        snprintf(edit->algorithm, sizeof(edit->algorithm), "%.*s", (int)sizeof(edit->algorithm) - 1,
+                 sets_algorithm(&layout, wish) ? fitting_algorithm(&layout) : layout.items[ALGORITHM].value);
     for (size_t i = 0; i < splices.count; i++)
         q_buf_fini(&splices.list[i].text);
     return edit->text.failed || edit->changes.failed ? q_fail(why, Q_ERR_NO_MEMORY, "Out of memory.") : err;

@@ -42,6 +42,7 @@ struct run {
     const struct cluster_change *change;
     const struct facts *facts;
     struct rollout_state state;
+    uint64_t change_hash; /* only nodes that want the same change meet at a barrier */
     struct barrier ready, prepared, confirmed;
     bool was_applied; /* before this run */
     bool is_patient;  /* it has said whom it waits for, and now waits up to a day */
@@ -75,19 +76,30 @@ static enum q_err call(struct run *run, const char *program, const char *first, 
 
 /* ---- barriers ---- */
 
-/* Only nodes that want the same change meet. */
+static enum q_err hash_change(struct run *run)
+{
+    const struct conf_wish *wish = &run->change->wish;
+    struct conf_edit edit;
+    enum q_err err = conf_file_plan(CONF_FILE_OWN, wish, &edit, run->why);
+
+    if (is_joining(run)) {
+        run->change_hash = hash_bytes(HASH_START + wish->port, wish->host, strlen(wish->host) + 1);
+        run->change_hash = hash_bytes(run->change_hash, edit.algorithm, strlen(edit.algorithm));
+    }
+    conf_edit_fini(&edit);
+    return err;
+}
+
 static enum q_err barrier_join(struct run *run, struct barrier *barrier, const char *stage)
 {
     static cpg_callbacks_t callbacks;
-    const struct conf_wish *wish = &run->change->wish;
-    uint64_t hash = is_joining(run) ? hash_bytes(HASH_START + wish->port, wish->host, strlen(wish->host)) : 0;
     uint64_t until_ms = clock_monotonic_ms() + STEP_MS;
     cs_error_t error = CS_ERR_LIBRARY;
 
     if (barrier->is_joined)
         return Q_OK;
     barrier->name.length = (uint32_t)snprintf(barrier->name.value, sizeof(barrier->name.value),
-                                              "quorate-%s-%" PRIx64, stage, hash);
+                                              "quorate-%s-%" PRIx64, stage, run->change_hash);
     if (qb_listener_check("cpg", NULL) == Q_OK && cpg_initialize(&barrier->cpg, &callbacks) == CS_OK) {
         barrier->is_joined = true;
         while ((error = cpg_join(barrier->cpg, &barrier->name)) == CS_ERR_TRY_AGAIN &&
@@ -173,7 +185,7 @@ static bool all(struct run *run, bool (*test)(const struct run *, const struct n
     return core->state == SOURCE_ANSWERS && run->awaited[0] == '\0';
 }
 
-static bool corosync_has_change(const struct run *run)
+static bool corosync_has_change(const struct run *run, const struct conf_edit *edit)
 {
     const struct config_file_facts *running = &run->facts->core.running;
     const char *port = running->value[CONF_DEVICE_PORT];
@@ -181,6 +193,7 @@ static bool corosync_has_change(const struct run *run)
     if (!is_joining(run))
         return running->known && running->value[CONF_DEVICE_MODEL][0] == '\0';
     return strcmp(running->value[CONF_DEVICE_HOST], run->change->wish.host) == 0 &&
+           strcmp(running->value[CONF_DEVICE_ALGORITHM], edit->algorithm) == 0 &&
            (port[0] != '\0' ? strtoul(port, NULL, 10) : CONF_EDIT_PORT_DEFAULT) == run->change->wish.port;
 }
 
@@ -190,6 +203,25 @@ static bool is_lowest(const struct core_facts *core)
         if (core->nodes[i].is_configured)
             return core->nodes[i].id == core->own_id;
     return false;
+}
+
+/* The reload would also apply a new node list, at a time when no device votes. That could cost quorum. */
+static enum q_err check_node_list(const struct run *run, const struct conf_edit *edit)
+{
+    const struct core_facts *core = &run->facts->core;
+    uint32_t running = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        running += core->nodes[i].is_configured;
+    if (run->state.is_prepared || core->state != SOURCE_ANSWERS || edit->node_count == 0 ||
+        running == edit->node_count)
+        return Q_OK;
+    return q_fail(
+        run->why, Q_ERR_INVALID,
+        CONF_FILE_OWN
+        " lists %" PRIu32 " nodes, but corosync runs with %" PRIu32
+        ". Make the lists equal on all nodes, run corosync-cfgtool -R, then run this command again.",
+        edit->node_count, running);
 }
 
 static enum q_err look(struct run *run)
@@ -208,12 +240,12 @@ static enum q_err look(struct run *run)
     if (run->facts == NULL)
         return q_fail(run->why, Q_ERR_IO, "Cannot start the processes that ask corosync.");
     state->is_lowest = is_lowest(&run->facts->core);
-    state->is_running = corosync_has_change(run);
+    state->is_running = corosync_has_change(run, &edit);
     state->all_ready = all(run, is_ready);
     state->all_prepared = all(run, is_prepared);
     state->all_confirmed = all(run, has_confirmed);
     state->all_finished = all(run, is_finished);
-    return Q_OK;
+    return check_node_list(run, &edit);
 }
 
 /* ---- the steps ---- */
@@ -357,6 +389,8 @@ enum q_err cluster_change(const struct cluster_change *change, struct q_failure 
     uint64_t since_ms = 0;
     enum q_err err = job_begin(why);
 
+    if (err == Q_OK)
+        err = hash_change(&run);
     if (err == Q_OK)
         err = barrier_join(&run, &run.ready, "ready");
     while (err == Q_OK && (err = look(&run)) == Q_OK && (step = rollout_next(&run.state)) != ROLLOUT_DONE) {

@@ -102,6 +102,45 @@ static void another_arbiter_is_replaced_only_on_request(void **state)
     assert_string_equal(edited(old, &replace, Q_OK), TWO_NODES QUORUM(DEVICE("", AT_ARB)));
 }
 
+#define THREE_NODES "nodelist {\n" NODE NODE NODE "}\n"
+#define SECTION(before, net, after)                                                                          \
+    QUORUM("  device {\n    model: net\n" before "    net {\n" AT_ARB net "    }\n" after "  }\n")
+#define USES(algorithm) "      algorithm: " algorithm "\n"
+
+static void the_algorithm_follows_the_number_of_nodes(void **state)
+{
+    static const char odd[] = THREE_NODES SECTION("", USES("lms"), "");
+    static const char even[] = TWO_NODES SECTION("", USES("ffsplit"), "    votes: 1\n");
+    static const char *const cases[][2] = {
+        {THREE_NODES SECTION("    votes: 1\n", USES("ffsplit"), ""), odd},
+        {THREE_NODES SECTION("", "", "    votes: 1\n"), odd},
+        {THREE_NODES SECTION("", USES("2nodelms"), ""), odd},
+        {TWO_NODES SECTION("", USES("lms"), ""), even},
+        {TWO_NODES SECTION("", USES("lms"), "    votes: 2\n"), even},
+    };
+    const struct conf_wish replace = {.host = "arb", .port = CONF_EDIT_PORT_DEFAULT, .replace = true};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        assert_string_equal(edited(cases[i][0], &join, Q_OK), cases[i][1]);
+        assert_string_equal(edited(cases[i][0], &replace, Q_OK), cases[i][0]);
+    }
+}
+
+static void a_special_algorithm_or_count_of_votes_is_kept(void **state)
+{
+    static const char *const cases[] = {
+        TWO_NODES SECTION("", USES("2nodelms"), ""),
+        "nodelist {\n" NODE
+        "  node {\n    quorum_votes: 2\n  }\n}\n" SECTION("    votes: 2\n", USES("lms"), ""),
+        THREE_NODES QUORUM("  expected_votes: 4\n" DEVICE("", AT_ARB)),
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        assert_string_equal(edited(cases[i], &join, Q_OK), cases[i]);
+}
+
 static void a_text_that_is_in_doubt_is_refused(void **state)
 {
     static const char *const cases[][2] = {
@@ -163,6 +202,8 @@ int main(void)
         cmocka_unit_test(tabs_line_ends_and_an_open_last_line_are_kept),
         cmocka_unit_test(the_version_is_raised_only_with_a_change),
         cmocka_unit_test(another_arbiter_is_replaced_only_on_request),
+        cmocka_unit_test(the_algorithm_follows_the_number_of_nodes),
+        cmocka_unit_test(a_special_algorithm_or_count_of_votes_is_kept),
         cmocka_unit_test(a_text_that_is_in_doubt_is_refused),
         cmocka_unit_test(a_host_cannot_smuggle_in_other_lines),
         cmocka_unit_test(nothing_changes_before_all_nodes_have_passed_the_barrier),

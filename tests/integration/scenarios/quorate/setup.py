@@ -2,13 +2,14 @@
 """`quorate invite`, `join`, `leave`, `backup` and `restore` on running clusters. lab/systemctl.py stands in for systemd."""
 
 import contextlib
+import dataclasses
 import os
 import pathlib
 import re
 import shlex
 import signal
 
-from lab import doctor
+from lab import doctor, tooltext
 from lab.certs_by_hand import run
 from lab.cluster import program
 from lab.wait import check, check_equal, now_ns, wait_for
@@ -218,6 +219,73 @@ def setup_three_nodes(lab):
     check("algorithm: lms" in _conf(nodes[0]), "lms")
     _leave(nodes)
     cluster.check_quorate_since([1, 2, 3], since_ns)
+
+
+def _list_nodes(cluster, text, count):
+    """`text` with a node list of the first `count` nodes."""
+    section = re.compile(r"^nodelist \{$.*?^\}$", re.M | re.S)
+    return section.sub(section.search(dataclasses.replace(cluster.config, nodes=count).text(""))[0], text)
+
+
+def _write_conf(nodes, text):
+    for node in nodes:
+        node.host.path("etc", "new").write_text(text, encoding="ascii")
+        node.host.path("etc", "new").replace(node.host.path("etc", "corosync.conf"))
+
+
+def _wait_listed(nodes, count):
+    """A reload reaches the other nodes a little later."""
+    def listed(node):
+        return node.host.run(["/usr/sbin/corosync-cmapctl", "nodelist.node."]).out.count(".nodeid ")
+    wait_for(f"corosync to list {count} nodes", lambda: all(listed(node) == count for node in nodes), 60)
+
+
+def _reload(nodes, count):
+    run(nodes[0].host, "/usr/sbin/corosync-cfgtool", "-R")
+    _wait_listed(nodes, count)
+
+
+def _fit_algorithm(arbiter, nodes, code=None):
+    """One command on each node; only the last one may need a code."""
+    join, is_even = ["join", arbiter.address], len(nodes) % 2 == 0
+    _in_turn(nodes, [(join, None)] * (len(nodes) - 1) + [(join, code)], len(nodes) + (1 if is_even else len(nodes) - 1))
+    _wait_idle(nodes)
+    served = tooltext.clusters(arbiter.tool("-l").out)["alpha"]
+    check(("Fifty-Fifty" if is_even else "LMS") in str(served), f"the algorithm for {len(nodes)} nodes: {served}")
+    check_equal(sorted(served["nodes"]), [node.id for node in nodes], "the nodes at the arbiter")
+
+
+@scenario(ours_only=True)
+def setup_add_and_remove_nodes(lab):
+    """A cluster grows from two nodes to four and shrinks again, as in docs/howto/nodes.md. Each time `join` on every node changes the
+    algorithm. The first two nodes never lose quorum."""
+    arbiter, cluster, nodes = _without_arbiter(lab, nodes=4)
+    _write_conf(nodes[:2], _list_nodes(cluster, _conf(nodes[0]), 2))
+    for node in nodes[:2]:
+        _boot(node)
+    cluster.wait_quorate([1, 2])
+    since_ns = now_ns()
+    _join(arbiter, nodes[:2], 3)
+    _wait_idle(nodes)
+    for count in (3, 4):
+        *old, new = nodes[:count]
+        _write_conf(nodes[:count], _list_nodes(cluster, _conf(nodes[0]), count))
+        refusal = _quorate(old[0].host, "join", arbiter.address, "--yes", status=3).err
+        check("corosync-cfgtool -R" in refusal, f"the new node list must be in force first: {refusal}")
+        _reload(old, count)
+        _boot(new)
+        cluster.wait_quorate(range(1, count + 1))
+        (_, code), = _invite(arbiter, [new])
+        _fit_algorithm(arbiter, nodes[:count], code)
+    for count in (3, 2):
+        _shut_down(nodes[count])
+        cluster.wait_quorate(range(1, count + 1))
+        _write_conf(nodes[:count], _list_nodes(cluster, _conf(nodes[0]), count))
+        _reload(nodes[:count], count)
+        _fit_algorithm(arbiter, nodes[:count])
+    cluster.check_quorate_since([1, 2], since_ns)
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
 
 
 @scenario(ours_only=True)
