@@ -361,7 +361,9 @@ static enum q_err take(struct run *run, enum rollout_step step, uint64_t since_m
         run->state.has_confirmed = true;
         return barrier_join(run, &run->confirmed, "confirmed");
     case ROLLOUT_WAIT_CONFIRMED:
-        run->state.has_finished = false; /* the arbiter may have refused a device that started early */
+        /* The arbiter may have refused a device that started early. Then it must be started again. */
+        if (!has_own_vote(run))
+            run->state.has_finished = false;
         break;
     case ROLLOUT_FINISH:
         return finish(run);

@@ -488,6 +488,7 @@ def setup_backup_and_replace(lab):
     _quorate(host, "restore", backup, "--replace")
     check(not _root(host, "/run/corosync-qnetd/state").exists() and not list(host.path("lib").glob("*/agreement-*")), "no records")
     arbiter.start()
+    cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)  # the nodes may still be counting the old arbiter's vote
     _wait_votes(nodes, 3)
     run(nodes[0].host, program("corosync-qdevice-net-certutil", "ours"), "--join", unused_code.strip(), "--host", arbiter.address)
 
@@ -498,6 +499,7 @@ def setup_backup_and_replace(lab):
     check("--replace" in _quorate(nodes[0].host, *words, stdin=commands[0][1], status=3).err, "another arbiter needs --replace")
     for node, (words, code) in zip(nodes, commands):
         _quorate(node.host, *words, "--replace", stdin=code)
+    cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
     _wait_votes(nodes, 3)
     cluster.check_quorate_since([1, 2], since_ns)
 
