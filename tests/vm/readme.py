@@ -11,7 +11,11 @@ import re
 import shutil
 
 from machines import NODES, Machine, check, debian_trees, holds, isolate, quorate, reboot, run_play, wait_three_votes
-from trees import PACKAGES, blocks, say
+from trees import PACKAGES, blocks, call, say
+
+# Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
+PMXCFS = ("cd /etc/corosync; while sleep 0.2; do cmp -s /etc/pve/corosync.conf corosync.conf || "
+          "{ cp /etc/pve/corosync.conf new && mv new corosync.conf && corosync-cfgtool -R; }; done")
 
 
 def follow(machine, commands):
@@ -40,6 +44,34 @@ def join(readme, nodes, codes):
     wait_three_votes(nodes, "after joining")
 
 
+def leave(readme, nodes):
+    for node in nodes:
+        text = follow(node, readme["sh", "leave"].replace("sudo quorate", "sudo quorate --yes"))
+    check(text.endswith("The cluster has 2 of 2 votes.\n"), "after leaving there are two votes", text)
+
+
+def share_directory(nodes):
+    """Before they boot, give the nodes a common /etc/pve. It has no effect while it is empty."""
+    shared = nodes[0].directory / "pve"
+    shared.mkdir()
+    for node in nodes:
+        call("mount", "--mkdir", "--bind", shared, node.tree / "etc/pve")
+
+
+def with_shared_file(readme, nodes):
+    """Join and leave as on Proxmox, whose file has a config_version and no two_node."""
+    nodes[0].play("sed -e /two_node/d -e '/cluster_name/a config_version: 1' /etc/corosync/corosync.conf >/etc/pve/corosync.conf")
+    for node in nodes:
+        node.play(f"cp /etc/pve/corosync.conf /etc/corosync; systemd-run --unit=pmxcfs sh -c '{PMXCFS}'")
+    nodes[0].play("corosync-cfgtool -R")
+    join(readme, nodes, ["none", "none"])
+    nodes[1].says("cat /etc/pve/corosync.conf", "config_version: 2$", "host: arbiter.example$")
+    leave(readme, nodes)
+    for node in nodes:
+        node.says("systemctl stop pmxcfs; corosync-cmapctl totem.config_version", "= 3$")
+    nodes[0].play("rm /etc/pve/corosync.conf")
+
+
 def install(readme, machines):
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     for machine in machines.values():
@@ -51,9 +83,8 @@ def install(readme, machines):
     codes = re.findall(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", follow(arbiter, readme["sh", "arbiter"]))
     check(len(codes) == len(nodes), "a code for each node", codes)
     join(readme, nodes, codes)
-    for node in nodes:
-        text = follow(node, readme["sh", "leave"].replace("sudo quorate", "sudo quorate --yes"))
-    check(text.endswith("The cluster has 2 of 2 votes.\n"), "after leaving there are two votes", text)
+    leave(readme, nodes)
+    with_shared_file(readme, nodes)
     join(readme, nodes, ["none", "none"])
     arbiter.play("quorate backup /tmp/arbiter.tar.gz && quorate restore /tmp/arbiter.tar.gz --replace")
     wait_three_votes(nodes, "with a restored arbiter")
@@ -90,6 +121,7 @@ def play(machines):
     check(readme["sh", "build"] == "sudo make packages\n", "the packages were built with the README's command", readme["sh", "build"])
     for name, tree in debian_trees().items():
         machines[name] = Machine("readme", name, tree)
+    share_directory([machines[name] for name in NODES])
     reboot(machines.values())
     for name in NODES:
         holds(f"{name} is in a cluster of two, without a device", lambda: quorate(machines[name]),  # pylint: disable=cell-var-from-loop
