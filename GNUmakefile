@@ -232,7 +232,7 @@ ifneq ($(Q_RELEASE),)
 	@Q_TAKE=build/packages-$(Q_RELEASE) .ci/debian $(Q_RELEASE) sh -c 'make packages && mv build/packages build/packages-$(Q_RELEASE)'
 endif
 	@.ci/packages machine
-	@tests/vm/run.py --only readme --only packages --only pcs --only crm --only pvecm --only several
+	@tests/vm/run.py --only readme --only packages --only pcs --only crm --only pvecm --only howto --only several
 
 soak-fuzz: packages-test-all
 	+@$(SUB) build-fuzz/Makefile

@@ -20,6 +20,7 @@ from trees import DIRECTORY, Failure, base, call, need, ours_depend
 BOOT = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "sudo"]
 SSH = ["openssh-server", "openssh-client"]
 HOSTS = {"arbiter.example": "10.75.0.1", "n1": "10.75.0.11", "n2": "10.75.0.12"}
+ADDRESSES = {**HOSTS, "n3": "10.75.0.13"}  # with a spare node, which most plays do not boot
 NODES = ("n1", "n2")
 OURS = {"arbiter.example": ["arbiter"], **dict.fromkeys(NODES, ["core", "device", "monitor"])}
 DEADLINE_S = 120
@@ -101,9 +102,9 @@ class Machine:
              self.tree, log=self.console)
         etc = self.tree / "etc"
         (etc / "hostname").write_text(name + "\n")
-        (etc / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {host}\n" for host, ip in HOSTS.items()))
+        (etc / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {host}\n" for host, ip in ADDRESSES.items()))
         (etc / "machine-id").write_text("")
-        (etc / "systemd/network/10-host0.network").write_text(NETWORK % HOSTS[name])
+        (etc / "systemd/network/10-host0.network").write_text(NETWORK % ADDRESSES[name])
         self.at_boot("enable", "systemd-networkd")
         if name in NODES and config:
             (etc / "corosync").mkdir(exist_ok=True)

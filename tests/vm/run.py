@@ -27,7 +27,7 @@ BASE = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "iproute2", "procps",
 KERNEL = ["linux-image-cloud-amd64"]
 UPSTREAM = ["corosync", "corosync-qdevice", "corosync-qnetd", "pacemaker", "pacemaker-cli-utils", "resource-agents"]
 # What is installed in the machine where a play is given. Those with three machines have scripts of their own.
-PLAYS = {"readme": None, "packages": None, "pcs": None, "crm": None, "pvecm": None, "several": None, "fresh": BASE, "beside": BASE + UPSTREAM}
+PLAYS = {"readme": None, "packages": None, "pcs": None, "crm": None, "pvecm": None, "howto": None, "several": None, "fresh": BASE, "beside": BASE + UPSTREAM}
 TOOLS = ("corosync-quorumtool", "corosync-cfgtool", "corosync-cmapctl")  # not ours: the upstream core's, without its package
 LIMIT_S = {"container": 600, "qemu": 1800}
 UNIT = """[Unit]

@@ -1,0 +1,99 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""The commands of docs/howto/nodes.md and docs/howto/replace-arbiter.md, taken from their text. pcs manages the nodes, which have
+Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
+import re
+import shutil
+
+from machines import ADDRESSES, Machine, check, reboot, run_play
+from managers import tree
+from trees import PACKAGES, blocks
+
+NEW_CA = """systemctl stop corosync-qnetd
+rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd/*
+corosync-qnetd-certutil -i
+systemctl start corosync-qnetd"""
+
+
+def install(machines):
+    for name in ADDRESSES:
+        machines[name] = Machine("howto", name, tree(), config=None)
+    arbiter, *nodes = machines.values()
+    arbiter.at_boot("disable", "pcsd", "pcsd-ruby")
+    reboot(machines.values())
+    for machine in machines.values():
+        for package in PACKAGES.glob("*.deb"):
+            shutil.copy(package, machine.tree / "root")
+    arbiter.play("apt-get install -y --no-install-recommends ./quorate-{arbiter,monitor}_*.deb")
+    for node in nodes:
+        node.play("apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./quorate-{device,monitor}_*.deb")
+        node.play("echo hacluster:secret | chpasswd; pcs cluster destroy --force")  # Debian installs a cluster of one node
+    nodes[0].play("pcs host auth n1 n2 n3 -u hacluster -p secret; pcs cluster setup mycluster n1 n2 --enable --start --wait=300")
+    nodes[0].play("pcs property set stonith-enabled=false; pcs resource defaults update resource-stickiness=100")
+    nodes[0].play("pcs resource create dummy ocf:pacemaker:Dummy state=/run/dummy.state --wait=300")
+    return arbiter, nodes
+
+
+def invite(arbiter, command):
+    return re.findall(r"code (\S+)$", arbiter.play(command), re.M)
+
+
+def wait_votes(nodes, votes):
+    for node in nodes:
+        node.wait_says("corosync-quorumtool -s", f"Expected votes: +{votes}$", f"Total votes: +{votes}$")
+
+
+def join(nodes, command, codes, votes):
+    for node, code in zip(nodes, codes, strict=True):
+        text = node.play(command.replace("sudo quorate", f"echo {code} | sudo quorate --yes"))
+    check(text.endswith(f"The cluster has {votes} of {votes} votes.\n"), "the last node counts the votes", text)
+    wait_votes(nodes, votes)
+
+
+def service_history(nodes):
+    """What changes if a daemon restarts, or the resource is stopped or moved."""
+    return [node.run("systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/dummy.state")[1] for node in nodes]
+
+
+def add_and_remove(arbiter, nodes):
+    page = blocks("docs/howto/nodes.md")
+    first = nodes[0]
+    first.says("! pcs cluster node add n3", "Error: .*arbiter.example")
+    first.play(page["sh", "pcs-add"])
+    join(nodes, page["sh", "join"], invite(arbiter, page["sh", "invite"]), 5)
+    arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+LMS", "Node ID 3:")
+    first.play(page["sh", "pcs-remove"])
+    join(nodes[:2], page["sh", "join"], ["none"] * 2, 3)
+    arbiter.play(page["sh", "revoke"])
+    arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+Fifty-Fifty", "Node ID 1:", "Node ID 2:")
+
+
+def lose_arbiter(arbiter, nodes):
+    """The arbiter is as if it had just been installed."""
+    arbiter.play(NEW_CA)
+    for node in nodes:
+        node.wait_says("corosync-quorumtool -s", "Total votes: +2$")
+
+
+def restore_and_replace(arbiter, nodes):
+    page = blocks("docs/howto/replace-arbiter.md")
+    arbiter.play(page["sh", "backup"])
+    lose_arbiter(arbiter, nodes)
+    arbiter.play(page["sh", "restore"])
+    wait_votes(nodes, 3)
+    join(nodes, page["sh", "replace"].replace(arbiter.name, ADDRESSES[arbiter.name]), ["none"] * 2, 3)
+    lose_arbiter(arbiter, nodes)
+    join(nodes, page["sh", "replace"], invite(arbiter, page["sh", "invite"]), 3)
+
+
+def play(machines):
+    arbiter, nodes = install(machines)
+    pair = nodes[:2]
+    before = service_history(pair)
+    join(pair, "sudo quorate join arbiter.example", invite(arbiter, "quorate invite mycluster n1 n2"), 3)
+    add_and_remove(arbiter, nodes)
+    restore_and_replace(arbiter, pair)
+    check(service_history(pair) == before, "the resource, corosync and Pacemaker ran throughout", (before, service_history(pair)))
+
+
+run_play(tree, play)
