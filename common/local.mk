@@ -75,6 +75,8 @@ libshell_a_SOURCES = \
 	common/log/syslog_socket.h \
 	common/log/writer.c \
 	common/log/writer.h \
+	common/os/arbiter_paths.c \
+	common/os/arbiter_paths.h \
 	common/os/clock.c \
 	common/os/clock.h \
 	common/os/event_log.c \

@@ -6,20 +6,28 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/os/arbiter_paths.h"
+
+#ifdef Q_STATIC
+#define ENROL_PROGRAM "/proc/self/exe" /* static/main.c chooses the program by argv[0] */
+#else
+#define ENROL_PROGRAM Q_LIBEXECDIR "/corosync-qnetd-enrol"
+#endif
+
 static void set_defaults(struct settings *settings)
 {
     *settings = (struct settings){
-        .daemon = {.lock_file = Q_RUNDIR "/corosync-qnetd/corosync-qnetd.pid",
-                   .local_socket_file = Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock",
+        .daemon = {.lock_file = arbiter_path(ARBITER_PATH_LOCK),
+                   .local_socket_file = arbiter_path(ARBITER_PATH_SOCKET),
                    .ipc_max_send_size = 10485760},
         .listen_port = 5403,
         .listen_backlog = 4096, /* enough for a whole site that reconnects at once */
         .max_client_send_buffers = 32,
         .max_handshakes = 1000,
-        .nss = {.dir = Q_CONFDIR "/qnetd/nssdb", .nickname = "QNetd Cert"},
-        .durable_dir = Q_STATEDIR "/corosync-qnetd",
+        .nss = {.dir = arbiter_path(ARBITER_PATH_NSS), .nickname = "QNetd Cert"},
+        .durable_dir = arbiter_path(ARBITER_PATH_DURABLE),
         .enrolment = true,
-        .enrol_program = Q_LIBEXECDIR "/corosync-qnetd-enrol",
+        .enrol_program = ENROL_PROGRAM,
     };
     arbiter_settings_default(&settings->logic);
 }

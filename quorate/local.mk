@@ -55,33 +55,41 @@ libquorate_logic_a_SOURCES += \
 
 # Its directory has the name that it is installed by, so it is built there.
 bin_PROGRAMS += quorate/quorate
-quorate_quorate_SOURCES = \
+quorate_quorate_SOURCES = $(quorate_anywhere) $(quorate_on_nodes)
+# These need Corosync's libraries. The static executable has static/no_node.c instead.
+quorate_on_nodes = \
+	quorate/gather/core.c \
+	quorate/gather/history.c \
+	quorate/setup/cluster.c \
+	quorate/setup/cluster.h \
+	quorate/setup/conf_file.c \
+	quorate/setup/conf_file.h \
+	quorate/setup/job.c \
+	quorate/setup/job.h \
+	quorate/setup/node.c
+quorate_anywhere = \
 	certs/tools/probe.c \
 	certs/tools/probe.h \
+	quorate/data/backup.c \
+	quorate/data/data.c \
+	quorate/data/data.h \
 	quorate/gather/arbiter.c \
-	quorate/gather/core.c \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \
 	quorate/gather/gather.h \
-	quorate/gather/history.c \
 	quorate/gather/network.c \
 	quorate/hooks.c \
 	quorate/hooks.h \
 	quorate/json.c \
 	quorate/json.h \
 	quorate/main.c \
+	quorate/programs.c \
+	quorate/programs.h \
 	quorate/serve.c \
 	quorate/serve.h \
 	quorate/silence.c \
 	quorate/silence.h \
-	quorate/setup/cluster.c \
-	quorate/setup/cluster.h \
-	quorate/setup/conf_file.c \
-	quorate/setup/conf_file.h \
 	quorate/setup/invite.c \
-	quorate/setup/job.c \
-	quorate/setup/job.h \
-	quorate/setup/node.c \
 	quorate/setup/setup.h \
 	quorate/watch.c \
 	quorate/watch.h

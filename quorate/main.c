@@ -4,12 +4,15 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/base/text.h"
+#include "common/os/arbiter_paths.h"
 #include "common/os/options.h"
 #include "common/os/terminal.h"
+#include "quorate/data/data.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/findings.h"
@@ -32,6 +35,7 @@ static const char help[] =
     "       " PROGRAM " silence CHECK | unsilence CHECK\n"
     "       " PROGRAM " join HOST [--port=PORT] [--replace] [--yes] [--dry-run] [--wait]\n"
     "       " PROGRAM " leave [--yes] [--dry-run] [--wait]\n"
+    "       " PROGRAM " arbiter --data=DIR [--port=PORT] [-- OPTION...]\n"
     "       " PROGRAM " invite CLUSTER NODE... [--host=HOST] [--port=PORT]\n"
     "       " PROGRAM " backup FILE | restore FILE [--replace]\n"
     "       " PROGRAM " report | help\n"
@@ -54,10 +58,12 @@ static const char help[] =
     "  leave                   remove the arbiter from the running cluster\n"
     "\n"
     "On the arbiter:\n"
+    "  arbiter                 run an arbiter, as any user; OPTIONs are for corosync-qnetd\n"
     "  invite CLUSTER NODE...  print the join command and a code for each node\n"
     "  backup FILE             save its keys, certificates and settings\n"
     "  restore FILE            bring them back\n"
     "\n"
+    "      --data=DIR          use the arbiter whose files are in DIR (default: $" ARBITER_DATA_VARIABLE ")\n"
     "      --format=text|json  json: for programs, see quorate(8)\n"
     "      --timeout=SECONDS   how long to wait for a daemon's answer (default: 2)\n"
     "      --listen=ADDRESS:PORT\n"
@@ -65,7 +71,7 @@ static const char help[] =
     "      --public            serve: allow access from other hosts\n"
     "      --user=NAME         serve: the user of its HTTP process (default: " SERVE_USER ")\n"
     "      --host=HOST         invite: the name or address at which nodes reach the arbiter\n"
-    "      --port=PORT         invite, join: the arbiter's port (default: 5403)\n"
+    "      --port=PORT         arbiter, invite, join: the arbiter's port (default: 5403)\n"
     "      --replace           join: replace another arbiter; restore: replace this host's\n"
     "      --yes               join, leave: do not ask before changing corosync.conf\n"
     "      --dry-run           join, leave: only show the change\n"
@@ -207,6 +213,21 @@ static int run_invite(const struct call *call)
         &why);
 }
 
+static int run_arbiter(const struct call *call)
+{
+    struct q_failure why;
+
+    if (arbiter_data_dir() == NULL)
+        return conclude(q_fail(&why, Q_ERR_INVALID, "Name a directory for the arbiter's files with --data."),
+                        &why);
+    if (call->words[1] != NULL && call->words[1][0] != '-')
+        return conclude(q_fail(&why, Q_ERR_INVALID,
+                               "Unexpected argument \"%s\". Run " PROGRAM " help for the usage.",
+                               call->words[1]),
+                        &why);
+    return conclude(data_run_arbiter(call->setup.port, call->words + 1, &why), &why);
+}
+
 static int run_join(const struct call *call)
 {
     struct q_failure why;
@@ -224,6 +245,12 @@ static int run_leave(const struct call *call)
 /* A shell script beside this program, whose name ends with `suffix`. */
 static int run_script(const char *suffix, const char *first, const char *second, const char *third)
 {
+#ifdef Q_STATIC
+    (void)second;
+    (void)third;
+    fprintf(stderr, PROGRAM ": In the static build, %s %s.\n", first != NULL ? first : suffix + 1,
+            first != NULL ? "needs --data" : "is not available");
+#else
     char path[PATH_MAX];
     ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - strlen(suffix) - 1);
 
@@ -232,6 +259,7 @@ static int run_script(const char *suffix, const char *first, const char *second,
         execl(path, path, first, second, third, NULL);
     }
     fprintf(stderr, PROGRAM ": Cannot run " PROGRAM "%s: %s\n", suffix, strerror(errno));
+#endif
     return EXIT_NOT_DONE;
 }
 
@@ -243,7 +271,20 @@ static int run_report(const struct call *call)
 
 static int run_backup(const struct call *call)
 {
-    return run_script("-backup", call->words[0], call->words[1], call->setup.replace ? "--replace" : NULL);
+    struct q_failure why;
+
+    if (arbiter_data_dir() == NULL)
+        return run_script("-backup", "backup", call->words[1], NULL);
+    return conclude(data_backup(call->words[1], &why), &why);
+}
+
+static int run_restore(const struct call *call)
+{
+    struct q_failure why;
+
+    if (arbiter_data_dir() == NULL)
+        return run_script("-backup", "restore", call->words[1], call->setup.replace ? "--replace" : NULL);
+    return conclude(data_restore(call->words[1], call->setup.replace, &why), &why);
 }
 
 static const struct command {
@@ -253,6 +294,8 @@ static const struct command {
     int (*run)(const struct call *call); /* instead of printing once */
     int arguments_min, arguments_max;
     bool has_dry_run;
+    bool creates_data; /* the data directory may be new */
+    bool keeps_root;   /* main does not become the owner of the data directory */
 } commands[] = {
     {"status", GATHER_HOST, .put = screen_put},
     {"can-stop", .run = run_can_stop, .arguments_max = 1},
@@ -262,11 +305,13 @@ static const struct command {
     {"metrics", GATHER_HOST, .put = metrics_put},
     {"watch", .run = run_watch},
     {"serve", .run = run_serve},
+    {"arbiter", .run = run_arbiter, .arguments_max = INT_MAX - 1, .creates_data = true},
     {"invite", .run = run_invite, .arguments_min = 2, .arguments_max = 1 + FACTS_NODES_MAX},
     {"join", .run = run_join, .arguments_min = 1, .arguments_max = 1, .has_dry_run = true},
     {"leave", .run = run_leave, .has_dry_run = true},
-    {"backup", .run = run_backup, .arguments_min = 1, .arguments_max = 1},
-    {"restore", .run = run_backup, .arguments_min = 1, .arguments_max = 1},
+    {"backup", .run = run_backup, .arguments_min = 1, .arguments_max = 1, .keeps_root = true},
+    {"restore", .run = run_restore, .arguments_min = 1, .arguments_max = 1, .creates_data = true,
+     .keeps_root = true},
     {"report", .run = run_report},
     {"help", .run = run_help},
 };
@@ -312,12 +357,28 @@ static int run(const struct command *command, const struct call *call)
     return print(&out, findings_exit_status(&findings));
 }
 
+static enum q_err use_data(const struct command *command, const char *directory, struct q_failure *why)
+{
+    enum q_err err;
+
+    if (directory == NULL || directory[0] == '\0' || command->run == run_help)
+        return Q_OK;
+    if (command->run == run_join || command->run == run_leave || command->run == run_report)
+        return q_fail(why, Q_ERR_INVALID, "%s does not work with --data or " ARBITER_DATA_VARIABLE ".",
+                      command->name);
+    err = data_select(directory, command->creates_data, why);
+    return err != Q_OK || command->keeps_root ? err : data_become_owner(why);
+}
+
 int main(int argc, char **argv)
 {
     static const struct option_program program = {PROGRAM, help, .usage_status = EXIT_NOT_DONE};
+    const char *data = getenv(ARBITER_DATA_VARIABLE);
     const struct command *command;
+    struct q_failure why;
     struct call call = {.patience_ms = PATIENCE_MS, .serve = {.listen = SERVE_LISTEN, .user = SERVE_USER}};
     const struct option_row rows[] = {
+        {0, "data", .text = &data, .min = 1, .expected = "is not a directory"},
         {0, "format", .json = &call.json},
         {0, "timeout", OPTION_SECONDS(&call.patience_ms)},
         {0, "listen", .text = &call.serve.listen},
@@ -341,6 +402,8 @@ int main(int argc, char **argv)
         fprintf(stderr, PROGRAM ": Only join and leave have --dry-run.\n");
         return EXIT_NOT_DONE;
     }
+    if (use_data(command, data, &why) != Q_OK)
+        return conclude(Q_ERR_INVALID, &why);
     call.words = (const char *const *)argv + optind;
     call.argument_count = argc - optind - 1;
     call.setup.timeout_ms = call.patience_ms;

@@ -15,6 +15,7 @@
 #include <jansson.h>
 
 #include "common/base/text.h"
+#include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
 #include "quorate/gather/gather.h"
 #include "quorate/hooks.h"
@@ -24,9 +25,9 @@
 #include "quorate/logic/openmetrics.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/snapshot.h"
+#include "quorate/programs.h"
 
 #define FAILED 3 /* exit status */
-#define HTTP_PROGRAM Q_LIBEXECDIR "/quorate-http"
 #define INTERVAL_MS 500
 #define CLUSTERS_PER_MS 5     /* so that thousands of them do not keep an arbiter busy */
 #define PIPE_PATIENCE_MS 5000 /* an HTTP process that reads nothing for this long is hung */
@@ -158,10 +159,12 @@ static bool pass_on(int pipe, struct q_buf *out)
 }
 
 /* Returns the pipe to it; -1, with errno: there is none. */
-static int start_http(const struct serve_options *options, pid_t *http)
+static int start_http(const char *program, const struct serve_options *options, pid_t *http)
 {
-    const char *const argv[] = {HTTP_PROGRAM, options->listen, options->user,
-                                options->is_public ? "public" : NULL, NULL};
+    /* Only root can change to another user. Without a data directory nobody else can ask the daemons. */
+    const char *user = arbiter_data_dir() != NULL && geteuid() != 0 ? "" : options->user;
+    const char *const argv[] = {"quorate-http", options->listen, user, options->is_public ? "public" : NULL,
+                                NULL};
     char *const environment[] = {NULL};
     posix_spawn_file_actions_t actions;
     int ends[2];
@@ -173,7 +176,7 @@ static int start_http(const struct serve_options *options, pid_t *http)
     if (errno == 0)
         errno = posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
     if (errno == 0)
-        errno = posix_spawn(http, HTTP_PROGRAM, &actions, NULL, (char *const *)(uintptr_t)argv, environment);
+        errno = posix_spawn(http, program, &actions, NULL, (char *const *)(uintptr_t)argv, environment);
     posix_spawn_file_actions_destroy(&actions);
     close(ends[0]);
     return errno != 0 || fcntl(ends[1], F_SETFL, O_NONBLOCK) != 0 ? -1 : ends[1];
@@ -193,6 +196,7 @@ static int end_http(pid_t http)
 int serve_run(const struct serve_options *options, uint64_t patience_ms)
 {
     static struct collector collector;
+    const char *program = programs_find(PROGRAM_HTTP);
     struct q_buf out;
     pid_t http;
     int pipe;
@@ -200,9 +204,9 @@ int serve_run(const struct serve_options *options, uint64_t patience_ms)
     /* As our daemons do. The HTTP process inherits this. */
     signal(SIGPIPE, SIG_IGN);
     signal(SIGUSR2, SIG_IGN);
-    pipe = start_http(options, &http);
+    pipe = start_http(program, options, &http);
     if (pipe < 0) {
-        fprintf(stderr, "quorate: Cannot start " HTTP_PROGRAM ": %s\n", strerror(errno));
+        fprintf(stderr, "quorate: Cannot start %s: %s\n", program, strerror(errno));
         return FAILED;
     }
     collector.decisions = json_array();

@@ -11,11 +11,21 @@
 #include <unistd.h>
 
 #include "common/base/printable.h"
+#include "common/os/arbiter_paths.h"
 #include "quorate/logic/findings.h"
+
+static const char *silence_directory(void)
+{
+    static char path[PATH_MAX / 2];
+
+    snprintf(path, sizeof(path), "%s/silenced",
+             arbiter_data_dir() != NULL ? arbiter_data_dir() : Q_SYSCONFDIR "/quorate");
+    return path;
+}
 
 void silence_read(struct facts *facts)
 {
-    DIR *directory = opendir(SILENCE_DIRECTORY);
+    DIR *directory = opendir(silence_directory());
     const struct dirent *entry;
 
     if (directory == NULL)
@@ -51,9 +61,10 @@ bool silence_add(const char *name)
 
     if (name == NULL || !findings_can_silence(name))
         return refuse_name(name);
-    snprintf(path, sizeof(path), "%s/%s", SILENCE_DIRECTORY, name);
-    (void)mkdir(Q_SYSCONFDIR "/quorate", 0755);
-    fd = mkdir(SILENCE_DIRECTORY, 0755) == 0 || errno == EEXIST
+    snprintf(path, sizeof(path), "%s/%s", silence_directory(), name);
+    if (arbiter_data_dir() == NULL)
+        (void)mkdir(Q_SYSCONFDIR "/quorate", 0755);
+    fd = mkdir(silence_directory(), 0755) == 0 || errno == EEXIST
              ? open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644)
              : -1;
     if (fd < 0) {
@@ -72,7 +83,7 @@ bool silence_remove(const char *name)
 
     if (name == NULL || strchr(name, '/') != NULL)
         return refuse_name(name);
-    snprintf(path, sizeof(path), "%s/%s", SILENCE_DIRECTORY, name);
+    snprintf(path, sizeof(path), "%s/%s", silence_directory(), name);
     if (unlink(path) != 0) {
         if (errno != ENOENT) {
             fprintf(stderr, "quorate: Cannot remove %s: %s.\n", path, strerror(errno));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The checks that the administrator has silenced: one file for each in SILENCE_DIRECTORY, named after the
- * check. What a file contains does not matter, so it can say why.
+ * The checks that the administrator has silenced: one file for each in /etc/quorate/silenced (with --data, in
+ * DIR/silenced), named after the check. What a file contains does not matter, so it can say why.
  */
 #ifndef QUORATE_QUORATE_SILENCE_H
 #define QUORATE_QUORATE_SILENCE_H
@@ -9,8 +9,6 @@
 #include <stdbool.h>
 
 #include "quorate/logic/facts.h"
-
-#define SILENCE_DIRECTORY Q_SYSCONFDIR "/quorate/silenced"
 
 /* Fills in facts->silenced. */
 void silence_read(struct facts *facts);

@@ -33,11 +33,12 @@ struct revocation_subject invitation_subject(const struct invitation *one)
 /* Under another name until it has its owner. The parent above is root's. */
 enum q_err invitations_make_parent(struct q_failure *why)
 {
-    static const char early[] = INVITATIONS_PARENT ".new";
-    const struct passwd *user = getpwnam(INVITATIONS_USER);
+    const struct passwd *user = arbiter_data_dir() == NULL ? getpwnam(INVITATIONS_USER) : NULL;
+    char early[CERTS_PATH_SIZE];
 
     if (access(INVITATIONS_PARENT, F_OK) == 0)
         return Q_OK;
+    snprintf(early, sizeof(early), "%s.new", INVITATIONS_PARENT);
     if ((mkdir(early, 0750) != 0 && errno != EEXIST) ||
         (geteuid() == 0 && user != NULL && chown(early, user->pw_uid, user->pw_gid) != 0) ||
         rename(early, INVITATIONS_PARENT) != 0)

@@ -16,8 +16,8 @@
 #include "certs/logic/revocations.h"
 #include "certs/store/ca.h"
 
-#define INVITATIONS_PARENT Q_STATEDIR "/corosync-qnetd"
-#define INVITATIONS_DIR INVITATIONS_PARENT "/invitations"
+#define INVITATIONS_PARENT arbiter_path(ARBITER_PATH_DURABLE)
+#define INVITATIONS_DIR arbiter_path(ARBITER_PATH_INVITATIONS)
 /* The arbiter's. */
 #define INVITATIONS_USER "coroqnetd"
 

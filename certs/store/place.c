@@ -40,8 +40,11 @@ void certs_place_source(enum tls_role role, const struct tls_source_nss *nss,
                         const struct tls_source_pem *pem, struct tls_credentials_source *source)
 {
     bool is_node = role == TLS_ROLE_CLIENT;
-    const char *own = is_node ? CERTS_NODE_PEM "/" CERTS_PEM_NODE : CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER;
-    const char *ca = is_node ? CERTS_NODE_PEM "/" CERTS_PEM_CA : CERTS_ARBITER_PEM "/" CERTS_PEM_CA;
+    static char arbiter_own[CERTS_PATH_SIZE], arbiter_ca[CERTS_PATH_SIZE];
+    const char *own = is_node ? CERTS_NODE_PEM "/" CERTS_PEM_NODE
+                              : certs_path(CERTS_ARBITER_PEM, CERTS_PEM_SERVER, arbiter_own);
+    const char *ca =
+        is_node ? CERTS_NODE_PEM "/" CERTS_PEM_CA : certs_path(CERTS_ARBITER_PEM, CERTS_PEM_CA, arbiter_ca);
     struct certs_place place;
 
     certs_place_choose(false, nss->dir, is_node ? CERTS_NODE_PEM : CERTS_ARBITER_PEM, &place);

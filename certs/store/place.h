@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <stdbool.h>
 
+#include "common/os/arbiter_paths.h"
 #include "common/tls/credentials.h"
 
 enum certs_form {
@@ -22,9 +23,8 @@ struct certs_place {
     const char *dir;
 };
 
-#define CERTS_ARBITER_PARENT Q_CONFDIR "/qnetd"
-#define CERTS_ARBITER_NSS CERTS_ARBITER_PARENT "/nssdb"
-#define CERTS_ARBITER_PEM CERTS_ARBITER_PARENT "/pem"
+#define CERTS_ARBITER_NSS arbiter_path(ARBITER_PATH_NSS)
+#define CERTS_ARBITER_PEM arbiter_path(ARBITER_PATH_PEM)
 #define CERTS_NODE_PARENT Q_CONFDIR "/qdevice/net"
 #define CERTS_NODE_NSS CERTS_NODE_PARENT "/nssdb"
 #define CERTS_NODE_PEM CERTS_NODE_PARENT "/pem"

@@ -23,7 +23,6 @@
 #include "common/tls/expiry.h"
 
 #define DAEMON_USER "coroqnetd"
-#define CONTROL_SOCKET Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"
 #define CONTROL_PATIENCE_MS 5000
 
 /* --- What the daemon can read ------------------------------------------------------------------------ */
@@ -165,7 +164,8 @@ static void check_refused(struct check *check)
     size_t budget = CONTROL_JSON_BUDGET;
     json_t *status;
 
-    control_ask(CONTROL_SOCKET, request, sizeof(request) - 1, CONTROL_PATIENCE_MS, &answer);
+    control_ask(arbiter_path(ARBITER_PATH_SOCKET), request, sizeof(request) - 1, CONTROL_PATIENCE_MS,
+                &answer);
     status = answer.outcome == CONTROL_OK ? control_json(&answer, &budget) : NULL;
     control_answer_fini(&answer);
     if (json_is_string(json_object_get(status, "refused")))
@@ -215,13 +215,15 @@ static void check_open(struct check *check, const struct certs_place *place, con
 
     check_find(check, CHECK_GOOD, "files", "certificates in %s can be read.", place->dir);
     check_permissions(check, place->dir, secrets);
-    check_daemon_reads(check, place);
+    if (arbiter_data_dir() == NULL)
+        check_daemon_reads(check, place);
     check_server(check, identity);
     check_issued(check, ca);
     roll_check(check, ca, place);
     check_revoked(check, place);
     check_clock_kept(check);
-    check_unit(check, "corosync-qnetd");
+    if (arbiter_data_dir() == NULL)
+        check_unit(check, "corosync-qnetd");
     check_refused(check);
     if (identity->cert != NULL)
         check_listening(check, identity, port);

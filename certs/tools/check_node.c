@@ -219,8 +219,8 @@ void check_node(struct check *check, const struct certs_place *place, const stru
 {
     static const char *const secrets[] = {
         "key4.db", "key3.db", CERTS_PEM_NODE, CERTS_PEM_PENDING_KEY, "qdevice-net-node.p12", NULL};
-    static const struct check_other arbiter = {CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, "an arbiter",
-                                               "corosync-qnetd-certutil"};
+    const struct check_other arbiter = {CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, "an arbiter",
+                                        "corosync-qnetd-certutil"};
     struct certs_identity identity;
     struct q_failure why;
     struct target target;

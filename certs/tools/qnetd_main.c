@@ -86,9 +86,9 @@ static void usage(const char *program)
            "  -h, --help              print this text\n"
            "  --version               print the version\n"
            "\n"
-           "The database is " CERTS_ARBITER_NSS ", the PEM files are in\n"
-           "" CERTS_ARBITER_PEM ". See corosync-qnetd-certutil(8).\n",
-           program);
+           "The database is %s, the PEM files are in\n"
+           "%s. See corosync-qnetd-certutil(8).\n",
+           program, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM);
 }
 
 /* --- -i -------------------------------------------------------------------------------------------- */
@@ -123,7 +123,7 @@ static void add_host_name(struct qnetd_certutil *call)
  * for an obscure reason. */
 static bool daemon_has_user(void)
 {
-    return geteuid() != 0 || getpwnam(INVITATIONS_USER) != NULL;
+    return geteuid() != 0 || arbiter_data_dir() != NULL || getpwnam(INVITATIONS_USER) != NULL;
 }
 
 /* Codes from before belong to a former CA. */
@@ -144,8 +144,9 @@ static enum q_err withdraw_codes(struct q_failure *why)
 
 static int initialize(struct qnetd_certutil *call)
 {
-    const struct certs_place place = {.form = call->common.pem ? CERTS_PEM : CERTS_NSS,
-                                      .dir = call->common.pem ? CERTS_ARBITER_PEM : CERTS_ARBITER_NSS};
+    const bool pem = call->common.pem || arbiter_data_dir() != NULL;
+    const struct certs_place place = {.form = pem ? CERTS_PEM : CERTS_NSS,
+                                      .dir = pem ? CERTS_ARBITER_PEM : CERTS_ARBITER_NSS};
     const struct certs_ca_params params = {.alternatives = call->alternatives,
                                            .lifetime_s = call->lifetime_s};
     struct q_failure why;
@@ -165,8 +166,7 @@ static int initialize(struct qnetd_certutil *call)
         err = withdraw_codes(&why);
     if (err != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
-    printf("QNetd CA certificate is exported as %s/%s\n", place.dir,
-           call->common.pem ? CERTS_PEM_CA : CERTS_EXPORTED_CA);
+    printf("QNetd CA certificate is exported as %s/%s\n", place.dir, pem ? CERTS_PEM_CA : CERTS_EXPORTED_CA);
     return TOOL_OK;
 }
 

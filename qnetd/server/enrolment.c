@@ -59,9 +59,9 @@ static int spawn(const struct settings *settings, int channel)
     char buffer[CERTS_PATH_SIZE];
     const struct certs_place place = identity_place(settings, buffer);
     /* tells it that stderr is the journal; otherwise each line would appear twice */
-    char journal[64];
+    char journal[64], data[sizeof(ARBITER_DATA_VARIABLE) + CERTS_PATH_SIZE];
     const char *stream = getenv("JOURNAL_STREAM"), *argv[8];
-    char *const environment[] = {stream == NULL ? NULL : journal, NULL};
+    char *const environment[] = {data, stream == NULL ? NULL : journal, NULL};
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
     unsigned count = 0;
@@ -69,7 +69,7 @@ static int spawn(const struct settings *settings, int channel)
     pid_t pid;
     int error;
 
-    argv[count++] = settings->enrol_program;
+    argv[count++] = "corosync-qnetd-enrol";
     if (settings->daemon.foreground)
         argv[count++] = "-f";
     if (settings->daemon.debug_count > 0)
@@ -78,6 +78,8 @@ static int spawn(const struct settings *settings, int channel)
     argv[count++] = place.dir;
     argv[count] = NULL;
     snprintf(journal, sizeof(journal), "JOURNAL_STREAM=%s", stream == NULL ? "" : stream);
+    snprintf(data, sizeof(data), ARBITER_DATA_VARIABLE "=%s",
+             arbiter_data_dir() != NULL ? arbiter_data_dir() : "");
     sigemptyset(&none);
     posix_spawn_file_actions_init(&actions);
     posix_spawnattr_init(&attributes);

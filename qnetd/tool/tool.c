@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "common/base/printable.h"
+#include "common/os/arbiter_paths.h"
 #include "common/os/terminal.h"
 #include "qnetd/tool/what_if.h"
 
@@ -85,7 +86,7 @@ int main(int argc, char **argv)
 {
     struct control_tool options = {.program = {TOOL_PROGRAM, help, USAGE, .usage_status = TOOL_EXIT_USAGE},
                                    .cannot_connect = "Can't connect to qnetd socket (is QNetd running?)",
-                                   .socket_path = Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"};
+                                   .socket_path = arbiter_path(ARBITER_PATH_SOCKET)};
     const struct option_row rows[] = {
         {TOOL_LIST, "list", .select = &options.operation},
         {TOOL_DECISIONS, "decisions", .select = &options.operation},

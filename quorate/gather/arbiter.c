@@ -20,7 +20,7 @@
 #include "quorate/gather/gather.h"
 #include "quorate/logic/served.h"
 
-#define ARBITER_SOCKET Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock"
+#define ARBITER_SOCKET arbiter_path(ARBITER_PATH_SOCKET)
 #define PAGE_SIZE 250                    /* clusters per answer */
 #define PAGES_MAX 400                    /* so that no arbiter can go on for ever */
 #define NODES_MAX 250000                 /* of all clusters, for the same reason */
@@ -350,10 +350,12 @@ void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
     json_t *status = ask("status json\n", facts->patience_ms, arbiter), *warning;
+    char path[CERTS_PATH_SIZE];
     size_t index;
 
-    arbiter->is_set_up = access(CERTS_ARBITER_NSS "/cert9.db", F_OK) == 0 ||
-                         access(CERTS_ARBITER_PEM "/" CERTS_PEM_SERVER, F_OK) == 0;
+    arbiter->has_data_dir = arbiter_data_dir() != NULL;
+    arbiter->is_set_up = access(certs_path(CERTS_ARBITER_NSS, "cert9.db", path), F_OK) == 0 ||
+                         access(certs_path(CERTS_ARBITER_PEM, CERTS_PEM_SERVER, path), F_OK) == 0;
     if (status != NULL) {
         arbiter->is_ours = true;
         arbiter->decisions = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));

@@ -136,6 +136,9 @@ void gather_files(struct facts *facts)
     const char *key_file = facts->file.value[CONF_KEYFILE];
     struct stat st;
 
+    silence_read(facts);
+    if (!gather_wants_node())
+        return;
     gather_configuration(&facts->file);
     facts->key_is_public =
         stat(key_file[0] != '\0' ? key_file : Q_CONFDIR "/authkey", &st) == 0 && (st.st_mode & S_IROTH) != 0;
@@ -143,7 +146,6 @@ void gather_files(struct facts *facts)
     gather_process(facts);
     facts->device_has_process = device_has_process();
     gather_neighbours(facts);
-    silence_read(facts);
 }
 
 static void gather_node_certificate(struct facts *facts)
@@ -208,6 +210,7 @@ static void gather_arbiter_certificate(struct facts *facts)
 
 void gather_certificate(struct facts *facts)
 {
-    gather_node_certificate(facts);
+    if (gather_wants_node())
+        gather_node_certificate(facts);
     gather_arbiter_certificate(facts);
 }

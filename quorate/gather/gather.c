@@ -38,6 +38,10 @@ static void gather_device(struct facts *facts)
     static const char request[] = "status verbose \n";
     struct control_answer answer;
 
+    if (!gather_wants_node()) {
+        facts->device.state = SOURCE_ABSENT;
+        return;
+    }
     control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, 2 * facts->patience_ms, &answer);
     q_buf_append_u8(&answer.body, '\0');
     if (answer.outcome == CONTROL_OK && !answer.body.failed) {
@@ -169,7 +173,10 @@ static void answer_for_ever(int channel)
     uint8_t byte;
 
     while (read(channel, &byte, 1) == 1) {
-        gather_core(asker.facts);
+        if (gather_wants_node())
+            gather_core(asker.facts);
+        else
+            asker.facts->core.state = SOURCE_ABSENT;
         if (write(channel, &byte, 1) != 1)
             break;
     }

@@ -9,6 +9,7 @@
 
 #include <jansson.h>
 
+#include "common/os/arbiter_paths.h"
 #include "quorate/logic/facts.h"
 
 enum gather_depth {
@@ -32,6 +33,12 @@ void gather_stop(void);
  * are new since the previous call.
  */
 void gather_follow_events(void);
+
+/* With a data directory, quorate is about that arbiter only, even if this host is also a node. */
+static inline bool gather_wants_node(void)
+{
+    return arbiter_data_dir() == NULL;
+}
 
 /* One source each; they fill in their own facts, the state last. */
 void gather_core(struct facts *facts);

@@ -3,11 +3,13 @@
  * quorate-http ADDRESS:PORT USER [public]: the HTTP process of `quorate serve`, which starts it, and the
  * only one that reads from the network. It gets finished snapshots through a pipe, its standard input, and
  * ends with it. It can reach nothing else: no file, no network but the connections it accepts, no socket of
- * a daemon; and it has no privileges.
+ * a daemon; and it has no privileges. An empty USER means that it was started without root, and stays the
+ * user that it is.
  */
 
 #include <errno.h>
 #include <grp.h>
+#include <linux/capability.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -18,6 +20,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "quorate/http/server.h"
@@ -106,6 +109,26 @@ static int give_up_everything(const char *user)
     return 0;
 }
 
+/*
+ * The same without root, in a user namespace. There may be no /tmp, but a process's own fdinfo directory has
+ * nothing of use either. Many hosts, and Docker, forbid user namespaces. The page is served there too, with a
+ * warning.
+ */
+static int give_up_without_root(void)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct none[_LINUX_CAPABILITY_U32S_3] = {{0}};
+
+    if (unshare(CLONE_NEWUSER | CLONE_NEWNET) != 0 || chdir("/proc/self/fdinfo") != 0 || chroot(".") != 0)
+        fprintf(stderr,
+                "quorate: Warning: The HTTP process cannot be isolated on this host (%s), so it has the same "
+                "access to files as the arbiter.\n",
+                strerror(errno));
+    if (syscall(SYS_capset, &header, none) != 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
+        return fail("Cannot drop the privileges of the HTTP process", strerror(errno));
+    return 0;
+}
+
 /* ---- at work ---- */
 
 /* Reads what the pipe holds. False: the collector has ended, or there is no memory for what it says. */
@@ -143,7 +166,8 @@ int main(int argc, char **argv)
     }
     options = (struct options){.listen = argv[1], .user = argv[2], .is_public = argc > 3};
     listener = open_listener(&options);
-    if (listener < 0 || give_up_everything(options.user) != 0)
+    if (listener < 0 || (options.user[0] == '\0' && geteuid() != 0 ? give_up_without_root()
+                                                                   : give_up_everything(options.user)) != 0)
         return FAILED;
     server = http_server_new(listener, options.is_public);
     if (server == NULL) {

@@ -20,13 +20,17 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
         SAY(f->what, "The arbiter on this host, corosync-qnetd, does not answer: it is hung, or this machine "
                      "is overloaded.");
         SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->patience_ms);
-        SAY(f->remedy,
-            "Look at the load of this machine with top. If it is low, run systemctl restart corosync-qnetd.");
+        SAY(f->remedy, "Look at the load of this machine with top. If it is low, %s.",
+            arbiter->has_data_dir ? "restart quorate arbiter" : "run systemctl restart corosync-qnetd");
     } else {
         SAY(f->what, "corosync-qnetd is not running on this host, so its clusters have no third vote. "
                      "Services keep running in those whose nodes all see each other.");
-        SAY(f->remedy, "Run systemctl enable --now corosync-qnetd. If it does not stay up, journalctl -u "
-                       "corosync-qnetd -n 30 shows why.");
+        if (arbiter->has_data_dir)
+            SAY(f->remedy,
+                "Start quorate arbiter with this directory. If it does not stay up, its output shows why.");
+        else
+            SAY(f->remedy, "Run systemctl enable --now corosync-qnetd. If it does not stay up, journalctl -u "
+                           "corosync-qnetd -n 30 shows why.");
     }
     return true;
 }

@@ -216,7 +216,8 @@ struct cluster_facts {
 /* The arbiter on this host, if there is one. */
 struct arbiter_facts {
     enum source state;
-    bool is_set_up; /* there are an arbiter's certificates */
+    bool is_set_up;    /* there are an arbiter's certificates */
+    bool has_data_dir; /* it is run by `quorate arbiter`, not by its systemd unit */
     char warnings[FACTS_WHY_SIZE];
     char etcd_problem[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
     char group_warning[FACTS_WHY_SIZE]; /* and what is wrong with the others */

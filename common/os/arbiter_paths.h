@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Where the arbiter's files are. Normally they are spread over /etc, /var/lib and /run, like upstream's. If
+ * the environment variable QUORATE_DATA names a directory, they are all below it; `quorate --data` sets that
+ * variable. The daemon and its tools all ask here, so they cannot disagree.
+ *
+ * The variable is read at the first call. The results are absolute paths, and live as long as the process.
+ */
+#ifndef QUORATE_COMMON_OS_ARBITER_PATHS_H
+#define QUORATE_COMMON_OS_ARBITER_PATHS_H
+
+#define ARBITER_DATA_VARIABLE "QUORATE_DATA"
+
+enum arbiter_path {
+    ARBITER_PATH_CERTIFICATES, /* the parent of the next two */
+    ARBITER_PATH_NSS,
+    ARBITER_PATH_PEM,
+    ARBITER_PATH_DURABLE, /* what survives a reboot, besides certificates */
+    ARBITER_PATH_INVITATIONS,
+    ARBITER_PATH_RUN, /* what counts only until the next reboot */
+    ARBITER_PATH_LOCK,
+    ARBITER_PATH_SOCKET,
+    ARBITER_PATH_COUNT
+};
+
+const char *arbiter_path(enum arbiter_path which);
+
+/* NULL: the arbiter uses the system's directories. */
+const char *arbiter_data_dir(void);
+
+#endif

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The records of ordinary grants are in the directory's run/, which, unlike /run, survives a reboot. That is
+ * safe, because the arbiter never relies on their absence: it discards the records of another boot, and then
+ * waits for the leases that may exist (qnetd/state/state_dir.h).
+ */
+#include "quorate/data/data.h"
+
+#include <errno.h>
+#include <grp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "certs/store/ca.h"
+#include "common/os/arbiter_paths.h"
+#include "common/os/options.h"
+#include "quorate/programs.h"
+
+#define NO_GROUP 65534
+
+enum q_err data_select(const char *directory, bool may_be_new, struct q_failure *why)
+{
+    const char *certificates, *durable;
+
+    if (may_be_new && mkdir(directory, 0700) != 0 && errno != EEXIST)
+        return q_fail(why, Q_ERR_IO, "Cannot create %s: %s.", directory, strerror(errno));
+    if (setenv(ARBITER_DATA_VARIABLE, directory, 1) != 0)
+        return certs_fail_memory(why);
+    certificates = arbiter_path(ARBITER_PATH_CERTIFICATES);
+    durable = arbiter_path(ARBITER_PATH_DURABLE);
+    if (may_be_new || access(certificates, F_OK) == 0 || access(durable, F_OK) == 0)
+        return Q_OK;
+    if (errno == EACCES)
+        return q_fail(why, Q_ERR_ACCESS, "Cannot read %s. Run this command as its owner, or with sudo.",
+                      directory);
+    return q_fail(why, Q_ERR_NOT_FOUND,
+                  "There is no arbiter in %s. To create one, run quorate arbiter --data %s.", directory,
+                  directory);
+}
+
+enum q_err data_become_owner(struct q_failure *why)
+{
+    struct stat st;
+
+    if (geteuid() != 0)
+        return Q_OK;
+    if (stat(arbiter_data_dir(), &st) == 0 &&
+        (st.st_uid == 0 || (setgroups(0, NULL) == 0 && setgid(st.st_gid != 0 ? st.st_gid : NO_GROUP) == 0 &&
+                            setuid(st.st_uid) == 0)))
+        return Q_OK;
+    return q_fail(why, Q_ERR_ACCESS, "Cannot become the owner of %s: %s.", arbiter_data_dir(),
+                  strerror(errno));
+}
+
+static enum q_err make_subdirectory(enum arbiter_path which, struct q_failure *why)
+{
+    if (mkdir(arbiter_path(which), 0700) == 0 || errno == EEXIST)
+        return Q_OK;
+    if (errno == EACCES)
+        return q_fail(why, Q_ERR_ACCESS,
+                      "Cannot write to %s. Give the directory to user %u, or run this command as its owner.",
+                      arbiter_data_dir(), (unsigned)geteuid());
+    return q_fail(why, Q_ERR_IO, "Cannot create %s: %s.", arbiter_path(which), strerror(errno));
+}
+
+enum q_err data_make_subdirectories(struct q_failure *why)
+{
+    enum q_err err = make_subdirectory(ARBITER_PATH_DURABLE, why);
+
+    if (err == Q_OK)
+        err = make_subdirectory(ARBITER_PATH_CERTIFICATES, why);
+    return err == Q_OK ? make_subdirectory(ARBITER_PATH_RUN, why) : err;
+}
+
+/*
+ * A new CA in place of a lost one would lock out every node. The durable directory is created after the CA,
+ * so it shows that there has been one.
+ */
+static enum q_err ensure_ca(struct q_failure *why)
+{
+    const struct certs_place place = {CERTS_PEM, CERTS_ARBITER_PEM};
+    enum q_err err;
+
+    errno = 0;
+    if (certs_place_exists(&place))
+        return Q_OK;
+    if (errno != ENOENT)
+        return q_fail(why, Q_ERR_ACCESS, "Cannot read %s: %s. The directory must belong to user %u.",
+                      place.dir, strerror(errno), (unsigned)geteuid());
+    if (access(arbiter_path(ARBITER_PATH_DURABLE), F_OK) == 0)
+        return q_fail(why, Q_ERR_NOT_FOUND,
+                      "The certificates in %s are missing. Restore a backup with quorate restore. To start "
+                      "over, use an empty directory; every node must then join again.",
+                      place.dir);
+    err = make_subdirectory(ARBITER_PATH_CERTIFICATES, why);
+    if (err == Q_OK)
+        err = certs_ca_create(&place, &(struct certs_ca_params){0}, why);
+    if (err == Q_OK)
+        fprintf(stderr, "Created a new CA in %s.\n", place.dir);
+    return err;
+}
+
+static void print_how_to_invite(uint32_t port)
+{
+    fprintf(stderr,
+            "To add a cluster, run this on this host (in Docker, after \"docker exec CONTAINER\"):\n"
+            "    %s --data %s invite CLUSTER NODE... --host=THIS_HOST%s\n",
+            program_invocation_name, arbiter_data_dir(),
+            port != 0 ? options_keep(" --port=%u", (unsigned)port) : "");
+}
+
+static enum q_err execute(const char *enrol, uint32_t port, const char *const *options, struct q_failure *why)
+{
+    const char *daemon = programs_find(PROGRAM_ARBITER), **argv;
+    size_t count = 0, option_count = 0;
+
+    while (options[option_count] != NULL)
+        option_count++;
+    argv = calloc(option_count + 6, sizeof(*argv));
+    if (argv == NULL)
+        return certs_fail_memory(why);
+    argv[count++] = "corosync-qnetd";
+    argv[count++] = "-f";
+    argv[count++] = "-S";
+    argv[count++] = options_keep("enrol_program=%s", enrol);
+    if (port != 0)
+        argv[count++] = options_keep("-p%u", (unsigned)port);
+    memcpy(argv + count, options, option_count * sizeof(*argv));
+    execv(daemon, (char *const *)(uintptr_t)argv);
+    (void)q_fail(why, Q_ERR_IO, "Cannot run %s: %s.", daemon, strerror(errno));
+    free(argv);
+    return Q_ERR_IO;
+}
+
+enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_failure *why)
+{
+    const char *enrol = programs_find(PROGRAM_ENROL);
+    enum q_err err;
+
+    /* Upstream's corosync-qnetd has no such helper, and would ignore the data directory. */
+    if (access(enrol, X_OK) != 0)
+        return q_fail(why, Q_ERR_NOT_FOUND, "Cannot run %s: %s. " PROGRAMS_ARBITER_HINT, enrol,
+                      strerror(errno));
+    umask(077);
+    err = ensure_ca(why);
+    if (err == Q_OK)
+        err = data_make_subdirectories(why);
+    if (err != Q_OK)
+        return err;
+    print_how_to_invite(port);
+    return execute(enrol, port, options, why);
+}

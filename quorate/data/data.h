@@ -1,0 +1,40 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * An arbiter with all its files in one directory: `quorate arbiter`, and backup and restore for it.
+ * common/os/arbiter_paths.h has the layout. All functions block; with anything but Q_OK, `why` says what is
+ * wrong.
+ */
+#ifndef QUORATE_QUORATE_DATA_DATA_H
+#define QUORATE_QUORATE_DATA_DATA_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/base/err.h"
+
+/*
+ * Makes this the data directory of the process and its children. Call it before any other use of the
+ * arbiter's paths. Without `may_be_new`, the directory must already hold an arbiter.
+ */
+enum q_err data_select(const char *directory, bool may_be_new, struct q_failure *why);
+
+/*
+ * Root becomes the directory's owner for good. So the arbiter can read whatever is written there, and the
+ * owner cannot redirect root with a link. Does nothing for other users.
+ */
+enum q_err data_become_owner(struct q_failure *why);
+
+/* Creates the missing subdirectories. */
+enum q_err data_make_subdirectories(struct q_failure *why);
+
+/*
+ * Creates the CA if the directory is new, and replaces this process with the arbiter. Returns only on
+ * failure. `port` 0: the default. `options` are for corosync-qnetd, and end with NULL.
+ */
+enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_failure *why);
+
+/* The file "-" is standard output or input. Both open the file first, and then become the owner. */
+enum q_err data_backup(const char *file, struct q_failure *why);
+enum q_err data_restore(const char *file, bool replace, struct q_failure *why);
+
+#endif
