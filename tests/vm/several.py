@@ -29,7 +29,8 @@ def wait_group(hosts):
 def play(machines):
     for name in HOSTS:
         machines[name] = Machine("several", name, tree(), config=None)
-        shutil.copy(next(PACKAGES.glob("quorate-arbiter_*.deb")), machines[name].tree / "root")
+        for package in ("arbiter", "monitor"):
+            shutil.copy(next(PACKAGES.glob(f"quorate-{package}_*.deb")), machines[name].tree / "root")
     hosts = list(machines.values())
     reboot(hosts)
     allow_ssh(hosts)
