@@ -31,6 +31,7 @@ RING_SEEDS ?= 10000
 DEVICE ?= ours
 ARBITER ?= ours
 CORE ?= ours
+ARCHS ?= amd64 arm64 armv7
 PREFIX ?= /usr
 CONFIGURE_FLAGS ?= --prefix=$(PREFIX) --sysconfdir=/etc --localstatedir=/var --runstatedir=/run --enable-werror
 CC_MAIN ?= gcc
@@ -41,7 +42,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .PHONY: all packages image packages-arm64 packages-cross help deps packages-debian packages-test packages-test-all quick check check-all check-packages check-arbiter-only check-image check-arm64 check-armhf soak-sim soak-pairs soak-model soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
-    soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
+    static check-static soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
 
 all: build/Makefile
 	+@$(SUB) -C build all
@@ -51,10 +52,14 @@ packages: packages-debian
 	@CC='$(CC_MAIN)' debian/build build/packages
 	@ls build/packages/*.deb
 
-# The arbiter as a container image, docs/container.md.
-image: packages
-	@.ci/packages image
-	@container/build build/packages/quorate-arbiter_*.deb
+# The arbiter, its tools and quorate as one static executable, and that as a container image (docs/howto/nas.md).
+static:
+	@.ci/packages static $(ARCHS:%=static-%)
+	+@$(SUB) configure
+	@for architecture in $(ARCHS); do JOBS=$(JOBS) static/build $$architecture || exit; done
+
+image: static
+	@for architecture in $(ARCHS); do static/image $$architecture || exit; done
 
 # For a Raspberry Pi and the like, made on any machine: in a tree of Debian that has the libraries of that architecture.
 packages-arm64:
@@ -62,16 +67,17 @@ packages-arm64:
 	@ls build/packages-arm64/*
 
 packages-cross:
-	@.ci/packages debian image arm64
+	@.ci/packages debian arm64
 	@debian/build build/packages-arm64 arm64
-	@container/build build/packages-arm64/quorate-arbiter_*.deb
 
 help:
 	@echo 'sudo make deps            install the Debian packages that the build needs'
 	@echo 'make                      build the programs into build/'
 	@echo 'make packages             build Debian packages into build/packages/'
-	@echo 'make image                build the arbiter'\''s container image, for docker load (docs/container.md)'
-	@echo 'sudo make packages-arm64  both for arm64, on any machine'
+	@echo 'sudo make packages-arm64  the same for arm64, on any machine'
+	@echo 'make static               build the arbiter as one static file into build/static/'
+	@echo '                          (ARCHS="amd64 arm64 armv7" chooses)'
+	@echo 'make image                these, and container images for docker load (docs/howto/nas.md)'
 	@echo 'make install              install them, DESTDIR=... is respected'
 	@echo 'sudo make demo            a real cluster loses its links, on a timeline (DEVICE=upstream,'
 	@echo '                          ARBITER=upstream, CORE=upstream show Debian'\''s in the same play)'
@@ -79,6 +85,7 @@ help:
 	@echo 'make quick                after an edit: lint, unit tests, traces, fuzz corpora'
 	@echo 'sudo make check           these, the simulator, and clusters of real daemons: a few minutes'
 	@echo 'sudo make check-all       every test, under sanitizers too (SUITES="unit sim" chooses)'
+	@echo 'sudo make check-static    the static files, ARM under emulation (ARCHS=...)'
 	@echo 'make soak-sim             100,000 seeds of the whole stack (SEEDS=...)'
 	@echo 'make soak-pairs           as many of two nodes that lose their arbiter for minutes'
 	@echo 'make soak-model           spin searches the model of the extended lease and the election'
@@ -206,8 +213,16 @@ soak-systemd: packages-test
 	@.ci/packages machine
 	@tests/vm/run.py --only fresh --only beside
 
+check-static: static packages-test
+	@.ci/packages $(if $(filter-out $(shell dpkg --print-architecture),$(ARCHS)),emulator)
+	+@$(SUB) build/Makefile
+	+@$(SUB) -C build all
+	@$(SCRIPT_ENV) tests/integration/run.py --soak --timeline $(ARCHS:%=--only static_%) | awk '{ print } \
+	    /^ok / && !/# SKIP/ { passed++ } END { print passed + 0 " passed, " $(words $(ARCHS)) - passed " failed"; exit passed != $(words $(ARCHS)) }'
+
 # These change what is installed here: for a tree that .ci/debian makes.
-check-packages: image
+check-packages check-image: ARCHS = $(shell dpkg --print-architecture)
+check-packages: packages image
 	@.ci/packages debian-test
 	@tests/packages/run.sh install image
 
@@ -219,7 +234,7 @@ check-arbiter-only:
 	@./configure -q --enable-werror --disable-core --disable-device --without-etcd
 	+@$(SUB) check
 
-check-image: image
+check-image: packages image
 	@tests/packages/run.sh image
 
 check-arm64: packages-cross

@@ -18,7 +18,8 @@ AM_LDFLAGS = $(Q_LDFLAGS)
 
 # The compiler writes down which headers an object was made from. (Automake's own way starts three processes for each object at configure.)
 AM_CPPFLAGS += -MMD -MP
--include $(shell find . -name '*.d' -type f)
+# `make static` has builds of its own below static/.
+-include $(shell find . -path './static/*' -type d -prune -o -name '*.d' -type f -print)
 clean-local:
 	find . -name '*.d' -type f -delete
 
@@ -71,6 +72,9 @@ include certs/tools/local.mk
 include certs/enrol/local.mk
 if BUILD_QUORATE
 include quorate/local.mk
+endif
+if STATIC
+include static/local.mk
 endif
 include init/local.mk
 include docs/local.mk

@@ -30,6 +30,10 @@ AC_ARG_ENABLE([device],
     [AS_HELP_STRING([--disable-device], [do not build corosync-qdevice and its tools. Together with --disable-core
         this leaves only the arbiter, which needs none of Corosync's libraries])],
     [], [enable_device=yes])
+AC_ARG_ENABLE([static-arbiter],
+    [AS_HELP_STRING([--enable-static-arbiter], [build the arbiter, its tools and quorate as one static executable, without
+        NSS; `make static` uses this])],
+    [], [enable_static_arbiter=no])
 AC_ARG_ENABLE([werror], [AS_HELP_STRING([--enable-werror], [treat compiler warnings as errors])],
     [], [enable_werror=no])
 AC_ARG_ENABLE([sanitizers],
@@ -50,6 +54,11 @@ AC_ARG_WITH([systemdsystemunitdir],
 AC_ARG_WITH([sysusersdir],
     [AS_HELP_STRING([--with-sysusersdir=DIR], [where sysusers.d files go, or "no"])],
     [], [with_sysusersdir=auto])
+
+AS_IF([test "$enable_static_arbiter" = yes],
+    [enable_core=no enable_device=no with_etcd=no with_systemd=no
+     AC_DEFINE([Q_STATIC], [1], [Define to 1 for the static executable.])])
+AM_CONDITIONAL([STATIC], [test "$enable_static_arbiter" = yes])
 
 # Flags of our own must not override what the builder passes, only the default.
 : ${CFLAGS="-O2 -g"}
@@ -73,16 +82,17 @@ AS_IF([test "$q_time_size" -lt 8], [AC_MSG_ERROR([time_t has 32 bits here: a 32-
 # -- libraries ------------------------------------------------------------------------------------
 PKG_CHECK_MODULES([LIBQB], [libqb >= 2.0])
 PKG_CHECK_MODULES([OPENSSL], [openssl >= 3.0])
-PKG_CHECK_MODULES([NSS], [nss >= 3.60])
+AS_IF([test "$enable_static_arbiter" = no], [PKG_CHECK_MODULES([NSS], [nss >= 3.60])])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
-# The command quorate is built with either of a node's daemons.
-enable_quorate=no
+# The command quorate is built with either of a node's daemons, and into the static executable.
+enable_quorate=$enable_static_arbiter
 AS_IF([test "$enable_core" != no || test "$enable_device" != no],
     [enable_quorate=yes
      q_hint="Install the missing headers, or build only the arbiter with --disable-core --disable-device."
      PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common], [],
-        [AC_MSG_ERROR([$COROSYNC_PKG_ERRORS. $q_hint])])
-     PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71], [], [AC_MSG_ERROR([$MICROHTTPD_PKG_ERRORS. $q_hint])])])
+        [AC_MSG_ERROR([$COROSYNC_PKG_ERRORS. $q_hint])])])
+AS_IF([test "$enable_quorate" = yes],
+    [PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71], [], [AC_MSG_ERROR([$MICROHTTPD_PKG_ERRORS. $q_hint])])])
 AS_IF([test "$with_etcd" != no],
     [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [],
         [AC_MSG_ERROR([$CURL_PKG_ERRORS. Install libcurl's headers, or configure with --without-etcd.])])])
@@ -146,7 +156,11 @@ AS_IF([test "$enable_werror" = yes], [Q_CFLAGS="$Q_CFLAGS -Werror"])
 # Hardening. All code here ends up in programs, so everything is compiled for PIE.
 m4_foreach_w([q_flag], [-fPIE -fstack-protector-strong -fstack-clash-protection -fcf-protection=full -fno-plt],
     [Q_TRY_CFLAG(q_flag, [Q_CFLAGS])])
-m4_foreach_w([q_flag], [-pie -Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack -Wl,--as-needed],
+AS_IF([test "$enable_static_arbiter" = yes],
+    [Q_TRY_LDFLAG([-static-pie], [Q_LDFLAGS])
+     : ${Q_LDFLAGS:=-static}], dnl glibc has no static PIE for 32-bit ARM
+    [Q_TRY_LDFLAG([-pie], [Q_LDFLAGS])])
+m4_foreach_w([q_flag], [-Wl,-z,relro -Wl,-z,now -Wl,-z,noexecstack -Wl,--as-needed],
     [Q_TRY_LDFLAG(m4_defn([q_flag]), [Q_LDFLAGS])])
 
 AS_IF([test "$enable_sanitizers" = yes], [

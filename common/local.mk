@@ -104,7 +104,6 @@ libshell_a_SOURCES = \
 	common/tls/credentials.c \
 	common/tls/credentials.h \
 	common/tls/credentials_internal.h \
-	common/tls/credentials_nss.c \
 	common/tls/credentials_pem.c \
 	common/tls/expiry.c \
 	common/tls/expiry.h \
@@ -113,10 +112,16 @@ libshell_a_SOURCES = \
 	common/tls/material.c \
 	common/tls/message_stream.c \
 	common/tls/message_stream.h \
-	common/tls/nss_objects.c \
-	common/tls/nss_objects.h \
 	common/tls/peer_names.c \
 	common/tls/peer_names.h \
 	common/tls/verify.c \
 	common/tls/vetting.c \
 	common/tls/vetting.h
+if STATIC
+libshell_a_SOURCES += common/tls/no_nss.c
+else
+libshell_a_SOURCES += \
+	common/tls/credentials_nss.c \
+	common/tls/nss_objects.c \
+	common/tls/nss_objects.h
+endif

@@ -2,50 +2,8 @@
 #include "certs/store/form.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <grp.h>
-#include <sys/ioctl.h>
-#include <unistd.h>
 
 #include <openssl/err.h>
-
-#include "common/tls/nss_objects.h"
-
-/*
- * A process can type commands into its controlling terminal, and root's shell would run them. A session
- * leader keeps the terminal: it has no such shell, and would get SIGHUP.
- */
-static void leave_terminal(void)
-{
-    int terminal = getsid(0) == getpid() ? -1 : open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-
-    if (terminal < 0)
-        return;
-    (void)ioctl(terminal, TIOCNOTTY);
-    close(terminal);
-}
-
-/*
- * NSS trusts the files of its database, so root must not open a database that another user can change. In
- * that case the whole process becomes that user, permanently.
- */
-static enum q_err become_database_user(const char *dir, enum certs_access access, struct q_failure *why)
-{
-    struct nss_user user;
-
-    if (!nss_find_user(dir, &user))
-        return Q_OK;
-    if (user.is_nobody && access != CERTS_READ) /* the private keys would belong to "nobody" afterwards */
-        return q_fail(why, Q_ERR_ACCESS,
-                      "Group %u can change the certificate database %s. Remove the group's write permission "
-                      "there and on the parent directory (chmod -R g-w), then retry.",
-                      (unsigned)user.gid, dir);
-    leave_terminal();
-    if (setgroups(0, NULL) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0)
-        return certs_fail_errno(why, "Cannot become the owner of", dir);
-    certs_dropped_root = true;
-    return Q_OK;
-}
 
 enum q_err store_exists(const struct certs_place *place, const struct store_owner *owner,
                         struct q_failure *why)
@@ -66,8 +24,8 @@ enum q_err store_open(struct certs_store *store, const struct certs_place *place
 
     *store = (struct certs_store){.owner = owner, .directory = CERTS_DIRECTORY_CLOSED};
     store->form = place->form == CERTS_PEM ? &store_form_pem : &store_form_nss;
-    if (err == Q_OK && place->form == CERTS_NSS)
-        err = become_database_user(place->dir, access, why);
+    if (err == Q_OK && store->form->prepare != NULL)
+        err = store->form->prepare(place->dir, access, why);
     if (err == Q_OK)
         err = certs_directory_open(directory, place->dir, access, owner->reader_group, why);
     if (err != Q_OK || place->form == CERTS_PEM || !certs_directory_has(directory, "cert8.db") ||

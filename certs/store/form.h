@@ -29,6 +29,8 @@ struct store_material {
 };
 
 struct store_form {
+    /* Runs before the directory is opened, and may refuse it. May be NULL. */
+    enum q_err (*prepare)(const char *dir, enum certs_access access, struct q_failure *why);
     /* Loads whatever is present; an empty store is not an error. */
     enum q_err (*load)(const struct certs_directory *directory, const struct store_owner *owner,
                        struct store_material *out, struct q_failure *why);

@@ -4,10 +4,52 @@
  * files are published one by one: first the keys, which are then more than are used, then the certificates,
  * by which the database counts as being there. Keys that nothing refers to any more go last, by themselves.
  */
+#include <fcntl.h>
+#include <grp.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
 #include "certs/logic/name.h"
 #include "certs/store/form.h"
 #include "certs/store/nss_db.h"
 #include "certs/x509/encode.h"
+#include "common/tls/nss_objects.h"
+
+/*
+ * A process can type commands into its controlling terminal, and root's shell would run them. A session
+ * leader keeps the terminal: it has no such shell, and would get SIGHUP.
+ */
+static void leave_terminal(void)
+{
+    int terminal = getsid(0) == getpid() ? -1 : open("/dev/tty", O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+    if (terminal < 0)
+        return;
+    (void)ioctl(terminal, TIOCNOTTY);
+    close(terminal);
+}
+
+/*
+ * NSS trusts the files of its database, so root must not open a database that another user can change. In
+ * that case the whole process becomes that user, permanently.
+ */
+static enum q_err become_database_user(const char *dir, enum certs_access access, struct q_failure *why)
+{
+    struct nss_user user;
+
+    if (!nss_find_user(dir, &user))
+        return Q_OK;
+    if (user.is_nobody && access != CERTS_READ) /* the private keys would belong to "nobody" afterwards */
+        return q_fail(why, Q_ERR_ACCESS,
+                      "Group %u can change the certificate database %s. Remove the group's write permission "
+                      "there and on the parent directory (chmod -R g-w), then retry.",
+                      (unsigned)user.gid, dir);
+    leave_terminal();
+    if (setgroups(0, NULL) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0)
+        return certs_fail_errno(why, "Cannot become the owner of", dir);
+    certs_dropped_root = true;
+    return Q_OK;
+}
 
 /* ---- reading ------------------------------------------------------------------------------------------- */
 
@@ -172,4 +214,4 @@ static enum q_err add_key(struct certs_directory *directory, EVP_PKEY *key, stru
     return publish(directory, err, why);
 }
 
-const struct store_form store_form_nss = {load, save, find_key, add_key};
+const struct store_form store_form_nss = {become_database_user, load, save, find_key, add_key};

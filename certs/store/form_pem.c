@@ -118,4 +118,4 @@ static enum q_err add_key(struct certs_directory *directory, EVP_PKEY *key, stru
                                      CERTS_MODE_SHARED, why);
 }
 
-const struct store_form store_form_pem = {load, save, find_key, add_key};
+const struct store_form store_form_pem = {NULL, load, save, find_key, add_key};

@@ -10,17 +10,22 @@ libcerts_a_SOURCES += \
 	certs/store/directory.h \
 	certs/store/form.c \
 	certs/store/form.h \
-	certs/store/form_nss.c \
 	certs/store/form_pem.c \
 	certs/store/issued.c \
 	certs/store/issued.h \
 	certs/store/node_store.c \
 	certs/store/node_store.h \
-	certs/store/nss_db.c \
-	certs/store/nss_db.h \
 	certs/store/place.c \
 	certs/store/place.h \
 	certs/store/revoked.c \
 	certs/store/revoked.h \
 	certs/store/roll_over.c \
 	certs/store/roll_over.h
+if STATIC
+libcerts_a_SOURCES += certs/store/no_nss.c
+else
+libcerts_a_SOURCES += \
+	certs/store/form_nss.c \
+	certs/store/nss_db.c \
+	certs/store/nss_db.h
+endif

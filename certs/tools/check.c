@@ -55,7 +55,7 @@ int check_end(struct check *check)
     return check->problems == 0 && fflush(stdout) == 0 && !ferror(stdout) ? TOOL_OK : TOOL_FAILED;
 }
 
-void check_missing(struct check *check, const char *reason, const struct check_other *other)
+void check_no_store(struct check *check, const char *reason, const struct check_other *other)
 {
     struct certs_place place;
 
@@ -95,7 +95,7 @@ void check_permissions(struct check *check, const char *dir, const char *const *
                    "other users cannot read or change the private keys in %s.", dir);
 }
 
-void check_clock(struct check *check, int64_t ahead_ms)
+void check_clock_offset(struct check *check, int64_t ahead_ms)
 {
     static const struct {
         int64_t from_s, unit_s;

@@ -40,7 +40,7 @@ int check_end(struct check *check);
 
 /* There are no certificates to check: tells the reason, or, if this is the other kind of machine, what to run
  * instead. */
-void check_missing(struct check *check, const char *reason, const struct check_other *other);
+void check_no_store(struct check *check, const char *reason, const struct check_other *other);
 
 /* Checks for both sides. Files of the store that others can read or write; `secrets` ends with NULL. */
 void check_permissions(struct check *check, const char *dir, const char *const *secrets);
@@ -49,7 +49,7 @@ void check_dates(struct check *check, const char *what, X509 *cert);
 
 /* By how much another host's clock is ahead of ours (negative: behind); more than a minute is worth a
  * warning. */
-void check_clock(struct check *check, int64_t ahead_ms);
+void check_clock_offset(struct check *check, int64_t ahead_ms);
 
 struct check_node_params {
     const char *host;         /* NULL: of corosync.conf */
@@ -59,6 +59,6 @@ struct check_node_params {
 };
 
 void check_node(struct check *check, const struct certs_place *place, const struct check_node_params *params);
-void check_arbiter(struct check *check, const struct certs_place *place, uint16_t port);
+void check_arbiter_store(struct check *check, const struct certs_place *place, uint16_t port);
 
 #endif

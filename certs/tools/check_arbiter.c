@@ -229,7 +229,7 @@ static void check_open(struct check *check, const struct certs_place *place, con
         check_listening(check, identity, port);
 }
 
-void check_arbiter(struct check *check, const struct certs_place *place, uint16_t port)
+void check_arbiter_store(struct check *check, const struct certs_place *place, uint16_t port)
 {
     static const struct check_other node = {CERTS_NODE_NSS, CERTS_NODE_PEM, "a node",
                                             "corosync-qdevice-net-certutil"};
@@ -240,7 +240,7 @@ void check_arbiter(struct check *check, const struct certs_place *place, uint16_
     if (err == Q_OK)
         check_open(check, place, ca, port);
     else if (err == Q_ERR_NOT_FOUND)
-        check_missing(check, why.text, &node);
+        check_no_store(check, why.text, &node);
     else
         check_find(check, CHECK_PROBLEM, "files", "%s", why.text);
     certs_ca_close(ca);

@@ -192,7 +192,7 @@ static void ask_whether_accepted(struct check *check, const struct certs_identit
     else if (accepted)
         check_find(check, CHECK_GOOD, "acceptance",
                    "the arbiter says that it accepts this node's certificate.");
-    check_clock(check, answer.arbiter_ms - (answer.before_ms + answer.after_ms) / 2);
+    check_clock_offset(check, answer.arbiter_ms - (answer.before_ms + answer.after_ms) / 2);
     ask_answer_fini(&answer);
 }
 
@@ -229,7 +229,7 @@ void check_node(struct check *check, const struct certs_place *place, const stru
     find_target(check, params, &target);
     err = certs_node_load(place, &identity, &why);
     if (err == Q_ERR_NOT_FOUND)
-        check_missing(check, why.text, &arbiter);
+        check_no_store(check, why.text, &arbiter);
     else if (err != Q_OK)
         check_find(check, CHECK_PROBLEM, "files", "%s", why.text);
     if (err != Q_OK)

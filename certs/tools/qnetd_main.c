@@ -437,7 +437,7 @@ static int run_checks(const struct qnetd_certutil *call)
     struct check check;
 
     check_begin(&check, call->common.json);
-    check_arbiter(&check, &call->place, (uint16_t)call->common.port);
+    check_arbiter_store(&check, &call->place, (uint16_t)call->common.port);
     return check_end(&check);
 }
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Docker runs the arbiter's image in a network of its own, with the commands of docs/container.md, and this machine is a node.
+# Docker runs the arbiter's image in a network of its own, with the commands of docs/howto/nas.md, and this machine is a node.
 
 # The page's code of that name.
-block() { sed -n "/^\`\`\`[a-z]* $1\$/,/^\`\`\`\$/{//!p}" /usr/src/quorate/docs/container.md | grep .; }
+block() { sed -n "/^\`\`\`[a-z]* $1\$/,/^\`\`\`\$/{//!p}" /usr/src/quorate/docs/howto/nas.md | grep .; }
 there() { nsenter --net="/proc/$network/ns/net" "$@"; }
 # Waits until a script succeeds, and shows its last words.
 within() { timeout "$1" bash -c "until ($2) &>/said; do sleep 0.2; done"; local status=$?; cat /said; return $status; }
@@ -12,25 +12,23 @@ starts() {
     there ip link set lo up
     there dockerd --storage-driver=vfs --cgroup-parent=/quorate-test >/dockerd.log 2>&1 &
     within 60 'docker ps' || tail /dockerd.log
-    (cd build/packages && eval "$(block load | sed "s/amd64/$(dpkg --print-architecture)/")") | grep "Loaded image"
+    (cd build/static && eval "$(block load | sed "s/amd64/$(dpkg --print-architecture)/")") | grep "Loaded image"
 }
 # A new arbiter remembers for a while that it may not know earlier votes: with this option for 21 seconds instead of five minutes.
 runs() {
-    there bash -ec "$(block run) -S heartbeat_interval_max=8000"
-    within 20 'docker exec quorate corosync-qnetd-tool -s'
+    there bash -ec "$(block run) arbiter -- -S heartbeat_interval_max=8000"
+    within 60 'docker exec quorate corosync-qnetd-tool -s'
 }
-has_no_key() {
-    docker create --name content quorate-arbiter
-    docker export content | tar -t >/content
-    docker rm content
-    grep -q bin/corosync-qnetd /content && ! grep -E 'bin/.*ssh|/\.?ssh/|\.(db|key|pem|crt)$' /content
+has_only_the_program() {
+    tar -xOf build/static/quorate-arbiter-*.tar layer.tar.gz | tar -tz |
+        diff - <(printf '%s\n' bin/ bin/corosync-qnetd-{certutil,tool} bin/quorate data/)
 }
 joins() {
-    local code
-    code=$(eval "$(block invite)") && there bash -ec "$(block join | sed "s/^/echo $code | /; s/NAS/127.0.0.1/")"
+    eval "$(block invite)" | sed -n 's/^n1:.* code //p' | there corosync-qdevice-net-certutil --join - --host 127.0.0.1
 }
 # By another way, after a death without a clean shutdown.
 is_recreated() {
+    within 60 'grep "^unknown 0*$" '"$volume/run/state/marker"
     docker rm -f quorate
     mkdir /arbiter
     block compose >/arbiter/compose.yaml
@@ -39,35 +37,29 @@ is_recreated() {
     docker logs quorate 2>&1 | tee /said
     grep "Arbiter .* started" /said && ! grep "not known for certain" /said
 }
-ends_without_a_key() {
-    mv "$volume/certificates/nssdb/key4.db" /kept
-    docker restart quorate
-    within 20 'docker logs quorate 2>&1 | grep "key4.db cannot be read"' && [[ ! -e $volume/certificates/nssdb/key4.db ]]
+shows_the_page() {
+    within 60 "nsenter --net=/proc/$network/ns/net curl -fsS http://127.0.0.1:5480/status.json | grep mycluster"
 }
 ends_without_certificates() {
-    mv "$volume/certificates" /kept.certificates
+    rm -r "$volume/certificates"
     docker restart quorate
-    within 20 'docker logs quorate 2>&1 | grep "no certificate database"' && [[ ! -e $volume/certificates/nssdb ]]
+    within 20 'docker logs quorate 2>&1 | grep "certificates in .* are missing"' && [[ ! -e $volume/certificates/pem ]]
 }
-goes_on() {
-    rm -rf "$volume/certificates"
-    mv /kept.certificates "$volume/certificates"
-    mv /kept "$volume/certificates/nssdb/key4.db"
-    docker restart quorate
-    has_vote
+is_restored() {
+    there bash -ec "cd /root; $(block restore)" && within 60 'docker exec quorate corosync-qnetd-tool -l | grep ACK' && has_vote
 }
 needs_its_directory() {
     mkdir /closed
-    { docker run --rm -v /closed:/var/lib/corosync-qnetd quorate-arbiter || true; } 2>&1 | grep "give its directory to user 5403"
+    { docker run --rm -v /closed:/data quorate-arbiter || true; } 2>&1 | grep "Give the directory to user 5403"
 }
 
 unshare --net sleep infinity &
 network=$!
 volume=/var/lib/docker/volumes/quorate/_data
 # Debian 13 has a separate package with the command.
-ok "Docker and a node's packages are installed" install docker.io $(apt-cache pkgnames docker-cli) docker-compose iptables iproute2 psmisc ./build/packages/quorate-{core,device,monitor}_*.deb
+ok "Docker and a node's packages are installed" install docker.io $(apt-cache pkgnames docker-cli) docker-compose curl iptables iproute2 psmisc ./build/packages/quorate-{core,device,monitor}_*.deb
 ok "Docker loads the image" starts
-ok "it has no key, and no ssh" has_no_key
+ok "it has nothing but the program" has_only_the_program
 ok "it runs" runs
 configure_node mycluster "
     device {
@@ -86,13 +78,13 @@ ok "the container is healthy" within 60 'docker ps | grep "(healthy)"'
 ok "the commands of the page work" bash -ec "cd /root; $(block look); $(block backup)"
 ok "recreated, it knows the votes granted" is_recreated
 ok "the node has its vote again" has_vote
-ok "without its keys it ends, and makes no others" ends_without_a_key
-ok "without any certificates, too" ends_without_certificates
-ok "with them again, the node has its vote" goes_on
+ok "a second container shows the page" shows_the_page
+ok "without its certificates it ends, and makes no others" ends_without_certificates
+ok "restored from the backup, it gives the node its vote" is_restored
 ok "it says whose a directory must be" needs_its_directory
 
 there killall corosync-qdevice corosync
-docker rm -f quorate >/dev/null
+docker ps -aq | xargs docker rm -f >/dev/null
 kill "$(cat /var/run/docker.pid)" "$network"
 wait
 find /sys/fs/cgroup -depth -type d -path '*/quorate-test*' -exec rmdir {} \;

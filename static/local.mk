@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# The static executable (--enable-static-arbiter): the sources of six programs, each with its main function under another name.
+# static/build builds only this target; the separate programs cannot be linked in this configuration.
+
+noinst_PROGRAMS += static/quorate
+static_quorate_SOURCES = \
+	static/main.c \
+	static/no_node.c \
+	static/programs.h \
+	$(corosync_qnetd_SOURCES) \
+	$(corosync_qnetd_certutil_SOURCES) \
+	$(corosync_qnetd_enrol_SOURCES) \
+	$(corosync_qnetd_tool_SOURCES) \
+	$(quorate_anywhere) \
+	$(quorate_quorate_http_SOURCES)
+static_quorate_LDADD = libqnetd.a libqnetd_logic.a libquorate_http.a libquorate_logic.a $(CERTS_LIBS) $(MICROHTTPD_LIBS)
+
+rename_main = -include static/programs.h -Dmain
+quorate/main.o: CPPFLAGS += $(rename_main)=quorate_main
+quorate/http/main.o: CPPFLAGS += $(rename_main)=quorate_http_main
+qnetd/main.o: CPPFLAGS += $(rename_main)=qnetd_main
+qnetd/tool/tool.o: CPPFLAGS += $(rename_main)=qnetd_tool_main
+certs/tools/qnetd_main.o: CPPFLAGS += $(rename_main)=qnetd_certutil_main
+certs/enrol/main.o: CPPFLAGS += $(rename_main)=qnetd_enrol_main

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The static executable is for arbiters. This replaces the parts of quorate that talk to corosync. */
+#include "common/os/clock.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/events.h"
+#include "quorate/setup/setup.h"
+
+void gather_core(struct facts *facts)
+{
+    facts->core.state = SOURCE_ABSENT;
+}
+
+void gather_follow_events(void)
+{
+}
+
+void gather_history(struct facts *facts)
+{
+    static struct history history;
+
+    history.time_text = clock_text;
+    facts->history = &history;
+}
+
+static enum q_err refuse(struct q_failure *why)
+{
+    return q_fail(why, Q_ERR_INVALID,
+                  "The static build is only for the arbiter. On a node, install the packages.");
+}
+
+enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why)
+{
+    (void)options;
+    (void)host;
+    return refuse(why);
+}
+
+enum q_err setup_leave(const struct setup_options *options, struct q_failure *why)
+{
+    (void)options;
+    return refuse(why);
+}
