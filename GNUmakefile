@@ -42,7 +42,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .PHONY: all packages image packages-arm64 packages-cross help deps packages-debian packages-test packages-test-all quick check check-all check-packages check-arbiter-only check-image check-arm64 check-armhf soak-sim soak-pairs soak-model soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
-    static check-static soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
+    release static check-static soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
 
 all: build/Makefile
 	+@$(SUB) -C build all
@@ -55,11 +55,22 @@ packages: packages-debian
 # The arbiter, its tools and quorate as one static executable, and that as a container image (docs/howto/nas.md).
 static:
 	@.ci/packages static $(ARCHS:%=static-%)
-	+@$(SUB) configure
+	+@$(SUB) --silent configure
 	@for architecture in $(ARCHS); do JOBS=$(JOBS) static/build $$architecture || exit; done
 
 image: static
 	@for architecture in $(ARCHS); do static/image $$architecture || exit; done
+
+# All that is published, in build/release. The packages have the plain version number if HEAD has the tag vVERSION.
+release:
+	@test -z "$$(git -c safe.directory='*' --no-optional-locks status --porcelain 2>/dev/null)" || \
+	    { echo 'The tree has changes. Commit them first, or --version would name the wrong commit.' >&2; exit 1; }
+	@rm -rf build/release build/quorate-*.tar.xz
+	+@$(MAKE) --no-print-directory packages image dist
+	@mkdir build/release
+	@cp build/quorate-*.tar.xz build/packages/*.deb $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) build/release
+	@cd build/release && sha256sum -- * >SHA256SUMS
+	@ls build/release/*
 
 # For a Raspberry Pi and the like, made on any machine: in a tree of Debian that has the libraries of that architecture.
 packages-arm64:
@@ -78,6 +89,7 @@ help:
 	@echo 'make static               build the arbiter as one static file into build/static/'
 	@echo '                          (ARCHS="amd64 arm64 armv7" chooses)'
 	@echo 'make image                these, and container images for docker load (docs/howto/nas.md)'
+	@echo 'make release              tarball, packages, static files, images and SHA256SUMS in build/release/'
 	@echo 'make install              install them, DESTDIR=... is respected'
 	@echo 'sudo make demo            a real cluster loses its links, on a timeline (DEVICE=upstream,'
 	@echo '                          ARBITER=upstream, CORE=upstream show Debian'\''s in the same play)'

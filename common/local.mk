@@ -97,6 +97,8 @@ libshell_a_SOURCES = \
 	common/os/terminal.h \
 	common/os/thread.c \
 	common/os/thread.h \
+	common/os/version.c \
+	common/os/version.h \
 	common/tls/channel.c \
 	common/tls/channel.h \
 	common/tls/channel_bio.c \
@@ -125,3 +127,12 @@ libshell_a_SOURCES += \
 	common/tls/nss_objects.c \
 	common/tls/nss_objects.h
 endif
+
+# The stamp changes only when the commit does, and only version.o is compiled again.
+version_object = common/os/version.o
+$(version_object): CPPFLAGS += -DQ_COMMIT=\"$$(cat commit.stamp)\"
+$(version_object): commit.stamp
+commit.stamp: check-commit
+	@commit=$$($(top_srcdir)/.ci/commit); test "$$commit" = "$$(cat $@ 2>/dev/null)" || echo "$$commit" >$@
+.PHONY: check-commit
+CLEANFILES += commit.stamp

@@ -10,6 +10,7 @@
 #include <sys/prctl.h>
 
 #include "common/daemon/daemonize.h"
+#include "common/os/version.h"
 #include "core/daemon.h"
 #include "core/host/logging.h"
 #include "core/settings.h"
@@ -29,7 +30,7 @@ static void show_names(const char *what, const char *const *names)
 static void show_version(void)
 {
     printf("Corosync Cluster Engine, version '" COROSYNC_VERSION "'\n"); /* pcs and crmsh read this line */
-    printf("Quorate membership core, version '%s'\n\n", PACKAGE_VERSION);
+    printf("Quorate membership core, version '%s' (%s)\n\n", PACKAGE_VERSION, version_build);
     show_names("crypto", node_plugins()->crypto_models);
     show_names("compression", node_plugins()->compression_models);
 }

@@ -10,6 +10,7 @@
 #include "common/daemon/daemonize.h"
 #include "common/daemon/notify.h"
 #include "common/log/log.h"
+#include "common/os/version.h"
 
 /* ---- command line ---- */
 
@@ -95,6 +96,7 @@ int daemon_main(const struct daemon_program *program, const struct daemon_option
         break;
     case SETTINGS_SHOW_VERSION:
         program->show_version();
+        printf("Quorate build: %s\n", version_build);
         break;
     case SETTINGS_RUN:
         return run_logged(program, options, text);

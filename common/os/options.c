@@ -12,6 +12,7 @@
 
 #include "common/base/array.h"
 #include "common/base/text.h"
+#include "common/os/version.h"
 
 #define OPTIONS_MAX 64
 
@@ -229,7 +230,9 @@ void options_read(const struct option_program *program, const struct option_row 
         exit(program->usage_status);
     }
     if (help || version) {
-        fputs(help ? program->help : options_keep("%s %s\n", program->name, PACKAGE_VERSION), stdout);
+        fputs(help ? program->help
+                   : options_keep("%s %s (%s)\n", program->name, PACKAGE_VERSION, version_build),
+              stdout);
         exit(EXIT_SUCCESS);
     }
 }

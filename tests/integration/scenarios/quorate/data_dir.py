@@ -267,6 +267,7 @@ def _check_footprint(lab, arbiter):
 
 def _static(architecture, lab):
     arbiter = _StaticArbiter(lab, architecture)
+    check(re.fullmatch(r"quorate \S+ \(commit \w+, static\)\n", arbiter.quorate("--version")), "the version names the build")
     cluster = _enrol_two_nodes(lab, arbiter)
     _decide_a_split(arbiter, cluster)
     _serve_the_page(arbiter)
