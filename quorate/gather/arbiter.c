@@ -354,7 +354,8 @@ void gather_arbiter(struct facts *facts)
     size_t index;
 
     arbiter->has_data_dir = arbiter_data_dir() != NULL;
-    arbiter->is_set_up = access(certs_path(CERTS_ARBITER_NSS, "cert9.db", path), F_OK) == 0 ||
+    arbiter->is_set_up = arbiter->has_data_dir ||
+                         access(certs_path(CERTS_ARBITER_NSS, "cert9.db", path), F_OK) == 0 ||
                          access(certs_path(CERTS_ARBITER_PEM, CERTS_PEM_SERVER, path), F_OK) == 0;
     if (status != NULL) {
         arbiter->is_ours = true;

@@ -215,10 +215,10 @@ def data_dir_lost_certificates(lab):
     check_equal(arbiter.host.path("log", "backup").stat().st_mode & 0o777, 0o600, "mode of the backup")
     check("exists" in arbiter.quorate("backup", "/var/log/backup", user=0, status=3), "a backup is not overwritten")
     arbiter.stop()
-    doctor = arbiter.quorate("doctor", status=2)
-    check("Start quorate arbiter" in " ".join(doctor.split()), f"the remedy for a stopped arbiter: {doctor}")
 
     shutil.rmtree(arbiter.outside / "certificates")
+    doctor = arbiter.quorate("doctor", status=2)
+    check("Start quorate arbiter" in " ".join(doctor.split()), f"the remedy for a stopped arbiter: {doctor}")
     check("are missing" in arbiter.quorate("arbiter", status=3), "it refuses to start")
     check(not (arbiter.outside / "certificates/pem").exists(), "it has made no CA")
     arbiter.quorate("restore", "/var/log/backup", user=0)
