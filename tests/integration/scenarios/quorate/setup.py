@@ -12,6 +12,7 @@ import signal
 from lab import doctor, tooltext
 from lab.certs_by_hand import run
 from lab.cluster import program
+from lab.our_device import wait_agreed
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import scenario
@@ -507,3 +508,31 @@ def setup_backup_and_replace(lab):
 def _other_archive(host):
     run(host, "/usr/bin/tar", "-czf", "/var/log/other.tar.gz", "-C", "/", "etc/hosts")
     return "/var/log/other.tar.gz"
+
+
+@scenario(ours_only=True)
+def setup_replace_while_node_is_off(lab):
+    """The arbiter is lost without a backup while n2 is off. n1 moves to a new one at the same address, and has quorum once n2 is
+    confirmed to be off. n2 follows when it is back."""
+    lab.device_flavour = "ours"
+    arbiter, cluster, (first, second) = _without_arbiter(lab, quorum={"two_node": 1})
+    _start(cluster)
+    _join(arbiter, [first, second], 3)
+    wait_agreed(cluster)
+    arbiter.stop()
+    run(second.host, "/usr/bin/systemctl", "stop", "corosync-qdevice")
+    second.stop_corosync()
+    cluster.wait_quorate([], not_quorate=[1])
+    _fresh_certificates(lab, arbiter)
+    arbiter.start()
+    (words, code), = _invite(arbiter, [first])
+    refusal = _quorate(first.host, *words, "--replace", "--yes", stdin=code, status=3).err
+    check("does not have the arbiter's vote" in refusal, f"n1 is set up, but has no vote yet: {refusal}")
+    wait_for("n1 to wait for n2", lambda: "--confirm-off 2" in first.device_tool("-s").out, 30)
+    check_equal(arbiter.tool("-c", "alpha", "--confirm-off", "2", "--yes").status, 0, "status of --confirm-off")
+    cluster.wait_quorate([1])
+    second.start_corosync()
+    cluster.wait_quorate([1, 2], members=[1, 2])
+    (words, code), = _invite(arbiter, [second])
+    _quorate(second.host, *words, "--replace", "--yes", stdin=code)
+    _wait_votes([first, second], 3)
