@@ -42,7 +42,7 @@ SCRIPT_ENV = Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build'
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .PHONY: all packages image packages-arm64 packages-cross help deps packages-debian packages-test packages-test-all quick check check-all check-packages check-arbiter-only check-image check-arm64 check-armhf soak-sim soak-pairs soak-model soak-ring soak-path soak-several soak-etcd soak-mixes soak-accidents soak-fuzz soak-crash soak-systemd soak-packages soak-starved soak-rush bench demo \
-    release static check-static soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
+    release static check-static soak-kernels soak-without-arbiter bench-without-arbiter asan format clean distclean FORCE
 
 all: build/Makefile
 	+@$(SUB) -C build all
@@ -112,6 +112,7 @@ help:
 	@echo 'sudo make soak-crash      the certificate tools, killed at every writing system call'
 	@echo 'sudo make soak-systemd    the units, on machines with a booted systemd'
 	@echo 'sudo make soak-packages   the packages in running clusters, in place of Debian'\''s and back'
+	@echo 'sudo make soak-kernels    GFS2 and SBD on two emulated machines (ONLY=... chooses cases)'
 	@echo 'sudo make soak-starved    ten minutes with a device that fifty busy processes leave no time'
 	@echo 'sudo make soak-rush       18,000 clients that return at once, while other clusters vote'
 	@echo 'sudo make soak-without-arbiter'
@@ -231,6 +232,13 @@ check-static: static packages-test
 	+@$(SUB) -C build all
 	@$(SCRIPT_ENV) tests/integration/run.py --soak --timeline $(ARCHS:%=--only static_%) | awk '{ print } \
 	    /^ok / && !/# SKIP/ { passed++ } END { print passed + 0 " passed, " $(words $(ARCHS)) - passed " failed"; exit passed != $(words $(ARCHS)) }'
+
+soak-kernels: packages-test
+	+@$(SUB) build/Makefile
+	+@$(SUB) -C build all
+	@.ci/packages kernels
+	@test -d build/guest || .ci/packages --guest build/guest
+	@$(SCRIPT_ENV) tests/kernels/run.py $(addprefix --only ,$(ONLY))
 
 # These change what is installed here: for a tree that .ci/debian makes.
 check-packages check-image: ARCHS = $(shell dpkg --print-architecture)

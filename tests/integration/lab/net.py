@@ -66,6 +66,13 @@ class Wires:
         self.hosts[host.name] = host
         self.numbers[host.name] = number
 
+    def plug_tap(self, name, net):
+        """Lay a cable for a virtual machine, which sets its own address. Returns the name of the tap device."""
+        port = f"qr-{name}-{net}"
+        _ip(f"tuntap add {port} mode tap", f"link set {port} master {self._bridge(net, 0)} up")
+        self.plugs[net][name] = port
+        return port
+
     def _configure(self, host, net, number):
         host.run(["/usr/sbin/ip", "-batch", "-"], stdin="\n".join([
             "link set lo up",
