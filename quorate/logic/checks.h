@@ -46,6 +46,8 @@ check_function check_half_deaf, check_link_unstable, check_loss, check_latency, 
 check_function check_quorum_losses, check_vote_losses;
 /* checks_host.c */
 check_function check_fencing, check_sbd, check_sbd_fence_wait, check_pauses, check_clock_behind, check_clock;
+/* The lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */
+uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms);
 /* The lowest safe stonith-watchdog-timeout for Pacemaker with diskless SBD and a quorum device. */
 uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s);
 /* checks_node.c */

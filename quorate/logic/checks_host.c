@@ -20,9 +20,20 @@ bool check_fencing(const struct facts *facts, struct finding *f)
 
 /* ---- SBD ---- */
 
-/* In a trial on emulated machines, sbd took about 4 s to act on a loss of quorum. */
+/*
+ * These rules are the source of the tables in corosync-qnetd(8) and docs/howto/sbd.md. test_sbd.c compares
+ * the tables with them, and `make soak-kernels` tries every row against a watchdog.
+ */
+
+/* sbd goes on feeding the watchdog until Pacemaker's last healthy report is this old. */
 #define SBD_NOTICE_S 4
 #define SBD_MARGIN_S 3
+
+/* sbd does not trust a quorum device whose sync_timeout is longer than the watchdog timeout. */
+uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms)
+{
+    return sync_timeout_ms / 1000 + 1;
+}
 
 /*
  * The loser of a partition shows its old quorum for up to sync_timeout if its device hangs. Then sbd has to
@@ -49,7 +60,7 @@ static bool uses_sbd(const struct facts *facts)
 
 bool check_sbd(const struct facts *facts, struct finding *f)
 {
-    uint32_t sync_ms = sync_timeout_ms(facts), watchdog_s = sync_ms / 1000 + 1;
+    uint32_t sync_ms = sync_timeout_ms(facts), watchdog_s = sbd_watchdog_s(sync_ms);
 
     if (!uses_sbd(facts) || facts->sbd_watchdog_s >= watchdog_s)
         return false;

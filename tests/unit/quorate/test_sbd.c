@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The SBD timeouts in corosync-qnetd(8) and in the how-to are those of the rule that the doctor applies. */
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <setjmp.h>
+#include <cmocka.h>
+
+#include <stdio.h>
+
+#include "quorate/logic/checks.h"
+
+#define ROWS_MAX 10
+
+struct row {
+    unsigned token_ms, sync_timeout_ms, watchdog_s, fence_wait_s;
+    float margin_s;
+};
+
+struct table {
+    struct row rows[ROWS_MAX];
+    size_t count;
+};
+
+#define FIELDS(row) &row.token_ms, &row.sync_timeout_ms, &row.watchdog_s, &row.fence_wait_s, &row.margin_s
+
+static struct table read_table(const char *path)
+{
+    struct table table = {0};
+    FILE *file = fopen(path, "re");
+    char line[256];
+    struct row row;
+
+    assert_non_null(file);
+    while (fgets(line, sizeof(line), file) != NULL)
+        if (sscanf(line, ".It %*s Ta %u Ta %*f s Ta %u Ta %u Ta %u Ta %f s", FIELDS(row)) == 5 ||
+            sscanf(line, "| %*s | %*s | %u | %u | %u | %u | %f s", FIELDS(row)) == 5) {
+            assert_true(table.count < ROWS_MAX);
+            table.rows[table.count++] = row;
+        }
+    fclose(file);
+    assert_true(table.count > 0);
+    return table;
+}
+
+static void the_manual_page_follows_the_rule(void **state)
+{
+    struct table manual = read_table(SOURCE_DIR "/docs/man/corosync-qnetd.8");
+
+    (void)state;
+    for (const struct row *row = manual.rows; row < manual.rows + manual.count; row++) {
+        assert_int_equal(row->watchdog_s, sbd_watchdog_s(row->sync_timeout_ms));
+        assert_int_equal(row->fence_wait_s, sbd_fence_wait_s(row->sync_timeout_ms, row->watchdog_s));
+    }
+}
+
+static void the_how_to_has_the_same_table(void **state)
+{
+    struct table manual = read_table(SOURCE_DIR "/docs/man/corosync-qnetd.8");
+    struct table how_to = read_table(SOURCE_DIR "/docs/howto/sbd.md");
+
+    (void)state;
+    assert_int_equal(how_to.count, manual.count);
+    assert_memory_equal(how_to.rows, manual.rows, manual.count * sizeof(struct row));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_manual_page_follows_the_rule),
+        cmocka_unit_test(the_how_to_has_the_same_table),
+    };
+
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
