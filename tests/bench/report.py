@@ -154,8 +154,8 @@ def machine():
                 break
     versions = output_of("dpkg-query", "-W", "-f", "${Package} ${Version}, ", "corosync-qnetd", "libssl3", "libnss3")
     return (
-        f"Measured on {time.strftime('%Y-%m-%d')}: {os.cpu_count()} CPUs ({model}), Linux {platform.release()}, "
-        f"{versions.rstrip(', ')}; load average at the end {os.getloadavg()[0]:.1f}."
+        f"Measured on {time.strftime('%Y-%m-%d')}: {os.cpu_count()} CPUs ({model}), Linux {platform.release()},\n"
+        f"{versions.rstrip(', ')};\nload average at the end {os.getloadavg()[0]:.1f}."
     )
 
 

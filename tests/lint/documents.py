@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Documents: their links into the tree, and the make targets and tests that they name, exist."""
+"""Documents: their links, and the make targets, tests, messages and metrics that they name, exist. Prose is wrapped, and
+uses no retired word."""
 import fnmatch
 import glob
 import os
@@ -14,17 +15,82 @@ LINK = re.compile(r"\]\(([^)\s]+)\)")
 TARGET = re.compile(r"\bmake ((?:[a-z][a-z-]*)(?: |`|$))", re.MULTILINE)
 # Targets that automake provides.
 STANDARD = {"install", "uninstall", "install-core-tools", "dist", "distcheck", "all", "clean"}
+COLUMNS_MAX = 100
+# Words that this project once invented, and what everybody else calls these things.
+RETIRED = {
+    r"packaged": "upstream",
+    r"quorate halves": "split brain",
+    r"(?<!certificate )authorit(y|ies)": "CA",
+    r"mend(s|ed|ing)?": "fix",
+    r"strangers?": "unauthenticated client",
+    r"newcomers?": "new connection",
+    r"ghosts?": "expiring grant",
+    r"caution": "startup grace period",
+    r"pulses?": "keep-alive",
+    r"bur(y|ies|ied|ial)": "evict",
+    r"stor(y|ies)": "trace",
+    r"goodbye": "clean shutdown",
+    r"live[sd]? on (the|its) vote": "depends on the arbiter's vote",
+    r"folders?": "directory",
+}
+
+
+def without_code(text):
+    """The same lines, with code blocks blanked."""
+    return re.sub(r"^ *```.*?^ *```", lambda block: "\n" * block[0].count("\n"), text, flags=re.DOTALL | re.MULTILINE)
+
+
+def anchors(path):
+    """The anchors that GitHub makes of a page's headings."""
+    headings = re.findall(r"^#+ (.*)", without_code(tree.read(path)), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def link_targets(path, text):
+    """(path, anchor) of each link into the tree."""
+    links = [link.partition("#") for link in LINK.findall(text) if not re.match(r"[a-z]+:", link)]
+    return [(os.path.normpath(os.path.join(os.path.dirname(path), name)) if name else path, anchor) for name, _, anchor in links]
 
 
 def check_links(path, text):
     findings = []
-    for link in LINK.findall(text):
-        if re.match(r"[a-z]+:|#", link):
-            continue
-        target = os.path.normpath(os.path.join(os.path.dirname(path), link.split("#")[0]))
+    for target, anchor in link_targets(path, text):
         if not os.path.exists(os.path.join(tree.SRC, target)):
-            findings.append("%s: link to %s, which does not exist" % (path, link))
+            findings.append("%s: link to %s, which does not exist" % (path, target))
+        elif anchor and anchor not in anchors(target):
+            findings.append("%s: %s has no heading #%s" % (path, target, anchor))
     return findings
+
+
+def check_index(documents):
+    listed = {target for index in ("docs/README.md", "docs/spec/README.md") for target, _ in link_targets(index, tree.read(index))}
+    return ["%s is not in the index" % path for path in documents
+            if path.startswith("docs/") and path not in listed | {"docs/README.md"}]
+
+
+def check_width(path, text):
+    """Tables, headings, code and single long words cannot be wrapped."""
+    return ["%s:%d: %d columns" % (path, number, len(line)) for number, line in enumerate(without_code(text).splitlines(), 1)
+            if len(line) > COLUMNS_MAX and not re.match(r" *[|#]|    |!\[", line) and " " in line.lstrip(" *-")]
+
+
+def check_words(path, text):
+    """Names of options and JSON values are interfaces, and keep their words."""
+    prose = re.sub(r"`[^`\n]+`|\\?\"\w+\\?\"|vote_lease=packaged|^\.Cm .*", "", text, flags=re.MULTILINE)
+    return ["%s: write \"%s\", not \"%s\"" % (path, better, found[0]) for word, better in RETIRED.items()
+            for found in re.finditer(r"\b%s\b" % word, prose, re.IGNORECASE)]
+
+
+def check_messages(text, program_text):
+    """The first column of the troubleshooting tables quotes messages."""
+    cells = re.findall(r"^\| (`.*?`) \|", text[text.index("## By message"):], re.MULTILINE)
+    return ["no program says \"%s\"" % message for cell in cells for message in re.findall(r"`(.*?)`", cell)
+            if message not in program_text]
+
+
+def check_metrics(text, source):
+    documented, real = (set(re.findall(r"\b(?:quorate|ha_cluster_corosync)_\w+", one)) for one in (text, source))
+    return ["%s is only in the %s" % (name, "program" if name in real else "document") for name in sorted(documented ^ real)]
 
 
 def check_targets(path, text, targets):
@@ -88,6 +154,15 @@ def main():
                   [finding for path in documents for finding in check_targets(path, tree.read(path), targets)])
         tree.tell(tap, "documents name unit tests and traces that exist",
                   [finding for path in documents for finding in check_tests(path, tree.read(path))])
+        tree.tell(tap, "the index lists every document", check_index(documents))
+        tree.tell(tap, "prose wraps at %d columns" % COLUMNS_MAX,
+                  [finding for path in documents for finding in check_width(path, tree.read(path))])
+        tree.tell(tap, "documents, manual pages, messages and comments use no retired word",
+                  [finding for path in tree.files(".md", ".5", ".8", ".c", ".h") for finding in check_words(path, tree.read(path))])
+        programs = re.sub(r'"\s*"', "", "".join(tree.read(path) for path in tree.files(".c") if not path.startswith("tests/")))
+        tree.tell(tap, "the troubleshooting guide quotes real messages", check_messages(tree.read("docs/troubleshooting.md"), programs))
+        metrics = tree.read("quorate/logic/metrics.c")
+        tree.tell(tap, "the list of metrics is complete", check_metrics(tree.read("docs/reference/metrics.md"), metrics))
         names = scenario_names()
         tree.tell(tap, "documents name scenarios that exist",
                   [finding for path in documents for finding in check_scenarios(path, tree.read(path), names)])
@@ -101,6 +176,12 @@ def main():
         tree.tell_sample(tap, "a scenario of the table that does not exist",
                          check_scenarios("a.md", "| fault |\n|---|\n| `chaos_0_*` |", names))
         tree.tell_sample(tap, "a link to nowhere", check_links("docs/a.md", "see [b](nowhere.md)"))
+        tree.tell_sample(tap, "a link to a missing heading", check_links("docs/a.md", "see [b](README.md#nowhere)"))
+        tree.tell_sample(tap, "a document outside the index", check_index(["docs/a.md"]))
+        tree.tell_sample(tap, "a long line", check_width("a.md", "word " * 21))
+        tree.tell_sample(tap, "a retired word", check_words("a.md", "The packaged arbiter"))
+        tree.tell_sample(tap, "an invented message", check_messages("## By message\n| `out of coffee` | |", programs))
+        tree.tell_sample(tap, "a metric that is not documented", check_metrics("", metrics))
         tree.tell_sample(tap, "a target that does not exist", check_targets("a.md", "`make coffee`", targets))
 
 

@@ -16,7 +16,7 @@ kept() {
 }
 records_untouched() { sha256sum --check /records && ! dpkg-divert --list | grep quorate; }
 purge_debians() {
-    bash -ec "$(sed -n '/^```sh purge$/,/^```$/{//!p}' README.md | sed 's/^sudo //; s/apt purge/& -y/')" &&
+    bash -ec "$(sed -n '/^```sh purge$/,/^```$/{//!p}' docs/howto/migrate.md | sed 's/^sudo //; s/apt purge/& -y/')" &&
         ! dpkg-query -W -f '${db:Status-Status}\n' "${ours[@]}" | grep config-files
 }
 
@@ -58,7 +58,7 @@ sha256sum /var/lib/dpkg/info/corosync{,-qdevice,-qnetd}.postrm >/records
 ok "ours take the place of Debian's, without a question" install ./build/packages/*.deb
 ok "none of Debian's is left" only_ours
 ok "dpkg's records of Debian's packages are untouched" records_untouched
-ok "what is left of Debian's is purged as the README says" purge_debians
+ok "what is left of Debian's is purged as the migration guide says" purge_debians
 ok "what was made is kept" kept
 ok "ours are purged" dpkg --purge --force-depends quorate-arbiter quorate-device quorate-core
 ok "the arbiter's certificates are kept" test -s /etc/corosync/qnetd/nssdb/key4.db

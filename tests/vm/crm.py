@@ -13,7 +13,7 @@ def play(machines):
     arbiter, nodes = install(machines, "crm", "pacemaker crmsh")
     first, second = nodes
     allow_ssh(machines.values())
-    page = blocks("docs/howto/pcs.md")
+    page = blocks("docs/howto/crmsh.md")
     arbiter.play(page["sh", "crm-arbiter"])
     for node in nodes:
         node.play(page["sh", "crm-node"])
@@ -26,7 +26,7 @@ def play(machines):
     first.play("crm configure property stonith-enabled=false; crm configure primitive dummy ocf:pacemaker:Dummy")
     second.wait_says("crm_mon -1", "dummy.*Started")
 
-    first.play("crm cluster init qdevice -y --qnetd-hostname arbiter.example")
+    first.play(page["sh", "crm-init"])
     check_device(arbiter, nodes)
     first.says("crm corosync status ring", HOSTS["n1"], r"\sconnected")
     first.says("crm corosync status quorum", "Flags: +Quorate.* Qdevice")

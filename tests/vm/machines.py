@@ -57,7 +57,7 @@ NETWORK = "[Match]\nName=host0\n[Network]\nAddress=%s/24\n"
 def debian_trees():
     """{host: tree}. The nodes have Debian's corosync and Pacemaker; apt can install Debian's device and arbiter without a network."""
     common = BOOT + SSH + ours_depend()
-    node = base("node", common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc"], ["corosync", "corosync-qdevice"])
+    node = base("node", common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc", "curl"], ["corosync", "corosync-qdevice"])
     return {"arbiter.example": base("arbiter", common, ["corosync-qnetd"]), **dict.fromkeys(NODES, node)}
 
 

@@ -56,12 +56,12 @@ def check_stopped(machine, when):
 
 
 def install_ours(machine):
-    """As the README says. On n1 the administrator does not stop the services first; elsewhere they were stopped a moment ago."""
+    """As the migration guide says. On n1 the administrator does not stop the services first; elsewhere they were stopped a moment ago."""
     if machine.name != "n1":
         machine.play("systemctl stop " + " ".join(services(machine)))
     machine.says("apt-get install -y ./packages/*.deb", "is not running. Start it", "purging Debian's package")
     check_stopped(machine, "after the installation")
-    machine.play(blocks("README.md")["sh", "purge"].replace("apt purge", "apt purge -y"))
+    machine.play(blocks("docs/howto/migrate.md")["sh", "purge"].replace("apt purge", "apt purge -y"))
 
 
 def install_debians(machine):

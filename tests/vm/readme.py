@@ -1,26 +1,44 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The README's own commands, taken from its text, on three machines with a booted systemd: two nodes with Debian's corosync and
-Pacemaker, set up as by pcs, and an arbiter.
+"""The commands of the README, the tutorial and some how-to guides, taken from their text, on three machines with a booted systemd:
+two nodes with Debian's corosync and Pacemaker, and an arbiter.
 
-A code block that begins with ```sh NAME is found by that name. Afterwards all three are rebooted, the link
-between the nodes is cut, and the README's commands must say which node has the vote and why. run.py runs this in a separate network
-namespace, after --trees has made what needs the real one. Answers are lines as in guest.py.
+A code block that begins with ```sh NAME is found by that name. run.py runs this in a separate network namespace, after --trees has
+made what needs the real one. Answers are lines as in guest.py.
 """
 import re
 import shutil
 
-from machines import NODES, Machine, check, debian_trees, holds, isolate, quorate, reboot, run_play, wait_three_votes
+from machines import HOSTS, NODES, Machine, check, debian_trees, holds, quorate, reboot, run_play, wait_three_votes
 from trees import PACKAGES, blocks, call, say
 
 # Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
 PMXCFS = ("cd /etc/corosync; while sleep 0.2; do cmp -s /etc/pve/corosync.conf corosync.conf || "
           "{ cp /etc/pve/corosync.conf new && mv new corosync.conf && corosync-cfgtool -R; }; done")
+PAGES = ("README.md", "docs/tutorial.md", "docs/howto/migrate.md", "docs/howto/upgrade.md", "docs/howto/monitoring.md")
+
+
+def read_pages():
+    """The named code blocks of all pages, with this network's addresses. Blocks of the same name must be equal."""
+    found = {}
+    for page in PAGES:
+        for (language, name), text in blocks(page).items():
+            text = text.replace("192.0.2.1", HOSTS["n1"]).replace("192.0.2.2", HOSTS["n2"])
+            if name and (language, name) in found:
+                check(found[language, name] == text, f"{page} repeats the block {name} exactly", text)
+            found[language, name] = text
+    return found
 
 
 def follow(machine, commands):
-    """Run the README's commands unchanged, and say yes when apt asks."""
+    """Run a page's commands unchanged, and say yes when apt asks."""
     return machine.play(commands.replace("apt install", "apt install -y -o Dpkg::Options::=--force-confdef"))
+
+
+def wait_shows(node, command, sample):
+    """Wait until the command prints each line of the sample, however it wraps them."""
+    holds(f"{node.name} says: {sample.splitlines()[0]}",
+          lambda: all(map(" ".join(node.run(command)[1].split()).__contains__, sample.splitlines())), lambda: node.run(command)[1])
 
 
 def service_history(nodes):
@@ -89,24 +107,41 @@ def install(readme, machines):
     arbiter.play("quorate backup /tmp/arbiter.tar.gz && quorate restore /tmp/arbiter.tar.gz --replace")
     wait_three_votes(nodes, "with a restored arbiter")
     check(service_history(nodes) == before, "the resource, corosync and Pacemaker ran throughout", (before, service_history(nodes)))
+
+
+def replace_core(readme, nodes):
+    """In maintenance mode, the resource outlives corosync and Pacemaker."""
+    def resource():
+        return [history.splitlines()[-1] for history in service_history(nodes)]
+
+    before = resource()
+    follow(nodes[0], readme["sh", "pause"])
     for node in nodes:
         follow(node, readme["sh", "core"])
         wait_three_votes(nodes, f"with our core on {node.name}")
+        node.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]")
+    follow(nodes[0], readme["sh", "resume"])
+    check(resource() == before, "the resource was neither stopped nor moved", (before, resource()))
 
 
 def look(readme, machines):
-    """Which node has the vote, and why, according to the README's commands."""
+    """The tutorial's partition: the nodes say what it says they will."""
     arbiter, (first, second) = machines["arbiter.example"], [machines[name] for name in NODES]
-    isolate((first, second), True)
-    holds("the link is cut: n1 goes on, n2 does not", lambda: quorate(first) and not quorate(second),
-          lambda: first.run("corosync-quorumtool -s")[1] + second.run("corosync-quorumtool -s")[1])
-    for node, answer in ((first, "Yes: the arbiter granted it"), (second, "No: the arbiter refused it")):
-        last = follow(node, readme["sh", "look"]).splitlines()[-1]
-        check(re.match(rf"Vote:\s+{answer} \(.*: node 1 gets the vote, node 2 does not\)$", last), f"{node.name} says: {last}", last)
-    text = follow(arbiter, readme["sh", "arbiter-look"])
-    check("node 1 gets the vote, node 2 does not" in text, "the arbiter says it too", text)
-    isolate((first, second), False)
-    wait_three_votes((first, second), "when the link is back")
+    wait_shows(first, readme["sh", "status"], readme["text", "healthy"])
+    follow(second, readme["sh", "break"])
+    wait_shows(second, readme["sh", "status"], readme["text", "split"])
+    holds("n1 keeps quorum", lambda: quorate(first), lambda: first.run("corosync-quorumtool -s")[1])
+    arbiter.says(readme["sh", "decisions"], "node 1 gets the vote, node 2 does not")
+    follow(second, readme["sh", "repair"])
+    wait_three_votes((first, second), "when the network is repaired")
+    second.wait_says(readme["sh", "can-stop"], "^Yes")
+    first.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]", "service.*Started")
+    first.play("crm_resource --wait")
+
+
+def monitor(readme, node):
+    follow(node, readme["sh", "serve"])
+    holds("/health answers", lambda: node.run(readme["sh", "health"])[0] == 0, lambda: node.run(readme["sh", "health"])[1])
 
 
 def back(readme, nodes):
@@ -117,20 +152,23 @@ def back(readme, nodes):
 
 
 def play(machines):
-    readme = blocks("README.md")
+    readme = read_pages()
     check(readme["sh", "build"] == "sudo make packages\n", "the packages were built with the README's command", readme["sh", "build"])
     for name, tree in debian_trees().items():
-        machines[name] = Machine("readme", name, tree)
+        machines[name] = Machine("readme", name, tree, readme["conf", "cluster"])
     share_directory([machines[name] for name in NODES])
     reboot(machines.values())
     for name in NODES:
         holds(f"{name} is in a cluster of two, without a device", lambda: quorate(machines[name]),  # pylint: disable=cell-var-from-loop
               lambda: machines[name].run("journalctl --no-pager -n 30 -o cat")[1])  # pylint: disable=cell-var-from-loop
     install(readme, machines)
+    look(readme, machines)
+    replace_core(readme, [machines[name] for name in NODES])
     say("all three are rebooted")
     reboot(machines.values())
     wait_three_votes([machines[name] for name in NODES], "after the reboot")
     look(readme, machines)
+    monitor(readme, machines["n1"])
     back(readme, [machines[name] for name in NODES])
 
 
