@@ -8,10 +8,10 @@
  * It has no record of grants or agreements, and a restore deletes those in the directory. An old record could
  * hide a lease that was granted later. Without any, the arbiter waits for every lease that may exist.
  */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
-#include <fts.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -47,47 +47,56 @@ static bool belongs_in_backup(const char *name)
 }
 
 /* Returns false with errno. */
-typedef bool visitor(const FTSENT *entry, void *context);
+typedef bool visitor(const char *path, bool is_directory, void *context);
 
-/* Visits what is below this directory, if it exists; a subdirectory comes after its contents. */
+/*
+ * Visits what is below this directory, if it exists; a subdirectory comes after its contents. Links below it
+ * are not followed. A running arbiter may remove a file at any time, so ENOENT is not an error.
+ *
+ * This does not use fts(3), which finds nothing on 32-bit ARM with glibc 2.36 and a 64-bit time_t.
+ */
 static enum q_err walk(const char *directory, visitor *visit, void *context, const char *failure,
                        struct q_failure *why)
 {
-    FTS *tree = fts_open((char *const[]){(char *)(uintptr_t)directory, NULL},
-                         FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    struct dirent **entries;
+    int count = scandir(directory, &entries, NULL, alphasort);
     enum q_err err = Q_OK;
-    const FTSENT *entry;
 
-    if (tree == NULL)
-        return certs_fail_errno(why, failure, directory);
-    while (err == Q_OK && (entry = fts_read(tree)) != NULL) {
-        if (entry->fts_info == FTS_DNR || entry->fts_info == FTS_ERR || entry->fts_info == FTS_NS)
-            errno = entry->fts_errno;
-        else if (entry->fts_level == FTS_ROOTLEVEL || entry->fts_info == FTS_D || visit(entry, context))
+    if (count < 0)
+        return errno == ENOENT ? Q_OK : certs_fail_errno(why, failure, directory);
+    for (int i = 0; i < count && err == Q_OK; i++) {
+        const char *name = entries[i]->d_name;
+        char path[CERTS_PATH_SIZE];
+        struct stat status;
+        bool is_directory;
+
+        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
             continue;
-        /* A running arbiter may remove a file at any time. */
-        if (errno != ENOENT)
-            err = certs_fail_errno(why, failure, entry->fts_path);
+        is_directory = lstat(certs_path(directory, name, path), &status) == 0 && S_ISDIR(status.st_mode);
+        if (is_directory)
+            err = walk(path, visit, context, failure, why);
+        if (err == Q_OK && !visit(path, is_directory, context) && errno != ENOENT)
+            err = certs_fail_errno(why, failure, path);
     }
-    if (err == Q_OK && errno != 0)
-        err = certs_fail_errno(why, failure, directory);
-    fts_close(tree);
+    while (count > 0)
+        free(entries[--count]);
+    free(entries);
     return err;
 }
 
 /* ---- backup ---- */
 
-static bool add_file(const FTSENT *entry, void *files)
+static bool add_file(const char *path, bool is_directory, void *files)
 {
-    const char *name = entry->fts_path + strlen(arbiter_data_dir()) + 1;
+    const char *name = path + strlen(arbiter_data_dir()) + 1;
     struct q_buf bytes = {0};
     char *text = NULL;
     bool added = false;
     int fd;
 
-    if (entry->fts_info == FTS_DP || !belongs_in_backup(name))
+    if (is_directory || !belongs_in_backup(name))
         return true;
-    fd = open(entry->fts_path, O_RDONLY | O_CLOEXEC);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd >= 0 && file_read(fd, FILE_SIZE_MAX, &bytes) && (text = calloc(bytes.size + 1, 2)) != NULL) {
         errno = EILSEQ; /* if JSON cannot hold the name */
         added = OPENSSL_buf2hexstr_ex(text, 2 * bytes.size + 2, NULL, q_buf_bytes(&bytes), bytes.size,
@@ -183,9 +192,10 @@ static json_t *read_backup(FILE *stream)
     return files;
 }
 
-static bool note_file(const FTSENT *entry, void *found)
+static bool note_file(const char *path, bool is_directory, void *found)
 {
-    *(bool *)found |= entry->fts_info != FTS_DP;
+    (void)path;
+    *(bool *)found |= !is_directory;
     return true;
 }
 
@@ -217,10 +227,11 @@ static enum q_err save_previous(bool replace, struct q_failure *why)
     return err;
 }
 
-static bool remove_entry(const FTSENT *entry, void *context)
+static bool remove_entry(const char *path, bool is_directory, void *context)
 {
+    (void)is_directory;
     (void)context;
-    return remove(entry->fts_path) == 0;
+    return remove(path) == 0;
 }
 
 static enum q_err remove_previous(struct q_failure *why)
