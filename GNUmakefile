@@ -68,7 +68,10 @@ release:
 	@rm -rf build/release build/quorate-*.tar.xz
 	+@$(MAKE) --no-print-directory packages image dist
 	@mkdir build/release
-	@cp build/quorate-*.tar.xz build/packages/*.deb $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) build/release
+	@cp build/quorate-*.tar.xz build/packages/*.deb $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) \
+	    build/static/NOTICES build/release
+	@tar -C build/static/libraries/sources --sort=name --owner=0 --group=0 --transform 's/^packages/quorate-static-sources/' \
+	    -cf build/release/quorate-static-sources.tar packages
 	@cd build/release && sha256sum -- * >SHA256SUMS
 	@ls build/release/*
 

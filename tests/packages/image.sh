@@ -21,7 +21,7 @@ runs() {
 }
 has_only_the_program() {
     tar -xOf build/static/quorate-arbiter-*.tar layer.tar.gz | tar -tz |
-        diff - <(printf '%s\n' bin/ bin/corosync-qnetd-{certutil,tool} bin/quorate data/)
+        diff - <(printf '%s\n' NOTICES bin/ bin/corosync-qnetd-{certutil,tool} bin/quorate data/)
 }
 joins() {
     eval "$(block invite)" | sed -n 's/^n1:.* code //p' | there corosync-qdevice-net-certutil --join - --host 127.0.0.1
