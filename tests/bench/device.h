@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One simulated device: its connection and its session, from PREINIT to votes, with the messages the upstream
- * device sends and in its order (docs/spec/qnet-protocol.md sections 6.1 and 6.2). Called by the fleet
- * (events) and by the phases (reports, echoes). Messages are small and one at a time, so that a send that
- * does not fit at once is a failure.
+ * One simulated device. It sends the same messages as the upstream device, in the same order, from PREINIT to
+ * votes (docs/spec/qnet-protocol.md sections 6.1 and 6.2).
+ *
+ * The fleet passes it socket events, and the phases make it send reports and echoes. Messages are small and
+ * sent one at a time, so a short write counts as a failure.
  */
 #ifndef QUORATE_TESTS_BENCH_DEVICE_H
 #define QUORATE_TESTS_BENCH_DEVICE_H

@@ -1,10 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""How often our device mistakes a bad line for a dead arbiter, and how close it came to that. Needs root. Prints a
-Markdown table of one row.
+"""Counts how often our device mistakes a lossy line for a dead arbiter. Needs root. Prints a Markdown table.
 
-Two nodes, default times, each with its own line to our arbiter (tests/integration/lab/bad_line.py), which is slow and
-loses frames; the LAN is partitioned, so that one node depends on the arbiter's vote, and a false alarm gives it to the other.
+Two nodes with default timeouts each have a slow, lossy line to our arbiter (tests/integration/lab/bad_line.py). The LAN
+is partitioned, so one node depends on the arbiter's vote, and a false alarm moves the vote to the other.
 """
 
 import argparse

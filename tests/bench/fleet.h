@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The simulated world of the load generator: two-node clusters, their devices, one epoll set. Made once by
- * main, used by the phases. Single-threaded. A device that is refused, cut off or out of protocol is counted
- * as failed, for ever.
+ * The load generator's two-node clusters and their devices, all on one epoll set in one thread. A device that
+ * is refused, loses its connection or sees a protocol error counts as failed for the rest of the run.
  *
- * It simulates the upstream device in the default configuration except for the heartbeat interval, which is
- * long, so that echoes are sent when a phase wants them; devices that have been silent for a whole interval
- * send one unasked.
+ * The devices behave like upstream's with default settings, except that their heartbeat interval is long.
+ * This lets each phase decide when echoes are sent. A device sends an echo by itself only after a whole
+ * interval of silence.
  */
 #ifndef QUORATE_TESTS_BENCH_FLEET_H
 #define QUORATE_TESTS_BENCH_FLEET_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the certificate maker and the load generator must agree on: the names of a benchmark's clusters, and
- * how many there can be (each client has its own loopback address, made from the cluster's number in 16
- * bits).
+ * Cluster names, shared by bench-credentials and bench-load. The number of clusters is limited because each
+ * client's loopback address contains its cluster's number in 16 bits.
  */
 #ifndef QUORATE_TESTS_BENCH_NAMES_H
 #define QUORATE_TESTS_BENCH_NAMES_H

@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the arbiter needs for 10 and for 1,000 two-node clusters at the default heartbeat, as the README says it: memory and CPU of its
-processes, size of its files. Q_BUILD is the build, after `make bench-build`; a minute and a half."""
+"""Measures the arbiter's memory, CPU time and disk space with 10 and with 1,000 two-node clusters.
+
+Set Q_BUILD to the build directory, after `make bench-build`. Takes a minute and a half.
+"""
 import json
 import os
 import pathlib

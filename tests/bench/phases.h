@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is measured. Each phase drives the fleet, reads the server's usage around it, and prints one line of
- * JSON to stdout; tests/bench/run.py makes the tables. All are bounded in time; what was not reached in time
- * is reported, not an error. Phases run in the order the command line names them; all but the first need the
- * fleet connected.
+ * The phases of a benchmark. Each drives the fleet, measures the server's resource usage, and prints one line
+ * of JSON, from which tests/bench/run.py makes tables.
+ *
+ * Phases run in command-line order, and the first must connect the fleet. A phase that runs out of time
+ * reports how far it got; that is not an error.
  */
 #ifndef QUORATE_TESTS_BENCH_PHASES_H
 #define QUORATE_TESTS_BENCH_PHASES_H

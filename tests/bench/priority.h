@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Puts the server and the load generator ahead of everything else on the machine while a phase measures time
- * rather than CPU, so that other load does not count. Without the right to do so (root) it only prints a
- * message on stderr.
+ * Raises the priority of the server and the load generator while a phase measures latency, so that other load
+ * on the machine does not distort it. Without root, it only prints a warning.
  */
 #ifndef QUORATE_TESTS_BENCH_PRIORITY_H
 #define QUORATE_TESTS_BENCH_PRIORITY_H

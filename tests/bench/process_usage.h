@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What another process has used, by the operating system's accounting: CPU time of all its threads, user and
- * kernel together, and resident memory. Called by the load generator before and after each phase.
+ * Reads another process's resident memory and CPU time (user and kernel, all threads). The load generator
+ * calls this before and after each phase.
  */
 #ifndef QUORATE_TESTS_BENCH_PROCESS_USAGE_H
 #define QUORATE_TESTS_BENCH_PROCESS_USAGE_H

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Plays cases in sandboxes, with ours and the upstream program in turn: shared by the benchmarks of real daemons.
+"""Runs benchmark cases in sandboxes, alternating between our programs and upstream's.
 
-A benchmark's program runs itself as a child for each measurement (`--inside INDEX FLAVOUR SCRATCH`), which prints one line
+For each measurement, the benchmark runs itself as a child (`--inside INDEX FLAVOUR SCRATCH`), which prints one line,
 "measured NUMBER...".
 """
 

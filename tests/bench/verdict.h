@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the clusters of the fleet report, and whether the arbiter's answers are right: the winner must be the
- * tie-breaker's choice, and no node may get its ACK while the other partition has not confirmed a NACK. Used
- * by the devices (votes that came in) and by the phases (splits and merges).
+ * Sends the clusters' membership reports, and checks the arbiter's answers. The winner must be the
+ * tie-breaker's choice, and no node may get an ACK before the other partition has confirmed its NACK.
  */
 #ifndef QUORATE_TESTS_BENCH_VERDICT_H
 #define QUORATE_TESTS_BENCH_VERDICT_H

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A device's agent in a fuzz target, and beside it a model, independent of the agent, of what it may send and
- * cast (docs/design/safety.md, "Our device"; the table in agent.h). Each event goes to both; then the agent's
- * behaviour is checked against the model: its actions one by one, and what is cast, shown and due afterwards.
- * One per run of an input.
+ * Runs the device's agent next to an independent model of what it may send and how it may vote
+ * (docs/design/safety.md, "Our device", and the table in agent.h).
+ *
+ * Both get every event. Then each of the agent's actions is checked against the model, and so are its vote,
+ * its status and its next deadline. Use a new instance for each input.
  */
 #ifndef QUORATE_TESTS_FUZZ_AGENT_MODEL_H
 #define QUORATE_TESTS_FUZZ_AGENT_MODEL_H

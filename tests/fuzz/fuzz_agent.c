@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The device's agent under hostile sequences of events: the input is a program for the arbiter, the core, the
- * voter, the heuristics worker, the administrator and the clock, which may say anything in any order that the
- * contract of agent.h allows; the arbiter may send any bytes. After every step agent_model.c checks the
- * agent's behaviour. At the end everybody behaves, and the node must get its vote. Every input runs twice and
- * must give the same actions, byte for byte.
+ * Fuzzes the device's agent. The input is a sequence of events from the arbiter, the core, the voter, the
+ * heuristics worker, the administrator and the clock, in any order that agent.h allows. The arbiter may send
+ * arbitrary bytes.
+ *
+ * agent_model.c checks every step. At the end all parties behave correctly, and the node must get its vote.
+ * Every input runs twice and must produce identical actions.
  */
 #include <assert.h>
 #include <string.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The service cfg among hostile clients and nodes (service_world.h). In addition: reloads are requested as
- * often as orders arrive; the node leaves at most once; a deadline that was served is not in the past; and at
- * the end, when the ring has returned everything, reloads are done and time has passed, nobody waits for an
- * answer. Every input runs twice.
- *
- * Input: a program, one byte for each event, then its data.
+ * Fuzzes the cfg service with misbehaving clients and nodes. Besides the checks of service_world.h:
+ *   - each reload order causes exactly one reload;
+ *   - the node leaves at most once;
+ *   - after a timer event, the next deadline is not in the past;
+ *   - once all messages, reloads and timers are done, every request has been answered.
+ * Every input runs twice. It is a sequence of events, each one byte followed by its data.
  */
 #include <assert.h>
 #include <stdio.h>

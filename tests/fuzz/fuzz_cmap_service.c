@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The service cmap among hostile clients and nodes (service_world.h). In addition: every request is answered
- * at once, and so is a synchronisation's turn; a key that a client has changed is reported to the daemon,
- * under a name that is valid in the map; read-only keys and statistics keep their values, whatever clients
- * ask for; a deadline that was served is not in the past. Every input runs twice.
- *
- * Input: a program, one byte for each event, then its data.
+ * Fuzzes the cmap service with misbehaving clients and nodes. Besides the checks of service_world.h:
+ *   - requests and synchronisation steps are answered immediately;
+ *   - a key that a client changes is reported to the daemon, under a valid name;
+ *   - clients cannot change read-only keys or statistics;
+ *   - after a timer event, the next deadline is not in the past.
+ * Every input runs twice. It is a sequence of events, each one byte followed by its data.
  */
 #include <assert.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The parser of request lines at the control socket. Words lie within the line and contain neither line ends
- * nor, without quoting, blanks; words sent as the tools send them are parsed as the same words.
+ * Fuzzes the control socket's request parser. Parsed words must lie within the line, and contain no line ends
+ * or unquoted blanks. Words quoted the way our tools quote them must parse back unchanged.
  */
 #include <assert.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the tools and the arbiter read for enrolment besides certificates (fuzz_certs.c): a code as typed, the
- * list of revocations, or a corosync.conf; the first byte says which. What is accepted is canonical: written
- * again, it is the same.
+ * Fuzzes the parsers of enrolment codes, the revocation list and corosync.conf; the first byte selects one.
+ * Accepted input must be canonical: writing it out again gives the same text. For certificates, see
+ * fuzz_certs.c.
  */
 #include <assert.h>
 #include <stdlib.h>

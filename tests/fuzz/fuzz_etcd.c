@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* An answer from etcd, read as that to a keep-alive and as that to a batch of writes. */
+/* Parses the input as etcd's response to a keep-alive, and as its response to a batch of writes. */
 #include <assert.h>
 #include <string.h>
 

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The commands of heuristics, from the value of a configuration key to the arguments of execv. Arguments lie
- * within the line's storage, no more of them than its text can contain; quoted again, they are the same. A
- * refused command leaves nothing behind.
+ * Fuzzes the parser that turns a heuristics command into arguments for execv. The arguments must lie within
+ * the line's storage, and must survive being quoted and parsed again. A rejected command must leak nothing.
  */
 #include <assert.h>
 #include <stdlib.h>

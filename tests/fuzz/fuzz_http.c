@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The HTTP server of `quorate serve`, libmicrohttpd included, over a socket. The input is the size of the
- * pieces in which the rest arrives. Whatever is sent, what comes back begins with a status that the site
- * has, or that the library gives for a bad request; and afterwards the next client gets its answer.
+ * Fuzzes the HTTP server of `quorate serve`, including libmicrohttpd, over a socket. The input starts with
+ * the size of the pieces in which the rest is sent. Any response must have one of the site's status codes, or
+ * the library's for a bad request, and the next client must still be served.
  */
 #include <assert.h>
 #include <poll.h>

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter under hostile sequences of events: the input is a program for up to eight connections in three
- * clusters, whose devices say anything, in any order, well-formed or not, while time passes, records fail to
- * be written and the arbiter is killed. After every step: its own invariants; actions that make sense; no ACK
- * while a connected rival may hold one. Every input runs twice and must give the same actions, byte for byte.
+ * Fuzzes the arbiter. The input is a sequence of events for up to eight connections in three clusters:
+ * devices send well-formed or malformed messages in any order, time passes, writes of records fail, and the
+ * arbiter is killed.
+ *
+ * After every step, the arbiter's invariants must hold, its actions must be valid, and it must not send an
+ * ACK while a connected rival may hold one. Every input runs twice and must produce identical actions.
  *
  * Long because each kind of event needs a generator, and all of them share the checker's view of the devices.
  */

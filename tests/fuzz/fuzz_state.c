@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The decoder of grant records. What it accepts is canonical: encoded again, it is the same bytes. The input
- * is also tried with a corrected checksum, so that damage further in is reached; and as a cluster's name.
+ * Fuzzes the decoder of grant records. An accepted record must encode to the same bytes. The input is also
+ * tried with a corrected checksum, to reach the code behind that check, and as a cluster name.
  */
 #include <assert.h>
 #include <stdio.h>

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The ring's machine under hostile sequences of events: the input is a program in which nodes 1, 3, 4 and 5
- * send node 2 anything in any order, forged or helpful (a helpful one answers what node 2 has just sent, so
- * that inputs get past each state), while time passes and node 2 sends. After every step: the machine's own
- * invariants, and actions that can be carried out.
+ * Fuzzes the ring's state machine. Nodes 1, 3, 4 and 5 send node 2 any messages in any order, while time
+ * passes and node 2 sends its own. Some messages are forged; others are correct replies to node 2, so that
+ * inputs can reach every state. After every step the invariants must hold and the actions must be valid.
  */
 #include <assert.h>
 #include <stdlib.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The decoder of ring messages with arbitrary datagrams. What it accepts, the encoder writes, no larger than
- * before, and that decodes to the same bytes again, in either byte order. Frames and groups inside are read
- * to their ends.
+ * Fuzzes the decoder of ring messages, including the frames and groups inside them. An accepted message must
+ * survive encoding and decoding in either byte order, and must not grow.
  */
 #include <assert.h>
 #include <string.h>

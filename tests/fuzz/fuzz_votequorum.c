@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One votequorum machine among hostile peers, clients and configurations. After every step votequorum_check
- * asserts the machine's own invariants, and what is kept apart here asserts others: a synchronisation's turn
- * is answered once; every request is answered once, a registration perhaps later; what is sent can be read by
- * peers; answers and events are as long as they say; deadlines move on; no vote is told that the last poll
- * has not cast, whatever comes back from the ring. Every input runs twice and must give the same actions.
- *
- * Input: a program, one byte for each event, then its data.
+ * Fuzzes votequorum with misbehaving peers, clients and configurations. After every step, votequorum_check
+ * asserts the internal invariants, and this file checks that:
+ *   - each synchronisation step and each request is answered once (a registration may be answered later);
+ *   - peers can decode what is sent, and answers and events have the length that they state;
+ *   - deadlines advance;
+ *   - no device vote is reported unless the last poll cast it, whatever arrives from the ring.
+ * Every input runs twice and must produce identical actions. It is a sequence of events, each one byte
+ * followed by its data.
  */
 #include <assert.h>
 #include <string.h>

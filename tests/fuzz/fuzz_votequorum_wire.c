@@ -1,9 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the decoder of votequorum's messages accepts, the encoder writes, in either byte order, and that
- * decodes to the same; names are terminated.
- *
- * Input: one byte for the order, the message.
+ * Fuzzes the decoder of votequorum's messages. An accepted message must survive encoding and decoding in
+ * either byte order, and its names must be terminated. The first byte selects the byte order.
  */
 #include <assert.h>
 #include <string.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The decoder with arbitrary messages. What it accepts, the encoder writes, and that decodes to the same
- * message (compared as bytes and as text). The length in the header is corrected first, so that inputs reach
- * the TLVs.
+ * Fuzzes the decoder of the arbiter's protocol. An accepted message must survive encoding and decoding,
+ * compared as bytes and as text. The length in the header is corrected first, so that inputs reach the TLVs.
  */
 #include <assert.h>
 #include <stdlib.h>

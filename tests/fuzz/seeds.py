@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Writes seeds for the fuzz targets: `tests/fuzz/seeds.py DIR` makes DIR/<target>/seed-*.
+"""Usage: tests/fuzz/seeds.py DIR. Writes seed inputs for the fuzz targets to DIR/<target>/seed-*.
 
-tests/fuzz/run.sh starts from these. What the fuzzers make of them, minimised, is kept in tests/fuzz/corpus.
+tests/fuzz/run.sh starts from these. The minimised results of fuzzing are kept in tests/fuzz/corpus.
 """
 import os
 import re

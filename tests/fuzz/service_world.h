@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The world around one service of the core in a fuzz target: clients that connect, ask and leave, a ring that
- * returns messages in order, and time. After every step it asserts that answers and events are complete and
- * go to connected clients, that nobody gets more answers than requests, and that messages can be sent.
- * Everything that comes out goes into a hash, with which two runs of the same input are compared.
+ * The environment of one core service in a fuzz target: clients that connect, send requests and leave, a ring
+ * that delivers messages in order, and a clock.
  *
- * The target embeds it, begins with world_init, and makes all steps through world_step or functions based on
- * it.
+ * After every step it asserts that answers and events are complete and addressed to connected clients, that
+ * no client gets more answers than it sent requests, and that ring messages can be sent. All output is
+ * hashed, so that two runs of an input can be compared. A target embeds the world, calls world_init, and
+ * makes every step through world_step.
  */
 #ifndef QUORATE_TESTS_FUZZ_SERVICE_WORLD_H
 #define QUORATE_TESTS_FUZZ_SERVICE_WORLD_H

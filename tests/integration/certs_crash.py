@@ -1,12 +1,11 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The certificate tools, killed in the middle of their work: at every system call that changes what others can see, and at one of each
-kind of those that fill files nobody can see yet (at all of them with Q_CRASH=all, some minutes; arguments are names of steps).
-After each kill no file has loose permissions, an existing database is complete, and the same command, repeated, ends as if nothing
-had happened.
+"""Kills the certificate tools at their system calls. Arguments select steps by name.
 
-strace counts the calls of one undisturbed run, then kills before the Nth of each kind, which is after the one before it. --join and
---renew talk to an arbiter that runs beside them and is left alone.
+After each kill, no file may have loose permissions, an existing database must be complete, and repeating the command
+must succeed. strace counts the calls of an undisturbed run, and then kills the tool just before the Nth call of each
+kind. All calls with a visible effect are tried. Of the writes to files that are not visible yet, only one of each kind
+is tried, unless Q_CRASH=all. For --join and --renew, the arbiter keeps running.
 """
 
 import dataclasses

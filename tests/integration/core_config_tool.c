@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * For the comparison in tests/integration/core_config.py: reads a configuration as the core does, prints its
- * findings on standard error, one per line, with E or W before it, ends with the core's status, and prints
- * the resulting keys on standard output, as corosync-cmapctl does. A second file is read as at a
- * reload, and the status is the answer to the client of a reload; with --start it also checks what matters
- * only at the start.
+ * Reads a configuration as the core does, for the comparison in tests/integration/core_config.py.
+ *
+ * Errors and warnings go to standard error, one per line, prefixed with E or W. The resulting keys go to
+ * standard output, in the format of corosync-cmapctl. The exit status is the core's. A second file is read as
+ * a reload, and the exit status is then the reload's result. --start adds the checks that apply only at
+ * startup.
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,10 +1,10 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""A real two-node cluster loses its link: which node goes on, and why, on a timeline.
+"""The demo: a real two-node cluster loses its link, and a timeline shows which node keeps quorum, and why.
 
-Our core and our device run on two simulated hosts, our arbiter on a third; --core, --device and --arbiter upstream show
-Debian's in the same situations. Needs root and less than a minute; leaves nothing behind. Q_BUILD names the directory in which our
-programs were built (default: build/).
+Our core and device run on two simulated hosts, and our arbiter on a third. `--core upstream`, `--device upstream` and
+`--arbiter upstream` use Debian's programs instead. Needs root, takes less than a minute, and leaves nothing behind.
+Q_BUILD is our build directory (default: build/).
 """
 
 import argparse

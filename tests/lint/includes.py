@@ -1,14 +1,17 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Includes point one way: main -> shell -> logic -> common/wire, and components never at one another; but certs/, which
-itself uses no other component, is a library to all of them. BORROWED lists the exceptions.
+"""Checks the direction of includes: main -> shell -> logic -> common/wire.
 
-Pure files (common/wire, common/base, every logic directory) see each other and a short list
-of C's headers; the time, descriptors, and the libraries that do I/O are out of their sight.
+Components do not include each other, except for those in BORROWED and for certs/, which is a library for all and uses
+none of them.
 
-The entries of a directory, its subdirectories and its modules (X.c with X.h), do not include each other in a cycle. What the files
-of one machine share is in a header X_internal.h, X_machine.h or machine.h. Only files in or below its directory may include that
-header, and it may include what they define.
+Pure files (common/wire, common/base and every logic directory) include only each other and a short list of C headers,
+so they have no access to clocks, descriptors or I/O libraries.
+
+The subdirectories and modules (X.c with X.h) of a directory do not include each other in a cycle.
+
+The files of one state machine share a header called X_internal.h, X_machine.h or machine.h. Only files in or below its
+directory may include it, and it may include their headers.
 """
 import os
 import re

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The scenarios of process groups must find each broken promise in clients' logs (tests/integration/lab/cpg.py), and
-nothing if only excused messages are missing."""
+"""Tests the checker of process groups (tests/integration/lab/cpg.py). It must find each kind of violation in made-up
+logs, and accept logs in which only excusable messages are missing.
+"""
 import os
 import sys
 

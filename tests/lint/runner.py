@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""tests/run.py counts correctly: whatever goes wrong is a failure, and nothing is counted twice. And integration scenarios run
-again only if they failed while the machine stood still (tests/integration/lab/stalls.py)."""
+"""Tests the test runners. tests/run.py must count every problem as a failure, and count nothing twice. A scenario may
+be repeated only if the machine was paused while it failed (tests/integration/lab/stalls.py).
+"""
 import importlib.util
 import os
 import subprocess

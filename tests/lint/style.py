@@ -1,6 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""What every file must and must not have: a licence, a header's opening paragraph, its length and that of its lines, foreign paths."""
+"""Every file needs a licence line, and every header an opening comment. Files and lines must not be too long, and must
+not contain a developer's own paths.
+"""
 import os
 import re
 

@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Pure code calls nothing that could observe or change the world: `nm` on the objects of its libraries.
+"""Checks with `nm` that pure code does no I/O and reads no clock.
 
-What a library leaves undefined must be defined by another pure library or be on the list below.
+Every symbol that a pure library uses must be defined by a pure library, or be in the list below.
 """
 import os
 import subprocess

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Our packages are installed, Debian's take their place, and ours again; what is left is purged each time.
+# Installs our packages, replaces them with Debian's, and installs ours again, purging the leftovers each time.
 
 installed() { [[ $(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null) == installed ]]; }
 only_ours() {

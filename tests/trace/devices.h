@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What devices do in a trace: lines of the form `n1: verb words`, turned into events of the world. Every
- * function says whether the line was understood and, where the line promises it, came true.
+ * Turns trace lines of the form `n1: verb words` into events. Each function returns whether the line was
+ * valid and whether its expectation, if any, was met.
  */
 #ifndef QUORATE_TESTS_TRACE_DEVICES_H
 #define QUORATE_TESTS_TRACE_DEVICES_H

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The text of a trace file, cut into scenarios and lines; no meaning yet. A scenario begins with `== title`.
- * `#` begins a comment. A line is a command and what is expected of it behind `->`; expectations may go on in
- * the following lines, each of which begins with `->` again. The script owns its text; lines live as long as
- * it does.
+ * Splits a trace file into scenarios and lines, without interpreting them.
+ *
+ * A scenario begins with `== title`, and `#` begins a comment. A line is a command, followed by `->` and the
+ * expected result. Further expectations may follow on lines that begin with `->`. The script owns the text of
+ * all its lines.
  */
 #ifndef QUORATE_TESTS_TRACE_SCRIPT_H
 #define QUORATE_TESTS_TRACE_SCRIPT_H

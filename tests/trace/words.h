@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The small notations of trace files: node lists, rings, tie-breakers, durations. Each reader says whether
- * the text is in its notation; what it stores is meaningful only then.
+ * Parsers for node lists, rings, tie-breakers and durations in trace files. Each returns whether the text is
+ * valid; if it is not, the output is undefined.
  */
 #ifndef QUORATE_TESTS_TRACE_WORDS_H
 #define QUORATE_TESTS_TRACE_WORDS_H

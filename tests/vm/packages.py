@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our packages in a running cluster: two nodes and an arbiter with Debian's packages get ours, machine by machine, then a newer version of ours,
-then Debian's again. Throughout, there is quorum, and our packages start nothing that was stopped.
+"""Migrates a running cluster from Debian's packages to ours, machine by machine, upgrades ours, and goes back.
+
+The cluster must keep quorum throughout, and our packages must not start a service that was stopped.
 """
 import contextlib
 import itertools

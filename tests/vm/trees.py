@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Trees of this machine's release of Debian, or that of Q_RELEASE, to boot machines from. Each is made once and kept in build-vm/."""
+"""Makes the Debian trees from which machines boot, for this machine's release or Q_RELEASE, and caches them in
+build-vm/.
+"""
 import os
 import pathlib
 import platform

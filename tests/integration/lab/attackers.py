@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Those who must not get in by enrolment: guessers, replayers, men in the middle. They run in the sandbox itself, with their own
-addresses.
+"""Attacks on enrolment: guessing, replay, and a man in the middle. Each attacker has its own address in the sandbox.
 
     attach(lab, 240)                                an address for them
         say(arbiter, data)                              sends these bytes under TLS, without a code; returns the arbiter's answer

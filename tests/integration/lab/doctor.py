@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Asking `quorate` on the hosts of a lab."""
+"""Runs `quorate` on the hosts of a lab, and checks its findings."""
 
 import json
 import pathlib

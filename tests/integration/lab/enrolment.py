@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Enrolment by an administrator, and by others who should not get in.
+"""Enrols nodes as an administrator would, and checks that bad attempts are refused.
 
     door = Door(lab)                        an arbiter with certificates, running, and nodes without any
     code = door.invite()[0]                 corosync-qnetd-certutil --invite

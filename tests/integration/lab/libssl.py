@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What a TLS peer may do but Python's ssl module does not offer: key updates and renegotiation, through libssl itself.
+"""TLS key updates and renegotiation, which Python's ssl module lacks, by calling libssl directly.
 
     peer = Peer(probe.socket, certificate_path)    TLS 1.3, or 1.2 with `renegotiates=True`; handshake done
     peer.update_keys()                              False once the other side has had enough

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Names from a name server: a host that asks its own server instead of /etc/hosts, and the server can fail.
+"""Makes a host resolve names through a name server that the test controls, instead of /etc/hosts.
 
     names = Names(node.host, "10.2.0.254")     every name has this address from here on
     names.say("silent")                        or "unknown", or another address

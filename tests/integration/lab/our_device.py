@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Clusters with our device, and what is visible of it from outside: its status as JSON, its helper processes."""
+"""Helpers for clusters with our device: reading its JSON status, and finding its helper processes."""
 
 import json
 import pathlib

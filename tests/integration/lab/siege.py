@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""An arbiter under attack, and what must remain true all the while.
+"""Checks that an arbiter keeps serving good clients while it is under attack.
 
     siege = Siege(lab)                       starts our arbiter and warms it up
     with siege.probe("alpha") as probe: ...  a peer with the certificate of that name

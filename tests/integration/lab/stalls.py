@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""When a scenario's programs had no processor, as seen by the stall witness (stall-witness.c).
+"""Evaluates the stall witness's log (stall-witness.c), to tell when a scenario's programs got no CPU time.
 
-Scenarios demand that votes are repeated and rings formed within some seconds of real time. On a busy machine everything takes
-longer; limits in milliseconds allow for that (`late_ms`). A virtual machine may also be paused as a whole. Then votes and rings
-are lost, as they must be, and a failed scenario proves nothing about our programs (`excuse`).
+Scenarios expect votes to be repeated, and rings to form, within a few seconds of real time. A busy machine is slower,
+and `late_ms` extends time limits accordingly. A virtual machine may also be paused as a whole. Then votes and rings are
+rightly lost, so a failure says nothing about our programs (`excuse`).
 """
 
 import dataclasses

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""One line per event, with what each node believed in columns beside it."""
+"""Prints a timeline: one line per event, with a column for each node's view of quorum."""
 
 
 class Timeline:

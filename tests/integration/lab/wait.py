@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Waiting for a condition, never for a time, and the checks scenarios are made of."""
+"""Assertions for scenarios, and waiting for a condition instead of a fixed time."""
 
 import time
 

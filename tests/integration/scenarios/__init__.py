@@ -1,14 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The scenarios, by name.
+"""The registry of scenarios.
 
-A scenario is a function of a `Lab` that raises if it fails; its docstring says what it shows. It is
-registered with `@scenario`, a family of them with `register`. After it has returned the runner asks for `lab.verdict()`,
-so every scenario is a safety test too.
+A scenario is a function that takes a `Lab` and raises an exception if it fails. Its docstring says what it shows.
+Register one with `@scenario`, or a family with `register`. Afterwards the runner calls `lab.verdict()`, so every
+scenario also checks for split brain.
 
-Each can run with our arbiter, the upstream device and our core, except that those named `device_...`, `core_...` and `hostile_...` bring
-what they need themselves. Those in the modules of EITHER_DEVICE test how a cluster uses its arbiter, whatever the
-device: they also run with ours. Those of EITHER_CORE test what happens to votes while rings break and form: they also run with
-the upstream core, which most users have (run.py says when).
+By default a scenario uses our arbiter, the upstream device and our core. Those named `device_...`, `core_...` and
+`hostile_...` choose their own programs. Scenarios in the modules of EITHER_DEVICE test how a cluster uses its arbiter,
+and also run with our device. Those in EITHER_CORE test votes while rings break and form, and also run with the upstream
+core, which most users have. run.py decides when.
 """
 
 import dataclasses

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The shell around the arbiter under test: sockets, one timer, a disk with one record per cluster. It can die
- * before and after every single action and every write, with or without its host, and comes back with what is
- * on the disk. Every point at which it could die is counted, so that a test can go through all of them.
+ * Simulates the shell around the arbiter's logic: sockets, one timer, and a disk with one record per cluster.
+ *
+ * The arbiter, or its whole host, can crash before or after any action or write, and restarts with what is on
+ * the disk. The possible crash points are numbered, so that a test can try them all.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_ARBITER_HOST_H
 #define QUORATE_TESTS_SIM_CLUSTER_ARBITER_HOST_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Runs many seeds: shared among processes, counted, the first failure replayed with its timeline. Called by
- * qsim.c and tap.c.
+ * Runs many seeds in parallel processes, counts the results, and replays the first failure with its timeline.
+ * Called by qsim.c and tap.c.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_CAMPAIGN_H
 #define QUORATE_TESTS_SIM_CLUSTER_CAMPAIGN_H

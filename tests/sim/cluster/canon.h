@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The canonical decisions of docs/spec/arbitration.md section 8 (S2 two nodes partitioned, S4 two against
- * two, S8 the arbiter restarted during a split), with the arbiter killed at every point of the decision, with
- * and without its host, and devices coming back in every order. There are never two holders, and after a
- * restart the old holder is served first. Also: those of our devices that depend on the arbiter's vote do not
- * even notice quick restarts.
+ * Plays three scenarios of docs/spec/arbitration.md section 8: S2 (two nodes partitioned), S4 (two against
+ * two) and S8 (the arbiter restarts during a partition).
+ *
+ * The arbiter, or its host, is killed at every point of the decision, and the devices reconnect in every
+ * order. Two partitions must never hold the vote together, and after a restart the previous holder must get
+ * it first. Our devices must keep their vote through a quick restart.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_CANON_H
 #define QUORATE_TESTS_SIM_CLUSTER_CANON_H

@@ -1,4 +1,4 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-3-Clause
-# What make check runs of the simulator.
+# Runs the cluster simulator for make check.
 exec "$Q_BUILD/tests/sim/qsim" --tap

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What devices may ask of their node (the services of device.h), and the messages that both models send. */
+/* Implements the services of device.h, and builds the messages that both device models send. */
 #include "tests/sim/cluster/device.h"
 
 #include "tests/sim/cluster/arbiter_host.h"

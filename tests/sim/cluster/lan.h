@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The network between the real cores of one cluster: datagrams are lost, late, duplicated and out of order. A
- * node reaches those of its colour, except where a single direction is cut. Datagrams that arrive while a
- * machine is paused wait in its socket. They live until they arrive, or until the end of the run.
+ * The network between the real cores of one cluster. It loses, delays, duplicates and reorders datagrams.
+ *
+ * Nodes with the same colour are in the same partition, and a path can also be cut in one direction.
+ * Datagrams for a paused machine wait in its socket. Each is freed when it is delivered, or at the end of the
+ * run.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_LAN_H
 #define QUORATE_TESTS_SIM_CLUSTER_LAN_H

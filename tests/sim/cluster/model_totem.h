@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * How memberships form in one cluster: a lost token is noticed after the token timeout, missing members
- * are given up after the consensus timeout, merging is quick; every ring has its own id; there are
- * intermediate rings and bursts. A node that gathers or synchronises serves nothing. (A simplification of
- * docs/spec/totem-protocol.md.)
+ * A simple model of how memberships form (docs/spec/totem-protocol.md).
+ *
+ * A lost token is noticed after the token timeout, and missing members are dropped after the consensus
+ * timeout. Merges are quick. Every ring has its own ID, and short-lived rings can occur in between. A node
+ * serves no clients while it gathers or synchronises.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_MODEL_TOTEM_H
 #define QUORATE_TESTS_SIM_CLUSTER_MODEL_TOTEM_H

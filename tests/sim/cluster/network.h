@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * TCP between the devices and the arbiter: bytes arrive in order, late, in any pieces, or not at all while a
- * direction is down (then they are repeated once it is up again); a connection ends by FIN, by reset, or
- * unnoticed. TLS is a handshake of markers and a close_notify. Bytes pass through the real
- * framer and codec at both ends. Called by node.h for the device's end and by arbiter_host.h for the other.
+ * Simulates TCP between the devices (node.h) and the arbiter (arbiter_host.h).
+ *
+ * Bytes arrive in order, but late and in arbitrary pieces. While a direction is down they are held back, as
+ * if they were being retransmitted. A connection ends with FIN, with a reset, or silently. TLS is reduced to
+ * marker bytes for the handshake and for close_notify. Both ends use the real framer and codec.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_NETWORK_H
 #define QUORATE_TESTS_SIM_CLUSTER_NETWORK_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Machines and processes: what starts, dies, pauses and comes back, and the glue between a device and
- * the models around it. Called by scenarios for faults, by the network and votequorum for deliveries.
+ * Starts, kills, pauses and resumes simulated machines and processes, and connects each device to the models
+ * around it. Scenarios call this to inject faults; the network and votequorum call it to deliver events.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_NODE_H
 #define QUORATE_TESTS_SIM_CLUSTER_NODE_H

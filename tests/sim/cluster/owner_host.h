@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is added to the shell of an arbiter (arbiter_host.h) when it is one of several: the machine that holds
- * its clusters (qnetd/logic/owner.h) in place of a disk, and the queue in which answers wait for their proof.
+ * Extends arbiter_host.h for an arbiter that is one of several. The ownership logic (qnetd/logic/owner.h)
+ * replaces the disk, and answers wait in a queue until the store has confirmed that the arbiter still owns
+ * the cluster.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_OWNER_HOST_H
 #define QUORATE_TESTS_SIM_CLUSTER_OWNER_HOST_H

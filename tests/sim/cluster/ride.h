@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a fault of one of several arbiters costs the node that needs it most: of two nodes that have lost each
- * other, the one that is quorate by the arbiter's vote. The arbiter that serves them, or the store, fails in
- * one way, fifty times at different moments; measured is how long that node is without quorum.
+ * Measures how long a node is without quorum when one of several arbiters, or their store, fails.
+ *
+ * The cluster is two partitioned nodes, one of which depends on the arbiter's vote. Each kind of failure is
+ * injected fifty times, at different moments.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_RIDE_H
 #define QUORATE_TESTS_SIM_CLUSTER_RIDE_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A random run of a world, from one seed: which clusters there are, what goes wrong and when, and how it
- * ends: all faults heal, except that some nodes may stay apart or without a path to the arbiter for good.
- * Then all nodes that must be quorate have to be, within RECOVERY_BOUND, and stay so.
+ * Derives a random run from a seed: the clusters, and which faults happen when.
+ *
+ * At the end all faults are repaired, except that some nodes may stay partitioned or cut off from the
+ * arbiter. Every node that should then be quorate must become so within RECOVERY_BOUND, and stay so.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_SCENARIO_H
 #define QUORATE_TESTS_SIM_CLUSTER_SCENARIO_H

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Virtual time: future events, ordered by (time, order of scheduling). Embedded in the world. An
- * occurrence is a function, what it concerns, and three numbers; owners that have changed their mind compare
- * the numbers with their state when it fires. A timer works the other way round: one per owner, moved as
- * often as the owner likes.
+ * The event queue of virtual time, ordered by time and then by order of scheduling. Embedded in the world.
+ *
+ * An occurrence is a callback with a subject and three numbers. It cannot be cancelled, so the callback
+ * compares the numbers with the current state to see whether it still applies. A timer, in contrast, belongs
+ * to one owner, who can move it at any time.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_SCHEDULE_H
 #define QUORATE_TESTS_SIM_CLUSTER_SCHEDULE_H

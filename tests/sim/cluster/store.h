@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The store that several arbiters share, as qnetd/logic/owner.h describes it: keys with revisions, changed by
- * transactions that compare first, one after the other. On the way there and back anything may happen: a
- * request is lost, or its answer; it is carried out long after its sender has given it up, or twice; for a
- * while the store answers nobody, or one arbiter does not reach it.
+ * Simulates the store that several arbiters share (qnetd/logic/owner.h): keys with revisions, changed by
+ * compare-and-set transactions, one at a time.
+ *
+ * Requests and responses can be lost. A request can be executed twice, or long after its sender has given up.
+ * The store can be unreachable for a while, for one arbiter or for all.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_STORE_H
 #define QUORATE_TESTS_SIM_CLUSTER_STORE_H

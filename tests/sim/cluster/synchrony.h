@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What clients of process groups on real cores received, and whether that is virtual synchrony (synchrony.c
- * has the rules). A log belongs to one client; there is one group per cluster. Filled during a run, checked
- * at its end.
+ * Logs what the clients of process groups receive, and checks the logs for virtual synchrony at the end of a
+ * run. synchrony.c has the rules. Each client has one log, and each cluster has one group.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_SYNCHRONY_H
 #define QUORATE_TESTS_SIM_CLUSTER_SYNCHRONY_H

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The voter of our real agent (qdevice/logic/voting.c, the same machine as in the voter process), which runs
- * beside it and outlives it. A node has two: an orphan may still be at work when a new device has started.
- * The process around the machine adds time: it learns of rings on its own, and acts within hold_ms of what is
- * due.
+ * Simulates the voter process, which runs next to our real agent and can outlive it. It uses the real logic
+ * (qdevice/logic/voting.c), learns of rings by itself, and acts up to hold_ms late.
+ *
+ * A node has room for two voters, because an orphaned one may still be running when a new device starts.
  */
 #ifndef QUORATE_TESTS_SIM_CLUSTER_VOTER_H
 #define QUORATE_TESTS_SIM_CLUSTER_VOTER_H

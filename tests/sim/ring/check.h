@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What every node of a simulated ring has delivered, and whether that is what a ring promises (check.c has
- * the rules). A log belongs to one life of one node. Filled by world.c during a run, checked once at the end.
+ * Logs what every node of a simulated ring delivers, and checks the logs at the end of a run. check.c has the
+ * rules. world.c fills the logs, and starts a new one each time a node boots.
  */
 #ifndef QUORATE_TESTS_SIM_RING_CHECK_H
 #define QUORATE_TESTS_SIM_RING_CHECK_H

@@ -1,4 +1,4 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-3-Clause
-# What make check runs of the ring's simulator.
+# Runs the ring simulator for make check.
 exec "$Q_BUILD/tests/sim/ringsim" --tap

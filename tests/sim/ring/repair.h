@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The network breaks in one way, stays like that for a while, and is repaired: what must hold until all nodes
- * are one ring again (repair.c has the rules). Called by ringsim.c when all nodes run and are one ring.
+ * Breaks the network in one way, repairs it after a while, and checks the ring until it is whole again.
+ * repair.c has the rules. ringsim.c calls this when all nodes are running and form one ring.
  */
 #ifndef QUORATE_TESTS_SIM_RING_REPAIR_H
 #define QUORATE_TESTS_SIM_RING_REPAIR_H

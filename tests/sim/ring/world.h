@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A handful of nodes with the real ring (core/totem) in virtual time, the network between them, and a
- * stand-in for the services above: after a regular change each synchronises by one message per member, and
- * sends messages that can be told apart. Owned by ringsim.c, which decides what goes wrong; check.h is told
- * everything that comes out. One world is used for one seed at a time. Same seed, same run.
+ * A few nodes that run the real ring (core/totem) in virtual time, and the network between them.
+ *
+ * A stand-in for the services synchronises with one message per member after each regular membership change,
+ * and sends uniquely numbered messages. ringsim.c owns the world and injects the faults; all output goes to
+ * check.h. The same seed always gives the same run.
  */
 #ifndef QUORATE_TESTS_SIM_RING_WORLD_H
 #define QUORATE_TESTS_SIM_RING_WORLD_H

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `shrinksim`: a reload removes nodes from the node list while they are running. It tries every shorter list
- * of two to five nodes, with the network partitioned in every way at every step, and then once more: nodes of
- * two rings are never quorate at once. And where there is no partition, the remaining nodes are quorate as
- * soon as the others cannot be. With that rule switched off (shrink_wait) two rings are.
+ * Tests reloads that remove running nodes from the node list.
  *
- * As in reality, a node that has read the new list talks only to listed nodes, and a node that is not in the
- * list refuses it.
+ * For two to five nodes, it tries every shorter list, with the network partitioned in every way at every
+ * step, and then partitioned once more. Two rings must never be quorate at once; with the mutation
+ * shrink_wait they are. Without a partition, the remaining nodes must be quorate as soon as the removed ones
+ * cannot be. As in reality, a node that has read the new list talks only to listed nodes, and a removed node
+ * refuses the list.
  *
- * The second part tries the opposite: a node that was not expected joins one side of a partition.
+ * The second part tests the opposite case: an unexpected node joins one side of a partition.
  */
 #include <stdarg.h>
 #include <stddef.h>

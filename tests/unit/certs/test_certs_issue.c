@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Certificates: requests, which parts of them are signed, what is accepted afterwards, and files that are
- * something else. */
+/*
+ * Certificate requests: which of their fields get signed, which certificates are accepted, and invalid files.
+ */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A change of an arbiter's CA, in both forms of stores: what each step leaves, and that handshakes
- * between the stores, as loaded by the daemons, succeed as long as they should; and a new certificate for the
- * arbiter.
+ * CA rollover and renewal of the arbiter's certificate, with NSS and PEM stores. After each step, the test
+ * checks the files, and that the right handshakes succeed.
  */
 #include <stdarg.h>
 #include <stddef.h>

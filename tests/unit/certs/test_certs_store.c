@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The two stores of certificates on disk, in both forms: made, repaired, used by several processes at once,
- * replaced; modes. */
+/* NSS and PEM certificate stores: creation, repair, concurrent use, replacement and file modes. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

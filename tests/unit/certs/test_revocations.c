@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Certificates that are no longer accepted: which ones, and their file. */
+/* The revocation list: which certificates it matches, and its file format. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Log lines caused by one peer: a burst, then a trickle, and a count of those left out. */
+/* Rate limiting of log lines per peer: a burst, then a trickle, and a count of the suppressed lines. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whose a service is: root's, another user's, that of root in a container. Without root's rights only the
- * second can be tried. */
+/*
+ * Finding the owner of an IPC service: root, another user, or root in a container. Without root, only the
+ * second case is tested.
+ */
 #include <sched.h>
 #include <setjmp.h>
 #include <signal.h>

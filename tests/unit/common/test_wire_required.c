@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which TLVs a receiver requires (spec section 3), and the names of things. */
+/* Which TLVs a receiver requires (spec section 3), and the names of protocol constants. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The service cfg as clients and other nodes see it, at the offsets of docs/spec/corosync-ipc.md section 4
- * and totem-wire.md section 8.6: nodes and links, reload, the end of a node, the vote on a shutdown; and
- * requests and messages cut off at every length.
+ * The cfg service as clients and other nodes see it: nodes and links, reload, killing a node, shutdown
+ * vetoes, and truncated input. The offsets are those of docs/spec/corosync-ipc.md section 4 and totem-wire.md
+ * section 8.6.
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A configuration that is read again (docs/spec/corosync-conf.md section 9): what may change, what keeps its
- * value, what is refused, and the keys and their order.
+ * Reloading the configuration (docs/spec/corosync-conf.md section 9): which values change, which are kept,
+ * which are refused, and the order in which keys are updated.
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What clients of cpg ask and are told while no node joins or leaves. */
+/* Requests and events of the cpg service while the membership is stable. */
 #include "tests/unit/core/support/cpg_cluster.h"
 
 #include <stdio.h>

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a process gets of the priority it asks for, what its children get, and what the log says: tested in
- * children with few privileges. */
+/*
+ * Real-time priority: what a process and its children get, and what is logged. The tests run in child
+ * processes that have dropped privileges.
+ */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a node finds after a restart: the upstream daemon's files, byte for byte, and files that are something
- * else. */
+/* Ring state across a restart: files that match upstream's byte for byte, and invalid files. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

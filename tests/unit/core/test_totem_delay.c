@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The token that stays for some microseconds (core/totem/token_delay.c): when, for how long, and what leaves
- * with it. */
+/* Holding the token for a few microseconds (core/totem/token_delay.c): when, how long, and what is sent. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

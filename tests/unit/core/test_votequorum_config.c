@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The quorum section: what follows from what, and what contradicts what, at the start and after a reload.
- * The refusals are those of the upstream daemon, word for word (corosync -f with each of these
- * configurations).
+ * The quorum section of the configuration: derived values and conflicting options, at startup and after a
+ * reload. The error messages are those that `corosync -f` prints for the same configurations.
  */
 #include <stdarg.h>
 #include <stddef.h>

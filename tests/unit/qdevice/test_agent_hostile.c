@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a misbehaving arbiter, or an event at an awkward moment, cannot make the device do. Most of these were
- * found by tests/fuzz/fuzz_agent.c. H = 2000 ms, lease 2500 ms, echo 500 ms.
+ * The device with a misbehaving arbiter, or events at awkward moments. Most cases were found by
+ * tests/fuzz/fuzz_agent.c. The heartbeat interval is 2000 ms, the lease 2500 ms, and the echo interval 500
+ * ms.
  */
 #include <stdarg.h>
 #include <stddef.h>

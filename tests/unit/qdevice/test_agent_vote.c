@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a device casts in every situation, and that a YES ends with its lease. H = 2000 ms, lease 2500 ms,
- * echo 500 ms.
+ * How the device votes in each situation, and that a YES ends with its lease. The heartbeat interval is 2000
+ * ms, the lease 2500 ms, and the echo interval 500 ms.
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The device's connection, where the actions of one step meet what happens to the connection in between.
- */
+/* The device's connection to the arbiter, when it changes state between the actions of one step. */
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>

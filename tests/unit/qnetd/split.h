@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Split clusters, for the tests of the algorithms: a split says which nodes are together, which of them
- * report to the arbiter with which heuristics, and which held the vote before; it is turned into the view
- * that an algorithm gets, and a test can go through all splits of a few nodes. Nodes are identified by their
- * index, 0 .. node_count - 1; sets of them are bit masks. Used by test_ranking, test_ffsplit and test_lms;
- * nothing here outlives its caller's structs.
+ * Describes partitioned clusters for test_ranking, test_ffsplit and test_lms.
+ *
+ * A split says which nodes are together, which of them report to the arbiter and with what heuristics, and
+ * which held the vote before. It can be turned into an algorithm's input, and a test can iterate over all
+ * splits of a few nodes. Nodes are numbered from 0, and sets of nodes are bit masks. The caller owns all
+ * memory.
  */
 #ifndef QUORATE_TESTS_UNIT_QNETD_SPLIT_H
 #define QUORATE_TESTS_UNIT_QNETD_SPLIT_H

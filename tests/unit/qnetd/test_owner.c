@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One of several arbiters: how it comes by a cluster, keeps its record, and loses it (qnetd/logic/owner.h);
- * and what the arbiter's logic makes of a cluster that comes to it while it runs.
+ * How one of several arbiters acquires a cluster, keeps its record, and loses it (qnetd/logic/owner.h), and
+ * how the arbiter's logic handles a cluster that it takes over while running.
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a READY client reports and asks, and the vote in each reply: per algorithm, kind of list and
- * situation; and which of it is refused. (docs/spec/qnet-protocol.md section 8, docs/spec/arbitration.md
- * sections 3 to 6.)
+ * The reports and requests of a READY client: the vote in each reply, for each algorithm, kind of list and
+ * situation, and which reports are refused (docs/spec/qnet-protocol.md section 8, docs/spec/arbitration.md
+ * sections 3 to 6).
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What-if: all cases are present, once; cases with the same name are alike; and what the table says about
- * votes and quorum is true. (docs/spec/arbitration.md section 1.)
+ * The what-if table: each case appears once, cases with the same name agree, and the predicted votes and
+ * quorum are right (docs/spec/arbitration.md section 1).
  */
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The arbiter killed at every point of a decision: before the n-th message it sends or file it writes after the partition.
+"""Kills the arbiter at every point of a decision: before the nth message or file that it writes after a partition.
 
-strace, attached when all is quiet, delivers SIGKILL on entry to the n-th such system call. H is long, so that echoes
-rarely fall into the decision. Together the scenarios cover one decision from its first reply to its last vote."""
+strace attaches to the idle arbiter, and delivers SIGKILL on entry to that system call. The heartbeat interval is long,
+so that echoes rarely interfere. Together the scenarios cover one decision, from its first reply to its last vote.
+"""
 
 from lab.wait import Failure, wait_for
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The arbiter itself goes away and comes back: killed, stopped, swapped for the other flavour."""
+"""The arbiter is killed, stopped or restarted, or is swapped between ours and upstream's."""
 
 from lab.cluster import TOLERANCE_MS
 from lab.wait import check, now_ns, pause_ms

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The tools: ours with the upstream daemon, upstream's with ours, same words, same exit codes."""
+"""Our tools with upstream's daemon, and upstream's with ours, must give the same output and exit status."""
 
 import json
 

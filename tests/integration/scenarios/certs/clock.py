@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""A host whose clock is behind the certificates, as after a boot without a battery: it warns, and the vote is not lost."""
+"""A host's clock is earlier than its certificates, as after a boot without a battery. It must warn, and keep its vote."""
 
 from lab import runner
 from lab.enrolment import Door

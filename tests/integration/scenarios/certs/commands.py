@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the certificate tools refuse, print and list: command lines, names, requests, lifetimes. No daemons."""
+"""The command lines, output and errors of the certificate tools. No daemons are involved."""
 
 import json
 import os

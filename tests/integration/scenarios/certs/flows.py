@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""From hosts without certificates to a cluster with votes: the upstream flow, mixtures, and the calls of pcs."""
+"""Sets up certificates from scratch: with upstream's procedure, with mixed tools, and with the commands that pcs runs."""
 
 import re
 import shutil

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Enrolment: from empty hosts to a cluster with votes by invitation alone, and attackers that must not get in."""
+"""Enrolment: invitations alone are enough to set up a cluster, and attackers are refused."""
 
 import json
 import os

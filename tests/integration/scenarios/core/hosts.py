@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Hosts on which upstream's daemons work, and so must ours: containers, no SCTP, either address family, scripts that look for a name."""
+"""Our daemons must work wherever upstream's do: in containers, without SCTP, with only IPv4 or IPv6, and with scripts
+that look for a process name.
+"""
 
 import socket
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Keys of our core that have an effect when they change, and configuration versions that do not match."""
+"""cmap keys that take effect when they are changed, and nodes with different configuration versions."""
 
 from lab.wait import check, now_ns, wait_for
 

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The process of our core: starting and ending in every way, access, logs, and one ring whose daemons are replaced."""
+"""Our core as a process: every way to start and stop it, access control, logging, and replacing the daemons of a
+running ring.
+"""
 
 import os
 import signal

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Reloads that our core refuses: the command says so, the reason is in a key, and nothing has changed, neither in effect nor in the map."""
+"""When our core refuses a reload, the command must fail, a key must hold the reason, and nothing may change."""
 
 from lab.cpg import Groups
 from lab.names import Names

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Shutdowns that clients of libcfg may object to: what the upstream core decides, ours decides."""
+"""Clients of libcfg can veto a shutdown. Our core must decide as upstream's does."""
 
 import os
 import signal

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our tools beside upstream's (corosync-quorumtool and its sisters): the same command lines in each state of a node, over
-either core, say the same and end with the same status.
+"""Compares corosync-quorumtool and the other tools with upstream's, in each state of a node and over either core.
 
-Ours adds to a refused reload why it was refused, behind a colon. LINES says where else they differ, and which way.
+Output and exit status must match, except that ours adds the reason for a refused reload after a colon. LINES lists the
+other differences.
 """
 
 import json

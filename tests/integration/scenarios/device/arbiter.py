@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device and arbiters that come, go, fall silent or refuse; names that stop resolving; several hosts; clean exits."""
+"""Our device with arbiters that restart, fall silent or refuse it; names that stop resolving; several hosts; clean
+exits.
+"""
 
 from lab.cluster import ARBITER_NUMBER
 from lab.names import Names

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""How our device starts and ends, where upstream's reports wrongly or not at all."""
+"""Our device's startup and exit, in the cases that upstream's reports wrongly or not at all."""
 
 import re
 import signal

@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Our device's processes stopped (SIGSTOP) around a membership change, default times: votequorum shows its old answer until
-it gets a vote for the new ring, if need be for sync_timeout (30 s). Nobody may be kept waiting, and there must be no split brain."""
+"""Our device's processes are frozen (SIGSTOP) around a membership change, with default timeouts.
+
+Votequorum keeps its old answer until it gets a vote for the new ring, for up to sync_timeout (30 s). This must neither
+block the other nodes nor cause split brain.
+"""
 
 import os
 import signal

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Peers in bulk: slow, silent, not reading, half-closed, reset, with thousands of cluster names, or all back at the same moment."""
+"""Large numbers of peers that are slow, silent, not reading, half-closed or reset, that use thousands of cluster names,
+or that all reconnect at once.
+"""
 
 import contextlib
 import json

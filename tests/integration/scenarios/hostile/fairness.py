@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Work that others cause must not delay a cluster's answers: a delay of little more than a second ends its leases."""
+"""Work for other clients must not delay the answers to a cluster, or its leases would expire."""
 
 import resource
 import socket

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""quorate remembers: every loss of quorum that a client of corosync saw reaches watch, the page, hooks and the doctor."""
+"""Every loss of quorum that a client of corosync sees must reach `quorate watch`, the page, the hooks and the doctor."""
 
 import itertools
 import json

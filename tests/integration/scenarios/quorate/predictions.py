@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The predictions of `quorate` against reality.
+"""Checks the predictions of `quorate` against what really happens.
 
-Each row of the table is a configuration and a state. For every failure that `quorate` lists there, and for the clean shutdown of every
-node (`quorate can-stop`), the cluster is repaired and brought into that state, every member is asked, the failure is caused, and
-the nodes that are quorate afterwards are compared with each answer.
-
-"unknown" passes only where the row allows it, and must then be the answer: so the table also says what a node cannot know.
+Each row of the table is a configuration and a state. The test takes every failure that `quorate` lists in that state,
+and the clean shutdown of every node (`quorate can-stop`). For each, it restores the state, asks every member for its
+prediction, causes the failure, and looks which nodes are quorate. The answer must be "unknown" exactly where the row
+says so, so the table also documents what a node cannot know.
 """
 
 import dataclasses

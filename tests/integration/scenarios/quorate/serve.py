@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""quorate serve: what it answers, who can harm it, and its page in a real Chromium."""
+"""quorate serve: its responses, its resistance to bad clients, and its page in Chromium."""
 
 import contextlib
 import html

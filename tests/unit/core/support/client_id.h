@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Ids of clients that also say what the stack is told about them with each event: their service, and whether
- * they are guests. */
+/* Client IDs for tests. Each also encodes the client's service, and whether it is a guest. */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_CLIENT_ID_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_CLIENT_ID_H
 

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A made-up host for configurations under test: its name is n1, its addresses are 10.4.0.1, 10.5.0.1 and
- * fd04::1. Numeric addresses resolve to themselves, n1 to n9 to 10.4.0.1 to .9, nobody answers for silent...,
- * users and groups are numbers below 1000 and root, key files have as many bytes as the number at the end of
- * their name says, and files below /missing are not there.
+ * A fake host for configuration tests.
+ *
+ * Its name is n1, and its addresses are 10.4.0.1, 10.5.0.1 and fd04::1. The names n1 to n9 resolve to
+ * 10.4.0.1 to 10.4.0.9, and lookups of names that begin with "silent" get no answer. Valid users and groups
+ * are root and numbers below 1000. A key file's size is the number at the end of its name. Files below
+ * /missing do not exist.
  */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_CONFIG_HOST_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_CONFIG_HOST_H

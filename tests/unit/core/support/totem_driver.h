@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * One ring machine by hand, for the tests of core/totem: events in, and the result of the last one. Node 1
- * (or 2) of two, token 1000 ms, with what an upstream node 2 sent when it joined (captured, udpu).
+ * Drives one ring state machine event by event, for the tests of core/totem. It is node 1 or 2 of two, with a
+ * token timeout of 1000 ms. Also provides the datagrams that an upstream node 2 sent when it joined over
+ * udpu.
  */
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_DRIVER_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_TOTEM_DRIVER_H
