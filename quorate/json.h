@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Facts and findings as one JSON object, the same for every command (docs/reference/json.md). Called by main.
+ * Formats facts and findings as one JSON object, which is the same for every command
+ * (docs/reference/json.md).
  */
 #ifndef QUORATE_QUORATE_JSON_H
 #define QUORATE_QUORATE_JSON_H

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# quorate, the command that tells what is going on. quorate/logic is pure and goes into libquorate_logic.a (tests/lint checks it).
+# The quorate command. quorate/logic is pure and goes into libquorate_logic.a (tests/lint checks it).
 
 noinst_LIBRARIES += libquorate_logic.a
 

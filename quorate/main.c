@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* quorate: command line, and what each command prints. */
+/* The main program of quorate: it parses the command line, and runs the command. */
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>

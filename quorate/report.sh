@@ -1,8 +1,10 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
-# quorate-report: packs what somebody needs who is to find out what happened on this host. `quorate report` runs it. Each source gets
-# a few seconds, all at the same time, so that a daemon that hangs holds nothing up. Nothing secret may get in: of files that can have
-# secrets only lines that have none are copied, and keys, databases and the cluster's configuration keys in cmap are never read.
+# Implements `quorate report`, which packs this host's status and logs into an archive for support.
+#
+# All sources are read in parallel, with a time limit, so a daemon that hangs delays nothing. The archive must contain
+# no secrets: from files that may have some, only harmless lines are copied, and private keys, certificate databases and
+# the configuration keys in cmap are never read.
 set -u
 umask 077
 

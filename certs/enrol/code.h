@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The code with which a node joins (docs/design/enrolment.md): 19 random characters and one that checks them,
- * in four groups. The text is the pre-shared key of the TLS handshake, and its hash tells the arbiter which
- * invitation is meant. Used by both certificate tools and by the enrolment program.
+ * Invitation codes (docs/design/enrolment.md): 19 random characters and a check character, in four groups.
+ * The code is the pre-shared key of the TLS handshake, and its hash tells the arbiter which invitation is
+ * meant. Used by both certificate tools and by the enrolment program.
  */
 #ifndef QUORATE_CERTS_ENROL_CODE_H
 #define QUORATE_CERTS_ENROL_CODE_H

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter's enrolment records, in a directory that its own user may write to. There is one file per
- * invitation, which also holds the resulting certificate; one without a code for each node's last renewal,
- * until a command run by root records that certificate; and one per invited cluster, with its identity. Made
- * by corosync-qnetd-certutil, used up by the enrolment program, each under the directory's lock.
+ * The arbiter's enrolment records, in a directory that the arbiter's user may write to. It has three kinds of
+ * files:
+ *   - one per invitation, which later also holds the certificate that was issued for it;
+ *   - one per node with its last renewal, until a command run by root records that certificate;
+ *   - one per invited cluster, with its identity.
+ * corosync-qnetd-certutil creates invitations, and the enrolment program redeems them. Both lock the
+ * directory.
  */
 #ifndef QUORATE_CERTS_ENROL_INVITATIONS_H
 #define QUORATE_CERTS_ENROL_INVITATIONS_H

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# Enrolment without ssh (docs/design/enrolment.md): what the two tools and the arbiter's program for it have in common.
+# Enrolment without ssh (docs/design/enrolment.md): corosync-qnetd-enrol, and the code that it shares with the tools.
 
 libcerts_logic_a_SOURCES += \
 	certs/logic/revocations.c \

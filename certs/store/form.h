@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The contents of a certificate store, the arbiter's or a node's, and its two forms on disk. A form works on
- * a directory that its caller has opened (for change where it writes). Each change leaves a store that is
- * good after every rename, whatever is interrupted. Used by the files of certs/store only.
+ * The contents of a certificate store, and the interface of its two on-disk formats, NSS and PEM. Internal to
+ * certs/store.
+ *
+ * The caller opens the directory, and must open it for change before writing. Files are renamed in an order
+ * that leaves a valid store after each step, so a change can be interrupted at any point.
  */
 #ifndef QUORATE_CERTS_STORE_FORM_H
 #define QUORATE_CERTS_STORE_FORM_H

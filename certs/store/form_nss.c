@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A store as an NSS database with the upstream nicknames (certificates.md 2). It is changed in a copy, whose
- * files are published one by one: first the keys, which are then more than are used, then the certificates,
- * by which the database counts as being there. Keys that nothing refers to any more go last, by themselves.
+ * Stores certificates in an NSS database, under upstream's nicknames (certificates.md 2).
+ *
+ * Changes are made in a copy, whose files are then renamed into place. The key file goes first, because extra
+ * keys do no harm. The certificate file follows, and marks the database as existing. Unused keys are deleted
+ * last, in a separate step.
  */
 #include <fcntl.h>
 #include <grp.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A store as PEM files (certs/store/place.h): the CAs to trust, the own certificate with its key, on
- * an arbiter the CA that signs with its key, on a node the key of a request that awaits its answer.
+ * Stores certificates as PEM files (certs/store/place.h): the trusted CAs, and this host's certificate and
+ * key. An arbiter also has its signing CA and that CA's key. A node may have the key of a pending request.
  */
 
 #include "certs/store/form.h"

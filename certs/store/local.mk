@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-# The two stores, the arbiter's and a node's, each in two forms, and the directories and files that they are made of.
+# The arbiter's and the nodes' certificate stores, as NSS databases or PEM files.
 
 libcerts_a_SOURCES += \
 	certs/store/ca.c \

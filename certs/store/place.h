@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Where certificates are, and in which form. Paths are absolute; the defaults are those of the upstream
- * programs for databases, and a directory "pem" beside each for PEM files. Values only, borrowed by every
- * function that takes one.
+ * The location and format of a certificate store. Paths are absolute. By default, NSS databases are where
+ * upstream keeps them, and PEM files are in a directory "pem" next to each. Functions only borrow these
+ * values.
  */
 #ifndef QUORATE_CERTS_PLACE_H
 #define QUORATE_CERTS_PLACE_H

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whether an arbiter's certificates are what its daemon and its nodes need. */
+/* Implements --check on the arbiter: are its certificates usable by the daemon and by the nodes? */
 #include <grp.h>
 #include <pwd.h>
 #include <stdio.h>

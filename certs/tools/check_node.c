@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whether a node can take part in the vote, as far as certificates and the way to the arbiter are
- * concerned. */
+/* Implements --check on a node: are its certificates usable, and can it reach the arbiter? */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

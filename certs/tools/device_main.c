@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-qdevice-net-certutil: a node's certificates. */
+/* The main program of corosync-qdevice-net-certutil, which manages a node's certificates. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>

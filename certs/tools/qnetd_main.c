@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* corosync-qnetd-certutil: the arbiter's certificates. */
+/* The main program of corosync-qnetd-certutil, which manages the arbiter's certificates. */
 #include <arpa/inet.h>
 #include <pwd.h>
 #include <stdio.h>

@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whether a certificate belongs to a cluster, judging by its names (common/tls/peer_names.h): one rule for
- * the arbiter, which decides, and for the tools that predict its decision. A cluster's name must match the
- * first name exactly; the arbiter's may match any, apart from ASCII case. There are no wildcards. Pure.
+ * Decides from a certificate's names (common/tls/peer_names.h) whether it belongs to a cluster or an arbiter.
+ * The arbiter and the tools that predict its decision share this rule. Pure.
  *
- * A node names its cluster before TLS begins. If its certificate allowed two names, someone on the path could
- * move it to a cluster of its own, and both partitions of the real one would get a vote.
+ * A cluster's name must match the first name exactly. An arbiter's may match any name, ignoring ASCII case.
+ * There are no wildcards.
+ *
+ * Only the first name counts because a node names its cluster before TLS begins. If its certificate allowed
+ * two names, an attacker on the path could move the node to a separate cluster, and both partitions of the
+ * real cluster would get a vote.
  */
 #ifndef QUORATE_COMMON_BASE_CERT_NAMES_H
 #define QUORATE_COMMON_BASE_CERT_NAMES_H

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The generic cell rate algorithm (ITU-T I.371), which is a token bucket in one number: each use costs so
- * many milliseconds, and passing time pays the debt. The cost sets the rate; the debt that the caller
- * tolerates sets the burst. All zero: no debt. Times are monotonic.
+ * A rate limiter: the generic cell rate algorithm (ITU-T I.371), which is a token bucket in one number.
+ *
+ * Each use adds a cost in milliseconds to a debt, which shrinks as monotonic time passes. The cost sets the
+ * rate, and the debt that the caller tolerates sets the burst. All zeros means no debt.
  */
 #ifndef QUORATE_COMMON_BASE_RATE_LIMIT_H
 #define QUORATE_COMMON_BASE_RATE_LIMIT_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What corosync-qnetd-tool and corosync-qdevice-tool have in common: options, requests, error messages and
- * exit statuses (docs/spec/tools.md section 2.1; front ends match these texts).
+ * Code shared by corosync-qnetd-tool and corosync-qdevice-tool: options, requests, error messages and exit
+ * statuses. Cluster managers parse these messages (docs/spec/tools.md section 2.1).
  */
 #ifndef QUORATE_COMMON_CONTROL_TOOL_H
 #define QUORATE_COMMON_CONTROL_TOOL_H

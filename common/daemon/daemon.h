@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What arbiter and device have in common as processes: the options -d, -f, -h, -v and the settings of -S for
- * lock file and control socket (docs/spec/tools.md section 7, docs/spec/qdevice-daemon.md section 2), the
- * start into the background, and an event loop with signals and the service manager's watchdog.
+ * Code shared by the arbiter and the device: starting in the background, and an event loop with signals and
+ * the systemd watchdog. It also parses the options -d, -f, -h and -v, and the -S settings for the lock file
+ * and the control socket (docs/spec/tools.md section 7, docs/spec/qdevice-daemon.md section 2).
  */
 #ifndef QUORATE_COMMON_DAEMON_DAEMON_H
 #define QUORATE_COMMON_DAEMON_DAEMON_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The command line of every daemon and tool. A table has one row per option, which points to the variable
- * that it sets. getopt_long(3) does the splitting, so letters can be combined, long names abbreviated, and
- * options can follow other words; those begin at optind afterwards. Used at start only.
+ * Table-driven command-line parsing, for all daemons and tools. Each row describes one option, and points to
+ * the variable that it sets. It is based on getopt_long(3), so letters can be combined, long names can be
+ * abbreviated, and options can follow operands. Afterwards, the operands begin at optind.
  *
  * The same kind of table describes the daemons' advanced settings, `-S name=value[,name2=value2...]`
  * (docs/spec/tools.md section 7, docs/spec/qdevice-daemon.md section 2). Their names are case-insensitive,

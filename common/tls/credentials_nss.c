@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Credentials from an NSS database as the certificate tools of corosync-qnetd and corosync-qdevice make
- * them (certificates.md 2). The database is opened read-only in a context of its own, what is needed is
- * copied out, and NSS is shut down again, so that the next load sees files that were changed in between.
+ * Loads credentials from an NSS database in upstream's layout (certificates.md 2). Each load opens the
+ * database read-only, copies what it needs, and shuts NSS down again, so that the next load sees changed
+ * files.
  */
 #include "common/tls/credentials_internal.h"
 #include "common/tls/nss_objects.h"

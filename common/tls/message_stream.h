@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Whole qnet messages over one TCP connection: the socket, its TLS channel, the framer for input and the
- * queue of output that could not be sent yet. Embedded in the owner of the connection, on both sides of the
- * protocol; must not move once it is in use. Knows neither votes nor readiness loops. Invariants: in plain
- * text never a byte beyond the current message is read, so that a TLS handshake stays in the socket; the
- * queue never holds more than the two limits; once an operation has failed the stream can only be closed.
+ * Sends and receives whole qnet messages over one TCP connection, for both the arbiter and the device. A
+ * stream combines the socket, its TLS channel, the input framer and the queue of unsent output. It is
+ * embedded in its owner, and must not be moved once it is in use.
+ *
+ * In plain text it never reads beyond the current message, so that a TLS handshake stays in the socket. The
+ * queue never exceeds its two limits. After a failure, the stream can only be closed.
  */
 #ifndef QUORATE_COMMON_TLS_MESSAGE_STREAM_H
 #define QUORATE_COMMON_TLS_MESSAGE_STREAM_H

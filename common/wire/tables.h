@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The rules of the qnet protocol as tables, shared by the decoder, the encoder and the tests; not for others.
- * A "slot" numbers the TLV types we know densely: 0..23 are the standard types themselves, then come our
- * extensions. Slot s is bit 1 << s of wire_message.present. Constant data only. docs/spec/qnet-protocol.md
- * sections 3, 3.1 and 4.
+ * The rules of the qnet protocol as constant tables (docs/spec/qnet-protocol.md sections 3, 3.1 and 4). Only
+ * the decoder, the encoder and the tests use them.
+ *
+ * Known TLV types are numbered without gaps, as "slots". Slots 0 to 23 are the standard types, and our
+ * extensions follow. Slot s is bit 1 << s of wire_message.present.
  */
 #ifndef QUORATE_COMMON_WIRE_TABLES_H
 #define QUORATE_COMMON_WIRE_TABLES_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files of the key/value map share: store.c (values), handles.c (clients, iterators,
- * trackers) and changes.c (notifications). No other file includes it.
+ * Internal to the key/value map: shared by store.c (values), handles.c (clients, iterators and trackers) and
+ * changes.c (notifications).
  */
 #ifndef QUORATE_CORE_CMAP_STORE_INTERNAL_H
 #define QUORATE_CORE_CMAP_STORE_INTERNAL_H

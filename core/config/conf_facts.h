@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Facts outside the text on which a configuration's meaning depends: names to resolve, accounts, files, the
- * host's own addresses. Pure: nothing is looked up here. Reading a configuration asks for facts by kind and
- * text; those not known yet are recorded as wanted, reading ends with Q_ERR_AGAIN, the shell finds them out
- * (conf_facts_resolve), and the configuration is read again. One set serves one reading of the
- * files: a reload starts with an empty one, so that names are resolved again.
+ * A cache of the facts about the host on which a configuration depends: resolved names, accounts, files and
+ * local addresses. Pure, so nothing is looked up here.
+ *
+ * The code that reads a configuration asks for each fact by kind and text. If a fact is not known yet, it is
+ * marked as wanted, and reading ends with Q_ERR_AGAIN. The shell then looks it up (conf_facts_resolve), and
+ * reads the configuration again. A reload starts with an empty cache, so that names are resolved again.
  */
 #ifndef QUORATE_CORE_CONFIG_CONF_FACTS_H
 #define QUORATE_CORE_CONFIG_CONF_FACTS_H

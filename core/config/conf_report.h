@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Errors and warnings about a configuration, each with the upstream daemon's own sentence (people and scripts
- * look for it), its place, and what to do about it. Pure. Filled by the files of core/config; the daemon logs
- * it, `-t` prints it. Findings are in the order in which the upstream daemon would find them, so that the
- * first error is the one that it reports, with the same exit status.
+ * Collects the errors and warnings about a configuration, for the log or for `-t`. Pure.
+ *
+ * Each has upstream's wording, because people and scripts search for that, followed by its location and a
+ * remedy. They are in the order in which upstream's daemon finds them, so the first error and the exit status
+ * match.
  */
 #ifndef QUORATE_CORE_CONFIG_CONF_REPORT_H
 #define QUORATE_CORE_CONFIG_CONF_REPORT_H

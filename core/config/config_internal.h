@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files behind core_config.h share: the state of one reading and its steps, in the order of
- * docs/spec/corosync-conf.md section 8. No other file includes it.
+ * Internal to core_config.h: the state while a configuration is read, and the steps of reading it, in the
+ * order of docs/spec/corosync-conf.md section 8.
  */
 #ifndef QUORATE_CORE_CONFIG_CONFIG_INTERNAL_H
 #define QUORATE_CORE_CONFIG_CONFIG_INTERNAL_H

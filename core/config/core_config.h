@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What a configuration means: transport, nodes, links, timers, quorum, logging and process settings, checked
- * and with all defaults in place (docs/spec/corosync-conf.md sections 4 to 8). Pure. Made from the keys of
- * one reading of the files; a reload makes a new one and passes both to config_reload.h. It owns all its
- * texts and does not read the keys again.
+ * The validated configuration, with all defaults filled in: transport, nodes, links, timers, quorum, logging
+ * and process settings (docs/spec/corosync-conf.md sections 4 to 8). Pure.
+ *
+ * It is built once from the keys of the configuration files, and owns all its strings. A reload builds a new
+ * one, and passes both to config_reload.h.
  */
 #ifndef QUORATE_CORE_CONFIG_CORE_CONFIG_H
 #define QUORATE_CORE_CONFIG_CORE_CONFIG_H

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Reads the daemon's configuration: the file, uidgid.d beside it, and every fact about the host that its
- * meaning depends on (core/config decides which). Shell: blocks on files and on the resolver, as the upstream
- * daemon does, so it is only used at start, for -t and for reloads. The result is embedded and must always be
- * released.
+ * Reads corosync.conf and the uidgid.d next to it, and looks up the facts about the host that core/config
+ * asks for. It blocks on files and on the resolver, as upstream's daemon does, so it is used only at startup,
+ * for -t and for reloads. The caller embeds the result, and must release it even after a failure.
  */
 #ifndef QUORATE_CORE_HOST_CONFIG_LOADER_H
 #define QUORATE_CORE_HOST_CONFIG_LOADER_H

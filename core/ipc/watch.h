@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Connects libqb's servers to libqb's loop, and adds what the two lack: clients' descriptors always have a
- * lower priority than datagrams, whatever rate libqb is given; descriptors of clients that must wait are not
- * polled, where libqb would retry at once, again and again; and a client's turn ends when it has had its
- * share. One per process, used by server.c only.
- *
- * It also limits descriptors. A user other than root may have USER_MAX connections. The last descriptors are
- * reserved for root, and the very last for the daemon itself.
+ * Connects libqb's IPC servers to libqb's loop. There is one instance, used only by server.c. It adds:
+ *   - Priority: clients always come after datagrams, whatever rate libqb is given.
+ *   - Back pressure: a client that must wait is not polled. libqb by itself would retry in a busy loop.
+ *   - Fairness: a client's turn ends when it has had its share.
+ *   - Limits: a user other than root may have USER_MAX connections. The last descriptors are
+ *     reserved for root, and the very last for the daemon itself.
  */
 #ifndef QUORATE_CORE_IPC_WATCH_H
 #define QUORATE_CORE_IPC_WATCH_H

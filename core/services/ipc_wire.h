@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The headers of messages between local clients and the daemon, and the fields in them
- * (docs/spec/corosync-ipc.md sections 1.2 and 2): numbers in this machine's byte order at given offsets of
- * bytes owned by others. Pure.
+ * Reads and writes the headers and fields of messages between local clients and the daemon
+ * (docs/spec/corosync-ipc.md sections 1.2 and 2). Numbers are in host byte order, and the caller owns the
+ * bytes. Pure.
  */
 #ifndef QUORATE_CORE_SERVICES_IPC_WIRE_H
 #define QUORATE_CORE_SERVICES_IPC_WIRE_H

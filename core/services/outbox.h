@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The services' actions, in order: answers and events for clients, messages for all nodes, text for the log,
- * and tasks that only the daemon can carry out. Pure. One per daemon; services append to it in their steps,
- * the stack handles the messages, the shell carries out the rest and resets it.
+ * The ordered list of the services' actions: answers and events for clients, multicasts, log lines, and tasks
+ * for the daemon. Pure; there is one per daemon. Services append to it, the stack sends the multicasts, and
+ * the shell carries out the rest and resets it.
  *
- * An item consists of a head, copied into the outbox, and a body owned by others (the bytes of a delivered
- * message or of a request), which must stay valid until the outbox is reset or, for MULTICAST, until the end
- * of the step.
+ * An item's head is copied into the outbox. Its body, such as a delivered message or a request, is only
+ * borrowed. The body must stay valid until the outbox is reset or, for MULTICAST, until the end of the step.
  */
 #ifndef QUORATE_CORE_SERVICES_OUTBOX_H
 #define QUORATE_CORE_SERVICES_OUTBOX_H

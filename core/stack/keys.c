@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The map of keys: its initial content, what follows when a client changes it, and reloads of the
- * configuration.
- */
+/* Fills the map of keys at startup, and reacts when a client or a reload changes it. */
 #include <string.h>
 
 #include "core/config/config_reload.h"

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Pauses in which this process did not run: logged, and the last ten kept as stats.schedmiss.N.*, 0 being the
- * newest, with the upstream daemon's texts, names and types (spec: cmap_keys(7)). The upstream daemon notices
- * when a special timer is late; here the steps show it, since they follow one another within a fifth of the
- * token timeout (TIMER_WATCHDOG of the ring).
+ * Detects pauses in which this process did not run. Each is logged, and the last ten are kept in the keys
+ * stats.schedmiss.N.*, newest first, with upstream's names and types (cmap_keys(7)).
+ *
+ * No separate timer is needed: the ring's TIMER_WATCHDOG causes a step at least every fifth of the token
+ * timeout, so a longer gap between two steps is a pause.
  */
 #include <inttypes.h>
 #include <string.h>

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Two members have not heard each other by the consensus timeout, and no survey settles it: one of them is
- * just returning, or some nodes run the upstream daemon. Each accuses the other: it names it as failed in its
- * JOIN. In plain Totem the rest believes both, and the accused accuse the believers, so healthy nodes are
- * expelled. These rules make a single node go instead (docs/design/ring.md).
+ * Decides which node to expel when two members have not heard each other by the consensus timeout, and no
+ * survey settles it. That happens if one of them is just returning, or if some nodes run upstream's daemon.
  *
- * Safety: a node is given up only after a whole consensus timeout, or because of its own JOIN, which shows
- * that it no longer serves the old ring.
+ * Each of the two accuses the other, by naming it as failed in its JOIN. In plain Totem the other nodes
+ * believe both accusations, and are then accused in turn, so healthy nodes are expelled. The rules here expel
+ * a single node instead (docs/design/ring.md).
+ *
+ * They are safe because a node is expelled only after a whole consensus timeout, or after its own JOIN has
+ * shown that it no longer serves the old ring.
  */
 #include "core/totem/machine.h"
 

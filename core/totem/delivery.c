@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Passes ordered messages on to the services. Usually at once; but while they synchronise, only one frame
- * with messages per step: the services must first say whether it ends the synchronisation, because later
- * frames continue messages that were incomplete before it began, at the same place on all nodes. What must
- * wait, including configuration changes, is queued here.
+ * Delivers ordered messages to the services, normally at once.
+ *
+ * During a synchronisation, each step delivers only one frame with messages, and the services must then say
+ * whether it ended the synchronisation. The frames after that point continue messages that were incomplete
+ * before the synchronisation, so all nodes must switch at the same frame. Whatever has to wait, including
+ * configuration changes, is queued here.
  */
 #include <assert.h>
 #include <stdlib.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A set of up to TOTEM_NODES_MAX nodes, ascending, in place: the ring's lists (candidates, failed, members).
- * Pure. Unlike common/base/node_set.h it never allocates, because a membership change must not fail for lack
- * of memory.
+ * A sorted set of up to TOTEM_NODES_MAX node IDs, for the ring's lists of candidates, failed nodes and
+ * members. Pure. Unlike common/base/node_set.h it never allocates, because a membership change must not fail
+ * for lack of memory.
  */
 #ifndef QUORATE_CORE_TOTEM_NODES_H
 #define QUORATE_CORE_TOTEM_NODES_H

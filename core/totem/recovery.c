@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Before a new ring is used, members of the same old ring resend the old messages that some of them lack,
- * wrapped in messages of the new ring; then each delivers the rest of the old ring, the transitional change,
- * what is left, and the regular change (docs/spec/totem-protocol.md section 9).
+ * Recovers the old ring's messages before a new ring is used (docs/spec/totem-protocol.md section 9).
+ *
+ * Members of the same old ring resend the messages that some of them lack, wrapped in messages of the new
+ * ring. Then each node delivers, in this order, the messages that still belong to the old ring, the
+ * transitional configuration change, the remaining messages, and the regular change.
  */
 #include <assert.h>
 #include <string.h>

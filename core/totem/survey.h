@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the ring's machine knows about a half-deaf network (docs/design/ring.md): survey.c finds out who hears
- * whom, parting.c decides from that which nodes to ignore. Part of struct totem (machine.h). All zero unless
- * a survey is running, so nothing is carried over from one fault to the next.
+ * The ring's knowledge of a half-deaf network (docs/design/ring.md), as part of struct totem (machine.h).
+ * survey.c finds out who hears whom, and parting.c then decides which nodes to ignore. The state is zeroed
+ * when a survey ends, so nothing carries over to the next one.
  */
 #ifndef QUORATE_CORE_TOTEM_SURVEY_H
 #define QUORATE_CORE_TOTEM_SURVEY_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Datagrams that are to be sent with one call. Embedded in a transport; bytes and addresses are owned by
- * others and must stay valid until they have been sent. With a descriptor of -1 everything is dropped.
+ * Collects datagrams, to send them with one system call. Embedded in a transport. Bytes and addresses are
+ * borrowed, and must stay valid until they have been sent. If the descriptor is -1, everything is dropped.
  */
 #ifndef QUORATE_CORE_TRANSPORT_SEND_BATCH_H
 #define QUORATE_CORE_TRANSPORT_SEND_BATCH_H

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Carries the ring's datagrams from node to node (docs/spec/totem-wire.md section 11): by libknet over one to
- * eight links, encrypted or not, by UDP to each node (udpu), or by UDP multicast or broadcast (udp). Shell;
- * owned by the daemon, one per process, from its start to its end, on the daemon's loop, whose thread alone
- * may call it. It copies what it needs from a configuration.
+ * Carries the ring's datagrams between nodes (docs/spec/totem-wire.md section 11): with libknet over one to
+ * eight links, with UDP unicast (udpu), or with UDP multicast or broadcast (udp).
  *
- * A node's datagrams to all do not come back to it: the ring handles its own messages internally
- * (core/totem/totem.h). Datagrams may be lost, duplicated, reordered or malformed; the
- * receiver must expect that.
+ * The daemon owns one transport for its whole life, and may call it only from the loop's thread. The
+ * transport copies what it needs from the configuration.
+ *
+ * A node does not receive its own multicasts, because the ring handles those internally (core/totem/totem.h).
+ * Receivers must expect datagrams to be lost, duplicated, reordered or malformed.
  */
 #ifndef QUORATE_CORE_TRANSPORT_TRANSPORT_H
 #define QUORATE_CORE_TRANSPORT_TRANSPORT_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The worker: runs the administrator's commands, each in a session of its own, and makes sure that nothing of
- * them is left when a run is over. It inherits one descriptor from the daemon, its socket; when that closes
- * it kills running commands and ends.
+ * The heuristics worker. It runs each of the administrator's commands in a separate session, and kills all
+ * their processes when a run is over. Its only inherited descriptor is the socket to the daemon. When that
+ * closes, it kills the running commands and exits.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The messages sent to an arbiter, and what its answers mean (docs/spec/qnet-protocol.md sections 3, 6, 11;
- * qdevice-daemon.md section 10). An unexpected message from an arbiter costs the connection, never the device
+ * Builds the messages to the arbiter, and interprets its answers (docs/spec/qnet-protocol.md sections 3, 6,
+ * 11; qdevice-daemon.md section 10). An unexpected message closes the connection, but never stops the device
  * (docs/spec/defects.md, device 3).
  */
 #include <stdlib.h>

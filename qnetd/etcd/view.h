@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What one of several arbiters knows about etcd and the others, for status and log; no vote depends on it.
- * Each arbiter describes itself in the value of its keep-alive. group.c keeps the view up to date.
+ * This arbiter's view of etcd and of the other arbiters, for status and the log. No vote depends on it. Each
+ * arbiter describes itself in the value of its keep-alive, and group.c keeps the view up to date.
  */
 #ifndef QUORATE_QNETD_ETCD_VIEW_H
 #define QUORATE_QNETD_ETCD_VIEW_H

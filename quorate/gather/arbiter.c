@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The arbiter on this host, if there is one: ours answers in JSON, page by page, so that thousands of
- * clusters never keep a vote waiting; upstream's in text (docs/spec/tools.md section 5.2).
+ * Queries the arbiter on this host, if there is one. Ours answers in JSON, one page at a time, so that
+ * listing thousands of clusters never delays a vote. Upstream's answers in text (docs/spec/tools.md section
+ * 5.2).
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What is in files: corosync.conf, keys, the node's certificate; and how corosync's process is scheduled. */
+/* Gathers facts from files: corosync.conf, keys, the node's certificate, and corosync's scheduling policy. */
 #include <glob.h>
 #include <sched.h>
 #include <stdio.h>

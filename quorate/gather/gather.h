@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Gathers the facts about this host. Each source is asked by a process of its own, all at the same time, so
- * that a daemon or a disk that hangs costs no more than the time allowed, and is a fact itself.
- * It writes nothing but the event log.
+ * Gathers the facts about this host. All sources are queried in parallel, each by its own process and with a
+ * time limit. A daemon or disk that hangs is therefore reported, and blocks nothing else. Only the event log
+ * is written.
  */
 #ifndef QUORATE_QUORATE_GATHER_GATHER_H
 #define QUORATE_QUORATE_GATHER_GATHER_H

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * quorate-http ADDRESS:PORT USER [public]: the HTTP process of `quorate serve`, which starts it, and the
- * only one that reads from the network. It gets finished snapshots through a pipe, its standard input, and
- * ends with it. It can reach nothing else: no file, no network but the connections it accepts, no socket of
- * a daemon; and it has no privileges. An empty USER means that it was started without root, and stays the
- * user that it is.
+ * Usage: quorate-http ADDRESS:PORT USER [public]
+ *
+ * The HTTP process that `quorate serve` starts, and the only part of it that reads from the network. It gets
+ * finished snapshots on standard input, and exits when that pipe closes. It runs without privileges, and has
+ * no access to files, to the daemons' sockets, or to the network beyond the connections that it accepts. USER
+ * is empty if it was started without root; it then keeps its user.
  */
 
 #include <errno.h>

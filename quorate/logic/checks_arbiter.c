@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The arbiter on this host, and the clusters that it serves. */
+/* Checks of the arbiter on this host, and of the clusters that it serves. */
 #include <inttypes.h>
 #include <string.h>
 

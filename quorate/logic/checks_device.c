@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * The quorum device of this node and its connection to the arbiter. Nothing is found where corosync.conf has
- * no device.
- */
+/* Checks of this node's quorum device and its connection to the arbiter, if corosync.conf has a device. */
 #include <string.h>
 
 #include "quorate/logic/checks.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Links, files and processes of this node. */
+/* Checks of this node's links, files and processes. */
 #include <inttypes.h>
 #include <string.h>
 

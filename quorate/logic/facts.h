@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is known about this host and its cluster at one moment. The shell gathers it
- * (quorate/gather/gather.h); findings, sentences and metrics are made from it. Plain values without pointers
- * (but for the arbiter's clusters and the history), because processes of their own fill parts of it in
- * shared memory. Everything that is not known is 0 or "".
+ * Everything that is known about this host and its cluster at one moment. The shell gathers these facts
+ * (quorate/gather/gather.h), and findings, sentences and metrics are derived from them. Unknown values are 0
+ * or "".
+ *
+ * Child processes fill in parts of the struct in shared memory, so it has no pointers, except to the
+ * arbiter's clusters and to the history.
  */
 #ifndef QUORATE_QUORATE_FACTS_H
 #define QUORATE_QUORATE_FACTS_H

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What is wrong with this node and its cluster, how it shows, and what to do. Pure: each check is a function
- * of the facts, and a row in a table. A healthy cluster has no finding, or only advice.
+ * The doctor's findings: what is wrong with this node or its cluster, the evidence, and the remedy. Each
+ * check is a pure function of the facts, listed in a table. A healthy cluster has no findings other than
+ * advice.
  */
 #ifndef QUORATE_QUORATE_FINDINGS_H
 #define QUORATE_QUORATE_FINDINGS_H

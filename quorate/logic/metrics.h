@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Facts as metrics, in the text format of Prometheus 0.0.4. Pure. The names ha_cluster_corosync_* and their
- * labels are those of ClusterLabs' ha_cluster_exporter, whose dashboards find them here. What a daemon did
- * not tell is left out, and its quorate_..._up is 0.
+ * Formats the facts as metrics, in Prometheus's text format 0.0.4. Pure. The names and labels of
+ * ha_cluster_corosync_* match ClusterLabs' ha_cluster_exporter, so that its dashboards work. If a daemon does
+ * not answer, its metrics are left out and its quorate_..._up is 0.
  */
 #ifndef QUORATE_QUORATE_METRICS_H
 #define QUORATE_QUORATE_METRICS_H

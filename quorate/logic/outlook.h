@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What happens if one part fails, and how to say it. Each failure is played (forecast.h) under every
- * combination of the assumptions that this host cannot check. What holds under all of them is known; the
- * rest is unknown, and the assumption that makes the difference says which command would tell. Pure.
+ * Predicts and describes what happens if one part of the cluster fails. Pure.
+ *
+ * Some inputs cannot be checked from this host, so each failure is simulated (forecast.h) under every
+ * combination of assumptions about them. If all results agree, that is the prediction. Otherwise it is
+ * "unknown", and the text names the command that would settle the deciding assumption.
  */
 #ifndef QUORATE_QUORATE_OUTLOOK_H
 #define QUORATE_QUORATE_OUTLOOK_H

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files of the service cfg share: cfg.c (setup, messages between nodes, reload, new keys),
- * shutdown.c (the vote on a shutdown, and the end), requests.c (what clients ask) and status.c
- * (answers about nodes and links). No other file includes it.
+ * Internal to the cfg service: shared by cfg.c (setup, messages between nodes, reload, new keys), shutdown.c
+ * (the shutdown vote), requests.c (client requests) and status.c (answers about nodes and links).
  */
 #ifndef QUORATE_CORE_SERVICES_CFG_MACHINE_H
 #define QUORATE_CORE_SERVICES_CFG_MACHINE_H

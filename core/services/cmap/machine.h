@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files of the service cmap share: service.c (setup, members, changes), requests.c (what
- * clients ask), samples.c (trackers of statistics). No other file includes it.
+ * Internal to the cmap service: shared by service.c (setup, members, changes), requests.c (client requests)
+ * and samples.c (trackers of statistics).
  *
- * A client has a struct cmap_client for each map it can have handles in: that of keys, that of statistics for
- * iterators, and `sampled`, a copy of the statistics of the last sample, for trackers.
+ * A client has three struct cmap_client, one for each map in which it can hold handles: the keys, the live
+ * statistics (for iterators), and `sampled`, the last sample of the statistics (for trackers).
  */
 #ifndef QUORATE_CORE_SERVICES_CMAP_MACHINE_H
 #define QUORATE_CORE_SERVICES_CMAP_MACHINE_H

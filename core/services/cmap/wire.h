@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The one message between the services cmap of a cluster: what totem.config_version a node has
- * (docs/spec/totem-wire.md section 8.5). Pure, no state. The format has room for any keys; real nodes send
- * just this one, and so do we.
+ * The only message of the cmap service, which announces a node's totem.config_version
+ * (docs/spec/totem-wire.md section 8.5). The format allows other keys, but neither upstream nor we send any.
+ * Pure.
  */
 #ifndef QUORATE_CORE_SERVICES_CMAP_WIRE_H
 #define QUORATE_CORE_SERVICES_CMAP_WIRE_H

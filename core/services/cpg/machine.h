@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * What the files of cpg share: cpg.c (connections, the step), group.c (the table of members),
- * client.c (requests), iteration.c, event.c (what clients are told), delivered.c (messages of
- * nodes), sync.c and check.c. No other file includes it.
+ * Internal to the cpg service: shared by cpg.c (connections and the step), group.c (the table of members),
+ * client.c (requests), iteration.c, event.c (events for clients), delivered.c (messages from nodes), sync.c
+ * and check.c.
  */
 #ifndef QUORATE_CORE_SERVICES_CPG_MACHINE_H
 #define QUORATE_CORE_SERVICES_CPG_MACHINE_H

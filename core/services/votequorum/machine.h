@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The inside of votequorum.h, shared by the files it is made of and by nobody else: votequorum.c (step,
- * configuration, synchronisation, clock), count.c (the table of nodes, counting them),
- * shrink.c (a shorter node list), grow.c (new nodes), delivered.c
- * (messages), device.c (the device), client.c (requests, trackers), output.c
- * (messages, events, keys). A machine owns everything it points to, except its surroundings and `out`, that
- * of the present call.
+ * Internal to votequorum.h: shared by votequorum.c (step, configuration, synchronisation, clock), count.c
+ * (the table of nodes and their votes), shrink.c (removed nodes), grow.c (new nodes), delivered.c (messages),
+ * device.c (the quorum device), client.c (requests and trackers) and output.c (messages, events and keys).
  *
- * Invariants (votequorum_check): nodes are in the order of their ids, without duplicates; this node is among
- * them, as a member; its flags say QUORATE and WAITING exactly if it is; no device votes that is not alive,
- * none is alive that is not registered, none is registered without a name.
+ * The machine owns everything it points to, except its surroundings and `out`, which belongs to the current
+ * call.
+ *
+ * votequorum_check asserts these invariants:
+ *   - Nodes are sorted by ID, without duplicates, and this node is among them as a member.
+ *   - This node's QUORATE and WAITING flags match its state.
+ *   - A device that votes is alive, one that is alive is registered, and one that is registered has a name.
  */
 #ifndef QUORATE_CORE_SERVICES_VOTEQUORUM_MACHINE_H
 #define QUORATE_CORE_SERVICES_VOTEQUORUM_MACHINE_H

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * knet (docs/spec/totem-wire.md section 11.3): one datagram of the ring is one datagram written to or read
- * from libknet, which does the rest in its own threads: monitoring links, encryption, compression,
- * fragmentation. A datagram's header says which node it is for; libknet's threads call back to read that.
+ * The knet transport (docs/spec/totem-wire.md section 11.3). Each datagram of the ring is one datagram to or
+ * from libknet, whose threads monitor links, encrypt, compress and fragment. They call back here to read the
+ * destination node from a datagram's header.
  */
 #include <assert.h>
 #include <errno.h>
