@@ -129,6 +129,11 @@ def device_votes():
     return re.search(r"^\s+0\s+1\s+Qdevice", output("corosync-quorumtool -s"), re.M)
 
 
+def arbiter_grants():
+    """device_votes() alone does not show this, because the vote outlasts its arbiter until the lease ends."""
+    return re.search(r"Vote:.*\bACK", output("corosync-qnetd-tool -l")) and device_votes()
+
+
 def configure(device=False, system="", token=1000):
     os.makedirs("/etc/corosync", exist_ok=True)
     if not os.path.exists("/etc/corosync/authkey"):
@@ -352,7 +357,7 @@ def device():
     does("systemctl restart corosync-qdevice")
     holds("the vote is back", device_votes)
     does("systemctl stop corosync-qdevice")
-    holds("no process of it is left", lambda: not output("pgrep -x corosync-qdevi"))
+    holds("no process of it is left", lambda: not output("pgrep -x corosync-qdevic"))
     check(active("corosync") == "active", "the core goes on")
     does("systemctl start corosync-qdevice")
     holds("the vote is back", device_votes)
@@ -374,7 +379,7 @@ def device():
     check(active("corosync-qdevice") == "inactive", "systemctl stop corosync stops the device too",
           active("corosync-qdevice"))
     check(show("corosync-qdevice", "Result") == "success", "in order")
-    holds("no process of it is left", lambda: not output("pgrep -x corosync-qdevi"))
+    holds("no process of it is left", lambda: not output("pgrep -x corosync-qdevic"))
     quiet("corosync-qdevice", journal)
     does("systemctl start corosync-qdevice")
     holds("the vote is back", device_votes)
@@ -395,9 +400,9 @@ def device():
     holds("systemd has started it again",
           lambda: active("corosync-qnetd") == "active" and pid("corosync-qnetd") not in (0, before))
     check(output("ls /run/corosync-qnetd/"), "its runtime directory has survived")
-    holds("the vote is back", device_votes)
+    holds("the new arbiter grants the vote", arbiter_grants)
     does("systemctl restart corosync-qnetd")
-    holds("the vote is back", device_votes)
+    holds("the new arbiter grants the vote", arbiter_grants)
     note(output("systemctl show -p TasksCurrent -p MemoryCurrent corosync-core corosync-qdevice corosync-qnetd"))
 
 
@@ -416,9 +421,9 @@ def page():
     journal = Journal()
     does("systemctl enable --now quorate")
     holds("the live page answers", lambda: "<title>Quorate" in served(""))
-    metrics = served("metrics")
     for name in ("corosync_up", "device_up", "device_vote", "arbiter_up"):
-        check(f"\nquorate_{name} 1\n" in metrics, f"quorate_{name} is 1", metrics)
+        holds(f"quorate_{name} is 1", lambda name=name: f"\nquorate_{name} 1\n" in served("metrics"))
+    metrics = served("metrics")
     check("quorate_certificate_expiry_timestamp_seconds" in metrics, "it reads the certificate", metrics)
     note(output("ps -eo user,args | grep '[q]uorate'"))
     does("systemctl kill --signal=KILL --kill-who=main quorate")
@@ -430,7 +435,7 @@ def page():
 
 def watchdogs():
     for unit in ("corosync-qdevice", "corosync-qnetd"):
-        watchdog(unit, device_votes)
+        watchdog(unit, arbiter_grants)
 
 
 def fresh():
