@@ -101,14 +101,16 @@ def first_cluster(machines):
 
 
 def newer():
-    """The same packages with a higher version."""
+    """The same packages with a higher version, also in their dependencies on each other."""
     directory = DIRECTORY / "newer"
     shutil.rmtree(directory, ignore_errors=True)
     directory.mkdir()
     for path in PACKAGES.glob("*.deb"):
         call("dpkg-deb", "-R", path, directory / "tree")
         control = directory / "tree/DEBIAN/control"
-        control.write_text(re.sub(r"^Version: .*", r"\g<0>+newer", control.read_text(), flags=re.M))
+        text = control.read_text()
+        version = re.search(r"^Version: (.*)", text, re.M)[1]
+        control.write_text(text.replace(version, version + "+newer"))
         call("dpkg-deb", "--root-owner-group", "-b", directory / "tree", directory)
         shutil.rmtree(directory / "tree")
     return directory
