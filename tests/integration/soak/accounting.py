@@ -195,9 +195,10 @@ def _upstream_core_half_deaf(record, node, _, at_ns):
 
 
 def _upstream_core_woke(record, node, _, at_ns):
-    """Upstream's core shows its old quorum when it wakes from a long pause: for one consensus timeout, or two if a node is missing."""
-    return record.core != "ours" and any(_within(record, node, pause.end_ns, 2 * record.config.consensus_ms * MS, at_ns)
-                                         for pause in _long_pauses(record, node, at_ns))
+    """Upstream's core shows its old quorum when it wakes from a long pause. It may first wait for the token, and then gathers for one
+    consensus timeout, or two if a node is missing."""
+    limit_ns = record.ring_change_ns + record.config.consensus_ms * MS
+    return record.core != "ours" and any(_within(record, node, pause.end_ns, limit_ns, at_ns) for pause in _long_pauses(record, node, at_ns))
 
 
 def _upstream_device_killed(record, node, _, at_ns):

@@ -81,8 +81,9 @@ def examples():
     paused += apart(1, 2, 10)
     yield "a paused core serves nobody", record(paused, winner, answer(40.1, "1,2", False)), True, {}
     yield "its old answer counts when it wakes", record(paused, winner, alone(2, 43.6, False)), False, {"split_brain_s": 3.6}
-    yield ("for upstream's core that is a named case, for two consensus timeouts",
-           record(paused, winner, alone(2, 50.6, False), core=UPSTREAM), False, {"an upstream core that wakes from a pause": 8.2, "split_brain_s": 2.4})
+    yield ("for upstream's core that is a named case, for the token timeout and two consensus timeouts",
+           record(paused, winner, alone(2, 53.6, False), core=UPSTREAM), False,
+           {"an upstream core that wakes from a pause": 11.2, "split_brain_s": 2.4})
     yield "a short pause delays detection", record(partition + outage("paused", (2, "core"), 12, 14), winner, alone(2, 18.6, False)), True, {}
 
     yield ("our core may be kept gathering until its ring is overdue", record(outage("loss", (1, 2), 10), winner, alone(2, 50.6, False)), False,
