@@ -120,11 +120,11 @@ def measure_crowd(group, count, split, key):
         return load
 
     def etcd_s():
-        return sum(member.process.threads_in_user_s() for member in group.members)
+        return sum(member.process.cpu_s() for member in group.members)
 
-    before = second.process.threads_in_user_s(), etcd_s()
+    before = second.process.cpu_s(), etcd_s()
     pause_ms(10000)
-    idle = 10 * (second.process.threads_in_user_s() - before[0]), 10 * (etcd_s() - before[1])
+    idle = 10 * (second.process.cpu_s() - before[0]), 10 * (etcd_s() - before[1])
     load = play(first, f"takeover={split}", "echo=100", "echo=100")
     pause_ms(22000)  # the startup grace period for new clusters
     first.kill()

@@ -70,7 +70,7 @@ class Process:
         except subprocess.TimeoutExpired:
             raise Failure(f"{self.name} (pid {self.pid}) does not end within {timeout_s:g} s") from None
 
-    def threads_in_user_s(self):
+    def cpu_s(self):
         """Processor time used so far, in seconds."""
         fields = pathlib.Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")

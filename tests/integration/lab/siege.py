@@ -145,9 +145,9 @@ class Siege:
         process = self.arbiter.process
 
         def calm():
-            start, before = time.monotonic(), process.threads_in_user_s()
+            start, before = time.monotonic(), process.cpu_s()
             time.sleep(1)
-            return process.threads_in_user_s() - before <= IDLE_SHARE * (time.monotonic() - start)
+            return process.cpu_s() - before <= IDLE_SHARE * (time.monotonic() - start)
         wait_for("an idle arbiter", calm, SETTLED_S)
 
     def unharmed(self, last=True):

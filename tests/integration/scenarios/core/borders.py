@@ -39,9 +39,9 @@ def _crowd(count, admitted=False):
         check(_served(one), "root is not served beside the crowd")
         check(_open_files(one) < _DESCRIPTORS // 2, f"{_open_files(one)} descriptors are in use")
 
-        logged, used_s = len(one.corosync.text()), one.corosync.threads_in_user_s()
+        logged, used_s = len(one.corosync.text()), one.corosync.cpu_s()
         pause_ms(2000)
-        used_s, logged = one.corosync.threads_in_user_s() - used_s, len(one.corosync.text()) - logged
+        used_s, logged = one.corosync.cpu_s() - used_s, len(one.corosync.text()) - logged
         check(used_s < 1, f"the core has used {used_s} s of 2 s")
         check(logged < 10000, f"the core has logged {logged} bytes in 2 s")
 

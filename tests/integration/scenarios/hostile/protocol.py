@@ -289,9 +289,9 @@ def hostile_expensive_decisions(lab):
                for i in range(100)]
     for member in members:
         member.send(*changes)
-    before_s = siege.arbiter.process.threads_in_user_s()
+    before_s = siege.arbiter.process.cpu_s()
     victim.echo()
-    worked_s = siege.arbiter.process.threads_in_user_s() - before_s
+    worked_s = siege.arbiter.process.cpu_s() - before_s
     check(worked_s < (2.5 if sanitized() else 0.5), f"the arbiter worked for {worked_s:.2f} s before it answered a member of another cluster")
     log_size = len(siege.arbiter.log)
     check(log_size < 1000000, f"{log_size} bytes of log")
