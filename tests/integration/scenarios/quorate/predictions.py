@@ -274,11 +274,15 @@ def _revive(cluster):
 
 def _gets_vote(node, row):
     """With the lms algorithms, upstream's arbiter refuses the node that reports a merged ring first, and never revises that
-    (docs/spec/defects.md U12). The device has to ask again."""
-    config = node.cluster.config
+    (docs/spec/defects.md U12). The device has to ask again. Upstream's arbiter can also crash when nodes come and go while they
+    connect; it is then restarted."""
+    config, arbiter = node.cluster.config, node.lab.the_arbiter
+    if row.cast[2] == _UP and not arbiter.process.running:
+        node.lab.note(f"upstream's arbiter has exited with status {arbiter.process.popen.returncode}")
+        arbiter.start()
     if "(cast vote)" in node.device_tool("-s", "-v").out:
         return True
-    if row.cast[2] == _UP and config.algorithm != "ffsplit" and node.lab.the_arbiter.votes(config.name).get(node.id) == "NACK":
+    if row.cast[2] == _UP and config.algorithm != "ffsplit" and arbiter.votes(config.name).get(node.id) == "NACK":
         node.lab.note(f"upstream's arbiter refuses n{node.id} in a whole ring: restarting its device")
         node.device.stop()
         node.start_device_alone()
