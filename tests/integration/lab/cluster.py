@@ -35,6 +35,7 @@ ARBITER_NUMBER = 254
 READY_S = 10
 QUORATE_S = 40
 KNOWN_S = 40
+LINK_S = 10
 
 TOLERANCE_MS = 300
 """Contradictions up to this long are within measurement error: the two notifications travel through two corosyncs and
@@ -396,6 +397,17 @@ class Node:
         """The shortest round trip of each TCP connection of this host, as TCP has measured it."""
         return [float(rtt) for rtt in re.findall(r"\bminrtt:([0-9.]+)", self.host.run(["/usr/bin/ss", "-tin"], ok=True).out)]
 
+    def reached_over(self, link):
+        """Ids of the other nodes to which this knet link is connected, according to corosync-cfgtool -s."""
+        here, ids = None, []
+        for line in self.host.run(["/usr/sbin/corosync-cfgtool", "-s"]).out.splitlines():
+            words = line.split()
+            if words[:2] == ["LINK", "ID"]:
+                here = int(words[2])
+            elif words[:1] == ["nodeid:"] and words[2] == "connected" and here == link:
+                ids.append(int(words[1].rstrip(":")))
+        return ids
+
     def device_tool(self, *options):
         return self.host.run([program("corosync-qdevice-tool", self.lab.device_flavour), *options])
 
@@ -511,6 +523,14 @@ class Cluster:
         self.wait_quorate(list(self.nodes), deadline_s=deadline_s)
         if self.config.device:
             self.wait_connected(list(self.nodes), deadline_s)
+
+    def wait_link(self, link, is_up=True):
+        """Wait until every node sees this knet link up, or down, to all the others. `wait_all` does not imply that, because
+        one link is enough for a membership."""
+        for node in self.nodes.values():
+            wanted = [i for i in self.nodes if i != node.id] if is_up else []
+            wait_for(f"node {node.id} to see link {link} {'up' if is_up else 'down'}",
+                     lambda node=node, wanted=wanted: node.reached_over(link) == wanted, LINK_S)
 
     def wait_connected(self, ids, deadline_s=QUORATE_S):
         """Wait until the arbiter lists these nodes, each with a vote."""

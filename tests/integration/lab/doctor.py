@@ -67,7 +67,7 @@ def wait_first(node, name, words, **options):
 
 
 def healthy_cluster(lab, totem=None, links=2, **options):
-    """Encrypted, and by default with two networks."""
+    """Encrypted, and by default with two networks; every link is up."""
     cluster = lab.cluster(start=False, links=links, totem={**_CRYPTO, **(totem or {})}, **options)
     for node in cluster.nodes.values():
         key = node.host.path("etc", "authkey")
@@ -75,6 +75,8 @@ def healthy_cluster(lab, totem=None, links=2, **options):
         key.chmod(0o400)
     cluster.start()
     cluster.wait_all()
+    for link in range(links):
+        cluster.wait_link(link)
     return cluster
 
 

@@ -18,7 +18,6 @@ _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
 _KEYS = (b"a" * 256, b"b" * 300)
 _ETHERTYPE_ALL = 3
 _TOKEN_HEADER = (0xC070).to_bytes(2, sys.byteorder) + bytes((3, 0, 0))
-_LINK_UP_S = 10
 _TRUSTED_S = 6
 """libknet trusts a link that has just come up for ten times its ping timeout, and less with each pong: after ten pings it notices
 in time that the link is gone."""
@@ -85,42 +84,23 @@ for _name, (_transport, _options) in _KINDS.items():
 
 # ---- links ----
 
-def _connected(node, link):
-    """Ids of the other nodes to which this link of the node is connected, according to corosync-cfgtool -s."""
-    here, ids = None, []
-    for line in node.host.run(["/usr/sbin/corosync-cfgtool", "-s"]).out.splitlines():
-        words = line.split()
-        if words[:2] == ["LINK", "ID"]:
-            here = int(words[2])
-        elif words[:1] == ["nodeid:"] and words[2] == "connected" and here == link:
-            ids.append(int(words[1].rstrip(":")))
-    return ids
-
-
-def _wait_link(cluster, link, is_up):
-    for node in cluster.nodes.values():
-        wanted = [i for i in cluster.nodes if i != node.id] if is_up else []
-        wait_for(f"node {node.id} to see link {link} {'up' if is_up else 'down'}",
-                 lambda node=node, wanted=wanted: _connected(node, link) == wanted, _LINK_UP_S)
-
-
 def _two_links(letters, **totem):
     """A scenario function: each link alone carries the ring, which does not notice; without both it breaks up."""
     def run(lab):
         cluster = _cluster(lab, letters, "knet", links=2, token_ms=2000, totem=totem)
         names = [node.host.name for node in cluster.nodes.values()]
         for link, net in enumerate(("lan", "arb")):
-            _wait_link(cluster, 0, True)
-            _wait_link(cluster, 1, True)
+            cluster.wait_link(0)
+            cluster.wait_link(1)
             start = now_ns()
             cluster.hold("until libknet trusts its links", list(cluster.nodes), _TRUSTED_S)
             lab.wires.split(net, [[name] for name in names])
             lab.note(f"{net} cut")
-            _wait_link(cluster, link, False)
+            cluster.wait_link(link, is_up=False)
             cluster.hold("with one link", list(cluster.nodes), 2.5)
             _was_quiet_since(cluster, start)
             cluster.heal()
-            _wait_link(cluster, link, True)
+            cluster.wait_link(link)
             _was_quiet_since(cluster, start)
         for net in ("lan", "arb"):
             lab.wires.split(net, [names[:1], names[1:]])
@@ -237,7 +217,7 @@ def _garbage_during_changes(lab):
     for one in cluster.nodes.values():
         cluster.write_config(one)
     _reload(node)
-    _wait_link(cluster, 1, True)
+    cluster.wait_link(1)
     node.corosync.signal(signal.SIGTERM)
     check_equal(node.corosync.wait(12), 0, "exit status")
 
