@@ -340,6 +340,12 @@ static int reload(struct cfgtool *connection)
         printf("Done\n");
         return CORE_TOOL_OK;
     }
+    /* The core has not read the file, so the key would describe an earlier reload. */
+    if (error == CS_ERR_TRY_AGAIN) {
+        fprintf(stderr, "Could not reload configuration. Error %s: %s\n", cs_strerror(error),
+                "corosync is busy or a new membership is forming; nothing has changed, so try again");
+        return (int)error;
+    }
     if (has_cmap && cmap_get_string(connection->cmap, "config.reload_error_message", &why) != CS_OK)
         why = NULL;
     fprintf(stderr, "Could not reload configuration. Error %s: %s\n", cs_strerror(error),

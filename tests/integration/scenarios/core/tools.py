@@ -266,6 +266,8 @@ def _tools(core):
         _compare(lab, two, "without quorum, without the device's vote")
         _hold_next_ring(cluster)
         _compare(lab, one, "synchronising")
+        refusal = one.host.run([f"{_directory('ours')}/corosync-cfgtool", "-R"]).err
+        check("try again" in refusal, f"what to do about a reload that came too early: {refusal}")
         check(_synchronising(one), "node 1 was synchronising all the time")
         check_equal(_unregister(one, "ours"), _unregister(two, "upstream"), "the end of a device")
         for node in (one, two):
