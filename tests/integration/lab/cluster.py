@@ -309,6 +309,18 @@ class Node:
         self.lab.note(f"core of node {self.id} stopped")
         check(status == 0, f"core of node {self.id} ends with status {status}")
 
+    def reload(self, flavour="upstream", ok=True):
+        """Run `corosync-cfgtool -R` of this flavour, and return the `Result`. Both cores answer CS_ERR_TRY_AGAIN while a ring forms,
+        which can happen at any time on a busy machine; the request is then repeated."""
+        tool = program("corosync-cfgtool", "ours") if flavour == "ours" else "/usr/sbin/corosync-cfgtool"
+
+        def answered():
+            result = self.host.run([tool, "-R"])
+            return None if "CS_ERR_TRY_AGAIN" in result.err else [result]
+        result, = wait_for(f"corosync of node {self.id} to answer a reload", answered, READY_S)
+        check(not ok or result.status == 0, f"corosync-cfgtool -R on node {self.id}: {result}")
+        return result
+
     def rings_formed(self):
         """How many rings its core has logged. Clients do not learn of those that break before the services have synchronised."""
         return self.corosync.text().count("A new membership")

@@ -128,7 +128,7 @@ def reload(cluster, *ids):
     for node in cluster.nodes.values():
         cluster.write_config(node)
     for i in ids or cluster.nodes:
-        cluster.nodes[i].host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+        cluster.nodes[i].reload()
     cluster.lab.note("configuration reloaded")
 
 

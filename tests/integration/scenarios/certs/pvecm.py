@@ -39,7 +39,7 @@ class _Pvecm:
         self._reload()
 
     def _reload(self):
-        run(self.hands.nodes[0], "/usr/sbin/corosync-cfgtool", "-R")
+        self.cluster.nodes[1].reload()
 
     def setup(self):
         """`pvecm qdevice setup ARBITER`"""

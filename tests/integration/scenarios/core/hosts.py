@@ -92,14 +92,14 @@ def core_unusable_link(lab):
         if not _has_sctp() and sctp_link == 0:
             cluster.config.links = 1
             cluster.write_config(ours)
-            check(ours.host.run(["/usr/sbin/corosync-cfgtool", "-R"]).err, "a reload has removed the only link that works")
+            check(ours.reload(ok=False).err, "a reload has removed the only link that works")
         _stop(cluster)
 
     _configure(cluster, 1)
     cluster.start()
     cluster.wait_all()
     _configure(cluster, 2, 1)
-    ours.host.run([program("corosync-cfgtool", "ours"), "-R"], ok=True)
+    ours.reload("ours")
     cluster.wait_all()
     _stop(cluster)
 
@@ -108,7 +108,7 @@ def core_unusable_link(lab):
     wait_for("the ports to be taken", lambda: all("bound" in taker.text() for taker in takers), 10)
     cluster.start()
     cluster.wait_all(15)
-    ours.host.run([program("corosync-cfgtool", "ours"), "-R"], ok=True)
+    ours.reload("ours")
     check("link_down" in [finding["name"] for finding in findings(ours)], "quorate doctor misses the link that is left out")
     _stop(cluster)
 

@@ -165,7 +165,7 @@ def _logs(lab):
     log.rename(log.with_suffix(".old"))
     node.corosync.signal(signal.SIGHUP)
     wait_for("a new log file", log.exists, 5)
-    node.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    node.reload()
     wait_for("the reload in the log of CFG", lambda: "[CFG   ] Config reload requested by node 1" in cfg.read_text(), 5)
     check("[CFG " not in log.read_text(), "lines of CFG are in the other file")
 
@@ -200,7 +200,7 @@ def _access(lab):
     directory = node.host.path("etc", "uidgid.d")
     directory.mkdir()
     (directory / "somebody").write_text("uidgid {\n    uid: 65534\n}\n", encoding="ascii")
-    node.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    node.reload()
     wait_for("the user of a file in uidgid.d to be served", connects, 5)
     node.stop_corosync()
 

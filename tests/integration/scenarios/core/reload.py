@@ -38,7 +38,7 @@ def _write(cluster, old, new):
 
 def _reload(node):
     """Returns the reason why the reload was refused, None if it was not. (From corosync 3.1.9 on the tool's status does not show it.)"""
-    result = node.host.run([_CFGTOOL, "-R"])
+    result = node.reload(ok=False)
     reason = _key(node, _REASON)
     check_equal(_key(node, "config.reload_status"), "1" if reason is None else "7", "config.reload_status")
     check(reason is None or result.status != 0 or reason in result.out + result.err, f"refused, but the tool says {result}")

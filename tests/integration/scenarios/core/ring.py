@@ -148,7 +148,7 @@ def _reload(lab):
         path = node.host.path("etc", "corosync.conf")
         text = path.read_text(encoding="ascii").replace("token: 1000", "token: 1700")
         path.write_text(text, encoding="ascii")
-    cluster.nodes[2].host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    cluster.nodes[2].reload()
 
     def token(node):
         return node.host.run(["/usr/sbin/corosync-cmapctl", "-g", "runtime.config.totem.token"]).out.split()[-1:]
@@ -173,7 +173,7 @@ def _take_out(cluster, gone):
         for node_id in gone:
             text = re.sub(rf"    node {{[^}}]*nodeid: {node_id}\n[^}}]*}}\n", "", text)
         path.write_text(text, encoding="ascii")
-    return stay[0].host.run(["/usr/sbin/corosync-cfgtool", "-R"])
+    return stay[0].reload(ok=False)
 
 
 def _expected(node):

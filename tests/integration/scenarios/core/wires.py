@@ -5,7 +5,6 @@ import signal
 import socket
 import sys
 
-from lab.cluster import program
 from lab.cpg import Groups
 from lab.net import Wires
 from lab.our_device import watch_for
@@ -288,7 +287,7 @@ register("core_garbage_named", "The log names the sender of a datagram that is n
 # ---- reload ----
 
 def _reload(node):
-    node.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    node.reload()
 
 
 def _key_changes(letters):
@@ -341,7 +340,7 @@ def _unused_key(lab):
     before = len(one.corosync.text())
     two.start_corosync()
     wait_for("node 1 to refuse the key", lambda: "Unable to decrypt" in one.corosync.text()[before:], 20)
-    result = one.host.run([program("corosync-cfgtool", "ours"), "-R"], ok=True)
+    result = one.reload("ours")
     check("node 2 is not in the ring" in result.err and "node 1" not in result.err, f"the reload says {result}")
 
 
@@ -439,7 +438,7 @@ def _plain_text_taken_back(lab):
     for totem, logged in (({}, "a new key or cipher is loaded"), (_CRYPTO, "is cancelled")):
         cluster.config.totem = totem
         cluster.write_config(one)
-        one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+        one.reload()
         wait_for("the reload", lambda logged=logged: logged in one.corosync.text(), 10)
     two.stop_corosync()
     cluster.config.totem = {}

@@ -132,11 +132,11 @@ def doctor_machines(lab):
     conf = two.host.path("etc", "corosync.conf")
     text = conf.read_text(encoding="ascii")
     conf.write_text(text.replace("config_version: 3", "config_version: 4"), encoding="ascii")
-    two.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    two.reload()
     wait_first(one, "files_differ", "n2 runs with config_version 4")
     conf = one.host.path("etc", "corosync.conf")
     conf.write_text(text.replace("config_version: 3", "config_version: 4"), encoding="ascii")
-    one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    one.reload()
     wait_names(one, [])
 
     one.corosync.signal(signal.SIGSTOP)

@@ -134,7 +134,7 @@ def remedy_reload(lab):
     _edit([one, two, three], "version: 2", "version: 2\n    config_version: 7")
     _edit([one], "10.1.0.2", "10.1.0.22")
     wait_finding(one, "file_not_read", "config_version is 7 in the file")
-    check(one.host.run(["/usr/sbin/corosync-cfgtool", "-R"]).status != 0, "the reload with another address is refused")
+    check(one.reload(ok=False).status != 0, "the reload with another address is refused")
     found = wait_finding(one, "file_not_read", "refused to reload")
     check(found["remedy"].startswith("Correct the file"), str(found))
     _edit([one], "10.1.0.22", "10.1.0.2")
@@ -148,7 +148,7 @@ def remedy_reload(lab):
     three.stop()
     wait_finding(one, "node_missing", "n3 is missing")
     _edit([one, two], r"    node \{\n[^}]*name: n3\n    \}\n", "")
-    one.host.run(["/usr/sbin/corosync-cfgtool", "-R"], ok=True)
+    one.reload()
     wait_gone(one, "node_missing")
     check_equal([node["name"] for node in json.loads(quorate(one, "--format=json").out)["cluster"]["nodes"]], ["n1", "n2"], "the nodes shown")
 

@@ -242,7 +242,7 @@ def _wait_listed(nodes, count):
 
 
 def _reload(nodes, count):
-    run(nodes[0].host, "/usr/sbin/corosync-cfgtool", "-R")
+    nodes[0].reload()
     _wait_listed(nodes, count)
 
 
