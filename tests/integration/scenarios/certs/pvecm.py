@@ -36,9 +36,6 @@ class _Pvecm:
         self.cluster.config.totem["config_version"] = version
         for node in self.cluster.nodes.values():
             self.cluster.write_config(node)
-        self._reload()
-
-    def _reload(self):
         self.cluster.nodes[1].reload()
 
     def setup(self):
@@ -62,7 +59,7 @@ class _Pvecm:
         self._configure(device=True)
         for node in self.cluster.nodes.values():
             node.start_device()
-        self._reload()
+        self.cluster.nodes[1].reload()
 
     def remove(self):
         """`pvecm qdevice remove`: configuration and certificates are deleted while the devices are running."""
@@ -71,7 +68,7 @@ class _Pvecm:
             run(node, "/usr/bin/rm", "-rf", "/etc/corosync/qdevice")
         for node in self.cluster.nodes.values():
             check_equal(node.device.stop(), 0, "exit status of the device")
-        self._reload()
+        self.cluster.nodes[1].reload()
 
 
 @scenario(ours_only=True)

@@ -215,7 +215,7 @@ def _garbage_during_changes(lab):
     cluster.config.links = 2
     for one in cluster.nodes.values():
         cluster.write_config(one)
-    _reload(node)
+    node.reload()
     cluster.wait_link(1)
     node.corosync.signal(signal.SIGTERM)
     check_equal(node.corosync.wait(12), 0, "exit status")
@@ -233,7 +233,7 @@ def _unsendable_node(lab):
     lab.wires.unplug("lan", "n3")
     cluster.wait_quorate([1, 2], not_quorate=[3])
     wait_for("the log to explain it", lambda: "the kernel has no room for packets" in node.corosync.text(), 5)
-    _reload(node)
+    node.reload()
     lab.wires.unclog("n1")
     lab.wires.heal("lan")
     cluster.wait_all()
@@ -246,7 +246,7 @@ def _unsendable_probe(lab):
     lab.wires.set_port_mtu("lan", "n1", 1400)
     cluster.start()
     cluster.wait_all()
-    _reload(cluster.nodes[1])
+    cluster.nodes[1].reload()
     wait_for("node 1 to measure the path", lambda: "Global data MTU changed to: 13" in cluster.nodes[1].corosync.text(), 60)
 
 
@@ -286,10 +286,6 @@ register("core_garbage_named", "The log names the sender of a datagram that is n
 
 # ---- reload ----
 
-def _reload(node):
-    node.reload()
-
-
 def _key_changes(letters):
     """A scenario function: a new key, for all at once. Among ours no node notices; an upstream node forgets the old key
     before the others are sure to have stopped using it, so a slow node may be lost for a moment."""
@@ -299,7 +295,7 @@ def _key_changes(letters):
         for turn, key in enumerate((_KEYS[1], _KEYS[0])):
             for node in cluster.nodes.values():
                 node.host.path("etc", "authkey").write_bytes(key)
-            _reload(cluster.nodes[1 + turn])
+            cluster.nodes[1 + turn].reload()
             for node in _ours(cluster):
                 wait_for(f"node {node.id} to forget the former key",
                          lambda node=node, turn=turn: node.corosync.text().count("previous key and cipher are discarded") == turn + 1, 20)
@@ -328,11 +324,11 @@ def _unused_key(lab):
         node.host.path("etc", "authkey").write_bytes(key)
 
     give(one, _KEYS[1])
-    _reload(one)
+    one.reload()
     for turn, key in enumerate((b"", b"c" * 256)):
         give(one, key)
         give(two, key)
-        _reload(one)
+        one.reload()
         wait_for("the change to end", lambda turn=turn: all(node.corosync.text().count("are discarded") > turn for node in (one, two)), 30)
     two.stop_corosync()
     cluster.wait_quorate([], not_quorate=[1])
@@ -355,7 +351,7 @@ def _key_taken_back(lab):
     start = now_ns()
     for turn, (node, key) in enumerate(((one, _KEYS[1]), (one, _KEYS[0]), (two, _KEYS[1]), (three, _KEYS[1]))):
         node.host.path("etc", "authkey").write_bytes(key)
-        _reload(node)
+        node.reload()
         wait_for("the reload", lambda turn=turn: all(each.corosync.text().count("has been reloaded") > turn for each in _ours(cluster)), 10)
     wait_for("node 2 to wait for node 1", lambda: "node 1 has not loaded it" in two.corosync.text(), 20)
     _was_quiet_since(cluster, start)
@@ -374,12 +370,12 @@ def _key_and_refused_reload(lab):
     one, two, three = cluster.nodes.values()
     start = now_ns()
     one.host.path("etc", "authkey").write_bytes(_KEYS[1])
-    _reload(one)
+    one.reload()
     wait_for("the reload", lambda: all("has been reloaded" in node.corosync.text() for node in _ours(cluster)), 10)
     one.host.path("etc", "authkey").unlink()
     for node in (two, three):
         node.host.path("etc", "authkey").write_bytes(_KEYS[1])
-    _reload(two)
+    two.reload()
     wait_for("the change to end", lambda: all("are discarded" in node.corosync.text() for node in _ours(cluster)), 30)
     _was_quiet_since(cluster, start)
 
@@ -406,14 +402,14 @@ def _node_comes_and_goes(transport, letters):
         cluster.wait_quorate([1, 2])
         start = now_ns()
         write(full)
-        _reload(cluster.nodes[2])
+        cluster.nodes[2].reload()
         cluster.nodes[3].start_corosync()
         cluster.wait_all()
         cluster.check_quorate_since([1, 2], start)
         cluster.nodes[3].stop_corosync()
         cluster.wait_quorate([1, 2], not_quorate=[3])
         write(short)
-        _reload(cluster.nodes[1])
+        cluster.nodes[1].reload()
         # Its messages are ignored now: the two stay among themselves.
         cluster.nodes[3].start_corosync()
         quiet = now_ns()
