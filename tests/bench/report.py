@@ -76,8 +76,10 @@ def echo_cell(results, server, clients, rate):
         return "–"
     last = found[-1]
     text = f"{echo_us(last):.1f} µs (answer p50 {last['p50_ms']:.2f} ms, p99 {last['p99_ms']:.1f} ms)"
-    if last["answered"] < last["rate"] * last["wall_s"] * 0.9 or last["cpu_s"] > last["wall_s"] * 0.95:
+    if last["answered"] < last["rate"] * last["wall_s"] * 0.9:
         text += f"; only {last['answered'] / last['wall_s']:,.0f}/s came through"
+    elif last["cpu_s"] > last["wall_s"] * 0.95:
+        text += "; uses a whole CPU"
     return text
 
 
