@@ -73,12 +73,24 @@ static void on_peer_info(struct votequorum *vq, const struct votequorum_message 
         votequorum_set_waiting(vq, false);
 }
 
+/*
+ * The highest number of device votes that a node reports wins, except that a node without quorum follows one
+ * that has it (docs/spec/votequorum.md section 5.2).
+ *
+ * That rule alone would let a message that was sent just before a reload restore the old number for good. Its
+ * sender reports again after its own reload. So the node that last reported the present number may also lower
+ * it, to what our own configuration says.
+ */
 static void on_device_info(struct votequorum *vq, uint32_t sender, uint32_t votes)
 {
     const struct votequorum_node *node = votequorum_find_node(vq, sender);
     bool follows = node != NULL && (node->flags & VOTEQUORUM_FLAG_QUORATE) != 0 && !votequorum_is_quorate(vq);
+    bool is_correction = sender == vq->device_votes_sender && votes == vq->settings.device_votes;
 
-    if (votes == vq->device_votes || (!follows && votes < vq->device_votes))
+    if (votes < vq->device_votes && !follows && !is_correction)
+        return;
+    vq->device_votes_sender = sender;
+    if (votes == vq->device_votes)
         return;
     vq->device_votes = votes;
     votequorum_count(vq, (struct votequorum_question){false, false});
@@ -119,10 +131,12 @@ static void on_votes(struct votequorum *vq, uint32_t node_id, uint32_t votes)
 {
     struct votequorum_node *node = votequorum_find_node(vq, node_id);
 
-    if (node_id == 0)
+    if (node_id == 0) {
         vq->device_votes = votes;
-    else if (node != NULL)
+        vq->device_votes_sender = 0;
+    } else if (node != NULL) {
         node->votes = votes;
+    }
 }
 
 static void on_announcement(struct votequorum *vq, const struct votequorum_message *message)

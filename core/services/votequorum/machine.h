@@ -51,6 +51,7 @@ struct votequorum {
     size_t node_capacity, voter_capacity;
     struct votequorum_voter *voters; /* room for all nodes */
     uint32_t device_votes;
+    uint32_t device_votes_sender; /* the node that last reported that number; 0: none */
     uint32_t quorum;
     bool waiting;
     uint32_t expected_votes_barrier;

@@ -527,6 +527,49 @@ static void a_device_can_be_added_and_removed(void **state)
     assert_int_equal(vq_cluster_info(&cluster, 1, 0)->device_votes, 0);
 }
 
+/* Three nodes lower the device's votes from 2, while messages with the old number are still on their way. */
+static void lower_votes_behind_old_messages(uint32_t senders, uint32_t votes)
+{
+    bring_up(3, with_strong_device);
+    for (uint32_t id = 1; id <= 3; id++) {
+        if (senders & 1u << (id - 1))
+            vq_cluster_reload(&cluster, id); /* changes nothing, but sends the device's votes */
+        with_device(&cluster.nodes[id].config);
+        cluster.nodes[id].config.has_device = votes > 0;
+    }
+    reload_all();
+    for (uint32_t id = 1; id <= 3; id++) {
+        assert_int_equal(vq_cluster_info(&cluster, id, 0)->device_votes, votes);
+        assert_string_equal(shown(id), votes > 0 ? "4 4 3 3 0x2" : "3 3 3 2 0x2");
+    }
+}
+
+static void an_old_message_does_not_undo_a_reload(void **state)
+{
+    (void)state;
+    for (uint32_t senders = 0; senders <= ALL(3); senders++) {
+        for (uint32_t votes = 0; votes <= 1; votes++) {
+            lower_votes_behind_old_messages(senders, votes);
+            vq_cluster_fini(&cluster);
+        }
+    }
+}
+
+static void the_highest_device_votes_win_if_configurations_differ(void **state)
+{
+    (void)state;
+    for (uint32_t edited = 1; edited < ALL(3); edited++) {
+        bring_up(3, with_strong_device);
+        for (uint32_t id = 1; id <= 3; id++)
+            if (edited & 1u << (id - 1))
+                with_device(&cluster.nodes[id].config);
+        reload_all();
+        for (uint32_t id = 1; id <= 3; id++)
+            assert_int_equal(vq_cluster_info(&cluster, id, 0)->device_votes, 2);
+        vq_cluster_fini(&cluster);
+    }
+}
+
 static void all_wait_with_device(struct votequorum_config *config)
 {
     with_device(config);
@@ -579,6 +622,8 @@ int main(void)
         cmocka_unit_test_teardown(two_node_gives_way_to_a_device_registered_or_not, tear_down),
         cmocka_unit_test_teardown(a_device_that_contradicts_expected_votes_is_disabled, tear_down),
         cmocka_unit_test_teardown(a_device_can_be_added_and_removed, tear_down),
+        cmocka_unit_test(an_old_message_does_not_undo_a_reload),
+        cmocka_unit_test(the_highest_device_votes_win_if_configurations_differ),
     };
 
     return cmocka_run_group_tests_name("votequorum_device", tests, NULL, NULL);
