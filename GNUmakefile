@@ -176,12 +176,12 @@ check-all: packages-test-all
 
 soak-sim: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim
-	@build/tests/sim/qsim --seeds $(SEEDS) --jobs $(JOBS)
+	@build/tests/sim/qsim --keep-going --seeds $(SEEDS) --jobs $(JOBS)
 
 soak-pairs: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim
-	@build/tests/sim/qsim --pairs --seeds $(SEEDS) --jobs $(JOBS)
-	@build/tests/sim/qsim --pairs --several --seeds $$(($(SEEDS) / 10)) --jobs $(JOBS)
+	@build/tests/sim/qsim --keep-going --pairs --seeds $(SEEDS) --jobs $(JOBS)
+	@build/tests/sim/qsim --keep-going --pairs --several --seeds $$(($(SEEDS) / 10)) --jobs $(JOBS)
 
 soak-model: packages-test-all
 	@tests/sim/model/check.sh
@@ -200,7 +200,7 @@ soak-path: build/Makefile
 
 soak-several: build/Makefile
 	+@$(SUB) -C build tests/sim/qsim
-	@build/tests/sim/qsim --several --seeds $(SEEDS) --jobs $(JOBS)
+	@build/tests/sim/qsim --keep-going --several --seeds $(SEEDS) --jobs $(JOBS)
 
 soak-mixes: packages-test-all
 	+@$(SUB) build/Makefile

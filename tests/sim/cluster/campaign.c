@@ -180,10 +180,12 @@ static int cluster_named(const char *failure)
     return at != NULL ? at[2] - '0' : -1;
 }
 
-static void show_failure(struct world *world, uint64_t seed, const char *failure)
+static void show_failure(struct world *world, uint64_t seed)
 {
     const char *mutation = campaign_mutation();
+    char failure[SIM_FAILURE_SIZE];
 
+    memcpy(failure, world->failure, sizeof failure);
     scenario_run(world, seed, true);
     campaign_print_timeline(world, TAIL_LINES, cluster_named(failure));
     (void)printf("seed %llu: %s\n", (unsigned long long)seed, failure);
@@ -254,19 +256,23 @@ static void run_share(struct campaign *campaign, unsigned share)
                          world.failed ? world.failure : "good", (unsigned long long)world.hash);
         }
         if (world.failed) {
-            campaign->failures++;
-            campaign->first_failure = seed;
-            (void)snprintf(campaign->failure, sizeof campaign->failure, "%s", world.failure);
-            if (!campaign->quiet) {
-                show_failure(&world, seed, campaign->failure);
+            if (campaign->failures++ == 0) {
+                campaign->first_failure = seed;
+                (void)snprintf(campaign->failure, sizeof campaign->failure, "%s", world.failure);
             }
-            break;
+            if (!campaign->quiet) {
+                show_failure(&world, seed);
+            }
+            if (!campaign->keep_going) {
+                break;
+            }
         }
         if (campaign->progress && share == 0 && time(NULL) - said >= 5) {
             said = time(NULL);
-            (void)fprintf(stderr, "qsim: seed %llu, %llu runs/s per process, no failure\n",
+            (void)fprintf(stderr, "qsim: seed %llu, %llu runs/s per process, %llu failures in this one\n",
                           (unsigned long long)seed,
-                          (unsigned long long)(campaign->runs / (uint64_t)(said - start)));
+                          (unsigned long long)(campaign->runs / (uint64_t)(said - start)),
+                          (unsigned long long)campaign->failures);
         }
     }
     world_fini(&world);

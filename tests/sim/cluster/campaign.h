@@ -19,9 +19,10 @@ struct campaign {
     bool progress;    /* a line on stderr now and then */
     bool only_safety; /* see world.h */
     enum sim_cores cores;
-    bool several; /* arbiters */
-    bool pairs;   /* see world.h */
-    bool quiet;   /* failures are counted, not shown */
+    bool several;    /* arbiters */
+    bool pairs;      /* see world.h */
+    bool quiet;      /* failures are counted, not shown */
+    bool keep_going; /* otherwise each process stops at its first failure */
 
     /* Results. */
     uint64_t runs;
@@ -42,7 +43,7 @@ struct campaign {
     char failure[SIM_FAILURE_SIZE];
 };
 
-/* Runs the seeds, stops at the first failure of each process, prints the summary. True: all passed. */
+/* Runs the seeds and prints the summary. True: all passed. */
 bool campaign_run(struct campaign *campaign);
 
 /* Breaks the rule of that name in this process; false if there is none. */

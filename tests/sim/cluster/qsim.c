@@ -22,7 +22,7 @@ static void usage(FILE *out)
     (void)fprintf(
         out,
         "usage: qsim [--seeds N | --seeds A..B] [--jobs N] [--cores KIND] [--mutate RULE] [--only-safety] "
-        "[--several] [--pairs] [--verbose]\n"
+        "[--several] [--pairs] [--keep-going] [--verbose]\n"
         "       qsim --canon [--mutate RULE]\n"
         "       qsim --ride\n"
         "       qsim --tap\n"
@@ -40,6 +40,7 @@ static void usage(FILE *out)
         "  --only-safety  leave the ledger out: find only split brain\n"
         "  --several  in each run two or three arbiters share a store\n"
         "  --pairs    each run has one cluster of two nodes with our device, and long outages\n"
+        "  --keep-going  do not stop at the first seed that fails\n"
         "  --canon    the canonical decisions, the arbiter killed at every point of each\n"
         "  --ride     what a fault of one of several arbiters costs the node that depends on its vote\n"
         "  --tap      what make check runs\n"
@@ -63,25 +64,19 @@ static bool parse_seeds(const char *text, uint64_t *first, uint64_t *last)
 int main(int argc, char *argv[])
 {
     static const struct option options[] = {
-        {"seeds", required_argument, NULL, 's'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"cores", required_argument, NULL, 'k'},
-        {"mutate", required_argument, NULL, 'm'},
-        {"canon", no_argument, NULL, 'c'},
-        {"tap", no_argument, NULL, 't'},
-        {"verbose", no_argument, NULL, 'v'},
-        {"only-safety", no_argument, NULL, 'o'},
-        {"several", no_argument, NULL, 'e'},
-        {"ride", no_argument, NULL, 'r'},
-        {"pairs", no_argument, NULL, 'p'},
-        {"help", no_argument, NULL, 'h'},
-        {NULL, 0, NULL, 0},
+        {"seeds", required_argument, NULL, 's'}, {"jobs", required_argument, NULL, 'j'},
+        {"cores", required_argument, NULL, 'k'}, {"mutate", required_argument, NULL, 'm'},
+        {"canon", no_argument, NULL, 'c'},       {"tap", no_argument, NULL, 't'},
+        {"verbose", no_argument, NULL, 'v'},     {"only-safety", no_argument, NULL, 'o'},
+        {"several", no_argument, NULL, 'e'},     {"ride", no_argument, NULL, 'r'},
+        {"pairs", no_argument, NULL, 'p'},       {"keep-going", no_argument, NULL, 'g'},
+        {"help", no_argument, NULL, 'h'},        {NULL, 0, NULL, 0},
     };
     struct campaign campaign = {.first = 1, .last = 1000, .jobs = 1, .progress = true};
     bool canon = false;
     int option;
 
-    while ((option = getopt_long(argc, argv, "s:j:k:m:ctvoeprh", options, NULL)) != -1) {
+    while ((option = getopt_long(argc, argv, "s:j:k:m:ctvoepgrh", options, NULL)) != -1) {
         switch (option) {
         case 's':
             if (!parse_seeds(optarg, &campaign.first, &campaign.last)) {
@@ -120,6 +115,9 @@ int main(int argc, char *argv[])
             break;
         case 'p':
             campaign.pairs = true;
+            break;
+        case 'g':
+            campaign.keep_going = true;
             break;
         case 'r':
             return ride_run() ? 0 : 1;
