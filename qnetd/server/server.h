@@ -11,9 +11,9 @@
  *    A TLS handshake costs fifty times as much as a vote, so these clients could otherwise keep members
  *    waiting until their leases expire.
  *  - The queue: new connections that may not start their handshake yet. It gets the smallest share. Clients
- *    from an address with many unauthenticated connections are queued, so that a flood delays only its
- *    sender. So are nodes that say they can wait: when an arbiter of a group fails, the nodes that depend on
- *    its vote are served first.
+ *    from an address with many unauthenticated connections are queued, so that other clients wait only for
+ *    a flood's plain-text messages and the handshakes that have already begun. Nodes that say they can wait
+ *    are queued too: when an arbiter of a group fails, the nodes that depend on its vote are served first.
  *
  * Within a set, connections take short turns, so a busy client delays the others by one turn at most.
  */

@@ -312,6 +312,7 @@ static pid_t start_crowd(struct fleet *fleet, const struct phase_limits *limits,
 {
     pid_t crowd;
 
+    priority_preempt(fleet->options.server_pid);
     for (unsigned i = voters * FLEET_NODES; i < fleet->device_count; i++)
         device_leave(fleet_device(fleet, i));
     fleet->ready = voters * FLEET_NODES;
@@ -369,7 +370,7 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
 
     effort_init(&votes, 2 * RUSH_SAMPLES_MAX);
     effort_init(&returns, RUSH_SAMPLES_MAX);
-    effort_init(&first_return, 1); /* it waits until the crowd's previous connections are closed */
+    effort_init(&first_return, 1); /* it waits behind the crowd's hang-ups and plain-text messages */
     fleet->wrong_verdicts = fleet->early_verdicts = 0;
     while (!crowd_is_done && tried < RUSH_SAMPLES_MAX && fleet->failed == 0) {
         struct cluster *cluster = &fleet->clusters[tried % voters];

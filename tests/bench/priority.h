@@ -1,14 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Raises the priority of the server and the load generator while a phase measures latency, so that other load
- * on the machine does not distort it. Without root, it only prints a warning.
+ * Schedules the server and the load generator so that other load on the machine does not distort a
+ * measurement. Without root, these functions only print a warning.
  */
 #ifndef QUORATE_TESTS_BENCH_PRIORITY_H
 #define QUORATE_TESTS_BENCH_PRIORITY_H
 
 #include <sys/types.h>
 
+/* Both get real-time priority, for a phase that measures latency on the clock. */
 void priority_raise(pid_t server);
 void priority_restore(pid_t server);
+
+/*
+ * For a phase that measures latency in the server's CPU time. From now on, the server shares one CPU with
+ * this process and its children, and runs only while they are waiting.
+ *
+ * To the server, every client then answers at once, as separate machines would. Otherwise a generator that
+ * is short of CPU falls behind, and later completes thousands of handshakes in one burst.
+ */
+void priority_preempt(pid_t server);
 
 #endif

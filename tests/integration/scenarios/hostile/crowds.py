@@ -317,8 +317,9 @@ def _start_crowded(lab):
     arbiter.host.run([program("tests/bench/bench-credentials", "ours"), files, _RUSH // 2], timeout_s=600, ok=True)
     arbiter.wrapper = ["/usr/bin/prlimit", f"--nofile={_RUSH + 1000}"]
     certificates = f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"
-    # One process plays the whole crowd: its clients answer later than 18,000 machines would. Half of max_handshakes may be slow.
-    patience = f"init_timeout=3600000,dpd_enabled=off,max_handshakes={2 * _RUSH + 2}"
+    # Nothing may depend on the clock: neither the arbiter's timeouts, nor TCP's retransmission of a SYN that found the backlog full.
+    arbiter.host.run(["/bin/sh", "-c", f"echo {2 * _RUSH} >/proc/sys/net/core/somaxconn"], ok=True)
+    patience = f"init_timeout=3600000,dpd_enabled=off,listen_backlog={2 * _RUSH}"
     arbiter.start(options=["-S", f"{patience},{certificates}"])
     return arbiter, [*arbiter.wrapper, program("tests/bench/bench-load", "ours"), "-p", 5403, "-s", arbiter.process.pid,
                      "-c", _RUSH // 2, "-d", files, "-T", 600]
@@ -349,7 +350,7 @@ def hostile_rush_seen(lab):
 def hostile_rush(lab):
     """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak-rush`. The ten clusters
     keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the crowd returns from a single address: neither
-    votes nor new connections from elsewhere wait for it, once its previous connections are closed."""
+    votes nor new connections from elsewhere wait for its handshakes."""
     arbiter, play = _start_crowded(lab)
     played = arbiter.host.run([*play, "connect", f"rush={_VOTERS}", f"siege={_VOTERS}"], timeout_s=1800, ok=True)
     lab.note(played.out + played.err)
@@ -363,6 +364,8 @@ def hostile_rush(lab):
         for what in ("vote", "return"):
             check(voters[f"{what}_cpu_max_ms"] <= limit_ms, f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}")
     check_equal(voters["returned"], voters["tried"], "new connections served in the siege")
+    # The first one arrives behind the whole crowd. Handshakes are most of the crowd's cost, and it must not wait for those.
+    check(voters["first_return_cpu_max_ms"] <= 1000 * crowd["cpu_s"] / 3, f"the first new connection waited for {crowd}: {voters}")
 
 
 @scenario(ours_only=True)
