@@ -20,6 +20,7 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
+#include "common/base/text.h"
 
 #define REQUEST_FILE "qdevice-net-node.crq"
 #define PKCS12_FILE "qdevice-net-node.p12"
@@ -53,7 +54,7 @@ static void usage(const char *program)
            "    -n CLUSTER                  default: from corosync.conf or the code\n"
            "    --node NAME                 default: the host name\n"
            "    --replace                   replace another arbiter's certificates\n"
-           "  --renew --host ARBITER      get a new certificate and key\n"
+           "  --renew [--host ARBITER]    get a new certificate and key\n"
            "  --check                     diagnose problems, and test the connection;\n"
            "                              accepts --host, --port and -n\n"
            "  --list                      list the certificates and their expiry dates\n"
@@ -169,15 +170,15 @@ static int accept_certificate(const struct node_certutil *call)
     return store_file(&call->place, PKCS12_FILE, &packed, CERTS_MODE_SECRET, "Certificate", err, &why);
 }
 
-/* The cluster that corosync.conf names; "": none. */
-static void configured_name(char name[CONF_VALUE_SIZE])
+/* Reads a key of corosync.conf. The value is "" if the key is not set or the file cannot be read. */
+static void read_setting(const char *key, char value[CONF_VALUE_SIZE])
 {
     char *text;
     size_t size;
 
-    name[0] = '\0';
+    value[0] = '\0';
     if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, NULL) == Q_OK)
-        (void)conf_value(text, size, "totem.cluster_name", name);
+        (void)conf_value(text, size, key, value);
     free(text);
 }
 
@@ -187,7 +188,7 @@ static void warn_of_other_cluster(X509 *cert)
     char name[CONF_VALUE_SIZE];
     struct q_failure why;
 
-    configured_name(name);
+    read_setting("totem.cluster_name", name);
     if (name[0] != '\0' && chain_check_name(cert, name, &why) != Q_OK)
         fprintf(stderr,
                 "Warning: this certificate is not for the cluster \"%s\" of corosync.conf, so the arbiter "
@@ -232,6 +233,29 @@ static const char *own_name(const struct node_certutil *call, char name[256])
     return name;
 }
 
+/*
+ * Without --host, a renewal goes to the arbiter in corosync.conf. Returns NULL, or a message that says why
+ * that is not possible. Of several arbiters, only the administrator knows which one issues the certificates.
+ */
+static const char *use_configured_arbiter(const struct node_certutil *call, char host[CONF_VALUE_SIZE],
+                                          struct join_params *params)
+{
+    char port_text[CONF_VALUE_SIZE];
+    uint64_t port = params->port;
+
+    read_setting("quorum.device.net.host", host);
+    read_setting("quorum.device.net.port", port_text);
+    if (call->common.operation != OPTION_RENEW || host[0] == '\0')
+        return "Name the arbiter with --host.";
+    if (strpbrk(host, ", \t") != NULL)
+        return "corosync.conf lists several arbiters. Name the one that invited this node with --host.";
+    if (call->common.port == 0 && port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port))
+        return "quorum.device.net.port in corosync.conf is not valid. Correct it, or use --port.";
+    params->host = host;
+    params->port = (uint16_t)port;
+    return NULL;
+}
+
 static int enrol(const struct node_certutil *call)
 {
     char typed[JOIN_TYPED_SIZE], host_name[256] = "", configured[CONF_VALUE_SIZE],
@@ -244,11 +268,13 @@ static int enrol(const struct node_certutil *call)
                                  .cluster = call->name,
                                  .node = own_name(call, host_name),
                                  .replace = call->replace};
+    char arbiter[CONF_VALUE_SIZE];
+    const char *problem = call->host == NULL ? use_configured_arbiter(call, arbiter, &params) : NULL;
     struct q_failure why;
     enum q_err err;
 
-    if (call->host == NULL)
-        return tool_fail_text(TOOL_ARGUMENT, "Name the arbiter with --host.");
+    if (problem != NULL)
+        return tool_fail_text(TOOL_ARGUMENT, "%s", problem);
     if (call->name != NULL && !tool_check_name(call->name))
         return TOOL_ARGUMENT;
     if (call->node != NULL && certs_node_name_problem(call->node) != NULL)
@@ -258,7 +284,7 @@ static int enrol(const struct node_certutil *call)
             return tool_fail_text(TOOL_ARGUMENT, "There is no code on standard input.");
         params.code = typed;
     }
-    configured_name(configured);
+    read_setting("totem.cluster_name", configured);
     if (params.cluster == NULL)
         params.cluster = configured;
     err = join_cluster(&params, cluster, &why);

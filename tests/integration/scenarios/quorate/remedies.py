@@ -34,6 +34,11 @@ def _shifted(lab, seconds):
     return {"LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)), "ASAN_OPTIONS": "verify_asan_link_order=0", "CLOCK_SHIFT_S": str(seconds)}
 
 
+def _valid_s(node):
+    """Seconds until the node's certificate expires."""
+    return int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(node, "metrics").out)[1]) - int(time.time())
+
+
 @scenario()
 def remedy_tls_off(lab):
     """TLS is off on the nodes but required by the arbiter; then the other way round; then the arbiter is stopped."""
@@ -90,6 +95,26 @@ def remedy_no_certificate(lab):
 
 
 @scenario(ours_only=True)
+def remedy_certificate_expires(lab):
+    """The command that renews a certificate finds the arbiter in corosync.conf, but does not choose among several."""
+    door = Door(lab)
+    for node, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
+        door.join(node, code)
+    door.start_cluster()
+    one = door.hands.cluster.nodes[1]
+    before = door.fingerprint(one.host)
+    found = wait_finding(one, "certificate_ends", env=_shifted(lab, _valid_s(one) - 9 * 86400))
+    follow(one, found, "corosync-qdevice-net-certutil")
+    check(door.fingerprint(one.host) != before, "the node has a new certificate")
+
+    for host, port, error in ((door.arbiter.address, "5499", "port 5499"), (door.arbiter.address, "none", "--port"),
+                              (f"{door.arbiter.address}, other", "5403", "several arbiters")):
+        one.host.path("etc", "corosync.conf").write_text(f"quorum {{\ndevice {{\nnet {{\nhost: {host}\nport: {port}\n}}\n}}\n}}\n")
+        result = door.hands.device(one.host, "ours", "--renew", status=None)
+        check(result.status != 0 and error in result.err, str(result))
+
+
+@scenario(ours_only=True)
 def remedy_wrong_clock(lab):
     """A clock that is years ahead or behind, on a node or on the arbiter, is not answered with a new certificate."""
     arbiter = lab.arbiter()
@@ -101,9 +126,9 @@ def remedy_wrong_clock(lab):
         check("clock" in found["what"] and re.match("(If that date is wrong, s|S)et the clock", found["remedy"]), str(found))
     wait_finding(one, "neighbour_device", "does not count on n2, although corosync-qdevice runs there")
 
-    ends_s = int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(one, "metrics").out)[1])
+    valid_s = _valid_s(one)
     arbiter.stop()
-    arbiter.wrapper = ["/usr/bin/env", *(f"{key}={value}" for key, value in _shifted(lab, ends_s - int(time.time()) + 86400).items())]
+    arbiter.wrapper = ["/usr/bin/env", *(f"{key}={value}" for key, value in _shifted(lab, valid_s + 86400).items())]
     arbiter.start()
     found = wait_finding(one, "arbiter", "One of the two clocks is wrong")
     check("--invite" not in found["remedy"], str(found))
