@@ -72,7 +72,7 @@ static const char help[] =
     "      --user=NAME         serve: the user of its HTTP process (default: " SERVE_USER ")\n"
     "      --host=HOST         invite: the name or address at which nodes reach the arbiter\n"
     "      --port=PORT         arbiter, invite, join: the arbiter's port (default: 5403)\n"
-    "      --replace           join: replace another arbiter; restore: replace this host's\n"
+    "      --replace           join: switch arbiters; restore: overwrite the certificates\n"
     "      --yes               join, leave: do not ask before changing corosync.conf\n"
     "      --dry-run           join, leave: only show the change\n"
     "      --wait              join, leave: wait for the other nodes in the foreground\n"

@@ -131,7 +131,7 @@ int roll_run(const struct certs_place *place, const struct certs_ca_params *para
              bool force)
 {
     bool begins = step != NULL && strcmp(step, "begin") == 0;
-    const char *done = "The arbiter has one CA; certificates of any other are refused";
+    const char *done = "The arbiter now accepts only certificates from its current CA";
     struct arbiter_stores stores;
     struct q_failure why;
     enum q_err err;

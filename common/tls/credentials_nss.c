@@ -54,7 +54,7 @@ static enum q_err check_files(struct nss_load *l, const char **prefix)
 
     if (access(dir, R_OK | X_OK) != 0 && errno == EACCES)
         return q_fail(l->why, Q_ERR_ACCESS,
-                      "The certificate database directory %s may not be read by this user. Give the user or "
+                      "The certificate database directory %s cannot be read by this user. Give the user or "
                       "its group read and search permission.",
                       dir);
     for (size_t kind = 0; kind < 2; kind++) {

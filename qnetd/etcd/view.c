@@ -51,8 +51,8 @@ static void read_arbiter(struct group_arbiter *arbiter, const struct q_buf *text
                          char warning[GROUP_VIEW_TEXT_SIZE])
 {
     static const char *const shared[][2] = {
-        {"settings", "has other settings for votes: give all arbiters the same options"},
-        {"revocations", "has another list of revoked certificates: copy the newest list to all arbiters"},
+        {"settings", "has different voting settings: give all arbiters the same options"},
+        {"revocations", "has a different revocation list: copy the newest list to all arbiters"},
         {"authority", "trusts other CAs: copy the same certificates to all arbiters"},
     };
     json_t *value = json_loadb((const char *)q_buf_bytes(text), text->size, 0, NULL);

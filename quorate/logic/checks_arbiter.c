@@ -128,7 +128,7 @@ bool check_arbiter_group(const struct facts *facts, struct finding *f)
     /* Without etcd, what the arbiter knows about the others is out of date. */
     if (facts->arbiter.group_warning[0] == '\0' || facts->arbiter.etcd_problem[0] != '\0')
         return false;
-    SAY(f->what, "If the arbiter on this host fails, its clusters may not be served as before.");
+    SAY(f->what, "If the arbiter on this host fails, another one may not be able to take over.");
     SAY(f->evidence, "%s.", facts->arbiter.group_warning);
     SAY(f->remedy, "Run corosync-qnetd-tool -s on the host of each arbiter: each must list all of them.");
     return true;

@@ -122,7 +122,8 @@ static bool check_silenced_names(const struct facts *facts, struct finding *f)
     for (uint32_t i = 0; i < facts->silenced_count; i++) {
         if (findings_can_silence(facts->silenced[i]))
             continue;
-        SAY(f->what, "\"%s\" is silenced, but no check of that name can be.", facts->silenced[i]);
+        SAY(f->what, "\"%s\" is listed as silenced, but it is not a check that can be silenced.",
+            facts->silenced[i]);
         SAY(f->evidence, "These checks can be silenced: ");
         findings_name_checks(f->evidence, sizeof(f->evidence));
         SAY(f->evidence, ".");

@@ -149,7 +149,7 @@ def several_secured(lab):
         arbiter.stop()
         arbiter.start(options=options + more)
     group.wait_complete()
-    doctor.wait_first(good, "arbiter_group", "a2 has other settings")
+    doctor.wait_first(good, "arbiter_group", "a2 has different voting settings")
     other.stop()
     member.ctl("user", "delete", "quorate")
     wait_for("its token to be refused", lambda: "invalid user ID or password" in good.log, 10)
