@@ -112,7 +112,8 @@ static void on_keeper_quorum(struct node *node, const uint8_t *bytes)
 
 /*
  * POLL, the half that checks votequorum's own account: a vote that counts was polled, and not long ago.
- * During a synchronisation the old one may stand until sync_timeout, and on a paused machine nobody can ask.
+ * During a synchronisation the old one may stand until sync_timeout. A core that is not running cannot
+ * expire the vote, but neither can a client ask it.
  */
 static void check_cast(const struct stack_host *host, uint32_t flags)
 {
@@ -120,7 +121,7 @@ static void check_cast(const struct stack_host *host, uint32_t flags)
     const struct cluster_settings *settings = &node->cluster->settings;
     uint64_t old_ms = node_clock(node) - host->polled_ms;
 
-    if (!(flags & VOTEQUORUM_INFO_DEVICE_CAST_VOTE) || host->catching_up || node->paused) {
+    if (!(flags & VOTEQUORUM_INFO_DEVICE_CAST_VOTE) || host->catching_up || !node_responds(node)) {
         return;
     }
     if (!host->polled || !host->polled_yes ||
