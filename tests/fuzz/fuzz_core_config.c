@@ -69,22 +69,16 @@ static void check_start(const struct config_host_loaded *loaded)
     conf_report_fini(&report);
 }
 
-static void copy_keys(struct cmap_store *to, const struct cmap_store *from)
-{
-    struct cmap_value value;
-
-    for (const char *name = cmap_store_next(from, "", "", &value); name != NULL;
-         name = cmap_store_next(from, "", name, &value))
-        assert(cmap_store_set(to, name, value, NULL) == CS_ERROR_OK);
-}
-
+/* The secret totem.key is never published. */
 static void check_same_keys(const struct cmap_store *live, const struct cmap_store *keys)
 {
     struct cmap_value value, other;
 
     for (const char *name = cmap_store_next(keys, "", "", &value); name != NULL;
          name = cmap_store_next(keys, "", name, &value))
-        assert(cmap_store_get(live, name, &other) == CS_ERROR_OK && cmap_value_equal(&value, &other));
+        if (strcmp(name, "totem.key") != 0)
+            assert(cmap_store_get(live, name, &other) == CS_ERROR_OK && cmap_value_equal(&value, &other));
+    assert(cmap_store_get(live, "totem.key", &other) == CS_ERROR_NOT_EXIST);
     for (const char *name = cmap_store_next(live, "totem.", "", &value); name != NULL;
          name = cmap_store_next(live, "totem.", name, &value))
         assert(cmap_store_get(keys, name, &other) == CS_ERROR_OK);
@@ -118,8 +112,7 @@ static void run_and_reload(struct config_host_loaded *now, const uint8_t *second
     cmap_store_init(&live);
     cmap_changes_init(&changes);
     cmap_client_init(&client, 1);
-    assert(core_config_publish(&now->config, &now->map.keys, NULL) == CS_ERROR_OK);
-    copy_keys(&live, &now->map.keys);
+    assert(config_reload_apply(&live, &now->map, &now->config, NULL) == CS_ERROR_OK);
     assert(cmap_tracker_add(&live, &client, "", 15, 1, &handle) == CS_ERROR_OK);
     if (reload(&now->config, &live, second, second_size, &changes)) {
         size_t count = changes.count;
