@@ -57,11 +57,11 @@ void scenario_note_state(struct world *world)
 }
 
 /*
- * A core that hangs just after a NACK never reports that it has lost quorum. ORDER then makes the arbiter
- * wait for a fixed time, which with short timeouts is longer than the recovery bound. The winners get one
- * more heartbeat for their votes.
+ * A loser that hangs or is cut off just after it has confirmed a NACK never reports that it has lost quorum.
+ * ORDER then makes the arbiter wait for a fixed time, which with short timeouts is longer than the recovery
+ * bound. The winners get one more heartbeat for their votes.
  */
-static bool waits_for_hung_loser(const struct world *world)
+static bool waits_for_silent_loser(const struct world *world)
 {
     for (unsigned i = 0; i < world->cluster_count; i++) {
         const struct sim_cluster *cluster = &world->clusters[i];
@@ -69,7 +69,7 @@ static bool waits_for_hung_loser(const struct world *world)
         for (unsigned j = 0; j < cluster->node_count; j++) {
             const struct node *node = &cluster->nodes[j];
 
-            if (node->core_hangs &&
+            if ((node->core_hangs || node->ledger.gone) &&
                 world->now_ms < node->ledger.stuck_until_ms + cluster->settings.heartbeat_ms) {
                 return true;
             }
@@ -114,7 +114,7 @@ static void on_look(const struct occurrence *occurrence)
         world->done = true;
         return;
     }
-    if (!good && world->now_ms > world->healed_ms + bound_ms && !waits_for_hung_loser(world)) {
+    if (!good && world->now_ms > world->healed_ms + bound_ms && !waits_for_silent_loser(world)) {
         scenario_note_state(world);
         world_fail(world, "LIVENESS", "%llu ms after the last fault: %s",
                    (unsigned long long)(world->now_ms - world->healed_ms), why);
