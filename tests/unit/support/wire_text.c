@@ -171,7 +171,8 @@ static void add_init_field(struct line *line, const struct wire_init *init, uint
         add_device_state(line, &init->state);
         break;
     case WIRE_SLOT_NODE_NAME:
-        line_add(line, " name=%.*s", (int)init->node_name.size, (const char *)init->node_name.data);
+        line_add(line, " name=");
+        line_add_bytes(line, init->node_name);
         break;
     }
 }
