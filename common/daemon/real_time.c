@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -53,8 +54,23 @@ static int set_policy(int policy, int priority, bool is_inherited)
                                                                                                       : errno;
 }
 
+#ifdef Q_SANITIZED
+/*
+ * At exit, LeakSanitizer starts a helper and spins until that is done. A helper that has not inherited
+ * real-time priority cannot run meanwhile, and neither can other programs, until the kernel steps in after
+ * about a second.
+ */
+static void leave_real_time(void)
+{
+    (void)set_policy(SCHED_OTHER, 0, false);
+}
+#endif
+
 int real_time_set(int priority, bool is_inherited)
 {
+#ifdef Q_SANITIZED
+    (void)atexit(leave_real_time);
+#endif
     return set_policy(SCHED_RR, priority, is_inherited);
 }
 

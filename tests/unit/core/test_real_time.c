@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <sched.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -147,12 +148,41 @@ static void children_do_not_run_in_real_time(void **state)
     assert_string_equal(text, "");
 }
 
+#ifdef Q_SANITIZED
+static void exit_with_policy(void)
+{
+    _exit(sched_getscheduler(0) & ~SCHED_RESET_ON_FORK);
+}
+
+static void exit_from_real_time(void)
+{
+    atexit(exit_with_policy); /* registered early, as the leak check is */
+    if (real_time_set(1, false) != 0)
+        _exit(IMPOSSIBLE);
+    exit(0);
+}
+
+static void the_leak_check_does_not_run_in_real_time(void **state)
+{
+    char text[2048];
+    int status = in_child(exit_from_real_time, text, sizeof(text));
+
+    (void)state;
+    if (status == IMPOSSIBLE)
+        skip();
+    assert_int_equal(status, SCHED_OTHER);
+}
+#endif
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_log_does_not_claim_a_priority_that_was_refused),
         cmocka_unit_test(the_highest_ordinary_priority_is_second_best),
         cmocka_unit_test(children_do_not_run_in_real_time),
+#ifdef Q_SANITIZED
+        cmocka_unit_test(the_leak_check_does_not_run_in_real_time),
+#endif
     };
 
     return cmocka_run_group_tests_name("real time", tests, NULL, NULL);
