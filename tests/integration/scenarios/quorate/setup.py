@@ -76,7 +76,7 @@ def _without_arbiter(lab, **config):
     arbiter = lab.arbiter(start=False)
     _fresh_certificates(lab, arbiter)
     arbiter.start()
-    cluster = lab.cluster(device=False, start=False, **config)
+    cluster = lab.cluster(device=False, real_time=True, start=False, **config)
     for node in cluster.nodes.values():
         _add_unit(node.host, "corosync-qdevice", lab.device_flavour)
     return arbiter, cluster, list(cluster.nodes.values())
