@@ -5,7 +5,7 @@ node that dies, and stops it where there is no quorum."""
 import re
 
 from lab.doctor import wait_finding
-from lab.wait import wait_for
+from lab.wait import check, wait_for
 
 from .. import register
 
@@ -50,15 +50,33 @@ def _runs_dummy(node):
     return node.host.run(["/usr/sbin/crm_resource", "-r", "dummy", "-W"]).out
 
 
+def _is_idle(nodes):
+    """Whether Pacemaker has finished its election and all its actions on these nodes."""
+    shown = "".join(node.host.run(["/usr/sbin/crmadmin", "--timeout=5s", "--status", node.host.name]).out for node in nodes)
+    return sorted(re.findall(r"\bS_\w+", shown)) == ["S_IDLE"] + ["S_NOT_DC"] * (len(nodes) - 1)
+
+
 def _wait_running(nodes, among):
-    """The one node of these that runs the service now."""
+    """The one node of these that runs the service, once Pacemaker is idle there."""
     def found():
         holders = _holders(nodes)
-        if len(holders) != 1 or holders[0] not in among:
+        if len(holders) != 1 or holders[0] not in among or not _is_idle([nodes[i] for i in among]):
             return None
         name = nodes[holders[0]].host.name
         return holders[0] if f"running on: {name}" in _runs_dummy(nodes[holders[0]]) else None
     return wait_for(f"the service on one of {among}", found, MOVE_S)
+
+
+def _stop(node, daemon):
+    """Shut Pacemaker down, and check that it has stopped the service.
+
+    It must be idle. If SIGTERM reaches a newly elected Pacemaker 2.1.5 while it connects to its scheduler, it logs "Cannot shut down
+    gracefully without the scheduler" and leaves its resources running, over upstream's corosync too."""
+    log = node.host.path("log", "pacemaker", "pacemaker.log")
+    offset = log.stat().st_size
+    status = daemon.stop(MOVE_S)
+    lines = re.findall(r"(?:warning:|error:|crit:|State transition|Result of) [^|\n]*", log.read_bytes()[offset:].decode(errors="replace"))
+    check(not _holders({node.id: node}), f"Pacemaker on n{node.id} ended with status {status} and left the address: {lines}")
 
 
 def _pacemaker(lab):
@@ -99,9 +117,12 @@ def _pacemaker(lab):
     cluster.wait_quorate(rest, not_quorate=[second])
     third = _wait_running({i: nodes[i] for i in rest}, rest)
     lab.note(f"it has moved to node {third}")
-    for i in rest:
-        daemons[i].stop(MOVE_S)
-    wait_for("the service to be stopped with Pacemaker", lambda: not _holders({i: nodes[i] for i in rest}), MOVE_S)
+
+    # Pacemaker is shut down on one node after the other. The cores keep running, so the last node has quorum and takes over.
+    last, = (i for i in rest if i != third)
+    _stop(nodes[third], daemons[third])
+    _wait_running({i: nodes[i] for i in rest}, [last])
+    _stop(nodes[last], daemons[last])
 
 
 register("core_pacemaker", "Pacemaker elects, runs a service, moves it from a dead node, stops it without quorum",
