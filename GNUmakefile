@@ -204,7 +204,7 @@ soak-several: build/Makefile
 
 soak-mixes: packages-test-all
 	+@$(SUB) build/Makefile
-	+@$(SUB) -C build all
+	+@$(SUB) -C build check-build
 	@$(SCRIPT_ENV) tests/integration/run.py --mix all
 
 soak-accidents: packages-test
