@@ -153,9 +153,10 @@ build-fuzz/Makefile: configure
 	@mkdir -p build-fuzz && cd build-fuzz && \
 	    ../configure -q CC=clang CFLAGS='-O1 -g' $(CONFIGURE_FLAGS) --enable-sanitizers --enable-fuzzing
 
-# The form of .clang-format, as clang-format 14 (Debian 12) understands it; later versions differ in details.
+# The tree is formatted with Debian 12's clang-format 14 and black 23. Later versions differ in details.
 format:
 	@git ls-files '*.c' '*.h' | xargs clang-format -i
+	@git ls-files '*.py' | xargs black --quiet
 
 # -- tests -----------------------------------------------------------------------------------------
 asan: packages-test-all

@@ -21,16 +21,24 @@ import time
 
 SRC = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 SUITES = ("lint", "unit", "trace", "fuzz", "sim", "program", "integration")
-SETS = {                        # what make calls so; README.md says what else there is
+SETS = {  # what make calls so; README.md says what else there is
     "quick": ("lint", "unit", "trace", "fuzz"),
     "check": ("lint", "unit", "trace", "fuzz", "sim", "integration"),
 }
-SERIAL = ("integration",)       # these have jobs of their own, which mostly wait
+SERIAL = ("integration",)  # these have jobs of their own, which mostly wait
 # These start first; test_transport_knet mostly waits.
-LONGEST = ("tests/unit/core/test_transport_knet", "tests/sim/cluster/check.sh", "tests/sim/ring/check.sh",
-           "tests/unit/certs/test_certs_roll", "tests/integration/certs_crash.py",
-           "tests/integration/core_config.py")
-ONCE = ("lint", "program")      # one build is enough: lint looks at the source tree, programs at the words and files of ours
+LONGEST = (
+    "tests/unit/core/test_transport_knet",
+    "tests/sim/cluster/check.sh",
+    "tests/sim/ring/check.sh",
+    "tests/unit/certs/test_certs_roll",
+    "tests/integration/certs_crash.py",
+    "tests/integration/core_config.py",
+)
+ONCE = (
+    "lint",
+    "program",
+)  # one build is enough: lint looks at the source tree, programs at the words and files of ours
 TIMEOUT_S = {"integration": 3600, "sim": 1800, "program": 1800}  # whatever runs for so long hangs
 EXCERPT_LINES = 60
 RESULT = re.compile(r"^(not )?ok\b\s*(\d+)?\s*(.*)$")
@@ -126,9 +134,15 @@ def run(suite, path, build, progress):
     start = time.monotonic()
     late = []
     try:
-        process = subprocess.Popen(command(suite, path, build), stdin=subprocess.DEVNULL,
-                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                   env=environment(build), cwd=build, start_new_session=True)
+        process = subprocess.Popen(
+            command(suite, path, build),
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            env=environment(build),
+            cwd=build,
+            start_new_session=True,
+        )
     except OSError as error:
         tally.fail("starts (%s)" % error)
         return tally, "", 0.0
@@ -136,6 +150,7 @@ def run(suite, path, build, progress):
     def end():
         late.append(timeout_s)
         os.killpg(process.pid, signal.SIGKILL)
+
     guard = threading.Timer(timeout_s, end)
     guard.start()
     lines = []
@@ -173,7 +188,7 @@ def excerpt(output, tally):
             shown.append(text)
     if not shown or tally.failed > sum(text.startswith("not ok") for text in shown):
         shown += ["..."] + lines[-EXCERPT_LINES:]
-    return shown[:10 * EXCERPT_LINES]
+    return shown[: 10 * EXCERPT_LINES]
 
 
 def report(total, label, tally, output, seconds, verbose):

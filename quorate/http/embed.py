@@ -17,14 +17,18 @@ def source(page, tag):
 
 def quoted(text):
     """A string of C; octal escapes, because they end after three digits."""
-    return '"%s"' % "".join(chr(byte) if 32 <= byte < 127 and byte not in b'"\\?' else "\\%03o" % byte for byte in text.encode())
+    return '"%s"' % "".join(
+        chr(byte) if 32 <= byte < 127 and byte not in b'"\\?' else "\\%03o" % byte for byte in text.encode()
+    )
 
 
 def main():
     with open(sys.argv[1], encoding="utf-8") as file:
         page = file.read()
-    policy = ("default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
-              "script-src %s; style-src %s" % (source(page, "script"), source(page, "style")))
+    policy = (
+        "default-src 'none'; connect-src 'self'; img-src data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
+        "script-src %s; style-src %s" % (source(page, "script"), source(page, "style"))
+    )
     print('#include "quorate/http/page.h"\n\nconst char page_policy[] = %s;\nconst char page_html[] =' % quoted(policy))
     print("\n".join(quoted(line) for line in page.splitlines(keepends=True)) + ";")
 

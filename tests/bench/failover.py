@@ -38,6 +38,7 @@ def became_quorate_ns(cluster, node_id, members, after_ns):
             if belief.since_ns > after_ns and belief.quorate and belief.members == frozenset(members):
                 return belief.since_ns
         return None
+
     return wait_for(f"node {node_id} quorate with {members}", found, SETTLE_S)
 
 
@@ -135,8 +136,13 @@ def measure_inside(index, flavour, scratch, far):
     """In the sandbox: one case, once; prints its two numbers. `far` is the line to the arbiter, if there is one."""
     isolate.enter()
     case = list(CASES.values())[index]
-    with Lab(scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}", runner.certificates_path(scratch),
-             device_flavour=flavour, watcher=runner.watcher_path(scratch), core_flavour=far.core) as lab:
+    with Lab(
+        scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}",
+        runner.certificates_path(scratch),
+        device_flavour=flavour,
+        watcher=runner.watcher_path(scratch),
+        core_flavour=far.core,
+    ) as lab:
         arbiter = lab.arbiter(flavour, quiet=True)
         arbiter.know_all()
         cluster = lab.cluster(start=False, timeout_ms=0, totem={"hold": 30} if case is lan_partition_short_hold else {})
@@ -156,8 +162,10 @@ def cell(values):
 
 
 def table(results, runs):
-    print(f"| case (median, least to most of {runs} runs) | ours with ours | upstream pair | split brain, ours "
-          "| upstream |")
+    print(
+        f"| case (median, least to most of {runs} runs) | ours with ours | upstream pair | split brain, ours "
+        "| upstream |"
+    )
     print("|---|---|---|---|---|")
     for index, name in enumerate(CASES):
         columns = []
@@ -174,10 +182,16 @@ def main():
     parser.add_argument("--runs", type=int, default=5, help="of each case and pair (default %(default)s)")
     parser.add_argument("--only", default="", help="only cases containing this text")
     parser.add_argument("--flavour", choices=("ours", "upstream"), help="only this pair")
-    parser.add_argument("--delay-ms", type=float, default=0, help="of the line to the arbiter, one way (default: a LAN)")
-    parser.add_argument("--loss-percent", type=float, default=0, help="of that line, in each direction; needs --delay-ms")
+    parser.add_argument(
+        "--delay-ms", type=float, default=0, help="of the line to the arbiter, one way (default: a LAN)"
+    )
+    parser.add_argument(
+        "--loss-percent", type=float, default=0, help="of that line, in each direction; needs --delay-ms"
+    )
     parser.add_argument("--seed", type=int, default=1, help="of the first run: which frames are lost")
-    parser.add_argument("--core", choices=("ours", "upstream"), default="upstream", help="under both (default %(default)s)")
+    parser.add_argument(
+        "--core", choices=("ours", "upstream"), default="upstream", help="under both (default %(default)s)"
+    )
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if arguments.inside:
@@ -185,9 +199,25 @@ def main():
         return 0
 
     def measure_one(index, flavour, scratch, run):
-        return side_by_side.measure([__file__, "--inside", str(index), flavour, str(scratch), "--delay-ms", str(arguments.delay_ms),
-                                     "--loss-percent", str(arguments.loss_percent), "--seed", str(arguments.seed + 2 * run),
-                                     "--core", arguments.core], RUN_TIMEOUT_S)
+        return side_by_side.measure(
+            [
+                __file__,
+                "--inside",
+                str(index),
+                flavour,
+                str(scratch),
+                "--delay-ms",
+                str(arguments.delay_ms),
+                "--loss-percent",
+                str(arguments.loss_percent),
+                "--seed",
+                str(arguments.seed + 2 * run),
+                "--core",
+                arguments.core,
+            ],
+            RUN_TIMEOUT_S,
+        )
+
     results = side_by_side.play(CASES, arguments, measure_one)
     if results is None:
         return 1

@@ -43,9 +43,17 @@ def observe(lab, arguments):
     nodes = cluster.nodes.values()
     without_ms = max(0.0, (end - start) / 1e6 - sum(quorate_ms(node.watch.update(), start, end) for node in nodes))
     lost, carried = sum(line.lost for line in lines.values()), sum(line.carried for line in lines.values()) - before
-    return [f"{2 * arguments.delay_ms:g} ms", f"{arguments.loss_percent:g} %", f"{arguments.minutes:g} min",
-            f"{lost:,} of {lost + carried:,}", f"{min(left_ms):,} ms", *below, str(sum(map(leases_ended, nodes))),
-            str(sum(map(reconnections, nodes))), f"{without_ms:,.0f} ms"]
+    return [
+        f"{2 * arguments.delay_ms:g} ms",
+        f"{arguments.loss_percent:g} %",
+        f"{arguments.minutes:g} min",
+        f"{lost:,} of {lost + carried:,}",
+        f"{min(left_ms):,} ms",
+        *below,
+        str(sum(map(leases_ended, nodes))),
+        str(sum(map(reconnections, nodes))),
+        f"{without_ms:,.0f} ms",
+    ]
 
 
 def main():
@@ -63,11 +71,25 @@ def main():
     scratch = runner.make_scratch()
     try:
         runner.prepare(scratch)
-        with Lab(scratch / "lab", runner.certificates_path(scratch), device_flavour="ours", core_flavour="upstream",
-                 watcher=runner.watcher_path(scratch)) as lab:
+        with Lab(
+            scratch / "lab",
+            runner.certificates_path(scratch),
+            device_flavour="ours",
+            core_flavour="upstream",
+            watcher=runner.watcher_path(scratch),
+        ) as lab:
             row = observe(lab, arguments)
-        columns = ["round trip", "loss each way", "time", "frames lost", "least of the lease left",
-                   *[f"below {limit / 1000:g} s" for limit in LEFT_MS], "leases ended", "reconnections", "nobody quorate"]
+        columns = [
+            "round trip",
+            "loss each way",
+            "time",
+            "frames lost",
+            "least of the lease left",
+            *[f"below {limit / 1000:g} s" for limit in LEFT_MS],
+            "leases ended",
+            "reconnections",
+            "nobody quorate",
+        ]
         for line in (columns, ["---"] * len(columns), row):
             print(f"| {' | '.join(line)} |")
     finally:

@@ -27,14 +27,21 @@ PERIOD_S = 20
 TIMEOUT_S = 180
 # Name: the upstream nodes.
 CASES = {"ours": (), "upstream": (1, 2, 3), "upstream in the middle": (3,), "upstream at both ends": (1, 2)}
-FIGURES = ("new rings in the second 20 s", "CPG sends refused there, %", "a message comes back there (median), ms",
-           "new rings in the first minute", "one ring after healing, ms")
+FIGURES = (
+    "new rings in the second 20 s",
+    "CPG sends refused there, %",
+    "a message comes back there (median), ms",
+    "new rings in the first minute",
+    "one ring after healing, ms",
+)
 
 
 def measure(lab, upstream):
     cluster = lab.cluster(nodes=3, device=False, real_time=True, cores={i: "upstream" for i in upstream})
-    loads = [node.host.start(["chrt", "-r", "1", str(ring.LOAD), "paced", "64", str(PERIOD_S), "3"], log="load")
-             for node in cluster.nodes.values()]
+    loads = [
+        node.host.start(["chrt", "-r", "1", str(ring.LOAD), "paced", "64", str(PERIOD_S), "3"], log="load")
+        for node in cluster.nodes.values()
+    ]
     wait_for("the clients to join", lambda: all("joined" in load.text() for load in loads), PERIOD_S)
     rings = [cluster.nodes[3].rings_formed()]
     began = now_ns()
@@ -47,8 +54,13 @@ def measure(lab, upstream):
     whole = ring.ring_of(cluster, 3, list(cluster.nodes), began)
     loads[2].wait(PERIOD_S)
     said = json.loads(loads[2].text().splitlines()[-1])
-    return (rings[2] - rings[1], 100 * said["refused"] / said["tries"], said["p50_us"] / 1000 or float("nan"),
-            rings[3] - rings[0], (whole - healed) / 1e6)
+    return (
+        rings[2] - rings[1],
+        100 * said["refused"] / said["tries"],
+        said["p50_us"] / 1000 or float("nan"),
+        rings[3] - rings[0],
+        (whole - healed) / 1e6,
+    )
 
 
 def main():
@@ -61,19 +73,26 @@ def main():
     if arguments.inside:
         index, run, scratch = int(arguments.inside[0]), arguments.inside[1], pathlib.Path(arguments.inside[2])
         isolate.enter()
-        with Lab(scratch / f"{index}-{run}", runner.certificates_path(scratch), watcher=runner.watcher_path(scratch)) as lab:
+        with Lab(
+            scratch / f"{index}-{run}", runner.certificates_path(scratch), watcher=runner.watcher_path(scratch)
+        ) as lab:
             print("measured", *measure(lab, list(CASES.values())[index]))
         return 0
 
     def measure_one(index, _flavour, scratch, run):
         return side_by_side.measure([__file__, "--inside", str(index), str(run), str(scratch)], TIMEOUT_S)
+
     results = side_by_side.play(CASES, arguments, measure_one)
     if not results:
         return 1
     print("| figure |", " | ".join(list(CASES)[index] for index, _ in results), "|")
     print("|---" * (len(results) + 1) + "|")
     for row, name in enumerate(FIGURES):
-        print(f"| {name} |", " | ".join(f"{statistics.median(run[row] for run in runs):.1f}" for runs in results.values()), "|")
+        print(
+            f"| {name} |",
+            " | ".join(f"{statistics.median(run[row] for run in runs):.1f}" for runs in results.values()),
+            "|",
+        )
     return 0
 
 

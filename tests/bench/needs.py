@@ -25,23 +25,46 @@ def processes(pid):
 
 def memory_kb(pid):
     """Resident; what several of them share is counted for each."""
-    return sum(int(line.split()[1]) for one in processes(pid)
-               for line in pathlib.Path(f"/proc/{one}/smaps_rollup").read_text().splitlines() if line.startswith("Rss:"))
+    return sum(
+        int(line.split()[1])
+        for one in processes(pid)
+        for line in pathlib.Path(f"/proc/{one}/smaps_rollup").read_text().splitlines()
+        if line.startswith("Rss:")
+    )
 
 
 def measure(server, clusters):
     with server.running() as (pid, port):
         rate = max(1, 2 * clusters // HEARTBEAT_S)
-        load = subprocess.Popen([run.BUILD / "tests/bench/bench-load", "-p", str(port), "-s", str(pid), "-c", str(clusters), "-d", server.credentials,
-                                 "-e", str(WATCHED_S), "connect", f"echo={rate}"], stdout=subprocess.PIPE, text=True)
+        load = subprocess.Popen(
+            [
+                run.BUILD / "tests/bench/bench-load",
+                "-p",
+                str(port),
+                "-s",
+                str(pid),
+                "-c",
+                str(clusters),
+                "-d",
+                server.credentials,
+                "-e",
+                str(WATCHED_S),
+                "connect",
+                f"echo={rate}",
+            ],
+            stdout=subprocess.PIPE,
+            text=True,
+        )
         connect = json.loads(load.stdout.readline())
         time.sleep(WATCHED_S / 2)
         memory = memory_kb(pid)
         files = sum(path.stat().st_blocks * 512 for path in server.credentials.glob("run-*/state/*"))
         echo = json.loads(load.stdout.readline())
         load.wait()
-    print(f"{clusters} clusters: {memory / 1024:.0f} MB of memory, {files / 2**20:.1f} MB of files, {100 * echo['cpu_s'] / echo['wall_s']:.2f} % of a "
-          f"CPU; {connect['cpu_s']:.1f} s of it when all connect at once")
+    print(
+        f"{clusters} clusters: {memory / 1024:.0f} MB of memory, {files / 2**20:.1f} MB of files, {100 * echo['cpu_s'] / echo['wall_s']:.2f} % of a "
+        f"CPU; {connect['cpu_s']:.1f} s of it when all connect at once"
+    )
 
 
 def main():
@@ -49,7 +72,9 @@ def main():
     with tempfile.TemporaryDirectory(prefix="quorate-needs-") as directory:
         credentials = pathlib.Path(directory)
         run.make_credentials(credentials, 1000)
-        server = run.Server("Quorate", credentials, run.arbiter_command(str(run.BUILD / "corosync-qnetd"), state_dir="state"))
+        server = run.Server(
+            "Quorate", credentials, run.arbiter_command(str(run.BUILD / "corosync-qnetd"), state_dir="state")
+        )
         for clusters in (10, 1000):
             measure(server, clusters)
 

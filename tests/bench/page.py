@@ -52,12 +52,15 @@ def main():
 
     def measure_one(_index, _flavour, scratch, run):
         return side_by_side.measure([__file__, "--inside", str(run), str(scratch)], TIMEOUT_S)
+
     results = side_by_side.play(["filter"], arguments, measure_one)
     if not results:
         return 1
     medians, longest = zip(*results[0, "ours"])
-    print(f"Time per key: median {statistics.median(medians):.0f} ms (target: under {TARGET_MS} ms), "
-          f"longest {max(longest):.0f} ms")
+    print(
+        f"Time per key: median {statistics.median(medians):.0f} ms (target: under {TARGET_MS} ms), "
+        f"longest {max(longest):.0f} ms"
+    )
     return 0
 
 

@@ -113,11 +113,25 @@ def storm_table(results):
         for server in (OURS, UPSTREAM):
             for r in pick(results, phase, server):
                 rows.append(
-                    ["split" if phase == "storm" else "merge", TITLES[server], f"{r['clusters']:,}", f"{r['decided']:,}"]
+                    [
+                        "split" if phase == "storm" else "merge",
+                        TITLES[server],
+                        f"{r['clusters']:,}",
+                        f"{r['decided']:,}",
+                    ]
                     + [f"{r['reported_s']:.2f} s", f"{r['all_s']:.2f} s", f"{r['cpu_s']:.2f} s"]
                     + [str(r["wrong"] + r["early"])]
                 )
-    head = ["", "", "clusters", "decided", "all reports sent after", "all decided after", "server CPU", "wrong or early"]
+    head = [
+        "",
+        "",
+        "clusters",
+        "decided",
+        "all reports sent after",
+        "all decided after",
+        "server CPU",
+        "wrong or early",
+    ]
     return table(head, rows)
 
 

@@ -55,13 +55,19 @@ def start(lab, nodes, transport, crypto, netmtu=None):
 
 def loads(cluster, modes, size):
     """Runs a load on each node; returns the output by node id."""
-    processes = {i: node.host.start(["chrt", "-r", "1", str(LOAD), modes[i], str(size), str(MEASURE_S), str(len(cluster.nodes))], log="load")
-                 for i, node in cluster.nodes.items()}
+    processes = {
+        i: node.host.start(
+            ["chrt", "-r", "1", str(LOAD), modes[i], str(size), str(MEASURE_S), str(len(cluster.nodes))], log="load"
+        )
+        for i, node in cluster.nodes.items()
+    }
     for i, process in processes.items():
         process.wait(RUN_TIMEOUT_S / 2)
     for i, process in processes.items():
         if not process.text().endswith("}\n"):
-            raise RuntimeError(f"the load of node {i} says {process.text()!r}; its core: {cluster.nodes[i].corosync.text()[-1500:]}")
+            raise RuntimeError(
+                f"the load of node {i} says {process.text()!r}; its core: {cluster.nodes[i].corosync.text()[-1500:]}"
+            )
     return {i: json.loads(process.text().splitlines()[-1]) for i, process in processes.items()}
 
 
@@ -72,6 +78,7 @@ def throughput(size, transport="knet", crypto=False, nodes=2, megabytes=False, n
         if megabytes:
             return min(one["bytes_per_s"] for one in found.values()) / 1e6
         return min(one["delivered_per_s"] for one in found.values())
+
     return case
 
 
@@ -79,16 +86,19 @@ def latency(transport):
     def case(lab):
         cluster = start(lab, 2, transport, False)
         return loads(cluster, {1: "lone", 2: "listen"}, 64)[1]["p50_us"]
+
     return case
 
 
 def ring_of(cluster, node_id, members, after_ns):
     """Waits until the node has told its clients of exactly these members; returns when."""
+
     def found():
         for at_ns, seen in cluster.nodes[node_id].watch.update().rings:
             if at_ns > after_ns and seen == frozenset(members):
                 return at_ns
         return None
+
     return wait_for(f"node {node_id} in a ring of {members}", found, SETTLE_S)
 
 
@@ -102,8 +112,8 @@ def killed(lab):
 def healed(nodes):
     def case(lab):
         cluster = start(lab, nodes, "knet", False)
-        half = list(cluster.nodes)[:nodes // 2]
-        rest = list(cluster.nodes)[nodes // 2:]
+        half = list(cluster.nodes)[: nodes // 2]
+        rest = list(cluster.nodes)[nodes // 2 :]
         began = now_ns()
         cluster.partition(half, rest)
         for i in cluster.nodes:
@@ -112,6 +122,7 @@ def healed(nodes):
         began = now_ns()
         cluster.heal()
         return (max(ring_of(cluster, i, list(cluster.nodes), began) for i in cluster.nodes) - began) / 1e6
+
     return case
 
 
@@ -164,8 +175,12 @@ def measure_inside(index, flavour, scratch):
     if flavour not in side_by_side.FLAVOURS:
         os.environ["Q_BUILD"], flavour = flavour, "ours"
     isolate.enter()
-    with Lab(scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}", runner.certificates_path(scratch),
-             core_flavour=flavour, watcher=runner.watcher_path(scratch)) as lab:
+    with Lab(
+        scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}",
+        runner.certificates_path(scratch),
+        core_flavour=flavour,
+        watcher=runner.watcher_path(scratch),
+    ) as lab:
         print("measured %.3f" % list(CASES.values())[index][0](lab))
 
 
@@ -173,20 +188,28 @@ def cell(values, unit):
     if not values:
         return "not measured"
     digits = 0 if statistics.median(values) >= 100 else 1
-    return (f"{statistics.median(values):,.{digits}f} {unit} ({min(values):,.{digits}f} to {max(values):,.{digits}f})")
+    return f"{statistics.median(values):,.{digits}f} {unit} ({min(values):,.{digits}f} to {max(values):,.{digits}f})"
 
 
 def table(results, runs, only, builds):
-    print(f"| figure (median, least to most of {runs} runs) | ours | upstream | ratio | asked for |" + "".join(f" {one} |" for one in builds))
+    print(
+        f"| figure (median, least to most of {runs} runs) | ours | upstream | ratio | asked for |"
+        + "".join(f" {one} |" for one in builds)
+    )
     print("|---" * (5 + len(builds)) + "|")
     for index, (name, (_, unit, more, bar)) in enumerate(CASES.items()):
         if only not in name:
             continue
-        ours, upstream, *others = ([numbers[0] for numbers in results.get((index, flavour), [])]
-                                   for flavour in (*side_by_side.FLAVOURS, *builds))
+        ours, upstream, *others = (
+            [numbers[0] for numbers in results.get((index, flavour), [])]
+            for flavour in (*side_by_side.FLAVOURS, *builds)
+        )
         ratio = f"{statistics.median(ours) / statistics.median(upstream):.2f}" if ours and upstream else "-"
         asked = "-" if bar is None else f"at {'least' if more else 'most'} {bar}"
-        print(f"| {name} | {cell(ours, unit)} | {cell(upstream, unit)} | {ratio} | {asked} |" + "".join(f" {cell(one, unit)} |" for one in others))
+        print(
+            f"| {name} | {cell(ours, unit)} | {cell(upstream, unit)} | {ratio} | {asked} |"
+            + "".join(f" {cell(one, unit)} |" for one in others)
+        )
 
 
 def main():
@@ -194,8 +217,14 @@ def main():
     parser.add_argument("--runs", type=int, default=3, help="of each case and core (default %(default)s)")
     parser.add_argument("--only", default="", help="only cases containing this text")
     parser.add_argument("--flavour", choices=("ours", "upstream"), help="only this core")
-    parser.add_argument("--build", action="append", default=[], type=os.path.abspath, metavar="DIRECTORY",
-                        help="also measure the corosync-core in this directory; may be repeated")
+    parser.add_argument(
+        "--build",
+        action="append",
+        default=[],
+        type=os.path.abspath,
+        metavar="DIRECTORY",
+        help="also measure the corosync-core in this directory; may be repeated",
+    )
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     if arguments.inside:
@@ -204,6 +233,7 @@ def main():
 
     def measure_one(index, flavour, scratch, _run):
         return side_by_side.measure([__file__, "--inside", str(index), flavour, str(scratch)], RUN_TIMEOUT_S)
+
     results = side_by_side.play(CASES, arguments, measure_one, (*side_by_side.FLAVOURS, *arguments.build))
     if results is None:
         return 1

@@ -135,7 +135,11 @@ def servers(args, credentials):
         report.OURS: arbiter_command(args.ours, state_dir="state"),
         report.UPSTREAM: arbiter_command(UPSTREAM),
     }
-    programs = {report.BARE: BUILD / "tests/bench/bench-tls-reference", report.OURS: args.ours, report.UPSTREAM: UPSTREAM}
+    programs = {
+        report.BARE: BUILD / "tests/bench/bench-tls-reference",
+        report.OURS: args.ours,
+        report.UPSTREAM: UPSTREAM,
+    }
     found = {}
     for name, command in known.items():
         if args.only and name not in args.only:

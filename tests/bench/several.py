@@ -38,6 +38,7 @@ def for_good(fault):
         fault(group, arbiter)
         if group.floating_at:
             group.move_address(group.other(arbiter))
+
     return run
 
 
@@ -51,6 +52,7 @@ def stands_still(duration_ms):
         arbiter.freeze()
         pause_ms(duration_ms)
         arbiter.thaw()
+
     return run
 
 
@@ -78,9 +80,16 @@ CASES = {
     "etcd loses its leader": lambda group, _: group.power_off(group.leader()),
     "etcd loses its majority; counted from the restart of its members": loses_majority,
 }
-CROWD = ("nodes that depend on the vote and keep it", "the slowest of those that depend on it is served after (s)", "all are served after (s)",
-         "the arbiter's CPU for it (s)", "etcd's CPU for it, all members (s)", "wrong votes",
-         "CPU of an idle arbiter (% of a core)", "CPU of etcd for two idle arbiters, all members (% of a core)")
+CROWD = (
+    "nodes that depend on the vote and keep it",
+    "the slowest of those that depend on it is served after (s)",
+    "all are served after (s)",
+    "the arbiter's CPU for it (s)",
+    "etcd's CPU for it, all members (s)",
+    "wrong votes",
+    "CPU of an idle arbiter (% of a core)",
+    "CPU of etcd for two idle arbiters, all members (% of a core)",
+)
 
 
 def measure_fault(group, fault, flavour):
@@ -97,7 +106,10 @@ def measure_fault(group, fault, flavour):
     end = now_ns()
     group.check_health()
     # If the vote has moved to node 2, only the gap counts.
-    return max(0, (end - start) / 1e6 - sum(quorate_ms(watch, start, end) for watch in cluster.watches())), group.lab.worst_ms()
+    return (
+        max(0, (end - start) / 1e6 - sum(quorate_ms(watch, start, end) for watch in cluster.watches())),
+        group.lab.worst_ms(),
+    )
 
 
 def measure_crowd(group, count, split, key):
@@ -105,16 +117,39 @@ def measure_crowd(group, count, split, key):
     first, second = group.arbiters
     files = group.lab.scratch / "bench"
     files.mkdir()
-    first.host.run([program("tests/bench/bench-credentials", "ours"), files, count, key, "P-256"], timeout_s=RUN_TIMEOUT_S, ok=True)
+    first.host.run(
+        [program("tests/bench/bench-credentials", "ours"), files, count, key, "P-256"], timeout_s=RUN_TIMEOUT_S, ok=True
+    )
     for arbiter in group.arbiters:
         arbiter.quiet = True
-        arbiter.options += ["-S", f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"]
+        arbiter.options += [
+            "-S",
+            f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem",
+        ]
         arbiter.options += ["-S", "dpd_enabled=off"]  # the load generator sends few echoes
     group.start()
 
     def play(arbiter, *phases):
-        load = arbiter.host.start([*arbiter.wrapper, program("tests/bench/bench-load", "ours"), "-p", 5403, "-s", arbiter.process.pid,
-                                   "-c", count, "-d", files, "-H", 8000, "-e", 22, *phases], log="load")
+        load = arbiter.host.start(
+            [
+                *arbiter.wrapper,
+                program("tests/bench/bench-load", "ours"),
+                "-p",
+                5403,
+                "-s",
+                arbiter.process.pid,
+                "-c",
+                count,
+                "-d",
+                files,
+                "-H",
+                8000,
+                "-e",
+                22,
+                *phases,
+            ],
+            log="load",
+        )
         wait_for("the crowd", lambda: "\n" in load.text(), 120)
         check(load.text().startswith("{"), f"the load generator says: {load.text()}")
         return load
@@ -134,13 +169,25 @@ def measure_crowd(group, count, split, key):
     before = etcd_s()
     arrival = json.loads(play(second, f"takeover={split}", "echo=1").text())
     check(arrival["ready"] == 2 * count, "all are served")
-    return arrival["kept"], arrival["slowest_s"], arrival["wall_s"], arrival["cpu_s"], etcd_s() - before, arrival["wrong"], *idle
+    return (
+        arrival["kept"],
+        arrival["slowest_s"],
+        arrival["wall_s"],
+        arrival["cpu_s"],
+        etcd_s() - before,
+        arrival["wrong"],
+        *idle,
+    )
 
 
 def measure_inside(arguments):
     index, flavour, scratch = int(arguments.inside[0]), arguments.inside[1], pathlib.Path(arguments.inside[2])
     isolate.enter()
-    with Lab(scratch / f"{os.getpid()}-{time.monotonic_ns()}", runner.certificates_path(scratch), watcher=runner.watcher_path(scratch)) as lab:
+    with Lab(
+        scratch / f"{os.getpid()}-{time.monotonic_ns()}",
+        runner.certificates_path(scratch),
+        watcher=runner.watcher_path(scratch),
+    ) as lab:
         group = Group(lab, data_dir="/var/lib/etcd" if arguments.disk else "/run/etcd")
         if arguments.crowd:
             print("measured", *measure_crowd(group, arguments.crowd, arguments.split, arguments.key))
@@ -165,10 +212,18 @@ def main():
     parser.add_argument("--runs", type=int, default=5, help="of each case and device (default %(default)s)")
     parser.add_argument("--only", default="", help="only cases containing this text")
     parser.add_argument("--flavour", choices=side_by_side.FLAVOURS, help="only this device")
-    parser.add_argument("--crowd", type=int, metavar="CLUSTERS", help="instead: so many clusters of a dead arbiter arrive at another")
-    parser.add_argument("--split", type=int, default=800, help="so many clusters of the crowd depend on the vote (default %(default)s)")
-    parser.add_argument("--key", choices=("P-256", "RSA"), default="P-256",
-                        help="the arbiter's key for the crowd: as our tool makes it (default), or as upstream's does")
+    parser.add_argument(
+        "--crowd", type=int, metavar="CLUSTERS", help="instead: so many clusters of a dead arbiter arrive at another"
+    )
+    parser.add_argument(
+        "--split", type=int, default=800, help="so many clusters of the crowd depend on the vote (default %(default)s)"
+    )
+    parser.add_argument(
+        "--key",
+        choices=("P-256", "RSA"),
+        default="P-256",
+        help="the arbiter's key for the crowd: as our tool makes it (default), or as upstream's does",
+    )
     parser.add_argument("--disk", action="store_true", help="etcd's data is on disk, not in memory")
     parser.add_argument("--inside", nargs=3, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
@@ -178,9 +233,12 @@ def main():
     failed = []
 
     def measure_one(index, flavour, scratch, _):
-        numbers = side_by_side.measure([__file__, *sys.argv[1:], "--inside", str(index), flavour, str(scratch)], RUN_TIMEOUT_S)
+        numbers = side_by_side.measure(
+            [__file__, *sys.argv[1:], "--inside", str(index), flavour, str(scratch)], RUN_TIMEOUT_S
+        )
         failed.append(numbers is None)
         return numbers
+
     if arguments.crowd:
         arguments.flavour = "ours"
     results = side_by_side.play(["crowd"] if arguments.crowd else CASES, arguments, measure_one)
@@ -195,7 +253,9 @@ def main():
         for index, name in enumerate(CASES):
             ours, upstream = (results.get((index, flavour), []) for flavour in side_by_side.FLAVOURS)
             if ours or upstream:
-                print(f"| {name} | {cell(ours)} | {cell(upstream)} | {max(both for _, both in ours + upstream):.0f} ms |")
+                print(
+                    f"| {name} | {cell(ours)} | {cell(upstream)} | {max(both for _, both in ours + upstream):.0f} ms |"
+                )
     if any(failed):
         print(f"\n{sum(failed)} of {len(failed)} runs failed and are not counted.")
     return int(any(failed))

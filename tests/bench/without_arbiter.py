@@ -57,8 +57,13 @@ class Measurement(Running):
     def play(self, scratch, arguments):
         os.environ["Q_BUILD"] = self.column.build
         isolate.enter()
-        with Lab(self.scratch, runner.certificates_path(scratch), device_flavour=self.row.device or self.cast.device,
-                 core_flavour=self.cast.core, watcher=runner.watcher_path(scratch)) as lab:
+        with Lab(
+            self.scratch,
+            runner.certificates_path(scratch),
+            device_flavour=self.row.device or self.cast.device,
+            core_flavour=self.cast.core,
+            watcher=runner.watcher_path(scratch),
+        ) as lab:
             lab.flavour = self.cast.arbiter
             try:
                 (self.scratch / _RESULT).write_bytes(pickle.dumps(self.row.play(lab, *self.case)))
@@ -73,11 +78,21 @@ class Measurement(Running):
 
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--only", action="append", choices=[row.name for row in ROWS], metavar="ROW",
-                        help="only this row; may be repeated: %(choices)s")
+    parser.add_argument(
+        "--only",
+        action="append",
+        choices=[row.name for row in ROWS],
+        metavar="ROW",
+        help="only this row; may be repeated: %(choices)s",
+    )
     parser.add_argument("--column", action="append", choices=CASTS, help="only this column; may be repeated")
-    parser.add_argument("--build", action="append", default=[], metavar="DIR",
-                        help="add a column for the device and arbiter of another build; may be repeated")
+    parser.add_argument(
+        "--build",
+        action="append",
+        default=[],
+        metavar="DIR",
+        help="add a column for the device and arbiter of another build; may be repeated",
+    )
     parser.add_argument("--jobs", type=int, default=24, help="clusters at a time (default %(default)s)")
     parser.add_argument("--keep", action="store_true", help="keep the logs and timelines")
     return parser.parse_args()
@@ -85,8 +100,12 @@ def parse_arguments():
 
 def measure(rows, columns, scratch, jobs):
     """Returns {(row's name, column): [Result or None]}."""
-    waiting = [(row, case, column) for row in sorted(rows, key=lambda row: row.name not in LONGEST)
-               for case in row.cases for column in columns]
+    waiting = [
+        (row, case, column)
+        for row in sorted(rows, key=lambda row: row.name not in LONGEST)
+        for case in row.cases
+        for column in columns
+    ]
     results, active = {}, []
     try:
         while waiting or active:
@@ -126,7 +145,10 @@ def cell(row, results):
 
 
 def print_table(rows, columns, results):
-    lines = [["two nodes, defaults; seconds without quorum", *(column.title for column in columns)], ["---"] * (1 + len(columns))]
+    lines = [
+        ["two nodes, defaults; seconds without quorum", *(column.title for column in columns)],
+        ["---"] * (1 + len(columns)),
+    ]
     lines += [[row.title, *(cell(row, results[row.name, column]) for column in columns)] for row in rows]
     for line in lines:
         print(f"| {' | '.join(line)} |")

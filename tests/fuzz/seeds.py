@@ -127,6 +127,7 @@ def state():
 def session():
     """Programs in the language of fuzz_session.c: the low five bits of a byte are the operation, the others
     the device."""
+
     def op(device, operation, *arguments):
         return bytes((device << 5 | operation,) + arguments)
 
@@ -153,33 +154,36 @@ def session():
         die = op(0, 11, 0) + lists(1, membership + 12, everybody - 1) + op(0, 14, 200) * 3 + answer()
         again = op(0, 16, 255) + op(0, 14, 2) + up
         for settings in (0, 1):
-            programs += [bytes([settings]) + program for program in (up, up + split, up + split + die, up + again + split)]
+            programs += [
+                bytes([settings]) + program for program in (up, up + split, up + split + die, up + again + split)
+            ]
     return programs
 
 
 def control():
     return [
         b"status\n",
-        b"status verbose cluster \"my \\\"cluster\\\\\" \r\n",
+        b'status verbose cluster "my \\"cluster\\\\" \r\n',
         b"list cluster lab\nstatus\n",
-        b"  LIST\tverbose\x0b\x0ccluster \\a\"b c\"d \"\"\n",
+        b'  LIST\tverbose\x0b\x0ccluster \\a"b c"d ""\n',
         b"shutdown",
-        b"\"unfinished \\\n",
-        b"a\0b \"c\0d\" e\n",
+        b'"unfinished \\\n',
+        b'a\0b "c\0d" e\n',
         b"w " * 40 + b"\n",
     ]
 
 
 def agent():
     """Programs in the language of fuzz_agent.c: the low five bits of a byte are the operation."""
+
     def op(operation, *arguments, variant=0):
         return bytes((variant << 5 | operation,) + arguments)
 
     def vote(kind, flags, variant=0):
         return op(12, kind, flags, 0, variant=variant)
 
-    ack, nack, later, of_another_ring = 0, 1, 2, 0xc3
-    no_words, words, long_words = 0, 0x90, 0xd0
+    ack, nack, later, of_another_ring = 0, 1, 2, 0xC3
+    no_words, words, long_words = 0, 0x90, 0xD0
     ring, other_ring = op(1, 0, 3), op(1, 4, 1)
     go_on = op(23, variant=7)
     told = op(19, variant=1)
@@ -192,27 +196,27 @@ def agent():
         up + vote(nack, words) + op(19) + told + echo,
         up + vote(nack, no_words, variant=1) + vote(ack, long_words, variant=2) + vote(later, words) + told,
         up + other_ring + vote(of_another_ring, words) + vote(ack, no_words, variant=1) + op(3, 0x82) + told,
-        up + lose + go_on + op(27, 0x8f) * 4,
+        up + lose + go_on + op(27, 0x8F) * 4,
         up + op(27, 0x07) + vote(ack, words) + go_on + told,
         up + op(4) + ring + go_on + vote(ack, words),
         up + b"".join(change + go_on + told for change in changed),
-        up + op(22, 0xff) + op(19) + vote(nack, words) + op(4) + ring + op(27, 0x82),
+        up + op(22, 0xFF) + op(19) + vote(nack, words) + op(4) + ring + op(27, 0x82),
         ring + op(5, 2, variant=1) + op(27, 0x80) + op(5, 3) + op(6) + op(8, 7, 0) + op(7) + op(9, 0x86, 0),
         ring + op(5, 0) + op(27, 0x80) * 6,
         ring + op(23, variant=4) + op(9, 0x81, 3, 0) + op(27, 0x80) * 2,
         ring + op(21, 0) + go_on + op(21, 5) + op(21, 4) + op(3, 3) + op(15, 0, 0) + op(16, 14, 9) + bytes(9),
-        ring + op(23, variant=2) + op(18, 0x81) + op(18, 3) + op(16, 1, 60) + bytes(20) + op(27, 0xff),
+        ring + op(23, variant=2) + op(18, 0x81) + op(18, 3) + op(16, 1, 60) + bytes(20) + op(27, 0xFF),
     ]
     # One for each rule that agent_model.c watches over and that the others do not come across.
     upstream = op(23, variant=3) + op(9, 0, 0)
     rules = [
         (1, ring + upstream + op(23, variant=1) + vote(ack, words) + op(17)),
         (1, ring + op(23, variant=3) + op(9, 0x81, 3, 0) + op(23) + vote(ack, words)),
-        (1, ring + op(23, variant=3) + op(9, 0xf9, 0xff, 0)),
+        (1, ring + op(23, variant=3) + op(9, 0xF9, 0xFF, 0)),
         (1, ring + go_on + op(18, 3)),
         (1, up + op(4) + op(1, 0x84, 3)),
         (1, up + op(26) + op(27, 1) + op(10, 0, 0)),
-        (1, up + op(26) + op(10, 0xf8, 0) + op(10, 0, 0) + op(26) * 5),
+        (1, up + op(26) + op(10, 0xF8, 0) + op(10, 0, 0) + op(26) * 5),
         (2, ring + op(23, variant=1) + op(8, 3, 0)),
         (5, ring + op(5, 0) + op(4) + op(0, 1, 0)),
         (0x41, ring + op(23, variant=4) + vote(ack, words)),
@@ -255,10 +259,10 @@ def device_config():
 def heuristics():
     return [
         b"/bin/ping -c 1 10.0.0.1",
-        b"sh -c \"a \\\"b\\\\ \\c\" 'd \\ e'\t'' \"\"",
-        b"\\ a\\ b\\\"c x\"y z\"'1 2'w\r\v\f",
+        b'sh -c "a \\"b\\\\ \\c" \'d \\ e\'\t\'\' ""',
+        b'\\ a\\ b\\"c x"y z"\'1 2\'w\r\v\f',
         b"a\nb",
-        b"\"open",
+        b'"open',
         b"'open",
         b"a \\",
         b"'' a",
@@ -271,7 +275,9 @@ def heuristics():
 
 def totem_wire():
     """The datagrams that the unit tests have (tests/unit/core/support/totem_vectors.h), and an MCAST with several items."""
-    header = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "unit", "core", "support", "totem_vectors.h")
+    header = os.path.join(
+        os.path.dirname(os.path.abspath(__file__)), "..", "unit", "core", "support", "totem_vectors.h"
+    )
     with open(header, encoding="ascii") as file:
         entries = re.findall(r'\{"[^"]*", \w+,((?:\s*"[0-9a-f]+")+)\}', file.read())
     datagrams = [bytes.fromhex("".join(re.findall(r'"([0-9a-f]+)"', entry))) for entry in entries]
@@ -290,10 +296,12 @@ def votequorum_wire():
 
     seeds = []
     for first, order in ((b"\0", "<"), (b"\1", ">")):
-        seeds += [first + exec_message(order, 0, 32, struct.pack(order + "IIII", 1, 1, 3, 0x71)),
-                  first + exec_message(order, 1, 32, struct.pack(order + "IIB7x", 1, 4, 1)),
-                  first + exec_message(order, 2, 280, struct.pack(order + "I", 1) + name + bytes(5)),
-                  first + exec_message(order, 3, 528, name + name + bytes(2))]
+        seeds += [
+            first + exec_message(order, 0, 32, struct.pack(order + "IIII", 1, 1, 3, 0x71)),
+            first + exec_message(order, 1, 32, struct.pack(order + "IIB7x", 1, 4, 1)),
+            first + exec_message(order, 2, 280, struct.pack(order + "I", 1) + name + bytes(5)),
+            first + exec_message(order, 3, 528, name + name + bytes(2)),
+        ]
     return seeds
 
 
@@ -302,6 +310,7 @@ def core_configs():
     sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "integration"))
     sys.dont_write_bytecode = True
     import core_config_cases as cases
+
     files = [text for table in cases.CASES.values() for text in table.values()] + list(cases.STRICTER.values())
     texts = [text.replace("@DIR@", "/files").encode("utf-8", "surrogateescape") for text in files]
     good = cases.conf(totem="cluster_name: x").encode("ascii")
@@ -313,8 +322,11 @@ def votequorum():
     """Configurations of some kinds, then a ring, a device that registers and polls, and whatever comes."""
     ring = bytes((6, 0, 7, 0, 6, 2))
     device = bytes((9, 5, 0, 0, 0, 0, 0)) + bytes((13, 3, 0, 2, 1, 1, 0)) + bytes((9, 8, 8, 0, 0, 0, 0))
-    return [bytes((bits, 3, device_on, 1, 1)) + ring + device + ring + bytes(range(64))
-            for bits in (0, 4, 24, 32, 64, 128) for device_on in (0, 1)]
+    return [
+        bytes((bits, 3, device_on, 1, 1)) + ring + device + ring + bytes(range(64))
+        for bits in (0, 4, 24, 32, 64, 128)
+        for device_on in (0, 1)
+    ]
 
 
 def quorum_ipc():
@@ -328,13 +340,20 @@ def quorum_ipc():
     numbers = struct.pack("<QI", 3, 3)
     seeds = [request(0, number, numbers) for number in (4, 3, 1, 0, 2)]
     seeds += [request(1, number, numbers) for number in (3, 0, 1, 2)]
-    seeds += [request(1, 5, name), request(1, 7, name + name), request(1, 9, name + bytes(1) + numbers),
-              request(1, 8, name + bytes(1) + struct.pack("<iiIIQ", 1, 0, 0, 0, 0)), request(1, 6, name), request(1, 4, b"")]
+    seeds += [
+        request(1, 5, name),
+        request(1, 7, name + name),
+        request(1, 9, name + bytes(1) + numbers),
+        request(1, 8, name + bytes(1) + struct.pack("<iiIIQ", 1, 0, 0, 0, 0)),
+        request(1, 6, name),
+        request(1, 4, b""),
+    ]
     return seeds + [b"".join(seeds)]
 
 
 def cpg():
     """Programs of tests/fuzz/fuzz_cpg.c: an operation and its argument in a byte, then what it needs."""
+
     def op(number, argument=0, *more):
         return bytes((argument << 4 | number, *more))
 
@@ -359,27 +378,58 @@ def cpg():
     start = ring(0x04) + op(0) + op(0, 1)
     joined = start + op(2, 0, 1, 1, 1) + op(5) + op(2, 1, 1, 2, 0) + op(5)
     peer = op(8, 0, 0, 1, 3, 1)
-    asks = (request(3, 152, {16: 1}) + request(4, 16) + request(5, 160, {152: 3}) + request(6, 24, {16: 1}) +
-            request(5, 160, {152: 1}) + request(5, 160, {152: 2, 16: 1}) + request(7, 24, {16: 1}))
+    asks = (
+        request(3, 152, {16: 1})
+        + request(4, 16)
+        + request(5, 160, {152: 3})
+        + request(6, 24, {16: 1})
+        + request(5, 160, {152: 1})
+        + request(5, 160, {152: 2, 16: 1})
+        + request(7, 24, {16: 1})
+    )
     zero_copy = bytearray(152)
     struct.pack_into("<iiI", zero_copy, 0, 9, 0, 152)
     zero_copy[24:56] = b"/dev/shm/corosync_zerocopy-a1B2c"
     fragments = op(4, 0, 1, 8, 4) + op(5) + op(4, 0, 2, 8, 2) + op(5) + op(4, 0, 3, 8, 2) + op(5)
-    return [joined + op(3, 0, 9) + op(5) + op(3, 1, 0) + op(5),
-            joined + fragments + op(4, 0, 1, 8, 4) + op(5) + peer + op(4, 0, 2, 8, 2),
-            joined + peer + asks + op(0) + op(5) + op(0),
-            joined + request(1, 16) + op(5) + op(2, 0, 2, 1, 0) + op(5) + request(8, 16) + request(10, 32) + request(11, 24),
-            joined + raw(1, 0, 136, bytes(zero_copy)) + ring(0x0c) + op(8, 0, 3, 1, 16, 8, 3, 0),
-            joined + op(9, 0, 0x84) + op(8, 0, 2, 3, 1, 3, 2) + op(10) + op(12) + op(9, 0, 0x84) + op(8, 0, 2, 3, 1, 3, 2) +
-            op(10) + op(0) + op(11) + op(5) + op(13, 5)] + [
-                joined + message(0, 168, order, {16: 0, 152: 7, 160: 1}) + message(3, 188, order, {152: 4, 160: 7}) +
-                message(6, 204, order, {152: 9, 160: 4, 168: 7, 176: 1}) +
-                message(6, 206, order, {152: 9, 160: 5, 168: 7, 176: 3}) + message(1, 168, order, {152: 7, 160: 5})
-                for order in "<>"]
+    return [
+        joined + op(3, 0, 9) + op(5) + op(3, 1, 0) + op(5),
+        joined + fragments + op(4, 0, 1, 8, 4) + op(5) + peer + op(4, 0, 2, 8, 2),
+        joined + peer + asks + op(0) + op(5) + op(0),
+        joined
+        + request(1, 16)
+        + op(5)
+        + op(2, 0, 2, 1, 0)
+        + op(5)
+        + request(8, 16)
+        + request(10, 32)
+        + request(11, 24),
+        joined + raw(1, 0, 136, bytes(zero_copy)) + ring(0x0C) + op(8, 0, 3, 1, 16, 8, 3, 0),
+        joined
+        + op(9, 0, 0x84)
+        + op(8, 0, 2, 3, 1, 3, 2)
+        + op(10)
+        + op(12)
+        + op(9, 0, 0x84)
+        + op(8, 0, 2, 3, 1, 3, 2)
+        + op(10)
+        + op(0)
+        + op(11)
+        + op(5)
+        + op(13, 5),
+    ] + [
+        joined
+        + message(0, 168, order, {16: 0, 152: 7, 160: 1})
+        + message(3, 188, order, {152: 4, 160: 7})
+        + message(6, 204, order, {152: 9, 160: 4, 168: 7, 176: 1})
+        + message(6, 206, order, {152: 9, 160: 5, 168: 7, 176: 3})
+        + message(1, 168, order, {152: 7, 160: 5})
+        for order in "<>"
+    ]
 
 
 def cfg():
     """Requests of each kind with what becomes of them."""
+
     def ask(number, value=0, version=1, client=0):
         return bytes((2, client, number, value, version, 0))
 
@@ -389,14 +439,28 @@ def cfg():
     vote = ask(10) + ask(10, client=1) + ask(3, client=2)
     kill = joined + ask(2, 1) + own
     messages = [bytes((6, order, 0, 0, number, 2, 4)) + b"abcd" for number in range(1, 5) for order in (0, 1)]
-    return [b"".join(plain), kill, b"".join(messages), vote + ask(4, 1) + ask(4, 1, client=1) + own,
-            vote + ask(4, 1) + ask(4, 0, client=1), vote + time * 3, vote + ask(11) + ask(11, client=1) + own,
-            vote + b"\x01\x02", vote + ask(3, 2, client=3) + own, ask(3, 1) + own, ask(7) + ask(7, client=1) + own * 2 + reload_done * 2,
-            ask(7) + b"\x01\0" + own + reload_done, b"\x0b\x01" + own * 2, b"\x0b\0" + time * 60, b"\x0b\0" + own]
+    return [
+        b"".join(plain),
+        kill,
+        b"".join(messages),
+        vote + ask(4, 1) + ask(4, 1, client=1) + own,
+        vote + ask(4, 1) + ask(4, 0, client=1),
+        vote + time * 3,
+        vote + ask(11) + ask(11, client=1) + own,
+        vote + b"\x01\x02",
+        vote + ask(3, 2, client=3) + own,
+        ask(3, 1) + own,
+        ask(7) + ask(7, client=1) + own * 2 + reload_done * 2,
+        ask(7) + b"\x01\0" + own + reload_done,
+        b"\x0b\x01" + own * 2,
+        b"\x0b\0" + time * 60,
+        b"\x0b\0" + own,
+    ]
 
 
 def cmap_service():
     """Requests of each kind in both maps, rings, and messages."""
+
     def named(number, name, first=0, last=0, value=b"", client=0):
         return bytes((2, client, number, name, first, 0, last, len(value))) + value
 
@@ -408,20 +472,48 @@ def cmap_service():
     track = named(7, 4, 15) + named(7, 5, 15, client=1)
     changes = set_a + named(0, 2, 4, 6, b"abcd") + named(3, 2, 1) + named(1, 2)
     to_statistics = handle(9, 1)
-    statistics = to_statistics + named(7, 8, 7) + named(7, 10, 13) + b"\x0a\0\x05\x0a\x01\x05" + b"\x0b\xff" + named(2, 8, 16) \
-        + b"\x0a\0\0" + b"\x0b\xff" + named(0, 11) + named(1, 11) + handle(8) + handle(8, 1)
+    statistics = (
+        to_statistics
+        + named(7, 8, 7)
+        + named(7, 10, 13)
+        + b"\x0a\0\x05\x0a\x01\x05"
+        + b"\x0b\xff"
+        + named(2, 8, 16)
+        + b"\x0a\0\0"
+        + b"\x0b\xff"
+        + named(0, 11)
+        + named(1, 11)
+        + handle(8)
+        + handle(8, 1)
+    )
     ring = bytes((7, 3, 2, 1, 7, 6, 2, 1, 7, 2, 2, 0))
     hear = b"".join(bytes((8, order, 0, 1, 0, 0, 5, 0, 0, 6, 1, 1)) for order in (0, 1))
-    return [set_a + named(2, 2, 16) + named(2, 2) + named(2, 2, 1), walk, set_a + walk, track + changes, track + changes + handle(8),
-            statistics, ring + hear, ring + bytes((9, 1, 5)) + ring + hear, track + ring, named(0, 0, 4, 6, b"abcd"), named(0, 6) + named(0, 7),
-            track + b"\x01\0" + changes, b"".join((track, changes, ring, hear, statistics))]
+    return [
+        set_a + named(2, 2, 16) + named(2, 2) + named(2, 2, 1),
+        walk,
+        set_a + walk,
+        track + changes,
+        track + changes + handle(8),
+        statistics,
+        ring + hear,
+        ring + bytes((9, 1, 5)) + ring + hear,
+        track + ring,
+        named(0, 0, 4, 6, b"abcd"),
+        named(0, 6) + named(0, 7),
+        track + b"\x01\0" + changes,
+        b"".join((track, changes, ring, hear, statistics)),
+    ]
 
 
 def enrolments():
     """For each kind of input of fuzz_enrol (its first byte) some good ones."""
     yield b"\0 01234-56789-abcde-fghjs"
-    revoked = [b"until 1800000001 * /beta\n", b"until 1800000002 * n1/gamma\n", b"until 1800000003 - n 2/gamma\n",
-               b"until 1800000004 01010101-0101-4101-8101-010101010101 n3/gamma\n"]
+    revoked = [
+        b"until 1800000001 * /beta\n",
+        b"until 1800000002 * n1/gamma\n",
+        b"until 1800000003 - n 2/gamma\n",
+        b"until 1800000004 01010101-0101-4101-8101-010101010101 n3/gamma\n",
+    ]
     for count in (1, len(revoked)):
         yield b"\1quorate-revocations 3\n" + b"".join(revoked[:count]) + b"end\n"
     yield b"\2totem {\n  cluster_name: alpha\n  interface {\n    cluster_name: inner\n  }\n}\n"

@@ -44,9 +44,35 @@ COMMAND_S = 120
 SILENCE_S = 600
 EVERYTHING = os.environ.get("Q_CRASH") == "all"
 
-VISIBLE = ("rename", "renameat", "renameat2", "mkdir", "mkdirat", "unlinkat", "rmdir", "chmod", "fchmodat", "fchownat", "link",
-           "linkat", "symlink", "symlinkat")
-HIDDEN = ("write", "pwrite64", "pwritev", "unlink", "ftruncate", "fchmod", "fchown", "chown", "fsync", "fdatasync", "fallocate")
+VISIBLE = (
+    "rename",
+    "renameat",
+    "renameat2",
+    "mkdir",
+    "mkdirat",
+    "unlinkat",
+    "rmdir",
+    "chmod",
+    "fchmodat",
+    "fchownat",
+    "link",
+    "linkat",
+    "symlink",
+    "symlinkat",
+)
+HIDDEN = (
+    "write",
+    "pwrite64",
+    "pwritev",
+    "unlink",
+    "ftruncate",
+    "fchmod",
+    "fchown",
+    "chown",
+    "fsync",
+    "fdatasync",
+    "fallocate",
+)
 
 
 @dataclasses.dataclass
@@ -73,8 +99,17 @@ CLUSTER = frozenset({"QNet CA", "Cluster Cert"})
 
 
 def quiet(argv, **options):
-    return subprocess.run([str(word) for word in argv], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, text=True, check=False, cwd="/", timeout=COMMAND_S, **options)
+    return subprocess.run(
+        [str(word) for word in argv],
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+        check=False,
+        cwd="/",
+        timeout=COMMAND_S,
+        **options,
+    )
 
 
 def must(argv):
@@ -105,8 +140,12 @@ class Arbiter:
         log = open(self.directory / "arbiter.log", "wb")  # pylint: disable=consider-using-with
         with log:
             # Not with a preexec_fn: the queue already has its thread here, so Python may block for ever before it gets to it.
-            self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", DAEMON, "-f", "-S", f"enrol_program={ENROL},{files}"],
-                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", DAEMON, "-f", "-S", f"enrol_program={ENROL},{files}"],
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+            )
         self._wait()
         return self
 
@@ -121,7 +160,9 @@ class Arbiter:
                 socket.create_connection(("127.0.0.1", 5403)).close()
                 return
             except ConnectionRefusedError:
-                assert time.monotonic() < end and self.process.poll() is None, (self.directory / "arbiter.log").read_text()
+                assert time.monotonic() < end and self.process.poll() is None, (
+                    self.directory / "arbiter.log"
+                ).read_text()
                 time.sleep(0.02)
 
 
@@ -133,7 +174,10 @@ def own_network():
 
 def restore_node(state):
     """Restore only the node's files, and which codes were used."""
-    for path, kept in ((PLACE / "qdevice", state / "place/qdevice"), (STATE / "invitations", state / "state" / STATE.name / "invitations")):
+    for path, kept in (
+        (PLACE / "qdevice", state / "place/qdevice"),
+        (STATE / "invitations", state / "state" / STATE.name / "invitations"),
+    ):
         shutil.rmtree(path, ignore_errors=True)
         if kept.exists():
             shutil.copytree(kept, path, symlinks=True)
@@ -157,7 +201,9 @@ def listed(database):
     keys = quiet(["certutil", "-K", "-d", database, "-f", database / "pwdfile.txt"])
     if certificates.returncode != 0:
         return None
-    return frozenset(re.findall(r"^(\S.*?) +\w*,\w*,\w*\s*$", certificates.stdout, re.M)), len(re.findall(r"^<", keys.stdout, re.M))
+    return frozenset(re.findall(r"^(\S.*?) +\w*,\w*,\w*\s*$", certificates.stdout, re.M)), len(
+        re.findall(r"^<", keys.stdout, re.M)
+    )
 
 
 def keys_match(database):
@@ -172,8 +218,12 @@ def keys_match(database):
 def server_verifies():
     """Whether the arbiter's PEM certificate has its key and comes from a stored CA; likewise the CA that signs."""
     own, ca, trusted = ARBITER_PEM / "server.pem", ARBITER_PEM / "ca.key", ARBITER_PEM / "ca.pem"
-    return all(quiet(["openssl", "pkey", "-in", one, "-pubout"]).stdout == quiet(["openssl", "x509", "-in", one, "-noout", "-pubkey"]).stdout
-               and quiet(["openssl", "verify", "-CAfile", trusted, one]).returncode == 0 for one in (own, ca))
+    return all(
+        quiet(["openssl", "pkey", "-in", one, "-pubout"]).stdout
+        == quiet(["openssl", "x509", "-in", one, "-noout", "-pubkey"]).stdout
+        and quiet(["openssl", "verify", "-CAfile", trusted, one]).returncode == 0
+        for one in (own, ca)
+    )
 
 
 def loose():
@@ -196,7 +246,9 @@ def check_whole(step, after_all):
         state = listed(step.database)
         if state is None:
             return "a database that cannot be opened"
-        expected = {step.nicknames} if after_all else {step.nicknames, TRUST if step.nicknames == CLUSTER else step.nicknames}
+        expected = (
+            {step.nicknames} if after_all else {step.nicknames, TRUST if step.nicknames == CLUSTER else step.nicknames}
+        )
         if step.former and not after_all:
             expected.add(step.former)
         if state[0] not in expected:
@@ -219,8 +271,20 @@ def try_point(step, call, number):
         restore_node(step.before)
     else:
         restore(step.before)
-    killed = quiet(["strace", "-f", "-qq", "-o", "/dev/null", "-e", f"trace={call}", "-e",
-                    f"inject={call}:signal=KILL:when={number}", *step.argv])
+    killed = quiet(
+        [
+            "strace",
+            "-f",
+            "-qq",
+            "-o",
+            "/dev/null",
+            "-e",
+            f"trace={call}",
+            "-e",
+            f"inject={call}:signal=KILL:when={number}",
+            *step.argv,
+        ]
+    )
     if killed.returncode not in (137, -9):
         return f"ended with status {killed.returncode} instead of being killed: {killed.stdout}"
     wrong = loose()
@@ -232,14 +296,19 @@ def try_point(step, call, number):
     again = quiet(step.argv)
     complete = again.returncode == 1 and step.argv[1] == "-i" and "already exists" in again.stdout
     # Killed when only the message was missing.
-    complete = complete or (again.returncode == 3 and step.argv[1] == "--join" and "already has a certificate" in again.stdout)
+    complete = complete or (
+        again.returncode == 3 and step.argv[1] == "--join" and "already has a certificate" in again.stdout
+    )
     if again.returncode != 0 and not complete:
         return f"the next run ends with status {again.returncode}: {again.stdout}"
     wrong = check_whole(step, True)
     if wrong:
         return "after the next run: " + wrong
-    left = [str(path) for path in PLACE.rglob("*")
-            if (path.name.startswith(".") and not complete) or path.match("qdevice/net/enrol-*")]
+    left = [
+        str(path)
+        for path in PLACE.rglob("*")
+        if (path.name.startswith(".") and not complete) or path.match("qdevice/net/enrol-*")
+    ]
     return "left behind: " + ", ".join(left) if left else None
 
 
@@ -266,7 +335,19 @@ def prepare(states):
         one = Step(name, [str(word) for word in argv], database, nicknames, states / str(len(steps)), **more)
         save(one.before)
         trace = states / "trace"
-        done = quiet(["strace", "-f", "--seccomp-bpf", "-qq", "-o", trace, "-e", "trace=" + ",".join(VISIBLE + HIDDEN), *one.argv])
+        done = quiet(
+            [
+                "strace",
+                "-f",
+                "--seccomp-bpf",
+                "-qq",
+                "-o",
+                trace,
+                "-e",
+                "trace=" + ",".join(VISIBLE + HIDDEN),
+                *one.argv,
+            ]
+        )
         assert done.returncode == 0, f"{name}: {done.stdout}"
         names = re.findall(r"^\d+\s+(\w+)\(", trace.read_text(errors="replace"), re.M)
         one.calls = {call: names.count(call) for call in set(names)}
@@ -274,7 +355,10 @@ def prepare(states):
 
     def new_certificate(*form):
         stored = re.findall(r"stored in (.+)", must([DEVICE, "-r", "-n", "c", *form]))[-1]
-        shutil.copy(re.findall(r"stored in (.+)", must([QNETD, "-s", "-c", stored, "-n", "c", *form]))[-1], PLACE / "qnetd/signed")
+        shutil.copy(
+            re.findall(r"stored in (.+)", must([QNETD, "-s", "-c", stored, "-n", "c", *form]))[-1],
+            PLACE / "qnetd/signed",
+        )
 
     step("-i on the arbiter", [QNETD, "-i"], ARBITER, CA)
     step("-i on a node", [DEVICE, "-i", "-c", ARBITER / "qnetd-cacert.crt"], NODE, TRUST)
@@ -305,11 +389,19 @@ def prepare(states):
         step("--renew", [DEVICE, "--renew", "--host", "127.0.0.1"], NODE, CLUSTER, asks=1)
         shutil.rmtree(PLACE / "qdevice")
         (PLACE / "qdevice/net").mkdir(parents=True)
-        step("--join --pem", [DEVICE, "--join", codes[1], "--host", "127.0.0.1", "--pem"], NODE_PEM, frozenset(), asks=1)
+        step(
+            "--join --pem", [DEVICE, "--join", codes[1], "--host", "127.0.0.1", "--pem"], NODE_PEM, frozenset(), asks=1
+        )
     step("--renew of the arbiter", [QNETD, "--renew"], ARBITER, CA, former=CA)
     step("--roll-over begin", [QNETD, "--roll-over", "begin"], ARBITER, BOTH, former=CA)
     with Arbiter(states):
-        step("--renew --pem, of two CAs", [DEVICE, "--renew", "--host", "127.0.0.1", "--pem"], NODE_PEM, frozenset(), asks=2)
+        step(
+            "--renew --pem, of two CAs",
+            [DEVICE, "--renew", "--host", "127.0.0.1", "--pem"],
+            NODE_PEM,
+            frozenset(),
+            asks=2,
+        )
     step("--roll-over finish", [QNETD, "--roll-over", "finish", "--force"], ARBITER, CA, former=BOTH)
     for name in ("begin", "finish"):
         step(f"--roll-over {name} --pem", [QNETD, "--pem", "--roll-over", name, "--force"], ARBITER_PEM, frozenset())
@@ -392,8 +484,11 @@ def main():
             if not tried[index] and sys.argv[1:]:
                 continue
             total = sum(step.calls.values())
-            tap.ok(not wrong[index] and tried[index], f"{step.name}, killed at {tried[index]} of {total} calls, is repaired by the next run",
-                   "\n".join(wrong[index]))
+            tap.ok(
+                not wrong[index] and tried[index],
+                f"{step.name}, killed at {tried[index]} of {total} calls, is repaired by the next run",
+                "\n".join(wrong[index]),
+            )
 
 
 if __name__ == "__main__":

@@ -52,7 +52,11 @@ def prepare(scratch):
     isolate.mount(hosts, "/etc/hosts", None, isolate.MS_BIND)
     isolate.mount("tmpfs", "/run", "tmpfs", 0, "mode=755")
     isolate.mount("tmpfs", "/dev/shm", "tmpfs", 0, "mode=1777")
-    subprocess.run(["/usr/sbin/ip", "-batch", "-"], check=True, text=True, input="""link set lo up
+    subprocess.run(
+        ["/usr/sbin/ip", "-batch", "-"],
+        check=True,
+        text=True,
+        input="""link set lo up
 link add qr-cf0 type bridge
 link add qr-cf1 type bridge
 addr add 10.4.0.1/24 dev qr-cf0
@@ -62,20 +66,24 @@ addr add 10.5.0.1/24 dev qr-cf1
 addr add fd05::1/64 dev qr-cf1 nodad
 link set qr-cf0 up
 link set qr-cf1 up
-""")
+""",
+    )
     return scratch / "files"
 
 
 def run(*argv):
-    done = subprocess.run([str(arg) for arg in argv], capture_output=True, text=True, errors="replace", cwd="/",
-                          check=False, timeout=60)
+    done = subprocess.run(
+        [str(arg) for arg in argv], capture_output=True, text=True, errors="replace", cwd="/", check=False, timeout=60
+    )
     return done.returncode, done.stdout, done.stderr
 
 
 def upstream(path):
     """Status, errors and warnings of the upstream daemon."""
     status, _, text = run(UPSTREAM, "-t", "-c", path)
-    lines = [re.sub(r"^\w+ \d+ [\d:.]+ (\w+)\s+\[\w+\s*\] (?:\w+\.c:\d+ )?", r"\1 ", line) for line in text.splitlines()]
+    lines = [
+        re.sub(r"^\w+ \d+ [\d:.]+ (\w+)\s+\[\w+\s*\] (?:\w+\.c:\d+ )?", r"\1 ", line) for line in text.splitlines()
+    ]
     errors = [line.removeprefix("error ") for line in lines if not OTHER.search(line)]
     return status, errors, [line.removeprefix("warning ") for line in lines if line.startswith("warning ")]
 
@@ -83,7 +91,12 @@ def upstream(path):
 def ours(path):
     status, keys, text = run(TOOL, path)
     lines = text.splitlines()
-    return status, [line[2:] for line in lines if line[:2] == "E "], [line[2:] for line in lines if line[:2] == "W "], keys
+    return (
+        status,
+        [line[2:] for line in lines if line[:2] == "E "],
+        [line[2:] for line in lines if line[:2] == "W "],
+        keys,
+    )
 
 
 def write(text, files, path=CONF):
@@ -110,49 +123,62 @@ def difference(name, text, files):
 
 LISTED = re.compile(r"^(totem|nodelist|quorum|logging|system|uidgid|nozzle|resources|pload|own|runtime\.config)\.")
 # What other parts of the daemon, or later versions, add.
-ADDED = re.compile(r"^resources\.system\.|^resources\.watchdog_timeout |^runtime\.config\.totem\.nodes|"
-                   r"^runtime\.config\.totem\.interface\.\d\.mcastport")  # the last one: since 3.1.10
+ADDED = re.compile(
+    r"^resources\.system\.|^resources\.watchdog_timeout |^runtime\.config\.totem\.nodes|"
+    r"^runtime\.config\.totem\.interface\.\d\.mcastport"
+)  # the last one: since 3.1.10
 LINKS = ("ring1_addr: 10.5.0.1",), ("ring1_addr: 10.5.0.2",)
 KEYS = {
     "the least": cases.conf(),
     "three nodes": cases.conf(nodes=(cases.A, cases.B, ("ring0_addr: 10.4.0.3", "nodeid: 3", "quorum_votes: 2"))),
-    "two links": cases.conf(totem="token: 1500\ntoken_coefficient: 100\ninterface {\nlinknumber: 1\nmcastport: 5500\n"
-                                  "knet_ping_interval: 300\n}", nodes=(cases.A + LINKS[0], cases.B + LINKS[1])),
+    "two links": cases.conf(
+        totem="token: 1500\ntoken_coefficient: 100\ninterface {\nlinknumber: 1\nmcastport: 5500\n"
+        "knet_ping_interval: 300\n}",
+        nodes=(cases.A + LINKS[0], cases.B + LINKS[1]),
+    ),
     "all defaults as 0": cases.conf(totem="\n".join("%s: 0" % key for key in cases.TIMERS if key != "nodeid")),
-    "timers": cases.conf(totem="token: 1234\njoin: 60\nsend_join: 80\ntoken_retransmits_before_loss_const: 7\n"
-                               "merge: 300\nhold: 100\ntoken_warning: 0\nblock_unlisted_ips: no\nwindow_size: 300\n"
-                               "knet_compression_model: zlib\nknet_compression_level: -1\n"
-                               "cancel_token_hold_on_retransmit: yes\nheartbeat_failures_allowed: 3"),
+    "timers": cases.conf(
+        totem="token: 1234\njoin: 60\nsend_join: 80\ntoken_retransmits_before_loss_const: 7\n"
+        "merge: 300\nhold: 100\ntoken_warning: 0\nblock_unlisted_ips: no\nwindow_size: 300\n"
+        "knet_compression_model: zlib\nknet_compression_level: -1\n"
+        "cancel_token_hold_on_retransmit: yes\nheartbeat_failures_allowed: 3"
+    ),
     "the largest token": cases.conf(totem="token: 4294967295"),
-    "udpu, ids from addresses": cases.conf(totem="transport: udpu\ninterface {\nknet_pong_count: 3\n}",
-                                           nodes=(cases.A[:1] + cases.A[2:], cases.B[:1] + cases.B[2:])),
-    "udpu, ids without high bit": cases.conf(totem="transport: udpu\nclear_node_high_bit: yes",
-                                             nodes=(("ring0_addr: 192.168.7.1",), ("ring0_addr: 192.168.7.2",))),
+    "udpu, ids from addresses": cases.conf(
+        totem="transport: udpu\ninterface {\nknet_pong_count: 3\n}",
+        nodes=(cases.A[:1] + cases.A[2:], cases.B[:1] + cases.B[2:]),
+    ),
+    "udpu, ids without high bit": cases.conf(
+        totem="transport: udpu\nclear_node_high_bit: yes",
+        nodes=(("ring0_addr: 192.168.7.1",), ("ring0_addr: 192.168.7.2",)),
+    ),
     "udp, group from the cluster's name": cases.conf(totem="transport: udp\ncluster_name: abc\ninterface {\nttl: 3\n}"),
     "udp, broadcast": cases.conf(totem="transport: udp\ninterface {\nbroadcast: yes\nmcastport: 0\n}"),
     "many sections": cases.conf(
         totem="config_version: 7\nfoo {\ntoken: x\ninterface {\nx: 1\n}\n}\ninterface {\nknet_link_priority: 5\n"
-              "ringnumber: 0\nsub {\nmcastport: x\n}\nmember {\nmemberaddr: 10.4.0.1\n}\nmember {\n"
-              "memberaddr: 10.4.0.2\n}\n}",
+        "ringnumber: 0\nsub {\nmcastport: x\n}\nmember {\nmemberaddr: 10.4.0.1\n}\nmember {\n"
+        "memberaddr: 10.4.0.2\n}\n}",
         nodelist="foo: bar\nsub {\nnodeid: z\nnode {\nnodeid: 4\n}\n}",
         quorum="leaving_timeout: 5\nvotes: 3\nfoo {\nvotes: x\n}\ndevice {\nmodel: net\nvotes: 1\ntimeout: 12000\n"
-               "master_wins: 1\nnet {\nhost: a\nvotes: 3\n}\nheuristics {\nmode: on\nexec_a: x y\n}\n}",
+        "master_wins: 1\nnet {\nhost: a\nvotes: 3\n}\nheuristics {\nmode: on\nexec_a: x y\n}\n}",
         logging="foo: bar\nfileline: on\nsub {\nx: y\n}\nlogger_subsys {\nsubsys: CPG\ndebug: off\nfoo: bar\n}\n"
-                "logger_subsys {\ndebug: off\nsubsys: TOTEM\n}\nlogging_daemon {\nname: corosync\nsyslog_priority: notice\n"
-                "}\nlogging_daemon {\nname: corosync\nsubsys: CFG\ndebug: off\n}\nlogging_daemon {\nname: qdevice\n"
-                "debug: foo\n}\nlogging_daemon {\nsubsys: X\nname: qnetd\ndebug: foo\n}",
+        "logger_subsys {\ndebug: off\nsubsys: TOTEM\n}\nlogging_daemon {\nname: corosync\nsyslog_priority: notice\n"
+        "}\nlogging_daemon {\nname: corosync\nsubsys: CFG\ndebug: off\n}\nlogging_daemon {\nname: qdevice\n"
+        "debug: foo\n}\nlogging_daemon {\nsubsys: X\nname: qnetd\ndebug: foo\n}",
         end="uidgid {\nuid: 7\nuid: root\ngid: 8\n}\npload {\ncount: x\n}\nresources {\nwatchdog_device: off\n"
-            "poll_period: 1\nprocess {\nfoo {\npoll_period: 6000\nmax: 9\n}\n}\n}\nsystem {\nsched_rr: no\nfoo: bar\n}\n"
-            "own {\nb {\nc: d\n}\n: {\ne: f\n}\nx: {\ng: h\n}\na:b {\ni: j\n}\nempty:\ncolons: a:b :c\nbrace: a } b\n}\n"
-            "quorum {\nwait_for_all: 1\n}"),
+        "poll_period: 1\nprocess {\nfoo {\npoll_period: 6000\nmax: 9\n}\n}\n}\nsystem {\nsched_rr: no\nfoo: bar\n}\n"
+        "own {\nb {\nc: d\n}\n: {\ne: f\n}\nx: {\ng: h\n}\na:b {\ni: j\n}\nempty:\ncolons: a:b :c\nbrace: a } b\n}\n"
+        "quorum {\nwait_for_all: 1\n}",
+    ),
 }
 
 
 @contextlib.contextmanager
 def upstream_daemon():
     """Start the upstream daemon with CONF; returns its keys once it has formed its ring."""
-    with tempfile.TemporaryFile() as log, \
-            subprocess.Popen([UPSTREAM, "-f"], stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/") as daemon:
+    with tempfile.TemporaryFile() as log, subprocess.Popen(
+        [UPSTREAM, "-f"], stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/"
+    ) as daemon:
         try:
             deadline = time.monotonic() + START_TIMEOUT_S
             while True:
@@ -161,7 +187,9 @@ def upstream_daemon():
                     break
                 if time.monotonic() > deadline or daemon.poll() is not None:
                     log.seek(0)
-                    raise AssertionError("the upstream daemon does not start: %s" % log.read().decode("utf-8", "replace"))
+                    raise AssertionError(
+                        "the upstream daemon does not start: %s" % log.read().decode("utf-8", "replace")
+                    )
                 time.sleep(0.05)
             yield keys
         finally:
@@ -183,8 +211,9 @@ def check_keys(text, files):
 
 # ---- reload ----
 
-RELOAD_BASE = cases.conf(totem="cluster_name: demo\ntransport: knet\ntoken: 1000\nnetmtu: 2000",
-                         end="system {\nsched_rr: yes\n}\n")
+RELOAD_BASE = cases.conf(
+    totem="cluster_name: demo\ntransport: knet\ntoken: 1000\nnetmtu: 2000", end="system {\nsched_rr: yes\n}\n"
+)
 
 
 def replaced(*pairs):
@@ -201,23 +230,41 @@ def with_totem(*lines):
 
 RELOADS = {
     "nothing": RELOAD_BASE,
-    "fixed keys": replaced(("demo", "other"), ("knet", "udpu"), ("2000", "3000"), ("version: 2", "version: 3"),
-                           ("corosync_votequorum", "corosync_ykd"), ("sched_rr: yes", "sched_rr: no\nfoo: x")),
+    "fixed keys": replaced(
+        ("demo", "other"),
+        ("knet", "udpu"),
+        ("2000", "3000"),
+        ("version: 2", "version: 3"),
+        ("corosync_votequorum", "corosync_ykd"),
+        ("sched_rr: yes", "sched_rr: no\nfoo: x"),
+    ),
     "fixed keys that are new": with_totem("threads: 3", "ip_version: ipv4", "rrp_mode: x"),
     "a section system less": replaced(("system {\nsched_rr: yes\n}", "")),
     "timers": replaced(("token: 1000", "token: 2000\ntoken_coefficient: 5\nmerge: 300\nsend_join: 5")),
     "fewer timers": replaced(("token: 1000", "")),
     "a bad timer": replaced(("token: 1000", "token: 5")),
     "a token that is not a number": replaced(("token: 1000", "token: x")),
-    "other keys of totem": with_totem("link_mode: active", "clear_node_high_bit: yes", "secauth: off", "nodeid: 7",
-                                      "block_unlisted_ips: no", "knet_compression_model: zlib", "own: key"),
+    "other keys of totem": with_totem(
+        "link_mode: active",
+        "clear_node_high_bit: yes",
+        "secauth: off",
+        "nodeid: 7",
+        "block_unlisted_ips: no",
+        "knet_compression_model: zlib",
+        "own: key",
+    ),
     "interface": with_totem("interface {\nknet_link_priority: 3\nmcastaddr: 239.1.1.1\n}"),
     "transport of a link": with_totem("interface {\nknet_transport: sctp\n}"),
-    "another address": replaced(("10.4.0.2", "10.4.0.3")), "another own address": replaced(("10.4.0.1", "192.168.7.1")),
-    "another link": replaced(("nodeid: 1", "nodeid: 1\nring1_addr: 10.5.0.1"), ("nodeid: 2", "nodeid: 2\nring1_addr: 10.5.0.2")),
+    "another address": replaced(("10.4.0.2", "10.4.0.3")),
+    "another own address": replaced(("10.4.0.1", "192.168.7.1")),
+    "another link": replaced(
+        ("nodeid: 1", "nodeid: 1\nring1_addr: 10.5.0.1"), ("nodeid: 2", "nodeid: 2\nring1_addr: 10.5.0.2")
+    ),
     "another node": replaced(("name: n2\n}", "name: n2\n}\nnode {\nring0_addr: 10.4.0.3\nnodeid: 3\n}")),
     "another id of the other": replaced(("nodeid: 2", "nodeid: 4")),
-    "quorum": replaced(("provider:", "wait_for_all: 1\nlast_man_standing: 1\ntwo_node: 1\nallow_downscale: 1\nprovider:")),
+    "quorum": replaced(
+        ("provider:", "wait_for_all: 1\nlast_man_standing: 1\ntwo_node: 1\nallow_downscale: 1\nprovider:")
+    ),
     "crypto": with_totem("crypto_hash: sha256", "keyfile: @DIR@/key128"),
     "crypto without key": with_totem("crypto_hash: sha256", "keyfile: /nonexistent"),
     "logging": replaced(("to_syslog: no", "to_syslog: no\ndebug: off\nlogger_subsys {\nsubsys: CPG\nto_stderr: no\n}")),
@@ -228,10 +275,14 @@ REFUSED = {
     "bad logging": replaced(("to_syslog: no", "to_syslog: x\ndebug: foo")),
     "another port": with_totem("interface {\nmcastport: 5500\n}"),
     "two_node and device": replaced(("provider:", "two_node: 1\ndevice {\nmodel: net\nvotes: 1\n}\nprovider:")),
-    "expected_votes and device without votes": replaced(("provider:", "expected_votes: 3\ndevice {\nmodel: net\n}\nprovider:")),
+    "expected_votes and device without votes": replaced(
+        ("provider:", "expected_votes: 3\ndevice {\nmodel: net\n}\nprovider:")
+    ),
 }
 # Takes effect only at the next start: the upstream daemon shows it at once, ours when it is in effect.
-NEXT_START = re.compile(r"^(totem\.link_mode|.*\.knet_compression_model|quorum\.(wait_for_all|last_man_standing|allow_downscale)) ")
+NEXT_START = re.compile(
+    r"^(totem\.link_mode|.*\.knet_compression_model|quorum\.(wait_for_all|last_man_standing|allow_downscale)) "
+)
 # In use, but lost by the upstream daemon at a reload (docs/spec/corosync-conf.md section 9.1); ours keeps it.
 LOST = re.compile(r"^(totem\.interface\.\d\.bindnetaddr|nodelist\.local_node_pos) ")
 
@@ -250,7 +301,10 @@ def check_reload(text, files):
         assert taken[0] == taken[1], answers
         theirs = run(CMAPCTL)[1]
     assert (status == 1) == taken[0], (status, found, answers)
-    mine, theirs = ({line for line in listed(keys) if not LOST.search(line) and not NEXT_START.search(line)} for keys in (mine, theirs))
+    mine, theirs = (
+        {line for line in listed(keys) if not LOST.search(line) and not NEXT_START.search(line)}
+        for keys in (mine, theirs)
+    )
     assert mine == theirs, "only ours: %s\nonly upstream: %s" % (sorted(mine - theirs), sorted(theirs - mine))
 
 
@@ -273,10 +327,14 @@ NOT_STARTED = {
     "auto_tie_breaker and device": cases.conf(quorum="auto_tie_breaker: 1\n" + DEVICE % ""),
     "allow_downscale and device": cases.conf(quorum="allow_downscale: 1\n" + DEVICE % ""),
     "expected_votes and device without votes": cases.conf(quorum="expected_votes: 3\n" + DEVICE % ""),
-    "device without votes, uneven votes": cases.conf(quorum=DEVICE % "", nodes=(cases.A + ("quorum_votes: 2",), cases.B)),
+    "device without votes, uneven votes": cases.conf(
+        quorum=DEVICE % "", nodes=(cases.A + ("quorum_votes: 2",), cases.B)
+    ),
     "device with too many votes": cases.conf(quorum="expected_votes: 3\n" + DEVICE % "votes: 2\n"),
-    "tie-breaker and last man, odd": cases.conf(quorum="auto_tie_breaker: 1\nlast_man_standing: 1",
-                                                nodes=(cases.A, cases.B, ("ring0_addr: 10.4.0.3", "nodeid: 3"))),
+    "tie-breaker and last man, odd": cases.conf(
+        quorum="auto_tie_breaker: 1\nlast_man_standing: 1",
+        nodes=(cases.A, cases.B, ("ring0_addr: 10.4.0.3", "nodeid: 3")),
+    ),
     "no such provider": cases.conf().replace("corosync_votequorum", "foo"),
     "priority": cases.conf(end="system {\npriority: x\n}"),
     "priority too large": cases.conf(end="system {\npriority: 2147483648\n}"),
@@ -295,6 +353,7 @@ def check_not_started(text, files):
 
 # ---- the key/value map ----
 
+
 def check_cmap(files):
     write(cases.conf(totem="token: 1000"), files)
     with upstream_daemon():
@@ -304,12 +363,24 @@ def check_cmap(files):
 
 # ---- files of uidgid.d ----
 
+
 def check_uidgid_dir(files):
     directory = CONF.parent / "uidgid.d"
     directory.mkdir()
     write(cases.conf(), files)
-    for text in ("uidgid {\nuid: 7\n}\n", "uidgid {\nfoo: 1\n}\n", "totem {\nversion: 2\n}\n", "uidgid {\nuid: nosuch\n}\n",
-                 "foo: 1\n", "uid: 5\n", "uidgid {\nsub {\n}\n}\n", "uidgid {\nuid: 5\n", "}\n", "{\n", ""):
+    for text in (
+        "uidgid {\nuid: 7\n}\n",
+        "uidgid {\nfoo: 1\n}\n",
+        "totem {\nversion: 2\n}\n",
+        "uidgid {\nuid: nosuch\n}\n",
+        "foo: 1\n",
+        "uid: 5\n",
+        "uidgid {\nsub {\n}\n}\n",
+        "uidgid {\nuid: 5\n",
+        "}\n",
+        "{\n",
+        "",
+    ):
         write(text, files, directory / "one")
         status, errors, _ = upstream(CONF)
         our_status, our_errors, _, _ = ours(CONF)
@@ -336,7 +407,11 @@ def work(t, scratch):
         t.ok(status == 8 and errors, "refuses " + name, "%s %s" % (status, errors))
     write(cases.conf("interface {\nknet_transport: sctp\n}"), files)
     status, _, warnings, _ = ours(CONF)
-    t.ok(status == 0 and any(one.startswith("with sctp") for one in warnings), "warns about sctp", "%s %s" % (status, warnings))
+    t.ok(
+        status == 0 and any(one.startswith("with sctp") for one in warnings),
+        "warns about sctp",
+        "%s %s" % (status, warnings),
+    )
     with t.test("files of uidgid.d"):
         check_uidgid_dir(files)
     with t.test("a file that cannot be read"):

@@ -39,9 +39,11 @@ OWNER = {"ours": "our", "upstream": "Debian's"}
 CORE = {"ours": "our corosync-core", "upstream": "Debian's corosync"}
 
 # Messages of the arbiter about a cluster, or about a node's connection, that an administrator should read.
-_SAID = re.compile(r'^\S+ +\S+ \S+ +(?:notice|warning) +cluster "[^"]*"(?: (node \d+)(?: ring \S+)?)?: (.*)$', re.MULTILINE)
+_SAID = re.compile(
+    r'^\S+ +\S+ \S+ +(?:notice|warning) +cluster "[^"]*"(?: (node \d+)(?: ring \S+)?)?: (.*)$', re.MULTILINE
+)
 # Messages of our device that do not merely repeat the arbiter's decision.
-_DEVICE_SAID = re.compile(r'^\S+ +\S+ \S+ +(?:notice|warning) +((?:arbiter|the vote).*)$', re.MULTILINE)
+_DEVICE_SAID = re.compile(r"^\S+ +\S+ \S+ +(?:notice|warning) +((?:arbiter|the vote).*)$", re.MULTILINE)
 _COLUMNS_BEFORE_TEXT = 34
 _COLOURS = {"head": "1", "good": "1;32", "bad": "1;31", "event": "1;33", "why": "36"}
 
@@ -84,7 +86,7 @@ class LogReader:
         with open(self.path, "rb") as log:
             log.seek(self.position)
             text = log.read()
-        complete = text[:text.rfind(b"\n") + 1]
+        complete = text[: text.rfind(b"\n") + 1]
         self.position += len(complete)
         return complete.decode(errors="replace")
 
@@ -115,22 +117,33 @@ class Narrator:
         self.screen.line(text, "head")
 
     def row(self, at_ns, text, style=""):
-        states = "".join(self.screen.paint("good" if word == "QUORATE" else "bad", f"{word:<12}")
-                         for word in self.state.values())
+        states = "".join(
+            self.screen.paint("good" if word == "QUORATE" else "bad", f"{word:<12}") for word in self.state.values()
+        )
         self.screen.row(f"{(at_ns - self.start_ns) / 1e9:7.2f}s  {states}", text, style)
 
     def tell(self):
         """Everything new, oldest first."""
-        news = [(at, 0, text, "event", None) for at, text in self.lab.timeline.entries[self.told_entries:]
-                if not text.startswith("quorate:")]
+        news = [
+            (at, 0, text, "event", None)
+            for at, text in self.lab.timeline.entries[self.told_entries :]
+            if not text.startswith("quorate:")
+        ]
         self.told_entries = len(self.lab.timeline.entries)
         news += [(self.last_look_ns, *rest, "why", None) for rest in self._said()]
         for cluster in self.lab.clusters:
             for watch in cluster.watches():
                 told = self.told_beliefs.get(watch.node_id, 1)
                 for belief in watch.beliefs[told:]:
-                    news.append((belief.since_ns, 3, _belief_text(watch.node_id, belief), "",
-                                 (watch.node_id, _state_word(belief))))
+                    news.append(
+                        (
+                            belief.since_ns,
+                            3,
+                            _belief_text(watch.node_id, belief),
+                            "",
+                            (watch.node_id, _state_word(belief)),
+                        )
+                    )
                 self.told_beliefs[watch.node_id] = len(watch.beliefs)
         self.last_look_ns = now_ns()
         for at, _, text, style, state in sorted(news, key=lambda item: item[:2]):
@@ -195,8 +208,10 @@ class Play:
             self.show(f"node {i}", f"corosync-qdevice-tool -s -v | grep '^{wanted}:'", answer)
 
     def link_down(self):
-        self.narrator.chapter("The link between the nodes is cut. The arbiter hears both: it takes the vote from one before "
-                              "it gives it to the other.")
+        self.narrator.chapter(
+            "The link between the nodes is cut. The arbiter hears both: it takes the vote from one before "
+            "it gives it to the other."
+        )
         self.cluster.partition([1], [2])
         self.cluster.wait_quorate([1], not_quorate=[2])
         self.cluster.wait_votes({1: "ACK", 2: "NACK"})
@@ -204,8 +219,11 @@ class Play:
         self.ask_devices(1, 2)
         if self.arbiter.flavour == "ours":
             clusters = json.loads(self.arbiter.tool("-l", "--format=json").out)["clusters"]
-            self.show("arbiter", "corosync-qnetd-tool -l --format=json | jq '.clusters[] | .name, .reason, .winner'",
-                      "\n".join(json.dumps(cluster[key]) for cluster in clusters for key in ("name", "reason", "winner")))
+            self.show(
+                "arbiter",
+                "corosync-qnetd-tool -l --format=json | jq '.clusters[] | .name, .reason, .winner'",
+                "\n".join(json.dumps(cluster[key]) for cluster in clusters for key in ("name", "reason", "winner")),
+            )
         else:
             self.show("arbiter", "corosync-qnetd-tool -l", self.arbiter.tool("-l").out)
 
@@ -220,9 +238,12 @@ class Play:
         end = now_ns()
         self.narrator.tell()
         lost_ms = max(0.0, (end - start) / 1e6 - quorate_ms(self.cluster.nodes[1].watch.update(), start, end))
-        self.screen.line(f"Node 1 was without quorum for {lost_ms:.0f} ms."
-                         if 1 in self.cluster.quorate() else "Node 1 lost quorum to node 2, which was the first to return.",
-                         "good" if lost_ms < 1 else "bad")
+        self.screen.line(
+            f"Node 1 was without quorum for {lost_ms:.0f} ms."
+            if 1 in self.cluster.quorate()
+            else "Node 1 lost quorum to node 2, which was the first to return.",
+            "good" if lost_ms < 1 else "bad",
+        )
 
     def link_repaired(self):
         self.narrator.chapter("The link is repaired.")
@@ -232,23 +253,35 @@ class Play:
         self.arbiter.wait_all_known()
 
     def favourite_lost(self):
-        self.narrator.chapter("Node 1, the tie-breaker's favourite, loses LAN and arbiter at once. Perhaps it is dead, perhaps "
-                              "it still runs and votes:\nnobody can ask it. Its vote must have ended before node 2 may go on.")
+        self.narrator.chapter(
+            "Node 1, the tie-breaker's favourite, loses LAN and arbiter at once. Perhaps it is dead, perhaps "
+            "it still runs and votes:\nnobody can ask it. Its vote must have ended before node 2 may go on."
+        )
         start = now_ns()
         self.cluster.isolate_host(1)
         self.cluster.wait_quorate([2], not_quorate=[1])
         self.cluster.hold("node 2 goes on", [2], 1)
         self.narrator.tell()
-        first = {node.id: next(belief.since_ns for belief in node.watch.beliefs
-                               if belief.since_ns > start and belief.quorate == (node.id == 2))
-                 for node in self.cluster.nodes.values()}
-        self.screen.line(f"Node 1 gave up after {(first[1] - start) / 1e9:.1f} s, node 2 took over after "
-                         f"{(first[2] - start) / 1e9:.1f} s; both believed in quorum for "
-                         f"{max(0.0, (first[1] - first[2]) / 1e6):.0f} ms.", "good" if first[1] <= first[2] else "bad")
+        first = {
+            node.id: next(
+                belief.since_ns
+                for belief in node.watch.beliefs
+                if belief.since_ns > start and belief.quorate == (node.id == 2)
+            )
+            for node in self.cluster.nodes.values()
+        }
+        self.screen.line(
+            f"Node 1 gave up after {(first[1] - start) / 1e9:.1f} s, node 2 took over after "
+            f"{(first[2] - start) / 1e9:.1f} s; both believed in quorum for "
+            f"{max(0.0, (first[1] - first[2]) / 1e6):.0f} ms.",
+            "good" if first[1] <= first[2] else "bad",
+        )
         self.ask_devices(1, 2)
 
     def end(self):
-        self.narrator.chapter("Node 1 is back. Then everything is shut down cleanly: a vote that is given back is nothing to wait for.")
+        self.narrator.chapter(
+            "Node 1 is back. Then everything is shut down cleanly: a vote that is given back is nothing to wait for."
+        )
         self.cluster.heal()
         self.cluster.wait_all()
         self.cluster.hold("together again", [1, 2], 0.2)
@@ -260,7 +293,9 @@ class Play:
         if self.arbiter.flavour == "ours":
             self.screen.line()
             self.screen.line("What would happen can be asked beforehand, without a cluster:")
-            self.show("arbiter", "corosync-qnetd-tool --what-if --nodes 2", self.arbiter.tool("--what-if", "--nodes", "2").out)
+            self.show(
+                "arbiter", "corosync-qnetd-tool --what-if --nodes 2", self.arbiter.tool("--what-if", "--nodes", "2").out
+            )
 
 
 def perform(lab, screen, flavour):
@@ -274,8 +309,10 @@ def perform(lab, screen, flavour):
     screen.line()
     if flavour == "ours":
         lab.verdict()
-    screen.line(f"The longest time in which both nodes were quorate without each other: {lab.worst_ms():.0f} ms.",
-                "good" if lab.worst_ms() < 1 else "bad")
+    screen.line(
+        f"The longest time in which both nodes were quorate without each other: {lab.worst_ms():.0f} ms.",
+        "good" if lab.worst_ms() < 1 else "bad",
+    )
     screen.line("Everything is stopped and removed again.")
 
 
@@ -298,8 +335,13 @@ def inside(scratch, arbiter, device, core):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     for program in ("arbiter", "device", "core"):
-        parser.add_argument("--" + program, choices=OWNER, default="ours", help=f"whose {program} (default ours)",
-                            type=lambda name: "upstream" if name == "packaged" else name)  # its former name
+        parser.add_argument(
+            "--" + program,
+            choices=OWNER,
+            default="ours",
+            help=f"whose {program} (default ours)",
+            type=lambda name: "upstream" if name == "packaged" else name,
+        )  # its former name
     parser.add_argument("--inside", metavar="SCRATCH", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     os.environ.setdefault("Q_BUILD", str(HERE.parent.parent / "build"))
@@ -311,8 +353,21 @@ def main():
         return 1
     scratch = runner.make_scratch()
     try:
-        return subprocess.run([sys.executable, __file__, "--arbiter", arguments.arbiter, "--device", arguments.device,
-                               "--core", arguments.core, "--inside", scratch], check=False).returncode
+        return subprocess.run(
+            [
+                sys.executable,
+                __file__,
+                "--arbiter",
+                arguments.arbiter,
+                "--device",
+                arguments.device,
+                "--core",
+                arguments.core,
+                "--inside",
+                scratch,
+            ],
+            check=False,
+        ).returncode
     except KeyboardInterrupt:
         print("\nInterrupted; everything is removed.")
         return 130

@@ -37,15 +37,18 @@ NEEDS = {"/usr/sbin/pcs": "pcs", "/usr/bin/killall": "psmisc"}
 PACEMAKER_UNIT = "[Service]\nExecStart=/usr/bin/sleep infinity\nRequires=corosync.service\n"
 
 # Answers differ between two runs of the same programs in these.
-_VOLATILE = [(re.compile(pattern, re.MULTILINE), replacement) for pattern, replacement in (
-    (r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+\+00:00)?", "TIME"),
-    (r"\w{3} \w{3} +\d+ \d\d:\d\d:\d\d \d{4}", "TIME"),
-    (r"(Client address:\s+\S+):\d+$", r"\1:PORT"),
-    (r"(Ring ID:\s+\d+)\.[0-9a-f]+", r"\1.SEQ"),
-    (r"(Last poll call:\s+TIME).*$", r"\1"),
-    (r"^n\d: (Corosync configuration reloaded)$", r"n0: \1"),
-    (r"(Vote lease left:\s+)\d+ms$", r"\1SOME"),
-)]
+_VOLATILE = [
+    (re.compile(pattern, re.MULTILINE), replacement)
+    for pattern, replacement in (
+        (r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+\+00:00)?", "TIME"),
+        (r"\w{3} \w{3} +\d+ \d\d:\d\d:\d\d \d{4}", "TIME"),
+        (r"(Client address:\s+\S+):\d+$", r"\1:PORT"),
+        (r"(Ring ID:\s+\d+)\.[0-9a-f]+", r"\1.SEQ"),
+        (r"(Last poll call:\s+TIME).*$", r"\1"),
+        (r"^n\d: (Corosync configuration reloaded)$", r"n0: \1"),
+        (r"(Vote lease left:\s+)\d+ms$", r"\1SOME"),
+    )
+]
 
 
 @dataclasses.dataclass
@@ -86,8 +89,9 @@ class Machine:
     def __init__(self, lab, name, number, flavour):
         self.name = name
         self.host = lab.host(name, {"arb": number} if name == "arbiter" else {"lan": number, "arb": number})
-        holder = self.host.start(["/usr/bin/unshare", "--pid", "--fork", "--mount-proc", "--kill-child", sys.executable, "-c",
-                                  self.INIT])
+        holder = self.host.start(
+            ["/usr/bin/unshare", "--pid", "--fork", "--mount-proc", "--kill-child", sys.executable, "-c", self.INIT]
+        )
         children = pathlib.Path(f"/proc/{holder.pid}/task/{holder.pid}/children")
         self.init = int(wait_for(f"process 1 of {name}", children.read_text, SETTLE_S))
         self._account()
@@ -105,20 +109,40 @@ class Machine:
 
     def run(self, command, ok=True, stdin=None):
         """Run a command line here; with `ok`, any status other than 0 is a `Failure`."""
-        return self.host.run(["/usr/bin/nsenter", f"--pid=/proc/{self.init}/ns/pid", f"--mount=/proc/{self.init}/ns/mnt", "--",
-                              "/bin/sh", "-c", command], timeout_s=COMMAND_TIMEOUT_S, env=ENVIRONMENT, ok=ok, stdin=stdin)
+        return self.host.run(
+            [
+                "/usr/bin/nsenter",
+                f"--pid=/proc/{self.init}/ns/pid",
+                f"--mount=/proc/{self.init}/ns/mnt",
+                "--",
+                "/bin/sh",
+                "-c",
+                command,
+            ],
+            timeout_s=COMMAND_TIMEOUT_S,
+            env=ENVIRONMENT,
+            ok=ok,
+            stdin=stdin,
+        )
 
     def _bind(self, source, target):
         self.run(f"mount --bind '{source}' {target}")
 
     def _account(self):
         """The user hacluster, which the package pacemaker would create."""
-        hashed = subprocess.run(["/usr/bin/openssl", "passwd", "-6", "-stdin"], input=PASSWORD, capture_output=True, text=True,
-                                check=True).stdout.strip()
-        for name, line in (("passwd", "hacluster:x:64999:64999::/:/usr/sbin/nologin"), ("group", "haclient:x:64999:"),
-                           ("shadow", f"hacluster:{hashed}:19000:0:99999:7:::")):
-            lines = [old for old in pathlib.Path("/etc", name).read_text(encoding="utf-8").splitlines()
-                     if not old.startswith(("hacluster:", "haclient:"))]
+        hashed = subprocess.run(
+            ["/usr/bin/openssl", "passwd", "-6", "-stdin"], input=PASSWORD, capture_output=True, text=True, check=True
+        ).stdout.strip()
+        for name, line in (
+            ("passwd", "hacluster:x:64999:64999::/:/usr/sbin/nologin"),
+            ("group", "haclient:x:64999:"),
+            ("shadow", f"hacluster:{hashed}:19000:0:99999:7:::"),
+        ):
+            lines = [
+                old
+                for old in pathlib.Path("/etc", name).read_text(encoding="utf-8").splitlines()
+                if not old.startswith(("hacluster:", "haclient:"))
+            ]
             path = self.host.path(name)
             path.touch(mode=0o600 if name == "shadow" else 0o644)
             path.write_text("\n".join([*lines, line]) + "\n", encoding="utf-8")
@@ -155,14 +179,24 @@ class Trial:
         def settled():
             for i in ids:
                 quorum = self.nodes[i].run("corosync-quorumtool -s", ok=False).out
-                if not re.search(r"^Quorate: +Yes$", quorum, re.MULTILINE) or f"Nodes:            {len(ids)}\n" not in quorum:
+                if (
+                    not re.search(r"^Quorate: +Yes$", quorum, re.MULTILINE)
+                    or f"Nodes:            {len(ids)}\n" not in quorum
+                ):
                     return False
                 if arbiter and not re.search(r" +0 +1 +Qdevice", quorum):
                     return False
             listed = self.arbiter.run("corosync-qnetd-tool -l -v", ok=False).out
-            return not arbiter or (listed.count(f"Membership node list:\t{wanted}\n") == len(ids)
-                                   and listed.count("ACK (ACK)") + listed.count("No change (ACK)") == len(ids))
-        wait_for(f"nodes {wanted} together, with the arbiter's vote" if arbiter else f"nodes {wanted} together", settled, SETTLE_S)
+            return not arbiter or (
+                listed.count(f"Membership node list:\t{wanted}\n") == len(ids)
+                and listed.count("ACK (ACK)") + listed.count("No change (ACK)") == len(ids)
+            )
+
+        wait_for(
+            f"nodes {wanted} together, with the arbiter's vote" if arbiter else f"nodes {wanted} together",
+            settled,
+            SETTLE_S,
+        )
 
 
 def commands(trial):
@@ -202,7 +236,11 @@ def commands(trial):
     trial.pcs(n1, "quorum", "device", "update", "sync_timeout=20000")
     trial.pcs(n1, "quorum", "device", "update", "heuristics", "mode=on", "exec_true=/bin/true")
     trial.settle(1, 2)
-    wait_for("passing heuristics", lambda: arbiter.run("corosync-qnetd-tool -l -v").out.count("Heuristics:\t\tPass") == 2, SETTLE_S)
+    wait_for(
+        "passing heuristics",
+        lambda: arbiter.run("corosync-qnetd-tool -l -v").out.count("Heuristics:\t\tPass") == 2,
+        SETTLE_S,
+    )
     trial.pcs(n2, "quorum", "device", "status")
     trial.pcs(arbiter, "qdevice", "status", "net", "--full")
     trial.pcs(n1, "quorum", "device", "heuristics", "remove")
@@ -245,14 +283,18 @@ def inside(scratch, flavour):
         finally:
             for machine in (trial.arbiter, *trial.nodes.values()):
                 machine.run(f"cp -r /run/units {machine.host.path('log')}")
-            (scratch / f"{flavour}.json").write_text(json.dumps([dataclasses.asdict(answer) for answer in trial.answers]))
+            (scratch / f"{flavour}.json").write_text(
+                json.dumps([dataclasses.asdict(answer) for answer in trial.answers])
+            )
     return 0
 
 
 def compare(scratch):
     """Print how the answers differ; returns the number of commands that ended with another status."""
-    ours, upstream = ([Answer(**answer) for answer in json.loads((scratch / f"{flavour}.json").read_text())]
-                      for flavour in ("ours", "upstream"))
+    ours, upstream = (
+        [Answer(**answer) for answer in json.loads((scratch / f"{flavour}.json").read_text())]
+        for flavour in ("ours", "upstream")
+    )
     failed = abs(len(ours) - len(upstream))
     equal = 0
     for mine, theirs in zip(ours, upstream):
@@ -260,14 +302,18 @@ def compare(scratch):
         if not difference and mine.status == theirs.status:
             equal += 1
             continue
-        print(f"\n[{mine.where}]# {mine.command}   -> {mine.status}"
-              + (f" ({theirs.status} with the upstream programs)" if mine.status != theirs.status else ""))
+        print(
+            f"\n[{mine.where}]# {mine.command}   -> {mine.status}"
+            + (f" ({theirs.status} with the upstream programs)" if mine.status != theirs.status else "")
+        )
         for line in difference:
             if not line.startswith("@@"):
                 print(f"    {line}")
         failed += mine.status != theirs.status
-    print(f"\n{len(ours)} commands with our programs, {len(upstream)} with upstream's (-); {equal} answers are the same, "
-          f"{failed} ended with another status.")
+    print(
+        f"\n{len(ours)} commands with our programs, {len(upstream)} with upstream's (-); {equal} answers are the same, "
+        f"{failed} ended with another status."
+    )
     return failed
 
 

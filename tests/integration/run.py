@@ -36,7 +36,9 @@ from lab.cluster import STALLS, Lab  # noqa: E402
 
 DEFAULT_JOBS = 8
 CHAOS_S = int(os.environ.get("Q_CHAOS_S", "0"))
-SCENARIO_TIMEOUT_S = 600 + CHAOS_S + int(os.environ.get("Q_STARVED_S", "0")) + int(os.environ.get("Q_CLIENTS", "0")) // 20
+SCENARIO_TIMEOUT_S = (
+    600 + CHAOS_S + int(os.environ.get("Q_STARVED_S", "0")) + int(os.environ.get("Q_CLIENTS", "0")) // 20
+)
 """Anything that runs for this long hangs."""
 RUNS_MAX = 1 if CHAOS_S else 3
 """How often a scenario runs if its failures are void (lab/stalls.py). In an hour of faults, some stall would excuse every failure."""
@@ -46,14 +48,25 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--list", action="store_true", help="list the scenarios and what they show")
     parser.add_argument("--only", action="append", default=[], metavar="TEXT", help="only names containing TEXT")
-    parser.add_argument("--mix", choices=("all", "check"), default="check",
-                        help="every cast, or those that make check-all plays in this build (default)")
-    parser.add_argument("--arbiter", choices=("ours", "upstream"), help="only this arbiter (with the upstream device, safety "
-                        "is reported, not demanded)")
+    parser.add_argument(
+        "--mix",
+        choices=("all", "check"),
+        default="check",
+        help="every cast, or those that make check-all plays in this build (default)",
+    )
+    parser.add_argument(
+        "--arbiter",
+        choices=("ours", "upstream"),
+        help="only this arbiter (with the upstream device, safety " "is reported, not demanded)",
+    )
     parser.add_argument("--device", choices=("ours", "upstream"), help="only this device")
-    parser.add_argument("--core", choices=("ours", "upstream"), help="only this core, on the nodes of scenarios that do not choose")
+    parser.add_argument(
+        "--core", choices=("ours", "upstream"), help="only this core, on the nodes of scenarios that do not choose"
+    )
     parser.add_argument("--unsettled", action="store_true", help="run also what cannot pass yet")
-    parser.add_argument("--soak", action="store_true", help="run also the scenarios that are too long for make check-all")
+    parser.add_argument(
+        "--soak", action="store_true", help="run also the scenarios that are too long for make check-all"
+    )
     parser.add_argument("--jobs", type=int, default=DEFAULT_JOBS, help="scenarios at a time (default %(default)s)")
     parser.add_argument("--repeat", type=int, default=1, help="run everything this often")
     parser.add_argument("--keep", action="store_true", help="keep the logs of successful scenarios too")
@@ -67,8 +80,14 @@ def work_inside(work, cast, scratch, timeline):
     if work == "prepare":
         runner.prepare(scratch)
         return 0
-    with Lab(scratch / work, runner.certificates_path(scratch), device_flavour=cast.device, core_flavour=cast.core,
-             watcher=runner.watcher_path(scratch), witness=runner.witness_path(scratch)) as lab:
+    with Lab(
+        scratch / work,
+        runner.certificates_path(scratch),
+        device_flavour=cast.device,
+        core_flavour=cast.core,
+        watcher=runner.watcher_path(scratch),
+        witness=runner.witness_path(scratch),
+    ) as lab:
         lab.flavour = cast.arbiter
         try:
             scenarios.load()[re.split("[+@]", work)[0]].function(lab)
@@ -101,19 +120,29 @@ UPSTREAM_CORE = Cast("ours", "upstream", "upstream", "+upstream_core")
 CASTS = (PLAIN, ALL_OURS, ONLY_DEVICE, UPSTREAM_CORE)
 SANITIZED = os.environ.get("Q_SANITIZED") == "1"
 
-SHORT = tuple("""
+SHORT = tuple(
+    """
     core_options_device_ffsplit core_groups_opo_udpu core_life_opp_knet device_core_restarted_ours device_reload_tie_breaker
     certs_join_from_nothing certs_ours_for_upstream_daemons hostile_certificates
     two_ffsplit_lowest two_ffsplit_highest+all_ours two_lms_highest+upstream_core four_ffsplit_lowest+all_ours four_lms_2
     arbiter_killed_in_split_ffsplit+all_ours swapped_in_split frozen_arbiter
     device_core_hung_ffsplit_2 device_frozen_in_split+all_ours device_killed_ours device_isolated_ours_ffsplit
     core_reload_token hostile_truncated_messages tls_req_device_required tools_crossed
-""".split())
+""".split()
+)
 """What `make check` runs, the longest first: each algorithm, each of our programs alone and together, killed, frozen and replaced;
 groups and votes compared with the upstream core; certificates; hostile peers."""
 
-LONGEST = ("hostile_rush", "hostile_handshake_flood", "hostile_key_updates_at_once", "core_group_pauses", "doctor_unstable_link", "metrics_and_alerts",
-           "predict_ffsplit_four", "predict_master_wins")
+LONGEST = (
+    "hostile_rush",
+    "hostile_handshake_flood",
+    "hostile_key_updates_at_once",
+    "core_group_pauses",
+    "doctor_unstable_link",
+    "metrics_and_alerts",
+    "predict_ffsplit_four",
+    "predict_master_wins",
+)
 """These take a minute or more. They start first, so that the run does not end waiting for them."""
 
 PREDICTIONS = "predict_"
@@ -129,7 +158,13 @@ def casts(arguments):
 
 def possible(scenario, cast):
     """Whether a scenario proves anything with this cast. (PLAIN, or what the command line asks for, always does.)"""
-    return not cast.tail or cast is UPSTREAM_CORE and scenario.either_core or cast is not UPSTREAM_CORE and scenario.either_device
+    return (
+        not cast.tail
+        or cast is UPSTREAM_CORE
+        and scenario.either_core
+        or cast is not UPSTREAM_CORE
+        and scenario.either_device
+    )
 
 
 def plays(scenario, cast):
@@ -137,7 +172,9 @@ def plays(scenario, cast):
     of the core's under sanitizers, with all programs ours if possible; the rest in the plain build, half of those about votes
     and rings with the upstream core. The predictions choose their own programs, and run in the plain build."""
     number = zlib.crc32(scenario.name.encode())
-    under_sanitizers = scenario.name.startswith("hostile_") or number % (4 if scenario.name.startswith("core_") else 2) == 1
+    under_sanitizers = (
+        scenario.name.startswith("hostile_") or number % (4 if scenario.name.startswith("core_") else 2) == 1
+    )
     if SANITIZED != (under_sanitizers and not scenario.name.startswith(PREDICTIONS)):
         return False
     if SANITIZED and scenario.either_device:
@@ -242,7 +279,9 @@ def run_all(works, scratch, arguments):
             for running in [one for one in active if one.over()]:
                 active.remove(running)
                 if why := running.void:
-                    say(f"# {running.work} failed after {running.seconds:.1f} s, but {why}: it says nothing, and runs again")
+                    say(
+                        f"# {running.work} failed after {running.seconds:.1f} s, but {why}: it says nothing, and runs again"
+                    )
                     shutil.rmtree(running.scratch, ignore_errors=True)
                     waiting.append((running.work, running.cast, running.run + 1))
                     continue
@@ -260,14 +299,21 @@ def selected(arguments):
     known = scenarios.load()
     if os.environ.get("Q_SHORT") == "1" and not arguments.only:
         tails = {cast.tail: cast for cast in CASTS}
-        return [(label, tails["".join(re.findall(r"\+.*", label))]) for label in SHORT if known[label.split("+")[0]]], {}
+        return [
+            (label, tails["".join(re.findall(r"\+.*", label))]) for label in SHORT if known[label.split("+")[0]]
+        ], {}
     works, skipped = [], {}
     for cast in casts(arguments):
         for name, one in known.items():
             label = name + cast.tail
             if arguments.only and not any(text in label for text in arguments.only) or not possible(one, cast):
                 continue
-            if cast in CASTS and arguments.mix == "check" and not (arguments.only and cast is PLAIN) and not plays(one, cast):
+            if (
+                cast in CASTS
+                and arguments.mix == "check"
+                and not (arguments.only and cast is PLAIN)
+                and not plays(one, cast)
+            ):
                 continue
             if cast.tail and one.ours_only and cast.arbiter == "upstream" or one.soak and not arguments.soak:
                 continue
@@ -290,7 +336,10 @@ def main():
             say(f"{name}\n    {one.doc}")
         return 0
     lacking = runner.missing()
-    if any("ours" in (cast.arbiter, cast.device, cast.core) for cast in casts(arguments)) and "Q_BUILD" not in os.environ:
+    if (
+        any("ours" in (cast.arbiter, cast.device, cast.core) for cast in casts(arguments))
+        and "Q_BUILD" not in os.environ
+    ):
         lacking = "Q_BUILD, the directory in which our programs were built"
     if lacking:
         say(f"1..0 # SKIP needs {lacking}")

@@ -36,7 +36,9 @@ _RECORD = "record.pickle"
 def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--minutes", type=float, default=60, help="start rounds for this long (default %(default)s)")
-    parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="seed of the first round (default: random)")
+    parser.add_argument(
+        "--seed", type=int, default=random.randrange(10**6), help="seed of the first round (default: random)"
+    )
     parser.add_argument("--rounds", type=int, nargs="+", metavar="SEED", help="play exactly these seeds instead")
     parser.add_argument("--cast", choices=CASTS, action="append", help="only this cast; may be repeated")
     parser.add_argument("--jobs", type=int, default=2, help="seeds at a time (default %(default)s)")
@@ -52,13 +54,21 @@ def parse_arguments():
 
 def findings(record):
     """(time, text) of everything in a round that counts in the table."""
+
     def nodes(period):
         return ",".join(map(plan.host_name, period.nodes))
-    return ([(one.start_ns, f"SPLIT BRAIN of {nodes(one)} for {accounting.seconds([one]):.1f} s: {one.case}")
-             for one in accounting.split_brain(record)]
-            + [(one.start_ns, f"QUORUM OWED to {nodes(one)} for {accounting.seconds([one]):.1f} s: {one.case}")
-               for one in accounting.owed(record)]
-            + ([(record.end_ns, f"NOT HEALED {record.not_healed}")] if record.not_healed else []))
+
+    return (
+        [
+            (one.start_ns, f"SPLIT BRAIN of {nodes(one)} for {accounting.seconds([one]):.1f} s: {one.case}")
+            for one in accounting.split_brain(record)
+        ]
+        + [
+            (one.start_ns, f"QUORUM OWED to {nodes(one)} for {accounting.seconds([one]):.1f} s: {one.case}")
+            for one in accounting.owed(record)
+        ]
+        + ([(record.end_ns, f"NOT HEALED {record.not_healed}")] if record.not_healed else [])
+    )
 
 
 class Round(Running):
@@ -71,8 +81,14 @@ class Round(Running):
 
     def play(self, scratch, arguments):
         isolate.enter()
-        with Lab(self.scratch, runner.certificates_path(scratch), device_flavour=self.cast.device, core_flavour=self.cast.core,
-                 watcher=runner.watcher_path(scratch), witness=runner.witness_path(scratch)) as lab:
+        with Lab(
+            self.scratch,
+            runner.certificates_path(scratch),
+            device_flavour=self.cast.device,
+            core_flavour=self.cast.core,
+            watcher=runner.watcher_path(scratch),
+            witness=runner.witness_path(scratch),
+        ) as lab:
             record = play.play(lab, plan.draw(self.seed), self.cast.arbiter)
             for at_ns, text in findings(record):
                 lab.timeline.add(at_ns, text)
@@ -116,13 +132,25 @@ def report(one, row, owed, arguments):
         row.add(record)
         found.add(record)
         owed[one.seed] = found.owed_s
-    figures = {"s of split brain": found.split_brain_s, "s in named cases": sum(found.named_s.values()), "s owed": found.owed_s,
-               "s of lease wait": found.lease_wait_s, "exited": found.exits, "not healed": found.not_healed}
-    say(f"{'ok' if one.good else 'not ok'} - seed {one.seed}, {one.cast_name} # {one.seconds:.0f} s"
-        + "".join(f", {round(value, 1):g} {what}" for what, value in figures.items() if value))
+    figures = {
+        "s of split brain": found.split_brain_s,
+        "s in named cases": sum(found.named_s.values()),
+        "s owed": found.owed_s,
+        "s of lease wait": found.lease_wait_s,
+        "exited": found.exits,
+        "not healed": found.not_healed,
+    }
+    say(
+        f"{'ok' if one.good else 'not ok'} - seed {one.seed}, {one.cast_name} # {one.seconds:.0f} s"
+        + "".join(f", {round(value, 1):g} {what}" for what, value in figures.items() if value)
+    )
     if not one.good:
-        for line in [*str(plan.draw(one.seed)).splitlines(), *one.output().splitlines(), f"logs: {one.scratch}",
-                     f"replay: sudo Q_BUILD={os.environ['Q_BUILD']} {sys.argv[0]} --rounds {one.seed} --cast {one.cast_name}"]:
+        for line in [
+            *str(plan.draw(one.seed)).splitlines(),
+            *one.output().splitlines(),
+            f"logs: {one.scratch}",
+            f"replay: sudo Q_BUILD={os.environ['Q_BUILD']} {sys.argv[0]} --rounds {one.seed} --cast {one.cast_name}",
+        ]:
             say(f"# {line}")
     elif not arguments.keep:
         shutil.rmtree(one.scratch)
@@ -131,10 +159,22 @@ def report(one, row, owed, arguments):
 
 def print_table(rows):
     line = "{:<12}{:>13}{:>13}{:>13}{:>12}{:>9}{:>12}{:>8}".format
-    say("\n" + line("cast", "split brain", "named cases", "owed quorum", "lease wait", "exited", "not healed", "rounds"))
+    say(
+        "\n" + line("cast", "split brain", "named cases", "owed quorum", "lease wait", "exited", "not healed", "rounds")
+    )
     for name, row in rows.items():
-        say(line(name, f"{row.split_brain_s:.1f} s", f"{sum(row.named_s.values()):.1f} s", f"{row.owed_s:.1f} s",
-                 f"{row.lease_wait_s:.1f} s", row.exits, row.not_healed, row.rounds))
+        say(
+            line(
+                name,
+                f"{row.split_brain_s:.1f} s",
+                f"{sum(row.named_s.values()):.1f} s",
+                f"{row.owed_s:.1f} s",
+                f"{row.lease_wait_s:.1f} s",
+                row.exits,
+                row.not_healed,
+                row.rounds,
+            )
+        )
     say("")
     for case in accounting.NAMED_CASES:
         if shares := [f"{name} {row.named_s[case]:.1f} s" for name, row in rows.items() if row.named_s[case]]:
@@ -146,8 +186,10 @@ def compare_with_upstream(owed):
     outcomes = []
     for name in [name for name in owed if CASTS[name].device == "ours" and owed.get("upstream")]:
         good, seeds = accounting.compare_owed(owed[name], owed["upstream"])
-        say(f"{'ok' if good else 'not ok'} - {name} owes no more quorum than upstream"
-            + (f" # it owes more in these seeds: {' '.join(map(str, seeds))}" if seeds else ""))
+        say(
+            f"{'ok' if good else 'not ok'} - {name} owes no more quorum than upstream"
+            + (f" # it owes more in these seeds: {' '.join(map(str, seeds))}" if seeds else "")
+        )
         outcomes.append(good)
     return outcomes
 
@@ -160,8 +202,11 @@ def soak(scratch, arguments):
         say(f"Cannot prepare the lab: {preparing.output()}")
         return 0, 1
     end = time.monotonic() + 60 * arguments.minutes
-    seeds = dict.fromkeys(arguments.rounds) if arguments.rounds else itertools.takewhile(lambda _: time.monotonic() < end,
-                                                                                          itertools.count(arguments.seed))
+    seeds = (
+        dict.fromkeys(arguments.rounds)
+        if arguments.rounds
+        else itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(arguments.seed))
+    )
     rows = {name: accounting.Row() for name in arguments.cast or CASTS}
     owed = {name: {} for name in rows}
     passed = failed = 0

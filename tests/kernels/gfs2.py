@@ -71,10 +71,14 @@ def _fence_and_rejoin(site, winner, loser, since, healed_at=math.inf):
     asked_at = _wait_fence_request(winner, loser, since)
     loser.power_off()
     # Once the network is whole, the loser is quorate again, and may ask too.
-    check(not [line for line in loser.lines("fence: please", since) if line.at < healed_at],
-          f"{loser.name} tried to fence {winner.name}, too")
-    check(not winner.lines("Replaying journal|Looking at journal", since),
-          f"{winner.name} recovered the journal of {loser.name} before that node was fenced")
+    check(
+        not [line for line in loser.lines("fence: please", since) if line.at < healed_at],
+        f"{loser.name} tried to fence {winner.name}, too",
+    )
+    check(
+        not winner.lines("Replaying journal|Looking at journal", since),
+        f"{winner.name} recovered the journal of {loser.name} before that node was fenced",
+    )
     winner.run(f"touch /run/{loser.name}-is-off")
     winner.wait_line(r"gfs2: .* jid=\d: Done", since)
     _wait_writing(winner)
@@ -138,5 +142,8 @@ def fsck(site):
 
 def cases():
     """(name, setup, function), in the order in which they share machines."""
-    return [(f"gfs2_{name}_{case.__name__}", Setup(cast), case) for name, cast in CASTS.items()
-            for case in (partition, power_loss, frozen_core, frozen_device, healed_partition, fsck)]
+    return [
+        (f"gfs2_{name}_{case.__name__}", Setup(cast), case)
+        for name, cast in CASTS.items()
+        for case in (partition, power_loss, frozen_core, frozen_device, healed_partition, fsck)
+    ]

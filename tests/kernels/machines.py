@@ -27,8 +27,19 @@ from lab.net import Wires
 from lab.wait import Failure, check, wait_for
 
 GUEST = pathlib.Path(__file__).resolve().parent / "guest"
-MODULES = ("virtio_pci", "virtio_console", "virtio_net", "virtio_blk", "virtio_rng", "9pnet_virtio", "9p",
-           "overlay", "crc32c_generic", "gfs2", "softdog")
+MODULES = (
+    "virtio_pci",
+    "virtio_console",
+    "virtio_net",
+    "virtio_blk",
+    "virtio_rng",
+    "9pnet_virtio",
+    "9p",
+    "overlay",
+    "crc32c_generic",
+    "gfs2",
+    "softdog",
+)
 FAST_KERNEL = "mitigations=off cryptomgr.notests init_on_alloc=0 apparmor=0 randomize_kstack_offset=0 norandmaps"
 """With norandmaps, qemu translates a library once instead of once for each process."""
 DEADLINE_S = 180
@@ -48,7 +59,7 @@ def packages():
 
 def unpack_kernel(scratch):
     """Write scratch/kernel. qemu boots the uncompressed image directly, which saves seconds of emulation."""
-    image, = packages().glob("boot/vmlinuz-*")
+    (image,) = packages().glob("boot/vmlinuz-*")
     data = image.read_bytes()
     start = data.find(XZ_MAGIC)
     (scratch / "kernel").write_bytes(data if start < 0 else lzma.LZMADecompressor().decompress(data[start:]))
@@ -61,15 +72,18 @@ def make_initramfs(scratch):
     (tree / "bin").mkdir()
     shutil.copy(packages() / "bin/busybox", tree / "bin")
     shutil.copy(GUEST / "init", tree)
-    version, = os.listdir(packages() / "lib/modules")
-    needed = subprocess.check_output(["/usr/sbin/modprobe", "-C", "/dev/null", "-d", packages(), "-S", version,
-                                      "--show-depends", "-a", *MODULES], text=True)
+    (version,) = os.listdir(packages() / "lib/modules")
+    needed = subprocess.check_output(
+        ["/usr/sbin/modprobe", "-C", "/dev/null", "-d", packages(), "-S", version, "--show-depends", "-a", *MODULES],
+        text=True,
+    )
     for number, path in enumerate(dict.fromkeys(re.findall(r"(?m)^insmod (.*\.ko\S*)", needed))):
         if "crc32c-intel" not in path:  # the emulated processor lacks the instruction
             with (lzma.open if path.endswith(".xz") else open)(path, "rb") as module:
                 (tree / f"modules/{number:02}.ko").write_bytes(module.read())
-    subprocess.run("find . | bin/busybox cpio -o -H newc >../initramfs", shell=True, cwd=tree, check=True,
-                   capture_output=True)
+    subprocess.run(
+        "find . | bin/busybox cpio -o -H newc >../initramfs", shell=True, cwd=tree, check=True, capture_output=True
+    )
 
 
 def prefer(pid):
@@ -82,6 +96,7 @@ def prefer(pid):
 
 class Line(typing.NamedTuple):
     """A line of a machine's log, and when it arrived (time.monotonic)."""
+
     at: float
     text: str
 
@@ -114,21 +129,53 @@ class Machine:
     def power_on(self):
         scratch = self.site.lab.scratch
         options = f'console=hvc0 quiet panic=-1 no_timer_check {FAST_KERNEL} node={self.number} guest="{GUEST}"'
-        argv = ["qemu-system-x86_64", "-accel", "tcg", "-cpu", "qemu64", "-m", "1024", "-nodefaults", "-no-reboot",
-                "-display", "none", "-kernel", scratch / "kernel", "-initrd", scratch / "initramfs",
-                "-append", options, "-device", "virtio-rng-pci",
-                "-chardev", "file,id=log,path=/dev/stdout", "-device", "virtio-serial-pci",
-                "-device", "virtconsole,chardev=log",
-                "-drive", f"file={scratch}/shared-disk,format=raw,if=none,id=shared,file.locking=off,cache=unsafe",
-                "-device", "virtio-blk-pci,drive=shared,share-rw=on"]
+        argv = [
+            "qemu-system-x86_64",
+            "-accel",
+            "tcg",
+            "-cpu",
+            "qemu64",
+            "-m",
+            "1024",
+            "-nodefaults",
+            "-no-reboot",
+            "-display",
+            "none",
+            "-kernel",
+            scratch / "kernel",
+            "-initrd",
+            scratch / "initramfs",
+            "-append",
+            options,
+            "-device",
+            "virtio-rng-pci",
+            "-chardev",
+            "file,id=log,path=/dev/stdout",
+            "-device",
+            "virtio-serial-pci",
+            "-device",
+            "virtconsole,chardev=log",
+            "-drive",
+            f"file={scratch}/shared-disk,format=raw,if=none,id=shared,file.locking=off,cache=unsafe",
+            "-device",
+            "virtio-blk-pci,drive=shared,share-rw=on",
+        ]
         for tag, path, mode in (("host", "/", "on"), ("packages", packages(), "on"), ("disk", self.disk, "off")):
-            argv += ["-virtfs", f"local,path={path},mount_tag={tag},security_model=none,readonly={mode},multidevs=remap"]
+            argv += [
+                "-virtfs",
+                f"local,path={path},mount_tag={tag},security_model=none,readonly={mode},multidevs=remap",
+            ]
         for index, tap in enumerate(self.taps):
-            argv += ["-netdev", f"tap,id={tap},ifname={tap},script=no,downscript=no",
-                     "-device", f"virtio-net-pci,netdev={tap},mac=52:54:00:00:0{index}:0{self.number},romfile="]
+            argv += [
+                "-netdev",
+                f"tap,id={tap},ifname={tap},script=no,downscript=no",
+                "-device",
+                f"virtio-net-pci,netdev={tap},mac=52:54:00:00:0{index}:0{self.number},romfile=",
+            ]
         self.booted_at = self.site.note(f"{self.name} is switched on")
-        self.qemu = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                     start_new_session=True)
+        self.qemu = subprocess.Popen(
+            argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True
+        )
         prefer(self.qemu.pid)
         self.reader = threading.Thread(target=self._read_log, daemon=True)
         self.reader.start()
@@ -154,13 +201,15 @@ class Machine:
 
     def lines(self, pattern, since):
         """The lines of the log that match and arrived after `since`."""
-        return [line for line in self.log[bisect.bisect(self.log, (since,)):] if re.search(pattern, line.text)]
+        return [line for line in self.log[bisect.bisect(self.log, (since,)) :] if re.search(pattern, line.text)]
 
     def wait(self, what, condition):
         """`wait_for`, but fails at once if the machine stops."""
+
         def holds():
             check(self.running, f"{self.name} stopped while waiting for {what}")
             return condition()
+
         return wait_for(f"{what} on {self.name}", holds, DEADLINE_S)
 
     def wait_line(self, pattern, since):
@@ -200,6 +249,7 @@ class Machine:
 @dataclasses.dataclass(frozen=True)
 class Cast:
     """Whose programs run: "ours" or "upstream"."""
+
     arbiter: str = "ours"
     device: str = "ours"
     core: str = "ours"
@@ -250,7 +300,9 @@ class Site:
                 (machine.disk / directory).mkdir(parents=True)
             machine.write("/etc/corosync/corosync.conf", config.text(self.arbiter.address))
             machine.write("/etc/hosts", self.arbiter.host.hosts_file.read_text(encoding="ascii"))
-            shutil.copytree(self.lab.certificates / "device" / config.name, machine.disk / "files/etc/corosync/qdevice/net")
+            shutil.copytree(
+                self.lab.certificates / "device" / config.name, machine.disk / "files/etc/corosync/qdevice/net"
+            )
 
     def boot(self):
         """Heal the network, boot the machines that are off, and wait until both have all three votes.

@@ -48,8 +48,12 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", action="append", metavar="TEXT", help="run the cases whose name contains TEXT")
     parser.add_argument("--list", action="store_true", help="print the names of the cases")
-    parser.add_argument("--log", metavar="FILE", default=pathlib.Path(os.environ["Q_BUILD"], "kernels.log"),
-                        help="where to write the machines' logs (default: %(default)s)")
+    parser.add_argument(
+        "--log",
+        metavar="FILE",
+        default=pathlib.Path(os.environ["Q_BUILD"], "kernels.log"),
+        help="where to write the machines' logs (default: %(default)s)",
+    )
     options = parser.parse_args()
     cases = gfs2.cases() + sbd.cases()
     for text in options.only or ():
@@ -77,8 +81,9 @@ def main():
             runner.prepare(scratch)
             machines.unpack_kernel(scratch)
             machines.make_initramfs(scratch)
-            with Lab(scratch, runner.certificates_path(scratch)) as lab, \
-                    open(options.log, "w", buffering=1, encoding="utf-8") as timeline:
+            with Lab(scratch, runner.certificates_path(scratch)) as lab, open(
+                options.log, "w", buffering=1, encoding="utf-8"
+            ) as timeline:
                 play(machines.Site(lab, timeline), cases, results)
     finally:
         print(f"{results.count - results.failed} passed, {results.failed} failed", flush=True)

@@ -63,8 +63,14 @@ class Setup:
         net = {"without_arbiter": WITHOUT_ARBITER_S} if self.cast.device == "ours" else {}
         # Leave some of the only processor to Pacemaker and the device: a core is busy while it waits for a vote.
         # The GFS2 cases use knet and real-time priority.
-        site.install(self.cast, transport="udpu", real_time=False, token_ms=self.token_ms,
-                     sync_timeout_ms=self.sync_timeout_ms, net=net)
+        site.install(
+            self.cast,
+            transport="udpu",
+            real_time=False,
+            token_ms=self.token_ms,
+            sync_timeout_ms=self.sync_timeout_ms,
+            net=net,
+        )
         for machine in site.machines:
             machine.write("/etc/default/sbd", SBD_DEFAULTS.format(watchdog_s=self.watchdog_s))
             machine.write("/var/lib/pacemaker/cib/cib.xml", CIB.format(fence_wait_s=self.fence_wait_s))
@@ -85,8 +91,10 @@ def _both_run(site):
         _start_pacemaker(machine)
         machine.wait_line("State transition .* -> S_(IDLE|NOT_DC)", machine.booted_at)
     n2.wait("the resource", lambda: "started" in n2.last("resource: st"))
-    n1.wait("an idle coordinator", lambda: n1.lines("Initiating start .* on n2", n2.booted_at)
-            and "-> S_IDLE" in n1.last("State transition"))
+    n1.wait(
+        "an idle coordinator",
+        lambda: n1.lines("Initiating start .* on n2", n2.booted_at) and "-> S_IDLE" in n1.last("State transition"),
+    )
     for machine in site.machines:
         machine.wait_line(r"Servant pcmk is healthy", machine.booted_at)
     n2.run("touch /run/stop-slowly")
@@ -111,7 +119,8 @@ def _takeover(site, since):
     ring_at = n1.wait_line(r"ring id=\S+ nodes=1$", since)
     return fenced_at - reset_at, (
         f"margin {fenced_at - reset_at:.1f} s; after n1's new ring, n2 was reset at {reset_at - ring_at:.1f} s, "
-        f"taken for fenced at {fenced_at - ring_at:.1f} s, and the resource started at {started_at - ring_at:.1f} s")
+        f"taken for fenced at {fenced_at - ring_at:.1f} s, and the resource started at {started_at - ring_at:.1f} s"
+    )
 
 
 def _takeover_with_frozen_device(site):
@@ -126,8 +135,10 @@ def _takeover_with_frozen_device(site):
         site.n2.freeze("device")
     ring_at = site.n2.wait_line(r"ring id=\S+ nodes=2$", since)
     result = _takeover(site, since)
-    check(not [line for line in site.n2.lines("quorum quorate=0", since) if line.at < ring_at + 2],
-          "n2 lost quorum without waiting for its device, so this was not the worst case")
+    check(
+        not [line for line in site.n2.lines("quorum quorate=0", since) if line.at < ring_at + 2],
+        "n2 lost quorum without waiting for its device, so this was not the worst case",
+    )
     return result
 
 
@@ -217,14 +228,27 @@ def cases():
             plan += [
                 ("old_values", dataclasses.replace(ours, fence_wait_s=2 * ours.watchdog_s), [unsafe]),
                 ("ours", ours, [partition, frozen_device, power_loss, arbiter_reboot, arbiter_lost]),
-                ("upstream_core", Setup(CASTS["upstream_core"], *values),
-                 [partition, frozen_device, power_loss, arbiter_reboot]),
-                ("upstream_arbiter", Setup(Cast("upstream", "ours", "upstream"), *values),
-                 [frozen_device, power_loss, arbiter_lost])]
+                (
+                    "upstream_core",
+                    Setup(CASTS["upstream_core"], *values),
+                    [partition, frozen_device, power_loss, arbiter_reboot],
+                ),
+                (
+                    "upstream_arbiter",
+                    Setup(Cast("upstream", "ours", "upstream"), *values),
+                    [frozen_device, power_loss, arbiter_lost],
+                ),
+            ]
         elif arbiter == "Quorate":
-            plan.append((f"upstream_device_{values[0]}", Setup(Cast("ours", "upstream", "upstream"), *values),
-                         [frozen_device, power_loss]))
+            plan.append(
+                (
+                    f"upstream_device_{values[0]}",
+                    Setup(Cast("ours", "upstream", "upstream"), *values),
+                    [frozen_device, power_loss],
+                )
+            )
         else:
-            plan.append(("all_upstream", Setup(Cast("upstream", "upstream", "upstream"), *values),
-                         [frozen_device, power_loss]))
+            plan.append(
+                ("all_upstream", Setup(Cast("upstream", "upstream", "upstream"), *values), [frozen_device, power_loss])
+            )
     return [(f"sbd_{name}_{case.__name__}", setup, case) for name, setup, functions in plan for case in functions]

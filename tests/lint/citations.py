@@ -39,8 +39,11 @@ def check_citations(path, text):
             findings.append("%s: there is no %s" % (path, match.group(1)))
         cited = SECTIONS.match(text, match.end())
         if cited and page and page.startswith(SPEC + "/"):
-            findings += ["%s: %s has no section %s" % (path, page, number)
-                         for number in re.findall(r"\d+(?:\.\d+)*", cited.group(1)) if number not in sections_of(page)]
+            findings += [
+                "%s: %s has no section %s" % (path, page, number)
+                for number in re.findall(r"\d+(?:\.\d+)*", cited.group(1))
+                if number not in sections_of(page)
+            ]
     return findings
 
 
@@ -52,12 +55,21 @@ def check_own(path, text):
 
 def main():
     with tree.Tap() as tap:
-        texts = {path: tree.read(path) for path in tree.files(".c", ".h", ".py", ".md", ".mk", ".am", ".sh", ".trace")
-                 if not path.startswith("tests/lint/")}  # these have wrong samples
-        tree.tell(tap, "cited pages and sections exist",
-                  [finding for path in texts for finding in check_citations(path, texts[path])])
-        tree.tell(tap, "specifications refer to existing sections of their own",
-                  [finding for path in texts if path.startswith(SPEC) for finding in check_own(path, texts[path])])
+        texts = {
+            path: tree.read(path)
+            for path in tree.files(".c", ".h", ".py", ".md", ".mk", ".am", ".sh", ".trace")
+            if not path.startswith("tests/lint/")
+        }  # these have wrong samples
+        tree.tell(
+            tap,
+            "cited pages and sections exist",
+            [finding for path in texts for finding in check_citations(path, texts[path])],
+        )
+        tree.tell(
+            tap,
+            "specifications refer to existing sections of their own",
+            [finding for path in texts if path.startswith(SPEC) for finding in check_own(path, texts[path])],
+        )
         page = SPEC + "/tools.md"
         samples = (
             ("a missing page", "see docs/spec/nothing.md"),

@@ -49,7 +49,10 @@ def anchors(path):
 def link_targets(path, text):
     """(path, anchor) of each link into the tree."""
     links = [link.partition("#") for link in LINK.findall(text) if not re.match(r"[a-z]+:", link)]
-    return [(os.path.normpath(os.path.join(os.path.dirname(path), name)) if name else path, anchor) for name, _, anchor in links]
+    return [
+        (os.path.normpath(os.path.join(os.path.dirname(path), name)) if name else path, anchor)
+        for name, _, anchor in links
+    ]
 
 
 def check_links(path, text):
@@ -63,41 +66,64 @@ def check_links(path, text):
 
 
 def check_index(documents):
-    listed = {target for index in ("docs/README.md", "docs/spec/README.md") for target, _ in link_targets(index, tree.read(index))}
-    return ["%s is not in the index" % path for path in documents
-            if path.startswith("docs/") and path not in listed | {"docs/README.md"}]
+    listed = {
+        target
+        for index in ("docs/README.md", "docs/spec/README.md")
+        for target, _ in link_targets(index, tree.read(index))
+    }
+    return [
+        "%s is not in the index" % path
+        for path in documents
+        if path.startswith("docs/") and path not in listed | {"docs/README.md"}
+    ]
 
 
 def check_width(path, text):
     """Tables, headings, code and single long words cannot be wrapped."""
-    return ["%s:%d: %d columns" % (path, number, len(line)) for number, line in enumerate(without_code(text).splitlines(), 1)
-            if len(line) > COLUMNS_MAX and not re.match(r" *[|#]|    |!\[", line) and " " in line.lstrip(" *-")]
+    return [
+        "%s:%d: %d columns" % (path, number, len(line))
+        for number, line in enumerate(without_code(text).splitlines(), 1)
+        if len(line) > COLUMNS_MAX and not re.match(r" *[|#]|    |!\[", line) and " " in line.lstrip(" *-")
+    ]
 
 
 def check_words(path, text):
     """Names of options and JSON values are interfaces, and keep their words."""
     prose = re.sub(r"`[^`\n]+`|\\?\"\w+\\?\"|vote_lease=packaged|^\.Cm .*", "", text, flags=re.MULTILINE)
-    return ["%s: write \"%s\", not \"%s\"" % (path, better, found[0]) for word, better in RETIRED.items()
-            for found in re.finditer(r"\b%s\b" % word, prose, re.IGNORECASE)]
+    return [
+        '%s: write "%s", not "%s"' % (path, better, found[0])
+        for word, better in RETIRED.items()
+        for found in re.finditer(r"\b%s\b" % word, prose, re.IGNORECASE)
+    ]
 
 
 def check_messages(text, program_text):
     """The first column of the troubleshooting tables quotes messages."""
-    cells = re.findall(r"^\| (`.*?`) \|", text[text.index("## By message"):], re.MULTILINE)
-    return ["no program says \"%s\"" % message for cell in cells for message in re.findall(r"`(.*?)`", cell)
-            if message not in program_text]
+    cells = re.findall(r"^\| (`.*?`) \|", text[text.index("## By message") :], re.MULTILINE)
+    return [
+        'no program says "%s"' % message
+        for cell in cells
+        for message in re.findall(r"`(.*?)`", cell)
+        if message not in program_text
+    ]
 
 
 def check_metrics(text, source):
     documented, real = (set(re.findall(r"\b(?:quorate|ha_cluster_corosync)_\w+", one)) for one in (text, source))
-    return ["%s is only in the %s" % (name, "program" if name in real else "document") for name in sorted(documented ^ real)]
+    return [
+        "%s is only in the %s" % (name, "program" if name in real else "document") for name in sorted(documented ^ real)
+    ]
 
 
 def check_targets(path, text, targets):
     """Only in code: prose uses the word in other ways."""
     code = re.findall(r"```.*?```|`[^`\n]+`", text, re.DOTALL)
-    return ["%s: there is no target for make %s" % (path, name.strip(" `"))
-            for block in code for name in TARGET.findall(block) if name.strip(" `") not in targets]
+    return [
+        "%s: there is no target for make %s" % (path, name.strip(" `"))
+        for block in code
+        for name in TARGET.findall(block)
+        if name.strip(" `") not in targets
+    ]
 
 
 def check_tests(path, text):
@@ -114,8 +140,12 @@ def check_tests(path, text):
 
 
 def scenario_names():
-    listed = subprocess.run([sys.executable, os.path.join(tree.SRC, "tests/integration/run.py"), "--list"],
-                            stdout=subprocess.PIPE, text=True, check=True).stdout
+    listed = subprocess.run(
+        [sys.executable, os.path.join(tree.SRC, "tests/integration/run.py"), "--list"],
+        stdout=subprocess.PIPE,
+        text=True,
+        check=True,
+    ).stdout
     return [line for line in listed.splitlines() if not line.startswith(" ")]
 
 
@@ -125,47 +155,86 @@ def check_scenarios(path, text, names):
     named = re.findall(r"`([a-z0-9_]*[*a-z0-9_]*_[*a-z0-9_]*)`", table)
     if path.startswith("docs/"):
         named += re.findall(r"`((?:device|hostile)_[a-z0-9_]*\*?)`", text)
-    return ["%s: there is no scenario %s" % (path, name)
-            for name in sorted(set(named)) if not fnmatch.filter(names, name)]
+    return [
+        "%s: there is no scenario %s" % (path, name) for name in sorted(set(named)) if not fnmatch.filter(names, name)
+    ]
 
 
 def check_tour(text, sources):
     """The architecture tour draws exactly the directories that have C files, and the C files that it names exist."""
     drawn, parents = set(), []
     for indent, name in re.findall(r"^( *)(\w+)/ ", text.split("```")[1], re.MULTILINE):
-        parents[len(indent) // 2:] = [name]
+        parents[len(indent) // 2 :] = [name]
         drawn.add("/".join(parents))
     real = {os.path.dirname(path) for path in sources if not path.startswith("tests/")}
     real |= {path.split("/")[0] for path in real}
-    return (["the tour does not draw %s/" % name for name in sorted(real - drawn)] +
-            ["the tour draws %s/, which does not exist" % name for name in sorted(drawn - real)] +
-            ["the tour names %s, which does not exist" % name for name in re.findall(r"`([\w/*]+\.[ch])`", text)
-             if not fnmatch.filter(["/" + path for path in sources], "*/" + name)])
+    return (
+        ["the tour does not draw %s/" % name for name in sorted(real - drawn)]
+        + ["the tour draws %s/, which does not exist" % name for name in sorted(drawn - real)]
+        + [
+            "the tour names %s, which does not exist" % name
+            for name in re.findall(r"`([\w/*]+\.[ch])`", text)
+            if not fnmatch.filter(["/" + path for path in sources], "*/" + name)
+        ]
+    )
 
 
 def main():
     with tree.Tap() as tap:
-        targets = STANDARD | {name for line in re.findall(r"^([a-z][a-z -]*):", tree.read("GNUmakefile"), re.MULTILINE)
-                              for name in line.split()}
+        targets = STANDARD | {
+            name
+            for line in re.findall(r"^([a-z][a-z -]*):", tree.read("GNUmakefile"), re.MULTILINE)
+            for name in line.split()
+        }
         documents = tree.files(".md")
-        tree.tell(tap, "documents have no broken links",
-                  [finding for path in documents for finding in check_links(path, tree.read(path))])
-        tree.tell(tap, "documents name make targets that exist",
-                  [finding for path in documents for finding in check_targets(path, tree.read(path), targets)])
-        tree.tell(tap, "documents name unit tests and traces that exist",
-                  [finding for path in documents for finding in check_tests(path, tree.read(path))])
+        tree.tell(
+            tap,
+            "documents have no broken links",
+            [finding for path in documents for finding in check_links(path, tree.read(path))],
+        )
+        tree.tell(
+            tap,
+            "documents name make targets that exist",
+            [finding for path in documents for finding in check_targets(path, tree.read(path), targets)],
+        )
+        tree.tell(
+            tap,
+            "documents name unit tests and traces that exist",
+            [finding for path in documents for finding in check_tests(path, tree.read(path))],
+        )
         tree.tell(tap, "the index lists every document", check_index(documents))
-        tree.tell(tap, "prose wraps at %d columns" % COLUMNS_MAX,
-                  [finding for path in documents for finding in check_width(path, tree.read(path))])
-        tree.tell(tap, "documents, manual pages, messages and comments use no retired word",
-                  [finding for path in tree.files(".md", ".5", ".8", ".c", ".h") for finding in check_words(path, tree.read(path))])
-        programs = re.sub(r'"\s*"', "", "".join(tree.read(path) for path in tree.files(".c") if not path.startswith("tests/")))
-        tree.tell(tap, "the troubleshooting guide quotes real messages", check_messages(tree.read("docs/troubleshooting.md"), programs))
+        tree.tell(
+            tap,
+            "prose wraps at %d columns" % COLUMNS_MAX,
+            [finding for path in documents for finding in check_width(path, tree.read(path))],
+        )
+        tree.tell(
+            tap,
+            "documents, manual pages, messages and comments use no retired word",
+            [
+                finding
+                for path in tree.files(".md", ".5", ".8", ".c", ".h")
+                for finding in check_words(path, tree.read(path))
+            ],
+        )
+        programs = re.sub(
+            r'"\s*"', "", "".join(tree.read(path) for path in tree.files(".c") if not path.startswith("tests/"))
+        )
+        tree.tell(
+            tap,
+            "the troubleshooting guide quotes real messages",
+            check_messages(tree.read("docs/troubleshooting.md"), programs),
+        )
         metrics = tree.read("quorate/logic/metrics.c")
-        tree.tell(tap, "the list of metrics is complete", check_metrics(tree.read("docs/reference/metrics.md"), metrics))
+        tree.tell(
+            tap, "the list of metrics is complete", check_metrics(tree.read("docs/reference/metrics.md"), metrics)
+        )
         names = scenario_names()
-        tree.tell(tap, "documents name scenarios that exist",
-                  [finding for path in documents for finding in check_scenarios(path, tree.read(path), names)])
+        tree.tell(
+            tap,
+            "documents name scenarios that exist",
+            [finding for path in documents for finding in check_scenarios(path, tree.read(path), names)],
+        )
         tour, sources = tree.read("docs/design/architecture.md"), tree.files(".c", ".h")
         tree.tell(tap, "the architecture tour matches the tree", check_tour(tour, sources))
         tree.tell_sample(tap, "a directory that the tour lacks", check_tour(tour, sources + ["qnetd/new/a.c"]))
@@ -173,8 +242,11 @@ def main():
         tree.tell_sample(tap, "a test that does not exist", check_tests("a.md", "`test_lease.c:nobody_wrote_this`"))
         tree.tell_sample(tap, "a trace that does not exist", check_tests("a.md", "`S99_nothing.trace`"))
         tree.tell_sample(tap, "a scenario that does not exist", check_scenarios("docs/a.md", "`device_dances`", names))
-        tree.tell_sample(tap, "a scenario of the table that does not exist",
-                         check_scenarios("a.md", "| fault |\n|---|\n| `chaos_0_*` |", names))
+        tree.tell_sample(
+            tap,
+            "a scenario of the table that does not exist",
+            check_scenarios("a.md", "| fault |\n|---|\n| `chaos_0_*` |", names),
+        )
         tree.tell_sample(tap, "a link to nowhere", check_links("docs/a.md", "see [b](nowhere.md)"))
         tree.tell_sample(tap, "a link to a missing heading", check_links("docs/a.md", "see [b](README.md#nowhere)"))
         tree.tell_sample(tap, "a document outside the index", check_index(["docs/a.md"]))

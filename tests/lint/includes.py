@@ -19,15 +19,45 @@ import re
 import tree
 
 COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate")
-LOGIC = ("qnetd/logic", "qdevice/logic", "core/totem", "core/cmap", "core/config", "core/services", "core/stack", "certs/logic",
-         "quorate/logic")
-C_HEADERS = {"assert.h", "ctype.h", "errno.h", "inttypes.h", "limits.h", "search.h", "stdalign.h", "stdarg.h",
-             "stdbool.h", "stddef.h", "stdint.h", "stdio.h", "stdlib.h", "string.h", "strings.h",
-             "sys/queue.h",  # only macros
-             "syslog.h"}  # for its priorities; symbols.py finds the calls
+LOGIC = (
+    "qnetd/logic",
+    "qdevice/logic",
+    "core/totem",
+    "core/cmap",
+    "core/config",
+    "core/services",
+    "core/stack",
+    "certs/logic",
+    "quorate/logic",
+)
+C_HEADERS = {
+    "assert.h",
+    "ctype.h",
+    "errno.h",
+    "inttypes.h",
+    "limits.h",
+    "search.h",
+    "stdalign.h",
+    "stdarg.h",
+    "stdbool.h",
+    "stddef.h",
+    "stdint.h",
+    "stdio.h",
+    "stdlib.h",
+    "string.h",
+    "strings.h",
+    "sys/queue.h",  # only macros
+    "syslog.h",
+}  # for its priorities; symbols.py finds the calls
 # quorate predicts with the code that really votes.
-BORROWED = {"quorate/logic/forecast.c": ("core/services/votequorum/rules.h", "core/services/votequorum/wire.h",
-                                         "qnetd/logic/ranking.h", "qnetd/logic/verdict.h")}
+BORROWED = {
+    "quorate/logic/forecast.c": (
+        "core/services/votequorum/rules.h",
+        "core/services/votequorum/wire.h",
+        "qnetd/logic/ranking.h",
+        "qnetd/logic/verdict.h",
+    )
+}
 INSIDES = re.compile(r"(_internal|machine)\.h$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]*([<"])([^">]+)[">]', re.MULTILINE)
 
@@ -62,7 +92,12 @@ def check(path, text, known):
             wrong = "is not a path from the top of the tree"
         else:
             other = header.split("/")[0]
-            if own in COMPONENTS and other in COMPONENTS and other not in (own, "certs") and header not in BORROWED.get(path, ()):
+            if (
+                own in COMPONENTS
+                and other in COMPONENTS
+                and other not in (own, "certs")
+                and header not in BORROWED.get(path, ())
+            ):
                 wrong = "belongs to another component"
             elif own == "common" and other != "common":
                 wrong = "depends on common, not the other way round"
@@ -93,7 +128,7 @@ def find_cycle(graph):
     path = [min(graph)]
     while path[-1] not in path[:-1]:
         path.append(min(graph[path[-1]].keys() & graph.keys()))
-    path = path[path.index(path[-1]):]
+    path = path[path.index(path[-1]) :]
     return ["a cycle: " + ", ".join("%s needs %s" % (graph[node][other], other) for node, other in zip(path, path[1:]))]
 
 
@@ -109,7 +144,12 @@ def check_cycles(texts):
     graph = {}
     for path, text in texts.items():
         for kind, header in INCLUDE.findall(text):
-            if kind == "<" or path.startswith("tests/") or INSIDES.search(path) and directory(path) == directory(header):
+            if (
+                kind == "<"
+                or path.startswith("tests/")
+                or INSIDES.search(path)
+                and directory(path) == directory(header)
+            ):
                 continue
             entry, other = siblings(path, header)
             if entry != other:
@@ -145,24 +185,45 @@ def main():
             ("a path from the directory", "qnetd/main.c", '#include "shell.h"'),
             ("the insides of another directory's machine", "qnetd/main.c", '#include "qnetd/logic/a_machine.h"'),
         ]
-        known = {"qnetd/logic/a_machine.h", "common/base/err.h", "common/shell.h", "qnetd/shell.h", "qnetd/logic/a.h", "tests/a.h"}
+        known = {
+            "qnetd/logic/a_machine.h",
+            "common/base/err.h",
+            "common/shell.h",
+            "qnetd/shell.h",
+            "qnetd/logic/a.h",
+            "tests/a.h",
+        }
         for name, path, text in samples:
             tree.tell_sample(tap, name, check(path, text + "\n", known))
         good = '#include <stdint.h>\n#include "common/base/err.h"\n#include "qnetd/logic/a.h"\n'
-        tree.tell(tap, "accepts logic that includes what it may",
-                  check("qnetd/logic/a.c", good, known))
+        tree.tell(tap, "accepts logic that includes what it may", check("qnetd/logic/a.c", good, known))
 
         cycles = [
             ("two modules that need each other", {"a/b.h": '#include "a/c.h"', "a/c.c": '#include "a/b.h"'}),
-            ("three modules in a cycle", {"a/b.c": '#include "a/c.h"', "a/c.c": '#include "a/d.h"', "a/d.h": '#include "a/b.h"'}),
+            (
+                "three modules in a cycle",
+                {"a/b.c": '#include "a/c.h"', "a/c.c": '#include "a/d.h"', "a/d.h": '#include "a/b.h"'},
+            ),
             ("two directories that need each other", {"a/b.c": '#include "c/d.h"', "c/e.c": '#include "a/f.h"'}),
-            ("a module and a directory that need each other", {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/b.h"'}),
+            (
+                "a module and a directory that need each other",
+                {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/b.h"'},
+            ),
         ]
         for name, texts in cycles:
             tree.tell_sample(tap, name, check_cycles(texts))
-        tree.tell(tap, "accepts a machine whose files share its insides",
-                  check_cycles({"a/b.c": '#include "a/b_machine.h"', "a/b_machine.h": '#include "a/b.h"',
-                                 "a/c.c": '#include "a/b_machine.h"', "a/d.c": '#include "a/b.h"'}))
+        tree.tell(
+            tap,
+            "accepts a machine whose files share its insides",
+            check_cycles(
+                {
+                    "a/b.c": '#include "a/b_machine.h"',
+                    "a/b_machine.h": '#include "a/b.h"',
+                    "a/c.c": '#include "a/b_machine.h"',
+                    "a/d.c": '#include "a/b.h"',
+                }
+            ),
+        )
 
 
 main()

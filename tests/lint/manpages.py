@@ -22,17 +22,30 @@ NARROW = """.Dd January 1, 2026
 .El
 """
 
+
 def check(path):
-    done = subprocess.run(["mandoc", "-T", "lint", "-W", "warning", path], stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, check=False, encoding="utf-8", errors="replace")
+    done = subprocess.run(
+        ["mandoc", "-T", "lint", "-W", "warning", path],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        check=False,
+        encoding="utf-8",
+        errors="replace",
+    )
     return [line for line in done.stdout.splitlines() if line.strip()]
 
 
 def check_shown(path):
     """With the program that people use: groff prints some lists, with which mandoc is content, as one word per line."""
-    done = subprocess.run(["man", "--warnings", "-E", "UTF-8", "-l", path], stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                          check=False, encoding="utf-8", errors="replace",
-                          env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "MANWIDTH": "80", "MANPAGER": "cat"})
+    done = subprocess.run(
+        ["man", "--warnings", "-E", "UTF-8", "-l", path],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        check=False,
+        encoding="utf-8",
+        errors="replace",
+        env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "MANWIDTH": "80", "MANPAGER": "cat"},
+    )
     faults = done.stderr.splitlines()[:5]
     if done.returncode != 0 or "NAME" not in done.stdout:
         faults.append("man ended with status %d" % done.returncode)
@@ -59,9 +72,15 @@ def main():
             tree.tell(tap, "%s is without warnings" % path, check(os.path.join(tree.SRC, path)))
             tree.tell(tap, "man shows %s correctly" % path, check_shown(os.path.join(tree.SRC, path)))
         names, installed = programs()
-        tree.tell(tap, "every program has a manual page that is installed",
-                  [name for name in names if pages and not any(
-                      os.path.basename(page).startswith(name + ".") for page in installed)])
+        tree.tell(
+            tap,
+            "every program has a manual page that is installed",
+            [
+                name
+                for name in names
+                if pages and not any(os.path.basename(page).startswith(name + ".") for page in installed)
+            ],
+        )
         tree.tell(tap, "every manual page is installed", sorted(set(pages) - set(installed)))
         with tempfile.NamedTemporaryFile("w", suffix=".8") as sample:
             sample.write(".Dd January 1, 2026\n.Dt BAD 8\n.Os\n.Sh NAME\n.Nm bad\n.Nd x\n.Bl\n.Zz\n")

@@ -17,7 +17,11 @@ PROGRAMS = {
     "corosync-qnetd": (("qnetd/settings.c",) + DAEMON, ["-h"]),
     "corosync-qdevice": (("qdevice/settings.c",) + DAEMON, ["-h"]),
     "corosync-core": (("core/settings.c", "core/settings.h"), ["-h"]),
-    "corosync-qnetd-tool": (("qnetd/tool/tool.c", "qnetd/tool/tool.h", "qnetd/tool/what_if_main.c") + TOOL, ["--help"], ["--what-if", "--help"]),
+    "corosync-qnetd-tool": (
+        ("qnetd/tool/tool.c", "qnetd/tool/tool.h", "qnetd/tool/what_if_main.c") + TOOL,
+        ["--help"],
+        ["--what-if", "--help"],
+    ),
     "corosync-qdevice-tool": (("qdevice/tool/main.c",) + TOOL, ["--help"]),
     "corosync-blackbox": (("core/tools/blackbox.c",) + CORE_TOOL, ["--help"]),
     "corosync-cfgtool": (("core/tools/cfgtool.c",) + CORE_TOOL, ["--help"]),
@@ -77,7 +81,9 @@ def settings(text):
 
 def compare(program, taken, page, shown):
     findings = ["%s accepts %s, but its manual page does not mention it" % (program, option) for option in taken - page]
-    findings += ["%s does not accept %s, but its manual page mentions it" % (program, option) for option in page - taken]
+    findings += [
+        "%s does not accept %s, but its manual page mentions it" % (program, option) for option in page - taken
+    ]
     if shown is not None:
         findings += ["%s accepts %s, but --help does not mention it" % (program, option) for option in taken - shown]
         findings += ["%s does not accept %s, but --help mentions it" % (program, option) for option in shown - taken]
@@ -90,8 +96,11 @@ def check_document(path, text, taken):
     for block in re.findall(r"```.*?```|`[^`\n]+`", text, re.DOTALL):
         for line in block.strip("`").replace("\\\n", " ").splitlines():
             for program, words in re.findall(r"(?<![\w/-])(corosync-[a-z-]+)((?: +[^\s|;&#)]+)*)", line):
-                findings += ["%s: %s has no option %s" % (path, program, word) for word in re.findall(r" (--?[A-Za-z][\w-]*)", words)
-                             if program in taken and not known(word, taken[program])]
+                findings += [
+                    "%s: %s has no option %s" % (path, program, word)
+                    for word in re.findall(r" (--?[A-Za-z][\w-]*)", words)
+                    if program in taken and not known(word, taken[program])
+                ]
     return findings
 
 
@@ -109,22 +118,46 @@ def main():
             path = os.path.join(path, program) if os.path.isdir(path) else path
             shown = None
             if os.path.exists(path):
-                shown = in_help("".join(subprocess.run([path, *call], stdout=subprocess.PIPE, text=True, check=False).stdout
-                                        for call in calls), [other for other in PROGRAMS if other != program])
-            tree.tell(tap, "%s: options, manual page%s agree" % (program, "" if shown is None else " and --help"),
-                      compare(program, in_tables(source), in_page(page), shown))
+                shown = in_help(
+                    "".join(
+                        subprocess.run([path, *call], stdout=subprocess.PIPE, text=True, check=False).stdout
+                        for call in calls
+                    ),
+                    [other for other in PROGRAMS if other != program],
+                )
+            tree.tell(
+                tap,
+                "%s: options, manual page%s agree" % (program, "" if shown is None else " and --help"),
+                compare(program, in_tables(source), in_page(page), shown),
+            )
             names = settings(source)
             if "common/daemon/daemon.c" in " ".join(sources):
-                tree.tell(tap, "%s: each setting of -S is in the manual page" % program,
-                          sorted(name for name in names if not re.search(r"\b%s\b" % name, page)) if names else ["no settings found"])
-        taken = {program: in_tables("\n".join(tree.read(path) for path in sources)) for program, (sources, *_) in PROGRAMS.items()}
+                tree.tell(
+                    tap,
+                    "%s: each setting of -S is in the manual page" % program,
+                    sorted(name for name in names if not re.search(r"\b%s\b" % name, page))
+                    if names
+                    else ["no settings found"],
+                )
+        taken = {
+            program: in_tables("\n".join(tree.read(path) for path in sources))
+            for program, (sources, *_) in PROGRAMS.items()
+        }
         for path in tree.files(".md"):
             tree.tell(tap, "%s: its options of our programs exist" % path, check_document(path, tree.read(path), taken))
-        tree.tell_sample(tap, "a command with an unknown option", check_document("x", "`corosync-qnetd-tool --nonsense`", taken))
-        sample = "struct option_row own[] = {\n    {'x', \"extra\", .flag = 1},\n    {KEY, \"more\"},\n};\n"
-        tree.tell_sample(tap, "an option that the page lacks", compare("p", in_tables(sample), in_page(".It Fl x , -more\n"), None))
-        tree.tell_sample(tap, "an option that help lacks", compare("p", {"-x", "--more"}, {"-x", "--more"}, in_help("[-x]")))
-        tree.tell_sample(tap, "an unknown option", compare("p", {"-x"}, in_page(".Op Fl x\n.Op Fl y Ar file\n"), {"-x"}))
+        tree.tell_sample(
+            tap, "a command with an unknown option", check_document("x", "`corosync-qnetd-tool --nonsense`", taken)
+        )
+        sample = 'struct option_row own[] = {\n    {\'x\', "extra", .flag = 1},\n    {KEY, "more"},\n};\n'
+        tree.tell_sample(
+            tap, "an option that the page lacks", compare("p", in_tables(sample), in_page(".It Fl x , -more\n"), None)
+        )
+        tree.tell_sample(
+            tap, "an option that help lacks", compare("p", {"-x", "--more"}, {"-x", "--more"}, in_help("[-x]"))
+        )
+        tree.tell_sample(
+            tap, "an unknown option", compare("p", {"-x"}, in_page(".Op Fl x\n.Op Fl y Ar file\n"), {"-x"})
+        )
 
 
 main()

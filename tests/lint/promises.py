@@ -31,7 +31,7 @@ class Client:
 
 
 def _said(words):
-    """"1/3-5" are messages 3 to 5 of node 1, "2/7" is one."""
+    """ "1/3-5" are messages 3 to 5 of node 1, "2/7" is one."""
     lines = []
     for word in words.split():
         node, numbers = word.split("/")
@@ -49,11 +49,15 @@ def _change(members, left, joined):
 def _log(node_id, rings):
     """A client's log of (ring, members, what it received there). In the first ring all join, in the order of their ids."""
     (ring, members, words), *others = rings
-    joins = [_change(members[:k + 1], [], [f"{i}:9/1"]) for k, i in enumerate(members)][members.index(node_id):]
+    joins = [_change(members[: k + 1], [], [f"{i}:9/1"]) for k, i in enumerate(members)][members.index(node_id) :]
     lines = [f"up {node_id}:9", joins[0], f"ring {ring} {','.join(map(str, members))}", *joins[1:], *_said(words)]
     for ring, now, words in others:
         if now != members:
-            lines.append(_change(now, [f"{i}:9/3" for i in members if i not in now], [f"{i}:9/4" for i in now if i not in members]))
+            lines.append(
+                _change(
+                    now, [f"{i}:9/3" for i in members if i not in now], [f"{i}:9/4" for i in now if i not in members]
+                )
+            )
             members = now
         lines += [f"ring {ring} {','.join(map(str, members))}", *_said(words)]
     return "\n".join(lines)
@@ -62,9 +66,15 @@ def _log(node_id, rings):
 def _verdict(cores, told_1, told_2, told_3):
     """Nodes 1 and 2 were without 3, which comes back in ring 1.9; all go on to 1.13. The arguments are what each received there."""
     both, every = [1, 2], [1, 2, 3]
-    clients = [Client(1, cores[0] == "p", _log(1, (("1.5", both, "1/1-9 2/1-9"), ("1.9", every, told_1), ("1.13", every, "")))),
-               Client(2, cores[1] == "p", _log(2, (("1.5", both, "1/1-9 2/1-9"), ("1.9", every, told_2), ("1.13", every, "")))),
-               Client(3, cores[2] == "p", _log(3, (("3.5", [3], "3/1-9"), ("1.9", every, told_3), ("1.13", every, ""))))]
+    clients = [
+        Client(
+            1, cores[0] == "p", _log(1, (("1.5", both, "1/1-9 2/1-9"), ("1.9", every, told_1), ("1.13", every, "")))
+        ),
+        Client(
+            2, cores[1] == "p", _log(2, (("1.5", both, "1/1-9 2/1-9"), ("1.9", every, told_2), ("1.13", every, "")))
+        ),
+        Client(3, cores[2] == "p", _log(3, (("3.5", [3], "3/1-9"), ("1.9", every, told_3), ("1.13", every, "")))),
+    ]
     try:
         cpg.check_promises(clients)
     except Failure as failure:
@@ -86,7 +96,14 @@ CASES = (
     ("several missing, from an upstream sender to our node", "ppo", ALL, ALL, "1/12-19 2/10-19 3/10-19", False),
     ("several missing, between upstream nodes that come together", "pop", ALL, ALL, "1/14-19 2/11-19 3/10-19", True),
     ("all missing, between upstream nodes that come together", "pop", ALL, ALL, "2/10-19 3/10-19", True),
-    ("several missing, from a node that joins, on an upstream node that was there", "pop", "1/10-19 2/10-19 3/15-19", ALL, ALL, True),
+    (
+        "several missing, from a node that joins, on an upstream node that was there",
+        "pop",
+        "1/10-19 2/10-19 3/15-19",
+        ALL,
+        ALL,
+        True,
+    ),
     ("several missing, and one more later", "pop", ALL, ALL, "1/14-15 1/17-19 2/10-19 3/10-19", False),
     ("several missing, between upstream nodes that were together", "ppp", "1/10-19 2/13-19 3/10-19", ALL, ALL, False),
     ("a message twice", "ppp", ALL, ALL, "1/10-19 1/19 2/10-19 3/10-19", False),

@@ -56,23 +56,33 @@ def check_stalls(tap, directory):
         tap.ok(excuse == wanted, "%s: %s" % (name, "void" if wanted else "counts"), repr(excuse))
     with open(path, "w") as file:
         file.write("10 programs 70\n20 machine 80\n30 programs 90\n40 programs 100\n")
-    tap.ok(stalls.late_ms(stalls.read(path), 10) == 190, "limits allow for the time that the programs have waited since then")
+    tap.ok(
+        stalls.late_ms(stalls.read(path), 10) == 190,
+        "limits allow for the time that the programs have waited since then",
+    )
 
 
 def check_paths(tap, build):
     """The lab refuses programs that would write outside it."""
     sys.path.insert(0, os.path.join(tree.SRC, "tests/integration"))
     from lab import runner
+
     upstream = "prefix = /usr\nsysconfdir = /etc\nlocalstatedir = /var\nrunstatedir = /run\n"
     usual = "prefix = /usr/local\nsysconfdir = ${prefix}/etc\nlocalstatedir = ${prefix}/var\nrunstatedir = ${localstatedir}/run\n"
-    for name, lines, wanted in (("Debian's paths", upstream, ""),
-                                ("configure's own", usual, "runstatedir=/usr/local/var/run"),
-                                ("another directory for the configuration", upstream.replace("/etc", "/opt/etc"), "sysconfdir=/opt/etc"),
-                                ("no paths", "", "prefix=?")):
+    for name, lines, wanted in (
+        ("Debian's paths", upstream, ""),
+        ("configure's own", usual, "runstatedir=/usr/local/var/run"),
+        ("another directory for the configuration", upstream.replace("/etc", "/opt/etc"), "sysconfdir=/opt/etc"),
+        ("no paths", "", "prefix=?"),
+    ):
         with open(os.path.join(build, "Makefile"), "w") as file:
             file.write(lines)
         why = runner.foreign_paths(build)
-        tap.ok(wanted in why and ("--sysconfdir=/etc" in why if wanted else not why), "the lab and a build with " + name, why)
+        tap.ok(
+            wanted in why and ("--sysconfdir=/etc" in why if wanted else not why),
+            "the lab and a build with " + name,
+            why,
+        )
     tap.ok(runner.foreign_paths(os.path.join(build, "nowhere")) != "", "the lab and a build that is not there")
 
 
@@ -84,7 +94,9 @@ def main():
             for line in output.splitlines():
                 tally.line(line)
             tally.end(status, None)
-            tap.ok(tally.closing_line() == wanted, "counts " + name, "%r instead of %r" % (tally.closing_line(), wanted))
+            tap.ok(
+                tally.closing_line() == wanted, "counts " + name, "%r instead of %r" % (tally.closing_line(), wanted)
+            )
         check_stalls(tap, build)
         check_paths(tap, build)
         late = runner.Tally()
@@ -97,17 +109,25 @@ def main():
                 file.write("#!/bin/sh\n%s\n" % text)
             os.chmod(os.path.join(build, name), 0o755)
         for listed, wanted, status in (
-                ("unit good\n", "1 passed, 0 failed", 0),
-                ("unit good\nsim bad\n", "1 passed, 1 failed", 1),
-                ("unit good\nfuzz missing\n", "1 passed, 1 failed", 1),
-                ("unit good\nintegration good needs something\n", "1 passed, 0 failed, 1 skipped", 0),
-                ("", "0 passed, 0 failed", 1)):
+            ("unit good\n", "1 passed, 0 failed", 0),
+            ("unit good\nsim bad\n", "1 passed, 1 failed", 1),
+            ("unit good\nfuzz missing\n", "1 passed, 1 failed", 1),
+            ("unit good\nintegration good needs something\n", "1 passed, 0 failed, 1 skipped", 0),
+            ("", "0 passed, 0 failed", 1),
+        ):
             with open(os.path.join(build, "tests.list"), "w") as file:
                 file.write(listed)
-            done = subprocess.run([sys.executable, os.path.join(tree.SRC, "tests/run.py"), build],
-                                  stdout=subprocess.PIPE, check=False, encoding="utf-8")
-            tap.ok(done.stdout.splitlines()[-1] == wanted and done.returncode == status,
-                   "ends with %r, status %d" % (wanted, status), done.stdout)
+            done = subprocess.run(
+                [sys.executable, os.path.join(tree.SRC, "tests/run.py"), build],
+                stdout=subprocess.PIPE,
+                check=False,
+                encoding="utf-8",
+            )
+            tap.ok(
+                done.stdout.splitlines()[-1] == wanted and done.returncode == status,
+                "ends with %r, status %d" % (wanted, status),
+                done.stdout,
+            )
 
 
 main()

@@ -15,8 +15,12 @@ def interpreter(path):
 
 
 def check_shell(path):
-    done = subprocess.run(["shellcheck", "--severity=warning", "--format=gcc", path], stdout=subprocess.PIPE,
-                          check=False, encoding="utf-8")
+    done = subprocess.run(
+        ["shellcheck", "--severity=warning", "--format=gcc", path],
+        stdout=subprocess.PIPE,
+        check=False,
+        encoding="utf-8",
+    )
     return done.stdout.splitlines()
 
 
@@ -31,17 +35,26 @@ def check_python(path, text):
 def main():
     with tree.Tap() as tap:
         started = {path: interpreter(path) for path in tree.files() if interpreter(path)}
-        tree.tell(tap, "scripts with a shebang are executable",
-                  [path for path in started if not os.access(os.path.join(tree.SRC, path), os.X_OK)])
-        tree.tell(tap, "Python compiles",
-                  [finding for path in tree.files(".py") for finding in check_python(path, tree.read(path))])
+        tree.tell(
+            tap,
+            "scripts with a shebang are executable",
+            [path for path in started if not os.access(os.path.join(tree.SRC, path), os.X_OK)],
+        )
+        tree.tell(
+            tap,
+            "Python compiles",
+            [finding for path in tree.files(".py") for finding in check_python(path, tree.read(path))],
+        )
         tree.tell_sample(tap, "broken Python", check_python("a.py", "if:\n"))
         if not shutil.which("shellcheck"):
             tap.skip("shellcheck has no warnings", "shellcheck is not installed")
             return
         shell = [path for path, program in started.items() if program in ("/bin/sh", "/bin/bash")]
-        tree.tell(tap, "shellcheck has no warnings",
-                  [finding for path in shell for finding in check_shell(os.path.join(tree.SRC, path))])
+        tree.tell(
+            tap,
+            "shellcheck has no warnings",
+            [finding for path in shell for finding in check_shell(os.path.join(tree.SRC, path))],
+        )
         with tempfile.NamedTemporaryFile("w", suffix=".sh") as sample:
             sample.write("#!/bin/sh\ncd $1\nrm -rf *\n")
             sample.flush()

@@ -17,8 +17,13 @@ CORE = "corosync-core.service"
 
 
 def analyze(*arguments):
-    return subprocess.run(["systemd-analyze", "--no-pager", *arguments], stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, check=False, encoding="utf-8")
+    return subprocess.run(
+        ["systemd-analyze", "--no-pager", *arguments],
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        check=False,
+        encoding="utf-8",
+    )
 
 
 def check_syntax(path):
@@ -40,14 +45,22 @@ def check_settings(path):
     if os.path.basename(path) in SANDBOXED:
         wanted |= sandbox
     if os.path.basename(path) == DEVICE:
-        wanted |= {"KillMode=process", "OOMPolicy=continue",  # the voter outlives the daemon (docs/design/safety.md)
-                   "ProtectSystem=full"}
+        wanted |= {
+            "KillMode=process",
+            "OOMPolicy=continue",  # the voter outlives the daemon (docs/design/safety.md)
+            "ProtectSystem=full",
+        }
     if os.path.basename(path) == CORE:
-        wanted |= {"StateDirectory=corosync", "Alias=corosync.service",  # for hosts that never had the upstream core
-                   "ProtectSystem=full", "NoNewPrivileges=yes"}
+        wanted |= {
+            "StateDirectory=corosync",
+            "Alias=corosync.service",  # for hosts that never had the upstream core
+            "ProtectSystem=full",
+            "NoNewPrivileges=yes",
+        }
     unwanted = set() if os.path.basename(path) in SANDBOXED else {"RestrictRealtime=yes"}
     return ["%s is missing" % line for line in sorted(wanted - lines)] + [
-        "%s must not be there" % line for line in sorted(unwanted & lines)]
+        "%s must not be there" % line for line in sorted(unwanted & lines)
+    ]
 
 
 def write(directory, text, name=SANDBOXED[0]):
@@ -86,16 +99,31 @@ def main():
         tree.tell_sample(tap, "an unknown setting", check_syntax(write(directory, text + "\n[Service]\nRestarts=no\n")))
         loose = re.sub(r"^(?:Protect|Restrict|SystemCall|Capability|Private|Memory).*$", "", text, flags=re.M)
         tree.tell_sample(tap, "a weak sandbox", check_sandbox(write(directory, loose)))
-        tree.tell_sample(tap, "a unit that is not restarted",
-                         check_settings(write(directory, text.replace("Restart=on-failure", "Restart=on-abnormal"))))
-        tree.tell_sample(tap, "a core that is restarted before its node is fenced",
-                         check_settings(write(directory, core.replace("Restart=no", "Restart=on-failure"), CORE)))
-        tree.tell_sample(tap, "a core without a directory for its ring",
-                         check_settings(write(directory, core.replace("StateDirectory=corosync", ""), CORE)))
-        tree.tell_sample(tap, "a device that may not run in real time",
-                         check_settings(write(directory, device + "\n[Service]\nRestrictRealtime=yes\n", DEVICE)))
-        tree.tell_sample(tap, "a voter that is killed with its daemon",
-                         check_settings(write(directory, device.replace("KillMode=process", "KillMode=mixed"), DEVICE)))
+        tree.tell_sample(
+            tap,
+            "a unit that is not restarted",
+            check_settings(write(directory, text.replace("Restart=on-failure", "Restart=on-abnormal"))),
+        )
+        tree.tell_sample(
+            tap,
+            "a core that is restarted before its node is fenced",
+            check_settings(write(directory, core.replace("Restart=no", "Restart=on-failure"), CORE)),
+        )
+        tree.tell_sample(
+            tap,
+            "a core without a directory for its ring",
+            check_settings(write(directory, core.replace("StateDirectory=corosync", ""), CORE)),
+        )
+        tree.tell_sample(
+            tap,
+            "a device that may not run in real time",
+            check_settings(write(directory, device + "\n[Service]\nRestrictRealtime=yes\n", DEVICE)),
+        )
+        tree.tell_sample(
+            tap,
+            "a voter that is killed with its daemon",
+            check_settings(write(directory, device.replace("KillMode=process", "KillMode=mixed"), DEVICE)),
+        )
 
 
 main()

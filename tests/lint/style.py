@@ -47,8 +47,11 @@ def check_length(path, text):
 def check_columns(path, text):
     if not path.endswith((".c", ".h")):
         return []
-    return ["%s:%d: %d columns; run make format" % (path, number, len(line))
-            for number, line in enumerate(text.splitlines(), 1) if len(line) > COLUMNS_MAX]
+    return [
+        "%s:%d: %d columns; run make format" % (path, number, len(line))
+        for number, line in enumerate(text.splitlines(), 1)
+        if len(line) > COLUMNS_MAX
+    ]
 
 
 def check_paths(path, text):
@@ -81,8 +84,11 @@ def main():
         )
         for name, check in checks:
             tree.tell(tap, name, [finding for path in texts for finding in check(path, texts[path])])
-        tree.tell(tap, "no file is over %d bytes" % SIZE_MAX,
-                  [path for path in texts if os.path.getsize(os.path.join(tree.SRC, path)) > SIZE_MAX])
+        tree.tell(
+            tap,
+            "no file is over %d bytes" % SIZE_MAX,
+            [path for path in texts if os.path.getsize(os.path.join(tree.SRC, path)) > SIZE_MAX],
+        )
 
         spdx = "/* %s */\n" % SPDX
         samples = (
@@ -99,8 +105,11 @@ def main():
         )
         for name, check, path, text in samples:
             tree.tell_sample(tap, name, check(path, text))
-        tree.tell(tap, "accepts a long file with a reason",
-                  check_length("a.c", spdx + "/* Long because it is a table. */\n" + "int a;\n" * LINES_MAX))
+        tree.tell(
+            tap,
+            "accepts a long file with a reason",
+            check_length("a.c", spdx + "/* Long because it is a table. */\n" + "int a;\n" * LINES_MAX),
+        )
 
 
 main()

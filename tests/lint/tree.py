@@ -27,8 +27,11 @@ def is_ignored(path, patterns):
         names = path.rstrip("/").split("/")
         if not pattern.lstrip("!").startswith("/"):
             names = names[-1:]
-        if (path.endswith("/") or not pattern.endswith("/")) and len(names) == len(parts) and all(
-                map(fnmatch.fnmatchcase, names, parts)):
+        if (
+            (path.endswith("/") or not pattern.endswith("/"))
+            and len(names) == len(parts)
+            and all(map(fnmatch.fnmatchcase, names, parts))
+        ):
             return not pattern.startswith("!")
     return False
 
@@ -38,8 +41,12 @@ def files_without_git():
     patterns = [".git", *(line for line in read(".gitignore").splitlines() if line and not line.startswith("#"))]
     for top, directories, names in os.walk(SRC):
         prefix = "" if top == SRC else os.path.relpath(top, SRC) + "/"
-        directories[:] = [name for name in directories if not is_ignored(prefix + name + "/", patterns)
-                          and not os.path.exists(os.path.join(top, name, "config.status"))]
+        directories[:] = [
+            name
+            for name in directories
+            if not is_ignored(prefix + name + "/", patterns)
+            and not os.path.exists(os.path.join(top, name, "config.status"))
+        ]
         yield from (prefix + name for name in names if not is_ignored(prefix + name, patterns))
 
 
@@ -47,14 +54,33 @@ def files(*endings):
     """The paths of all source files, or of those with one of these endings. Whatever a build has made is left out."""
     if os.path.exists(os.path.join(SRC, ".git")) and shutil.which("git"):
         # The clone may belong to another user.
-        found = subprocess.run(["git", "-c", "safe.directory=*", "-C", SRC, "ls-files", "-z", "--cached", "--others",
-                                "--exclude-standard"], stdout=subprocess.PIPE, check=True).stdout.decode().split("\0")
+        found = (
+            subprocess.run(
+                [
+                    "git",
+                    "-c",
+                    "safe.directory=*",
+                    "-C",
+                    SRC,
+                    "ls-files",
+                    "-z",
+                    "--cached",
+                    "--others",
+                    "--exclude-standard",
+                ],
+                stdout=subprocess.PIPE,
+                check=True,
+            )
+            .stdout.decode()
+            .split("\0")
+        )
         builds = tuple(path.removesuffix("config.status") for path in found if path.endswith("/config.status"))
         found = [path for path in found if not path.startswith(builds)]
     else:
         found = files_without_git()
-    return sorted(path for path in found
-                  if (not endings or path.endswith(endings)) and os.path.isfile(os.path.join(SRC, path)))
+    return sorted(
+        path for path in found if (not endings or path.endswith(endings)) and os.path.isfile(os.path.join(SRC, path))
+    )
 
 
 def read(path):

@@ -39,7 +39,9 @@ def play(machines):
 
     for node in nodes:
         node.play("systemctl stop corosync; rm /etc/corosync/corosync.conf /var/lib/pacemaker/cib/*")
-    first.play("install -d -m 700 -o hacluster ~hacluster/.ssh")  # crm 4.4 cannot: Debian gives this home directory to root
+    first.play(
+        "install -d -m 700 -o hacluster ~hacluster/.ssh"
+    )  # crm 4.4 cannot: Debian gives this home directory to root
     first.play("crm cluster init -y -n another -i host0")
     first.says("crm corosync status quorum", "Nodes: +1$", "Quorate: +Yes")
 

@@ -68,8 +68,16 @@ def check(good, name, detail=""):
 def run(command, timeout_s=240):
     """Exit status and output of a command line."""
     try:
-        done = subprocess.run(command, shell=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, text=True, timeout=timeout_s * SLOW, check=False)
+        done = subprocess.run(
+            command,
+            shell=True,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=timeout_s * SLOW,
+            check=False,
+        )
     except subprocess.TimeoutExpired as late:
         return -1, f"{late}\n{late.stdout}"
     return done.returncode, done.stdout
@@ -146,7 +154,9 @@ class Journal:
     """Journal lines written since the last look."""
 
     def __init__(self):
-        self.since = f"@{time.time():.6f}"  # a cursor would do, but journalctl loses the first line after it that is chosen
+        self.since = (
+            f"@{time.time():.6f}"  # a cursor would do, but journalctl loses the first line after it that is chosen
+        )
 
     def text(self, unit=None, options=""):
         """By the unit's own name, because journalctl knows no aliases; in the root control group the core's lines have none."""
@@ -165,8 +175,10 @@ def section(name):
 
 def install():
     """Like `make install` on a running machine."""
-    if not does("tar -C /opt/ours -c . | tar -C / -x --keep-directory-symlink && systemctl daemon-reload",
-                "make install, daemon-reload"):
+    if not does(
+        "tar -C /opt/ours -c . | tar -C / -x --keep-directory-symlink && systemctl daemon-reload",
+        "make install, daemon-reload",
+    ):
         raise RuntimeError("without our programs the rest says nothing")
     done = output("systemctl --version | head -1; uname -r; stat -fc %T /sys/fs/cgroup; systemd-detect-virt")
     note(done.replace("\n", ", "))
@@ -200,14 +212,20 @@ def scheduling(journal, expect_root):
         check(locked > 5000, f"its memory is locked: VmLck {locked} kB, VmRSS {resident} kB", journal.text("corosync"))
         check(read(f"/proc/{number}/oom_score_adj").strip() == "-900", "its oom_score_adj is -900")
     else:
-        note(f"not checked: VmLck {locked} kB, VmRSS {resident} kB, oom_score_adj " + read(f"/proc/{number}/oom_score_adj").strip())
+        note(
+            f"not checked: VmLck {locked} kB, VmRSS {resident} kB, oom_score_adj "
+            + read(f"/proc/{number}/oom_score_adj").strip()
+        )
     groups = read(f"/proc/{number}/cgroup")
     lines = [line for line in groups.splitlines() if re.match(r"0::|\d+:(cpu|name=systemd):", line)]
     note("control groups: " + ", ".join(lines))
     moved = "Moved into the root control group" in journal.text("corosync")
     if WHOLE:
-        check(moved == expect_root and ("0::/" in lines) == expect_root,
-              "it is " + ("" if expect_root else "not ") + "in the root control group", journal.text("corosync"))
+        check(
+            moved == expect_root and ("0::/" in lines) == expect_root,
+            "it is " + ("" if expect_root else "not ") + "in the root control group",
+            journal.text("corosync"),
+        )
         quiet("corosync", journal)
 
 
@@ -228,7 +246,11 @@ def stays_down(name):
 def core_alone():
     section("a cluster of one node")
     configure()
-    check(show("corosync", "Id") == "corosync-core.service", "corosync.service is corosync-core.service", show("corosync", "Id"))
+    check(
+        show("corosync", "Id") == "corosync-core.service",
+        "corosync.service is corosync-core.service",
+        show("corosync", "Id"),
+    )
     journal = Journal()
     does("systemctl start corosync")
     check(active("corosync-core") == "active", "it is active under its own name")
@@ -240,8 +262,11 @@ def core_alone():
     section("stop, start, restart, reload")
     journal = Journal()
     does("systemctl stop corosync")
-    check(show("corosync", "Result") == "success" and show("corosync", "ExecMainStatus") == "0", "it has left in order",
-          journal.text("corosync"))
+    check(
+        show("corosync", "Result") == "success" and show("corosync", "ExecMainStatus") == "0",
+        "it has left in order",
+        journal.text("corosync"),
+    )
     quiet("corosync", journal)
     note(journal.text("corosync"))
     does("systemctl start corosync && systemctl restart corosync", "start, restart")
@@ -280,8 +305,11 @@ def core_alone():
     status, text = run("systemctl start corosync")
     check(status != 0, "a bad configuration is refused", text)
     # One that is to be started again is "activating" from its end on.
-    check(active("corosync") == "failed" and show("corosync", "NRestarts") == "0", "and it stays so",
-          output("systemctl --no-pager status corosync"))
+    check(
+        active("corosync") == "failed" and show("corosync", "NRestarts") == "0",
+        "and it stays so",
+        output("systemctl --no-pager status corosync"),
+    )
     check("corosync.conf" in journal.text("corosync"), "the journal names the fault", journal.text("corosync"))
     note(journal.text("corosync"))
     configure()
@@ -290,7 +318,9 @@ def core_alone():
 def is_heard(unit):
     """The watchdog gets another sign of life."""
     before = show(unit, "WatchdogTimestampMonotonic")
-    return holds(f"the watchdog hears of {unit}", lambda: show(unit, "WatchdogTimestampMonotonic") not in ("", "0", before))
+    return holds(
+        f"the watchdog hears of {unit}", lambda: show(unit, "WatchdogTimestampMonotonic") not in ("", "0", before)
+    )
 
 
 def watchdog(unit, back):
@@ -302,8 +332,11 @@ def watchdog(unit, back):
     journal = Journal()
     start = time.monotonic()
     os.kill(before, 19)
-    holds(f"{unit} was stopped by SIGSTOP: systemd has another one",
-          lambda: active(unit) == "active" and pid(unit) not in (0, before), 160 + DEADLINE_S)
+    holds(
+        f"{unit} was stopped by SIGSTOP: systemd has another one",
+        lambda: active(unit) == "active" and pid(unit) not in (0, before),
+        160 + DEADLINE_S,
+    )
     note(f"after {time.monotonic() - start:.0f} s")
     holds("and all is well", back)
     note(journal.text(unit))
@@ -313,8 +346,10 @@ def arbiter():
     section("the arbiter, where no user coroqnetd was")
     if not output("getent passwd coroqnetd"):
         status, _ = run("systemctl start corosync-qnetd")
-        note(f"without systemd-sysusers: start ends with status {status}, "
-             f"{show('corosync-qnetd', 'Result')}, {show('corosync-qnetd', 'ExecMainStatus')}")
+        note(
+            f"without systemd-sysusers: start ends with status {status}, "
+            f"{show('corosync-qnetd', 'Result')}, {show('corosync-qnetd', 'ExecMainStatus')}"
+        )
         run("systemctl stop corosync-qnetd; systemctl reset-failed corosync-qnetd")
         does("systemd-sysusers")
     check("coroqnetd" in output("getent passwd coroqnetd"), "there is a user coroqnetd")
@@ -323,7 +358,11 @@ def arbiter():
     does("systemctl enable --now corosync-qnetd", "systemctl enable --now corosync-qnetd")
     does("corosync-qnetd-tool -s")
     for directory in ("/run/corosync-qnetd", "/var/lib/corosync-qnetd"):
-        check("coroqnetd" in output(f"stat -c '%U %a' {directory}"), f"{directory} is its own", output(f"stat -c '%U %a' {directory}"))
+        check(
+            "coroqnetd" in output(f"stat -c '%U %a' {directory}"),
+            f"{directory} is its own",
+            output(f"stat -c '%U %a' {directory}"),
+        )
         note(directory + " " + output(f"stat -c '%U:%G %a' {directory}"))
     reloads("corosync-qnetd")
     quiet("corosync-qnetd", journal)
@@ -367,8 +406,10 @@ def device():
     journal = Journal()
     before = pid("corosync-qdevice")
     does("systemctl kill -s KILL --kill-who=main corosync-qdevice")
-    holds("systemd has started it again",
-          lambda: active("corosync-qdevice") == "active" and pid("corosync-qdevice") not in (0, before))
+    holds(
+        "systemd has started it again",
+        lambda: active("corosync-qdevice") == "active" and pid("corosync-qdevice") not in (0, before),
+    )
     holds("the vote is back", device_votes)
     note(journal.text("corosync-qdevice"))
     note(output("ps -eo pid,ppid,args | grep corosync-qdevice | grep -v grep"))
@@ -376,8 +417,11 @@ def device():
     section("the core stops, restarts, dies under the device")
     journal = Journal()
     does("systemctl stop corosync")
-    check(active("corosync-qdevice") == "inactive", "systemctl stop corosync stops the device too",
-          active("corosync-qdevice"))
+    check(
+        active("corosync-qdevice") == "inactive",
+        "systemctl stop corosync stops the device too",
+        active("corosync-qdevice"),
+    )
     check(show("corosync-qdevice", "Result") == "success", "in order")
     holds("no process of it is left", lambda: not output("pgrep -x corosync-qdevic"))
     quiet("corosync-qdevice", journal)
@@ -385,8 +429,10 @@ def device():
     holds("the vote is back", device_votes)
     before = pid("corosync-qdevice")
     does("systemctl restart corosync")
-    holds("restarting the core restarts the device",
-          lambda: active("corosync-qdevice") == "active" and pid("corosync-qdevice") not in (0, before))
+    holds(
+        "restarting the core restarts the device",
+        lambda: active("corosync-qdevice") == "active" and pid("corosync-qdevice") not in (0, before),
+    )
     holds("the vote is back", device_votes)
     journal = Journal()
     does("systemctl kill -s KILL corosync")
@@ -397,8 +443,10 @@ def device():
     section("the arbiter is killed and restarted")
     before = pid("corosync-qnetd")
     does("systemctl kill -s KILL --kill-who=main corosync-qnetd")
-    holds("systemd has started it again",
-          lambda: active("corosync-qnetd") == "active" and pid("corosync-qnetd") not in (0, before))
+    holds(
+        "systemd has started it again",
+        lambda: active("corosync-qnetd") == "active" and pid("corosync-qnetd") not in (0, before),
+    )
     check(output("ls /run/corosync-qnetd/"), "its runtime directory has survived")
     holds("the new arbiter grants the vote", arbiter_grants)
     does("systemctl restart corosync-qnetd")
@@ -456,13 +504,18 @@ def pacemaker():
     section("Pacemaker")
     journal = Journal()
     does("systemctl start pacemaker")
-    check(show("corosync", "Id") == "corosync-core.service" and active("corosync") == "active", "it has our core under it")
+    check(
+        show("corosync", "Id") == "corosync-core.service" and active("corosync") == "active", "it has our core under it"
+    )
     holds("it sees quorum", lambda: "partition with quorum" in output("crm_mon -1"), 3 * DEADLINE_S)
     quiet("corosync", journal)
     before = pid("pacemaker")
     does("systemctl restart corosync")
-    holds("restarting the core restarts Pacemaker",
-          lambda: active("pacemaker") == "active" and pid("pacemaker") not in (0, before), 3 * DEADLINE_S)
+    holds(
+        "restarting the core restarts Pacemaker",
+        lambda: active("pacemaker") == "active" and pid("pacemaker") not in (0, before),
+        3 * DEADLINE_S,
+    )
     does("systemctl stop corosync")
     check(active("pacemaker") == "inactive", "stopping the core has stopped Pacemaker first", active("pacemaker"))
 
@@ -477,22 +530,33 @@ def both_cores():
     status, text = run("systemctl start corosync-core")
     check(status != 0, "ours does not start", text)
     note(f"it says: {journal.text('corosync-core', '-o cat')}")
-    check(show("corosync-core", "NRestarts") == "0", "nor is it tried again and again", show("corosync-core", "NRestarts"))
+    check(
+        show("corosync-core", "NRestarts") == "0", "nor is it tried again and again", show("corosync-core", "NRestarts")
+    )
     check(upstream_runs() and quorate(), "the upstream core has not noticed")
 
 
 def change_over():
     section("from the upstream core to ours")
-    does("systemctl stop corosync && systemctl enable corosync-core && systemctl start corosync",
-         "stop corosync, enable corosync-core, start corosync")
+    does(
+        "systemctl stop corosync && systemctl enable corosync-core && systemctl start corosync",
+        "stop corosync, enable corosync-core, start corosync",
+    )
     check(own("corosync") == "corosync-core.service", "corosync.service is ours now", own("corosync"))
     holds("quorate", quorate)
-    check(output("readlink /proc/$(pidof corosync)/exe") == "/usr/sbin/corosync-core", "pidof finds only our core", output("ps ax"))
+    check(
+        output("readlink /proc/$(pidof corosync)/exe") == "/usr/sbin/corosync-core",
+        "pidof finds only our core",
+        output("ps ax"),
+    )
 
 
 def change_back():
     section("and back")
-    does("systemctl disable --now corosync-core && systemctl start corosync", "disable --now corosync-core, start corosync")
+    does(
+        "systemctl disable --now corosync-core && systemctl start corosync",
+        "disable --now corosync-core, start corosync",
+    )
     check(upstream_runs(), "corosync.service is upstream's again", output("systemctl --no-pager status corosync"))
     holds("quorate", quorate)
 
@@ -504,8 +568,10 @@ def in_the_wrong_order():
     note(output("systemctl show -p Id -p ActiveState -p MainPID corosync; pgrep -ax corosync"))
     note(output("systemctl restart corosync"))
     note(output("systemctl show -p Id -p ActiveState -p MainPID corosync; pgrep -ax corosync"))
-    holds("after a restart there is one core, and it is quorate",
-          lambda: quorate() and len(output("pgrep -x corosync").split()) == 1)
+    holds(
+        "after a restart there is one core, and it is quorate",
+        lambda: quorate() and len(output("pgrep -x corosync").split()) == 1,
+    )
 
 
 def beside():

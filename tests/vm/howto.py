@@ -26,9 +26,15 @@ def install(machines):
             shutil.copy(package, machine.tree / "root")
     arbiter.play("apt-get install -y --no-install-recommends ./quorate-{arbiter,monitor}_*.deb")
     for node in nodes:
-        node.play("apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./quorate-{device,monitor}_*.deb")
-        node.play("echo hacluster:secret | chpasswd; pcs cluster destroy --force")  # Debian installs a cluster of one node
-    nodes[0].play("pcs host auth n1 n2 n3 -u hacluster -p secret; pcs cluster setup mycluster n1 n2 --enable --start --wait=300")
+        node.play(
+            "apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./quorate-{device,monitor}_*.deb"
+        )
+        node.play(
+            "echo hacluster:secret | chpasswd; pcs cluster destroy --force"
+        )  # Debian installs a cluster of one node
+    nodes[0].play(
+        "pcs host auth n1 n2 n3 -u hacluster -p secret; pcs cluster setup mycluster n1 n2 --enable --start --wait=300"
+    )
     nodes[0].play("pcs property set stonith-enabled=false; pcs resource defaults update resource-stickiness=100")
     nodes[0].play("pcs resource create dummy ocf:pacemaker:Dummy state=/run/dummy.state --wait=300")
     return arbiter, nodes
@@ -52,7 +58,9 @@ def join(nodes, command, codes, votes):
 
 def service_history(nodes):
     """What changes if a daemon restarts, or the resource is stopped or moved."""
-    return [node.run("systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/dummy.state")[1] for node in nodes]
+    return [
+        node.run("systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/dummy.state")[1] for node in nodes
+    ]
 
 
 def add_and_remove(arbiter, nodes):
@@ -93,7 +101,11 @@ def play(machines):
     join(pair, "sudo quorate join arbiter.example", invite(arbiter, "quorate invite mycluster n1 n2"), 3)
     add_and_remove(arbiter, nodes)
     restore_and_replace(arbiter, pair)
-    check(service_history(pair) == before, "the resource, corosync and Pacemaker ran throughout", (before, service_history(pair)))
+    check(
+        service_history(pair) == before,
+        "the resource, corosync and Pacemaker ran throughout",
+        (before, service_history(pair)),
+    )
 
 
 run_play(tree, play)

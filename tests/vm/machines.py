@@ -57,7 +57,11 @@ NETWORK = "[Match]\nName=host0\n[Network]\nAddress=%s/24\n"
 def debian_trees():
     """{host: tree}. The nodes have Debian's corosync and Pacemaker; apt can install Debian's device and arbiter without a network."""
     common = BOOT + SSH + ours_depend()
-    node = base("node", common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc", "curl"], ["corosync", "corosync-qdevice"])
+    node = base(
+        "node",
+        common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc", "curl"],
+        ["corosync", "corosync-qdevice"],
+    )
     return {"arbiter.example": base("arbiter", common, ["corosync-qnetd"]), **dict.fromkeys(NODES, node)}
 
 
@@ -98,11 +102,21 @@ class Machine:
         shutil.rmtree(self.directory, ignore_errors=True)
         for part in ("root", "changes", "work"):
             (self.directory / part).mkdir(parents=True)
-        call("mount", "-t", "overlay", "-o", f"lowerdir={tree},upperdir={self.directory}/changes,workdir={self.directory}/work,volatile", "overlay",
-             self.tree, log=self.console)
+        call(
+            "mount",
+            "-t",
+            "overlay",
+            "-o",
+            f"lowerdir={tree},upperdir={self.directory}/changes,workdir={self.directory}/work,volatile",
+            "overlay",
+            self.tree,
+            log=self.console,
+        )
         etc = self.tree / "etc"
         (etc / "hostname").write_text(name + "\n")
-        (etc / "hosts").write_text("127.0.0.1 localhost\n" + "".join(f"{ip} {host}\n" for host, ip in ADDRESSES.items()))
+        (etc / "hosts").write_text(
+            "127.0.0.1 localhost\n" + "".join(f"{ip} {host}\n" for host, ip in ADDRESSES.items())
+        )
         (etc / "machine-id").write_text("")
         (etc / "systemd/network/10-host0.network").write_text(NETWORK % ADDRESSES[name])
         self.at_boot("enable", "systemd-networkd")
@@ -121,14 +135,31 @@ class Machine:
     def boot(self):
         with open(self.console, "ab") as out:
             self.process = subprocess.Popen(
-                ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--network-bridge=br0", "--capability=all",
-                 "--console=pipe", f"--machine={self.port[3:]}", f"--directory={self.tree}", "--boot",
-                 "SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1"],  # Debian 13's systemd otherwise refuses older control groups of the host
-                stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT, preexec_fn=self._enter_cgroups)
+                [
+                    "systemd-nspawn",
+                    "--quiet",
+                    "--register=no",
+                    "--keep-unit",
+                    "--network-bridge=br0",
+                    "--capability=all",
+                    "--console=pipe",
+                    f"--machine={self.port[3:]}",
+                    f"--directory={self.tree}",
+                    "--boot",
+                    "SYSTEMD_CGROUP_ENABLE_LEGACY_FORCE=1",
+                ],  # Debian 13's systemd otherwise refuses older control groups of the host
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=subprocess.STDOUT,
+                preexec_fn=self._enter_cgroups,
+            )
 
     def wait_booted(self):
-        holds(f"{self.name} is up", lambda: self.run("systemctl is-system-running --wait")[1].strip() in ("running", "degraded"),
-              lambda: self.run("systemctl list-jobs")[1])
+        holds(
+            f"{self.name} is up",
+            lambda: self.run("systemctl is-system-running --wait")[1].strip() in ("running", "degraded"),
+            lambda: self.run("systemctl list-jobs")[1],
+        )
 
     def _init(self):
         """Pid of its systemd; "": there is none yet."""
@@ -145,8 +176,25 @@ class Machine:
     def command(self, text):
         """The command line that runs these shell commands, up to the first one that fails, on the machine; None: it is not up yet."""
         init = self._init()
-        return init and ["nsenter", "-t", init, "-m", "-u", "-i", "-n", "-p", "-C", "env", "-i", "HOME=/root", "LC_ALL=C.UTF-8",
-                         "PATH=/usr/sbin:/usr/bin", "bash", "-ec", "cd; " + text]
+        return init and [
+            "nsenter",
+            "-t",
+            init,
+            "-m",
+            "-u",
+            "-i",
+            "-n",
+            "-p",
+            "-C",
+            "env",
+            "-i",
+            "HOME=/root",
+            "LC_ALL=C.UTF-8",
+            "PATH=/usr/sbin:/usr/bin",
+            "bash",
+            "-ec",
+            "cd; " + text,
+        ]
 
     def run(self, text):
         """Run shell commands up to the first one that fails; returns status and output."""
@@ -154,8 +202,16 @@ class Machine:
         if not command:
             return -1, "not up yet"
         try:
-            done = subprocess.run(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                                  timeout=COMMAND_LIMIT_S, check=False, start_new_session=True)  # no terminal for ssh or debconf to ask on
+            done = subprocess.run(
+                command,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                text=True,
+                timeout=COMMAND_LIMIT_S,
+                check=False,
+                start_new_session=True,
+            )  # no terminal for ssh or debconf to ask on
         except subprocess.TimeoutExpired as late:
             return -1, f"{late}\n{late.stdout}"
         return done.returncode, done.stdout
@@ -164,7 +220,11 @@ class Machine:
         """Run commands that must succeed; returns the output."""
         status, output = self.run(text)
         journal = "" if status == 0 else self.run("journalctl --no-pager -n 25 -o cat")[1]
-        if not check(status == 0, f"{self.name}: " + "; ".join(text.strip().splitlines()), f"status {status}\n{output}\n{journal}"):
+        if not check(
+            status == 0,
+            f"{self.name}: " + "; ".join(text.strip().splitlines()),
+            f"status {status}\n{output}\n{journal}",
+        ):
             raise Failure("a user who follows these steps is stuck here")
         return output
 
@@ -175,8 +235,11 @@ class Machine:
 
     def wait_says(self, text, *patterns):
         """Wait until the output of these commands matches all these regular expressions, whatever their status."""
-        holds(f"{self.name}: {text} says " + ", ".join(patterns), lambda: matches(self.run(text)[1], patterns),
-              lambda: self.run(text)[1] + self.run("journalctl --no-pager -n 30 -o cat")[1])
+        holds(
+            f"{self.name}: {text} says " + ", ".join(patterns),
+            lambda: matches(self.run(text)[1], patterns),
+            lambda: self.run(text)[1] + self.run("journalctl --no-pager -n 30 -o cat")[1],
+        )
 
     def end(self):
         """Like its power button."""
@@ -204,12 +267,16 @@ def copy_packages(directory, machines):
 
 def debians_left(machine):
     """Debian's packages that are installed."""
-    return re.findall(r"^installed (corosync.*)", machine.run("dpkg-query -W -f '${db:Status-Status} ${Package}\\n'")[1], re.M)
+    return re.findall(
+        r"^installed (corosync.*)", machine.run("dpkg-query -W -f '${db:Status-Status} ${Package}\\n'")[1], re.M
+    )
 
 
 def allow_ssh(machines):
     """Root can log in from each machine to each."""
-    keys = "".join(machine.play("ssh-keygen -q -t rsa -b 2048 -N '' -f ~/.ssh/id_rsa; cat .ssh/id_rsa.pub") for machine in machines)
+    keys = "".join(
+        machine.play("ssh-keygen -q -t rsa -b 2048 -N '' -f ~/.ssh/id_rsa; cat .ssh/id_rsa.pub") for machine in machines
+    )
     for machine in machines:
         (machine.tree / "root/.ssh/authorized_keys").write_text(keys)
         (machine.tree / "root/.ssh/config").write_text("BatchMode yes\nStrictHostKeyChecking accept-new\n")
@@ -226,8 +293,11 @@ def three_votes(machine):
 
 def wait_three_votes(nodes, when):
     for node in nodes:
-        holds(f"{node.name} counts three votes {when}", lambda: three_votes(node),  # pylint: disable=cell-var-from-loop
-              lambda: node.run("corosync-quorumtool -s; corosync-qdevice-tool -s; journalctl --no-pager -n 30 -o cat")[1])  # pylint: disable=cell-var-from-loop
+        holds(
+            f"{node.name} counts three votes {when}",
+            lambda: three_votes(node),  # pylint: disable=cell-var-from-loop
+            lambda: node.run("corosync-quorumtool -s; corosync-qdevice-tool -s; journalctl --no-pager -n 30 -o cat")[1],
+        )  # pylint: disable=cell-var-from-loop
 
 
 def reboot(machines):

@@ -1,6 +1,18 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the plays of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device or arbiter."""
-from machines import BOOT, HOSTS, NODES, SSH, Machine, check, copy_packages, debians_left, isolate, reboot, wait_three_votes
+from machines import (
+    BOOT,
+    HOSTS,
+    NODES,
+    SSH,
+    Machine,
+    check,
+    copy_packages,
+    debians_left,
+    isolate,
+    reboot,
+    wait_three_votes,
+)
 from trees import PACKAGES, base, ours_depend
 
 
@@ -18,7 +30,9 @@ def install(machines, play, on_nodes=""):
     reboot(machines.values())
     copy_packages(PACKAGES, machines)
     for name, machine in machines.items():
-        machine.play("apt-get install -y --no-install-recommends ./packages/*.deb " + (on_nodes if name in NODES else ""))
+        machine.play(
+            "apt-get install -y --no-install-recommends ./packages/*.deb " + (on_nodes if name in NODES else "")
+        )
         check(not debians_left(machine), f"{name} has no program of Debian's packages", debians_left(machine))
         machine.says("systemctl show -p ActiveState pacemaker", "=inactive")
     return machines["arbiter.example"], [machines[name] for name in NODES]

@@ -10,8 +10,21 @@ import re
 import shutil
 
 import pvecm
-from machines import (NODES, OURS, Machine, allow_ssh, check, copy_packages, debian_trees, debians_left, holds, quorate, reboot, run_play,
-                      wait_three_votes)
+from machines import (
+    NODES,
+    OURS,
+    Machine,
+    allow_ssh,
+    check,
+    copy_packages,
+    debian_trees,
+    debians_left,
+    holds,
+    quorate,
+    reboot,
+    run_play,
+    wait_three_votes,
+)
 from pvecm import ARBITER_DB
 from trees import DIRECTORY, PACKAGES, blocks, call, say
 
@@ -25,26 +38,38 @@ def quorum_throughout(nodes, what):
     """These nodes have quorum meanwhile, according to every notification of votequorum."""
     unit = f"watch{next(_WATCHES)}"  # systemd may keep a stopped unit loaded
     for node in nodes:
-        node.play(f"rm -f /srv/watch; systemd-run -q --unit={unit} -p StandardOutput=file:/srv/watch stdbuf -oL corosync-quorumtool -m")
+        node.play(
+            f"rm -f /srv/watch; systemd-run -q --unit={unit} -p StandardOutput=file:/srv/watch stdbuf -oL corosync-quorumtool -m"
+        )
         node.wait_says("cat /srv/watch", "^Quorate:")
     yield
     for node in nodes:
         status, _ = node.run(f"systemctl is-active {unit} && systemctl stop {unit}")
         text = (node.tree / "srv/watch").read_text()
         answers = re.findall(r"^Quorate:\s+(\w+)", text, re.M)
-        check(status == 0 and answers and set(answers) == {"Yes"}, f"{node.name} has quorum while {what}", f"status {status}\n{text}")
+        check(
+            status == 0 and answers and set(answers) == {"Yes"},
+            f"{node.name} has quorum while {what}",
+            f"status {status}\n{text}",
+        )
 
 
 def runs_all(node):
     """Pacemaker and its resource, too."""
-    return "partition with quorum" in (text := node.run("crm_mon -1")[1]) and re.search(r"dummy.*Started", text) is not None
+    return (
+        "partition with quorum" in (text := node.run("crm_mon -1")[1])
+        and re.search(r"dummy.*Started", text) is not None
+    )
 
 
 def settle(nodes, when):
     wait_three_votes(nodes, when)
     for node in nodes:
-        holds(f"{node.name}: Pacemaker runs its resource {when}", lambda: runs_all(node),  # pylint: disable=cell-var-from-loop
-              lambda: node.run("crm_mon -1; systemctl status --no-pager pacemaker corosync")[1])  # pylint: disable=cell-var-from-loop
+        holds(
+            f"{node.name}: Pacemaker runs its resource {when}",
+            lambda: runs_all(node),  # pylint: disable=cell-var-from-loop
+            lambda: node.run("crm_mon -1; systemctl status --no-pager pacemaker corosync")[1],
+        )  # pylint: disable=cell-var-from-loop
 
 
 def services(machine):
@@ -87,14 +112,19 @@ def first_cluster(machines):
     nodes[1].play("systemctl disable corosync pacemaker")
     nodes[1].play("systemctl start pacemaker")
     for node in nodes:
-        holds(f"{node.name} is in a cluster of two, without a device", lambda: quorate(node),  # pylint: disable=cell-var-from-loop
-              lambda: node.run("journalctl --no-pager -n 30 -o cat")[1])  # pylint: disable=cell-var-from-loop
+        holds(
+            f"{node.name} is in a cluster of two, without a device",
+            lambda: quorate(node),  # pylint: disable=cell-var-from-loop
+            lambda: node.run("journalctl --no-pager -n 30 -o cat")[1],
+        )  # pylint: disable=cell-var-from-loop
     allow_ssh(machines.values())
     pvecm.setup(nodes)
     nodes[1].play("systemctl disable corosync-qdevice")
     wait_three_votes(nodes, "with Debian's packages")
-    nodes[0].play("""crm_attribute -n stonith-enabled -v false
-        cibadmin --create -o resources -X '<primitive id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>'""")
+    nodes[0].play(
+        """crm_attribute -n stonith-enabled -v false
+        cibadmin --create -o resources -X '<primitive id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>'"""
+    )
     settle(nodes, "with Debian's packages")
     for node in nodes:
         node.play("systemd-run -q --unit=load bash -c 'for ((i = 0; ; i++)); do attrd_updater -n load -U $i; done'")
@@ -145,11 +175,18 @@ def play(machines):
         with quorum_throughout([nodes[0]] if name != "n1" else [], f"{name} is upgraded"):
             before = daemons(machine)
             machine.play("apt-get install -y ./packages/*.deb")
-            holds(f"{name} has restarted " + ", ".join(before),
-                  lambda: all(daemons(machine).get(unit, pid) != pid for unit, pid in before.items()),  # pylint: disable=cell-var-from-loop
-                  lambda: (before, daemons(machine)))  # pylint: disable=cell-var-from-loop
+            holds(
+                f"{name} has restarted " + ", ".join(before),
+                lambda: all(
+                    daemons(machine).get(unit, pid) != pid for unit, pid in before.items()
+                ),  # pylint: disable=cell-var-from-loop
+                lambda: (before, daemons(machine)),
+            )  # pylint: disable=cell-var-from-loop
             wait_three_votes(nodes[:1], f"after {name} is upgraded")
-    check(nodes[1].run("systemctl is-active corosync-qdevice")[1].strip() == "inactive", "a device that was stopped stays so")
+    check(
+        nodes[1].run("systemctl is-active corosync-qdevice")[1].strip() == "inactive",
+        "a device that was stopped stays so",
+    )
     nodes[1].play("systemctl start corosync-qdevice")
     settle(nodes, "after the upgrade")
     check(nodes[1].run("systemctl is-enabled corosync")[1].strip() == "disabled", "a core that was disabled stays so")

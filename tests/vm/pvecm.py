@@ -26,7 +26,8 @@ TOTEM = """totem {
 }
 """
 QUORUM = "quorum {\n%s  provider: corosync_votequorum\n}\n"
-DEVICE = """  device {
+DEVICE = (
+    """  device {
     model: net
     net {
       algorithm: ffsplit
@@ -35,7 +36,9 @@ DEVICE = """  device {
     }
     votes: 1
   }
-""" % ARBITER
+"""
+    % ARBITER
+)
 
 
 def with_section(config, section):
@@ -67,7 +70,9 @@ def setup(nodes):
     for node in nodes:
         (node.tree / "etc/pve").mkdir(exist_ok=True)
     first.play(f"test ! -d {NODE_DB}")
-    first.play(f"! ssh {ARBITER} corosync-qnetd-certutil -i")  # the installation has made certificates; pvecm ignores the status
+    first.play(
+        f"! ssh {ARBITER} corosync-qnetd-certutil -i"
+    )  # the installation has made certificates; pvecm ignores the status
     first.play(f"scp {ARBITER}:{ARBITER_DB}/qnetd-cacert.crt /etc/pve/")
     share(nodes, "/etc/pve/qnetd-cacert.crt")
     on_each(nodes, "corosync-qdevice-net-certutil -i -c /etc/pve/qnetd-cacert.crt", "rm /etc/pve/qnetd-cacert.crt")
@@ -78,7 +83,9 @@ def setup(nodes):
     first.play(f"corosync-qdevice-net-certutil -M -c {NODE_DB}/cluster-mycluster.crt")
     first.play(f"scp {NODE_DB}/qdevice-net-node.p12 /etc/pve/")
     share(nodes, "/etc/pve/qdevice-net-node.p12")
-    on_each(nodes, "corosync-qdevice-net-certutil -m -c /etc/pve/qdevice-net-node.p12", "rm /etc/pve/qdevice-net-node.p12")
+    on_each(
+        nodes, "corosync-qdevice-net-certutil -m -c /etc/pve/qdevice-net-node.p12", "rm /etc/pve/qdevice-net-node.p12"
+    )
     configure(nodes, DEVICE)
     on_each(nodes, "systemctl start corosync-qdevice", "systemctl enable corosync-qdevice")
     first.play("corosync-cfgtool -R")

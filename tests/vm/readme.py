@@ -13,8 +13,10 @@ from machines import HOSTS, NODES, Machine, check, debian_trees, holds, quorate,
 from trees import PACKAGES, blocks, call, say
 
 # Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
-PMXCFS = ("cd /etc/corosync; while sleep 0.2; do cmp -s /etc/pve/corosync.conf corosync.conf || "
-          "{ cp /etc/pve/corosync.conf new && mv new corosync.conf && corosync-cfgtool -R; }; done")
+PMXCFS = (
+    "cd /etc/corosync; while sleep 0.2; do cmp -s /etc/pve/corosync.conf corosync.conf || "
+    "{ cp /etc/pve/corosync.conf new && mv new corosync.conf && corosync-cfgtool -R; }; done"
+)
 PAGES = ("README.md", "docs/tutorial.md", "docs/howto/migrate.md", "docs/howto/upgrade.md", "docs/howto/monitoring.md")
 
 
@@ -37,22 +39,34 @@ def follow(machine, commands):
 
 def wait_shows(node, command, sample):
     """Wait until the command prints each line of the sample, however it wraps them."""
-    holds(f"{node.name} says: {sample.splitlines()[0]}",
-          lambda: all(map(" ".join(node.run(command)[1].split()).__contains__, sample.splitlines())), lambda: node.run(command)[1])
+    holds(
+        f"{node.name} says: {sample.splitlines()[0]}",
+        lambda: all(map(" ".join(node.run(command)[1].split()).__contains__, sample.splitlines())),
+        lambda: node.run(command)[1],
+    )
 
 
 def service_history(nodes):
     """What changes if a daemon restarts, or the resource is stopped or moved."""
-    return [node.run("systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/resource-agents/Dummy-service.state")[1]
-            for node in nodes]
+    return [
+        node.run(
+            "systemctl show -p MainPID corosync pacemaker; stat -c %i,%z /run/resource-agents/Dummy-service.state"
+        )[1]
+        for node in nodes
+    ]
 
 
 def start_service(nodes):
-    nodes[0].play("crm_attribute -n stonith-enabled -v false && cibadmin -C -o resources -X "
-                  """'<primitive id="service" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="a">"""
-                  """<nvpair id="b" name="state" value="/run/resource-agents/Dummy-service.state"/></instance_attributes></primitive>'""")
-    holds("a resource runs", lambda: "is running on" in nodes[0].run("crm_resource -r service --locate")[1],
-          lambda: nodes[0].run("crm_mon -1")[1])
+    nodes[0].play(
+        "crm_attribute -n stonith-enabled -v false && cibadmin -C -o resources -X "
+        """'<primitive id="service" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="a">"""
+        """<nvpair id="b" name="state" value="/run/resource-agents/Dummy-service.state"/></instance_attributes></primitive>'"""
+    )
+    holds(
+        "a resource runs",
+        lambda: "is running on" in nodes[0].run("crm_resource -r service --locate")[1],
+        lambda: nodes[0].run("crm_mon -1")[1],
+    )
 
 
 def join(readme, nodes, codes):
@@ -78,7 +92,9 @@ def share_directory(nodes):
 
 def with_shared_file(readme, nodes):
     """Join and leave as on Proxmox, whose file has a config_version and no two_node."""
-    nodes[0].play("sed -e /two_node/d -e '/cluster_name/a config_version: 1' /etc/corosync/corosync.conf >/etc/pve/corosync.conf")
+    nodes[0].play(
+        "sed -e /two_node/d -e '/cluster_name/a config_version: 1' /etc/corosync/corosync.conf >/etc/pve/corosync.conf"
+    )
     for node in nodes:
         node.play(f"cp /etc/pve/corosync.conf /etc/corosync; systemd-run --unit=pmxcfs sh -c '{PMXCFS}'")
     nodes[0].play("corosync-cfgtool -R")
@@ -95,7 +111,11 @@ def install(readme, machines):
     for machine in machines.values():
         for package in PACKAGES.glob("*.deb"):
             shutil.copy(package, machine.tree / "root")
-    holds("Pacemaker runs", lambda: "Current DC: n" in nodes[0].run("crm_mon -1")[1], lambda: nodes[0].run("crm_mon -1")[1])
+    holds(
+        "Pacemaker runs",
+        lambda: "Current DC: n" in nodes[0].run("crm_mon -1")[1],
+        lambda: nodes[0].run("crm_mon -1")[1],
+    )
     start_service(nodes)
     before = service_history(nodes)
     codes = re.findall(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", follow(arbiter, readme["sh", "arbiter"]))
@@ -106,11 +126,16 @@ def install(readme, machines):
     join(readme, nodes, ["none", "none"])
     arbiter.play("quorate backup /tmp/arbiter.tar.gz && quorate restore /tmp/arbiter.tar.gz --replace")
     wait_three_votes(nodes, "with a restored arbiter")
-    check(service_history(nodes) == before, "the resource, corosync and Pacemaker ran throughout", (before, service_history(nodes)))
+    check(
+        service_history(nodes) == before,
+        "the resource, corosync and Pacemaker ran throughout",
+        (before, service_history(nodes)),
+    )
 
 
 def replace_core(readme, nodes):
     """In maintenance mode, the resource outlives corosync and Pacemaker."""
+
     def resource():
         return [history.splitlines()[-1] for history in service_history(nodes)]
 
@@ -141,7 +166,9 @@ def look(readme, machines):
 
 def monitor(readme, node):
     follow(node, readme["sh", "serve"])
-    holds("/health answers", lambda: node.run(readme["sh", "health"])[0] == 0, lambda: node.run(readme["sh", "health"])[1])
+    holds(
+        "/health answers", lambda: node.run(readme["sh", "health"])[0] == 0, lambda: node.run(readme["sh", "health"])[1]
+    )
 
 
 def back(readme, nodes):
@@ -153,14 +180,21 @@ def back(readme, nodes):
 
 def play(machines):
     readme = read_pages()
-    check(readme["sh", "build"] == "sudo make packages\n", "the packages were built with the README's command", readme["sh", "build"])
+    check(
+        readme["sh", "build"] == "sudo make packages\n",
+        "the packages were built with the README's command",
+        readme["sh", "build"],
+    )
     for name, tree in debian_trees().items():
         machines[name] = Machine("readme", name, tree, readme["conf", "cluster"])
     share_directory([machines[name] for name in NODES])
     reboot(machines.values())
     for name in NODES:
-        holds(f"{name} is in a cluster of two, without a device", lambda: quorate(machines[name]),  # pylint: disable=cell-var-from-loop
-              lambda: machines[name].run("journalctl --no-pager -n 30 -o cat")[1])  # pylint: disable=cell-var-from-loop
+        holds(
+            f"{name} is in a cluster of two, without a device",
+            lambda: quorate(machines[name]),  # pylint: disable=cell-var-from-loop
+            lambda: machines[name].run("journalctl --no-pager -n 30 -o cat")[1],
+        )  # pylint: disable=cell-var-from-loop
     install(readme, machines)
     look(readme, machines)
     replace_core(readme, [machines[name] for name in NODES])

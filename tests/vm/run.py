@@ -21,14 +21,43 @@ from trees import BUILD, DIRECTORY, Failure, base, call, need, say
 
 HERE = pathlib.Path(__file__).resolve().parent
 
-LIBRARIES = ["libqb100", "libknet1", "libssl3", "libnss3", "libnss3-tools", "libsystemd0", "libjansson4", "libquorum5",
-             "libvotequorum8", "libcfg7", "libcpg4", "libcmap4", "libcorosync-common4", "libmicrohttpd12", "libcurl4"]
+LIBRARIES = [
+    "libqb100",
+    "libknet1",
+    "libssl3",
+    "libnss3",
+    "libnss3-tools",
+    "libsystemd0",
+    "libjansson4",
+    "libquorum5",
+    "libvotequorum8",
+    "libcfg7",
+    "libcpg4",
+    "libcmap4",
+    "libcorosync-common4",
+    "libmicrohttpd12",
+    "libcurl4",
+]
 BASE = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "iproute2", "procps", "openssl", "python3"] + LIBRARIES
 KERNEL = ["linux-image-cloud-amd64"]
 UPSTREAM = ["corosync", "corosync-qdevice", "corosync-qnetd", "pacemaker", "pacemaker-cli-utils", "resource-agents"]
 # What is installed in the machine where a play is given. Those with three machines have scripts of their own.
-PLAYS = {"readme": None, "packages": None, "pcs": None, "crm": None, "pvecm": None, "howto": None, "several": None, "fresh": BASE, "beside": BASE + UPSTREAM}
-TOOLS = ("corosync-quorumtool", "corosync-cfgtool", "corosync-cmapctl")  # not ours: the upstream core's, without its package
+PLAYS = {
+    "readme": None,
+    "packages": None,
+    "pcs": None,
+    "crm": None,
+    "pvecm": None,
+    "howto": None,
+    "several": None,
+    "fresh": BASE,
+    "beside": BASE + UPSTREAM,
+}
+TOOLS = (
+    "corosync-quorumtool",
+    "corosync-cfgtool",
+    "corosync-cmapctl",
+)  # not ours: the upstream core's, without its package
 LIMIT_S = {"container": 600, "qemu": 1800}
 UNIT = """[Unit]
 Description=What is tried in this machine
@@ -71,8 +100,18 @@ def container(tree):
     need("systemd-nspawn", "systemd-container")
     answers = tree / "opt/trial/answers"
     answers.touch()
-    return answers, ["systemd-nspawn", "--quiet", "--register=no", "--keep-unit", "--private-network", "--capability=all",
-                     "--console=pipe", f"--machine=trial-{os.getpid()}", f"--directory={tree}", "--boot"]
+    return answers, [
+        "systemd-nspawn",
+        "--quiet",
+        "--register=no",
+        "--keep-unit",
+        "--private-network",
+        "--capability=all",
+        "--console=pipe",
+        f"--machine=trial-{os.getpid()}",
+        f"--directory={tree}",
+        "--boot",
+    ]
 
 
 def qemu(tree):
@@ -88,11 +127,35 @@ def qemu(tree):
     with open(image, "wb") as file:
         file.truncate(3 << 30)
     call("mke2fs", "-q", "-t", "ext4", "-O", "^has_journal", "-d", tree, image)
-    return answers, ["qemu-system-x86_64", "-accel", "tcg", "-smp", "2", "-m", "2048", "-cpu", "max", "-nodefaults",
-                     "-display", "none", "-no-reboot", "-serial", "stdio", "-serial", f"file:{answers}",
-                     "-drive", f"file={image},format=raw,if=virtio,cache=unsafe", "-device", "virtio-rng-pci",
-                     "-kernel", boot / kernel.name, "-initrd", boot / initrd.name,
-                     "-append", "root=/dev/vda rw console=ttyS0 panic=-1 quiet systemd.show_status=yes"]
+    return answers, [
+        "qemu-system-x86_64",
+        "-accel",
+        "tcg",
+        "-smp",
+        "2",
+        "-m",
+        "2048",
+        "-cpu",
+        "max",
+        "-nodefaults",
+        "-display",
+        "none",
+        "-no-reboot",
+        "-serial",
+        "stdio",
+        "-serial",
+        f"file:{answers}",
+        "-drive",
+        f"file={image},format=raw,if=virtio,cache=unsafe",
+        "-device",
+        "virtio-rng-pci",
+        "-kernel",
+        boot / kernel.name,
+        "-initrd",
+        boot / initrd.name,
+        "-append",
+        "root=/dev/vda rw console=ttyS0 panic=-1 quiet systemd.show_status=yes",
+    ]
 
 
 def follow(process, answers, limit_s):
@@ -123,8 +186,9 @@ def play_one(play, machine, keep):
         answers, command = (qemu if machine == "qemu" else container)(tree)
         say(f"{play}: booting ({machine})")
         with open(console, "wb") as out:
-            process = subprocess.Popen([str(word) for word in command], stdin=subprocess.DEVNULL, stdout=out,
-                                       stderr=subprocess.STDOUT)
+            process = subprocess.Popen(
+                [str(word) for word in command], stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT
+            )
         text = follow(process, answers, LIMIT_S[machine])
     finally:
         if process and process.poll() is None:
@@ -149,7 +213,9 @@ def play_three(play, keep):
     script = [sys.executable, "-B", HERE / f"{play}.py"]
     subprocess.run(script + ["--trees"], stdin=subprocess.DEVNULL, check=False)
     command = ["unshare", "--net", "--mount"] + script + (["--keep"] if keep else [])
-    with subprocess.Popen([str(word) for word in command], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as process:
+    with subprocess.Popen(
+        [str(word) for word in command], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True
+    ) as process:
         lines = []
         try:
             for line in process.stdout:
@@ -158,7 +224,9 @@ def play_three(play, keep):
         finally:
             process.terminate()
     bad = [line for line in lines if line.startswith("not ok")]
-    return sum(line.startswith("ok ") for line in lines), bad if "end" in lines else bad + [f"not ok - {play}: it did not come to its end"]
+    return sum(line.startswith("ok ") for line in lines), bad if "end" in lines else bad + [
+        f"not ok - {play}: it did not come to its end"
+    ]
 
 
 def on_terminate(*_):
@@ -182,7 +250,9 @@ def main():
     good, bad = 0, []
     for play in options.only or PLAYS:
         try:
-            passed, failed = play_one(play, options.machine, options.keep) if PLAYS[play] else play_three(play, options.keep)
+            passed, failed = (
+                play_one(play, options.machine, options.keep) if PLAYS[play] else play_three(play, options.keep)
+            )
         except Failure as failure:
             passed, failed = 0, [f"not ok - {play}: {failure}"]
         good += passed

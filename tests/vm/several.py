@@ -23,7 +23,12 @@ def follow(machine, step):
 def wait_group(hosts):
     """Each of these arbiters lists exactly these, and has no warning."""
     for host in hosts:
-        host.wait_says("corosync-qnetd-tool -s", r"^etcd:.*answers in", rf"^etcd:.*\n(Arbiter .*\n){{{len(hosts)}}}(?!Arbiter)", r"(?s)\A(?!.*Warning)")
+        host.wait_says(
+            "corosync-qnetd-tool -s",
+            r"^etcd:.*answers in",
+            rf"^etcd:.*\n(Arbiter .*\n){{{len(hosts)}}}(?!Arbiter)",
+            r"(?s)\A(?!.*Warning)",
+        )
 
 
 def play(machines):

@@ -12,7 +12,9 @@ import subprocess
 SRC = pathlib.Path(__file__).resolve().parent.parent.parent
 BUILD = pathlib.Path(os.environ.get("Q_BUILD") or SRC / "build").resolve()
 DIRECTORY = SRC / "build-vm"
-PACKAGES = SRC / "build" / ("packages-" + os.environ["Q_RELEASE"] if os.environ.get("Q_RELEASE") else "packages")  # make soak-packages
+PACKAGES = (
+    SRC / "build" / ("packages-" + os.environ["Q_RELEASE"] if os.environ.get("Q_RELEASE") else "packages")
+)  # make soak-packages
 RELEASE = os.environ.get("Q_RELEASE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
 
 
@@ -26,8 +28,16 @@ def say(text):
 
 def call(*command, log=None):
     with open(log, "ab") if log else open(os.devnull, "wb") as out:
-        if subprocess.run([str(word) for word in command], stdin=subprocess.DEVNULL, stdout=out,
-                          stderr=subprocess.STDOUT, check=False).returncode != 0:
+        if (
+            subprocess.run(
+                [str(word) for word in command],
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=subprocess.STDOUT,
+                check=False,
+            ).returncode
+            != 0
+        ):
             raise Failure(f"failed: {' '.join(str(word) for word in command[:4])} ...; see {log}")
 
 
@@ -49,7 +59,9 @@ def ours_depend():
     """The names of Debian's libraries that our packages need: for machines without a network."""
     names = set()
     for package in PACKAGES.glob("*.deb"):
-        text = subprocess.run(["dpkg-deb", "--field", package, "Depends"], stdout=subprocess.PIPE, text=True, check=True).stdout
+        text = subprocess.run(
+            ["dpkg-deb", "--field", package, "Depends"], stdout=subprocess.PIPE, text=True, check=True
+        ).stdout
         names |= {name.split()[0] for name in text.split(",") if name.strip()}
     if not names:
         raise Failure(f"{PACKAGES} is empty: make soak-packages")
@@ -68,10 +80,26 @@ def base(name, packages, also_as_files=()):
     shutil.rmtree(tree, ignore_errors=True)
     log = DIRECTORY / f"{tree.name}.log"
     log.unlink(missing_ok=True)
-    keep = ["--skip=cleanup/apt/lists,cleanup/apt/cache", "--customize-hook=chroot \"$1\" apt-get install -y --download-only "
-            + " ".join(also_as_files)] if also_as_files else []
-    call("mmdebstrap", "--variant=apt", "--mode=root", "--dpkgopt=force-unsafe-io", "--include=" + ",".join(packages), *keep, RELEASE,
-         tree, f"deb http://deb.debian.org/debian {RELEASE} main",
-         f"deb http://deb.debian.org/debian-security {RELEASE}-security main", log=log)
+    keep = (
+        [
+            "--skip=cleanup/apt/lists,cleanup/apt/cache",
+            '--customize-hook=chroot "$1" apt-get install -y --download-only ' + " ".join(also_as_files),
+        ]
+        if also_as_files
+        else []
+    )
+    call(
+        "mmdebstrap",
+        "--variant=apt",
+        "--mode=root",
+        "--dpkgopt=force-unsafe-io",
+        "--include=" + ",".join(packages),
+        *keep,
+        RELEASE,
+        tree,
+        f"deb http://deb.debian.org/debian {RELEASE} main",
+        f"deb http://deb.debian.org/debian-security {RELEASE}-security main",
+        log=log,
+    )
     made_of.write_text("\n".join(wanted))
     return tree

@@ -44,6 +44,7 @@ def say(arbiter, data, source="", certificate=None):
     tls = trusting_context(certificate).wrap_bio(incoming, outgoing)
     answer = b""
     with contextlib.suppress(OSError), socket.create_connection((arbiter, PORT), TIMEOUT_S, (source, 0)) as plain:
+
         def step(function, *arguments):
             while True:
                 try:
@@ -54,6 +55,7 @@ def say(arbiter, data, source="", certificate=None):
                     if not received:
                         raise ConnectionError from None
                     incoming.write(received)
+
         step(tls.do_handshake)
         tls.write(data)
         with contextlib.suppress(ssl.SSLWantReadError):
@@ -69,9 +71,26 @@ def say(arbiter, data, source="", certificate=None):
 
 def guess(arbiter, identity, code):
     """What OpenSSL's client says when it uses this code."""
-    done = subprocess.run(["/usr/bin/openssl", "s_client", "-connect", f"{arbiter}:{PORT}", "-tls1_3", "-ciphersuites",
-                           "TLS_AES_128_GCM_SHA256", "-psk_identity", identity, "-psk", code.encode().hex()],
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=TIMEOUT_S, check=False)
+    done = subprocess.run(
+        [
+            "/usr/bin/openssl",
+            "s_client",
+            "-connect",
+            f"{arbiter}:{PORT}",
+            "-tls1_3",
+            "-ciphersuites",
+            "TLS_AES_128_GCM_SHA256",
+            "-psk_identity",
+            identity,
+            "-psk",
+            code.encode().hex(),
+        ],
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        timeout=TIMEOUT_S,
+        check=False,
+    )
     return done.stdout + done.stderr
 
 
@@ -154,13 +173,53 @@ def play_again(arbiter, data):
 
 def forge(directory):
     """Make a CA and an arbiter's certificate that look like the real ones; returns the file for `Middle`."""
+
     def openssl(*words):
         subprocess.run(["/usr/bin/openssl", *words], cwd=directory, check=True, capture_output=True)
-    openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "ca.key", "-out", "ca.pem", "-subj", "/CN=QNet CA",
-            "-days", "30")
-    openssl("req", "-newkey", "rsa:2048", "-nodes", "-keyout", "server.key", "-out", "server.csr", "-subj", "/CN=Qnetd Server")
-    openssl("x509", "-req", "-in", "server.csr", "-CA", "ca.pem", "-CAkey", "ca.key", "-set_serial", "102", "-days", "30",
-            "-out", "server.pem")
+
+    openssl(
+        "req",
+        "-x509",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-keyout",
+        "ca.key",
+        "-out",
+        "ca.pem",
+        "-subj",
+        "/CN=QNet CA",
+        "-days",
+        "30",
+    )
+    openssl(
+        "req",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-keyout",
+        "server.key",
+        "-out",
+        "server.csr",
+        "-subj",
+        "/CN=Qnetd Server",
+    )
+    openssl(
+        "x509",
+        "-req",
+        "-in",
+        "server.csr",
+        "-CA",
+        "ca.pem",
+        "-CAkey",
+        "ca.key",
+        "-set_serial",
+        "102",
+        "-days",
+        "30",
+        "-out",
+        "server.pem",
+    )
     forged = directory / "forged.pem"
     forged.write_text("".join((directory / name).read_text() for name in ("server.key", "server.pem", "ca.pem")))
     return forged

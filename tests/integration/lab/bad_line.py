@@ -58,7 +58,7 @@ class _Direction:
             except (BlockingIOError, InterruptedError):
                 return carried, lost
             unlucky = share > 0 and self.chances.random() < share
-            if frame[_VNET_HDR_SIZE + 12:_VNET_HDR_SIZE + 14] == _ETH_P_ARP:
+            if frame[_VNET_HDR_SIZE + 12 : _VNET_HDR_SIZE + 14] == _ETH_P_ARP:
                 self.under_way.appendleft((0, frame))
             elif unlucky:
                 lost += 1
@@ -88,7 +88,10 @@ def _end(interface):
 
 def _carry(near, far, seed, board):
     """The line's process; never returns."""
-    directions = [_Direction(near, far, random.Random(f"{seed} near")), _Direction(far, near, random.Random(f"{seed} far"))]
+    directions = [
+        _Direction(near, far, random.Random(f"{seed} near")),
+        _Direction(far, near, random.Random(f"{seed} far")),
+    ]
     while True:
         due = [at for at in (direction.deliver() for direction in directions) if at is not None]
         select.select([near, far], [], [], max(0.0, min(due) - time.monotonic()) if due else None)

@@ -14,8 +14,18 @@ import os
 from .wait import Failure, check, wait_for
 
 PROGRAM = "/usr/bin/chromium"
-FLAGS = ("--headless", "--disable-gpu", "--hide-scrollbars", "--disable-quic", "--no-first-run", "--disable-background-networking",
-         "--disable-component-update", "--disable-sync", "--remote-debugging-pipe", "about:blank")
+FLAGS = (
+    "--headless",
+    "--disable-gpu",
+    "--hide-scrollbars",
+    "--disable-quic",
+    "--no-first-run",
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-sync",
+    "--remote-debugging-pipe",
+    "about:blank",
+)
 _SHOWN_S = 20
 _KEYS = {"\t": ("Tab", 9), "\n": ("Enter", 13)}
 
@@ -32,13 +42,27 @@ class Browser:
         read_end, self._commands = os.pipe()
         self._answers, write_end = os.pipe()
         # Root, as whom the lab's programs run, cannot use Chromium's own sandbox.
-        self.process = host.start(["/bin/bash", "-c", f'exec "$@" 3<&{read_end} 4>&{write_end}', "bash", PROGRAM, "--no-sandbox",
-                                   f"--user-data-dir={host.path('chromium')}", *FLAGS], log="chromium", pass_fds=(read_end, write_end))
+        self.process = host.start(
+            [
+                "/bin/bash",
+                "-c",
+                f'exec "$@" 3<&{read_end} 4>&{write_end}',
+                "bash",
+                PROGRAM,
+                "--no-sandbox",
+                f"--user-data-dir={host.path('chromium')}",
+                *FLAGS,
+            ],
+            log="chromium",
+            pass_fds=(read_end, write_end),
+        )
         os.close(read_end)
         os.close(write_end)
         self._session = {}
         target = next(one for one in self.call("Target.getTargets")["targetInfos"] if one["type"] == "page")
-        self._session = {"sessionId": self.call("Target.attachToTarget", targetId=target["targetId"], flatten=True)["sessionId"]}
+        self._session = {
+            "sessionId": self.call("Target.attachToTarget", targetId=target["targetId"], flatten=True)["sessionId"]
+        }
         for domain in ("Runtime", "Log", "Network", "Page"):
             self.call(f"{domain}.enable")
         self.resize(size)
@@ -63,7 +87,10 @@ class Browser:
     def call(self, method, **params):
         """One command; returns its result. Events that arrive before it are kept."""
         self._last_id += 1
-        os.write(self._commands, json.dumps({"id": self._last_id, "method": method, "params": params, **self._session}).encode() + b"\0")
+        os.write(
+            self._commands,
+            json.dumps({"id": self._last_id, "method": method, "params": params, **self._session}).encode() + b"\0",
+        )
         while True:
             message = self._next_message()
             if message.get("id") == self._last_id:
@@ -79,7 +106,9 @@ class Browser:
 
     def resize(self, size):
         """Give the window this width and height, and let the page react."""
-        self.call("Emulation.setDeviceMetricsOverride", width=size[0], height=size[1], deviceScaleFactor=1, mobile=False)
+        self.call(
+            "Emulation.setDeviceMetricsOverride", width=size[0], height=size[1], deviceScaleFactor=1, mobile=False
+        )
         self.value("new Promise((resolve) => requestAnimationFrame(resolve))")
 
     def value(self, expression):
@@ -108,12 +137,20 @@ class Browser:
         for key in keys:
             name, code = _KEYS.get(key, (key, ord(key.upper())))
             described = {"key": name, "windowsVirtualKeyCode": code}
-            self.call("Input.dispatchKeyEvent", type="keyDown", **described, **({} if key == "\t" else {"text": key.replace("\n", "\r")}))
+            self.call(
+                "Input.dispatchKeyEvent",
+                type="keyDown",
+                **described,
+                **({} if key == "\t" else {"text": key.replace("\n", "\r")}),
+            )
             self.call("Input.dispatchKeyEvent", type="keyUp", **described)
 
     def dark(self, on):
         """Prefer a dark page, or a light one."""
-        self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark" if on else "light"}])
+        self.call(
+            "Emulation.setEmulatedMedia",
+            features=[{"name": "prefers-color-scheme", "value": "dark" if on else "light"}],
+        )
 
     def screenshot(self, path):
         """Write the whole page as PNG."""
@@ -125,9 +162,15 @@ class Browser:
     def check_clean(self):
         """Nobody has complained on the console, and nothing was loaded but from the page's own host."""
         self.value("0")  # what has happened by now has been reported
-        faults = [event for event in self.events if event["method"] in ("Runtime.exceptionThrown", "Log.entryAdded", "Runtime.consoleAPICalled")]
+        faults = [
+            event
+            for event in self.events
+            if event["method"] in ("Runtime.exceptionThrown", "Log.entryAdded", "Runtime.consoleAPICalled")
+        ]
         check(not faults, f"on the console: {faults[:3]}")
-        loaded = {event["params"]["request"]["url"] for event in self.events if event["method"] == "Network.requestWillBeSent"}
+        loaded = {
+            event["params"]["request"]["url"] for event in self.events if event["method"] == "Network.requestWillBeSent"
+        }
         check(set(self.urls) <= loaded, f"the page was not loaded: {loaded}")
         foreign = [url for url in loaded if not url.startswith((*self.urls, "data:"))]
         check(not foreign, f"loaded from elsewhere: {foreign}")

@@ -35,6 +35,7 @@ _NOISE = "/etc/corosync/noise.txt"
 
 class Tools(typing.NamedTuple):
     """Paths of the two certificate tools."""
+
     arbiter: str
     device: str
 
@@ -76,20 +77,52 @@ def _make_cluster(target, tools, arbiter, node, cluster):
 
 def _export_pem(arbiter, target):
     target.mkdir()
-    _export(arbiter, "QNetd Cert", {target / "cert.pem": ["-clcerts", "-nokeys"],
-                                    target / "key.pem": ["-nocerts", "-nodes"]})
+    _export(
+        arbiter,
+        "QNetd Cert",
+        {target / "cert.pem": ["-clcerts", "-nokeys"], target / "key.pem": ["-nocerts", "-nodes"]},
+    )
     exported = arbiter.path("etc", "qnetd", "nssdb", "qnetd-cacert.crt").read_text()
-    (target / "ca.pem").write_text(exported[exported.index("-----BEGIN"):], encoding="ascii")
+    (target / "ca.pem").write_text(exported[exported.index("-----BEGIN") :], encoding="ascii")
 
 
 def _export(arbiter, nickname, targets):
     """Write a certificate and its key, each target as `openssl pkcs12` does with these options."""
     password = [] if nickname == "QNetd Cert" else ["-k", "/etc/corosync/qnetd/nssdb/pwdfile.txt"]
-    arbiter.run(["/usr/bin/pk12util", "-o", "/etc/corosync/out.p12", "-n", nickname, "-W", "", *(password or ["-K", ""]),
-                 "-d", "/etc/corosync/qnetd/nssdb", "-C", "NONE"], ok=True)  # each use of the password costs 600,000 hashes
+    arbiter.run(
+        [
+            "/usr/bin/pk12util",
+            "-o",
+            "/etc/corosync/out.p12",
+            "-n",
+            nickname,
+            "-W",
+            "",
+            *(password or ["-K", ""]),
+            "-d",
+            "/etc/corosync/qnetd/nssdb",
+            "-C",
+            "NONE",
+        ],
+        ok=True,
+    )  # each use of the password costs 600,000 hashes
     for path, options in targets.items():
-        path.write_text(arbiter.run(["/usr/bin/openssl", "pkcs12", "-in", "/etc/corosync/out.p12", "-passin", "pass:",
-                                     "-nomacver", *options], ok=True).out, encoding="ascii")
+        path.write_text(
+            arbiter.run(
+                [
+                    "/usr/bin/openssl",
+                    "pkcs12",
+                    "-in",
+                    "/etc/corosync/out.p12",
+                    "-passin",
+                    "pass:",
+                    "-nomacver",
+                    *options,
+                ],
+                ok=True,
+            ).out,
+            encoding="ascii",
+        )
 
 
 def _set_password(arbiter):
@@ -98,16 +131,47 @@ def _set_password(arbiter):
     nssdb.joinpath("password.txt").write_text("Correct-Horse-7\n", encoding="ascii")
     # For the empty password certutil expects an empty line here, not an empty file.
     nssdb.joinpath("no-password.txt").write_text("\n", encoding="ascii")
-    arbiter.run(["/usr/bin/certutil", "-W", "-d", "/etc/corosync/qnetd/nssdb", "-f",
-                 "/etc/corosync/qnetd/nssdb/no-password.txt", "-@", "/etc/corosync/qnetd/nssdb/password.txt"], ok=True)
+    arbiter.run(
+        [
+            "/usr/bin/certutil",
+            "-W",
+            "-d",
+            "/etc/corosync/qnetd/nssdb",
+            "-f",
+            "/etc/corosync/qnetd/nssdb/no-password.txt",
+            "-@",
+            "/etc/corosync/qnetd/nssdb/password.txt",
+        ],
+        ok=True,
+    )
 
 
 def _renew(arbiter):
     """Replace the server certificate with a new one of the same CA, valid for a year."""
     database = ["-d", "/etc/corosync/qnetd/nssdb", "-f", "/etc/corosync/qnetd/nssdb/pwdfile.txt"]
     arbiter.run(["/usr/bin/certutil", "-F", *database, "-n", "QNetd Cert"], ok=True)
-    arbiter.run(["/usr/bin/certutil", "-S", *database, "-z", _NOISE, "-n", "QNetd Cert",
-                 "-s", "CN=Qnetd Server", "-c", "QNet CA", "-t", "u,u,u", "-m", "500", "-v", "12"], ok=True)
+    arbiter.run(
+        [
+            "/usr/bin/certutil",
+            "-S",
+            *database,
+            "-z",
+            _NOISE,
+            "-n",
+            "QNetd Cert",
+            "-s",
+            "CN=Qnetd Server",
+            "-c",
+            "QNet CA",
+            "-t",
+            "u,u,u",
+            "-m",
+            "500",
+            "-v",
+            "12",
+        ],
+        ok=True,
+    )
 
 
 def _make_probes(arbiter, directory):
@@ -116,8 +180,26 @@ def _make_probes(arbiter, directory):
     arbiter.run([*make, "-n", "Foreign CA", "-s", "CN=QNet CA", "-x", "-t", "C,C,C", "-m", "900", "-v", "12"], ok=True)
     (directory / "probe").mkdir()
     for number, (who, (subject, start, months)) in enumerate(PROBES.items(), 901):
-        arbiter.run([*make, "-n", who, "-s", subject, "-c", "Foreign CA" if who == "foreign" else "QNet CA", "-t", "u,u,u",
-                     "-m", str(number), "-w", str(start), "-v", str(months)], ok=True)
+        arbiter.run(
+            [
+                *make,
+                "-n",
+                who,
+                "-s",
+                subject,
+                "-c",
+                "Foreign CA" if who == "foreign" else "QNet CA",
+                "-t",
+                "u,u,u",
+                "-m",
+                str(number),
+                "-w",
+                str(start),
+                "-v",
+                str(months),
+            ],
+            ok=True,
+        )
         _export(arbiter, who, {directory / "probe" / f"{who}.pem": ["-clcerts", "-nodes"]})
 
 

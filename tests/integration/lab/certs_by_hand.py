@@ -57,8 +57,16 @@ class Hands:
         """Run our corosync-qdevice-net-certutil with the node's clock wrong by so many seconds; returns the `Result`."""
         library = runner.clock_shift_path(self.lab.scratch.parent)
         # Sanitizers must be loaded before anything else, unless told otherwise.
-        return run(host, "/usr/bin/env", f"LD_PRELOAD={library}", f"CLOCK_SHIFT_S={shift_s}", "ASAN_OPTIONS=verify_asan_link_order=0",
-                   program("corosync-qdevice-net-certutil", "ours"), *options, status=status)
+        return run(
+            host,
+            "/usr/bin/env",
+            f"LD_PRELOAD={library}",
+            f"CLOCK_SHIFT_S={shift_s}",
+            "ASAN_OPTIONS=verify_asan_link_order=0",
+            program("corosync-qdevice-net-certutil", "ours"),
+            *options,
+            status=status,
+        )
 
     @staticmethod
     def carry(source, path, target, to):
@@ -90,7 +98,11 @@ class Hands:
 
     def keys(self, host, database):
         """The number of private keys."""
-        return len(re.findall(r"^<", run(host, "/usr/bin/certutil", "-K", "-d", database, "-f", f"{database}/pwdfile.txt").out, re.M))
+        return len(
+            re.findall(
+                r"^<", run(host, "/usr/bin/certutil", "-K", "-d", database, "-f", f"{database}/pwdfile.txt").out, re.M
+            )
+        )
 
 
 def run(host, *argv, status=0):
@@ -111,4 +123,4 @@ def stored(result):
 def seen_from_outside(host, path):
     """The path of a host's file for this process."""
     check(path.startswith("/etc/corosync/"), f"{path} is not in a host's own directory")
-    return host.path("etc", path[len("/etc/corosync/"):])
+    return host.path("etc", path[len("/etc/corosync/") :])

@@ -96,7 +96,12 @@ class Arbiter:
         """Start it (again), perhaps as the other flavour; returns when its tool answers."""
         self.flavour = flavour or self.flavour
         self.options = list(self.options if options is None else options)
-        argv = self.wrapper + [program("corosync-qnetd", self.flavour), "-f", *([] if self.quiet else ["-d"]), *self.options]
+        argv = self.wrapper + [
+            program("corosync-qnetd", self.flavour),
+            "-f",
+            *([] if self.quiet else ["-d"]),
+            *self.options,
+        ]
         if self.flavour == "ours":
             argv += ["-S", f"enrol_program={program('corosync-qnetd-enrol', 'ours')}"]
         self.process = self.host.start(argv, log=f"corosync-qnetd.{self.flavour}")
@@ -196,8 +201,7 @@ class Arbiter:
 
     def tool(self, *options, flavour=None):
         """Run corosync-qnetd-tool beside it (default: of the same flavour); returns a `Result`."""
-        return self.host.run([program("corosync-qnetd-tool", flavour or self.flavour), *options],
-                             env={"LC_ALL": "C"})
+        return self.host.run([program("corosync-qnetd-tool", flavour or self.flavour), *options], env={"LC_ALL": "C"})
 
     def start_tool(self, *options):
         """Run our corosync-qnetd-tool beside it without waiting for its end; returns the `Process`."""
@@ -217,8 +221,10 @@ class Arbiter:
 
     def wait_all_known(self):
         """Wait until every vote is known: an arbiter that starts without records waits longer for votes than later on."""
+
         def known():
             return json.loads(self.tool("-s", "--format=json").out)["quarantine_until"] is None
+
         if self.flavour == "ours":
             wait_for("the end of the startup grace period after the arbiter's start", known, KNOWN_S)
 
@@ -254,7 +260,7 @@ class Arbiter:
 
 def _effective_vote(text):
     """The word in brackets of `No change (ACK)` or `ACK (ACK)`."""
-    return text[text.index("(") + 1:-1] if "(" in text else (text if text in ("ACK", "NACK") else None)
+    return text[text.index("(") + 1 : -1] if "(" in text else (text if text in ("ACK", "NACK") else None)
 
 
 class Node:
@@ -281,8 +287,9 @@ class Node:
     def start_corosync(self, flavour=None):
         """Start the core (again), perhaps as the other flavour."""
         self.core_flavour = flavour or self.core_flavour
-        self.corosync = self.host.start([program("corosync-core", self.core_flavour), "-f"],
-                                        log=f"corosync.{self.core_flavour}")
+        self.corosync = self.host.start(
+            [program("corosync-core", self.core_flavour), "-f"], log=f"corosync.{self.core_flavour}"
+        )
 
     def kill_corosync(self):
         """SIGKILL the core of a node without device."""
@@ -317,7 +324,8 @@ class Node:
         def answered():
             result = self.host.run([tool, "-R"])
             return None if "CS_ERR_TRY_AGAIN" in result.err else [result]
-        result, = wait_for(f"corosync of node {self.id} to answer a reload", answered, READY_S)
+
+        (result,) = wait_for(f"corosync of node {self.id} to answer a reload", answered, READY_S)
         check(not ok or result.status == 0, f"corosync-cfgtool -R on node {self.id}: {result}")
         return result
 
@@ -335,12 +343,16 @@ class Node:
         config, options = self.cluster.config, ["-f", "-d", *self.device_options]
         if self.lab.device_flavour == "ours" and config.timeout_ms and not config.heartbeat_follows_token:
             options += ["-S", f"net_heartbeat_interval_min={config.heartbeat_ms}"]
-        self.device = self.host.start([*self.device_wrapper, program("corosync-qdevice", self.lab.device_flavour), *options],
-                                      log="corosync-qdevice")
+        self.device = self.host.start(
+            [*self.device_wrapper, program("corosync-qdevice", self.lab.device_flavour), *options],
+            log="corosync-qdevice",
+        )
 
     def start_second_device(self):
         """Start a second device beside the running one; returns the `Process`."""
-        return self.host.start([program("corosync-qdevice", self.lab.device_flavour), "-f"], log="corosync-qdevice.second")
+        return self.host.start(
+            [program("corosync-qdevice", self.lab.device_flavour), "-f"], log="corosync-qdevice.second"
+        )
 
     def wait_device_answers(self):
         """Wait until the device answers its tool, even if it knows nothing yet."""
@@ -407,7 +419,9 @@ class Node:
 
     def round_trips_ms(self):
         """The shortest round trip of each TCP connection of this host, as TCP has measured it."""
-        return [float(rtt) for rtt in re.findall(r"\bminrtt:([0-9.]+)", self.host.run(["/usr/bin/ss", "-tin"], ok=True).out)]
+        return [
+            float(rtt) for rtt in re.findall(r"\bminrtt:([0-9.]+)", self.host.run(["/usr/bin/ss", "-tin"], ok=True).out)
+        ]
 
     def reached_over(self, link):
         """Ids of the other nodes to which this knet link is connected, according to corosync-cfgtool -s."""
@@ -454,8 +468,10 @@ class Cluster:
 
     def bad_lines(self, delay_ms, seeds=(1, 2)):
         """Give each node its own bad line to the arbiter; returns {node id: line}."""
-        return {i: self.lab.bad_line("arb", node.host.name, delay_ms, seed)
-                for (i, node), seed in zip(self.nodes.items(), seeds, strict=True)}
+        return {
+            i: self.lab.bad_line("arb", node.host.name, delay_ms, seed)
+            for (i, node), seed in zip(self.nodes.items(), seeds, strict=True)
+        }
 
     def _hosts(self, ids):
         return [self.nodes[i].host.name for i in ids]
@@ -511,8 +527,10 @@ class Cluster:
 
         def settled():
             states = {watch.node_id: watch for watch in self.watches()}
-            return (all(states[i].quorate and states[i].members == wanted for i in ids)
-                    and not any(states[i].quorate for i in not_quorate))
+            return all(states[i].quorate and states[i].members == wanted for i in ids) and not any(
+                states[i].quorate for i in not_quorate
+            )
+
         try:
             wait_for(f"nodes {list(ids)} quorate, {list(not_quorate)} not", settled, deadline_s)
         except Failure as failure:
@@ -522,8 +540,11 @@ class Cluster:
     def wait_belief(self, node_id, members, deadline_s=QUORATE_S):
         """Wait until this node is quorate with these members, whatever the others believe."""
         watch = self.nodes[node_id].watch
-        wait_for(f"node {node_id} quorate with {sorted(members)}",
-                 lambda: watch.update().quorate and watch.members == frozenset(members), deadline_s)
+        wait_for(
+            f"node {node_id} quorate with {sorted(members)}",
+            lambda: watch.update().quorate and watch.members == frozenset(members),
+            deadline_s,
+        )
 
     def wait_one_quorate(self, deadline_s=QUORATE_S):
         """Wait until exactly one node is quorate."""
@@ -541,8 +562,11 @@ class Cluster:
         one link is enough for a membership."""
         for node in self.nodes.values():
             wanted = [i for i in self.nodes if i != node.id] if is_up else []
-            wait_for(f"node {node.id} to see link {link} {'up' if is_up else 'down'}",
-                     lambda node=node, wanted=wanted: node.reached_over(link) == wanted, LINK_S)
+            wait_for(
+                f"node {node.id} to see link {link} {'up' if is_up else 'down'}",
+                lambda node=node, wanted=wanted: node.reached_over(link) == wanted,
+                LINK_S,
+            )
 
     def wait_connected(self, ids, deadline_s=QUORATE_S):
         """Wait until the arbiter lists these nodes, each with a vote."""
@@ -551,12 +575,16 @@ class Cluster:
         def listed():
             votes = arbiter.votes(self.config.name)
             return all(votes.get(i) for i in ids)
+
         wait_for(f"nodes {ids} at the arbiter", listed, deadline_s)
 
     def wait_listed(self, ids, deadline_s=QUORATE_S):
         """Wait until the arbiter lists exactly these nodes of the cluster."""
-        wait_for(f"exactly nodes {ids} at the arbiter",
-                 lambda: self.lab.the_arbiter.nodes_connected(self.config.name) == sorted(ids), deadline_s)
+        wait_for(
+            f"exactly nodes {ids} at the arbiter",
+            lambda: self.lab.the_arbiter.nodes_connected(self.config.name) == sorted(ids),
+            deadline_s,
+        )
 
     def wait_votes(self, votes, deadline_s=QUORATE_S):
         """Wait until the arbiter shows these votes: {node id: "ACK" or "NACK"}."""
@@ -565,6 +593,7 @@ class Cluster:
         def shown():
             current = arbiter.votes(self.config.name)
             return all(current.get(i) == vote for i, vote in votes.items())
+
         try:
             wait_for(f"votes {votes}", shown, deadline_s)
         except Failure as failure:
@@ -599,8 +628,12 @@ class Cluster:
     def relapses_ms(self, ids=None):
         """How long each relapse of votequorum lasted, on these nodes or any (see watch.py). On a node that wins in the
         end, it may also be an ACK that came at once."""
-        return [lasted for watch in self.watches() if ids is None or watch.node_id in ids
-                for lasted in relapses_ms(watch, now_ns())]
+        return [
+            lasted
+            for watch in self.watches()
+            if ids is None or watch.node_id in ids
+            for lasted in relapses_ms(watch, now_ns())
+        ]
 
     def check_quorate_since(self, ids, since_ns):
         """These nodes must have been quorate all the time since then."""
@@ -619,8 +652,9 @@ class Cluster:
 class Lab:
     """See the module."""
 
-    def __init__(self, scratch, certificates=None, device_flavour="upstream", watcher=None, core_flavour="ours",
-                 witness=None):
+    def __init__(
+        self, scratch, certificates=None, device_flavour="upstream", watcher=None, core_flavour="ours", witness=None
+    ):
         self.scratch = pathlib.Path(scratch)
         self.certificates = certificates
         self.device_flavour = device_flavour
@@ -679,8 +713,10 @@ class Lab:
     def _hosts_text():
         lines = ["127.0.0.1 localhost", "::1 localhost"]
         lines += [f"{Wires.address('lan', i)} n{i}" for i in range(1, 20)]
-        lines += [f"{Wires.address('arb', ARBITER_NUMBER)} arbiter arbiter4",
-                  f"{Wires.address('arb', ARBITER_NUMBER, 6)} arbiter arbiter6"]
+        lines += [
+            f"{Wires.address('arb', ARBITER_NUMBER)} arbiter arbiter4",
+            f"{Wires.address('arb', ARBITER_NUMBER, 6)} arbiter arbiter6",
+        ]
         return "\n".join(lines) + "\n"
 
     def arbiter(self, flavour="ours", options=(), start=True, quiet=False):
@@ -730,6 +766,7 @@ class Lab:
         def demand(allowed, what, **which):
             for overlap in overlaps(cluster.watches(), now_ns(), **which):
                 check(overlap.ms <= allowed, f"{what}: {overlap} ({allowed:.0f} ms allowed)")
+
         settled = cluster.tolerance_ms
         frozen = settled if self.devices == {"ours"} else max(settled, self.frozen_allowed_ms)
         demand(settled, "unsafe", frozen=False, relapses=False)
@@ -743,13 +780,18 @@ class Lab:
     def check_took(self, what, took_ms, limit_ms, start_ns):
         """Check that what began at `start_ns` took at most `limit_ms`, not counting the time in which the programs had no processor."""
         late_ms = stalls.late_ms(stalls.read(self.scratch / STALLS), start_ns)
-        check(took_ms < limit_ms + late_ms, f"{what}: {took_ms:.0f} ms, {limit_ms:.0f} allowed (and {late_ms} for the busy machine)")
+        check(
+            took_ms < limit_ms + late_ms,
+            f"{what}: {took_ms:.0f} ms, {limit_ms:.0f} allowed (and {late_ms} for the busy machine)",
+        )
 
     def measured(self):
         """Longest contradiction and relapses, in words."""
         relapses = [f"{lasted:.0f}" for cluster in self.clusters for lasted in cluster.relapses_ms()]
-        return (f"longest contradiction {self.worst_ms():.0f} ms, of settled beliefs {self.worst_ms(False):.0f} ms; "
-                f"relapses of votequorum: {', '.join(relapses) or 'none'}")
+        return (
+            f"longest contradiction {self.worst_ms():.0f} ms, of settled beliefs {self.worst_ms(False):.0f} ms; "
+            f"relapses of votequorum: {', '.join(relapses) or 'none'}"
+        )
 
     def report(self):
         """The timeline with the nodes' beliefs, as text, and when nothing could happen (stall-witness.c)."""

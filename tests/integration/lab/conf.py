@@ -79,9 +79,14 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
 
     def text(self, arbiter_address):
         """The file; the same on every node."""
-        net = {"host": self.host or arbiter_address, "algorithm": self.algorithm, "tie_breaker": self.tie_breaker,
-               "tls": self.tls, "keep_active_partition_tie_breaker": "on" if self.keep_active_partition else "off",
-               **self.net}
+        net = {
+            "host": self.host or arbiter_address,
+            "algorithm": self.algorithm,
+            "tie_breaker": self.tie_breaker,
+            "tls": self.tls,
+            "keep_active_partition_tie_breaker": "on" if self.keep_active_partition else "off",
+            **self.net,
+        }
         device = {"model": "net", "votes": self.device_votes}
         if self.timeout_ms:
             device.update({"timeout": self.timeout_ms, "sync_timeout": self.sync_timeout_ms})
@@ -93,10 +98,21 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
             quorum["device"] = device
         if self.wait_for_all:
             quorum["wait_for_all"] = 1
-        nodes = [("node", {**{f"ring{link}_addr": Wires.address(net, self.host_number(i), self.family)
-                              for link, net in list(enumerate(Wires.NETS))[:self.links]},
-                           "nodeid": i, "name": f"n{i}", **({"quorum_votes": self.votes[i]} if i in self.votes else {})})
-                 for i in self.node_ids]
+        nodes = [
+            (
+                "node",
+                {
+                    **{
+                        f"ring{link}_addr": Wires.address(net, self.host_number(i), self.family)
+                        for link, net in list(enumerate(Wires.NETS))[: self.links]
+                    },
+                    "nodeid": i,
+                    "name": f"n{i}",
+                    **({"quorum_votes": self.votes[i]} if i in self.votes else {}),
+                },
+            )
+            for i in self.node_ids
+        ]
         token = {"token": self.token_ms, "token_coefficient": 0} if self.token_ms else {}
         totem = {"version": 2, "cluster_name": self.name, "transport": self.transport, **token, **self.totem}
         logging = {"to_stderr": "yes", "to_syslog": "no", "to_logfile": "no"}

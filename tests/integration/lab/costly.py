@@ -32,7 +32,9 @@ def _x962(*arcs):
 def _certificate(curve, point, issuer=b"", extensions=b""):
     key = _sequence(_sequence(_x962(2, 1), curve), _der(3, b"\0", point))
     algorithm, validity = _sequence(_x962(4, 3, 2)), _sequence(_der(0x17, b"260101000000Z") * 2)
-    signed = _sequence(_der(0xa0, _integer(2)), _integer(1), algorithm, _sequence(issuer), validity, _sequence(), key, extensions)
+    signed = _sequence(
+        _der(0xA0, _integer(2)), _integer(1), algorithm, _sequence(issuer), validity, _sequence(), key, extensions
+    )
     return _sequence(signed, algorithm, _der(3, b"\0"))
 
 
@@ -40,7 +42,9 @@ def own_curve():
     """A key with explicit curve parameters."""
     point = b"\2" + _X.to_bytes((_PRIME.bit_length() + 7) // 8, "big")
     field = _sequence(_x962(1, 1), _integer(_PRIME))
-    return _certificate(_sequence(_integer(1), field, _sequence(_der(4, b"\1") * 2), _der(4, point), _integer(_PRIME)), point)
+    return _certificate(
+        _sequence(_integer(1), field, _sequence(_der(4, b"\1") * 2), _der(4, point), _integer(_PRIME)), point
+    )
 
 
 def named_curve(**parts):
@@ -51,8 +55,10 @@ def named_curve(**parts):
 def relative_points():
     """A CRL distribution point that is relative to the issuer."""
     issuer = _der(0x31, _sequence(_der(6, b"\x55\4\3"), _der(12, b"x")))
-    points = _sequence(_sequence(_der(0xa0, _der(0xa1))))
-    return named_curve(issuer=issuer, extensions=_der(0xa3, _sequence(_sequence(_der(6, b"\x55\x1d\x1f"), _der(4, points)))))
+    points = _sequence(_sequence(_der(0xA0, _der(0xA1))))
+    return named_curve(
+        issuer=issuer, extensions=_der(0xA3, _sequence(_sequence(_der(6, b"\x55\x1d\x1f"), _der(4, points))))
+    )
 
 
 def long_name():
@@ -71,16 +77,25 @@ def records(certificates):
 
 def hello(groups, shares, ca_certs=1):
     """A ClientHello of TLS 1.3 with these supported groups and (group, key share), which names so many CAs."""
+
     def vector(data):
         return struct.pack(">H", len(data)) + data
 
     def tagged(pairs):
         return vector(b"".join(struct.pack(">H", tag) + vector(data) for tag, data in pairs))
-    extensions = tagged([(10, vector(struct.pack(f">{len(groups)}H", *groups))), (13, vector(b"\4\3\x08\4")), (43, b"\2\3\4"),
-                         (47, vector(vector(_sequence()) * ca_certs)), (51, tagged(shares))])
+
+    extensions = tagged(
+        [
+            (10, vector(struct.pack(f">{len(groups)}H", *groups))),
+            (13, vector(b"\4\3\x08\4")),
+            (43, b"\2\3\4"),
+            (47, vector(vector(_sequence()) * ca_certs)),
+            (51, tagged(shares)),
+        ]
+    )
     return _in_records(b"\1" + _sized(b"\3\3" + bytes(33) + vector(b"\x13\1") + b"\1\0" + extensions))
 
 
 def _in_records(message):
-    pieces = [message[at:at + 16000] for at in range(0, len(message), 16000)]
+    pieces = [message[at : at + 16000] for at in range(0, len(message), 16000)]
     return b"".join(struct.pack(">BHH", 22, 0x0303, len(piece)) + piece for piece in pieces)

@@ -64,7 +64,7 @@ class Client:
         with open(self.process.log, "rb") as log:
             log.seek(self._read)
             written = log.read()
-        written = written[:written.rfind(b"\n") + 1]
+        written = written[: written.rfind(b"\n") + 1]
         self._read += len(written)
         self._lines += written.decode("ascii", "replace").splitlines()
         return self._lines
@@ -109,13 +109,16 @@ class Groups:
 
         def reached():
             return all(client.sent_count() >= goal for client, goal in goals.items())
+
         wait_for(f"{count} messages of each client", reached, TALK_S)
 
     def settle(self):
         """Wait until all are quiet, members, and have received what they sent."""
         for client in self.present():
             client.be_quiet()
-        wait_for("all that was sent to come back", lambda: all(client.is_settled() for client in self.present()), SETTLE_S)
+        wait_for(
+            "all that was sent to come back", lambda: all(client.is_settled() for client in self.present()), SETTLE_S
+        )
 
     def check(self):
         """Check the promises; returns how many messages and changes were compared."""
@@ -133,7 +136,7 @@ class View:
     def __init__(self, ring, members, first):
         self.ring = ring
         self.members = members
-        self.first = first          # the change that made the client a member, if it became one in this ring
+        self.first = first  # the change that made the client a member, if it became one in this ring
         self.items = []
         self.next_ring = None
 
@@ -145,7 +148,7 @@ class Life:
         self.address = address
         self.views = []
         self.sent = []
-        self.end = None             # "down" or "left"
+        self.end = None  # "down" or "left"
         self.members = []
 
     def is_member(self):
@@ -178,7 +181,7 @@ def lives(lines, name):
         if word == "up":
             life = Life(fields[1])
             view = None
-            pending = None          # the change that made it a member, until the ring is reported
+            pending = None  # the change that made it a member, until the ring is reported
             ring = None
             found.append(life)
         elif word in ("down", "left"):
@@ -188,8 +191,8 @@ def lives(lines, name):
             life.sent.append(int(fields[1]))
         elif word == "ring":
             if fields[1] == ring:
-                continue            # repeated for a client that has just joined
-            ring = fields[1]        # reported to all connections, members or not
+                continue  # repeated for a client that has just joined
+            ring = fields[1]  # reported to all connections, members or not
             if view is not None:
                 view.next_ring = ring
             if life.is_member():
@@ -220,7 +223,7 @@ def _since(items, first, name):
     """What follows a change of processes, which must be present."""
     if first not in items:
         raise Failure(f"{name} was not told: {first}")
-    return items[items.index(first) + 1:]
+    return items[items.index(first) + 1 :]
 
 
 def _without_torn(items, others, unheard):
@@ -342,5 +345,7 @@ def check_farewells(client):
             changes = [item for item in life.views[-1].items if item.startswith("change ")]
             # The upstream core keeps telling a connection that has left (docs/spec/corosync-ipc.md section 6.3).
             told = changes if client.is_upstream else changes[-1:]
-            check(any(f" left {life.address}/2 " in change for change in told) and not life.is_member(),
-                  f"{client.name}: left, and was told: {told}")
+            check(
+                any(f" left {life.address}/2 " in change for change in told) and not life.is_member(),
+                f"{client.name}: left, and was told: {told}",
+            )

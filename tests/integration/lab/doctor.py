@@ -46,8 +46,11 @@ def findings(node, wanted=(), **options):
     """What it finds, without what only this machine is to blame for and what is over, unless that is wanted."""
     result = quorate(node, "doctor", "--format=json", **options)
     found = json.loads(result.out)["findings"]
-    check_equal(result.status, max((_STATUS[one["severity"]] for one in found if not one["silenced"]), default=0),
-                f"exit status with {found}")
+    check_equal(
+        result.status,
+        max((_STATUS[one["severity"]] for one in found if not one["silenced"]), default=0),
+        f"exit status with {found}",
+    )
     return [one for one in found if one["name"] in wanted or one["name"] not in (*OF_THE_MACHINE, *_OF_THE_PAST)]
 
 
@@ -57,7 +60,12 @@ def wait_first(node, name, words, **options):
 
     def named():
         seen[:] = findings(node, [name], **options)
-        return seen and seen[0]["name"] == name and any(words in (seen[0][part] or "") for part in ("what", "evidence", "remedy"))
+        return (
+            seen
+            and seen[0]["name"] == name
+            and any(words in (seen[0][part] or "") for part in ("what", "evidence", "remedy"))
+        )
+
     try:
         wait_for(f"the doctor to name {name}: {words}", named, _NOTICED_S)
     except Failure as failure:
@@ -87,6 +95,7 @@ def wait_names(node, names):
     def found():
         seen[:] = [finding["name"] for finding in findings(node)]
         return seen == names
+
     try:
         wait_for(f"the doctor to find {names}", found, _NOTICED_S)
     except Failure as failure:
@@ -99,7 +108,15 @@ def wait_finding(node, name, words="", **options):
 
     def found():
         seen[:] = findings(node, [name], **options)
-        return next((one for one in seen if one["name"] == name and words in f"{one['what']} {one['evidence']} {one['remedy']}"), None)
+        return next(
+            (
+                one
+                for one in seen
+                if one["name"] == name and words in f"{one['what']} {one['evidence']} {one['remedy']}"
+            ),
+            None,
+        )
+
     try:
         return wait_for(f"the doctor to find {name}: {words}", found, _NOTICED_S)
     except Failure as failure:
@@ -108,7 +125,11 @@ def wait_finding(node, name, words="", **options):
 
 def wait_gone(node, name):
     """Wait until the doctor no longer has this finding."""
-    wait_for(f"the doctor to be content about {name}", lambda: name not in [one["name"] for one in findings(node, [name])], _NOTICED_S)
+    wait_for(
+        f"the doctor to be content about {name}",
+        lambda: name not in [one["name"] for one in findings(node, [name])],
+        _NOTICED_S,
+    )
 
 
 def command_in(finding, start):

@@ -31,8 +31,13 @@ class Door:
 
     def invite(self, cluster=None, nodes=(), expires=None):
         """The codes, one per node named, else one."""
-        result = self.hands.qnetd("ours", "--invite", cluster or self.name, *[word for node in nodes for word in ("--node", node)],
-                                  *(["--expires", expires] if expires else []))
+        result = self.hands.qnetd(
+            "ours",
+            "--invite",
+            cluster or self.name,
+            *[word for node in nodes for word in ("--node", node)],
+            *(["--expires", expires] if expires else []),
+        )
         codes = [match[0] for match in CODE.finditer(result.out)]
         check_equal(len(codes), max(1, len(nodes)), f"number of codes in {result}")
         check_equal(result.out.split(), codes, "nothing but codes on standard output")
@@ -40,7 +45,9 @@ class Door:
 
     def try_join(self, host, code, *options, where=None):
         """Run --join; returns the `Result`."""
-        return self.hands.device(host, "ours", "--join", code, "--host", where or self.arbiter.address, *options, status=None)
+        return self.hands.device(
+            host, "ours", "--join", code, "--host", where or self.arbiter.address, *options, status=None
+        )
 
     def join(self, host, code, *options, where=None):
         """Run --join, which must succeed."""
@@ -54,7 +61,9 @@ class Door:
         result = self.try_join(host, code, *options, where=where)
         check(result.status != 0 and words in result.err, f"--join on {host.name} says {words!r}: {result}")
         if logged != "":
-            wait_for(f"{logged or words!r} in the arbiter's log", lambda: (logged or words) in self.arbiter.log[before:], 5)
+            wait_for(
+                f"{logged or words!r} in the arbiter's log", lambda: (logged or words) in self.arbiter.log[before:], 5
+            )
         return result
 
     def fingerprint(self, host):

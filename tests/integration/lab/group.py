@@ -39,10 +39,22 @@ class Member:
 
     def start(self):
         cluster = ",".join(f"{one.host.name}={one.peer_url}" for one in self.group.members)
-        self.process = self.host.start([
-            *_PROMPT, "/usr/bin/etcd", f"--name={self.host.name}", f"--data-dir={self.group.data_dir}", f"--initial-cluster={cluster}",
-            f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}", f"--listen-peer-urls={self.peer_url}",
-            f"--initial-advertise-peer-urls={self.peer_url}", *_SETTINGS, *self.options], log="etcd")
+        self.process = self.host.start(
+            [
+                *_PROMPT,
+                "/usr/bin/etcd",
+                f"--name={self.host.name}",
+                f"--data-dir={self.group.data_dir}",
+                f"--initial-cluster={cluster}",
+                f"--listen-client-urls={self.url}",
+                f"--advertise-client-urls={self.url}",
+                f"--listen-peer-urls={self.peer_url}",
+                f"--initial-advertise-peer-urls={self.peer_url}",
+                *_SETTINGS,
+                *self.options,
+            ],
+            log="etcd",
+        )
 
     def ctl(self, *words, ok=True):
         """Run etcdctl against this member."""
@@ -76,7 +88,10 @@ class Group:
     """See the module. By default etcd's data is in memory, so that other users of the disk do not stall it."""
 
     def __init__(self, lab, arbiters=2, members=3, scheme="http", data_dir="/run/etcd"):
-        check(os.path.exists("/usr/bin/etcd") and os.path.exists("/usr/bin/etcdctl"), "apt-get install etcd-server etcd-client")
+        check(
+            os.path.exists("/usr/bin/etcd") and os.path.exists("/usr/bin/etcdctl"),
+            "apt-get install etcd-server etcd-client",
+        )
         self.lab = lab
         self.scheme = scheme
         self.data_dir = data_dir
@@ -89,7 +104,9 @@ class Group:
     def start_etcd(self):
         for member in self.members:
             member.start()
-        wait_for("etcd", lambda: all(one.ctl("endpoint", "health", ok=False).status == 0 for one in self.members), _READY_S)
+        wait_for(
+            "etcd", lambda: all(one.ctl("endpoint", "health", ok=False).status == 0 for one in self.members), _READY_S
+        )
 
     def start(self):
         self.start_etcd()
@@ -100,9 +117,14 @@ class Group:
 
     def wait_complete(self):
         """Wait until each arbiter lists exactly all of them."""
+
         def complete():
             views = [one.view() for one in self.arbiters]
-            return all(not view["trouble"] and {one["id"] for one in view["arbiters"]} == {one["id"] for one in views} for view in views)
+            return all(
+                not view["trouble"] and {one["id"] for one in view["arbiters"]} == {one["id"] for one in views}
+                for view in views
+            )
+
         wait_for("all arbiters to know each other", complete, _READY_S)
 
     def leader(self):
@@ -111,12 +133,16 @@ class Group:
     def know(self, name):
         """Leave the record of a cluster that was served before: it is spared the 19 s startup grace period for a new one."""
         record = f"quorate-grants 1\ncluster {name.encode().hex()}\nactive -\nconfig -\n"
-        self.members[0].ctl("put", f"/quorate/clusters/{name}", f"owner {0:016x}\n{record}end {zlib.crc32(record.encode()):08x}\n")
+        self.members[0].ctl(
+            "put", f"/quorate/clusters/{name}", f"owner {0:016x}\n{record}end {zlib.crc32(record.encode()):08x}\n"
+        )
 
     def cluster(self, device="ours", **config):
         """A settled cluster, at default times unless told otherwise."""
         self.lab.device_flavour = device
-        cluster = self.lab.cluster(start=False, **{"host": "arbiters" if device == "ours" else "", "timeout_ms": 0, **config})
+        cluster = self.lab.cluster(
+            start=False, **{"host": "arbiters" if device == "ours" else "", "timeout_ms": 0, **config}
+        )
         self.know(cluster.config.name)
         if device == "upstream":
             self.move_address(self.arbiters[0])
@@ -167,7 +193,11 @@ class Group:
         self.wait_complete()
 
     def serving(self, name="alpha"):
-        return wait_for(f"an arbiter to serve {name}", lambda: next((one for one in self.arbiters if one.votes(name)), None), _READY_S)
+        return wait_for(
+            f"an arbiter to serve {name}",
+            lambda: next((one for one in self.arbiters if one.votes(name)), None),
+            _READY_S,
+        )
 
     def other(self, arbiter):
         return next(one for one in self.arbiters if one is not arbiter)

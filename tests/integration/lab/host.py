@@ -50,8 +50,11 @@ class Process:
         """Wait until it is idle. The upstream daemons do work in their signal handlers: if a signal interrupts a call that holds a
         lock, they deadlock."""
         stat = pathlib.Path(f"/proc/{self.pid}/stat")
-        wait_for(f"{self.name} to have nothing to do",
-                 lambda: not self.running or stat.read_text().rsplit(")", 1)[1].split()[0] == "S", 10)
+        wait_for(
+            f"{self.name} to have nothing to do",
+            lambda: not self.running or stat.read_text().rsplit(")", 1)[1].split()[0] == "S",
+            10,
+        )
 
     def kill(self):
         """SIGKILL; returns once it is gone. Returns the exit status."""
@@ -158,8 +161,14 @@ class Host:
         return pid
 
     def _command(self, argv):
-        return ["/usr/bin/nsenter", f"--net=/proc/{self.pid}/ns/net", f"--mount=/proc/{self.pid}/ns/mnt",
-                f"--uts=/proc/{self.pid}/ns/uts", "--", *map(str, argv)]
+        return [
+            "/usr/bin/nsenter",
+            f"--net=/proc/{self.pid}/ns/net",
+            f"--mount=/proc/{self.pid}/ns/mnt",
+            f"--uts=/proc/{self.pid}/ns/uts",
+            "--",
+            *map(str, argv),
+        ]
 
     def start(self, argv, log=None, env=None, **options):
         """Start a program; stdout and stderr go to output/<log>[.<n>] of the host. Returns a `Process`."""
@@ -168,8 +177,16 @@ class Host:
         self._log_count[base] = number + 1
         path = self.logs / (base if number == 0 else f"{base}.{number}")
         with open(path, "wb") as output:
-            popen = subprocess.Popen(self._command(argv), stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                     env=env, start_new_session=True, cwd="/", **options)
+            popen = subprocess.Popen(
+                self._command(argv),
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                env=env,
+                start_new_session=True,
+                cwd="/",
+                **options,
+            )
         process = Process(popen, f"{base} on {self.name}", path)
         self.processes.append(process)
         return process
@@ -177,14 +194,24 @@ class Host:
     def run(self, argv, timeout_s=_COMMAND_TIMEOUT_S, env=None, stdin=None, ok=None):
         """Run a program to its end; with `ok=True` a status other than 0 is a `Failure`."""
         try:
-            done = subprocess.run(self._command(argv), capture_output=True, text=True, errors="replace",
-                                  timeout=timeout_s, env=env, cwd="/", check=False, start_new_session=True,
-                                  **({"input": stdin} if stdin is not None else {"stdin": subprocess.DEVNULL}))
+            done = subprocess.run(
+                self._command(argv),
+                capture_output=True,
+                text=True,
+                errors="replace",
+                timeout=timeout_s,
+                env=env,
+                cwd="/",
+                check=False,
+                start_new_session=True,
+                **({"input": stdin} if stdin is not None else {"stdin": subprocess.DEVNULL}),
+            )
         except subprocess.TimeoutExpired:
             raise Failure(f"{argv[0]} on {self.name} does not end within {timeout_s:g} s") from None
         if ok and done.returncode != 0:
-            raise Failure(f"{' '.join(map(str, argv))} on {self.name}: status {done.returncode}: "
-                          f"{done.stderr}{done.stdout}")
+            raise Failure(
+                f"{' '.join(map(str, argv))} on {self.name}: status {done.returncode}: " f"{done.stderr}{done.stdout}"
+            )
         return Result(done.returncode, done.stdout, done.stderr)
 
     def signal_all(self, number):
@@ -202,10 +229,15 @@ class Host:
 
     def lose_power(self, interfaces):
         """Kill every program and replace the namespaces: /run, /dev/shm and all sockets are lost, the disk stays. The `interfaces`
-        move to the new namespace, without their addresses. Use `Wires.cut_power`, which makes sure that no peer notices."""
+        move to the new namespace, without their addresses. Use `Wires.cut_power`, which makes sure that no peer notices.
+        """
         self.signal_all(signal.SIGKILL)
         successor = self._hold()
-        self.run(["/usr/sbin/ip", "-batch", "-"], stdin="".join(f"link set {name} netns {successor}\n" for name in interfaces), ok=True)
+        self.run(
+            ["/usr/sbin/ip", "-batch", "-"],
+            stdin="".join(f"link set {name} netns {successor}\n" for name in interfaces),
+            ok=True,
+        )
         self.close()
         self.pid = successor
 
@@ -230,10 +262,12 @@ def _net_namespace(pid):
 
 def wait_gone(pid, deadline_s):
     """Wait until process `pid`, which may be anybody's child, has ended."""
+
     def gone():
         try:
             state = pathlib.Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()[0]
         except (FileNotFoundError, ProcessLookupError):  # the second: it ended after the file was opened
             return True
         return state == "Z"
+
     wait_for(f"end of process {pid}", gone, deadline_s)

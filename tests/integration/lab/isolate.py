@@ -41,10 +41,13 @@ def unshare(flags):
 
 def mount(source, target, fstype=None, flags=0, data=None):
     """mount(2)."""
+
     def text(value):
         return None if value is None else os.fsencode(value)
-    _check(_libc.mount(text(source), text(target), text(fstype), ctypes.c_ulong(flags), text(data)),
-           f"mount on {target}")
+
+    _check(
+        _libc.mount(text(source), text(target), text(fstype), ctypes.c_ulong(flags), text(data)), f"mount on {target}"
+    )
 
 
 def die_with_parent():

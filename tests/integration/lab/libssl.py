@@ -22,13 +22,26 @@ _TIMEOUT_S = 5
 def _load():
     library = ctypes.CDLL("libssl.so.3")
     for name, result, *arguments in (
-            ("TLS_client_method", "p"), ("SSL_CTX_new", "p", "p"), ("SSL_CTX_free", None, "p"),
-            ("SSL_CTX_ctrl", "l", "p", "i", "l", "p"), ("SSL_CTX_use_certificate_file", "i", "p", "s", "i"),
-            ("SSL_CTX_use_PrivateKey_file", "i", "p", "s", "i"), ("SSL_new", "p", "p"), ("SSL_free", None, "p"),
-            ("SSL_set_fd", "i", "p", "i"), ("SSL_connect", "i", "p"), ("SSL_do_handshake", "i", "p"),
-            ("SSL_write", "i", "p", "s", "i"), ("SSL_key_update", "i", "p", "i"), ("SSL_renegotiate", "i", "p"),
-            ("BIO_s_mem", "p"), ("BIO_new", "p", "p"), ("BIO_ctrl_pending", "l", "p"), ("BIO_read", "i", "p", "p", "i"),
-            ("SSL_set0_wbio", None, "p", "p")):
+        ("TLS_client_method", "p"),
+        ("SSL_CTX_new", "p", "p"),
+        ("SSL_CTX_free", None, "p"),
+        ("SSL_CTX_ctrl", "l", "p", "i", "l", "p"),
+        ("SSL_CTX_use_certificate_file", "i", "p", "s", "i"),
+        ("SSL_CTX_use_PrivateKey_file", "i", "p", "s", "i"),
+        ("SSL_new", "p", "p"),
+        ("SSL_free", None, "p"),
+        ("SSL_set_fd", "i", "p", "i"),
+        ("SSL_connect", "i", "p"),
+        ("SSL_do_handshake", "i", "p"),
+        ("SSL_write", "i", "p", "s", "i"),
+        ("SSL_key_update", "i", "p", "i"),
+        ("SSL_renegotiate", "i", "p"),
+        ("BIO_s_mem", "p"),
+        ("BIO_new", "p", "p"),
+        ("BIO_ctrl_pending", "l", "p"),
+        ("BIO_read", "i", "p", "p", "i"),
+        ("SSL_set0_wbio", None, "p", "p"),
+    ):
         kinds = {"p": ctypes.c_void_p, "i": ctypes.c_int, "l": ctypes.c_long, "s": ctypes.c_char_p, None: None}
         function = getattr(library, name)
         function.restype = kinds[result]
@@ -50,8 +63,11 @@ class Peer:
         for command in (_METHOD_MIN, _METHOD_MAX):
             lib.SSL_CTX_ctrl(self.context, command, version, None)
         path = str(certificate).encode()
-        check(lib.SSL_CTX_use_certificate_file(self.context, path, _PEM) == 1
-              and lib.SSL_CTX_use_PrivateKey_file(self.context, path, _PEM) == 1, f"libssl cannot read {certificate}")
+        check(
+            lib.SSL_CTX_use_certificate_file(self.context, path, _PEM) == 1
+            and lib.SSL_CTX_use_PrivateKey_file(self.context, path, _PEM) == 1,
+            f"libssl cannot read {certificate}",
+        )
         connection.setblocking(True)
         for option in (socket.SO_RCVTIMEO, socket.SO_SNDTIMEO):
             connection.setsockopt(socket.SOL_SOCKET, option, struct.pack("ll", _TIMEOUT_S, 0))
@@ -65,13 +81,13 @@ class Peer:
 
     def update_keys(self, answer=False):
         """Send a KeyUpdate, perhaps asking for one in return."""
-        return (self._library.SSL_key_update(self.ssl, int(answer)) == 1
-                and self._library.SSL_do_handshake(self.ssl) == 1)
+        return (
+            self._library.SSL_key_update(self.ssl, int(answer)) == 1 and self._library.SSL_do_handshake(self.ssl) == 1
+        )
 
     def renegotiate(self):
         """Ask for a new handshake."""
-        return (self._library.SSL_renegotiate(self.ssl) == 1
-                and self._library.SSL_do_handshake(self.ssl) == 1)
+        return self._library.SSL_renegotiate(self.ssl) == 1 and self._library.SSL_do_handshake(self.ssl) == 1
 
     def hold_back(self):
         """Keep what is to be sent, so that it can leave at once."""

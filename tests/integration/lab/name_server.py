@@ -17,7 +17,7 @@ def _question(datagram):
     end = 12
     while datagram[end]:
         end += 1 + datagram[end]
-    return datagram[12:end + 5], struct.unpack_from(">H", datagram, end + 1)[0]
+    return datagram[12 : end + 5], struct.unpack_from(">H", datagram, end + 1)[0]
 
 
 def _reply(datagram, says):
@@ -25,7 +25,7 @@ def _reply(datagram, says):
     flags = _NO_SUCH_NAME if says == "unknown" else _ANSWER
     answer = b""
     if flags == _ANSWER and kind == _TYPE_A:
-        answer = struct.pack(">HHHIH", 0xc00c, _TYPE_A, _CLASS_IN, _TTL_S, 4) + socket.inet_aton(says)
+        answer = struct.pack(">HHHIH", 0xC00C, _TYPE_A, _CLASS_IN, _TTL_S, 4) + socket.inet_aton(says)
     return datagram[:2] + struct.pack(">HHHHH", flags, 1, 1 if answer else 0, 0, 0) + question + answer
 
 

@@ -22,8 +22,9 @@ from .wait import Failure
 
 
 def _ip(*lines):
-    done = subprocess.run(["/usr/sbin/ip", "-batch", "-"], input="\n".join(lines) + "\n", text=True,
-                          capture_output=True, check=False)
+    done = subprocess.run(
+        ["/usr/sbin/ip", "-batch", "-"], input="\n".join(lines) + "\n", text=True, capture_output=True, check=False
+    )
     if done.returncode != 0:
         raise Failure(f"ip: {done.stderr.strip()} in {lines}")
 
@@ -59,8 +60,10 @@ class Wires:
     def plug(self, host, net, number):
         """Lay a cable: the host gets an interface named after the net, with its IPv4 and IPv6 address."""
         port = f"qr-{host.name}-{net}"
-        _ip(f"link add {port} type veth peer name {net} netns {host.pid}",
-            f"link set {port} master {self._bridge(net, 0)} up")
+        _ip(
+            f"link add {port} type veth peer name {net} netns {host.pid}",
+            f"link set {port} master {self._bridge(net, 0)} up",
+        )
         self._configure(host, net, number)
         self.plugs[net][host.name] = port
         self.hosts[host.name] = host
@@ -74,11 +77,19 @@ class Wires:
         return port
 
     def _configure(self, host, net, number):
-        host.run(["/usr/sbin/ip", "-batch", "-"], stdin="\n".join([
-            "link set lo up",
-            f"addr add {self.address(net, number)}/24 dev {net}",
-            f"addr add {self.address(net, number, 6)}/64 dev {net} nodad",
-            f"link set {net} up"]) + "\n", ok=True)
+        host.run(
+            ["/usr/sbin/ip", "-batch", "-"],
+            stdin="\n".join(
+                [
+                    "link set lo up",
+                    f"addr add {self.address(net, number)}/24 dev {net}",
+                    f"addr add {self.address(net, number, 6)}/64 dev {net} nodad",
+                    f"link set {net} up",
+                ]
+            )
+            + "\n",
+            ok=True,
+        )
 
     def cut_power(self, name):
         """The host loses power without sending a FIN or a reset. It is left unplugged and empty, ready to boot; `deafen` no longer
@@ -97,7 +108,13 @@ class Wires:
 
     def plug_in(self, *names):
         """Undo `pull_out`."""
-        _ip(*[f"link set {self.plugs[net][name]} master {self._bridge(net, 0)}" for name in names for net in self._nets_of(name)])
+        _ip(
+            *[
+                f"link set {self.plugs[net][name]} master {self._bridge(net, 0)}"
+                for name in names
+                for net in self._nets_of(name)
+            ]
+        )
 
     def attach(self, net, number):
         """Put the sandbox itself on a net, as host `number`, for peers that are not cluster nodes."""
@@ -123,9 +140,11 @@ class Wires:
     def narrow(self, net, here, there):
         """Two switches, to which all interfaces send packets of up to 9000 bytes, with a cable for 1500 bytes between them."""
         self.split(net, [here, there])
-        _ip("link add qr-narrow0 type veth peer name qr-narrow1",
+        _ip(
+            "link add qr-narrow0 type veth peer name qr-narrow1",
             *[f"link set qr-narrow{index} mtu 1500 master {self._bridge(net, index)} up" for index in (0, 1)],
-            *[f"link set {self.plugs[net][name]} mtu 9000" for name in (*here, *there)])
+            *[f"link set {self.plugs[net][name]} mtu 9000" for name in (*here, *there)],
+        )
         for name in (*here, *there):
             self.hosts[name].run(["/usr/sbin/ip", "link", "set", net, "mtu", "9000"], ok=True)
 
@@ -135,11 +154,19 @@ class Wires:
 
     def clog(self, net, name, other):
         """What this host sends to the other over IPv4 fails with ENOBUFS, as it does when the neighbour table is full."""
-        self.hosts[name].run(["/usr/sbin/ip", "-batch", "-"], stdin="\n".join([
-            "link add clog type veth peer name clog-end mtu 68",  # the far end refuses all but the smallest packets
-            "link set clog arp off up",
-            "link set clog-end up",
-            f"route add {self.address(net, self.numbers[other])} dev clog"]) + "\n", ok=True)
+        self.hosts[name].run(
+            ["/usr/sbin/ip", "-batch", "-"],
+            stdin="\n".join(
+                [
+                    "link add clog type veth peer name clog-end mtu 68",  # the far end refuses all but the smallest packets
+                    "link set clog arp off up",
+                    "link set clog-end up",
+                    f"route add {self.address(net, self.numbers[other])} dev clog",
+                ]
+            )
+            + "\n",
+            ok=True,
+        )
 
     def unclog(self, name):
         """Undo `clog`."""
@@ -165,10 +192,12 @@ class Wires:
         near = self.plugs[net][name]
         plug, far = f"qr-{len(self.unplug_cables)}-plug", f"qr-{len(self.unplug_cables)}-end"
         self.unplug_cables.append(near)
-        _ip(f"link set {near} nomaster",
+        _ip(
+            f"link set {near} nomaster",
             f"link add {plug} type veth peer name {far}",
             f"link set {plug} gso_max_segs 1 master {self._bridge(net, 0)} up",
-            f"link set {far} up")
+            f"link set {far} up",
+        )
         self.hosts[name].run(["/usr/sbin/ip", "link", "set", net, "gso_max_segs", "1"], ok=True)
         self.plugs[net][name] = plug
         return near, far

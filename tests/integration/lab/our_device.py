@@ -51,8 +51,10 @@ def watch_lease(node):
 
 def leases_left_ms(watching):
     """All that `watch_lease` has seen while the device cast its vote."""
-    return [int(left) for left in re.findall(r'"cast": *"yes",\s*"verdict": *"\w+",\s*"lease_left_ms": *([0-9]+)',
-                                             watching.text())]
+    return [
+        int(left)
+        for left in re.findall(r'"cast": *"yes",\s*"verdict": *"\w+",\s*"lease_left_ms": *([0-9]+)', watching.text())
+    ]
 
 
 def reconnections(node):
@@ -88,14 +90,18 @@ def status(node):
 
 def wait_cast(node, cast, deadline_s=20):
     """Wait until the device casts "yes", "no" or "nothing"."""
-    wait_for(f"device of node {node.id} to cast {cast}", lambda: status(node).get("vote", {}).get("cast") == cast, deadline_s)
+    wait_for(
+        f"device of node {node.id} to cast {cast}", lambda: status(node).get("vote", {}).get("cast") == cast, deadline_s
+    )
 
 
 def wait_attached(node, deadline_s=20):
     """Wait until the device is connected to its arbiter and has a verdict."""
+
     def attached():
         found = status(node)
         return found and found["arbiter"]["state"] == "connected" and found["vote"]["verdict"] != "none"
+
     wait_for(f"device of node {node.id} with a verdict", attached, deadline_s)
 
 
@@ -106,8 +112,11 @@ def without_arbiter(node):
 
 def wait_agreed(cluster, deadline_s=30):
     """Wait until both nodes know that the one that is left alone will get an extended lease."""
-    wait_for("the agreement on an extended lease",
-             lambda: all(without_arbiter(node).get("available") for node in cluster.nodes.values()), deadline_s)
+    wait_for(
+        "the agreement on an extended lease",
+        lambda: all(without_arbiter(node).get("available") for node in cluster.nodes.values()),
+        deadline_s,
+    )
 
 
 def wait_extended(node, deadline_s=30):
@@ -134,6 +143,7 @@ def reload(cluster, *ids):
 
 # ---- processes ----
 
+
 def _read(path):
     try:
         return pathlib.Path(path).read_bytes()
@@ -146,8 +156,8 @@ def _stat(pid):
     text = _read(f"/proc/{pid}/stat").decode(errors="replace")
     if not text:
         return None
-    name = text[text.index("(") + 1:text.rindex(")")]
-    fields = text[text.rindex(")") + 2:].split()
+    name = text[text.index("(") + 1 : text.rindex(")")]
+    fields = text[text.rindex(")") + 2 :].split()
     return name, fields[0], int(fields[1])
 
 
@@ -172,8 +182,11 @@ def zombies(node):
 
 def running_with(marker):
     """Pids of living processes with this text in their command line."""
-    return [pid for pid, (_, state, _) in processes().items()
-            if state != "Z" and marker.encode() in _read(f"/proc/{pid}/cmdline")]
+    return [
+        pid
+        for pid, (_, state, _) in processes().items()
+        if state != "Z" and marker.encode() in _read(f"/proc/{pid}/cmdline")
+    ]
 
 
 def watch_for(what, bad, duration_s):

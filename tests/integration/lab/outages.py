@@ -50,6 +50,7 @@ class Row:
 
 # ---- steps ----
 
+
 def _has_extended_lease(lab, node):
     """Whether the daemons of this lab have the feature."""
     return lab.flavour == lab.device_flavour == "ours" and bool(without_arbiter(node))
@@ -93,7 +94,9 @@ def _lost_s(cluster, ids, start_ns):
     """Watch the aftermath. Returns for how long since `start_ns` none of these nodes, which are not in one ring, was quorate."""
     watches = [cluster.nodes[i].watch for i in ids]
     pause_ms(_AFTERMATH_S * 1000)
-    if not _comes_true(lambda: any(watch.update().quorate and watch.ring_members == watch.members for watch in watches)):
+    if not _comes_true(
+        lambda: any(watch.update().quorate and watch.ring_members == watch.members for watch in watches)
+    ):
         return FOR_GOOD
     end_ns = now_ns()
     # After a pause the device says NO and YES within a millisecond, which looks like a relapse of votequorum.
@@ -103,8 +106,14 @@ def _lost_s(cluster, ids, start_ns):
 
 def _quorate_alone_ns(node, start_ns):
     """When the node first became quorate by itself after `start_ns`; None if it has not."""
-    return next((belief.since_ns for belief in node.watch.update().beliefs
-                 if belief.since_ns > start_ns and belief.quorate and belief.members == {node.id}), None)
+    return next(
+        (
+            belief.since_ns
+            for belief in node.watch.update().beliefs
+            if belief.since_ns > start_ns and belief.quorate and belief.members == {node.id}
+        ),
+        None,
+    )
 
 
 def _unplug(lab, seconds, *hosts, net=None):
@@ -125,6 +134,7 @@ def _unplug(lab, seconds, *hosts, net=None):
 
 
 # ---- the rows ----
+
 
 def _silence(lab, seconds, algorithm="ffsplit"):
     cluster = _one_node_off(lab, algorithm=algorithm)
@@ -188,8 +198,11 @@ def _switch(lab, late_ms):
     pause_ms(late_ms)
     start_ns = _unplug(lab, 8, "n1", "n2", "arbiter")
     for node in cluster.nodes.values():
-        wait_for("a new ring of both nodes",
-                 lambda watch=node.watch: watch.update().rings[-1][0] > start_ns and watch.ring_members == {1, 2}, _RETURN_S)
+        wait_for(
+            "a new ring of both nodes",
+            lambda watch=node.watch: watch.update().rings[-1][0] > start_ns and watch.ring_members == {1, 2},
+            _RETURN_S,
+        )
     cluster.wait_all()
     return Result(None, happened=any(_quorate_alone_ns(node, start_ns) for node in cluster.nodes.values()))
 
@@ -251,19 +264,54 @@ ROWS = [
     Row("reboot", "one node off; the arbiter's host reboots in 20 s", _reboot, [("clean",), ("reset",)]),
     Row("slow_line", "one node off; round trip to the arbiter 2 to 4 s, for 30 s", _slow_line, [(2,), (4,)]),
     Row("pause", "one node off; the survivor's VM pauses for 3 to 60 s", _pause, [(3,), (15,), (60,)], wanted_s=0.1),
-    Row("split", "split cluster; the holder's line, or the arbiter's, drops for 4 s", _drop_in_split,
-        [(host, 4, late_ms) for host in ("n1", "arbiter") for late_ms in (0, 250)], mishap="the vote changes sides"),
-    Row("reset", "node 1 is reset and is back in 3 to 5 s", _reset, [(3,), (4,), (4.5,), (5,)],
-        mishap="it takes the survivor's vote"),
-    Row("reset_upstream", "the same with upstream devices, back in 7 to 15 s", _reset, [(7,), (11,), (15,)],
-        mishap="it takes the survivor's vote", device="upstream"),
-    Row("switch", "a switch cuts off nodes and arbiter for 8 s: afterwards one node is quorate alone", _switch,
-        [(late_ms,) for late_ms in range(0, 4000, 250)], mishap="one node is quorate alone"),
-    Row("cold_start", "a healthy cluster loses all power; one node and the arbiter return: quorate after", _cold_start,
-        [(1,), (2,)], wanted_s=8),
-    Row("election", "`always`: arbiter gone for 2 minutes, then either node is shut down, or the non-elected one crashes",
-        _arbiter_then_node, [("shutdown", 1), ("shutdown", 2), ("crash", 2)]),
+    Row(
+        "split",
+        "split cluster; the holder's line, or the arbiter's, drops for 4 s",
+        _drop_in_split,
+        [(host, 4, late_ms) for host in ("n1", "arbiter") for late_ms in (0, 250)],
+        mishap="the vote changes sides",
+    ),
+    Row(
+        "reset",
+        "node 1 is reset and is back in 3 to 5 s",
+        _reset,
+        [(3,), (4,), (4.5,), (5,)],
+        mishap="it takes the survivor's vote",
+    ),
+    Row(
+        "reset_upstream",
+        "the same with upstream devices, back in 7 to 15 s",
+        _reset,
+        [(7,), (11,), (15,)],
+        mishap="it takes the survivor's vote",
+        device="upstream",
+    ),
+    Row(
+        "switch",
+        "a switch cuts off nodes and arbiter for 8 s: afterwards one node is quorate alone",
+        _switch,
+        [(late_ms,) for late_ms in range(0, 4000, 250)],
+        mishap="one node is quorate alone",
+    ),
+    Row(
+        "cold_start",
+        "a healthy cluster loses all power; one node and the arbiter return: quorate after",
+        _cold_start,
+        [(1,), (2,)],
+        wanted_s=8,
+    ),
+    Row(
+        "election",
+        "`always`: arbiter gone for 2 minutes, then either node is shut down, or the non-elected one crashes",
+        _arbiter_then_node,
+        [("shutdown", 1), ("shutdown", 2), ("crash", 2)],
+    ),
     Row("for_good", "`always`: one node off, then the arbiter gone for good", _node_then_arbiter, [(310,)]),
-    Row("failover", "a node of a healthy cluster dies, or loses all networks: failover after Totem's detection", _failover,
-        [(how, late_ms) for how in ("dies", "isolated") for late_ms in (0, 250)], wanted_s=0.7),
+    Row(
+        "failover",
+        "a node of a healthy cluster dies, or loses all networks: failover after Totem's detection",
+        _failover,
+        [(how, late_ms) for how in ("dies", "isolated") for late_ms in (0, 250)],
+        wanted_s=0.7,
+    ),
 ]

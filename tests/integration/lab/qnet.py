@@ -118,7 +118,12 @@ def ring_id(node_id, number):
 
 
 def preinit(cluster, seq=1, can_wait=False):
-    return message(Type.PREINIT, u32(Option.SEQ, seq), tlv(Option.CLUSTER_NAME, cluster.encode()), tlv(0x5105, b"") if can_wait else b"")
+    return message(
+        Type.PREINIT,
+        u32(Option.SEQ, seq),
+        tlv(Option.CLUSTER_NAME, cluster.encode()),
+        tlv(0x5105, b"") if can_wait else b"",
+    )
 
 
 def starttls(seq=2):
@@ -128,11 +133,16 @@ def starttls(seq=2):
 def init(node_id, seq=3, algorithm=FFSPLIT, heartbeat_ms=8000, ring=(1, 1), tie_breaker=(1, 0)):
     """INIT as the upstream device sends it."""
     return message(
-        Type.INIT, u32(Option.SEQ, seq),
+        Type.INIT,
+        u32(Option.SEQ, seq),
         tlv(Option.SUPPORTED_MESSAGES, struct.pack(">18H", *range(18))),
         tlv(Option.SUPPORTED_OPTIONS, struct.pack(">24H", *range(24))),
-        u32(Option.NODE_ID, node_id), u16(Option.ALGORITHM, algorithm), u32(Option.HEARTBEAT, heartbeat_ms),
-        tlv(Option.TIE_BREAKER, struct.pack(">BI", *tie_breaker)), ring_id(*ring))
+        u32(Option.NODE_ID, node_id),
+        u16(Option.ALGORITHM, algorithm),
+        u32(Option.HEARTBEAT, heartbeat_ms),
+        tlv(Option.TIE_BREAKER, struct.pack(">BI", *tie_breaker)),
+        ring_id(*ring),
+    )
 
 
 def echo(seq=1, padding=0):
@@ -141,16 +151,18 @@ def echo(seq=1, padding=0):
 
 
 def node(node_id, state=None):
-    return tlv(Option.NODE_INFO, u32(Option.NODE_ID, node_id)
-               + (b"" if state is None else u8(Option.NODE_STATE, state)))
+    return tlv(
+        Option.NODE_INFO, u32(Option.NODE_ID, node_id) + (b"" if state is None else u8(Option.NODE_STATE, state))
+    )
 
 
 def node_list(kind, ids, seq=4, ring=(1, 1)):
     """NODE_LIST of any kind."""
     extra = [ring_id(*ring)] if kind == MEMBERSHIP else [u8(Option.QUORATE, 1)] if kind == QUORUM else []
     states = 1 if kind == QUORUM else None
-    return message(Type.NODE_LIST, u32(Option.SEQ, seq), u8(Option.LIST_TYPE, kind), *extra,
-                   *[node(i, states) for i in ids])
+    return message(
+        Type.NODE_LIST, u32(Option.SEQ, seq), u8(Option.LIST_TYPE, kind), *extra, *[node(i, states) for i in ids]
+    )
 
 
 def lists(ids, ring=(1, 1)):
@@ -164,12 +176,20 @@ def every_request(cluster="alpha", node_id=1):
         Type.PREINIT: preinit(cluster),
         Type.STARTTLS: starttls(),
         Type.INIT: init(node_id),
-        Type.SET_OPTION: message(Type.SET_OPTION, u32(Option.SEQ, 7), u32(Option.HEARTBEAT, 8000),
-                                 u8(Option.KEEP_ACTIVE_PARTITION, 1)),
+        Type.SET_OPTION: message(
+            Type.SET_OPTION, u32(Option.SEQ, 7), u32(Option.HEARTBEAT, 8000), u8(Option.KEEP_ACTIVE_PARTITION, 1)
+        ),
         Type.ECHO_REQUEST: echo(),
         Type.NODE_LIST: message(
-            Type.NODE_LIST, u32(Option.SEQ, 8), u8(Option.LIST_TYPE, MEMBERSHIP), ring_id(1, 1),
-            tlv(Option.CONFIG_VERSION, struct.pack(">Q", 7)), node(1, 1), node(2), u8(Option.HEURISTICS, 1)),
+            Type.NODE_LIST,
+            u32(Option.SEQ, 8),
+            u8(Option.LIST_TYPE, MEMBERSHIP),
+            ring_id(1, 1),
+            tlv(Option.CONFIG_VERSION, struct.pack(">Q", 7)),
+            node(1, 1),
+            node(2),
+            u8(Option.HEURISTICS, 1),
+        ),
         Type.ASK_FOR_VOTE: message(Type.ASK_FOR_VOTE, u32(Option.SEQ, 9)),
         Type.VOTE_INFO_REPLY: message(Type.VOTE_INFO_REPLY, u32(Option.SEQ, 1)),
         Type.HEURISTICS_CHANGE: message(Type.HEURISTICS_CHANGE, u32(Option.SEQ, 10), u8(Option.HEURISTICS, 1)),
@@ -186,7 +206,7 @@ class Message:
         at = HEADER_SIZE
         while at < len(raw):
             option, size = struct.unpack_from(">HH", raw, at)
-            self.options[option] = raw[at + 4:at + 4 + size]
+            self.options[option] = raw[at + 4 : at + 4 + size]
             at += 4 + size
 
     def number(self, option):
@@ -220,7 +240,7 @@ class Probe:
         self.outgoing = ssl.MemoryBIO()
         self.received = b""
         self.timeout_s = timeout_s
-        self.echoes = 0xec000000
+        self.echoes = 0xEC000000
         self.socket = socket.create_connection((address, port), timeout_s, (source, 0) if source else None)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 

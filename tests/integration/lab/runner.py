@@ -53,8 +53,11 @@ def missing():
     """What this machine, or the build in Q_BUILD, lacks, in words; empty if nothing."""
     if os.geteuid() != 0:
         return "root (network namespaces): run it with sudo"
-    probe = subprocess.run(["unshare", "--mount", "--net", "--pid", "--uts", "--ipc", "--fork", "true"],
-                           stderr=subprocess.DEVNULL, check=False)
+    probe = subprocess.run(
+        ["unshare", "--mount", "--net", "--pid", "--uts", "--ipc", "--fork", "true"],
+        stderr=subprocess.DEVNULL,
+        check=False,
+    )
     if probe.returncode != 0:
         return "a kernel that lets root make namespaces (a container without CAP_SYS_ADMIN does not)"
     packages = sorted({package for path, package in NEEDS.items() if not os.path.exists(path)})
@@ -90,8 +93,12 @@ def certificates_path(scratch):
 
 def compile_c(source, target, *options):
     """Compile one file of this directory."""
-    done = subprocess.run([os.environ.get("CC", "cc").split()[0], "-std=gnu17", "-O2", "-Wall", "-o", target, HERE / source,
-                           *options], capture_output=True, text=True, check=False)
+    done = subprocess.run(
+        [os.environ.get("CC", "cc").split()[0], "-std=gnu17", "-O2", "-Wall", "-o", target, HERE / source, *options],
+        capture_output=True,
+        text=True,
+        check=False,
+    )
     if done.returncode != 0:
         raise Failure(f"cannot compile {source}: {done.stderr}")
 

@@ -148,6 +148,7 @@ class Siege:
             start, before = time.monotonic(), process.cpu_s()
             time.sleep(1)
             return process.cpu_s() - before <= IDLE_SHARE * (time.monotonic() - start)
+
         wait_for("an idle arbiter", calm, SETTLED_S)
 
     def unharmed(self, last=True):

@@ -48,8 +48,12 @@ class Unit:
 
     def required(self):
         """Names of the services it requires."""
-        return [word.removesuffix(".service") for value in self.options.get("Requires", []) for word in value.split()
-                if word.endswith(".service")]
+        return [
+            word.removesuffix(".service")
+            for value in self.options.get("Requires", [])
+            for word in value.split()
+            if word.endswith(".service")
+        ]
 
     def pid(self):
         """Of its process, 0 if there is none."""
@@ -99,8 +103,16 @@ class Unit:
             if self.one("Type") == "notify":
                 values["NOTIFY_SOCKET"] = address
             who = {"user": user, "group": user, "extra_groups": []} if user else {}
-            child = subprocess.Popen(self.command("ExecStart", values), env=values, cwd="/", start_new_session=True,
-                                     stdin=subprocess.DEVNULL, stdout=log, stderr=log, **who)
+            child = subprocess.Popen(
+                self.command("ExecStart", values),
+                env=values,
+                cwd="/",
+                start_new_session=True,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                **who,
+            )
             self.pid_file.write_text(str(child.pid))
             if self.one("Type") == "notify":
                 self._wait_ready(notify, child)
@@ -126,8 +138,14 @@ class Unit:
             return
         if "ExecStop" in self.options:
             values = self.environment()
-            subprocess.run(self.command("ExecStop", values), env=values, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
-                           stderr=subprocess.DEVNULL, check=False)
+            subprocess.run(
+                self.command("ExecStop", values),
+                env=values,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                check=False,
+            )
         for number in (signal.SIGTERM, signal.SIGKILL):
             end = time.monotonic() + STOP_S
             if self.pid():

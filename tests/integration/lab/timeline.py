@@ -24,5 +24,7 @@ class Timeline:
                     members = ",".join(map(str, sorted(belief.members)))
                     events.append((belief.since_ns, "      ", f"node {watch.node_id} {word} {{{members}}}"))
                 for at, members in watch.rings:
-                    events.append((at, "      ", f"node {watch.node_id} ring {{{','.join(map(str, sorted(members)))}}}"))
+                    events.append(
+                        (at, "      ", f"node {watch.node_id} ring {{{','.join(map(str, sorted(members)))}}}")
+                    )
         return "\n".join(f"{(at - start) / 1e9:8.3f}{indent}{text}" for at, indent, text in sorted(events)) + "\n"

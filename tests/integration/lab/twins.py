@@ -99,9 +99,18 @@ class Twins:
         lab.safety_demanded = False  # two_node without fencing is not safe, nor are some of the others
         self.lab = lab
         ids = range(1, config["nodes"] + 1)
-        self.clusters = {flavour: lab.cluster(start=False, name=flavour, first_host=10 * index, transport="udpu", real_time=True,
-                                              cores={i: flavour for i in ids}, **config)
-                         for index, flavour in enumerate(FLAVOURS)}
+        self.clusters = {
+            flavour: lab.cluster(
+                start=False,
+                name=flavour,
+                first_host=10 * index,
+                transport="udpu",
+                real_time=True,
+                cores={i: flavour for i in ids},
+                **config,
+            )
+            for index, flavour in enumerate(FLAVOURS)
+        }
         self.living = set()
         self.booted = set()
         self.groups = [set(ids)]
@@ -133,7 +142,9 @@ class Twins:
         self.booted = set(_ids(rest))
 
     def _gone(self, cluster, i):
-        wait_for(f"clients of node {i} to notice its end", lambda: not cluster.nodes[i].watch.update().connected, _SETTLED_S)
+        wait_for(
+            f"clients of node {i} to notice its end", lambda: not cluster.nodes[i].watch.update().connected, _SETTLED_S
+        )
         self.living.discard(i)
 
     def _kill(self, cluster, rest):
@@ -275,10 +286,11 @@ class Twins:
             """Checks one after the other until one is not there yet: tools cost more than waiting does."""
             for flavour, i in itertools.product(FLAVOURS, wanted):
                 shown[flavour, i] = self._shown(flavour, i)
-                if shown[flavour, i][:len(wanted[i])] != wanted[i]:
+                if shown[flavour, i][: len(wanted[i])] != wanted[i]:
                     pause_ms(100)
                     return False
             return True
+
         try:
             wait_for(what, settled, _SETTLED_S)
         except Failure:
@@ -292,7 +304,7 @@ class Twins:
     def _told(self, flavour, i):
         """What clients of this node were told since the previous step: {kind: [words]}."""
         told = self.clusters[flavour].nodes[i].watch.update().told
-        news = told[self.marks[flavour, i]:]
+        news = told[self.marks[flavour, i] :]
         self.marks[flavour, i] = len(told)
         if i in self.booted:
             last = dict(news)
@@ -303,7 +315,10 @@ class Twins:
             self.last[flavour, i].update((kind, words) for kind, words in last.items() if kind != "expected")
             return last
         expected = [_plain(values) for kind, values in news if kind == "expected"]
-        return {"expected": (sorted(set(expected)), expected[-1:]), "others": self._without_repetitions(flavour, i, news)}
+        return {
+            "expected": (sorted(set(expected)), expected[-1:]),
+            "others": self._without_repetitions(flavour, i, news),
+        }
 
     def _without_repetitions(self, flavour, i, news):
         """Everything except expected votes; without rings that equal the previous one, and what is then repeated."""
@@ -322,13 +337,18 @@ class Twins:
     def _is_midway(self, flavour, i):
         """Whether the node has reported a ring, but not yet who is quorate there: its device may take its time."""
         kinds = [kind for kind, _ in self.clusters[flavour].nodes[i].watch.update().told]
-        return "ring" in kinds and "quorum" not in kinds[len(kinds) - kinds[::-1].index("ring"):]
+        return "ring" in kinds and "quorum" not in kinds[len(kinds) - kinds[::-1].index("ring") :]
 
     def _compare_told(self):
-        wait_for("nodes to say who is quorate in their new ring",
-                 lambda: not any(self._is_midway(flavour, i) for flavour in FLAVOURS for i in self.living), _SETTLED_S)
-        return "".join(_differences(f"told on node {i}", *(self._told(flavour, i) for flavour in FLAVOURS))
-                       for i in self.clusters["ours"].nodes)
+        wait_for(
+            "nodes to say who is quorate in their new ring",
+            lambda: not any(self._is_midway(flavour, i) for flavour in FLAVOURS for i in self.living),
+            _SETTLED_S,
+        )
+        return "".join(
+            _differences(f"told on node {i}", *(self._told(flavour, i) for flavour in FLAVOURS))
+            for i in self.clusters["ours"].nodes
+        )
 
     def _differences_asked(self):
         for i in sorted(self.living):
@@ -343,6 +363,7 @@ class Twins:
         def same():
             differences[:] = self._differences_asked()
             return not any(differences)
+
         with contextlib.suppress(Failure):
             wait_for("both clusters to say the same", same, _SETTLED_S)
         return "".join(differences)

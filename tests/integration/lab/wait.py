@@ -40,7 +40,8 @@ def wait_for(what, condition, deadline_s):
     """Poll `condition` until it is true and return its value; `Failure` naming `what` after `deadline_s`.
 
     Only the pauses between two polls count, each as POLL_S. On a busy machine pauses and polls take longer, so the deadline is
-    extended as the programs under test slow down: it measures them, not the scheduler. Polling takes at most a third of the time."""
+    extended as the programs under test slow down: it measures them, not the scheduler. Polling takes at most a third of the time.
+    """
     pauses_left = deadline_s / POLL_S
     while True:
         start = time.monotonic()

@@ -104,9 +104,15 @@ class Watch:
         last = self.beliefs[-1]
         if (last.quorate, last.members) == (belief.quorate, belief.members):
             return
-        if (belief.quorate and not last.quorate and last.members == belief.members
-                and len(self.beliefs) > 1 and self.beliefs[-2].quorate and self.rings[-1][0] < last.since_ns
-                and belief.since_ns - last.since_ns < _RELAPSE_WITHIN_NS):
+        if (
+            belief.quorate
+            and not last.quorate
+            and last.members == belief.members
+            and len(self.beliefs) > 1
+            and self.beliefs[-2].quorate
+            and self.rings[-1][0] < last.since_ns
+            and belief.since_ns - last.since_ns < _RELAPSE_WITHIN_NS
+        ):
             belief = dataclasses.replace(belief, relapse=True)
         self.beliefs.append(belief)
 
@@ -146,8 +152,10 @@ def _phases(watch, until_ns):
 def overlaps(watches, until_ns, frozen=True, relapses=True):
     """Every period in which two nodes contradicted each other, as `Overlap`s joined where they touch. Without `frozen`,
     only beliefs whose ring is the node's current one count; without `relapses`, relapses do not."""
+
     def counts(belief, ring):
         return belief.quorate and (frozen or belief.members == ring) and (relapses or not belief.relapse)
+
     quorate = {watch: [phase for phase in _phases(watch, until_ns) if counts(*phase[2:])] for watch in watches}
     found = []
     for one, other in itertools.combinations(watches, 2):
@@ -176,8 +184,14 @@ def _joined(spans):
 
 def quorate_ms(watch, start_ns, until_ns, relapses=False):
     """How long, in total and since `start_ns`, the node was quorate; relapses count only if asked for."""
-    return sum(end - max(start, start_ns) for start, end, belief, _ in _phases(watch, until_ns)
-               if belief.quorate and (relapses or not belief.relapse) and end > start_ns) / 1e6
+    return (
+        sum(
+            end - max(start, start_ns)
+            for start, end, belief, _ in _phases(watch, until_ns)
+            if belief.quorate and (relapses or not belief.relapse) and end > start_ns
+        )
+        / 1e6
+    )
 
 
 def relapses_ms(watch, until_ns):

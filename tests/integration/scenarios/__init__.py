@@ -16,12 +16,39 @@ import importlib
 import pathlib
 
 
-EITHER_DEVICE = ("arbiter.restarts", "arbiter.chaos", "arbiter.partitions", "quorate.doctor", "quorate.doctor_networks",
-                 "arbiter.failures", "arbiter.hung", "arbiter.killpoints", "quorate.monitoring", "arbiter.tools",
-                 "arbiter.transport", "quorate.vanished", "quorate.events", "quorate.remedies", "quorate.setup")
-EITHER_CORE = ("arbiter.restarts", "arbiter.partitions", "device.partitions", "device.lost", "device.processes", "device.stopped",
-               "quorate.doctor", "quorate.doctor_networks", "arbiter.failures", "arbiter.hung", "device.outages", "quorate.events",
-               "quorate.remedies", "quorate.setup")
+EITHER_DEVICE = (
+    "arbiter.restarts",
+    "arbiter.chaos",
+    "arbiter.partitions",
+    "quorate.doctor",
+    "quorate.doctor_networks",
+    "arbiter.failures",
+    "arbiter.hung",
+    "arbiter.killpoints",
+    "quorate.monitoring",
+    "arbiter.tools",
+    "arbiter.transport",
+    "quorate.vanished",
+    "quorate.events",
+    "quorate.remedies",
+    "quorate.setup",
+)
+EITHER_CORE = (
+    "arbiter.restarts",
+    "arbiter.partitions",
+    "device.partitions",
+    "device.lost",
+    "device.processes",
+    "device.stopped",
+    "quorate.doctor",
+    "quorate.doctor_networks",
+    "arbiter.failures",
+    "arbiter.hung",
+    "device.outages",
+    "quorate.events",
+    "quorate.remedies",
+    "quorate.setup",
+)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,17 +76,25 @@ def register(name, doc, function, ours_only=False, no_device=False, unsettled=""
     if name in ALL:
         raise ValueError(f"two scenarios named {name}")
     module = function.__module__.removeprefix(__name__ + ".")
-    ALL[name] = Scenario(name, function, " ".join(doc.split()), ours_only,
-                         either_device=module in EITHER_DEVICE and not no_device,
-                         either_core=module in EITHER_CORE and not no_device,
-                         unsettled=unsettled, soak=soak)
+    ALL[name] = Scenario(
+        name,
+        function,
+        " ".join(doc.split()),
+        ours_only,
+        either_device=module in EITHER_DEVICE and not no_device,
+        either_core=module in EITHER_CORE and not no_device,
+        unsettled=unsettled,
+        soak=soak,
+    )
 
 
 def scenario(ours_only=False, no_device=False, unsettled=""):
     """Decorator: the function's name and docstring are the scenario's."""
+
     def add(function):
         register(function.__name__, function.__doc__, function, ours_only, no_device, unsettled)
         return function
+
     return add
 
 

@@ -95,8 +95,11 @@ class Record:  # pylint: disable=too-many-instance-attributes
 
     def stalled_ns(self, start_ns, end_ns):
         """For how long in this period the programs could not run because the machine was busy."""
-        return sum(max(0, min(end_ns, stall.end_ns) - max(start_ns, stall.end_ns - stall.ms * MS))
-                   for stall in self.stalls if stall.who == "programs")
+        return sum(
+            max(0, min(end_ns, stall.end_ns) - max(start_ns, stall.end_ns - stall.ms * MS))
+            for stall in self.stalls
+            if stall.who == "programs"
+        )
 
 
 @dataclasses.dataclass(frozen=True)
@@ -127,12 +130,16 @@ def seconds(periods):
 
 # ---- detection time ----
 
+
 def _ring_breaks(record, node, at_ns):
     """When the node's newest ring lost a member or a path between two members, as a list of times up to `at_ns`."""
     formed_ns, members = record.ring(node, at_ns)
     subjects = {(member, "core") for member in members} | set(itertools.permutations(members, 2))
-    return [max(outage.start_ns, formed_ns) for outage in record.outages
-            if outage.subject in subjects and outage.start_ns <= at_ns and outage.end_ns > formed_ns]
+    return [
+        max(outage.start_ns, formed_ns)
+        for outage in record.outages
+        if outage.subject in subjects and outage.start_ns <= at_ns and outage.end_ns > formed_ns
+    ]
 
 
 def _pauses(record, node, start_ns, at_ns):
@@ -142,8 +149,11 @@ def _pauses(record, node, start_ns, at_ns):
 
 def _long_pauses(record, node, at_ns):
     """The pauses since the node's newest ring that were so long that the others must have dropped the node."""
-    return [pause for pause in _pauses(record, node, record.ring(node, at_ns)[0], at_ns)
-            if pause.end_ns - pause.start_ns >= record.ring_change_ns]
+    return [
+        pause
+        for pause in _pauses(record, node, record.ring(node, at_ns)[0], at_ns)
+        if pause.end_ns - pause.start_ns >= record.ring_change_ns
+    ]
 
 
 def _within(record, node, since_ns, limit_ns, at_ns):
@@ -158,14 +168,22 @@ def _is_detecting(record, node, began_ns, at_ns):
     That takes token + consensus from the accident that broke the ring, and ends early if the node forms its next ring. An accident
     after the split brain began (`began_ns`) does not extend it. A core that wakes from a long pause gets no time, because its
     clock tells it at once."""
-    return not _long_pauses(record, node, at_ns) and any(_within(record, node, break_ns, record.ring_change_ns, at_ns)
-                                                         for break_ns in _ring_breaks(record, node, at_ns) if break_ns <= began_ns)
+    return not _long_pauses(record, node, at_ns) and any(
+        _within(record, node, break_ns, record.ring_change_ns, at_ns)
+        for break_ns in _ring_breaks(record, node, at_ns)
+        if break_ns <= began_ns
+    )
 
 
 # ---- the cases that docs/design/safety.md names; each tests the node whose answer is outdated ----
 
+
 def _one_way_loss_on_lan(record, at_ns):
-    lost = {outage.subject for outage in record.outages if outage.kind == "loss" and outage.covers(at_ns) and ARBITER not in outage.subject}
+    lost = {
+        outage.subject
+        for outage in record.outages
+        if outage.kind == "loss" and outage.covers(at_ns) and ARBITER not in outage.subject
+    }
     return any((receiver, sender) not in lost for sender, receiver in lost)
 
 
@@ -176,13 +194,25 @@ def _is_frozen(record, node, at_ns):
 
 def _kept_gathering(record, node, began_ns, at_ns):
     """The node has not replaced its broken ring, because it hears only some members, or because the LAN or its members changed again
-    within the last token + consensus. Our core must give up its quorum once the ring is overdue, or after a long pause."""
+    within the last token + consensus. Our core must give up its quorum once the ring is overdue, or after a long pause.
+    """
     breaks = _ring_breaks(record, node, at_ns)
-    if not breaks or record.core == "ours" and (_long_pauses(record, node, at_ns) or not _within(record, node, began_ns, _OVERDUE, at_ns)):
+    if (
+        not breaks
+        or record.core == "ours"
+        and (_long_pauses(record, node, at_ns) or not _within(record, node, began_ns, _OVERDUE, at_ns))
+    ):
         return False
-    changes = [change_ns for outage in record.outages if _affects_rings(outage)
-               for change_ns in (outage.start_ns, outage.end_ns) if min(breaks) < change_ns <= at_ns]
-    return _one_way_loss_on_lan(record, at_ns) or any(_within(record, node, change_ns, record.ring_change_ns, at_ns) for change_ns in changes)
+    changes = [
+        change_ns
+        for outage in record.outages
+        if _affects_rings(outage)
+        for change_ns in (outage.start_ns, outage.end_ns)
+        if min(breaks) < change_ns <= at_ns
+    ]
+    return _one_way_loss_on_lan(record, at_ns) or any(
+        _within(record, node, change_ns, record.ring_change_ns, at_ns) for change_ns in changes
+    )
 
 
 def _affects_rings(outage):
@@ -198,29 +228,46 @@ def _upstream_core_woke(record, node, _, at_ns):
     """Upstream's core shows its old quorum when it wakes from a long pause. It may first wait for the token, and then gathers for one
     consensus timeout, or two if a node is missing."""
     limit_ns = record.ring_change_ns + record.config.consensus_ms * MS
-    return record.core != "ours" and any(_within(record, node, pause.end_ns, limit_ns, at_ns) for pause in _long_pauses(record, node, at_ns))
+    return record.core != "ours" and any(
+        _within(record, node, pause.end_ns, limit_ns, at_ns) for pause in _long_pauses(record, node, at_ns)
+    )
 
 
 def _upstream_device_killed(record, node, _, at_ns):
     """Upstream's device was killed within its timeout before the ring changed and is still dead, so votequorum waits for its poll."""
     formed_ns = record.ring(node, at_ns)[0]
-    return (record.device != "ours" and _is_frozen(record, node, at_ns) and _within(record, node, formed_ns, _SYNC_TIMEOUT, at_ns)
-            and any(outage.covers(at_ns) and outage.start_ns > formed_ns - _DEVICE_TIMEOUT
-                    for outage in record.outages_of((node, "device"), "killed")))
+    return (
+        record.device != "ours"
+        and _is_frozen(record, node, at_ns)
+        and _within(record, node, formed_ns, _SYNC_TIMEOUT, at_ns)
+        and any(
+            outage.covers(at_ns) and outage.start_ns > formed_ns - _DEVICE_TIMEOUT
+            for outage in record.outages_of((node, "device"), "killed")
+        )
+    )
 
 
 def _upstream_device_without_verdict(record, node, _, at_ns):
     """Upstream's device does not poll while it waits for the first verdict after its own start or the arbiter's."""
-    starts = [outage.end_ns for subject in ((node, "device"), (ARBITER, "arbiter"))
-              for outage in record.outages_of(subject, "killed", "stopped", "exited", "off") if outage.end_ns <= at_ns]
-    return (record.device != "ours" and _is_frozen(record, node, at_ns)
-            and any(_within(record, node, start_ns, _FIRST_VERDICT, at_ns) for start_ns in starts))
+    starts = [
+        outage.end_ns
+        for subject in ((node, "device"), (ARBITER, "arbiter"))
+        for outage in record.outages_of(subject, "killed", "stopped", "exited", "off")
+        if outage.end_ns <= at_ns
+    ]
+    return (
+        record.device != "ours"
+        and _is_frozen(record, node, at_ns)
+        and any(_within(record, node, start_ns, _FIRST_VERDICT, at_ns) for start_ns in starts)
+    )
 
 
 def _relapse(record, node, _, at_ns):
     """Upstream's votequorum has turned a withdrawn vote on again, until the device's next poll."""
     belief = record.belief(node, at_ns)
-    return record.core != "ours" and belief.relapse and _within(record, node, belief.since_ns, _DEVICE_TIMEOUT // 2, at_ns)
+    return (
+        record.core != "ours" and belief.relapse and _within(record, node, belief.since_ns, _DEVICE_TIMEOUT // 2, at_ns)
+    )
 
 
 NAMED_CASES = {
@@ -235,13 +282,16 @@ NAMED_CASES = {
 
 # ---- the columns ----
 
+
 def split_brain(record):
     """The periods of split brain beyond the detection time, each with its case. Those within the error of measurement are left out."""
     periods = []
     for overlap in overlaps(record.watches, record.end_ns):
         pair = (overlap.a, overlap.b)
         ticks = _ticks(max(overlap.start_ns, record.start_ns), overlap.end_ns)
-        for start_ns, end_ns, case in _runs(ticks, lambda at_ns, pair=pair, began_ns=overlap.start_ns: _case(record, pair, began_ns, at_ns)):
+        for start_ns, end_ns, case in _runs(
+            ticks, lambda at_ns, pair=pair, began_ns=overlap.start_ns: _case(record, pair, began_ns, at_ns)
+        ):
             if case and end_ns - start_ns > TOLERANCE_MS * MS + record.stalled_ns(start_ns, end_ns):
                 periods.append(Period(start_ns, end_ns, pair, case))
     return periods
@@ -250,9 +300,11 @@ def split_brain(record):
 def _outdated(record, pair, at_ns):
     """Which of two contradicting nodes has the outdated answer: one that still counts the other as a member, one in a relapse, or else
     the one whose answer is older. Only this node's circumstances can explain the split brain."""
+
     def rank(node):
         belief = record.belief(node, at_ns)
         return not belief.members.issuperset(pair), not belief.relapse, belief.since_ns
+
     return min(pair, key=rank)
 
 
@@ -267,7 +319,11 @@ def _case(record, pair, began_ns, at_ns):
 def only_lan_failed(record, until_ns):
     """Whether all daemons ran and all devices reached the arbiter until then. In that case upstream's device has its verdict at once,
     so a split brain cannot be blamed on it."""
-    return all(outage.kind == "loss" and ARBITER not in outage.subject for outage in record.outages if outage.start_ns < until_ns)
+    return all(
+        outage.kind == "loss" and ARBITER not in outage.subject
+        for outage in record.outages
+        if outage.start_ns < until_ns
+    )
 
 
 def _partitions_with_votes(record, at_ns):
@@ -276,13 +332,17 @@ def _partitions_with_votes(record, at_ns):
     config = record.config
     failed = {outage.subject for outage in record.outages if outage.covers(at_ns)}
     running = [node for node in config.node_ids if (node, "core") not in failed]
-    contacts = {node: frozenset(other for other in running if not {(node, other), (other, node)} <= failed) for node in running}
+    contacts = {
+        node: frozenset(other for other in running if not {(node, other), (other, node)} <= failed) for node in running
+    }
     quorum = (config.nodes + config.device_votes) // 2 + 1
     found = {}
     for nodes in set(contacts.values()):
         if any(contacts[node] != nodes for node in nodes) or failed & set(itertools.permutations(nodes, 2)):
             continue
-        vote_depends_on = {(ARBITER, "arbiter")}.union(*({(node, "device"), (node, ARBITER), (ARBITER, node)} for node in nodes))
+        vote_depends_on = {(ARBITER, "arbiter")}.union(
+            *({(node, "device"), (node, ARBITER), (ARBITER, node)} for node in nodes)
+        )
         if len(nodes) + (0 if failed & vote_depends_on else config.device_votes) >= quorum:
             found[nodes] = len(nodes) < quorum
     return found
@@ -303,7 +363,9 @@ def _path_to_arbiter(node):
 
 def _is_clean_departure(outage):
     """Our device also takes leave of the arbiter when its core has died."""
-    return ARBITER not in outage.subject and (outage.kind == "stopped" or outage.kind == "killed" and "core" in outage.subject)
+    return ARBITER not in outage.subject and (
+        outage.kind == "stopped" or outage.kind == "killed" and "core" in outage.subject
+    )
 
 
 def _waits_for_extended_lease(record, node, at_ns):
@@ -316,8 +378,12 @@ def _waits_for_extended_lease(record, node, at_ns):
     if not lost or _is_clean_departure(lost) or at_ns >= lost.start_ns + _EXTENDED_LEASE:
         return False
     belief, left = record.belief(other, lost.start_ns - 1), _absence(record, _path_to_arbiter(node), lost.start_ns)
-    return bool(belief.quorate and belief.members == {other} and left
-                and (_is_clean_departure(left) or left.start_ns + _EXTENDED_DELAY - _ECHO_INTERVAL <= lost.start_ns))
+    return bool(
+        belief.quorate
+        and belief.members == {other}
+        and left
+        and (_is_clean_departure(left) or left.start_ns + _EXTENDED_DELAY - _ECHO_INTERVAL <= lost.start_ns)
+    )
 
 
 def owed(record):
@@ -329,15 +395,34 @@ def owed(record):
         nonlocal since
         partitions = _partitions_with_votes(record, at_ns)
         since = {nodes: since.get(nodes, at_ns) for nodes in partitions}
-        quorate = {node for node in record.config.node_ids if record.belief(node, at_ns).quorate and not record.is_paused(node, at_ns)}
-        return min((tuple(sorted(nodes)) for nodes, needs_vote in partitions.items()
-                    if at_ns - since[nodes] >= record.ring_change_ns + _OWED_MARGIN
-                    and not nodes <= quorate and not (needs_vote and quorate - nodes)), default=None)
+        quorate = {
+            node
+            for node in record.config.node_ids
+            if record.belief(node, at_ns).quorate and not record.is_paused(node, at_ns)
+        }
+        return min(
+            (
+                tuple(sorted(nodes))
+                for nodes, needs_vote in partitions.items()
+                if at_ns - since[nodes] >= record.ring_change_ns + _OWED_MARGIN
+                and not nodes <= quorate
+                and not (needs_vote and quorate - nodes)
+            ),
+            default=None,
+        )
 
     def debt(at_ns):
         nodes = creditor(at_ns)
-        return nodes and (nodes, LEASE_WAIT if len(nodes) == 1 and _waits_for_extended_lease(record, *nodes, at_ns) else UNEXPLAINED)
-    return [Period(start_ns, end_ns, *found) for start_ns, end_ns, found in _runs(_ticks(record.start_ns, record.end_ns), debt) if found]
+        return nodes and (
+            nodes,
+            LEASE_WAIT if len(nodes) == 1 and _waits_for_extended_lease(record, *nodes, at_ns) else UNEXPLAINED,
+        )
+
+    return [
+        Period(start_ns, end_ns, *found)
+        for start_ns, end_ns, found in _runs(_ticks(record.start_ns, record.end_ns), debt)
+        if found
+    ]
 
 
 @dataclasses.dataclass
@@ -356,7 +441,9 @@ class Row:
         periods = split_brain(record)
         counted = [period for period in periods if period.case == UNEXPLAINED]
         self.split_brain_s += seconds(counted)
-        for case in NAMED_CASES:  # with several pairs of nodes, an instant may have several cases; it counts for the first
+        for (
+            case
+        ) in NAMED_CASES:  # with several pairs of nodes, an instant may have several cases; it counts for the first
             before_s = seconds(counted)
             counted += [period for period in periods if period.case == case]
             self.named_s[case] += seconds(counted) - before_s
@@ -374,12 +461,16 @@ def passes(record):
     unexplained = [period for period in split_brain(record) if period.case == UNEXPLAINED]
     if record.device == "ours":
         return not (unexplained or record.exits or record.not_healed)
-    return record.core != "ours" or not (any(only_lan_failed(record, period.start_ns) for period in unexplained)
-                                         or any(daemon != "device" for _, daemon, _ in record.exits))
+    return record.core != "ours" or not (
+        any(only_lan_failed(record, period.start_ns) for period in unexplained)
+        or any(daemon != "device" for _, daemon, _ in record.exits)
+    )
 
 
 def compare_owed(ours, upstream):
     """Both are {seed: seconds of owed quorum}; only the seeds that both have played count. Returns whether ours owes no more in
     total, and the seeds in which it owes more."""
     excess = {seed: ours[seed] - upstream[seed] for seed in sorted(ours.keys() & upstream.keys())}
-    return sum(excess.values()) <= _COMPARISON_MARGIN_S, [seed for seed, more_s in excess.items() if more_s > _COMPARISON_MARGIN_S]
+    return sum(excess.values()) <= _COMPARISON_MARGIN_S, [
+        seed for seed, more_s in excess.items() if more_s > _COMPARISON_MARGIN_S
+    ]

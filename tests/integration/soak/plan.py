@@ -51,8 +51,12 @@ class Accident:
 
     def __str__(self):
         hosts = (" to " if self.kind == "one-way loss" else ",").join(map(host_name, self.hosts))
-        return (f"{self.kind}: {hosts}" + (f" ({self.what})" if self.what else "") + (f" for {self.lasts_s:.1f} s" if self.lasts_s else "")
-                + (", flapping: {:.1f} s broken, {:.1f} s working".format(*self.flaps_s) if self.flaps_s else ""))
+        return (
+            f"{self.kind}: {hosts}"
+            + (f" ({self.what})" if self.what else "")
+            + (f" for {self.lasts_s:.1f} s" if self.lasts_s else "")
+            + (", flapping: {:.1f} s broken, {:.1f} s working".format(*self.flaps_s) if self.flaps_s else "")
+        )
 
 
 @dataclasses.dataclass(frozen=True)
@@ -64,8 +68,12 @@ class Plan:
     accidents: tuple
 
     def __str__(self):
-        return "\n".join([f"seed {self.seed}: {self.config.nodes} nodes, {self.config.algorithm}",
-                          *(f"{accident.at_s:8.1f}  {accident}" for accident in self.accidents)])
+        return "\n".join(
+            [
+                f"seed {self.seed}: {self.config.nodes} nodes, {self.config.algorithm}",
+                *(f"{accident.at_s:8.1f}  {accident}" for accident in self.accidents),
+            ]
+        )
 
 
 def host_name(host):
@@ -87,17 +95,23 @@ def draw(seed):
             continue
         accidents.append(accident)
         if rng.random() < 0.6:
-            senders = rng.choice(([nodes], [rng.choice(config.node_ids)], config.node_ids))  # the last node tends to lose a tie
+            senders = rng.choice(
+                ([nodes], [rng.choice(config.node_ids)], config.node_ids)
+            )  # the last node tends to lose a tie
             bursts.append(Accident(at_s + rng.uniform(0, 1), 0, "burst", tuple(senders)))
     return Plan(seed, config, tuple(sorted(accidents + bursts, key=lambda accident: accident.at_s)))
 
 
 def _next_start_s(rng, previous, ring_change_s):
     """At nearly the same time as the previous accident, during its ring change, once that has settled, or during the recovery."""
-    return rng.choice((previous.at_s + rng.uniform(0, 1),
-                       previous.at_s + rng.uniform(1, ring_change_s + 1),
-                       previous.at_s + ring_change_s + rng.uniform(1, 8),
-                       previous.end_s + rng.uniform(0, 4)))
+    return rng.choice(
+        (
+            previous.at_s + rng.uniform(0, 1),
+            previous.at_s + rng.uniform(1, ring_change_s + 1),
+            previous.at_s + ring_change_s + rng.uniform(1, 8),
+            previous.end_s + rng.uniform(0, 4),
+        )
+    )
 
 
 def _accident(rng, nodes, at_s):
@@ -132,4 +146,9 @@ def _network_target(rng, kind, nodes, host):
 
 def _collide(accident, earlier):
     """A host's programs have one accident at a time, as docs/design/safety.md assumes. Network accidents combine with anything."""
-    return not accident.on_network and not earlier.on_network and accident.hosts == earlier.hosts and accident.at_s < earlier.end_s
+    return (
+        not accident.on_network
+        and not earlier.on_network
+        and accident.hosts == earlier.hosts
+        and accident.at_s < earlier.end_s
+    )

@@ -64,7 +64,10 @@ class _Round:
         self.groups = Groups(cluster)
         self.applications = {}
         for i, node in cluster.nodes.items():
-            self.units[i] = {"device": _Unit(i, "device", node.device), "core": _Unit(i, "core", node.corosync)}  # in the order of stopping
+            self.units[i] = {
+                "device": _Unit(i, "device", node.device),
+                "core": _Unit(i, "core", node.corosync),
+            }  # in the order of stopping
             self.units[i]["device"].core_process = node.corosync
             self._start_application(i)
         self.tasks = []
@@ -94,7 +97,12 @@ class _Round:
     def _supervise(self, unit):
         if not unit.outage and not unit.process.running:
             self._exited(unit)
-        if unit.outage and unit.wanted and now_ns() >= unit.not_before_ns and (unit.daemon != "device" or self._core_answers(unit.host)):
+        if (
+            unit.outage
+            and unit.wanted
+            and now_ns() >= unit.not_before_ns
+            and (unit.daemon != "device" or self._core_answers(unit.host))
+        ):
             self._start(unit)
 
     def _core_answers(self, host):
@@ -146,7 +154,9 @@ class _Round:
             self.lab.note(f"{unit} stopped")
 
     def _start_application(self, node_id):
-        self.applications[node_id] = self.groups.add(node_id, "soak", _MESSAGE_SIZE_MAX, _MESSAGE_INTERVAL_US, _MESSAGES_PER_INTERVAL)
+        self.applications[node_id] = self.groups.add(
+            node_id, "soak", _MESSAGE_SIZE_MAX, _MESSAGE_INTERVAL_US, _MESSAGES_PER_INTERVAL
+        )
         self.applications[node_id].talk()
 
     # ---- the network ----
@@ -154,11 +164,15 @@ class _Round:
     def _rewire(self):
         """Make the cables match the accidents in force. Several may affect the same cable."""
         wires = self.lab.wires
-        unplugged = {"lan": self.dark | {one.hosts[0] for one in self.broken if one.kind == "isolate"},
-                     "arb": self.dark | {one.hosts[0] for one in self.broken if one.kind in ("isolate", "unplug")}}
+        unplugged = {
+            "lan": self.dark | {one.hosts[0] for one in self.broken if one.kind == "isolate"},
+            "arb": self.dark | {one.hosts[0] for one in self.broken if one.kind in ("isolate", "unplug")},
+        }
         sides = {}
         for i in self.cluster.nodes.keys() - unplugged["lan"]:
-            sides.setdefault(tuple(i in one.hosts for one in self.broken if one.kind == "partition"), []).append(host_name(i))
+            sides.setdefault(tuple(i in one.hosts for one in self.broken if one.kind == "partition"), []).append(
+                host_name(i)
+            )
         wires.unplug("lan", *map(host_name, unplugged["lan"] - {ARBITER}))
         wires.unplug("arb", *map(host_name, unplugged["arb"]))
         wires.split("lan", sides.values())
@@ -173,7 +187,11 @@ class _Round:
         """The (sender, receiver) that a network accident blocks."""
         if accident.kind == "one-way loss":
             return [accident.hosts]
-        paths = [path for path in itertools.permutations(self.hosts, 2) if (path[0] in accident.hosts) != (path[1] in accident.hosts)]
+        paths = [
+            path
+            for path in itertools.permutations(self.hosts, 2)
+            if (path[0] in accident.hosts) != (path[1] in accident.hosts)
+        ]
         return [path for path in paths if accident.what in ("", "arb" if ARBITER in path else "lan")]
 
     def _break_network(self, accident):
@@ -267,8 +285,14 @@ class _Round:
                 yield
             self.busy.add(host)
             self.lab.note(str(accident))
-            causes = {"kill": self._kill, "restart": self._restart, "pause": self._pause, "pause host": self._pause_host,
-                      "power loss": self._power_loss, "reboot": self._reboot}
+            causes = {
+                "kill": self._kill,
+                "restart": self._restart,
+                "pause": self._pause,
+                "pause host": self._pause_host,
+                "power loss": self._power_loss,
+                "reboot": self._reboot,
+            }
             yield from causes[accident.kind](accident, host)
             self.busy.remove(host)
             for unit in self.units[host].values():
@@ -301,7 +325,9 @@ class _Round:
             if not watch.quorate or watch.members != set(nodes):
                 return f"n{watch.node_id} is not quorate with all nodes"
         for i, application in self.applications.items():
-            heard = {int(re.split("[ :]", line)[1]) for line in application.lines()[read[i]:] if line.startswith("message ")}
+            heard = {
+                int(re.split("[ :]", line)[1]) for line in application.lines()[read[i] :] if line.startswith("message ")
+            }
             if heard != set(nodes):
                 return f"the application on n{i} hears only nodes {sorted(heard)}"
         for i, node in nodes.items():
@@ -313,7 +339,9 @@ class _Round:
 
 def play(lab, plan, arbiter):
     """Start a cluster, play the plan's accidents, and wait for the cluster to heal. Returns the `Record`."""
-    lab.note(f"seed {plan.seed}; in the daemons' logs it is {time.strftime('%H:%M:%S')}.{time.time_ns() // 10**6 % 1000:03}")
+    lab.note(
+        f"seed {plan.seed}; in the daemons' logs it is {time.strftime('%H:%M:%S')}.{time.time_ns() // 10**6 % 1000:03}"
+    )
     lab.arbiter(arbiter)
     cluster = lab.cluster(wait=False, **vars(plan.config))
     record = Record(plan.config, lab.core_flavour, lab.device_flavour)

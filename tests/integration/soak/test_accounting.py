@@ -56,7 +56,9 @@ def record(outages, *logs, core="ours", device="ours", **more):
             log.writelines(ring(1, "1,2") + answer(1, "1,2", True) + lines)
             log.flush()
             watches.append(Watch(node, log.name).update())
-    return accounting.Record(ClusterConfig(token_ms=0, timeout_ms=0), core, device, ns(2), ns(100), watches, outages, **more)
+    return accounting.Record(
+        ClusterConfig(token_ms=0, timeout_ms=0), core, device, ns(2), ns(100), watches, outages, **more
+    )
 
 
 def examples():
@@ -66,64 +68,138 @@ def examples():
     yield "a clean partition", record(partition, winner, loser), True, {}
     yield "a node may notice within the detection time", record(partition, winner, alone(2, 17.5, False)), True, {}
     yield "but no later", record(partition, winner, alone(2, 20.6, False)), False, {"split_brain_s": 3}
-    yield "unless the machine was busy", record(partition, winner, alone(2, 20.6, False), stalls=[Stall(ns(15), "programs", 3000)]), True, {}
-    yield ("a new ring ends the detection time", record(partition, winner, alone(2, 16.6, False, answer_at=17.6)), False,
-           {"split_brain_s": 1})
-    yield ("our core answers for a frozen answer beside a healthy upstream device", record(partition, winner, frozen, device=UPSTREAM), False,
-           {"split_brain_s": 20})
-    yield ("but not if that device has lost the arbiter", record(partition + apart(2, ARBITER, 9), winner, frozen, device=UPSTREAM), True,
-           {"split_brain_s": 20})
-    yield "upstream alone is only measured", record(partition, winner, frozen, core=UPSTREAM, device=UPSTREAM), True, {"split_brain_s": 20}
-    yield ("only the outdated node's accidents explain a split brain",
-           record(partition + outage("paused", (1, "core"), 20, 30), winner, frozen, core=UPSTREAM), False, {"split_brain_s": 10})
+    yield "unless the machine was busy", record(
+        partition, winner, alone(2, 20.6, False), stalls=[Stall(ns(15), "programs", 3000)]
+    ), True, {}
+    yield (
+        "a new ring ends the detection time",
+        record(partition, winner, alone(2, 16.6, False, answer_at=17.6)),
+        False,
+        {"split_brain_s": 1},
+    )
+    yield (
+        "our core answers for a frozen answer beside a healthy upstream device",
+        record(partition, winner, frozen, device=UPSTREAM),
+        False,
+        {"split_brain_s": 20},
+    )
+    yield (
+        "but not if that device has lost the arbiter",
+        record(partition + apart(2, ARBITER, 9), winner, frozen, device=UPSTREAM),
+        True,
+        {"split_brain_s": 20},
+    )
+    yield "upstream alone is only measured", record(partition, winner, frozen, core=UPSTREAM, device=UPSTREAM), True, {
+        "split_brain_s": 20
+    }
+    yield (
+        "only the outdated node's accidents explain a split brain",
+        record(partition + outage("paused", (1, "core"), 20, 30), winner, frozen, core=UPSTREAM),
+        False,
+        {"split_brain_s": 10},
+    )
 
     paused = outage("paused", (2, "core"), 10, 40)
     paused += apart(1, 2, 10)
     yield "a paused core serves nobody", record(paused, winner, answer(40.1, "1,2", False)), True, {}
-    yield "its old answer counts when it wakes", record(paused, winner, alone(2, 43.6, False)), False, {"split_brain_s": 3.6}
-    yield ("for upstream's core that is a named case, for the token timeout and two consensus timeouts",
-           record(paused, winner, alone(2, 53.6, False), core=UPSTREAM), False,
-           {"an upstream core that wakes from a pause": 11.2, "split_brain_s": 2.4})
-    yield "a short pause delays detection", record(partition + outage("paused", (2, "core"), 12, 14), winner, alone(2, 18.6, False)), True, {}
+    yield "its old answer counts when it wakes", record(paused, winner, alone(2, 43.6, False)), False, {
+        "split_brain_s": 3.6
+    }
+    yield (
+        "for upstream's core that is a named case, for the token timeout and two consensus timeouts",
+        record(paused, winner, alone(2, 53.6, False), core=UPSTREAM),
+        False,
+        {"an upstream core that wakes from a pause": 11.2, "split_brain_s": 2.4},
+    )
+    yield "a short pause delays detection", record(
+        partition + outage("paused", (2, "core"), 12, 14), winner, alone(2, 18.6, False)
+    ), True, {}
 
-    yield ("our core may be kept gathering until its ring is overdue", record(outage("loss", (1, 2), 10), winner, alone(2, 50.6, False)), False,
-           {"a node that is kept gathering": 30, "split_brain_s": 3})
-    yield ("one-way loss excuses a frozen upstream core", record(outage("loss", (2, 1), 10), winner, frozen, core=UPSTREAM), True,
-           {"an upstream core in a half-deaf network": 20})
+    yield (
+        "our core may be kept gathering until its ring is overdue",
+        record(outage("loss", (1, 2), 10), winner, alone(2, 50.6, False)),
+        False,
+        {"a node that is kept gathering": 30, "split_brain_s": 3},
+    )
+    yield (
+        "one-way loss excuses a frozen upstream core",
+        record(outage("loss", (2, 1), 10), winner, frozen, core=UPSTREAM),
+        True,
+        {"an upstream core in a half-deaf network": 20},
+    )
     killed = partition + outage("killed", (2, "device"), 12)
-    yield ("a killed upstream device", record(killed, winner, frozen, device=UPSTREAM), True,
-           {"an upstream device killed before a membership change": 20})
+    yield (
+        "a killed upstream device",
+        record(killed, winner, frozen, device=UPSTREAM),
+        True,
+        {"an upstream device killed before a membership change": 20},
+    )
     yield "ours has no such excuse", record(killed, winner, frozen), False, {"split_brain_s": 20}
-    yield ("a restarted upstream device", record(partition + outage("stopped", (2, "device"), 15, 16), winner, frozen, device=UPSTREAM), True,
-           {"an upstream device that waits for its first verdict": 20})
-    yield ("a relapse", record(partition, winner, ring(16.5, 2) + answer(16.6, 2, False) + answer(16.6, 2, True) + answer(20.6, 2, False),
-                               core=UPSTREAM), True, {"relapse of upstream's votequorum": 4})
+    yield (
+        "a restarted upstream device",
+        record(partition + outage("stopped", (2, "device"), 15, 16), winner, frozen, device=UPSTREAM),
+        True,
+        {"an upstream device that waits for its first verdict": 20},
+    )
+    yield (
+        "a relapse",
+        record(
+            partition,
+            winner,
+            ring(16.5, 2) + answer(16.6, 2, False) + answer(16.6, 2, True) + answer(20.6, 2, False),
+            core=UPSTREAM,
+        ),
+        True,
+        {"relapse of upstream's votequorum": 4},
+    )
 
     off, late = outage("off", (2, "core"), 10), alone(1, 16.6, False) + answer(30, 1, True)
-    yield "quorum is owed after token + consensus + 3 s", record(off, late, answer(10, "", False)), True, {"owed_s": 10.4}
-    yield ("counted from when the arbiter can be reached", record(off + outage("loss", (ARBITER, 1), 5, 15), late, answer(10, "", False)), True,
-           {"owed_s": 5.4})
+    yield "quorum is owed after token + consensus + 3 s", record(off, late, answer(10, "", False)), True, {
+        "owed_s": 10.4
+    }
+    yield (
+        "counted from when the arbiter can be reached",
+        record(off + outage("loss", (ARBITER, 1), 5, 15), late, answer(10, "", False)),
+        True,
+        {"owed_s": 5.4},
+    )
     yield "two partitions are owed one vote", record(partition, late, loser), True, {"owed_s": 10.4}
-    yield ("a majority is owed quorum without the arbiter", record(outage("off", (ARBITER, "arbiter"), 3), [], answer(90, "1,2", False)), True,
-           {"owed_s": 10})
+    yield (
+        "a majority is owed quorum without the arbiter",
+        record(outage("off", (ARBITER, "arbiter"), 3), [], answer(90, "1,2", False)),
+        True,
+        {"owed_s": 10},
+    )
 
     def survivor_lost(kind, at, daemon="device", first="off", **more):
         """Node 2 goes down at 10 and is back at 40. Node 1 is alone from 16.6 until its own outage. Node 2 gets the vote at 70."""
         outages = outage(first, (2, "core"), 10, 40) + outage(kind, (1, daemon), at) + apart(1, 2, 10)
-        return record(outages, winner + answer(at, "", False), answer(10, "", False) + alone(2, 41, False) + answer(70, 2, True), **more)
+        return record(
+            outages,
+            winner + answer(at, "", False),
+            answer(10, "", False) + alone(2, 41, False) + answer(70, 2, True),
+            **more,
+        )
+
     yield "waiting for a crashed survivor is counted separately", survivor_lost("off", 30), True, {"lease_wait_s": 20.4}
     yield "not if the survivor shut down cleanly", survivor_lost("stopped", 30), True, {"owed_s": 20.4}
     yield "or only its core died", survivor_lost("killed", 30, "core"), True, {"owed_s": 20.4}
     yield "or it crashed before it got the lease", survivor_lost("off", 18), True, {"owed_s": 20.4}
-    yield "which it gets at once after a clean shutdown", survivor_lost("off", 18, first="stopped"), True, {"lease_wait_s": 20.4}
+    yield "which it gets at once after a clean shutdown", survivor_lost("off", 18, first="stopped"), True, {
+        "lease_wait_s": 20.4
+    }
     yield "upstream's device has no such lease", survivor_lost("off", 30, device=UPSTREAM), True, {"owed_s": 20.4}
     late_vote = survivor_lost("off", 30)
     late_vote.end_ns, late_vote.watches[1].beliefs[-1:] = ns(340), []
     yield "the lease lasts five minutes", late_vote, True, {"lease_wait_s": 280.4, "owed_s": 10}
 
     yield "an exit", record([], [], [], exits=[(1, "device", 1)]), False, {"exits": 1}
-    yield "of upstream's device, beside our core", record([], [], [], device=UPSTREAM, exits=[(1, "device", 1)]), True, {"exits": 1}
-    yield "of our core, beside upstream's device", record([], [], [], device=UPSTREAM, exits=[(1, "core", -11)]), False, {"exits": 1}
+    yield "of upstream's device, beside our core", record(
+        [], [], [], device=UPSTREAM, exits=[(1, "device", 1)]
+    ), True, {"exits": 1}
+    yield "of our core, beside upstream's device", record(
+        [], [], [], device=UPSTREAM, exits=[(1, "core", -11)]
+    ), False, {"exits": 1}
     yield "a round that does not heal", record([], [], [], not_healed="why"), False, {"not_healed": 1}
 
 
@@ -133,7 +209,11 @@ def main():
             with t.test(name):
                 row = accounting.Row()
                 row.add(example)
-                found = {column: round(value, 2) for column, value in (vars(row) | row.named_s).items() if value and column != "named_s"}
+                found = {
+                    column: round(value, 2)
+                    for column, value in (vars(row) | row.named_s).items()
+                    if value and column != "named_s"
+                }
                 check_equal(found, columns | {"rounds": 1}, "columns")
                 check_equal(accounting.passes(example), passes, "passes")
         with t.test("ours may owe no more than upstream in the seeds that both have played"):

@@ -52,8 +52,10 @@ def read_hunks(patch):
 
 
 def fail(hunk, problem):
-    sys.exit(f"{hunk.origin}: error: this hunk no longer applies to {hunk.path}: {problem}\n"
-             "Update the hunk as described under \"Mutations\" in tests/sim/README.md.")
+    sys.exit(
+        f"{hunk.origin}: error: this hunk no longer applies to {hunk.path}: {problem}\n"
+        'Update the hunk as described under "Mutations" in tests/sim/README.md.'
+    )
 
 
 def apply(hunk, source):
@@ -61,13 +63,14 @@ def apply(hunk, source):
     function = re.search(rf"^(?:\w[^\n(]*)?\b{re.escape(hunk.function)}\([^;{{]*^{{.*?^}}", source, re.M | re.S)
     if not function:
         fail(hunk, f"there is no function {hunk.function}()")
-    tokens = [rf"\b{token}\b" if re.match(r"\w", token) else re.escape(token)
-              for token in re.findall(r"\w+|\S", hunk.old)]
+    tokens = [
+        rf"\b{token}\b" if re.match(r"\w", token) else re.escape(token) for token in re.findall(r"\w+|\S", hunk.old)
+    ]
     found = list(re.compile(r"\s*".join(tokens)).finditer(source, function.start(), function.end()))
     if len(found) != 1:
         fail(hunk, f"{hunk.function}() contains `{hunk.old.strip()}` {len(found)} times instead of once")
     match = found[0]
-    return source[:match.start()] + hunk.new.strip() + "\n" * match.group().count("\n") + source[match.end():]
+    return source[: match.start()] + hunk.new.strip() + "\n" * match.group().count("\n") + source[match.end() :]
 
 
 def main():

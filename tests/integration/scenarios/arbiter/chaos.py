@@ -30,8 +30,15 @@ class _Chaos:
 
     def step(self):
         """Cause one fault."""
-        draws = ((self.partition, 5), (self.heal, 2), (self.block_arbiter, 5), (self.restart_arbiter, 2),
-                 (self.freeze_arbiter, 1), (self.restart_device, 4), (self.restart_node, 1))
+        draws = (
+            (self.partition, 5),
+            (self.heal, 2),
+            (self.block_arbiter, 5),
+            (self.restart_arbiter, 2),
+            (self.freeze_arbiter, 1),
+            (self.restart_device, 4),
+            (self.restart_node, 1),
+        )
         self.random.choices([what for what, _ in draws], [weight for _, weight in draws])[0]()
         pause_ms(self.random.choice(_PAUSES_MS))
 
@@ -94,12 +101,16 @@ def _chaos(seed, algorithm, nodes):
             if not node.device.running:
                 node.start_device()
         cluster.wait_all()
+
     return run
 
 
 for _seed in _SEEDS:
     for _algorithm, _nodes in _SHAPES:
-        register(f"chaos_{_algorithm}_{_nodes}_{_seed}",
-                 f"{_nodes} nodes, {_algorithm}: {_STEPS} random partitions, kills, restarts and pauses drawn from seed {_seed}; "
-                 "then everything is repaired.",
-                 _chaos(_seed, _algorithm, _nodes), ours_only=True)
+        register(
+            f"chaos_{_algorithm}_{_nodes}_{_seed}",
+            f"{_nodes} nodes, {_algorithm}: {_STEPS} random partitions, kills, restarts and pauses drawn from seed {_seed}; "
+            "then everything is repaired.",
+            _chaos(_seed, _algorithm, _nodes),
+            ours_only=True,
+        )

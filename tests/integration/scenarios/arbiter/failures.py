@@ -8,8 +8,13 @@ from lab.watch import quorate_ms
 from .. import register, scenario
 
 _HEALTHY = "healthy"
-_HEURISTICS = {"mode": "on", "interval": 1000, "timeout": 1000, "sync_timeout": 1000,
-               "exec_healthy": f"/usr/bin/test -e /etc/corosync/{_HEALTHY}"}
+_HEURISTICS = {
+    "mode": "on",
+    "interval": 1000,
+    "timeout": 1000,
+    "sync_timeout": 1000,
+    "exec_healthy": f"/usr/bin/test -e /etc/corosync/{_HEALTHY}",
+}
 
 # The lease outlasts the forming of a ring (2.2 s): a node that is cut off still has its lease when it is alone, and
 # gives up as soon as that ends. Otherwise it would be frozen for a while longer (watch.py).
@@ -27,14 +32,17 @@ def _set_health(cluster, node_id, healthy):
 
 def _wait_heuristics(lab, cluster, results):
     """Wait until the arbiter shows these heuristics: {node id: "Pass" or "Fail"}."""
+
     def shown():
         nodes = lab.the_arbiter.listing(cluster.config.name)
         return all(nodes.get(i, {}).get("Heuristics") == result for i, result in results.items())
+
     wait_for(f"heuristics {results} at the arbiter", shown, 20)
 
 
 def _heuristics(groups, failing, winner, **config):
     """The nodes in `failing` fail their heuristics; then the LAN is partitioned and group `winner` must win."""
+
     def run(lab):
         lab.arbiter(lab.flavour)
         cluster = lab.cluster(wait=False, start=False, heuristics=_HEURISTICS, **config)
@@ -48,16 +56,21 @@ def _heuristics(groups, failing, winner, **config):
         cluster.wait_quorate(groups[winner], not_quorate=losers)
         cluster.heal()
         cluster.wait_all()
+
     return run
 
 
 for _algorithm in ("ffsplit", "lms"):
-    register(f"heuristics_two_{_algorithm}",
-             f"Two nodes, {_algorithm}, heuristics fail on the favourite: the other node wins.",
-             _heuristics(([1], [2]), {1}, 1, algorithm=_algorithm))
-    register(f"heuristics_four_{_algorithm}",
-             f"Four nodes, {_algorithm}, heuristics fail on one node of the favourite partition: the other partition wins.",
-             _heuristics(([1, 2], [3, 4]), {2}, 1, nodes=4, algorithm=_algorithm))
+    register(
+        f"heuristics_two_{_algorithm}",
+        f"Two nodes, {_algorithm}, heuristics fail on the favourite: the other node wins.",
+        _heuristics(([1], [2]), {1}, 1, algorithm=_algorithm),
+    )
+    register(
+        f"heuristics_four_{_algorithm}",
+        f"Four nodes, {_algorithm}, heuristics fail on one node of the favourite partition: the other partition wins.",
+        _heuristics(([1, 2], [3, 4]), {2}, 1, nodes=4, algorithm=_algorithm),
+    )
 
 
 @scenario()
@@ -92,6 +105,7 @@ def _favourite_killed(algorithm):
         cluster.check_quorate_since([2], start)
         cluster.nodes[1].start()
         cluster.wait_all()
+
     return run
 
 
@@ -105,6 +119,7 @@ def _favourite_stopped(algorithm):
         cluster.check_quorate_since([2], start)
         cluster.nodes[1].start()
         cluster.wait_all()
+
     return run
 
 
@@ -118,20 +133,27 @@ def _favourite_isolated(algorithm):
         cluster.check_quorate_since([2], start)
         cluster.heal()
         cluster.wait_all()
+
     return run
 
 
 for _algorithm in ("ffsplit", "lms"):
-    register(f"favourite_killed_{_algorithm}",
-             f"{_algorithm}: corosync and device of the favourite are killed; the other node takes over; when they are back, both are quorate.",
-             _favourite_killed(_algorithm))
-    register(f"favourite_stopped_{_algorithm}",
-             f"{_algorithm}: the favourite is stopped cleanly; the other node stays quorate.",
-             _favourite_stopped(_algorithm))
-    register(f"favourite_isolated_{_algorithm}",
-             f"{_algorithm}: the favourite loses LAN and arbiter at once (as in a power failure, but it keeps running and "
-             "considers itself quorate): the other takes over, but never while the first is still quorate.",
-             _favourite_isolated(_algorithm))
+    register(
+        f"favourite_killed_{_algorithm}",
+        f"{_algorithm}: corosync and device of the favourite are killed; the other node takes over; when they are back, both are quorate.",
+        _favourite_killed(_algorithm),
+    )
+    register(
+        f"favourite_stopped_{_algorithm}",
+        f"{_algorithm}: the favourite is stopped cleanly; the other node stays quorate.",
+        _favourite_stopped(_algorithm),
+    )
+    register(
+        f"favourite_isolated_{_algorithm}",
+        f"{_algorithm}: the favourite loses LAN and arbiter at once (as in a power failure, but it keeps running and "
+        "considers itself quorate): the other takes over, but never while the first is still quorate.",
+        _favourite_isolated(_algorithm),
+    )
 
 
 @scenario()
@@ -308,7 +330,8 @@ def upstream_timing_on_request(lab):
 def corosync_crashes_beside_holder(lab):
     """Four nodes split two and two; in the partition that holds the vote one corosync crashes. Its device shuts down cleanly, and the
     vote moves to the other partition. The node left behind casts NACK at once, but its votequorum learns of that only when
-    the ring, which has just lost a member, has re-formed: until then it goes on, and the other partition has to wait."""
+    the ring, which has just lost a member, has re-formed: until then it goes on, and the other partition has to wait.
+    """
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(nodes=4)
     cluster.partition([1, 2], [3, 4])

@@ -21,13 +21,17 @@ def _one_hangs(algorithm, nodes, hung):
         cluster.check_quorate_since(healthy, start)
         cluster.nodes[hung].wake_corosync()
         cluster.wait_all()
+
     return run
 
 
 for _algorithm, _nodes, _hung in (("ffsplit", 2, 1), ("ffsplit", 2, 2), ("lms", 2, 1), ("lms", 3, 1), ("lms", 3, 3)):
-    register(f"hung_core_{_algorithm}_{_nodes}_node_{_hung}",
-             f"{_algorithm}, {_nodes} nodes: the core of node {_hung} hangs; the others keep quorum, and all have it again "
-             "when the core continues.", _one_hangs(_algorithm, _nodes, _hung))
+    register(
+        f"hung_core_{_algorithm}_{_nodes}_node_{_hung}",
+        f"{_algorithm}, {_nodes} nodes: the core of node {_hung} hangs; the others keep quorum, and all have it again "
+        "when the core continues.",
+        _one_hangs(_algorithm, _nodes, _hung),
+    )
 
 
 @scenario()

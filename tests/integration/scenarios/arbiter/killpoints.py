@@ -20,8 +20,19 @@ def _killed_before(number):
         arbiter = lab.arbiter(lab.flavour, quiet=True)
         cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=20000)
         tracer = arbiter.host.start(
-            ["/usr/bin/strace", "-f", "-o", "/var/log/trace", "-e", f"trace={_CALLS}",
-             "-e", f"inject={_CALLS}:signal=KILL:when={number}", "-p", arbiter.process.pid])
+            [
+                "/usr/bin/strace",
+                "-f",
+                "-o",
+                "/var/log/trace",
+                "-e",
+                f"trace={_CALLS}",
+                "-e",
+                f"inject={_CALLS}:signal=KILL:when={number}",
+                "-p",
+                arbiter.process.pid,
+            ]
+        )
         wait_for("strace to attach", lambda: "attached" in tracer.text(), _ATTACHED_S)
         arbiter.meant_to_run = False
         cluster.partition([1], [2])
@@ -39,11 +50,15 @@ def _killed_before(number):
         cluster.wait_votes({1: "ACK", 2: "NACK"})
         cluster.heal()
         cluster.wait_all()
+
     return run
 
 
 for _number in _POINTS:
-    register(f"killed_before_call_{_number:02}",
-             f"Two nodes are partitioned, the arbiter is killed on entry to its system call number {_number} after that, and "
-             "restarted: there is no split brain, and the favourite wins.",
-             _killed_before(_number), ours_only=True)
+    register(
+        f"killed_before_call_{_number:02}",
+        f"Two nodes are partitioned, the arbiter is killed on entry to its system call number {_number} after that, and "
+        "restarted: there is no split brain, and the favourite wins.",
+        _killed_before(_number),
+        ours_only=True,
+    )

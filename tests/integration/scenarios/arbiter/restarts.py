@@ -29,6 +29,7 @@ def _outside_split(how, algorithm):
         cluster.check_quorate_since([1, 2], start)
         cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
+
     return run
 
 
@@ -49,22 +50,31 @@ def _in_split(how, **config):
         cluster.check_not_quorate_since(losers, start)
         cluster.heal()
         cluster.wait_all()
+
     return run
 
 
 for _how in ("killed", "stopped", "shut_down"):
     for _algorithm in ("ffsplit", "lms"):
-        register(f"arbiter_{_how}_outside_split_{_algorithm}",
-                 f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again outside a split: nobody "
-                 "loses quorum, and the next split is decided as usual.",
-                 _outside_split(_how, _algorithm))
-        register(f"arbiter_{_how}_in_split_{_algorithm}",
-                 f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again during a split: the same "
-                 "partition is quorate again, the other never.",
-                 _in_split(_how, algorithm=_algorithm),
-                 ours_only=True)
-register("arbiter_killed_in_split_four", "Four nodes, two and two: as with two nodes.",
-         _in_split("killed", nodes=4), ours_only=True)
+        register(
+            f"arbiter_{_how}_outside_split_{_algorithm}",
+            f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again outside a split: nobody "
+            "loses quorum, and the next split is decided as usual.",
+            _outside_split(_how, _algorithm),
+        )
+        register(
+            f"arbiter_{_how}_in_split_{_algorithm}",
+            f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again during a split: the same "
+            "partition is quorate again, the other never.",
+            _in_split(_how, algorithm=_algorithm),
+            ours_only=True,
+        )
+register(
+    "arbiter_killed_in_split_four",
+    "Four nodes, two and two: as with two nodes.",
+    _in_split("killed", nodes=4),
+    ours_only=True,
+)
 
 
 @scenario(ours_only=True)

@@ -44,7 +44,9 @@ def several_failover(lab):
     votes = {1: "ACK", 2: "NACK"}
     first = group.serving()
     second = group.other(first)
-    wait_for("status to show who serves", lambda: f"{first.host.name}, clusters: 1, clients: 2" in second.tool("-s").out, 10)
+    wait_for(
+        "status to show who serves", lambda: f"{first.host.name}, clusters: 1, clients: 2" in second.tool("-s").out, 10
+    )
     first.stop()
     _wait_serves(second, votes)
     group.repair()
@@ -77,7 +79,9 @@ def several_rivals(lab):
     cluster.wait_quorate([2], not_quorate=[1])
     wait_for("the problem in its status", lambda: "cannot write to etcd" in first.tool("-s").out, 10)
     doctor.wait_first(first, "arbiter_etcd", group.members[0].url)
-    check("arbiter_group" in [one["name"] for one in doctor.findings(second)], "the doctor finds an arbiter that is alone")
+    check(
+        "arbiter_group" in [one["name"] for one in doctor.findings(second)], "the doctor finds an arbiter that is alone"
+    )
     check_no_overlap(lab)
 
 
@@ -98,7 +102,9 @@ def several_etcd_problems(lab):
     greedy.expect_closed("33 echoes without etcd")
     _probe(lab, arbiter).expect_closed("a new connection without etcd")
     member.process.signal(signal.SIGCONT)
-    check_equal([patient.expect(qnet.Type.ECHO_REPLY).number(qnet.Option.SEQ) for _ in range(2)], [1, 2], "answers that waited")
+    check_equal(
+        [patient.expect(qnet.Type.ECHO_REPLY).number(qnet.Option.SEQ) for _ in range(2)], [1, 2], "answers that waited"
+    )
 
     member.ctl("put", "/quorate/clusters/beta", "written by a later version of the arbiter")
     beta = _probe(lab, arbiter, "beta")
@@ -113,12 +119,18 @@ def several_etcd_problems(lab):
     beta.expect_closed("after etcd lost its data")
     group.wait_complete()
     with _probe(lab, arbiter).join("alpha", 1):
-        check("before this start are not known" in arbiter.tool("-s", "-v").out, "a cluster without a record is distrusted")
+        check(
+            "before this start are not known" in arbiter.tool("-s", "-v").out,
+            "a cluster without a record is distrusted",
+        )
 
     arbiter.stop()
     wait_for("its key to be deleted", lambda: not member.ctl("get", "--prefix", "/quorate/arbiters/").out, 10)
     arbiter.start(options=[])
-    check("are not known for certain" in arbiter.log, "a single arbiter distrusts the state directory that one of several left")
+    check(
+        "are not known for certain" in arbiter.log,
+        "a single arbiter distrusts the state directory that one of several left",
+    )
 
 
 @scenario(ours_only=True)
@@ -128,19 +140,53 @@ def several_secured(lab):
     group = Group(lab, members=1, scheme="https")
     member, (good, other) = group.members[0], group.arbiters
     cert, key, password, wrong = (lab.scratch / name for name in ("etcd.pem", "etcd.key", "password", "wrong"))
-    member.host.run(["/usr/bin/openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/O=etcd",
-                     "-addext", f"subjectAltName=IP:{member.address}", "-keyout", key, "-out", cert], ok=True)
+    member.host.run(
+        [
+            "/usr/bin/openssl",
+            "req",
+            "-x509",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:P-256",
+            "-nodes",
+            "-subj",
+            "/O=etcd",
+            "-addext",
+            f"subjectAltName=IP:{member.address}",
+            "-keyout",
+            key,
+            "-out",
+            cert,
+        ],
+        ok=True,
+    )
     password.write_text("secret\n", encoding="ascii")
     wrong.write_text("guess\n", encoding="ascii")
-    member.options = [f"--cert-file={cert}", f"--key-file={key}", f"--trusted-ca-file={cert}", "--client-cert-auth", "--bcrypt-cost=4"]
+    member.options = [
+        f"--cert-file={cert}",
+        f"--key-file={key}",
+        f"--trusted-ca-file={cert}",
+        "--client-cert-auth",
+        "--bcrypt-cost=4",
+    ]
     group.ctl_options = [f"--cacert={cert}", f"--cert={cert}", f"--key={key}"]
     group.start_etcd()
-    for command in ("user add root:top", "user add quorate:secret", "role add quorate", "user grant-role quorate quorate",
-                    "role grant-permission quorate --prefix readwrite /quorate/", "auth enable"):
+    for command in (
+        "user add root:top",
+        "user add quorate:secret",
+        "role add quorate",
+        "user grant-role quorate quorate",
+        "role grant-permission quorate --prefix readwrite /quorate/",
+        "auth enable",
+    ):
         member.ctl(*command.split())
     group.ctl_options.append("--user=root:top")
-    options = [*good.options, "-S",
-               f"etcd_ca_file={cert},etcd_cert_file={cert},etcd_key_file={key},etcd_user=quorate,etcd_password_file={password}"]
+    options = [
+        *good.options,
+        "-S",
+        f"etcd_ca_file={cert},etcd_cert_file={cert},etcd_key_file={key},etcd_user=quorate,etcd_password_file={password}",
+    ]
     good.start(options=[*options, "-S", f"etcd_ca_file={lab.certificates}/qnetd-pem/ca.pem"])
     other.start(options=[*options, "-S", f"etcd_password_file={wrong}"])
     wait_for("the wrong CA to be named", lambda: "SSL certificate" in good.tool("-s").out, 10)
@@ -156,7 +202,11 @@ def several_secured(lab):
     member.ctl("user", "add", "quorate:secret")
     member.ctl("user", "grant-role", "quorate", "quorate")
     member.ctl("del", "--prefix", "/quorate/")
-    wait_for("it to register again", lambda: member.ctl("get", "--prefix", "/quorate/arbiters/").out and not good.view()["trouble"], 10)
+    wait_for(
+        "it to register again",
+        lambda: member.ctl("get", "--prefix", "/quorate/arbiters/").out and not good.view()["trouble"],
+        10,
+    )
     lab.wires.attach("arb", 200)
     _probe(lab, good).join("alpha", 1).echo()
 
@@ -256,8 +306,11 @@ class _Chaos:
     @contextlib.contextmanager
     def divide(self, cluster):
         """Usually split the cluster, and let each node reach only some of the arbiters."""
-        paths = [(arbiter, node) for node in cluster.nodes.values()
-                 for arbiter in self.random.sample(self.group.arbiters, self.random.randrange(len(self.group.arbiters)))]
+        paths = [
+            (arbiter, node)
+            for node in cluster.nodes.values()
+            for arbiter in self.random.sample(self.group.arbiters, self.random.randrange(len(self.group.arbiters)))
+        ]
         if self.random.random() < 0.85:
             cluster.partition([1], [2])
         for arbiter, node in paths:
@@ -315,4 +368,6 @@ def several_chaos(lab):
         check(worst_ms <= ours.tolerance_ms, f"with our devices, split brain lasted {worst_ms:.0f} ms")
         lab.verdict()
     changes = sum(len(watch.beliefs) for cluster in lab.clusters for watch in cluster.watches())
-    print(f"seed {_CHAOS_SEED}: {chaos.count} faults, {changes} changes of quorum; with our devices, split brain for {worst_ms:.0f} ms")
+    print(
+        f"seed {_CHAOS_SEED}: {chaos.count} faults, {changes} changes of quorum; with our devices, split brain for {worst_ms:.0f} ms"
+    )

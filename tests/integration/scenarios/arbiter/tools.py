@@ -8,13 +8,31 @@ from lab.wait import Failure, check, check_equal, wait_for
 
 from .. import scenario
 
-_QUERIES = (("-s",), ("-s", "-v"), ("-l",), ("-l", "-v"), ("-l", "-c", "alpha"), ("-l", "-v", "-c", "alpha"),
-            ("-l", "-c", "nosuch"), ("-l", "-c", ""))
+_QUERIES = (
+    ("-s",),
+    ("-s", "-v"),
+    ("-l",),
+    ("-l", "-v"),
+    ("-l", "-c", "alpha"),
+    ("-l", "-v", "-c", "alpha"),
+    ("-l", "-c", "nosuch"),
+    ("-l", "-c", ""),
+)
 
-_RAW_REQUESTS = (b"\n", b"nonsense\n", b"STATUS\n", b"status verbose\n", b"status \t verbose junk\n",
-                 b"list cluster \"alpha\"\n", b"list verbose cluster \"al\"pha\n", b"list cluster nosuch\n",
-                 b"list junk verbose\n", b"list cluster \"\"\n", b"  status\r\nshutdown\n",
-                 b"list cluster alpha" + b" " * (4095 - 18) + b"\n")
+_RAW_REQUESTS = (
+    b"\n",
+    b"nonsense\n",
+    b"STATUS\n",
+    b"status verbose\n",
+    b"status \t verbose junk\n",
+    b'list cluster "alpha"\n',
+    b'list verbose cluster "al"pha\n',
+    b"list cluster nosuch\n",
+    b"list junk verbose\n",
+    b'list cluster ""\n',
+    b"  status\r\nshutdown\n",
+    b"list cluster alpha" + b" " * (4095 - 18) + b"\n",
+)
 
 
 def _answers(arbiter, tool):
@@ -90,6 +108,7 @@ def tool_without_daemon(lab):
             check_equal(got.status, wanted.status, f"exit status of {case} {when}")
             if wanted.status != 1:
                 check_equal((got.out, got.err), (wanted.out, wanted.err), f"words of {case} {when}")
+
     compare("without a daemon")
     check_equal(arbiter.tool("-s", flavour="ours").status, 3, "exit status without a daemon")
     told = arbiter.tool("--help", flavour="ours")
@@ -107,6 +126,7 @@ def socket_requests(lab):
 
     def answers():
         return {request: tooltext.shape(arbiter.ask(request).decode()) for request in _RAW_REQUESTS}
+
     wanted = answers()
     too_long = b"x" * 4096 + b"\n"
     check_equal(arbiter.ask(too_long), b"", "upstream daemon's answer to a request that is too long")
@@ -164,8 +184,13 @@ def device_tool_against_arbiter(lab):
     lab.arbiter(lab.flavour)
     cluster = lab.cluster(tie_breaker="highest")
     fields = tooltext.fields(cluster.nodes[1].device_tool("-s", "-v").out)
-    for name, value in {"State": "Connected", "Algorithm": "Fifty-Fifty split", "KAP Tie-breaker": "Enabled",
-                        "Tie-breaker": "Node with highest node ID", "TLS active": "Yes (client certificate sent)"}.items():
+    for name, value in {
+        "State": "Connected",
+        "Algorithm": "Fifty-Fifty split",
+        "KAP Tie-breaker": "Enabled",
+        "Tie-breaker": "Node with highest node ID",
+        "TLS active": "Yes (client certificate sent)",
+    }.items():
         check_equal(fields.get(name), value, name)
     if "Echo reply received" not in fields:
         wait_for("an echo reply", lambda: "Echo reply received" in cluster.nodes[1].device_tool("-s", "-v").out, 5)

@@ -25,6 +25,7 @@ def _tls_connects(server, device, active):
         shown = {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()}
         check_equal(shown, {active}, "TLS active")
         _split_once(cluster)
+
     return run
 
 
@@ -35,6 +36,7 @@ def _tls_refuses(server, device):
         for node in cluster.nodes.values():
             _device_refuses(lab, node)
         cluster.wait_quorate([1, 2])
+
     return run
 
 
@@ -49,24 +51,32 @@ def _device_refuses(lab, node):
     if lab.device_flavour == "upstream":
         check_equal(node.device.wait(_ENDS_AT_ONCE_S), 1, f"exit status of the device of node {node.id}")
         return
-    wait_for("a second attempt", lambda: len(re.findall("quorum.device.net.tls(?: is|: off)", node.device.text())) > 1, _ENDS_AT_ONCE_S)
+    wait_for(
+        "a second attempt",
+        lambda: len(re.findall("quorum.device.net.tls(?: is|: off)", node.device.text())) > 1,
+        _ENDS_AT_ONCE_S,
+    )
     check(node.device.running, f"the device of node {node.id} goes on trying")
 
 
 for _server in ("off", "on", "req"):
     for _device in ("off", "on", "required"):
         if (_server, _device) in (("off", "required"), ("req", "off")):
-            register(f"tls_{_server}_device_{_device}",
-                     f"Arbiter -s {_server}, device tls {_device}: these do not match; the upstream device ends, ours "
-                     "says why and tries again.",
-                     _tls_refuses(_server, _device))
+            register(
+                f"tls_{_server}_device_{_device}",
+                f"Arbiter -s {_server}, device tls {_device}: these do not match; the upstream device ends, ours "
+                "says why and tries again.",
+                _tls_refuses(_server, _device),
+            )
         else:
             _has_certificate = (_server, _device) == ("off", "on")
             _active = "No" if "off" in (_server, _device) else "Yes (client certificate verified)"
-            register(f"tls_{_server}_device_{_device}",
-                     f"Arbiter -s {_server}, device tls {_device}: TLS active is {_active}, a split is decided."
-                     + " Our device has a certificate and refuses plain text." * _has_certificate,
-                     _tls_downgraded if _has_certificate else _tls_connects(_server, _device, _active))
+            register(
+                f"tls_{_server}_device_{_device}",
+                f"Arbiter -s {_server}, device tls {_device}: TLS active is {_active}, a split is decided."
+                + " Our device has a certificate and refuses plain text." * _has_certificate,
+                _tls_downgraded if _has_certificate else _tls_connects(_server, _device, _active),
+            )
 
 
 @scenario()
@@ -87,17 +97,27 @@ def _served_at(options, address, **config):
         prefix = {"4": "10.2.0.", "6": "fd02::", "m": "::ffff:10.2.0."}[address]
         check(all(client.startswith(prefix) for client in clients), f"clients connect from {clients}")
         _split_once(cluster)
+
     return run
 
 
-register("ipv4_only", "Arbiter -4: listens on IPv4 only; clients are shown with plain IPv4 addresses.",
-         _served_at(["-4"], "4"))
+register(
+    "ipv4_only",
+    "Arbiter -4: listens on IPv4 only; clients are shown with plain IPv4 addresses.",
+    _served_at(["-4"], "4"),
+)
 register("ipv6_only", "Arbiter -6, device told an IPv6 address.", _served_at(["-6"], "6", family=6))
 register("both_families", "No option: one socket serves IPv4 as well, shown as ::ffff:a.b.c.d.", _served_at([], "m"))
-register("named_address_4", "Arbiter -l NAME where the name has an IPv4 address; the device uses the name too.",
-         _served_at(["-l", "arbiter4"], "4", host="arbiter4"))
-register("named_address_6", "Arbiter -l NAME where the name has an IPv6 address, cluster over IPv6.",
-         _served_at(["-l", "arbiter6"], "6", host="arbiter6", family=6))
+register(
+    "named_address_4",
+    "Arbiter -l NAME where the name has an IPv4 address; the device uses the name too.",
+    _served_at(["-l", "arbiter4"], "4", host="arbiter4"),
+)
+register(
+    "named_address_6",
+    "Arbiter -l NAME where the name has an IPv6 address, cluster over IPv6.",
+    _served_at(["-l", "arbiter6"], "6", host="arbiter6", family=6),
+)
 register("other_port", "Arbiter -p 6000.", _served_at(["-p", "6000"], "m", net={"port": 6000}))
 
 
@@ -136,8 +156,15 @@ def unprivileged_user(lab):
     arbiter.host.run(["/usr/bin/chown", "coroqnetd:coroqnetd", "/run/corosync-qnetd"], ok=True)
     arbiter.host.run(["/usr/bin/chgrp", "-R", "coroqnetd", "/etc/corosync/qnetd"], ok=True)
     arbiter.host.run(["/usr/bin/chmod", "-R", "g+rX,o=", "/etc/corosync/qnetd"], ok=True)
-    arbiter.wrapper = ["/usr/bin/setpriv", "--reuid=coroqnetd", "--regid=coroqnetd", "--clear-groups",
-                       "--inh-caps=-all", "--bounding-set=-all", "--no-new-privs"]
+    arbiter.wrapper = [
+        "/usr/bin/setpriv",
+        "--reuid=coroqnetd",
+        "--regid=coroqnetd",
+        "--clear-groups",
+        "--inh-caps=-all",
+        "--bounding-set=-all",
+        "--no-new-privs",
+    ]
     arbiter.start()
     status = pathlib.Path(f"/proc/{arbiter.process.pid}/status").read_text()
     check("\nUid:\t0\t" not in status, "it runs as root")
@@ -197,8 +224,11 @@ def pem_credentials(lab):
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-pem")
     arbiter.start()
     cluster = lab.cluster()
-    check_equal({node["TLS active"] for node in arbiter.listing("alpha", "-v").values()},
-                {"Yes (client certificate verified)"}, "TLS active")
+    check_equal(
+        {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()},
+        {"Yes (client certificate verified)"},
+        "TLS active",
+    )
     _split_once(cluster)
 
 

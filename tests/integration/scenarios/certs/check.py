@@ -40,16 +40,24 @@ def certs_check(lab):
     check_equal(_problems(hands.qnetd("ours", "--check", "--format=json")), {}, "problems of a healthy arbiter")
     check("uses the certificate above" in hands.qnetd("ours", "--check").out, "the daemon's certificate")
     text = hands.device(node, "ours", "--check", "--host", f"{lab.the_arbiter.address}, 127.0.0.1", status=1).out
-    check("presents a certificate that this node trusts" in text and "127.0.0.1" in text, f"each host of a list is checked: {text}")
+    check(
+        "presents a certificate that this node trusts" in text and "127.0.0.1" in text,
+        f"each host of a list is checked: {text}",
+    )
     text = hands.device(node, "ours", "--check").out
     check("speaks TLSv1.3" in text and "says that it accepts" in text and "differs from the arbiter's by" in text, text)
 
     text = hands.device_at(node, 3 * HOUR_S, "--check").out
-    check("warning  clock          this node's clock is 3 hours ahead of the arbiter's" in text and "preferably with NTP on both hosts" in text,
-          f"a clock that is wrong: {text}")
+    check(
+        "warning  clock          this node's clock is 3 hours ahead of the arbiter's" in text
+        and "preferably with NTP on both hosts" in text,
+        f"a clock that is wrong: {text}",
+    )
     text = hands.device_at(node, -48 * HOUR_S, "--check").out
-    check("this node's clock is 2 days behind the arbiter's" in text and "not valid before" in text,
-          f"a clock by which no certificate is valid yet: {text}")
+    check(
+        "this node's clock is 2 days behind the arbiter's" in text and "not valid before" in text,
+        f"a clock by which no certificate is valid yet: {text}",
+    )
 
     key = seen_from_outside(node, f"{NODE_DB}/key4.db")
     key.chmod(0o644)
@@ -96,21 +104,40 @@ def certs_check(lab):
     hands.qnetd("ours", "-i")
     hands.arbiter.start()
     check("new CA" in node_check()["TLS"], "another CA at the arbiter")
-    wait_for("the plain status of the arbiter to mention its nodes", lambda: "refused in the last" in hands.arbiter.tool("-s").out, 30)
+    wait_for(
+        "the plain status of the arbiter to mention its nodes",
+        lambda: "refused in the last" in hands.arbiter.tool("-s").out,
+        30,
+    )
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
-    check("corosync-qdevice-net-certutil --check shows what to do" in found["clients"], f"nodes that the arbiter turns away: {found}")
+    check(
+        "corosync-qdevice-net-certutil --check shows what to do" in found["clients"],
+        f"nodes that the arbiter turns away: {found}",
+    )
     seen_from_outside(arbiter, f"{ARBITER_DB}/key4.db").chmod(0o600)
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
     check("chgrp" in found["daemon"], f"what the daemon cannot read: {found}")
     arbiter.run(["/usr/bin/chmod", "-R", "go=", ARBITER_DB], ok=True)
     remedy = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))["daemon"].partition(": run ")[2]
     arbiter.run(["/bin/sh", "-ec", remedy], ok=True, env={"PATH": "/usr/bin"})
-    check("daemon" not in _problems(hands.qnetd("ours", "--check", "--format=json", status=1)), f"{remedy} does not help")
+    check(
+        "daemon" not in _problems(hands.qnetd("ours", "--check", "--format=json", status=1)), f"{remedy} does not help"
+    )
     # As on a machine where systemd-sysusers has not run since our programs were copied there.
     shutil.rmtree(seen_from_outside(arbiter, ARBITER_DB))
     arbiter.path("etc", "passwd").write_text("root:x:0:0:root:/root:/bin/sh\n", encoding="ascii")
-    result = arbiter.run(["/usr/bin/unshare", "-m", "/bin/sh", "-c", f"mount --bind /etc/corosync/passwd /etc/passwd && exec {program('corosync-qnetd-certutil', 'ours')} -i"])
-    check(result.status == 1 and "Run systemd-sysusers" in result.err, f"-i before the daemon's user is there: {result}")
+    result = arbiter.run(
+        [
+            "/usr/bin/unshare",
+            "-m",
+            "/bin/sh",
+            "-c",
+            f"mount --bind /etc/corosync/passwd /etc/passwd && exec {program('corosync-qnetd-certutil', 'ours')} -i",
+        ]
+    )
+    check(
+        result.status == 1 and "Run systemd-sysusers" in result.err, f"-i before the daemon's user is there: {result}"
+    )
     check(not seen_from_outside(arbiter, ARBITER_DB).exists(), "nothing was made")
     run(node, "/bin/rm", "-rf", NODE_DB)
     check("-i" in node_check()["files"], "a node without certificates")
@@ -124,19 +151,39 @@ def certs_check_of_a_new_node(lab):
     arbiter, node = door.arbiter.host, door.nodes[0]
     tool = program("corosync-qdevice-net-certutil", "ours")
 
-    result = arbiter.run(["/usr/bin/unshare", "-m", "/bin/sh", "-c",
-                          f"for file in /usr/lib/*/libcmap.so.*; do mount --bind /dev/null $file; done; exec {tool} --check"])
-    check("this machine looks like an arbiter: check it with corosync-qnetd-certutil --check" in result.out, f"on an arbiter: {result}")
+    result = arbiter.run(
+        [
+            "/usr/bin/unshare",
+            "-m",
+            "/bin/sh",
+            "-c",
+            f"for file in /usr/lib/*/libcmap.so.*; do mount --bind /dev/null $file; done; exec {tool} --check",
+        ]
+    )
+    check(
+        "this machine looks like an arbiter: check it with corosync-qnetd-certutil --check" in result.out,
+        f"on an arbiter: {result}",
+    )
 
     unreached = node.start([tool, "--join", door.invite()[0], "--host", door.arbiter.address, "--port", "5999"])
-    wait_for("advice about a port that does not answer", lambda: "5999/tcp must be open in the arbiter's firewall" in unreached.text(), 60)
+    wait_for(
+        "advice about a port that does not answer",
+        lambda: "5999/tcp must be open in the arbiter's firewall" in unreached.text(),
+        60,
+    )
     check(unreached.running, f"--join has given up: {unreached.text()}")
     unreached.stop()
 
     door.join(node, door.invite(nodes=["n1"])[0])
-    check("1 certificates were issued" in door.hands.qnetd("ours", "--check").out, "a certificate that --list has not shown yet")
+    check(
+        "1 certificates were issued" in door.hands.qnetd("ours", "--check").out,
+        "a certificate that --list has not shown yet",
+    )
     elsewhere = run(node, program("corosync-qnetd-certutil", "ours"), "--check", status=1).out
-    check("this machine looks like a node: check it with corosync-qdevice-net-certutil --check" in elsewhere, f"on a node: {elsewhere}")
+    check(
+        "this machine looks like a node: check it with corosync-qdevice-net-certutil --check" in elsewhere,
+        f"on a node: {elsewhere}",
+    )
     as_user = ["/usr/bin/setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
     said = run(node, *as_user, tool, "--check", status=1).out
     check("Run this as root" in said and "exist" not in said, f"without root's rights: {said}")
@@ -144,7 +191,10 @@ def certs_check_of_a_new_node(lab):
     conf = node.path("etc", "corosync.conf")
     conf.write_text(conf.read_text(encoding="ascii").replace("quorum {", "quorum {\n    two_node: 1"), encoding="ascii")
     said = run(node, tool, "--check", status=1).out
-    check(said.startswith("problem  corosync       it is not running: run systemctl start corosync"), f"a core that is down: {said}")
+    check(
+        said.startswith("problem  corosync       it is not running: run systemctl start corosync"),
+        f"a core that is down: {said}",
+    )
     check("corosync-cfgtool" not in said, f"nothing that needs a running core: {said}")
 
 
@@ -168,7 +218,13 @@ def certs_check_impossible_time(lab):
     arbiter, node = lab.arbiter("ours"), lab.cluster(start=False).nodes[1].host
     with _WrongClock(lab, arbiter.address) as liar:
         liar.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        liar.context.load_cert_chain(lab.certificates / "qnetd-pem" / "cert.pem", lab.certificates / "qnetd-pem" / "key.pem")
-        for liar.time_ms, expected in (0, "days ahead of the arbiter's"), (-2**63, "cannot be compared"), (2**63 - 1, "cannot be compared"):
+        liar.context.load_cert_chain(
+            lab.certificates / "qnetd-pem" / "cert.pem", lab.certificates / "qnetd-pem" / "key.pem"
+        )
+        for liar.time_ms, expected in (
+            (0, "days ahead of the arbiter's"),
+            (-(2**63), "cannot be compared"),
+            (2**63 - 1, "cannot be compared"),
+        ):
             text = node.run([program("corosync-qdevice-net-certutil", "ours"), "--check", "--host", liar.address]).out
             check(expected in text, f"at {liar.time_ms}: {text}")

@@ -14,8 +14,12 @@ _WARNING = "clock is behind"
 
 def _with_clock_behind(lab):
     """What to put before a command. Sanitizers must be loaded before anything else, unless told otherwise."""
-    return ["/usr/bin/env", f"LD_PRELOAD={runner.clock_shift_path(lab.scratch.parent)}", f"CLOCK_SHIFT_S={_BEHIND_S}",
-            "ASAN_OPTIONS=verify_asan_link_order=0"]
+    return [
+        "/usr/bin/env",
+        f"LD_PRELOAD={runner.clock_shift_path(lab.scratch.parent)}",
+        f"CLOCK_SHIFT_S={_BEHIND_S}",
+        "ASAN_OPTIONS=verify_asan_link_order=0",
+    ]
 
 
 def _node_behind(*options):
@@ -33,9 +37,12 @@ def _node_behind(*options):
         check(_WARNING not in cluster.nodes[2].device.text() + door.arbiter.log, "a correct clock is blamed")
 
         door.hands.device_at(node.host, _BEHIND_S, "--renew", "--host", address)
-        wait_for("the device to take the renewed certificate", lambda: "Reload: new connections" in node.device.text(), 10)
+        wait_for(
+            "the device to take the renewed certificate", lambda: "Reload: new connections" in node.device.text(), 10
+        )
         checked = door.hands.device_at(node.host, _BEHIND_S, "--check").out
         check("400 days behind the arbiter's" in checked and _WARNING in checked, f"--check names the clock: {checked}")
+
     return run
 
 
@@ -48,12 +55,16 @@ def _arbiter_behind(*options, device):
         for host in door.nodes:
             door.join(host, door.invite()[0], *options)
         door.start_cluster()
-        check(_WARNING in arbiter.log and "renew it" not in arbiter.log, "the log names the clock, and asks for no renewal")
+        check(
+            _WARNING in arbiter.log and "renew it" not in arbiter.log,
+            "the log names the clock, and asks for no renewal",
+        )
         check(_WARNING in arbiter.tool("-s", "--format=json").out, "the status names the clock")
         arbiter.reload()
         wait_for("the reload", lambda: "Reload: new connections" in arbiter.log, 10)
         door.hands.device(door.nodes[0], "ours", "--renew", "--host", arbiter.address)
         door.hands.device(door.nodes[0], "ours", "--check")
+
     return run
 
 
@@ -61,5 +72,15 @@ _NODE = "A node whose clock is 400 days behind joins, gets the vote, renews its 
 _ARBITER = "An arbiter whose clock is 400 days behind enrols nodes, gives the vote, reloads and renews, with warnings. "
 register("certs_clock_of_node_nss", _NODE + "NSS databases.", _node_behind(), ours_only=True)
 register("certs_clock_of_node_pem", _NODE + "PEM files.", _node_behind("--pem"), ours_only=True)
-register("certs_clock_of_arbiter_nss", _ARBITER + "NSS databases, upstream's device.", _arbiter_behind(device="upstream"), ours_only=True)
-register("certs_clock_of_arbiter_pem", _ARBITER + "PEM files, our device.", _arbiter_behind("--pem", device="ours"), ours_only=True)
+register(
+    "certs_clock_of_arbiter_nss",
+    _ARBITER + "NSS databases, upstream's device.",
+    _arbiter_behind(device="upstream"),
+    ours_only=True,
+)
+register(
+    "certs_clock_of_arbiter_pem",
+    _ARBITER + "PEM files, our device.",
+    _arbiter_behind("--pem", device="ours"),
+    ours_only=True,
+)

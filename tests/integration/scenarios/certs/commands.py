@@ -27,17 +27,39 @@ def certs_command_lines(lab):
     """For wrong command lines, statuses, streams and words are those of the upstream scripts, run for comparison."""
     hands = Hands(lab)
     node = hands.nodes[0]
-    calls = (("qnetd", ["-x"]), ("qnetd", ["-c"]), ("qnetd", ["-s"]), ("qnetd", ["-s", "-c", "/nowhere", "-n", "a"]),
-             ("qnetd", ["-s", "-c", "/etc/passwd"]), ("device", ["-x"]), ("device", ["-n"]), ("device", ["-i", "-c", "/nowhere"]),
-             ("device", ["-r"]), ("device", ["-m", "-c", "/nowhere"]), ("device", ["-M", "-c", "/nowhere"]), ("device", ["-Q"]),
-             ("device", ["-Q", "-n", "a"]), ("device", ["-Q", "-n", "a", "arbiter"]), ("device", ["-r", "-n", "a"]))
+    calls = (
+        ("qnetd", ["-x"]),
+        ("qnetd", ["-c"]),
+        ("qnetd", ["-s"]),
+        ("qnetd", ["-s", "-c", "/nowhere", "-n", "a"]),
+        ("qnetd", ["-s", "-c", "/etc/passwd"]),
+        ("device", ["-x"]),
+        ("device", ["-n"]),
+        ("device", ["-i", "-c", "/nowhere"]),
+        ("device", ["-r"]),
+        ("device", ["-m", "-c", "/nowhere"]),
+        ("device", ["-M", "-c", "/nowhere"]),
+        ("device", ["-Q"]),
+        ("device", ["-Q", "-n", "a"]),
+        ("device", ["-Q", "-n", "a", "arbiter"]),
+        ("device", ["-r", "-n", "a"]),
+    )
     for tool, words in calls:
-        ours, upstream = (hands.qnetd(flavour, *words, status=None) if tool == "qnetd" else
-                          hands.device(node, flavour, *words, status=None) for flavour in ("ours", "upstream"))
+        ours, upstream = (
+            hands.qnetd(flavour, *words, status=None)
+            if tool == "qnetd"
+            else hands.device(node, flavour, *words, status=None)
+            for flavour in ("ours", "upstream")
+        )
         check_equal(ours.status, upstream.status, f"{tool} {words}: status")
         first = upstream.err.split("\n", 1)[0].split(" Use ")[0].rstrip(".")
         check(first in ours.err, f"{tool} {words}: {first!r} in {ours.err!r}")
-    for result in (hands.qnetd("ours"), hands.qnetd("ours", "-h"), hands.device(node, "ours"), hands.device(node, "ours", "--help")):
+    for result in (
+        hands.qnetd("ours"),
+        hands.qnetd("ours", "-h"),
+        hands.device(node, "ours"),
+        hands.device(node, "ours", "--help"),
+    ):
         check("Usage:" in result.out, f"usage: {result}")
     # An invocation without an operation.
     hands.qnetd("ours", "-c", "/etc/passwd", status=1)
@@ -48,22 +70,46 @@ def certs_command_lines(lab):
 @scenario(ours_only=True, no_device=True)
 def certs_requests_refused(lab):
     """A request with CA:TRUE and the arbiter's name gives a certificate only for the cluster and for clients. Files that are not
-    requests, weak keys and wrong steps are refused with a status and a message, without a path; a former certificate stays."""
+    requests, weak keys and wrong steps are refused with a status and a message, without a path; a former certificate stays.
+    """
     hands = Hands(lab)
     arbiter, node = hands.arbiter.host, hands.nodes[0]
     made = arbiter.path("etc", "made")
     made.mkdir()
-    _refused(hands.qnetd("ours", "-s", "-c", "/etc/passwd", "-n", "a", status=None), 3, "does not contain a certificate request")
+    _refused(
+        hands.qnetd("ours", "-s", "-c", "/etc/passwd", "-n", "a", status=None),
+        3,
+        "does not contain a certificate request",
+    )
     hands.qnetd("ours", "-i")
     _refused(hands.qnetd("ours", "-i", status=None), 1, "already exists. Delete it to initialize new db")
 
     def request(name, *options):
-        run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-keyout", f"/etc/corosync/made/{name}.key", "-out",
-            f"/etc/corosync/made/{name}", *options)
+        run(
+            arbiter,
+            "/usr/bin/openssl",
+            "req",
+            "-new",
+            "-nodes",
+            "-keyout",
+            f"/etc/corosync/made/{name}.key",
+            "-out",
+            f"/etc/corosync/made/{name}",
+            *options,
+        )
         return f"/etc/corosync/made/{name}"
 
-    evil = request("evil", "-newkey", "rsa:2048", "-subj", "/CN=Qnetd Server", "-addext", "basicConstraints=critical,CA:TRUE", "-addext",
-                   "subjectAltName=DNS:Qnetd Server")
+    evil = request(
+        "evil",
+        "-newkey",
+        "rsa:2048",
+        "-subj",
+        "/CN=Qnetd Server",
+        "-addext",
+        "basicConstraints=critical,CA:TRUE",
+        "-addext",
+        "subjectAltName=DNS:Qnetd Server",
+    )
     signed = stored(hands.qnetd("ours", "-s", "-c", evil, "-n", "alpha"))
     text = run(arbiter, "/usr/bin/openssl", "x509", "-inform", "DER", "-in", signed, "-noout", "-text").out
     check(re.search("Subject: CN ?= ?alpha\n", text) and "CA:TRUE" not in text and "Alternative Name" not in text, text)
@@ -87,11 +133,17 @@ def certs_requests_refused(lab):
         hands.carry(arbiter, path, node, f"/etc/corosync/{path.rsplit('/', 1)[1]}")
     _refused(hands.device(node, "ours", "-i", "-c", "/etc/passwd", status=None), 255, "does not contain a certificate")
     check(not seen_from_outside(node, f"{NODE_DB}/cert9.db").exists(), "a database without CA")
-    _refused(hands.device(node, "ours", "-i", "-c", "/etc/corosync/cluster-alpha.crt", status=None), 1, "basicConstraints")
+    _refused(
+        hands.device(node, "ours", "-i", "-c", "/etc/corosync/cluster-alpha.crt", status=None), 1, "basicConstraints"
+    )
     hands.device(node, "ours", "-i", "-c", "/etc/corosync/qnetd-cacert.crt")
     _refused(hands.device(node, "ours", "-m", "-c", "/etc/passwd", status=None), 18, "PKCS #12")
     _refused(hands.device(node, "ours", "-M", "-c", "/etc/passwd", status=None), 3, "does not contain a certificate")
-    _refused(hands.device(node, "ours", "-M", "-c", "/etc/corosync/cluster-alpha.crt", status=None), 1, "does not belong to any key")
+    _refused(
+        hands.device(node, "ours", "-M", "-c", "/etc/corosync/cluster-alpha.crt", status=None),
+        1,
+        "does not belong to any key",
+    )
 
 
 @scenario(ours_only=True, no_device=True)
@@ -102,7 +154,12 @@ def certs_identity_lost(lab):
     register = hands.arbiter.host.path("lib", "corosync-qnetd", "invitations")
 
     def identities():
-        return {one["identity"] for one in json.loads(hands.qnetd("ours", "--list", "--format=json").out) if one["name"] == "alpha"}
+        return {
+            one["identity"]
+            for one in json.loads(hands.qnetd("ours", "--list", "--format=json").out)
+            if one["name"] == "alpha"
+        }
+
     hands.qnetd("ours", "-i")
     hands.qnetd("ours", "--invite", "alpha")
     identity = identities().pop()
@@ -110,16 +167,32 @@ def certs_identity_lost(lab):
     next(register.glob("*.cluster")).unlink()
     _refused(hands.qnetd("ours", "--invite", "alpha", "--identity", identity[:8], status=None), 1, "give it in full")
     said = hands.qnetd("ours", "--invite", "alpha", "--identity", identity)
-    check("accepts it because you gave it in full" in said.err and f"--revoke alpha --identity {identity}" in said.err, f"the note: {said}")
+    check(
+        "accepts it because you gave it in full" in said.err and f"--revoke alpha --identity {identity}" in said.err,
+        f"the note: {said}",
+    )
     said = hands.qnetd("ours", "--invite", "alpha", "--identity", identity[:8])
     check("in full" not in said.err, f"known afterwards: {said}")
     check_equal(identities(), {identity}, "identities of alpha")
-    _refused(hands.qnetd("ours", "--invite", "beta", "--identity", identity, status=None), 1, 'belongs to the cluster "alpha"')
-    _refused(hands.qnetd("ours", "--revoke", "beta", "--identity", identity, status=None), 1, 'belongs to the cluster "alpha"')
+    _refused(
+        hands.qnetd("ours", "--invite", "beta", "--identity", identity, status=None),
+        1,
+        'belongs to the cluster "alpha"',
+    )
+    _refused(
+        hands.qnetd("ours", "--revoke", "beta", "--identity", identity, status=None),
+        1,
+        'belongs to the cluster "alpha"',
+    )
     lost = "5" * 8 + identity[8:]
     said = hands.qnetd("ours", "--revoke", "alpha", "--identity", lost)
-    check(f'knows no cluster "alpha" with the identity {lost}' in said.err and "(0 on record)" in said.out, f"what it cannot know: {said}")
-    check(lost in hands.arbiter.host.path("etc", "qnetd", "nssdb", "revoked").read_text(), "the list of what is revoked")
+    check(
+        f'knows no cluster "alpha" with the identity {lost}' in said.err and "(0 on record)" in said.out,
+        f"what it cannot know: {said}",
+    )
+    check(
+        lost in hands.arbiter.host.path("etc", "qnetd", "nssdb", "revoked").read_text(), "the list of what is revoked"
+    )
 
 
 @scenario(ours_only=True, no_device=True)
@@ -134,8 +207,18 @@ def certs_names(lab):
         hands.device(node, "ours", "-i", "-c", "/etc/corosync/ca")
     for name in ('a,b "c"+d=e', "Universität", "..", "-s", hands.name):
         hands.carry(first, stored(hands.device(first, "ours", "-r", "-n", name)), arbiter, "/etc/corosync/request")
-        hands.carry(arbiter, stored(hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", name)), first, "/etc/corosync/signed")
-        hands.carry(first, stored(hands.device(first, "ours", "-M", "-c", "/etc/corosync/signed")), second, "/etc/corosync/packed")
+        hands.carry(
+            arbiter,
+            stored(hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", name)),
+            first,
+            "/etc/corosync/signed",
+        )
+        hands.carry(
+            first,
+            stored(hands.device(first, "ours", "-M", "-c", "/etc/corosync/signed")),
+            second,
+            "/etc/corosync/packed",
+        )
         said = hands.device(second, "ours", "-m", "-c", "/etc/corosync/packed")
         check_equal("is not for the cluster" in said.err, name != hands.name, f"whether -m warns about {name}")
         listed = json.loads(hands.device(second, "ours", "--list", "--format=json").out)
@@ -149,36 +232,104 @@ def certs_lifetimes_and_list(lab):
     hands = Hands(lab)
     arbiter = hands.arbiter.host
     hands.qnetd("ours", "-i", "--days", "400", "--server-name", "arbiter4", "--server-name", hands.arbiter.address)
-    run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null", "-subj", "/CN=x", "-out",
-        "/etc/corosync/request")
+    run(
+        arbiter,
+        "/usr/bin/openssl",
+        "req",
+        "-new",
+        "-nodes",
+        "-newkey",
+        "rsa:2048",
+        "-keyout",
+        "/dev/null",
+        "-subj",
+        "/CN=x",
+        "-out",
+        "/etc/corosync/request",
+    )
     for name, days in (("alpha", "30"), ("beta", "20000")):
         hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", name, "--days", days)
     listed = json.loads(hands.qnetd("ours", "--list", "--format=json").out)
-    check_equal([(one["role"], one["name"]) for one in listed],
-                [("authority", "QNet CA"), ("arbiter", "Qnetd Server"), ("cluster", "alpha"), ("cluster", "beta")], "the list")
+    check_equal(
+        [(one["role"], one["name"]) for one in listed],
+        [("authority", "QNet CA"), ("arbiter", "Qnetd Server"), ("cluster", "alpha"), ("cluster", "beta")],
+        "the list",
+    )
     serials = [one["serial"] for one in listed]
     check_equal(sorted(set(serials), key=int), serials, "serial numbers grow with time")
     for one, days in zip(listed, (400, 400, 30, 400), strict=True):
         check(days - 1 <= one["days_left"] <= days, f"nothing outlives its issuer: {one}")
-    check(re.search(rf"^{serials[2]} +cluster +alpha .*expires 20\d\d-\d\d-\d\d", hands.qnetd("ours", "--list").out, re.M), "the list as text")
+    check(
+        re.search(
+            rf"^{serials[2]} +cluster +alpha .*expires 20\d\d-\d\d-\d\d", hands.qnetd("ours", "--list").out, re.M
+        ),
+        "the list as text",
+    )
     # Another key for the same name, as from a second cluster of that name: the tool says so, and the former certificate stays on record,
     # although the upstream script would not have kept a copy.
     seen_from_outside(arbiter, f"{ARBITER_DB}/issued/{serials[2]}.crt").unlink()
-    run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null", "-subj", "/CN=x", "-out",
-        "/etc/corosync/another")
+    run(
+        arbiter,
+        "/usr/bin/openssl",
+        "req",
+        "-new",
+        "-nodes",
+        "-newkey",
+        "rsa:2048",
+        "-keyout",
+        "/dev/null",
+        "-subj",
+        "/CN=x",
+        "-out",
+        "/etc/corosync/another",
+    )
     said = [hands.qnetd("ours", "-s", "-c", "/etc/corosync/another", "-n", "alpha").err for _ in range(2)]
-    check_equal(["already has a certificate for another key" in words for words in said], [True, False], "whether there was another key")
-    recorded = [one["serial"] for one in json.loads(hands.qnetd("ours", "--list", "--format=json").out) if one["name"] == "alpha"]
+    check_equal(
+        ["already has a certificate for another key" in words for words in said],
+        [True, False],
+        "whether there was another key",
+    )
+    recorded = [
+        one["serial"]
+        for one in json.loads(hands.qnetd("ours", "--list", "--format=json").out)
+        if one["name"] == "alpha"
+    ]
     check(len(recorded) == 3 and recorded[0] == serials[2], f"certificates of alpha on record: {recorded}")
     _refused(hands.qnetd("ours", "-i", "--days", "0", status=None), 1, "not a number of days")
     # In the arbiter's own protocol TLS comes only after other messages; here an OpenSSL server shows the certificate.
     run(arbiter, program("corosync-qnetd-certutil", "ours"), "--convert", "pem")
-    server = arbiter.start(["/usr/bin/openssl", "s_server", "-accept", "5999", "-cert", "/etc/corosync/qnetd/pem/server.pem", "-key",
-                            "/etc/corosync/qnetd/pem/server.pem", "-quiet"], log="s_server")
+    server = arbiter.start(
+        [
+            "/usr/bin/openssl",
+            "s_server",
+            "-accept",
+            "5999",
+            "-cert",
+            "/etc/corosync/qnetd/pem/server.pem",
+            "-key",
+            "/etc/corosync/qnetd/pem/server.pem",
+            "-quiet",
+        ],
+        log="s_server",
+    )
 
     def verified(*options):
-        return run(arbiter, "/usr/bin/openssl", "s_client", "-connect", f"{hands.arbiter.address}:5999", "-CAfile",
-                   "/etc/corosync/qnetd/pem/ca.pem", "-verify_return_error", *options, status=None).status == 0
+        return (
+            run(
+                arbiter,
+                "/usr/bin/openssl",
+                "s_client",
+                "-connect",
+                f"{hands.arbiter.address}:5999",
+                "-CAfile",
+                "/etc/corosync/qnetd/pem/ca.pem",
+                "-verify_return_error",
+                *options,
+                status=None,
+            ).status
+            == 0
+        )
+
     wait_for("a verified handshake", lambda: verified("-verify_hostname", "arbiter4"), 10)
     check(verified("-verify_ip", hands.arbiter.address), "verified by address")
     check(not verified("-verify_hostname", "elsewhere"), "another name is refused")
@@ -207,26 +358,54 @@ def certs_links(lab):
         link.symlink_to("/etc/corosync/victim" + ("" if directory else "/file"))
 
     def check_victim(what):
-        found = [(path.name, stat.S_IMODE(path.stat().st_mode), path.stat().st_uid) for path in (victim, *victim.iterdir())]
+        found = [
+            (path.name, stat.S_IMODE(path.stat().st_mode), path.stat().st_uid) for path in (victim, *victim.iterdir())
+        ]
         check_equal(found, [("victim", 0o711, 0), ("file", 0o600, 0)], f"what the link of {what} leads to")
         check_equal((victim / "file").read_text(), "precious", f"the file after {what}")
 
     def own():
         for path in (parent, *parent.rglob("*")):
             os.chown(path, user, user, follow_symlinks=False)
+
     own()
     attack(".nssdb.new", directory=True)
     hands.qnetd("ours", "-i", status=None)
     check_victim(".nssdb.new")
     (parent / ".nssdb.new").unlink(missing_ok=True)
     hands.qnetd("ours", "-i")
-    run(arbiter, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null", "-subj", "/CN=x", "-out",
-        "/etc/corosync/request")
-    for name, directory in (("nssdb/.new", True), ("nssdb/issued", True), ("nssdb/serial.txt", False), ("nssdb/revoked", False),
-                         ("nssdb/cluster-alpha.crt", False), ("nssdb/qnetd-cacert.crt", False), ("nssdb/key4.db-journal", False)):
+    run(
+        arbiter,
+        "/usr/bin/openssl",
+        "req",
+        "-new",
+        "-nodes",
+        "-newkey",
+        "rsa:2048",
+        "-keyout",
+        "/dev/null",
+        "-subj",
+        "/CN=x",
+        "-out",
+        "/etc/corosync/request",
+    )
+    for name, directory in (
+        ("nssdb/.new", True),
+        ("nssdb/issued", True),
+        ("nssdb/serial.txt", False),
+        ("nssdb/revoked", False),
+        ("nssdb/cluster-alpha.crt", False),
+        ("nssdb/qnetd-cacert.crt", False),
+        ("nssdb/key4.db-journal", False),
+    ):
         own()
         attack(name, directory)
-        for command in (["-s", "-c", "/etc/corosync/request", "-n", "alpha"], ["--renew"], ["--revoke", "alpha"], ["--list"]):
+        for command in (
+            ["-s", "-c", "/etc/corosync/request", "-n", "alpha"],
+            ["--renew"],
+            ["--revoke", "alpha"],
+            ["--list"],
+        ):
             hands.qnetd("ours", *command, status=None)
             check_victim(f"{name} after {command[0]}")
         (parent / name).unlink(missing_ok=True)
@@ -241,14 +420,30 @@ def certs_links_for_reading(lab):
     hands = Hands(lab)
     arbiter = hands.arbiter.host
     hands.qnetd("ours", "-i", "--pem")
-    run(arbiter, "/bin/sh", "-c", "cd /etc/corosync && cp -a qnetd/pem victim && touch victim/revoked && chmod -R go= victim && "
-        "chown -R coroqnetd: qnetd && ln -s ../../victim/revoked qnetd/pem/revoked")
+    run(
+        arbiter,
+        "/bin/sh",
+        "-c",
+        "cd /etc/corosync && cp -a qnetd/pem victim && touch victim/revoked && chmod -R go= victim && "
+        "chown -R coroqnetd: qnetd && ln -s ../../victim/revoked qnetd/pem/revoked",
+    )
 
     def check_unopened(name, *options):
-        calls = arbiter.run(["/usr/bin/strace", "-fy", "-e", "trace=openat", "-E", "ASAN_OPTIONS=detect_leaks=0",
-                             program(name, "ours"), *options]).err
+        calls = arbiter.run(
+            [
+                "/usr/bin/strace",
+                "-fy",
+                "-e",
+                "trace=openat",
+                "-E",
+                "ASAN_OPTIONS=detect_leaks=0",
+                program(name, "ours"),
+                *options,
+            ]
+        ).err
         opened = re.findall(r"= \d+<(/etc/corosync/victim.*)>", calls)
         check("openat" in calls and not opened, f"{name} {options} has opened {opened}")
+
     check_unopened("corosync-qnetd-certutil", "--list")
     run(arbiter, "/bin/sh", "-c", "cd /etc/corosync/qnetd && rm -r pem && ln -s ../victim pem")
     check_unopened("quorate/quorate")
@@ -261,14 +456,29 @@ def certs_database_of_another_user(lab):
     root and root's terminal before it loads NSS's database code."""
     hands = Hands(lab)
     host = hands.arbiter.host
-    run(host, "/usr/bin/openssl", "req", "-new", "-nodes", "-newkey", "rsa:2048", "-keyout", "/dev/null",
-        "-subj", "/CN=x", "-out", "/etc/corosync/request")
+    run(
+        host,
+        "/usr/bin/openssl",
+        "req",
+        "-new",
+        "-nodes",
+        "-newkey",
+        "rsa:2048",
+        "-keyout",
+        "/dev/null",
+        "-subj",
+        "/CN=x",
+        "-out",
+        "/etc/corosync/request",
+    )
     run(host, "/usr/bin/chmod", "600", "/etc/corosync/request")
 
     def check_unprivileged(layout, name, options):
         trace = "/etc/corosync/trace"
-        command = (f"strace -fo {trace} -e trace=openat,setuid,ioctl -E ASAN_OPTIONS=detect_leaks=0 "
-                   f"{program(name, 'ours')} {options}")
+        command = (
+            f"strace -fo {trace} -e trace=openat,setuid,ioctl -E ASAN_OPTIONS=detect_leaks=0 "
+            f"{program(name, 'ours')} {options}"
+        )
         done = host.run(["/usr/bin/script", "-qec", command, "/dev/null"])
         good = 'of="arbiter"' in done.out if options == "metrics" else done.status == 0
         check(good, f"{layout}, {options}: {done}")
@@ -277,8 +487,10 @@ def certs_database_of_another_user(lab):
         check(readers, f"{layout}, {options}: no process loads NSS")
         for reader in readers:
             for call in (r"setuid\([1-9]", r"ioctl\(\d+, TIOCNOTTY"):
-                check(re.search(rf"^{reader[1]} +{call}", calls[:reader.start()], re.M),
-                      f"{layout}, {options}: NSS is loaded without {call}")
+                check(
+                    re.search(rf"^{reader[1]} +{call}", calls[: reader.start()], re.M),
+                    f"{layout}, {options}: NSS is loaded without {call}",
+                )
 
     def prepare(layout):
         run(host, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd")
@@ -309,17 +521,34 @@ def certs_false_key_in_archive(lab):
     And it refuses more certificates than the store could read again."""
     hands = Hands(lab)
     node = hands.nodes[0]
-    run(node, "/bin/sh", "-c", "cd /etc/corosync && openssl req -x509 -nodes -newkey rsa:2048 -subj /CN=alpha -keyout key -out cert && "
-        "openssl rsa -in key -traditional -outform DER -out key.der")
+    run(
+        node,
+        "/bin/sh",
+        "-c",
+        "cd /etc/corosync && openssl req -x509 -nodes -newkey rsa:2048 -subj /CN=alpha -keyout key -out cert && "
+        "openssl rsa -in key -traditional -outform DER -out key.der",
+    )
     key = bytearray(node.path("etc", "key.der").read_bytes())
     key[-200] ^= 1  # in the exponent dQ
     node.path("etc", "key.der").write_bytes(key)
-    run(node, "/bin/sh", "-c", "cd /etc/corosync && openssl rsa -inform DER -in key.der -out key && "
-        "openssl pkcs12 -export -inkey key -in cert -passout pass: -out archive")
+    run(
+        node,
+        "/bin/sh",
+        "-c",
+        "cd /etc/corosync && openssl rsa -inform DER -in key.der -out key && "
+        "openssl pkcs12 -export -inkey key -in cert -passout pass: -out archive",
+    )
     _refused(hands.device(node, "ours", "-m", "-c", "/etc/corosync/archive", status=None), 18, "private key", "damaged")
-    run(node, "/bin/sh", "-c", "cd /etc/corosync && for i in $(seq 32); do cat cert; done > many && "
-        "openssl pkcs12 -export -inkey key -in cert -certfile many -passout pass: -out archive")
-    _refused(hands.device(node, "ours", "-m", "-c", "/etc/corosync/archive", status=None), 18, "more than 32 certificates")
+    run(
+        node,
+        "/bin/sh",
+        "-c",
+        "cd /etc/corosync && for i in $(seq 32); do cat cert; done > many && "
+        "openssl pkcs12 -export -inkey key -in cert -certfile many -passout pass: -out archive",
+    )
+    _refused(
+        hands.device(node, "ours", "-m", "-c", "/etc/corosync/archive", status=None), 18, "more than 32 certificates"
+    )
 
 
 @scenario(ours_only=True, no_device=True)
@@ -328,7 +557,14 @@ def certs_revoked_until_the_end_of_time(lab):
     hands = Hands(lab)
     host = hands.arbiter.host
     hands.qnetd("ours", "-i")
-    run(host, "/bin/sh", "-c", f"mkdir -p {ARBITER_DB}/issued && cd /etc/corosync && openssl req -new -nodes -newkey rsa:2048 -subj /CN=old -keyout key "
-        f"-out request && openssl x509 -req -in request -key key -set_serial {2**63 - 1} -outform DER -out {ARBITER_DB}/issued/{2**63 - 1}.crt")
+    run(
+        host,
+        "/bin/sh",
+        "-c",
+        f"mkdir -p {ARBITER_DB}/issued && cd /etc/corosync && openssl req -new -nodes -newkey rsa:2048 -subj /CN=old -keyout key "
+        f"-out request && openssl x509 -req -in request -key key -set_serial {2**63 - 1} -outform DER -out {ARBITER_DB}/issued/{2**63 - 1}.crt",
+    )
     hands.qnetd("ours", "--revoke", "old")
-    _refused(hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", "beta", status=None), 1, "after the year 2248")
+    _refused(
+        hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", "beta", status=None), 1, "after the year 2248"
+    )

@@ -63,6 +63,7 @@ def certs_renewal_replaces_rsa(lab):
 
     def certificate():
         return run(hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNetd Cert").out
+
     check("RSA Public Key" in certificate(), "the upstream tool should make an RSA key")
     hands.qnetd("ours", "--renew")
     renewed = certificate()
@@ -111,7 +112,11 @@ def certs_pcs_calls(lab):
         check(f'Subject: "CN={hands.name}"' in shown, shown)
         exported = run(node, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "QNet CA", "-a").out
         pem = re.compile(r"-----BEGIN CERTIFICATE-----\s+(.*?)\s+-----END CERTIFICATE-----", re.S)
-        check_equal(pem.search(exported)[1], pem.search(ca.decode().replace("\r", ""))[1], "CA as certutil exports it, and in the file")
+        check_equal(
+            pem.search(exported)[1],
+            pem.search(ca.decode().replace("\r", ""))[1],
+            "CA as certutil exports it, and in the file",
+        )
     hands.start()
 
 
@@ -142,11 +147,29 @@ def certs_quick_start(lab):
     def quick(broken="nothing", status=0):
         script.write_text(_FAKE.format(cases=cases, broken=broken), encoding="ascii")
         script.chmod(0o755)
-        return hands.device(first, "ours", "-Q", "-n", hands.name, "-S", f"{script} ssh", "-C", f"{script} scp", "arbiter",
-                            *[node.name for node in hands.nodes], status=status)
+        return hands.device(
+            first,
+            "ours",
+            "-Q",
+            "-n",
+            hands.name,
+            "-S",
+            f"{script} ssh",
+            "-C",
+            f"{script} scp",
+            "arbiter",
+            *[node.name for node in hands.nodes],
+            status=status,
+        )
 
     # The arbiter's tool is found by its name: ours is installed in place of upstream's.
-    run(hands.arbiter.host, "/usr/bin/mount", "--bind", program("corosync-qnetd-certutil", "ours"), "/usr/bin/corosync-qnetd-certutil")
+    run(
+        hands.arbiter.host,
+        "/usr/bin/mount",
+        "--bind",
+        program("corosync-qnetd-certutil", "ours"),
+        "/usr/bin/corosync-qnetd-certutil",
+    )
     failed = quick(broken="corosync-qnetd-certutil' '-s'", status=1)
     check("Signing the request on arbiter failed" in failed.err, f"which step failed: {failed}")
     quick()
@@ -167,11 +190,16 @@ def certs_pem_flow(lab):
     signed = stored(hands.qnetd("ours", "-s", "-c", "/etc/corosync/request", "-n", hands.name))
     hands.carry(arbiter, signed, second, "/etc/corosync/signed")
     hands.device(second, "ours", "-M", "-c", "/etc/corosync/signed")
-    keys = {run(node, "/usr/bin/openssl", "pkey", "-in", "/etc/corosync/qdevice/net/pem/node.pem", "-pubout").out
-            for node in hands.nodes}
+    keys = {
+        run(node, "/usr/bin/openssl", "pkey", "-in", "/etc/corosync/qdevice/net/pem/node.pem", "-pubout").out
+        for node in hands.nodes
+    }
     check_equal(len(keys), 2, "number of different keys")
-    for host, path in ((arbiter, "/etc/corosync/qnetd/pem/server.pem"), (arbiter, "/etc/corosync/qnetd/pem/ca.key"),
-                       (second, "/etc/corosync/qdevice/net/pem/node.pem")):
+    for host, path in (
+        (arbiter, "/etc/corosync/qnetd/pem/server.pem"),
+        (arbiter, "/etc/corosync/qnetd/pem/ca.key"),
+        (second, "/etc/corosync/qdevice/net/pem/node.pem"),
+    ):
         check_equal(_mode(host, path), 0o640, f"mode of {path}")
     hands.start()
 
@@ -213,23 +241,71 @@ def certs_converted(lab):
 def _foreign_certificates(directory, cluster):
     """Root, issuing CA, and certificates of arbiter and cluster, as from a company's CA; also faulty ones that
     must be refused: no name, another purpose, without the issuing CA."""
+
     def openssl(*argv):
-        subprocess.run(["/usr/bin/openssl", *argv], cwd=directory, check=True, stdin=subprocess.DEVNULL, capture_output=True)
+        subprocess.run(
+            ["/usr/bin/openssl", *argv], cwd=directory, check=True, stdin=subprocess.DEVNULL, capture_output=True
+        )
 
     def sign(name, subject, extensions, issuer):
-        openssl("req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-keyout", f"{name}.key", "-out",
-                f"{name}.csr", "-subj", subject)
+        openssl(
+            "req",
+            "-new",
+            "-newkey",
+            "ec",
+            "-pkeyopt",
+            "ec_paramgen_curve:P-256",
+            "-nodes",
+            "-keyout",
+            f"{name}.key",
+            "-out",
+            f"{name}.csr",
+            "-subj",
+            subject,
+        )
         (directory / "extensions").write_text(extensions, encoding="ascii")
-        openssl("x509", "-req", "-in", f"{name}.csr", "-CA", f"{issuer}.crt", "-CAkey", f"{issuer}.key", "-CAcreateserial", "-days",
-                "90", "-extfile", "extensions", "-out", f"{name}.crt")
+        openssl(
+            "x509",
+            "-req",
+            "-in",
+            f"{name}.csr",
+            "-CA",
+            f"{issuer}.crt",
+            "-CAkey",
+            f"{issuer}.key",
+            "-CAcreateserial",
+            "-days",
+            "90",
+            "-extfile",
+            "extensions",
+            "-out",
+            f"{name}.crt",
+        )
 
     directory.mkdir()
-    openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-keyout", "root.key", "-out", "root.crt", "-days", "90", "-subj",
-            "/O=Company/CN=Company Root")
+    openssl(
+        "req",
+        "-x509",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-keyout",
+        "root.key",
+        "-out",
+        "root.crt",
+        "-days",
+        "90",
+        "-subj",
+        "/O=Company/CN=Company Root",
+    )
     sign("issuing", "/O=Company/CN=Issuing", "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign\n", "root")
     issuing = (directory / "issuing.crt").read_text()
-    for name, subject, purpose in (("arbiter", "/CN=Qnetd Server", "serverAuth"), ("node", f"/O=Company/CN={cluster}", "clientAuth"),
-                                   ("no-name", "/CN=arbiter.example.org", "serverAuth"), ("purpose", "/CN=Qnetd Server", "clientAuth")):
+    for name, subject, purpose in (
+        ("arbiter", "/CN=Qnetd Server", "serverAuth"),
+        ("node", f"/O=Company/CN={cluster}", "clientAuth"),
+        ("no-name", "/CN=arbiter.example.org", "serverAuth"),
+        ("purpose", "/CN=Qnetd Server", "clientAuth"),
+    ):
         sign(name, subject, f"extendedKeyUsage={purpose}\n", "issuing")
         (directory / f"{name}-alone.crt").write_text((directory / f"{name}.crt").read_text(), encoding="ascii")
         (directory / f"{name}.crt").write_text((directory / f"{name}.crt").read_text() + issuing, encoding="ascii")
@@ -241,8 +317,22 @@ def certs_issuing_ca_stays_trusted(lab):
     hands = Hands(lab)
     node, directory = hands.nodes[0], "/etc/corosync/company"
     _foreign_certificates(node.path("etc", "company"), hands.name)
-    run(node, "/usr/bin/openssl", "pkcs12", "-export", "-passout", "pass:", "-inkey", f"{directory}/node.key", "-in", f"{directory}/node.crt",
-        "-certfile", f"{directory}/node.crt", "-out", f"{directory}/node.p12")
+    run(
+        node,
+        "/usr/bin/openssl",
+        "pkcs12",
+        "-export",
+        "-passout",
+        "pass:",
+        "-inkey",
+        f"{directory}/node.key",
+        "-in",
+        f"{directory}/node.crt",
+        "-certfile",
+        f"{directory}/node.crt",
+        "-out",
+        f"{directory}/node.p12",
+    )
     hands.device(node, "ours", "-i", "-c", f"{directory}/issuing.crt")
     hands.device(node, "ours", "-m", "-c", f"{directory}/node.p12")
     listed = run(node, "/usr/bin/certutil", "-L", "-d", NODE_DB).out
@@ -261,12 +351,23 @@ def certs_of_a_company(lab):
         shutil.copytree(directory, host.path("etc", "company"))
 
     def files(name, key=None, ca="root.crt"):
-        return ["--import", "--cert", f"/etc/corosync/company/{name}.crt", "--key", f"/etc/corosync/company/{key or name}.key",
-                "--ca", f"/etc/corosync/company/{ca}"]
+        return [
+            "--import",
+            "--cert",
+            f"/etc/corosync/company/{name}.crt",
+            "--key",
+            f"/etc/corosync/company/{key or name}.key",
+            "--ca",
+            f"/etc/corosync/company/{ca}",
+        ]
 
-    for arguments, field in ((files("no-name"), "field subject"), (files("purpose"), "extendedKeyUsage"),
-                             (files("arbiter", key="node"), "subjectPublicKey"), (files("arbiter-alone", key="arbiter"), "field issuer"),
-                             (files("arbiter", ca="node-alone.crt"), "basicConstraints")):
+    for arguments, field in (
+        (files("no-name"), "field subject"),
+        (files("purpose"), "extendedKeyUsage"),
+        (files("arbiter", key="node"), "subjectPublicKey"),
+        (files("arbiter-alone", key="arbiter"), "field issuer"),
+        (files("arbiter", ca="node-alone.crt"), "basicConstraints"),
+    ):
         refused = hands.qnetd("ours", *arguments, status=None)
         check(refused.status != 0 and field in refused.err, f"{field} in {refused}")
         check(not seen_from_outside(arbiter, f"{ARBITER_DB}/cert9.db").exists(), "no database of what was refused")

@@ -13,7 +13,12 @@ from .. import scenario
 
 def _identity(host):
     """The identity in a node's certificate."""
-    der = run(host, "/bin/sh", "-c", f"certutil -L -d {NODE_DB} -n 'Cluster Cert' -a | openssl x509 -noout -ext subjectAltName").out
+    der = run(
+        host,
+        "/bin/sh",
+        "-c",
+        f"certutil -L -d {NODE_DB} -n 'Cluster Cert' -a | openssl x509 -noout -ext subjectAltName",
+    ).out
     found = re.findall(r"URI:quorate-cluster:([0-9a-f-]{36})[,\s]", der)
     check_equal(len(found), 1, f"identities in the certificate of {host.name}: {der}")
     return found[0]
@@ -44,14 +49,20 @@ def certs_identity_two_of_one_name(lab):
     check(identities[0] != identities[1], f"two identities: {identities}")
     ambiguous = door.hands.qnetd("ours", "--invite", door.name, status=1)
     check(all(identity in ambiguous.err for identity in identities), f"which there are: {ambiguous}")
-    check("--identity" in door.hands.qnetd("ours", "--revoke", door.name, status=1).err, "nobody is thrown out by a guess")
+    check(
+        "--identity" in door.hands.qnetd("ours", "--revoke", door.name, status=1).err, "nobody is thrown out by a guess"
+    )
 
     cluster.start()
     wait_for("one of them to be served", lambda: len(door.arbiter.nodes_connected(door.name)) == 1, 60)
     served = door.arbiter.nodes_connected(door.name)[0] - 1
     refused = cluster.nodes[2 - served]
     wait_for("the other to be refused", lambda: "these are two clusters of one name" in door.arbiter.log, 30)
-    wait_for("its device to say why", lambda: "rename one of them (totem.cluster_name)" in refused.device_tool("-s", "-v").out, 30)
+    wait_for(
+        "its device to say why",
+        lambda: "rename one of them (totem.cluster_name)" in refused.device_tool("-s", "-v").out,
+        30,
+    )
     shown = json.loads(door.arbiter.tool("-l", "--format=json").out)["clusters"][0]
     check_equal(shown["identity"], identities[served], "the identity that is served")
 
@@ -64,10 +75,14 @@ def certs_identity_two_of_one_name(lab):
     other = identities[1 - served]
     said = door.hands.qnetd("ours", "--revoke", door.name, "--identity", other[:6]).out
     check("(1 on record)" in said, f"the other cluster's only certificate: {said}")
-    listed = [(one["role"], one.get("node"), one["state"], one["identity"])
-              for one in json.loads(door.hands.qnetd("ours", "--list", "--format=json").out)]
+    listed = [
+        (one["role"], one.get("node"), one["state"], one["identity"])
+        for one in json.loads(door.hands.qnetd("ours", "--list", "--format=json").out)
+    ]
     for row in (("cluster", f"n{2 - served}", "revoked", other), ("cluster", f"n{served + 1}", "valid", before)):
         check(row in listed, f"{row} in the list: {listed}")
-    check_equal(sorted(one[2] for one in listed if one[0] == "invitation"), ["used"] * 3, f"what became of the codes: {listed}")
+    check_equal(
+        sorted(one[2] for one in listed if one[0] == "invitation"), ["used"] * 3, f"what became of the codes: {listed}"
+    )
     wait_for("the list in force", lambda: "revocations in force" in door.arbiter.log, 10)
     check_equal(door.arbiter.nodes_connected(door.name), [1, 2], "nodes of the cluster that was not revoked")

@@ -42,7 +42,9 @@ def certs_join_from_nothing(lab):
     check(len(keys) == 2, f"each node has a key of its own: {keys}")
     # These tell pcs and Red Hat's role that a node has its certificate.
     for host in door.nodes:
-        check_equal(door.hands.nicknames(host, NODE_DB), {"QNet CA": "CT,c,c", "Cluster Cert": "u,u,u"}, "nicknames and trust")
+        check_equal(
+            door.hands.nicknames(host, NODE_DB), {"QNet CA": "CT,c,c", "Cluster Cert": "u,u,u"}, "nicknames and trust"
+        )
         shown = run(host, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "Cluster Cert").out
         check(f'Subject: "CN={door.name}"' in shown, f"the subject is the cluster alone: {shown}")
     door.start_cluster()
@@ -70,8 +72,11 @@ def certs_join_as_upstream_user(lab):
     host, other = door.nodes
     database = {path: path.stat().st_mtime_ns for path in arbiter.host.path("etc", "qnetd", "nssdb").rglob("*")}
     code, second = door.invite(nodes=["n1", "n2"])
-    changed = [path.name for path in arbiter.host.path("etc", "qnetd", "nssdb").rglob("*")
-               if path.is_file() and path.stat().st_mtime_ns != database.get(path)]
+    changed = [
+        path.name
+        for path in arbiter.host.path("etc", "qnetd", "nssdb").rglob("*")
+        if path.is_file() and path.stat().st_mtime_ns != database.get(path)
+    ]
     check_equal(changed, [], "files of the database that --invite has changed")
     door.join(host, code)
     door.hands.device(host, "ours", "--renew", "--host", arbiter.address)
@@ -80,7 +85,10 @@ def certs_join_as_upstream_user(lab):
     check_equal({path.stat().st_mode & 0o777 for path in _invitations(door)}, {0o600}, "modes of invitations")
     door.hands.qnetd("ours", "--revoke", door.name, "--node", "n1")
     wait_for("the list in force", lambda: "revocations in force: 1" in arbiter.log, 2)
-    check("is revoked" in door.hands.device(host, "ours", "--renew", "--host", arbiter.address, status=None).err, "no renewal")
+    check(
+        "is revoked" in door.hands.device(host, "ours", "--renew", "--host", arbiter.address, status=None).err,
+        "no renewal",
+    )
     door.join(other, second)
 
 
@@ -128,28 +136,57 @@ def certs_join_interrupted(lab):
     check_equal(list(seen_from_outside(first, "/etc/corosync/qdevice/net").glob("*.key")), [], "keys left behind")
     door.invite()
     listed = json.loads(door.hands.qnetd("ours", "--list", "--format=json").out)
-    check_equal([one["node"] for one in listed if one["role"] == "cluster"], ["n1"], "the only certificate, in the record")
+    check_equal(
+        [one["node"] for one in listed if one["role"] == "cluster"], ["n1"], "the only certificate, in the record"
+    )
 
 
 @scenario(ours_only=True)
 def certs_join_without_code(lab):
     """Without a code nobody gets anything, and every attempt is logged: guessed codes, a known invitation with another code, a request
-    without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes get in meanwhile."""
+    without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes get in meanwhile.
+    """
     door = Door(lab)
     here = attach(lab, 240)
     codes = door.invite(nodes=["n1", "n2"])
     files = [path.read_bytes() for path in _invitations(door)]
-    for words, answer in (("no invitation has this code", guess(door.arbiter.address, "0123456789abcdef", codes[0])),
-                          ("TLS failed", guess(door.arbiter.address, _invitation(door, codes[0]).name.split(".")[0], codes[1]))):
-        check("BEGIN CERTIFICATE-----\nMII" not in answer.split("Server certificate")[0] and "granted" not in answer, f"a guess: {answer}")
+    for words, answer in (
+        ("no invitation has this code", guess(door.arbiter.address, "0123456789abcdef", codes[0])),
+        ("TLS failed", guess(door.arbiter.address, _invitation(door, codes[0]).name.split(".")[0], codes[1])),
+    ):
+        check(
+            "BEGIN CERTIFICATE-----\nMII" not in answer.split("Server certificate")[0] and "granted" not in answer,
+            f"a guess: {answer}",
+        )
         wait_for(f"{words!r} in the log", lambda words=words: words in door.arbiter.log, 5)
-    request = run(door.nodes[0], "/usr/bin/openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-keyout", "/dev/null", "-subj",
-                  f"/CN={door.name}").out.encode()
+    request = run(
+        door.nodes[0],
+        "/usr/bin/openssl",
+        "req",
+        "-new",
+        "-newkey",
+        "rsa:2048",
+        "-nodes",
+        "-keyout",
+        "/dev/null",
+        "-subj",
+        f"/CN={door.name}",
+    ).out.encode()
     # Each from its own address: the address of an unauthenticated client is not served again for some seconds.
-    for number, (data, certificate, words) in enumerate(((request, None, "neither a code nor a certificate"), (b"", None, "neither a code nor a certificate"),
-                                     (request, forge(lab.scratch), "field issuer"), (b"x" * 100, None, "does not contain a certificate request")), 230):
+    for number, (data, certificate, words) in enumerate(
+        (
+            (request, None, "neither a code nor a certificate"),
+            (b"", None, "neither a code nor a certificate"),
+            (request, forge(lab.scratch), "field issuer"),
+            (b"x" * 100, None, "does not contain a certificate request"),
+        ),
+        230,
+    ):
         answer = say(door.arbiter.address, data, attach(lab, number), certificate)
-        check(re.match(r"\d+ refused ", answer) and words in answer and "BEGIN" not in answer, f"answer to {data[:20]!r}: {answer!r}")
+        check(
+            re.match(r"\d+ refused ", answer) and words in answer and "BEGIN" not in answer,
+            f"answer to {data[:20]!r}: {answer!r}",
+        )
     check_equal(say(door.arbiter.address, b"x" * 100000, here), "", "answer to a message without end")
     check_equal([path.read_bytes() for path in _invitations(door)], files, "invitations after all this")
     for host, code in zip(door.nodes, codes):
@@ -182,7 +219,11 @@ def certs_join_after_flood(lab):
         one.close()
     wait_for("the arbiter to notice", lambda: door.arbiter.log.count("the peer closed the connection") == 2, 20)
     # The penalty begins when the processes that served them have ended; the one that started them stays.
-    wait_for("the processes of the unauthenticated clients to end", lambda: [name for name, _, _ in processes().values()].count("corosync-qnetd-") == 1, 20)
+    wait_for(
+        "the processes of the unauthenticated clients to end",
+        lambda: [name for name, _, _ in processes().values()].count("corosync-qnetd-") == 1,
+        20,
+    )
     pause_ms(4000)  # longer than the penalty
     check("neither a code nor a certificate" in say(arbiter, b"", here), "an answer after the penalty")
 
@@ -230,7 +271,9 @@ def certs_join_renewed_and_revoked(lab):
     before = door.fingerprint(first)
     renew(0)
     check(door.fingerprint(first) != before, "another certificate")
-    check_equal(door.hands.qnetd("ours", "--list").out.split("\nCodes\n")[0].count("n1"), 2, "certificates of n1 on record")
+    check_equal(
+        door.hands.qnetd("ours", "--list").out.split("\nCodes\n")[0].count("n1"), 2, "certificates of n1 on record"
+    )
     check_equal(connected(), [1, 2], "nodes that stay connected")
     check_equal(leases_ended(door.hands.cluster.nodes[1]), 0, "leases of n1 that ended during its renewal")
 
@@ -264,10 +307,23 @@ def certs_renewal_with_explicit_curve(lab):
     door = Door(lab)
     host = door.nodes[0]
     door.join(host, door.invite(nodes=["n1"])[0])
-    run(host, "/usr/bin/openssl", "ecparam", "-genkey", "-noout", "-name", "prime256v1", "-param_enc", "explicit",
-        "-out", "/etc/corosync/qdevice/net/enrol-renewal.key")
+    run(
+        host,
+        "/usr/bin/openssl",
+        "ecparam",
+        "-genkey",
+        "-noout",
+        "-name",
+        "prime256v1",
+        "-param_enc",
+        "explicit",
+        "-out",
+        "/etc/corosync/qdevice/net/enrol-renewal.key",
+    )
     result = door.hands.device(host, "ours", "--renew", "--host", door.arbiter.address, status=None)
-    check(result.status != 0 and "The arbiter refuses" in result.err and "named curve" in result.err, f"--renew: {result}")
+    check(
+        result.status != 0 and "The arbiter refuses" in result.err and "named curve" in result.err, f"--renew: {result}"
+    )
     door.hands.device(host, "ours", "--renew", "--host", door.arbiter.address)
 
 
@@ -277,8 +333,11 @@ def certs_costly_ca(lab):
     way as this file."""
     door = Door(lab)
     host = door.nodes[0]
-    for words, certificate in (("relative name", costly.relative_points()), ("explicit parameters", costly.own_curve()),
-                               ("too many name attributes", costly.long_name())):
+    for words, certificate in (
+        ("relative name", costly.relative_points()),
+        ("explicit parameters", costly.own_curve()),
+        ("too many name attributes", costly.long_name()),
+    ):
         host.path("etc", "costly.crt").write_text(ssl.DER_cert_to_PEM_cert(certificate), encoding="ascii")
         result = host.run([program("corosync-qdevice-net-certutil", "ours"), "-i", "-c", "/etc/corosync/costly.crt"])
         check(result.status != 0 and words in result.err, f"{words}: {result}")
@@ -286,9 +345,28 @@ def certs_costly_ca(lab):
 
     # The upstream tools do not refuse it, so the daemons do.
     arbiter = door.arbiter
-    arbiter.host.path("etc", "costly.crt").write_text(ssl.DER_cert_to_PEM_cert(costly.relative_points()), encoding="ascii")
-    run(arbiter.host, "/usr/bin/certutil", "-A", "-d", ARBITER_DB, "-n", "costly", "-t", "CT,c,c", "-a", "-i", "/etc/corosync/costly.crt")
-    wait_for("the arbiter to refuse it", lambda: '"costly" in the database' in arbiter.log and "relative name" in arbiter.log, 20)
+    arbiter.host.path("etc", "costly.crt").write_text(
+        ssl.DER_cert_to_PEM_cert(costly.relative_points()), encoding="ascii"
+    )
+    run(
+        arbiter.host,
+        "/usr/bin/certutil",
+        "-A",
+        "-d",
+        ARBITER_DB,
+        "-n",
+        "costly",
+        "-t",
+        "CT,c,c",
+        "-a",
+        "-i",
+        "/etc/corosync/costly.crt",
+    )
+    wait_for(
+        "the arbiter to refuse it",
+        lambda: '"costly" in the database' in arbiter.log and "relative name" in arbiter.log,
+        20,
+    )
 
 
 @scenario(ours_only=True)
@@ -301,14 +379,21 @@ def certs_arbiter_made_anew(lab):
     before = len(door.arbiter.log)
     run(door.arbiter.host, "/usr/bin/rm", "-r", "/etc/corosync/qnetd/nssdb")
     door.hands.qnetd("ours", "-i")
-    wait_for("the arbiter to load them", lambda: "new connections use the credentials just loaded" in door.arbiter.log[before:], 20)
+    wait_for(
+        "the arbiter to load them",
+        lambda: "new connections use the credentials just loaded" in door.arbiter.log[before:],
+        20,
+    )
     check_equal(len(_invitations(door)), 1, "codes of the former CA, but for the used one")
     for host, code in zip(door.nodes, door.invite(nodes=["n2", "n1"])):
         door.join(host, code, "--replace")
     door.start_cluster()
     listed = json.loads(door.hands.qnetd("ours", "--list", "--format=json").out)
-    check_equal(sorted((one["role"], one["node"]) for one in listed if one["role"] in ("cluster", "dropped")),
-                [("cluster", "n1"), ("cluster", "n2"), ("dropped", "n1")], "certificates on record")
+    check_equal(
+        sorted((one["role"], one["node"]) for one in listed if one["role"] in ("cluster", "dropped")),
+        [("cluster", "n1"), ("cluster", "n2"), ("dropped", "n1")],
+        "certificates on record",
+    )
     door.hands.qnetd("ours", "--revoke", door.name, "--node", "n2")
     wait_for("the node to be gone", lambda: door.arbiter.nodes_connected(door.name) == [2], 1)
 

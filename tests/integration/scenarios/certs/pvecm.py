@@ -88,7 +88,10 @@ def certs_pvecm(lab):
     pvecm.setup()
     cluster.wait_all()
     for node in hands.nodes:
-        check("problem" not in run(node, program("corosync-qdevice-net-certutil", "ours"), "--check").out, "--check finds nothing")
+        check(
+            "problem" not in run(node, program("corosync-qdevice-net-certutil", "ours"), "--check").out,
+            "--check finds nothing",
+        )
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.heal()

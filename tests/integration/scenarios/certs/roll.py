@@ -25,7 +25,9 @@ class _Arbiter:
         before = self.hands.arbiter.log.count(LOADED)
         result = self.hands.qnetd("ours", *options)
         self.hands.arbiter.reload()
-        wait_for(f"the daemon to take what {options} has made", lambda: self.hands.arbiter.log.count(LOADED) > before, 40)
+        wait_for(
+            f"the daemon to take what {options} has made", lambda: self.hands.arbiter.log.count(LOADED) > before, 40
+        )
         return result
 
     def refused(self, *options, words=(), not_words=()):
@@ -37,7 +39,21 @@ class _Arbiter:
         """The steps in docs/howto/certificates.md for nodes with upstream tools."""
         exported = run(self.hands.arbiter.host, "/usr/bin/certutil", "-L", "-d", ARBITER_DB, "-n", "QNet CA", "-a").out
         seen_from_outside(host, NEXT).write_text(exported)
-        run(host, "/usr/bin/certutil", "-A", "-d", NODE_DB, "-f", f"{NODE_DB}/pwdfile.txt", "-n", "QNet CA 2", "-t", "CT,c,c", "-i", NEXT)
+        run(
+            host,
+            "/usr/bin/certutil",
+            "-A",
+            "-d",
+            NODE_DB,
+            "-f",
+            f"{NODE_DB}/pwdfile.txt",
+            "-n",
+            "QNet CA 2",
+            "-t",
+            "CT,c,c",
+            "-i",
+            NEXT,
+        )
 
 
 def _issuers(hands):
@@ -73,14 +89,22 @@ def certs_roll_over(lab):
     arbiter.refused("--renew", words=["--roll-over finish"])
     door.hands.device(first, "ours", "--renew", "--host", door.arbiter.address)
     arbiter.refused("--roll-over", "finish", words=["n2", "g1", "would be locked out"], not_words=["n1"])
-    check("2 certificates are still from the old CA" in door.hands.qnetd("ours", "--check").out, "--check reports the change")
+    check(
+        "2 certificates are still from the old CA" in door.hands.qnetd("ours", "--check").out,
+        "--check reports the change",
+    )
     door.join(second, unused)  # an older code is as good as --renew
     arbiter.trust_by_hand(guest)
     arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])
-    check_equal(_issuers(door.hands), {"n1": ["former", "authority"], "n2": ["former", "authority"], "g1": ["former"]},
-                "who has signed the nodes' certificates")
+    check_equal(
+        _issuers(door.hands),
+        {"n1": ["former", "authority"], "n2": ["former", "authority"], "g1": ["former"]},
+        "who has signed the nodes' certificates",
+    )
     arbiter.done("--roll-over", "finish", "--force")
-    check_equal(_issuers(door.hands), {"n1": [None, "authority"], "n2": [None, "authority"], "g1": [None]}, "in the end")
+    check_equal(
+        _issuers(door.hands), {"n1": [None, "authority"], "n2": [None, "authority"], "g1": [None]}, "in the end"
+    )
     cluster.check_quorate_since([1, 2], start)
     check_equal([leases_ended(node) for node in cluster.nodes.values()], [0, 0], "leases that ended meanwhile")
 
@@ -108,8 +132,12 @@ def certs_roll_over_upstream(lab):
         for node in hands.cluster.nodes.values():
             node.kill_device()
             node.start_device()
-        wait_for("both nodes at the arbiter, by other connections", lambda: hands.arbiter.nodes_connected(hands.name) == [1, 2] and
-                 before.isdisjoint(hands.arbiter.client_addresses(hands.name).values()), 40)
+        wait_for(
+            "both nodes at the arbiter, by other connections",
+            lambda: hands.arbiter.nodes_connected(hands.name) == [1, 2]
+            and before.isdisjoint(hands.arbiter.client_addresses(hands.name).values()),
+            40,
+        )
 
     arbiter.done("--roll-over", "begin")
     for host in (first, second):

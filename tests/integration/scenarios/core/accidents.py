@@ -21,20 +21,28 @@ def _busy_partition(device, busy):
         cluster.partition([1], [2])
         client.talk()
         host = cluster.nodes[busy].host
-        wait_for("the application to be refused", lambda: "flow_control (u32) = 2" in
-                 host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out, 5)
+        wait_for(
+            "the application to be refused",
+            lambda: "flow_control (u32) = 2"
+            in host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out,
+            5,
+        )
         cluster.wait_quorate([1], not_quorate=[2])
         lab.check_took("the decision", (now_ns() - start) / 1e6, 3000 + 3600 + 3000, start)
         cluster.check_quorate_since([1], start)
         groups.settle()
         groups.check()
+
     return run
 
 
 for _device, _busy in (("upstream", 2), ("upstream", 1), ("ours", 2)):
-    register(f"core_busy_partition_{_device}_{_busy}",
-             f"Right after a partition, an application on node {_busy} fills the send queue. The device ({_device}) and the tools are still "
-             "served, and the partition is decided as quickly as in an idle cluster.", _busy_partition(_device, _busy))
+    register(
+        f"core_busy_partition_{_device}_{_busy}",
+        f"Right after a partition, an application on node {_busy} fills the send queue. The device ({_device}) and the tools are still "
+        "served, and the partition is decided as quickly as in an idle cluster.",
+        _busy_partition(_device, _busy),
+    )
 
 
 def _long_pause(lab):
@@ -53,4 +61,8 @@ def _long_pause(lab):
     cluster.wait_all()
 
 
-register("core_long_pause", "A core is paused until the other node has taken over. Its first answer afterwards is \"not quorate\".", _long_pause)
+register(
+    "core_long_pause",
+    'A core is paused until the other node has taken over. Its first answer afterwards is "not quorate".',
+    _long_pause,
+)

@@ -27,6 +27,7 @@ def _served(node):
 
 def _crowd(count, admitted=False):
     """A scenario function: see the registrations."""
+
     def run(lab):
         cluster = lab.cluster(nodes=2, device=False, cores={1: "ours", 2: "ours"})
         one, two = cluster.nodes[1], cluster.nodes[2]
@@ -54,6 +55,7 @@ def _crowd(count, admitted=False):
         crowd.kill()
         one.stop_corosync()
         two.stop_corosync()
+
     return run
 
 
@@ -73,8 +75,7 @@ def _buffer_limit(lab):
     node.stop_corosync()
 
 
-register("core_buffer_limit", "A user other than root gets buffers of 1 MiB, but not of 3 MiB.",
-         _buffer_limit)
+register("core_buffer_limit", "A user other than root gets buffers of 1 MiB, but not of 3 MiB.", _buffer_limit)
 
 
 _SQUATTER = """import signal, socket
@@ -99,7 +100,11 @@ def _port_taken(lab):
     cluster.wait_all()
 
 
-register("core_port_taken", "A user takes the ring's port while the interface is down: the node returns once that process has ended.", _port_taken)
+register(
+    "core_port_taken",
+    "A user takes the ring's port while the interface is down: the node returns once that process has ended.",
+    _port_taken,
+)
 
 
 def _shm_is_cleaned(lab):
@@ -117,8 +122,11 @@ def _shm_is_cleaned(lab):
     wait_for("an empty /dev/shm", lambda: not node.host.run(["/bin/ls", "/dev/shm"], ok=True).out, 10)
 
 
-register("core_shm_is_cleaned", "Nothing stays in /dev/shm after clients that were served or refused, or "
-         "after the core has stopped.", _shm_is_cleaned)
+register(
+    "core_shm_is_cleaned",
+    "Nothing stays in /dev/shm after clients that were served or refused, or " "after the core has stopped.",
+    _shm_is_cleaned,
+)
 
 
 def _guest(lab):
@@ -130,16 +138,25 @@ def _guest(lab):
 
     def guest(tool, *options):
         return node.host.run([*_NOBODY, f"/usr/sbin/corosync-{tool}", *options])
+
     guest("cmapctl", "-s", "logging.logfile", "str", "/etc/corosync/written-by-root")
     guest("cmapctl", "-s", "logging.to_logfile", "str", "yes")
     guest("cmapctl", "-s", "logging.debug", "str", "on")
     check(not target.exists(), f"the core writes where a guest wants it: {target}")
-    for key in ("uidgid.uid.1", "quorum.device.heuristics.exec_x", "quorum.two_node", "runtime.votequorum.this_node_id", "totem.token"):
+    for key in (
+        "uidgid.uid.1",
+        "quorum.device.heuristics.exec_x",
+        "quorum.two_node",
+        "runtime.votequorum.this_node_id",
+        "totem.token",
+    ):
         check("CS_ERR_ACCESS" in guest("cmapctl", "-s", key, "str", "/bin/true").err, f"a guest may set {key}")
     check("CS_ERR_ACCESS" in guest("cmapctl", "-d", "quorum.provider").err, "a guest may delete keys")
     for tool in (("quorumtool", "-e", "3"), ("quorumtool", "-v", "3"), ("cfgtool", "-k", "2"), ("cfgtool", "-R")):
         refused = guest(*tool)
-        check(refused.status != 0 or "CS_ERR_ACCESS" in refused.err, f"a guest may call corosync-{tool}")    # cfgtool 3.1.9 ends with 0
+        check(
+            refused.status != 0 or "CS_ERR_ACCESS" in refused.err, f"a guest may call corosync-{tool}"
+        )  # cfgtool 3.1.9 ends with 0
     guest("cfgtool", "-H")  # the tool's status does not show whether it worked
 
     check(guest("cmapctl", "-s", "mine.colour", "str", "red").status == 0, "a guest may not have keys of its own")
@@ -149,14 +166,25 @@ def _guest(lab):
     cluster.wait_all()
 
 
-register("core_guest", "An admitted user who is not root, such as Pacemaker's group haclient, can read everything and create keys, but "
-         "cannot name a file, admit anybody, cast a vote or stop a node.", _guest)
+register(
+    "core_guest",
+    "An admitted user who is not root, such as Pacemaker's group haclient, can read everything and create keys, but "
+    "cannot name a file, admit anybody, cast a vote or stop a node.",
+    _guest,
+)
 
 
-register("core_crowd_of_users", "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
-         "the log stays short.", _crowd(10000))
-register("core_crowd_of_an_admitted_user", "A user with access connects 1,100 times: there is still room for others.",
-         _crowd(1100, admitted=True))
+register(
+    "core_crowd_of_users",
+    "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
+    "the log stays short.",
+    _crowd(10000),
+)
+register(
+    "core_crowd_of_an_admitted_user",
+    "A user with access connects 1,100 times: there is still room for others.",
+    _crowd(1100, admitted=True),
+)
 
 
 def _socket_mode(lab):
@@ -179,11 +207,28 @@ def _same_group(lab):
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.uid.1000", "u8", "1"], ok=True)
     connect = "import ctypes, signal; ctypes.CDLL('libcmap.so.4').cmap_initialize(ctypes.byref(ctypes.c_uint64())); signal.pause()"
-    client = node.host.start(["/usr/bin/setpriv", "--reuid=1000", f"--regid={_NOBODY_ID}", "--clear-groups", "/usr/bin/python3", "-c", connect])
+    client = node.host.start(
+        [
+            "/usr/bin/setpriv",
+            "--reuid=1000",
+            f"--regid={_NOBODY_ID}",
+            "--clear-groups",
+            "/usr/bin/python3",
+            "-c",
+            connect,
+        ]
+    )
     find = ["/usr/bin/find", "/dev/shm", "-uid", "1000", "-name", "qb-event-cmap-header"]
     file = wait_for("the client to connect", lambda: node.host.run(find).out.strip(), 30)
-    check(node.host.run([*_NOBODY, "/usr/bin/mv", file, file + ".old"]).status != 0, "another user has moved the client's file")
+    check(
+        node.host.run([*_NOBODY, "/usr/bin/mv", file, file + ".old"]).status != 0,
+        "another user has moved the client's file",
+    )
     client.kill()
 
 
-register("core_same_group", "A user who only shares the group of an admitted user cannot replace the files of that user's connections.", _same_group)
+register(
+    "core_same_group",
+    "A user who only shares the group of an admitted user cannot replace the files of that user's connections.",
+    _same_group,
+)

@@ -9,7 +9,7 @@ from .. import register
 _LETTERS = {"o": "ours", "p": "upstream"}
 
 SETTLE_S = 60
-CALM_S = 4          # a ring that does not settle changes about every 2 s
+CALM_S = 4  # a ring that does not settle changes about every 2 s
 
 
 def _start(lab, letters, transport, **options):
@@ -38,6 +38,7 @@ def _wait_calm(cluster, groups, node_id, size):
         at_ns = first_seen_ns.setdefault(node.rings_formed(), now_ns())
         members = node.watch.update().rings[-1][1]
         return len(members) == size and now_ns() - at_ns > CALM_S * 1e9 and sorted(members)
+
     members = wait_for(f"a lasting ring of {size} nodes", calm, SETTLE_S)
     for member in members:
         _wait_served(groups.clients[member - 1])
@@ -56,13 +57,17 @@ def _finish(cluster, groups):
 
 def _half_deaf(letters, transport, pairs, stay):
     """A scenario function. `stay`: nodes that must keep their quorum; exactly one node has to go."""
+
     def run(lab):
         cluster, groups = _start(lab, letters, transport)
         start = now_ns()
         cluster.deafen(*pairs)
         if "p" in letters:
-            wait_for("a node to back off",
-                     lambda: any("trying less often" in node.corosync.text() for node in cluster.nodes.values()), SETTLE_S)
+            wait_for(
+                "a node to back off",
+                lambda: any("trying less often" in node.corosync.text() for node in cluster.nodes.values()),
+                SETTLE_S,
+            )
         members = _wait_calm(cluster, groups, stay[0], len(letters) - 1)
         (gone,) = set(cluster.nodes) - set(members)
         if "p" not in letters:
@@ -77,42 +82,52 @@ def _half_deaf(letters, transport, pairs, stay):
         cluster.undeafen(*pairs)
         _finish(cluster, groups)
         cluster.check_quorate_since(stay, start)
+
     return run
 
 
 _PAIR = ((1, 2), (2, 1))
 for _letters, _transport, _pairs, _stay in (
-        ("ooo", "knet", _PAIR, [1, 3]),
-        ("ooo", "udpu", ((2, 1),), [1, 3]),
-        ("ooooo", "udpu", (*_PAIR, (1, 3), (3, 1), (1, 4)), [2, 3, 4, 5]),
-        ("oop", "knet", _PAIR, [3]),
-        ("poo", "udpu", ((2, 3), (3, 2)), [1]),
-        ("ppo", "knet", _PAIR, [3]),
-        ("ppo", "udpu", ((3, 2),), [1, 2]),      # ours makes way
-        ("opo", "udpu", _PAIR, [3])):
-    register(f"core_half_deaf_{_letters}_{_transport}",
-             f"Cores {_letters} (o is ours, p upstream) over {_transport}: {', '.join(f'{a} does not hear {b}' for a, b in _pairs)}. "
-             "One node goes, the ring of the others lasts and serves its clients, and all merge after the repair.",
-             _half_deaf(_letters, _transport, _pairs, _stay))
+    ("ooo", "knet", _PAIR, [1, 3]),
+    ("ooo", "udpu", ((2, 1),), [1, 3]),
+    ("ooooo", "udpu", (*_PAIR, (1, 3), (3, 1), (1, 4)), [2, 3, 4, 5]),
+    ("oop", "knet", _PAIR, [3]),
+    ("poo", "udpu", ((2, 3), (3, 2)), [1]),
+    ("ppo", "knet", _PAIR, [3]),
+    ("ppo", "udpu", ((3, 2),), [1, 2]),  # ours makes way
+    ("opo", "udpu", _PAIR, [3]),
+):
+    register(
+        f"core_half_deaf_{_letters}_{_transport}",
+        f"Cores {_letters} (o is ours, p upstream) over {_transport}: {', '.join(f'{a} does not hear {b}' for a, b in _pairs)}. "
+        "One node goes, the ring of the others lasts and serves its clients, and all merge after the repair.",
+        _half_deaf(_letters, _transport, _pairs, _stay),
+    )
 
 
 def _large_lost_briefly(cancel):
     """A scenario function. Even on a slow machine the token makes this many visits in time."""
+
     def run(lab):
-        cluster, groups = _start(lab, "ooo", "udpu", totem={"cancel_token_hold_on_retransmit": cancel, "fail_recv_const": 250})
+        cluster, groups = _start(
+            lab, "ooo", "udpu", totem={"cancel_token_hold_on_retransmit": cancel, "fail_recv_const": 250}
+        )
         start = now_ns()
         lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1000)
         cluster.hold("all nodes quorate", [1, 2, 3], 5)
         lab.wires.set_port_mtu("lan", cluster.nodes[2].host.name, 1500)
         _finish(cluster, groups)
         check_equal([ring for at_ns, ring in cluster.nodes[1].watch.update().rings if at_ns > start], [], "new rings")
+
     return run
 
 
 for _cancel in ("yes", "no"):
-    register(f"core_large_lost_briefly_{_cancel}",
-             f"A switch port loses large datagrams for 5 s, with cancel_token_hold_on_retransmit: {_cancel}. The ring survives.",
-             _large_lost_briefly(_cancel))
+    register(
+        f"core_large_lost_briefly_{_cancel}",
+        f"A switch port loses large datagrams for 5 s, with cancel_token_hold_on_retransmit: {_cancel}. The ring survives.",
+        _large_lost_briefly(_cancel),
+    )
 
 
 def _large_lost_for_good(lab):
@@ -127,5 +142,8 @@ def _large_lost_for_good(lab):
     cluster.check_quorate_since([1, 3], start)
 
 
-register("core_large_lost_for_good", "A switch port keeps losing large datagrams: its node goes, and the others serve their clients.",
-         _large_lost_for_good)
+register(
+    "core_large_lost_for_good",
+    "A switch port keeps losing large datagrams: its node goes, and the others serve their clients.",
+    _large_lost_for_good,
+)

@@ -36,6 +36,7 @@ def _check_tool(cluster, groups):
 
 def _come_and_go(letters, transport):
     """A scenario function."""
+
     def run(lab):
         cluster = _cluster(lab, letters, transport)
         nodes = cluster.nodes
@@ -69,11 +70,13 @@ def _come_and_go(letters, transport):
         _check_tool(cluster, groups)
         compared = groups.check()
         check(compared > 500, f"only {compared} messages compared")
+
     return run
 
 
 def _members_come_and_go(letters, transport):
     """A scenario function: processes join, send and leave, or are killed, while others send."""
+
     def run(lab):
         cluster = _cluster(lab, letters, transport)
         groups = Groups(cluster)
@@ -99,8 +102,11 @@ def _members_come_and_go(letters, transport):
         for client in residents:
             lines = client.lines()
             for address, reason in ends.items():
-                told = [line.split()[3] for line in lines if line.startswith("change ") and f"{address}/" in line.split()[3]]
+                told = [
+                    line.split()[3] for line in lines if line.startswith("change ") and f"{address}/" in line.split()[3]
+                ]
                 check_equal(told, [f"{address}/{reason}"], f"{client.name}: how {address} ended")
+
     return run
 
 
@@ -110,15 +116,19 @@ def _form_anew(cluster):
     cluster.nodes[1].host.run(["/usr/sbin/corosync-cmapctl", "-s", "runtime.force_gather", "str", "yes"], ok=True)
 
     def formed():
-        return all(len(watch.rings) > rings[watch] and len(watch.rings[-1][1]) == len(rings) for watch in cluster.watches())
+        return all(
+            len(watch.rings) > rings[watch] and len(watch.rings[-1][1]) == len(rings) for watch in cluster.watches()
+        )
+
     wait_for("a new ring of all", formed, 20)
 
 
 def _pauses(letters, transport):
     """A scenario function: node 2's core is paused for so long that the others form a ring without it, again and again, while all
     have more to send than the ring can carry, so that messages in pieces are under way whenever it comes back."""
+
     def run(lab):
-        lab.safety_demanded = False     # a paused node still believes what it did before
+        lab.safety_demanded = False  # a paused node still believes what it did before
         cluster = _cluster(lab, letters, transport)
         core = cluster.nodes[2].corosync
         groups = Groups(cluster)
@@ -138,6 +148,7 @@ def _pauses(letters, transport):
         groups.settle()
         compared = groups.check()
         check(compared > 500, f"only {compared} messages compared")
+
     return run
 
 
@@ -149,6 +160,7 @@ def _members_on(node):
 
 def _outdated_leaves(letters):
     """A scenario function: node 3, with an older config_version and members of groups, meets the others and leaves them."""
+
     def run(lab):
         cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
         cluster = lab.cluster(nodes=3, device=False, cores=cores, start=False)
@@ -156,7 +168,9 @@ def _outdated_leaves(letters):
             path = node.host.path("etc", "corosync.conf")
             text = path.read_text(encoding="ascii")
             version = 3 if node.id == 3 else 4
-            path.write_text(text.replace("version: 2\n", f"version: 2\n    config_version: {version}\n", 1), encoding="ascii")
+            path.write_text(
+                text.replace("version: 2\n", f"version: 2\n    config_version: {version}\n", 1), encoding="ascii"
+            )
         cluster.partition([1, 2], [3])
         for node in cluster.nodes.values():
             node.start_corosync()
@@ -165,7 +179,11 @@ def _outdated_leaves(letters):
         for node_id in cluster.nodes:
             for group in "ghi":
                 groups.add(node_id, group, 1400, 10000)
-        wait_for("members on both sides", lambda: _members_on(cluster.nodes[1]) == {1, 2} and _members_on(cluster.nodes[3]) == {3}, 20)
+        wait_for(
+            "members on both sides",
+            lambda: _members_on(cluster.nodes[1]) == {1, 2} and _members_on(cluster.nodes[3]) == {3},
+            20,
+        )
 
         cluster.heal()
         status = cluster.nodes[3].corosync.wait(30)
@@ -175,27 +193,39 @@ def _outdated_leaves(letters):
         cluster.wait_belief(2, [1, 2])
         for node_id in (1, 2):
             check_equal(_members_on(cluster.nodes[node_id]), {1, 2}, f"nodes with members of groups, on node {node_id}")
+
     return run
 
 
 for _letters in ("ppo", "poo"):
-    register(f"core_groups_outdated_{_letters}",
-             f"A node with an older configuration has group members when it meets the others ({_letters}) and leaves: none of them "
-             "stays behind.", _outdated_leaves(_letters))
+    register(
+        f"core_groups_outdated_{_letters}",
+        f"A node with an older configuration has group members when it meets the others ({_letters}) and leaves: none of them "
+        "stays behind.",
+        _outdated_leaves(_letters),
+    )
 
 for _letters, _transport in (("oo", "knet"), ("op", "udpu"), ("po", "knet")):
-    register(f"core_group_members_{_letters}_{_transport}",
-             f"Two cores ({_letters}) over {_transport}: processes join a group, send, leave or are killed, in the middle of "
-             "each other's messages; all receive the same changes and reasons.", _members_come_and_go(_letters, _transport))
+    register(
+        f"core_group_members_{_letters}_{_transport}",
+        f"Two cores ({_letters}) over {_transport}: processes join a group, send, leave or are killed, in the middle of "
+        "each other's messages; all receive the same changes and reasons.",
+        _members_come_and_go(_letters, _transport),
+    )
 
 for _letters in ("ooo", "opo", "pop"):
     for _transport in ("udpu", "knet"):
-        register(f"core_groups_{_letters}_{_transport}",
-                 f"Three cores ({_letters}: o is ours, p upstream) over {_transport}: all members of a process group receive "
-                 "the same messages, of all sizes, in the same order, while nodes are cut off, killed and stopped.",
-                 _come_and_go(_letters, _transport))
+        register(
+            f"core_groups_{_letters}_{_transport}",
+            f"Three cores ({_letters}: o is ours, p upstream) over {_transport}: all members of a process group receive "
+            "the same messages, of all sizes, in the same order, while nodes are cut off, killed and stopped.",
+            _come_and_go(_letters, _transport),
+        )
 
 for _letters, _transport in (("opo", "knet"), ("ppo", "udpu")):
-    register(f"core_group_pauses_{_letters}_{_transport}",
-             f"Three cores ({_letters}) over {_transport}: node 2 is paused and comes back in the middle of everybody's messages, and "
-             "misses only those that began before.", _pauses(_letters, _transport))
+    register(
+        f"core_group_pauses_{_letters}_{_transport}",
+        f"Three cores ({_letters}) over {_transport}: node 2 is paused and comes back in the middle of everybody's messages, and "
+        "misses only those that began before.",
+        _pauses(_letters, _transport),
+    )

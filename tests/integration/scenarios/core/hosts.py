@@ -18,7 +18,12 @@ _CONTAINER = ["/usr/bin/unshare", "--pid", "--fork", "--kill-child", "--mount-pr
 
 # ---- PID namespaces ----
 
-_CLIENTS = {"corosync-cmapctl": ["-g", "totem.version"], "corosync-quorumtool": ["-s"], "corosync-cfgtool": ["-s"], "corosync-cpgtool": []}
+_CLIENTS = {
+    "corosync-cmapctl": ["-g", "totem.version"],
+    "corosync-quorumtool": ["-s"],
+    "corosync-cfgtool": ["-s"],
+    "corosync-cpgtool": [],
+}
 """Together they use all five services."""
 
 
@@ -39,16 +44,31 @@ def _pid_namespaces(core):
                     node.host.run([*prefix, path, *options], ok=True)
             said = node.host.run([*prefix, program("quorate/quorate", "ours")])
             check("is quorate" in said.out, f"quorate on node {node.id}: {said}")
-        refused = one.host.run([*_CONTAINER, "/usr/bin/setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "/usr/sbin/corosync-cmapctl"])
+        refused = one.host.run(
+            [
+                *_CONTAINER,
+                "/usr/bin/setpriv",
+                "--reuid=65534",
+                "--regid=65534",
+                "--clear-groups",
+                "/usr/sbin/corosync-cmapctl",
+            ]
+        )
         check("CS_ERR_ACCESS" in refused.err, f"a user without access, in a container: {refused}")
         cluster.partition([1], [2])
         cluster.wait_quorate([1], not_quorate=[2])
+
     return run
 
 
 for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
-    register(f"core_pid_namespaces_{_name}", "Tools of both kinds and our device run in another PID namespace than the core, inside or "
-             "outside of it. Root is served, other users are not, and the device decides a partition.", _pid_namespaces(_core), no_device=True)
+    register(
+        f"core_pid_namespaces_{_name}",
+        "Tools of both kinds and our device run in another PID namespace than the core, inside or "
+        "outside of it. Root is served, other users are not, and the device decides a partition.",
+        _pid_namespaces(_core),
+        no_device=True,
+    )
 
 # ---- links that this host cannot set up ----
 
@@ -65,7 +85,9 @@ def _has_sctp():
 
 def _configure(cluster, links, sctp_link=None):
     cluster.config.links = links
-    cluster.config.totem = {} if sctp_link is None else {"interface": {"linknumber": sctp_link, "knet_transport": "sctp"}}
+    cluster.config.totem = (
+        {} if sctp_link is None else {"interface": {"linknumber": sctp_link, "knet_transport": "sctp"}}
+    )
     for node in cluster.nodes.values():
         cluster.write_config(node)
 
@@ -104,18 +126,27 @@ def core_unusable_link(lab):
     _stop(cluster)
 
     _configure(cluster, 2)
-    takers = [node.host.start(["/usr/bin/python3", "-c", _TAKE_PORT, Wires.address("arb", node.id)]) for node in cluster.nodes.values()]
+    takers = [
+        node.host.start(["/usr/bin/python3", "-c", _TAKE_PORT, Wires.address("arb", node.id)])
+        for node in cluster.nodes.values()
+    ]
     wait_for("the ports to be taken", lambda: all("bound" in taker.text() for taker in takers), 10)
     cluster.start()
     cluster.wait_all(15)
     ours.reload("ours")
-    check("link_down" in [finding["name"] for finding in findings(ours)], "quorate doctor misses the link that is left out")
+    check(
+        "link_down" in [finding["name"] for finding in findings(ours)],
+        "quorate doctor misses the link that is left out",
+    )
     _stop(cluster)
 
     if not _has_sctp():
         _configure(cluster, 1, 0)
         ours.start_corosync()
-        check(ours.corosync.wait(10) != 0 and "none of the links" in ours.corosync.text(), "the core starts without any link")
+        check(
+            ours.corosync.wait(10) != 0 and "none of the links" in ours.corosync.text(),
+            "the core starts without any link",
+        )
 
 
 # ---- the arbiter's addresses ----
@@ -134,10 +165,13 @@ def core_arbiter_addresses(lab):
 
     def served(flavour, options):
         arbiter.start(flavour, options, expect_ready=False)
-        wait_for("the arbiter to answer or exit", lambda: not arbiter.process.running or arbiter.tool("-s").status == 0, 10)
+        wait_for(
+            "the arbiter to answer or exit", lambda: not arbiter.process.running or arbiter.tool("-s").status == 0, 10
+        )
         answer = arbiter.host.run(["/usr/bin/python3", "-c", _CONNECT, *addresses], ok=True).out.split()
         arbiter.kill()
         return {address for address, connected in zip(addresses, answer, strict=True) if connected == "True"}
+
     different = []
     for family in ([], ["-4"], ["-6"]):
         for address in (None, "0.0.0.0", "::", *addresses, "arbiter", "arbiter4"):
@@ -147,6 +181,7 @@ def core_arbiter_addresses(lab):
                 different.append(f"{options}: upstream {upstream}, ours {ours}")
     check(not different, "\n".join(different))
 
+
 # ---- the name of the process ----
 
 
@@ -155,6 +190,8 @@ def core_process_name(lab):
     """pidof, pgrep and killall find a core that was started as corosync-core under upstream's name."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]
     for command in (["/usr/bin/pidof"], ["/usr/bin/pgrep", "-x"]):
-        check_equal(node.host.run([*command, "corosync"]).out.split(), [str(node.corosync.pid)], f"what {command[0]} finds")
+        check_equal(
+            node.host.run([*command, "corosync"]).out.split(), [str(node.corosync.pid)], f"what {command[0]} finds"
+        )
     node.host.run(["/usr/bin/killall", "corosync"], ok=True)  # the scenario has its own PID namespace
     check_equal(node.corosync.wait(20), 0, "exit status after killall")

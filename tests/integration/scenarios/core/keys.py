@@ -20,8 +20,11 @@ def _set(node, key, kind, value):
 
 
 def _wait_value(node, key, value):
-    wait_for(f"{key} to be {value} on node {node.id}",
-             lambda: _cmapctl(node, "-g", key).out.rstrip("\n").endswith(f" = {value}"), SETTLED_S)
+    wait_for(
+        f"{key} to be {value} on node {node.id}",
+        lambda: _cmapctl(node, "-g", key).out.rstrip("\n").endswith(f" = {value}"),
+        SETTLED_S,
+    )
 
 
 def _wait_logged(node, words):
@@ -56,7 +59,17 @@ def _keys_take_effect(lab):
     _set(one, "totem.knet_mtu", "u32", "0")
     _wait_logged(one, " debug   [KNET  ] ")
 
-    ask = ["/usr/bin/setpriv", "--reuid", NOBODY, "--regid", NOBODY, "--clear-groups", "/usr/sbin/corosync-cmapctl", "-g", "totem.version"]
+    ask = [
+        "/usr/bin/setpriv",
+        "--reuid",
+        NOBODY,
+        "--regid",
+        NOBODY,
+        "--clear-groups",
+        "/usr/sbin/corosync-cmapctl",
+        "-g",
+        "totem.version",
+    ]
     check(one.host.run(ask).status != 0, "an unauthorised user is let in")
     _set(one, f"uidgid.uid.{NOBODY}", "u8", "1")
     result = one.host.run(ask)
@@ -78,19 +91,26 @@ def _keys_take_effect(lab):
     cluster.wait_all()
 
 
-register("core_keys_take_effect", "Keys that a client sets take effect at once on our core: timers, version, transport, logging, "
-         "access, a new ring, and the end of waiting while a tracker is watching.", _keys_take_effect)
+register(
+    "core_keys_take_effect",
+    "Keys that a client sets take effect at once on our core: timers, version, transport, logging, "
+    "access, a new ring, and the end of waiting while a tracker is watching.",
+    _keys_take_effect,
+)
 
 
 def _older_leaves(letters):
     """A scenario function: node 1 has the older configuration."""
+
     def run(lab):
         cores = {i + 1: {"o": "ours", "p": "upstream"}[letter] for i, letter in enumerate(letters)}
         cluster = lab.cluster(nodes=2, device=False, cores=cores, start=False)
         for node in cluster.nodes.values():
             path = node.host.path("etc", "corosync.conf")
             text = path.read_text(encoding="ascii")
-            path.write_text(text.replace("version: 2\n", f"version: 2\n    config_version: {node.id + 2}\n", 1), encoding="ascii")
+            path.write_text(
+                text.replace("version: 2\n", f"version: 2\n    config_version: {node.id + 2}\n", 1), encoding="ascii"
+            )
         one, two = cluster.nodes[1], cluster.nodes[2]
         two.start_corosync()
         _wait_value(two, "runtime.members.2.status", "joined")
@@ -98,14 +118,20 @@ def _older_leaves(letters):
         status = one.corosync.wait(SETTLED_S)
         one.watch.update().died(now_ns())
         check(status == 0, f"it ends with status {status}")
-        check("Received config version (4) is different than my config version (3)! Exiting" in one.corosync.text(),
-              one.corosync.text())
+        check(
+            "Received config version (4) is different than my config version (3)! Exiting" in one.corosync.text(),
+            one.corosync.text(),
+        )
         _wait_value(two, "runtime.members.1.config_version", "3")
         _wait_value(two, "runtime.members.1.status", "left")
         check(two.corosync.running, "the newer one has ended too")
+
     return run
 
 
 for _letters in ("op", "po", "oo"):
-    register(f"core_older_configuration_{_letters}", "A node whose config_version is lower than that of the cluster it joins says so "
-             f"and leaves ({_letters}).", _older_leaves(_letters))
+    register(
+        f"core_older_configuration_{_letters}",
+        "A node whose config_version is lower than that of the cluster it joins says so " f"and leaves ({_letters}).",
+        _older_leaves(_letters),
+    )

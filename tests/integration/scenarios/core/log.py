@@ -9,8 +9,10 @@ from lab.wait import check, check_equal, now_ns, wait_for
 from .. import register
 
 _COMPLETED = "[MAIN  ] Completed service synchronization, ready to provide service."
-_FAILED = ["[TOTEM ] Token has not been received in N ms",
-           "[TOTEM ] A processor failed, forming new configuration: token timed out (1000ms), waiting 1200ms for consensus."]
+_FAILED = [
+    "[TOTEM ] Token has not been received in N ms",
+    "[TOTEM ] A processor failed, forming new configuration: token timed out (1000ms), waiting 1200ms for consensus.",
+]
 
 
 class _Log:
@@ -21,13 +23,17 @@ class _Log:
         self.start = 0
 
     def text(self):
-        text = re.sub(r"membership \(\w+\.\w+\)", "membership (RING)", self.node.corosync.text()[self.start:])
+        text = re.sub(r"membership \(\w+\.\w+\)", "membership (RING)", self.node.corosync.text()[self.start :])
         return re.sub(r"received in \d+ ms", "received in N ms", text)
 
     def expect(self, *lines, absent=()):
         """Wait for these lines; a line may go on after a space, but not with more node ids."""
+
         def missing():
-            return [line for line in lines if not re.search(re.escape(line) + r"($| (?![0-9]))", self.text(), re.MULTILINE)]
+            return [
+                line for line in lines if not re.search(re.escape(line) + r"($| (?![0-9]))", self.text(), re.MULTILINE)
+            ]
+
         try:
             wait_for("lines in the log", lambda: not missing(), 20)
         finally:
@@ -42,8 +48,14 @@ class _Log:
 
 def _check_rate_limit(log, since_ns):
     """Our core writes ten retransmit lists at once, then one in 5 s, and explains them once a minute."""
+
     def retransmitted():
-        return int(log.node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.srp.mcast_retx"], ok=True).out.split()[-1])
+        return int(
+            log.node.host.run(
+                ["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.srp.mcast_retx"], ok=True
+            ).out.split()[-1]
+        )
+
     wait_for("many retransmissions", lambda: retransmitted() > 200, 20)
     text, seconds = log.text(), (now_ns() - since_ns) / 1e9
     check(text.count("Retransmit List") <= 11 + seconds / 5, f"too many lines:\n{text}")
@@ -58,22 +70,36 @@ def _phrases(core):
         log = _Log(first)
         first.start_corosync()
         wait_for("the start in the log", lambda: re.search(r"Corosync Cluster Engine .* starting up", log.text()), 20)
-        log.expect("[QUORUM] Sync members[1]: 1", "[QUORUM] Sync joined[1]: 1", "[QUORUM] Members[1]: 1", _COMPLETED,
-                   "[TOTEM ] A new membership (RING) was formed. Members joined: 1",
-                   "[VOTEQ ] Waiting for all cluster members. Current votes: 1 expected_votes: 3", absent=["primary component"])
+        log.expect(
+            "[QUORUM] Sync members[1]: 1",
+            "[QUORUM] Sync joined[1]: 1",
+            "[QUORUM] Members[1]: 1",
+            _COMPLETED,
+            "[TOTEM ] A new membership (RING) was formed. Members joined: 1",
+            "[VOTEQ ] Waiting for all cluster members. Current votes: 1 expected_votes: 3",
+            absent=["primary component"],
+        )
         second.start_corosync()
         log.expect("[QUORUM] Members[2]: 1 2", _COMPLETED)
         third.start_corosync()
-        log.expect("[QUORUM] This node is within the primary component and will provide service.", "[QUORUM] Members[3]: 1 2 3", _COMPLETED)
+        log.expect(
+            "[QUORUM] This node is within the primary component and will provide service.",
+            "[QUORUM] Members[3]: 1 2 3",
+            _COMPLETED,
+        )
 
         groups = Groups(cluster)
         groups.add(1, "group", 1000, 10000)
         groups.settle()
         lossy_ns = now_ns()
-        third.host.run("/usr/sbin/iptables -A INPUT -i lan -m length --length 500:1500 -m statistic --mode random --probability 0.7 -j DROP".split(),
-                       ok=True)
+        third.host.run(
+            "/usr/sbin/iptables -A INPUT -i lan -m length --length 500:1500 -m statistic --mode random --probability 0.7 -j DROP".split(),
+            ok=True,
+        )
         groups.talk(1)
-        wait_for("retransmissions in the log", lambda: re.search(r"\[TOTEM \] Retransmit List: [0-9a-f]+", log.text()), 20)
+        wait_for(
+            "retransmissions in the log", lambda: re.search(r"\[TOTEM \] Retransmit List: [0-9a-f]+", log.text()), 20
+        )
         if core == "ours":
             _check_rate_limit(log, lossy_ns)
         third.host.run(["/usr/sbin/iptables", "-F"], ok=True)
@@ -81,19 +107,36 @@ def _phrases(core):
         log.skip()
 
         third.stop_corosync()
-        log.expect("[QUORUM] Sync members[2]: 1 2", "[QUORUM] Sync left[1]: 3", "[QUORUM] Members[2]: 1 2", _COMPLETED,
-                   "[TOTEM ] A new membership (RING) was formed. Members left: 3", absent=["ailed", "primary component"])
+        log.expect(
+            "[QUORUM] Sync members[2]: 1 2",
+            "[QUORUM] Sync left[1]: 3",
+            "[QUORUM] Members[2]: 1 2",
+            _COMPLETED,
+            "[TOTEM ] A new membership (RING) was formed. Members left: 3",
+            absent=["ailed", "primary component"],
+        )
         third.start_corosync()
         log.expect("[TOTEM ] A new membership (RING) was formed. Members joined: 3", _COMPLETED)
         second.kill_corosync()
         third.kill_corosync()
-        log.expect(*_FAILED, "[QUORUM] Sync left[2]: 2 3", "[TOTEM ] A new membership (RING) was formed. Members left: 2 3",
-                   "[TOTEM ] Failed to receive the leave message. failed: 2 3", "[QUORUM] Members[1]: 1", _COMPLETED,
-                   "[QUORUM] This node is within the non-primary component and will NOT provide any services.")
+        log.expect(
+            *_FAILED,
+            "[QUORUM] Sync left[2]: 2 3",
+            "[TOTEM ] A new membership (RING) was formed. Members left: 2 3",
+            "[TOTEM ] Failed to receive the leave message. failed: 2 3",
+            "[QUORUM] Members[1]: 1",
+            _COMPLETED,
+            "[QUORUM] This node is within the non-primary component and will NOT provide any services.",
+        )
         first.stop_corosync()
         log.expect("[MAIN  ] Node was shut down by a signal", "[MAIN  ] Corosync Cluster Engine exiting normally")
+
     return run
 
 
 for _core in ("ours", "upstream"):
-    register(f"core_log_phrases_{_core}", f"A start, packet loss, a clean stop and a crash, as the core ({_core}) logs them.", _phrases(_core))
+    register(
+        f"core_log_phrases_{_core}",
+        f"A start, packet loss, a clean stop and a crash, as the core ({_core}) logs them.",
+        _phrases(_core),
+    )

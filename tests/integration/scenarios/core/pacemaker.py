@@ -12,8 +12,14 @@ from .. import register
 ADDRESS = "10.29.199.77"
 ONLINE_S = 90  # it waits 20 s for others before it elects
 MOVE_S = 60
-DIRECTORIES = ("/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine", "/var/lib/pacemaker/blackbox",
-               "/var/lib/pacemaker/cores", "/run/crm", "/var/log/pacemaker")
+DIRECTORIES = (
+    "/var/lib/pacemaker/cib",
+    "/var/lib/pacemaker/pengine",
+    "/var/lib/pacemaker/blackbox",
+    "/var/lib/pacemaker/cores",
+    "/run/crm",
+    "/var/log/pacemaker",
+)
 RESOURCES = f"""
 <group id="service">
   <primitive id="address" class="ocf" provider="heartbeat" type="IPaddr2">
@@ -52,18 +58,22 @@ def _runs_dummy(node):
 
 def _is_idle(nodes):
     """Whether Pacemaker has finished its election and all its actions on these nodes."""
-    shown = "".join(node.host.run(["/usr/sbin/crmadmin", "--timeout=5s", "--status", node.host.name]).out for node in nodes)
+    shown = "".join(
+        node.host.run(["/usr/sbin/crmadmin", "--timeout=5s", "--status", node.host.name]).out for node in nodes
+    )
     return sorted(re.findall(r"\bS_\w+", shown)) == ["S_IDLE"] + ["S_NOT_DC"] * (len(nodes) - 1)
 
 
 def _wait_running(nodes, among):
     """The one node of these that runs the service, once Pacemaker is idle there."""
+
     def found():
         holders = _holders(nodes)
         if len(holders) != 1 or holders[0] not in among or not _is_idle([nodes[i] for i in among]):
             return None
         name = nodes[holders[0]].host.name
         return holders[0] if f"running on: {name}" in _runs_dummy(nodes[holders[0]]) else None
+
     return wait_for(f"the service on one of {among}", found, MOVE_S)
 
 
@@ -75,18 +85,32 @@ def _stop(node, daemon):
     log = node.host.path("log", "pacemaker", "pacemaker.log")
     offset = log.stat().st_size
     status = daemon.stop(MOVE_S)
-    lines = re.findall(r"(?:warning:|error:|crit:|State transition|Result of) [^|\n]*", log.read_bytes()[offset:].decode(errors="replace"))
-    check(not _holders({node.id: node}), f"Pacemaker on n{node.id} ended with status {status} and left the address: {lines}")
+    lines = re.findall(
+        r"(?:warning:|error:|crit:|State transition|Result of) [^|\n]*",
+        log.read_bytes()[offset:].decode(errors="replace"),
+    )
+    check(
+        not _holders({node.id: node}),
+        f"Pacemaker on n{node.id} ended with status {status} and left the address: {lines}",
+    )
 
 
 def _pacemaker(lab):
-    cluster = lab.cluster(nodes=3, device=False, cores={i: "ours" for i in (1, 2, 3)}, transport="knet",
-                          totem={"crypto_cipher": "none", "crypto_hash": "none"})
+    cluster = lab.cluster(
+        nodes=3,
+        device=False,
+        cores={i: "ours" for i in (1, 2, 3)},
+        transport="knet",
+        totem={"crypto_cipher": "none", "crypto_hash": "none"},
+    )
     nodes = cluster.nodes
     daemons = {i: _start(node) for i, node in nodes.items()}
     everybody = ["n1", "n2", "n3"]
-    wait_for("all nodes online with one elected", lambda: all(_online(node) == (everybody, True) for node in nodes.values()),
-             ONLINE_S)
+    wait_for(
+        "all nodes online with one elected",
+        lambda: all(_online(node) == (everybody, True) for node in nodes.values()),
+        ONLINE_S,
+    )
     lab.note("Pacemaker has elected")
 
     first = nodes[1].host
@@ -106,7 +130,9 @@ def _pacemaker(lab):
     lab.note(f"it has moved to node {second}")
     cluster.heal()
     cluster.wait_quorate(list(nodes))
-    wait_for("all nodes online again", lambda: all(_online(node) == (everybody, True) for node in nodes.values()), ONLINE_S)
+    wait_for(
+        "all nodes online again", lambda: all(_online(node) == (everybody, True) for node in nodes.values()), ONLINE_S
+    )
 
     # A node dies: its core and Pacemaker are killed, and nothing is heard from it any more.
     second = _wait_running(nodes, list(nodes))
@@ -119,11 +145,15 @@ def _pacemaker(lab):
     lab.note(f"it has moved to node {third}")
 
     # Pacemaker is shut down on one node after the other. The cores keep running, so the last node has quorum and takes over.
-    last, = (i for i in rest if i != third)
+    (last,) = (i for i in rest if i != third)
     _stop(nodes[third], daemons[third])
     _wait_running({i: nodes[i] for i in rest}, [last])
     _stop(nodes[last], daemons[last])
 
 
-register("core_pacemaker", "Pacemaker elects, runs a service, moves it from a dead node, stops it without quorum",
-         _pacemaker, no_device=True)
+register(
+    "core_pacemaker",
+    "Pacemaker elects, runs a service, moves it from a dead node, stops it without quorum",
+    _pacemaker,
+    no_device=True,
+)

@@ -18,8 +18,13 @@ _CONFIG = "/etc/corosync/corosync.conf"
 
 
 def _cluster(lab, letters="o", start=True, **options):
-    return lab.cluster(nodes=len(letters), device=False, start=start,
-                       cores={i + 1: {"o": "ours", "p": "upstream"}[one] for i, one in enumerate(letters)}, **options)
+    return lab.cluster(
+        nodes=len(letters),
+        device=False,
+        start=start,
+        cores={i + 1: {"o": "ours", "p": "upstream"}[one] for i, one in enumerate(letters)},
+        **options,
+    )
 
 
 def _edit(node, old, new):
@@ -61,8 +66,11 @@ def _in_background(lab):
     upstream.stop()
 
 
-register("core_background", "Starting and ending in the background; our core and upstream's keep each other out.",
-         _in_background)
+register(
+    "core_background",
+    "Starting and ending in the background; our core and upstream's keep each other out.",
+    _in_background,
+)
 
 
 def _faulty_configurations(lab):
@@ -71,13 +79,19 @@ def _faulty_configurations(lab):
     path = node.host.path("etc", "corosync.conf")
     good = path.read_text(encoding="ascii")
     ours = program("corosync-core", "ours")
-    cases = (("version: 2", "version: 3", 8, "version 2"),
-             ("token: 1000", "token: 5", 8, "corosync.conf:5"),
-             ("to_syslog: no", "to_syslog: perhaps", 7, "logging.to_syslog"),
-             ("provider: corosync_votequorum", "provider: corosync_votequorum\n    two_node: 1\n    device {\n        model: net\n    }",
-              20, "remove two_node"),
-             ("quorum {", "system {\n    state_dir: /nowhere\n}\nquorum {", 16, "/nowhere"),
-             ("quorum {", "quorum", 8, "corosync.conf:"))
+    cases = (
+        ("version: 2", "version: 3", 8, "version 2"),
+        ("token: 1000", "token: 5", 8, "corosync.conf:5"),
+        ("to_syslog: no", "to_syslog: perhaps", 7, "logging.to_syslog"),
+        (
+            "provider: corosync_votequorum",
+            "provider: corosync_votequorum\n    two_node: 1\n    device {\n        model: net\n    }",
+            20,
+            "remove two_node",
+        ),
+        ("quorum {", "system {\n    state_dir: /nowhere\n}\nquorum {", 16, "/nowhere"),
+        ("quorum {", "quorum", 8, "corosync.conf:"),
+    )
     for old, new, status, words in cases:
         check(old in good, f"{old!r} is not in the configuration")
         path.write_text(good.replace(old, new, 1), encoding="ascii")
@@ -90,9 +104,11 @@ def _faulty_configurations(lab):
     check_equal(node.host.run([ours, "-t", "-c", "/nowhere"]).status, 8, "-t without a file")
 
 
-register("core_faulty_configuration",
-         "A refused configuration is reported on standard error, with the upstream exit status, in the foreground or not, and by -t.",
-         _faulty_configurations)
+register(
+    "core_faulty_configuration",
+    "A refused configuration is reported on standard error, with the upstream exit status, in the foreground or not, and by -t.",
+    _faulty_configurations,
+)
 
 
 def _help(lab):
@@ -129,7 +145,11 @@ def _names(lab):
     check(result.status == 8 and "failed to parse" in result.err, f"a start with a name that does not exist: {result}")
 
 
-register("core_names_late", "The name service answers late at boot: the daemon waits for it. A name that does not exist ends the start.", _names)
+register(
+    "core_names_late",
+    "The name service answers late at boot: the daemon waits for it. A name that does not exist ends the start.",
+    _names,
+)
 
 
 def _loopback(lab):
@@ -148,15 +168,21 @@ def _loopback(lab):
     node.stop_corosync()
 
 
-register("core_loopback_name", "This host's name is 127.0.1.1 in /etc/hosts: -t and the start warn about it.", _loopback)
+register(
+    "core_loopback_name", "This host's name is 127.0.1.1 in /etc/hosts: -t and the start warn about it.", _loopback
+)
 
 
 def _logs(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, start=False)
     node = cluster.nodes[1]
-    _edit(node, "to_logfile: no", "to_logfile: yes\n    logfile: /var/log/corosync/core.log\n"
-                                  "    logger_subsys {\n        subsys: CFG\n        logfile: /var/log/corosync/cfg.log\n    }")
+    _edit(
+        node,
+        "to_logfile: no",
+        "to_logfile: yes\n    logfile: /var/log/corosync/core.log\n"
+        "    logger_subsys {\n        subsys: CFG\n        logfile: /var/log/corosync/cfg.log\n    }",
+    )
     cluster.start()
     cluster.wait_all()
     log, cfg = node.host.path("log", "corosync", "core.log"), node.host.path("log", "corosync", "cfg.log")
@@ -172,6 +198,7 @@ def _logs(lab):
     # A key of the map takes effect at once, and wrong ones are ignored.
     def cmap(key, value):
         node.host.run(["/usr/sbin/corosync-cmapctl", "-s", key, "str", value], ok=True)
+
     cmap("logging.debug", "on")
     cmap("logging.to_logfile", "perhaps")
     node.host.run(["/usr/sbin/corosync-cmapctl", "-d", "logging.to_logfile"], ok=True)
@@ -191,6 +218,7 @@ def _access(lab):
 
     def connects():
         return node.host.run([*nobody, "/usr/sbin/corosync-cmapctl", "totem.version"]).status == 0
+
     check(not connects(), "an unauthorised user is served")
     node.host.run(["/usr/sbin/corosync-cmapctl", "-s", "uidgid.gid.65534", "u8", "1"], ok=True)
     check(connects(), "a group that was let in is not served")
@@ -205,7 +233,11 @@ def _access(lab):
     node.stop_corosync()
 
 
-register("core_access", "Who may connect: nobody but root, then a group by a key, then a user by a file and a reload.", _access)
+register(
+    "core_access",
+    "Who may connect: nobody but root, then a group by a key, then a user by a file and a reload.",
+    _access,
+)
 
 
 def _ends_of_clients(lab):
@@ -217,6 +249,7 @@ def _ends_of_clients(lab):
     def connected():
         out = node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.global.active"], ok=True).out
         return int(out.split()[-1]) - 1
+
     wait_for("the clients to be connected", lambda: connected() == 13, 10)  # and the watcher
     for one in clients:
         one.kill()
@@ -247,11 +280,15 @@ def _stopped_client(lab):
 
     def told(client):
         return sum(line.startswith("message ") for line in client.lines())
+
     wait_for("what had waited for the stopped client", lambda: told(stopped) == talker.sent_count(), 10)
 
 
-register("core_client_stopped",
-         "A stopped client holds up nobody else, and gets everything it has missed when it continues.", _stopped_client)
+register(
+    "core_client_stopped",
+    "A stopped client holds up nobody else, and gets everything it has missed when it continues.",
+    _stopped_client,
+)
 
 
 def _rolling(lab):
@@ -266,5 +303,8 @@ def _rolling(lab):
             cluster.wait_all()
 
 
-register("core_rolling_replacement",
-         "Three upstream daemons are replaced by ours one by one, and back: two of three always have quorum.", _rolling)
+register(
+    "core_rolling_replacement",
+    "Three upstream daemons are replaced by ours one by one, and back: two of three always have quorum.",
+    _rolling,
+)

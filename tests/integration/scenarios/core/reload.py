@@ -22,7 +22,11 @@ def _key(node, name):
 def _keys(node):
     """Everything in the map about the configuration and its consequences."""
     text = node.host.run([_CMAPCTL], ok=True).out
-    return [line for line in text.splitlines() if not line.startswith(("config.", "runtime.services.", "runtime.members.", "stats."))]
+    return [
+        line
+        for line in text.splitlines()
+        if not line.startswith(("config.", "runtime.services.", "runtime.members.", "stats."))
+    ]
 
 
 def _write(cluster, old, new):
@@ -41,7 +45,10 @@ def _reload(node):
     result = node.reload(ok=False)
     reason = _key(node, _REASON)
     check_equal(_key(node, "config.reload_status"), "1" if reason is None else "7", "config.reload_status")
-    check(reason is None or result.status != 0 or reason in result.out + result.err, f"refused, but the tool says {result}")
+    check(
+        reason is None or result.status != 0 or reason in result.out + result.err,
+        f"refused, but the tool says {result}",
+    )
     return reason
 
 
@@ -80,16 +87,23 @@ def _libknet(lab):
 
     # The rest of a refused file has no effect either: a link that goes, a node that comes.
     text = cluster.nodes[1].host.path("etc", "corosync.conf").read_text(encoding="ascii")
-    node = text[text.index("    node {"):text.index("    }\n", text.index("    node {")) + 6]
+    node = text[text.index("    node {") : text.index("    }\n", text.index("    node {")) + 6]
     third = node.replace(".1\n", ".3\n").replace("nodeid: 1", "nodeid: 3").replace("name: n1", "name: n3")
-    _refused(cluster, "token: 1000\n    token_coefficient: 0\n}\nnodelist {\n",
-             f"token: 1200\n    {crypto}\n}}\nnodelist {{\n{third}", "openssl")
+    _refused(
+        cluster,
+        "token: 1000\n    token_coefficient: 0\n}\nnodelist {\n",
+        f"token: 1200\n    {crypto}\n}}\nnodelist {{\n{third}",
+        "openssl",
+    )
     check(cluster.nodes[1].host.run([_CFGTOOL, "-n"], ok=True).out.count("nodeid") == 1, "a node is left behind")
 
 
-register("core_reload_refused_by_libknet",
-         "Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the "
-         "reason, no key changes, and no node notices.", _libknet)
+register(
+    "core_reload_refused_by_libknet",
+    "Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the "
+    "reason, no key changes, and no node notices.",
+    _libknet,
+)
 
 
 def _compression(lab):
@@ -101,11 +115,17 @@ def _compression(lab):
     groups.add(1, "group", 100, 50000)  # its announcement is long enough to be compressed
     groups.settle()
     check_equal(_key(node, "runtime.config.totem.knet_compression_model"), "zstd", "the model in effect")
-    wait_for("the warning", lambda: "knet_compression_model' in corosync.conf cannot be changed" in node.corosync.text(), 5)
+    wait_for(
+        "the warning", lambda: "knet_compression_model' in corosync.conf cannot be changed" in node.corosync.text(), 5
+    )
     cluster.check_quorate_since([1, 2], start)
 
 
-register("core_reload_compression", "A reload that removes compression would crash libknet, so the change waits for the next start.", _compression)
+register(
+    "core_reload_compression",
+    "A reload that removes compression would crash libknet, so the change waits for the next start.",
+    _compression,
+)
 
 
 def _two_node(lab):
@@ -115,9 +135,11 @@ def _two_node(lab):
     cluster = lab.cluster(nodes=2, cores={1: "ours", 2: "ours"}, start=False)
     path = cluster.nodes[1].host.path("etc", "corosync.conf")
     with_device = path.read_text(encoding="ascii")
-    device = with_device[with_device.index("    device {"):with_device.index("}\nlogging")]
+    device = with_device[with_device.index("    device {") : with_device.index("}\nlogging")]
     for node in cluster.nodes.values():
-        node.host.path("etc", "corosync.conf").write_text(with_device.replace(device, "    two_node: 1\n"), encoding="ascii")
+        node.host.path("etc", "corosync.conf").write_text(
+            with_device.replace(device, "    two_node: 1\n"), encoding="ascii"
+        )
         node.start_corosync()
     cluster.wait_quorate([1, 2])
 
@@ -132,14 +154,20 @@ def _two_node(lab):
     _refused(cluster, "    device {", "    two_node: 1\n    device {", "remove two_node")
     for node in cluster.nodes.values():
         node.host.run([_CMAPCTL, "-s", "quorum.two_node", "u8", "1"], ok=True)
-        wait_for("the log to say that two_node is ignored", lambda node=node: "two_node is ignored" in node.corosync.text(), 5)
+        wait_for(
+            "the log to say that two_node is ignored",
+            lambda node=node: "two_node is ignored" in node.corosync.text(),
+            5,
+        )
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
 
 
-register("core_reload_two_node_and_device",
-         "A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one quorate partition.",
-         _two_node)
+register(
+    "core_reload_two_node_and_device",
+    "A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one quorate partition.",
+    _two_node,
+)
 
 
 def _running_member(lab):
@@ -147,7 +175,9 @@ def _running_member(lab):
     lab.device_flavour = "ours"
     lab.arbiter("ours").know_all()
     cluster = lab.cluster(nodes=2, cores={1: "ours", 2: "ours"})
-    entry = f"    node {{\n        ring0_addr: {lab.wires.address('lan', 2)}\n        nodeid: 2\n        name: n2\n    }}\n"
+    entry = (
+        f"    node {{\n        ring0_addr: {lab.wires.address('lan', 2)}\n        nodeid: 2\n        name: n2\n    }}\n"
+    )
     _refused(cluster, "nodeid: 2", "nodeid: 4", "n2", "from 2 to 4")
     _refused(cluster, entry, "", "n2", "still running")
     check_equal([node.watch.update().members for node in cluster.nodes.values()], [{1, 2}] * 2, "members")
@@ -158,8 +188,11 @@ def _running_member(lab):
     check_equal(_reload(cluster.nodes[1]), None, "reason once node 2 is stopped")
 
 
-register("core_reload_running_member",
-         "A file that renumbers or removes node 2, which must refuse it, is refused by node 1 too, until node 2 is stopped.", _running_member)
+register(
+    "core_reload_running_member",
+    "A file that renumbers or removes node 2, which must refuse it, is refused by node 1 too, until node 2 is stopped.",
+    _running_member,
+)
 
 
 def _silent_names(lab):
@@ -180,10 +213,22 @@ def _silent_names(lab):
         check_equal(reload.wait(60), 0, "status of a reload")
     check(now_ns() - silent_ns < 10e9, "eight reloads took over 10 s, although only the first should wait its 2 s")
     check_equal(_reload(node), None, "reason for names that have an address already")
-    _refused(cluster, "nodelist {", "nodelist {\n    node {\n        nodeid: 3\n        ring0_addr: third.test\n    }", "third.test", "a reload waits only")
-    check_equal([belief.members for belief in node.watch.update().beliefs if belief.since_ns > start], [], "new memberships")
+    _refused(
+        cluster,
+        "nodelist {",
+        "nodelist {\n    node {\n        nodeid: 3\n        ring0_addr: third.test\n    }",
+        "third.test",
+        "a reload waits only",
+    )
+    check_equal(
+        [belief.members for belief in node.watch.update().beliefs if belief.since_ns > start], [], "new memberships"
+    )
     cluster.check_quorate_since([1, 2], start)
 
 
-register("core_reload_silent_names", "The name server is silent: a reload keeps the addresses of known names, refuses new names, and does not "
-         "hold up the ring.", _silent_names)
+register(
+    "core_reload_silent_names",
+    "The name server is silent: a reload keeps the addresses of known names, refuses new names, and does not "
+    "hold up the ring.",
+    _silent_names,
+)

@@ -21,8 +21,16 @@ def _cores(letters):
 
 def _cluster(lab, letters, transport, start=True, wait=True, **options):
     kind, totem = _TRANSPORTS[transport]
-    return lab.cluster(nodes=len(letters), device=False, cores=_cores(letters), transport=kind, totem=totem, start=start,
-                       wait=wait, **options)
+    return lab.cluster(
+        nodes=len(letters),
+        device=False,
+        cores=_cores(letters),
+        transport=kind,
+        totem=totem,
+        start=start,
+        wait=wait,
+        **options,
+    )
 
 
 def _members_seen(node, since_ns):
@@ -36,6 +44,7 @@ def _members_seen(node, since_ns):
 
 def _tools_agree(cluster):
     """corosync-quorumtool says the same on all nodes, except for each node's own lines."""
+
     def status(node):
         out = node.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out
         return [line.replace(" (local)", "") for line in out.splitlines() if not line.startswith(("Date:", "Node ID:"))]
@@ -43,11 +52,13 @@ def _tools_agree(cluster):
     def same():
         said = [status(node) for node in cluster.nodes.values()]
         return all(one == said[0] for one in said)
+
     wait_for("the same output of corosync-quorumtool on all nodes", same, 10)
 
 
 def _life(letters, transport):
     """A scenario function: three nodes boot one after the other, last first; a partition, a crash, a restart, a clean exit."""
+
     def run(lab):
         cluster = _cluster(lab, letters, transport, start=False)
         nodes = cluster.nodes
@@ -78,19 +89,23 @@ def _life(letters, transport):
         wanted = [frozenset(one) for one in ((2, 3), (1, 2, 3), (1, 2), (1, 2, 3), (2, 3), (1, 2, 3))]
         if [one for one in seen if one != frozenset((1, 2, 3))] != wanted[::2]:
             raise AssertionError(f"node 2 saw {[sorted(one) for one in seen]}")
+
     return run
 
 
 for _letters in ("ooo", "opp", "pop", "ppo", "oop", "poo"):
     for _transport in _TRANSPORTS:
-        register(f"core_life_{_letters}_{_transport}",
-                 f"Three cores, {', '.join(_cores(_letters).values())}, over {_transport}: boot, partition, heal, kill -9, "
-                 "restart and a clean stop; every membership is reported once and in order.",
-                 _life(_letters, _transport))
+        register(
+            f"core_life_{_letters}_{_transport}",
+            f"Three cores, {', '.join(_cores(_letters).values())}, over {_transport}: boot, partition, heal, kill -9, "
+            "restart and a clean stop; every membership is reported once and in order.",
+            _life(_letters, _transport),
+        )
 
 
 def _all_at_once(letters, transport):
     """A scenario function: all boot at the same time, then again."""
+
     def run(lab):
         cluster = _cluster(lab, letters, transport)
         for node in cluster.nodes.values():
@@ -99,12 +114,18 @@ def _all_at_once(letters, transport):
             node.start_corosync()
         cluster.wait_all()
         _tools_agree(cluster)
+
     return run
 
 
-register("core_five_ours_knet", "Five of our cores boot at once, die at once and boot again.", _all_at_once("ooooo", "knet"))
-register("core_five_mixed_knet", "Five cores, ours and upstream in turn, boot at once, die at once and boot again.",
-         _all_at_once("opopo", "knet"))
+register(
+    "core_five_ours_knet", "Five of our cores boot at once, die at once and boot again.", _all_at_once("ooooo", "knet")
+)
+register(
+    "core_five_mixed_knet",
+    "Five cores, ours and upstream in turn, boot at once, die at once and boot again.",
+    _all_at_once("opopo", "knet"),
+)
 register("core_five_mixed_udpu", "The same over udpu.", _all_at_once("popop", "udpu"))
 
 
@@ -112,12 +133,14 @@ def _alone(lab):
     """A lone core with every tool."""
     cluster = _cluster(lab, "o", "knet")
     host = cluster.nodes[1].host
-    for command, words in ((["corosync-quorumtool", "-s"], "Quorate:          Yes"),
-                           (["corosync-cfgtool", "-s"], "Local node ID 1, transport knet"),
-                           (["corosync-cmapctl", "runtime.members.1.status"], "= joined"),
-                           (["corosync-cmapctl", "-m", "stats", "stats.ipcs.global.active"], "(u64) = 2"),
-                           (["corosync-cpgtool"], "Group Name"),
-                           (["corosync-cfgtool", "-R"], "Done")):
+    for command, words in (
+        (["corosync-quorumtool", "-s"], "Quorate:          Yes"),
+        (["corosync-cfgtool", "-s"], "Local node ID 1, transport knet"),
+        (["corosync-cmapctl", "runtime.members.1.status"], "= joined"),
+        (["corosync-cmapctl", "-m", "stats", "stats.ipcs.global.active"], "(u64) = 2"),
+        (["corosync-cpgtool"], "Group Name"),
+        (["corosync-cfgtool", "-R"], "Done"),
+    ):
         out = host.run([f"/usr/sbin/{command[0]}", *command[1:]], ok=True).out
         if words not in out:
             raise AssertionError(f"{' '.join(command)} says {out!r}")
@@ -152,6 +175,7 @@ def _reload(lab):
 
     def token(node):
         return node.host.run(["/usr/sbin/corosync-cmapctl", "-g", "runtime.config.totem.token"]).out.split()[-1:]
+
     for node in cluster.nodes.values():
         wait_for(f"node {node.id} to have read its configuration", lambda node=node: token(node) == ["1700"], 10)
     start = now_ns()
@@ -195,7 +219,11 @@ def _shrink_by_more(lab):
     """A reload removes three of five nodes from the list: they could go on without the others, which wait until told otherwise."""
     cluster = _cluster(lab, "ooooo", "knet")
     _take_out(cluster, (3, 4, 5))
-    wait_for("node 1 to refuse while they are members", lambda: "n3 is still running and could" in cluster.nodes[1].corosync.text(), 10)
+    wait_for(
+        "node 1 to refuse while they are members",
+        lambda: "n3 is still running and could" in cluster.nodes[1].corosync.text(),
+        10,
+    )
     cluster.partition([1, 2], [3, 4, 5])
     cluster.wait_quorate([3, 4, 5], members=[3, 4, 5], not_quorate=[1, 2])
     check_equal(_take_out(cluster, (3, 4, 5)).status, 0, "status of the reload in a partition")
@@ -207,10 +235,16 @@ def _shrink_by_more(lab):
     cluster.wait_quorate([1, 2])
 
 
-register("core_shrink_by_half", "A reload removes two of four running nodes from the node list: the other two stay quorate.",
-         _shrink_by_half)
-register("core_shrink_by_more", "A reload removes three of five running nodes from the node list: both parts are never quorate.",
-         _shrink_by_more)
+register(
+    "core_shrink_by_half",
+    "A reload removes two of four running nodes from the node list: the other two stay quorate.",
+    _shrink_by_half,
+)
+register(
+    "core_shrink_by_more",
+    "A reload removes three of five running nodes from the node list: both parts are never quorate.",
+    _shrink_by_more,
+)
 
 
 def _damaged_state(lab):
@@ -225,26 +259,42 @@ def _damaged_state(lab):
         said = cluster.nodes[node_id].corosync.text()
         check(f"ringid_{node_id} in the state directory is damaged" in said, said)
         stored = cluster.nodes[node_id].host.path("lib", "corosync", f"ringid_{node_id}").read_bytes()
-        check_equal((len(stored), int.from_bytes(stored, "little") < 1000), (8, True), f"what node {node_id} keeps now: {stored}")
+        check_equal(
+            (len(stored), int.from_bytes(stored, "little") < 1000),
+            (8, True),
+            f"what node {node_id} keeps now: {stored}",
+        )
 
 
-register("core_damaged_state", "A node with a damaged ringid file says so, replaces the file and joins the ring.", _damaged_state)
+register(
+    "core_damaged_state",
+    "A node with a damaged ringid file says so, replaces the file and joins the ring.",
+    _damaged_state,
+)
 
 
 def _paused_long_token(lab):
     """The token is repeated only every 71 s here, which is longer than `settle` waits."""
     pings = {"linknumber": 0, "knet_ping_interval": 200, "knet_ping_timeout": 1000}
-    cluster = lab.cluster(nodes=3, device=False, cores=_cores("ooo"), token_ms=300000, totem={"hold": 180, "interface": pings})
+    cluster = lab.cluster(
+        nodes=3, device=False, cores=_cores("ooo"), token_ms=300000, totem={"hold": 180, "interface": pings}
+    )
     groups = Groups(cluster)
     groups.add(1, "paused", 100, 20000)
     for paused, witness in ((cluster.nodes[2], cluster.nodes[3]), (cluster.nodes[3], cluster.nodes[1])):
         groups.talk(3)
         paused.hang_corosync()
         ask = ["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", f"stats.knet.node{paused.id}.link0.connected"]
-        wait_for("the link to go down", lambda witness=witness, ask=ask: witness.host.run(ask).out.split()[-1:] == ["0"], 30)
+        wait_for(
+            "the link to go down", lambda witness=witness, ask=ask: witness.host.run(ask).out.split()[-1:] == ["0"], 30
+        )
         paused.wake_corosync()
         groups.settle()
 
 
-register("core_paused_long_token", "A core is paused until its knet links are down. When it resumes, the ring goes on without waiting "
-         "for token_retransmit.", _paused_long_token)
+register(
+    "core_paused_long_token",
+    "A core is paused until its knet links are down. When it resumes, the ring goes on without waiting "
+    "for token_retransmit.",
+    _paused_long_token,
+)

@@ -79,7 +79,12 @@ def _act(cluster, flavour):
     for replies in (("yes", "no"), ("no", "no"), ("yes", "silent"), ("silent",)):
         said[f"{replies}"] = _round(node, replies)
         check_equal(said[f"{replies}"][0], (BUSY, "silent" in replies), f"{flavour}: a shutdown with {replies}")
-    for replies, flags in ((("yes", "yes"), REQUEST), (("no", "yes"), REGARDLESS), (("no", "silent"), REGARDLESS), (("no",), IMMEDIATE)):
+    for replies, flags in (
+        (("yes", "yes"), REQUEST),
+        (("no", "yes"), REGARDLESS),
+        (("no", "silent"), REGARDLESS),
+        (("no",), IMMEDIATE),
+    ):
         voters = [Voter(node, reply) for reply in replies]
         answer = _ask(node, flags)
         check_equal(answer, (OK, "silent" in replies), f"{flavour}: a shutdown with {replies}, flags {flags}")
@@ -101,5 +106,9 @@ def _votes(lab):
     check_equal(_act(cluster, "ours"), upstream, "what is said of shutdowns")
 
 
-register("core_shutdown_votes", "Clients of libcfg object to a shutdown, agree, keep silent or are not asked: our core decides and "
-         "answers as upstream's, and ends with status 0.", _votes)
+register(
+    "core_shutdown_votes",
+    "Clients of libcfg object to a shutdown, agree, keep silent or are not asked: our core decides and "
+    "answers as upstream's, and ends with status 0.",
+    _votes,
+)

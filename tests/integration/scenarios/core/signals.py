@@ -25,7 +25,9 @@ _SURVIVED = _HARMLESS.union(*(row[0] for row in _TABLE.values()))
 def _signals(pid, *fields):
     """The signals in these masks of /proc/PID/status."""
     status = dict(line.split(":", 1) for line in pathlib.Path(f"/proc/{pid}/status").read_text().splitlines())
-    return {number for number in signal.valid_signals() for field in fields if int(status[field], 16) >> (number - 1) & 1}
+    return {
+        number for number in signal.valid_signals() for field in fields if int(status[field], 16) >> (number - 1) & 1
+    }
 
 
 def _send(pid, number):
@@ -34,8 +36,11 @@ def _send(pid, number):
 
     def state():
         return processes().get(pid, (name, "Z"))[1]
+
     os.kill(pid, number)
-    wait_for(f"{name} to take {number.name}", lambda: state() == "Z" or state() == "S" and not _signals(pid, "ShdPnd"), 10)
+    wait_for(
+        f"{name} to take {number.name}", lambda: state() == "Z" or state() == "S" and not _signals(pid, "ShdPnd"), 10
+    )
     check(state() != "Z", f"{number.name} has ended {name}")
 
 
@@ -57,6 +62,7 @@ def _check_clean_stops(lab, cluster):
         process.wait_asleep()
         process.signal(number)
         check_equal(process.wait(20), 0, f"exit status of the {name} after {number.name}")
+
     for number in _TABLE["arbiter"][1]:
         stop("arbiter", arbiter.process, number)
         arbiter.start()
@@ -70,7 +76,9 @@ def _check_clean_stops(lab, cluster):
     for number in _TABLE["core"][1]:
         stop("core", node.corosync, number)
         node.start_corosync()
-        wait_for("the core", lambda: node.host.run(["/usr/sbin/corosync-cmapctl", "-g", "totem.version"]).status == 0, 20)
+        wait_for(
+            "the core", lambda: node.host.run(["/usr/sbin/corosync-cmapctl", "-g", "totem.version"]).status == 0, 20
+        )
 
 
 @scenario(no_device=True)
@@ -79,7 +87,11 @@ def core_signals_upstream(lab):
     lab.safety_demanded = False
     cluster, daemons = _start(lab, "upstream")
     for name, process in daemons.items():
-        check_equal(_signals(process.pid, "SigCgt", "SigIgn") - _SURVIVED, _TABLE[name][1] | _TABLE[name][2], f"what else the {name} handles")
+        check_equal(
+            _signals(process.pid, "SigCgt", "SigIgn") - _SURVIVED,
+            _TABLE[name][1] | _TABLE[name][2],
+            f"what else the {name} handles",
+        )
         for number in _HARMLESS | _TABLE[name][0]:
             _send(process.pid, number)
     _check_clean_stops(lab, cluster)
@@ -94,7 +106,9 @@ def core_signals_ours(lab):
     serve = start_serve(node.host)
     wait_for("the HTTP server", lambda: ":5480" in node.host.run(["/usr/bin/ss", "-ltn"]).out, 10)
     parents = [process.pid for process in (*daemons.values(), serve)]
-    helpers = [pid for pid, (name, _, parent) in processes().items() if parent in parents and name != "quorate"]  # not its queries
+    helpers = [
+        pid for pid, (name, _, parent) in processes().items() if parent in parents and name != "quorate"
+    ]  # not its queries
     check(len(helpers) >= 3, f"the voter, the heuristics worker and the HTTP server are not among {helpers}")
     start = now_ns()
     for number in _SURVIVED:
@@ -102,7 +116,11 @@ def core_signals_ours(lab):
             _send(pid, number)
     wait_for("the core's state in its log", lambda: "members: 1,2; quorate: yes" in node.corosync.text(), 10)
     cluster.wait_all()
-    check_equal([pid for pid in parents + helpers if processes().get(pid, (None, "Z"))[1] == "Z"], [], "processes that have ended")
+    check_equal(
+        [pid for pid in parents + helpers if processes().get(pid, (None, "Z"))[1] == "Z"],
+        [],
+        "processes that have ended",
+    )
     cluster.check_quorate_since([1, 2], start)
     serve.kill()
     _check_clean_stops(lab, cluster)

@@ -71,8 +71,10 @@ def _start_impostor(node):
     (directory / "corosync.conf").write_text(configuration + _IMPOSTOR_SETTINGS, encoding="ascii")
     os.chown(directory, _NOBODY_ID, _NOBODY_ID)
     inside = "/etc/corosync/impostor"
-    return node.host.start([*_NOBODY, f"{inside}/corosync-core", "-f", "-c", f"{inside}/corosync.conf",
-                            "-l", f"{inside}/pid"], log="impostor")
+    return node.host.start(
+        [*_NOBODY, f"{inside}/corosync-core", "-f", "-c", f"{inside}/corosync.conf", "-l", f"{inside}/pid"],
+        log="impostor",
+    )
 
 
 def _check_device_refuses(node, impostor):
@@ -126,6 +128,7 @@ def core_socket_ipc(lab):
 
 def _filesystem_sockets(core):
     """A scenario function: see the registrations."""
+
     def run(lab):
         arbiter, cluster = our_cluster(lab, start=False, cores={1: core}, heuristics=_HEURISTICS)
         arbiter.know_all()
@@ -157,12 +160,16 @@ def _filesystem_sockets(core):
         impostor.kill()
         node.start_corosync()
         cluster.wait_quorate([1])
+
     return run
 
 
 for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
-    register(f"core_filesystem_sockets_{_name}",
-             """With libqb's force-filesystem-sockets, the core, the device, the tools and quorate work, also
+    register(
+        f"core_filesystem_sockets_{_name}",
+        """With libqb's force-filesystem-sockets, the core, the device, the tools and quorate work, also
              after SIGKILL has left stale sockets. Another user cannot take the sockets if only root can write
              to their directory. If everyone can, the check of the core's uid refuses that user's core.""",
-             _filesystem_sockets(_core), no_device=True)
+        _filesystem_sockets(_core),
+        no_device=True,
+    )

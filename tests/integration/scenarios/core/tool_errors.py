@@ -14,7 +14,16 @@ from .. import scenario
 _COMMANDS = {
     "corosync-quorumtool": ["", "-p", "-s", "-l", "-m", "-e 3", "-v 1", "-f"],
     "corosync-cfgtool": ["-s", "-sb", "-n", "-R", "-L", "-a 1", "-k 2", "-H", "-H --force"],
-    "corosync-cmapctl": ["", "-g totem.version", "-s own.a u8 1", "-d own.a", "-D own.", "-m stats", "-C all", "-t own.a"],
+    "corosync-cmapctl": [
+        "",
+        "-g totem.version",
+        "-s own.a u8 1",
+        "-d own.a",
+        "-D own.",
+        "-m stats",
+        "-C all",
+        "-t own.a",
+    ],
     "corosync-cpgtool": ["", "-n", "-e"],
     "corosync-keygen": ["-k /etc/corosync/none/key"],
     "corosync-qdevice-tool": ["-s", "-sv", "-H"],
@@ -34,14 +43,17 @@ def _differences(host, commands, prefix=()):
         said = host.run([*prefix, path, *options.split()], env={"LC_ALL": "C"})
         # Later versions of upstream may print names instead of these numbers. Our tools say that they are 3.1.7.
         return said.status, said.out, said.err if is_3_1_7 else re.sub(r"(error (?:= )?)(\d+|CS_\w+)", r"\1N", said.err)
+
     is_3_1_7 = "'3.1.7'" in host.run([UPSTREAM["corosync-core"], "-v"]).out
     found = []
     for tool, lines in commands.items():
         for options in lines:
             upstream, ours = run(UPSTREAM.get(tool, f"/usr/sbin/{tool}"), options), run(f"/run/{tool}", options)
             if upstream != ours:
-                found.append(f"{' '.join([os.path.basename(word) for word in prefix])} {tool} {options} on {host.name}\n"
-                             f"  upstream: {upstream}\n  ours:     {ours}")
+                found.append(
+                    f"{' '.join([os.path.basename(word) for word in prefix])} {tool} {options} on {host.name}\n"
+                    f"  upstream: {upstream}\n  ours:     {ours}"
+                )
     return found
 
 
@@ -61,5 +73,9 @@ def core_tool_errors(lab):
     found += _differences(arbiter.host, {"corosync-qnetd-tool": _COMMANDS["corosync-qnetd-tool"]}, _NOBODY)
     found += _differences(arbiter.host, {"corosync-qnetd-tool": ["-l -c unknown"]})
     check(not found, "\n".join(found))
-    check(len(on_terminal) == 2 and on_terminal[0] == "Cannot initialize CMAP service" and "corosync is not running" in on_terminal[1],
-          f"on a terminal: {on_terminal}")
+    check(
+        len(on_terminal) == 2
+        and on_terminal[0] == "Cannot initialize CMAP service"
+        and "corosync is not running" in on_terminal[1],
+        f"on a terminal: {on_terminal}",
+    )

@@ -118,8 +118,10 @@ def _run(node, flavour):
     lines = LINES.strip().splitlines()
     for line in lines:
         command = line.removeprefix("words: ").removeprefix("better: ")
-        script.append(f"sh -c {shlex.quote(command)} </dev/null >/run/out 2>/run/err; printf '%s\\036' $?; cat /run/out; printf '\\036'; "
-                      "cat /run/err; printf '\\036'")
+        script.append(
+            f"sh -c {shlex.quote(command)} </dev/null >/run/out 2>/run/err; printf '%s\\036' $?; cat /run/out; printf '\\036'; "
+            "cat /run/err; printf '\\036'"
+        )
     parts = node.host.run(["/bin/sh", "-c", "\n".join(script)]).out.split("\036")
     check_equal(len(parts), 3 * len(lines) + 1, "answers to the lines")
     return {line: (int(parts[3 * i]), _even(parts[3 * i + 1]), parts[3 * i + 2]) for i, line in enumerate(lines)}
@@ -142,9 +144,17 @@ def _same(line, upstream, ours):
     if upstream[0] == 0 and "Could not reload configuration" in upstream[2] and ours[0] != 0:
         upstream = (ours[0], *upstream[1:])  # the tool of 3.1.9 ends with 0 after a reload that failed
     # Only ours names the nodes that a reload does not reach (core_key_unused).
-    theirs, mine = _errors(upstream[2]), _errors(re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2]))
-    return upstream[:2] == ours[:2] and len(theirs) == len(mine) and all(
-        one == other or "Could not reload" in one and other.startswith(one + ": ") for one, other in zip(theirs, mine))
+    theirs, mine = _errors(upstream[2]), _errors(
+        re.sub(r"Warning: node \d is not in the ring and will not reload.*\n", "", ours[2])
+    )
+    return (
+        upstream[:2] == ours[:2]
+        and len(theirs) == len(mine)
+        and all(
+            one == other or "Could not reload" in one and other.startswith(one + ": ")
+            for one, other in zip(theirs, mine)
+        )
+    )
 
 
 def _compare(lab, node, state):
@@ -155,9 +165,13 @@ def _compare(lab, node, state):
         ring = node.watch.update().ring
         said = _run(node, "upstream"), _run(node, "ours")
         return said if node.watch.update().ring == ring else None
+
     upstream, ours = wait_for("a ring that lasts while the tools are run", both, SETTLED_S)
-    different = [f"{line}\n  upstream: {upstream[line]}\n  ours:     {ours[line]}" for line in upstream
-                 if not _same(line, upstream[line], ours[line])]
+    different = [
+        f"{line}\n  upstream: {upstream[line]}\n  ours:     {ours[line]}"
+        for line in upstream
+        if not _same(line, upstream[line], ours[line])
+    ]
     check(not different, f"{state}, node {node.id}:\n" + "\n".join(different))
 
 
@@ -169,30 +183,66 @@ def _follow(node, *command):
 def _check_keys(node):
     """Both tell the same changes of keys."""
     followers = [follower.marked(node, "own.mark") for follower in _follow(node, "cmapctl", "-b", "-T", "own.")]
-    for words in (["-s", "own.a", "u8", "1"], ["-s", "own.a", "str", "b"], ["-s", "own.c", "bin", "/etc/hostname"], ["-D", "own."]):
+    for words in (
+        ["-s", "own.a", "u8", "1"],
+        ["-s", "own.a", "str", "b"],
+        ["-s", "own.c", "bin", "/etc/hostname"],
+        ["-D", "own."],
+    ):
         node.host.run(["/usr/sbin/corosync-cmapctl", *words], ok=True)
     for follower in followers:
         follower.printed(1, "delete> own.c")
-    check_equal(*(follower.end() for follower in followers), "changes of keys, as told by the upstream tool and by ours")
+    check_equal(
+        *(follower.end() for follower in followers), "changes of keys, as told by the upstream tool and by ours"
+    )
 
 
 def _check_monitors(monitors):
     """Both have printed the node's last state, and they agree."""
     for monitor in monitors:
-        wait_for(f"the whole status from {monitor.line}",
-                 lambda monitor=monitor: re.search(r"Nodes: +1\n.*\(local\)\n[ \d]+Qdevice\n\n\Z", monitor.process.text(), re.DOTALL), SETTLED_S)
-    check_equal(*(monitor.end().split("Quorum information")[-1] for monitor in monitors), "status, as told by the upstream tool and by ours")
+        wait_for(
+            f"the whole status from {monitor.line}",
+            lambda monitor=monitor: re.search(
+                r"Nodes: +1\n.*\(local\)\n[ \d]+Qdevice\n\n\Z", monitor.process.text(), re.DOTALL
+            ),
+            SETTLED_S,
+        )
+    check_equal(
+        *(monitor.end().split("Quorum information")[-1] for monitor in monitors),
+        "status, as told by the upstream tool and by ours",
+    )
 
 
 def _check_json(node):
     """The upstream tools have no JSON to compare with. This is node 1 of two, with devices and groups."""
+
     def ask(tool, *words):
-        return json.loads(node.host.run([f"{_directory('ours')}/corosync-{tool}", "--format=json", *words], ok=True).out)
+        return json.loads(
+            node.host.run([f"{_directory('ours')}/corosync-{tool}", "--format=json", *words], ok=True).out
+        )
+
     quorum = ask("quorumtool")
-    check_equal((quorum["quorate"], quorum["expected_votes"], [member["local"] for member in quorum["nodes"]]), (True, 3, [True, False]), "quorum")
-    check_equal([peer["links"][0]["connected"] for peer in ask("cfgtool", "-n")["nodes"] if not peer["local"]], [True], "links")
-    check_equal(ask("cmapctl", "-g", "totem.version")["keys"], [{"key": "totem.version", "type": "u32", "value": 2}], "keys")
-    check_equal([member["node_id"] for group in ask("cpgtool")["groups"] if group["name"] == "d" for member in group["members"]], [1], "group d")
+    check_equal(
+        (quorum["quorate"], quorum["expected_votes"], [member["local"] for member in quorum["nodes"]]),
+        (True, 3, [True, False]),
+        "quorum",
+    )
+    check_equal(
+        [peer["links"][0]["connected"] for peer in ask("cfgtool", "-n")["nodes"] if not peer["local"]], [True], "links"
+    )
+    check_equal(
+        ask("cmapctl", "-g", "totem.version")["keys"], [{"key": "totem.version", "type": "u32", "value": 2}], "keys"
+    )
+    check_equal(
+        [
+            member["node_id"]
+            for group in ask("cpgtool")["groups"]
+            if group["name"] == "d"
+            for member in group["members"]
+        ],
+        [1],
+        "group d",
+    )
 
 
 def _check_blackbox(node, core):
@@ -200,7 +250,10 @@ def _check_blackbox(node, core):
     for flavour, directory in (("upstream", "/usr/bin"), ("ours", _directory("ours"))):
         said = node.host.run([f"{directory}/corosync-blackbox"], env={"PATH": "/usr/sbin:/usr/bin:/bin"})
         if core == "upstream":
-            check(said.status == 0 and "Corosync Cluster Engine" in said.out, f"the black box, by the {flavour} tool: {said}")
+            check(
+                said.status == 0 and "Corosync Cluster Engine" in said.out,
+                f"the black box, by the {flavour} tool: {said}",
+            )
         elif flavour == "ours":
             check(said.status == 1 and "There is no black box" in said.err, f"no black box: {said}")
 
@@ -221,8 +274,11 @@ def _hold_next_ring(cluster):
 
 def _unregister(node, flavour):
     said = repr(node.host.run([f"{_directory(flavour)}/corosync-quorumtool", "-f"]))
-    wait_for(f"node {node.id} without a device",
-             lambda: re.search(r"^Flags:(?!.*Qdevice)", node.host.run(["/usr/sbin/corosync-quorumtool"]).out, re.MULTILINE), SETTLED_S)
+    wait_for(
+        f"node {node.id} without a device",
+        lambda: re.search(r"^Flags:(?!.*Qdevice)", node.host.run(["/usr/sbin/corosync-quorumtool"]).out, re.MULTILINE),
+        SETTLED_S,
+    )
     return said
 
 
@@ -235,8 +291,18 @@ def _shut_down(node, flavour):
 def _tools(core):
     def run(lab):
         lab.arbiter()
-        cluster = lab.cluster(start=False, token_ms=3000, sync_timeout_ms=300000, cores={1: core, 2: core},
-                              heuristics={"mode": "sync", "timeout": 1000, "sync_timeout": 100000, "exec_hold": "/bin/sh /etc/corosync/hold"})
+        cluster = lab.cluster(
+            start=False,
+            token_ms=3000,
+            sync_timeout_ms=300000,
+            cores={1: core, 2: core},
+            heuristics={
+                "mode": "sync",
+                "timeout": 1000,
+                "sync_timeout": 100000,
+                "exec_hold": "/bin/sh /etc/corosync/hold",
+            },
+        )
         one, two = cluster.nodes.values()
         for node in (one, two):
             node.host.path("etc", "hold").touch()
@@ -273,6 +339,7 @@ def _tools(core):
         for node in (one, two):
             node.device.kill()
         check_equal(_shut_down(one, "ours"), _shut_down(two, "upstream"), "the end of a node")
+
     return run
 
 
@@ -300,13 +367,23 @@ def _ending(core):
         cluster = lab.cluster(start=False, device=False, cores={1: core, 2: core})
         upstream, ours = (_end_nodes(cluster, flavour) for flavour in ("upstream", "ours"))
         # The upstream tool ends with 0 although the node keeps running.
-        check(_same("-H", (1, *upstream[0][1:]), ours[0]), f"a refused shutdown: {upstream[0]}, but ours says {ours[0]}")
+        check(
+            _same("-H", (1, *upstream[0][1:]), ours[0]), f"a refused shutdown: {upstream[0]}, but ours says {ours[0]}"
+        )
         check_equal(ours[1:], upstream[1:], "a killed node and a forced shutdown")
+
     return run
 
 
 for _core in ("upstream", "ours"):
-    register(f"core_tools_end_nodes_{_core}", f"corosync-cfgtool -k, -H and -H --force do the same as the upstream tool over the {_core} core.",
-             _ending(_core))
-    register(f"core_tools_{_core}", f"Our tools and upstream's say the same over the {_core} core: quorate or not, with and "
-             "without a device's vote, while it synchronises, and where no core runs.", _tools(_core))
+    register(
+        f"core_tools_end_nodes_{_core}",
+        f"corosync-cfgtool -k, -H and -H --force do the same as the upstream tool over the {_core} core.",
+        _ending(_core),
+    )
+    register(
+        f"core_tools_{_core}",
+        f"Our tools and upstream's say the same over the {_core} core: quorate or not, with and "
+        "without a device's vote, while it synchronises, and where no core runs.",
+        _tools(_core),
+    )

@@ -17,10 +17,12 @@ from .. import register
 
 # Keys of services and statistics that ours lacks, and of corosync 3.1.9 and 3.1.10 that upstream's may lack. Either
 # core has those of schedmiss when it was not scheduled. Ours shows nobody the key of the ring.
-ABSENT = re.compile(r"internal_configuration\.service\.[467]\.|runtime\.services\.(?:pload|mon|wd)\.|resources\.|stats\.schedmiss\.|"
-                    r"stats\.srp\.(?:avg_backlog_calc|avg_token_workload|mtt_rx_token|continuous_sendmsg_failures|"
-                    r"firewall_enabled_or_nic_failure) |(?:\w+> )?(?:runtime\.config\.totem\.interface\.\d\.mcastport|"
-                    r"config\.reload_error_message) |totem\.key ")
+ABSENT = re.compile(
+    r"internal_configuration\.service\.[467]\.|runtime\.services\.(?:pload|mon|wd)\.|resources\.|stats\.schedmiss\.|"
+    r"stats\.srp\.(?:avg_backlog_calc|avg_token_workload|mtt_rx_token|continuous_sendmsg_failures|"
+    r"firewall_enabled_or_nic_failure) |(?:\w+> )?(?:runtime\.config\.totem\.interface\.\d\.mcastport|"
+    r"config\.reload_error_message) |totem\.key "
+)
 # Counters and measurements differ in every run.
 LATE = re.compile(r".*\.knet_ping_(?:interval|timeout) .*\n")  # in the upstream core, by one reload
 COUNTERS = re.compile(r"^(runtime\.services\.\w+\.\d+\.[rt]x|stats\.[^ ]*) \((?!str)(\w+)\) = \S+$")
@@ -29,24 +31,63 @@ RING = re.compile(r"^(Ring ID: +|Cluster ring ID: +)\S+")
 SETTLED_S = 20
 
 QUERIES = (
-    ["cmapctl"], ["cmapctl", "-b"], ["cmapctl", "-m", "stats"], ["cmapctl", "totem.", "quorum."], ["cmapctl", "none.such"],
-    ["cmapctl", "-g", "totem.version"], ["cmapctl", "-q", "-g", "totem.cluster_name"], ["cmapctl", "-g", "none.such"],
-    ["cmapctl", "-g", "ab"], ["cmapctl", "-m", "none"],
-    ["cmapctl", "-s", "own.number", "u8", "7"], ["cmapctl", "-s", "own.number", "i64", "-7"], ["cmapctl", "-s", "own.text", "str", "a b"],
-    ["cmapctl", "-s", "own.float", "flt", "1.5"], ["cmapctl", "-s", "own.double", "dbl", "2.5"], ["cmapctl", "own."],
-    ["cmapctl", "-s", "ab", "u8", "7"], ["cmapctl", "-s", "own key", "u8", "7"], ["cmapctl", "-s", "own." + "x" * 260, "u8", "7"],
-    ["cmapctl", "-s", "totem.version", "u32", "3"], ["cmapctl", "-s", "nodelist.node.0.nodeid", "u32", "3"],
-    ["cmapctl", "-s", "quorum.wait_for_all", "u8", "1"], ["cmapctl", "-d", "nodelist.node.0.name"],
-    ["cmapctl", "-d", "own.number"], ["cmapctl", "-d", "own.number"], ["cmapctl", "-D", "own."], ["cmapctl", "-D", "totem.trans"],
+    ["cmapctl"],
+    ["cmapctl", "-b"],
+    ["cmapctl", "-m", "stats"],
+    ["cmapctl", "totem.", "quorum."],
+    ["cmapctl", "none.such"],
+    ["cmapctl", "-g", "totem.version"],
+    ["cmapctl", "-q", "-g", "totem.cluster_name"],
+    ["cmapctl", "-g", "none.such"],
+    ["cmapctl", "-g", "ab"],
+    ["cmapctl", "-m", "none"],
+    ["cmapctl", "-s", "own.number", "u8", "7"],
+    ["cmapctl", "-s", "own.number", "i64", "-7"],
+    ["cmapctl", "-s", "own.text", "str", "a b"],
+    ["cmapctl", "-s", "own.float", "flt", "1.5"],
+    ["cmapctl", "-s", "own.double", "dbl", "2.5"],
     ["cmapctl", "own."],
-    ["cmapctl", "-m", "stats", "-s", "stats.clear.knet", "u8", "1"], ["cmapctl", "-m", "stats", "-s", "stats.clear.none", "u8", "1"],
-    ["cmapctl", "-m", "stats", "-s", "stats.srp.mcast_tx", "u64", "1"], ["cmapctl", "-m", "stats", "-d", "stats.srp.mcast_tx"],
-    ["cfgtool", "-s"], ["cfgtool", "-s", "-b"], ["cfgtool", "-s", "-i", "0"], ["cfgtool", "-s", "-i", "5"], ["cfgtool", "-n"],
-    ["cfgtool", "-a", "1"], ["cfgtool", "-a", "2"], ["cfgtool", "-a", "3"], ["cfgtool", "-k", "3"], ["cfgtool", "-L"],
-    ["quorumtool", "-s"], ["quorumtool", "-l"], ["quorumtool", "-i", "-l"], ["quorumtool", "-s", "-n", "2"], ["quorumtool", "-s", "-n", "3"],
-    ["quorumtool", "-p", "-s"], ["quorumtool", "-o", "n", "-s"], ["quorumtool", "-e", "1"], ["quorumtool", "-e", "0"],
-    ["quorumtool", "-e", "9"], ["quorumtool", "-v", "1", "-n", "3"], ["quorumtool", "-V"], ["quorumtool", "-f"],
-    ["cpgtool"], ["cpgtool", "-e"],
+    ["cmapctl", "-s", "ab", "u8", "7"],
+    ["cmapctl", "-s", "own key", "u8", "7"],
+    ["cmapctl", "-s", "own." + "x" * 260, "u8", "7"],
+    ["cmapctl", "-s", "totem.version", "u32", "3"],
+    ["cmapctl", "-s", "nodelist.node.0.nodeid", "u32", "3"],
+    ["cmapctl", "-s", "quorum.wait_for_all", "u8", "1"],
+    ["cmapctl", "-d", "nodelist.node.0.name"],
+    ["cmapctl", "-d", "own.number"],
+    ["cmapctl", "-d", "own.number"],
+    ["cmapctl", "-D", "own."],
+    ["cmapctl", "-D", "totem.trans"],
+    ["cmapctl", "own."],
+    ["cmapctl", "-m", "stats", "-s", "stats.clear.knet", "u8", "1"],
+    ["cmapctl", "-m", "stats", "-s", "stats.clear.none", "u8", "1"],
+    ["cmapctl", "-m", "stats", "-s", "stats.srp.mcast_tx", "u64", "1"],
+    ["cmapctl", "-m", "stats", "-d", "stats.srp.mcast_tx"],
+    ["cfgtool", "-s"],
+    ["cfgtool", "-s", "-b"],
+    ["cfgtool", "-s", "-i", "0"],
+    ["cfgtool", "-s", "-i", "5"],
+    ["cfgtool", "-n"],
+    ["cfgtool", "-a", "1"],
+    ["cfgtool", "-a", "2"],
+    ["cfgtool", "-a", "3"],
+    ["cfgtool", "-k", "3"],
+    ["cfgtool", "-L"],
+    ["quorumtool", "-s"],
+    ["quorumtool", "-l"],
+    ["quorumtool", "-i", "-l"],
+    ["quorumtool", "-s", "-n", "2"],
+    ["quorumtool", "-s", "-n", "3"],
+    ["quorumtool", "-p", "-s"],
+    ["quorumtool", "-o", "n", "-s"],
+    ["quorumtool", "-e", "1"],
+    ["quorumtool", "-e", "0"],
+    ["quorumtool", "-e", "9"],
+    ["quorumtool", "-v", "1", "-n", "3"],
+    ["quorumtool", "-V"],
+    ["quorumtool", "-f"],
+    ["cpgtool"],
+    ["cpgtool", "-e"],
 )
 
 
@@ -73,15 +114,19 @@ class Follower:
 
     def __init__(self, node, *command, directory="/usr/sbin"):
         line = " ".join([f"{directory}/corosync-{command[0]}", *command[1:]])
-        self.process = node.host.start(["/bin/sh", "-c", f"/usr/bin/sleep infinity | /usr/bin/stdbuf -oL {line}"], log="follower")
+        self.process = node.host.start(
+            ["/bin/sh", "-c", f"/usr/bin/sleep infinity | /usr/bin/stdbuf -oL {line}"], log="follower"
+        )
         self.line = line
         self.mark = ""
 
     def marked(self, node, key):
         """Wait until it tracks this key, which nobody else uses; the key is deleted again."""
+
         def seen():
             node.host.run(["/usr/sbin/corosync-cmapctl", "-s", key, "u32", str(now_ns() % 1000000)], ok=True)
             return key in self.process.text()
+
         wait_for(f"{self.line} to be told of {key}", seen, SETTLED_S)
         node.host.run(["/usr/sbin/corosync-cmapctl", "-d", key], ok=True)
         self.printed(1, f"delete> {key}")
@@ -90,19 +135,24 @@ class Follower:
 
     def printed(self, count, words):
         """Wait until these words have appeared that many times."""
-        wait_for(f"{count} times {words!r} from {self.line}", lambda: self.process.text().count(words) >= count, SETTLED_S)
+        wait_for(
+            f"{count} times {words!r} from {self.line}", lambda: self.process.text().count(words) >= count, SETTLED_S
+        )
 
     def end(self):
         """Its output."""
         os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait(SETTLED_S)
         text = self.process.text()
-        return _even(text[text.rindex(self.mark):].partition("\n")[2] if self.mark else text)
+        return _even(text[text.rindex(self.mark) :].partition("\n")[2] if self.mark else text)
 
 
 def _wait_value(node, key, value):
-    wait_for(f"{key} to be {value} on node {node.id}",
-             lambda: node.host.run(["/usr/sbin/corosync-cmapctl", "-g", key]).out.rstrip("\n").endswith(f" = {value}"), SETTLED_S)
+    wait_for(
+        f"{key} to be {value} on node {node.id}",
+        lambda: node.host.run(["/usr/sbin/corosync-cmapctl", "-g", key]).out.rstrip("\n").endswith(f" = {value}"),
+        SETTLED_S,
+    )
 
 
 def _settle(cluster):
@@ -111,8 +161,11 @@ def _settle(cluster):
     for node in cluster.nodes.values():
         for other in cluster.nodes:
             _wait_value(node, f"runtime.members.{other}.status", "joined")
-            wait_for(f"node {node.id} to see the links of {other}",
-                     lambda node=node: "disconnected" not in node.host.run(["/usr/sbin/corosync-cfgtool", "-n"]).out, SETTLED_S)
+            wait_for(
+                f"node {node.id} to see the links of {other}",
+                lambda node=node: "disconnected" not in node.host.run(["/usr/sbin/corosync-cfgtool", "-n"]).out,
+                SETTLED_S,
+            )
 
 
 def _rewrite(cluster, old, new):
@@ -138,8 +191,14 @@ def _act(cluster, flavour):
     two.kill_corosync()
     members.printed(1, "left")
     cluster.wait_quorate([], not_quorate=[1])
-    for query in (["cfgtool", "-s"], ["cfgtool", "-n"], ["quorumtool", "-s"], ["quorumtool", "-l"], ["cmapctl", "runtime."],
-                  ["cfgtool", "-k", "2"]):
+    for query in (
+        ["cfgtool", "-s"],
+        ["cfgtool", "-n"],
+        ["quorumtool", "-s"],
+        ["quorumtool", "-l"],
+        ["cmapctl", "runtime."],
+        ["cfgtool", "-k", "2"],
+    ):
         said["alone: " + " ".join(query)] = _run(one, *query)
     two.start_corosync()
     _settle(cluster)
@@ -151,7 +210,11 @@ def _act(cluster, flavour):
     watch = Follower(one, "quorumtool", "-m")
     watch.printed(1, "Membership information")
     said["setvotes"] = _run(two, "quorumtool", "-v", "2", "-n", "2")
-    wait_for("two votes of node 2", lambda: "Total votes:      3" in one.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out, SETTLED_S)
+    wait_for(
+        "two votes of node 2",
+        lambda: "Total votes:      3" in one.host.run(["/usr/sbin/corosync-quorumtool", "-s"]).out,
+        SETTLED_S,
+    )
     said["quorumtool -s"] = _run(one, "quorumtool", "-s")
     said["setvotes back"] = _run(two, "quorumtool", "-v", "1", "-n", "2")
     watch.end()
@@ -201,6 +264,7 @@ def _differences(upstream, ours):
 
 def _twins(transport, links, totem):
     """A scenario function."""
+
     def run(lab):
         cluster = lab.cluster(nodes=2, device=False, transport=transport, totem=totem, start=False)
         for i in cluster.nodes if links > 1 else ():
@@ -209,10 +273,18 @@ def _twins(transport, links, totem):
         upstream = _act(cluster, "upstream")
         ours = _act(cluster, "ours")
         check_equal(_differences(upstream, ours), "", "the upstream core and ours in the same play")
+
     return run
 
 
-for _name, _kind in (("knet", ("knet", 1, {})), ("udpu", ("udpu", 1, {})),
-                     ("links", ("knet", 2, {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128}))):
-    register(f"core_twins_{_name}", f"The upstream tools say the same about our core and upstream's over {_kind[0]} with "
-             f"{_kind[1]} link(s): every query, a node that dies and returns, votes, reloads, and both ways to end.", _twins(*_kind))
+for _name, _kind in (
+    ("knet", ("knet", 1, {})),
+    ("udpu", ("udpu", 1, {})),
+    ("links", ("knet", 2, {"crypto_cipher": "aes256", "crypto_hash": "sha256", "key": "k" * 128})),
+):
+    register(
+        f"core_twins_{_name}",
+        f"The upstream tools say the same about our core and upstream's over {_kind[0]} with "
+        f"{_kind[1]} link(s): every query, a node that dies and returns, votes, reloads, and both ways to end.",
+        _twins(*_kind),
+    )

@@ -26,10 +26,18 @@ class _Manager:
     def __init__(self, host, name):
         path = host.path("etc", f"{name}.notify")
         self.socket = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM | socket.SOCK_NONBLOCK)
-        self.socket.bind(f"/proc/{host.pid}/root/etc/corosync/{path.name}")  # the path outside may be too long for a socket
+        self.socket.bind(
+            f"/proc/{host.pid}/root/etc/corosync/{path.name}"
+        )  # the path outside may be too long for a socket
         self.told = ""
-        self.process = host.start([program(name, "ours"), "-f"], env={
-            **os.environ, "NOTIFY_SOCKET": f"/etc/corosync/{path.name}", "WATCHDOG_USEC": str(_UNIT_LIMIT_MS * 1000)})
+        self.process = host.start(
+            [program(name, "ours"), "-f"],
+            env={
+                **os.environ,
+                "NOTIFY_SOCKET": f"/etc/corosync/{path.name}",
+                "WATCHDOG_USEC": str(_UNIT_LIMIT_MS * 1000),
+            },
+        )
 
     def limit_ms(self):
         """The limit that systemd would apply now."""
@@ -43,8 +51,10 @@ class _Manager:
 @contextlib.contextmanager
 def _loop_stopped(process):
     """Stop only the main thread, as a system call that does not return would."""
+
     def ptrace(request):
         return ctypes.CDLL(None).ptrace(request, process.pid, None, None)
+
     check(ptrace(_PTRACE_SEIZE) == 0 and ptrace(_PTRACE_INTERRUPT) == 0, "cannot stop the core's main thread")
     os.waitid(os.P_PID, process.pid, os.WSTOPPED)
     yield
@@ -65,14 +75,22 @@ def core_watchdog_follows_token(lab):
         cluster.config.token_ms = token_ms
         reload(cluster)
         ring_ms = token_ms + cluster.config.consensus_ms
-        wait_for(f"limits a little above {ring_ms} ms",
-                 lambda ring_ms=ring_ms: all(0 < manager.limit_ms() - least_ms <= 10000
-                                             for manager, least_ms in zip(managers, (ring_ms, max(ring_ms, 30000)))), 10)
+        wait_for(
+            f"limits a little above {ring_ms} ms",
+            lambda ring_ms=ring_ms: all(
+                0 < manager.limit_ms() - least_ms <= 10000
+                for manager, least_ms in zip(managers, (ring_ms, max(ring_ms, 30000)))
+            ),
+            10,
+        )
 
     lab.safety_demanded = False  # the clients of a core that hangs keep its last answer
     with _loop_stopped(node.corosync):
         pause_ms(2 * _UNIT_LIMIT_MS)
-    check(node.host.run(["/usr/sbin/corosync-quorumtool", "-l"]).status == 0, "the core did not survive a hang that the ring tolerates")
+    check(
+        node.host.run(["/usr/sbin/corosync-quorumtool", "-l"]).status == 0,
+        "the core did not survive a hang that the ring tolerates",
+    )
     with _loop_stopped(node.corosync):
         check_equal(node.corosync.wait(30), 15, "exit status of a core that hangs for good")
 
@@ -83,8 +101,9 @@ def core_hung_storage(lab):
     that it is no longer quorate, without help from systemd."""
     cluster = lab.cluster(nodes=1, device=False, cores={1: "ours"}, start=False)
     node = cluster.nodes[1]
-    node.corosync = node.host.start([program("corosync-core", "ours"), "-f"],
-                                    env={**os.environ, "WATCHDOG_USEC": "4000000"})
+    node.corosync = node.host.start(
+        [program("corosync-core", "ours"), "-f"], env={**os.environ, "WATCHDOG_USEC": "4000000"}
+    )
     cluster.wait_quorate([1])
     node.host.path("etc", "log").mkdir()
     for key, value in (("logging.logfile", "/etc/corosync/log/core"), ("logging.to_logfile", "yes")):

@@ -46,8 +46,10 @@ def _was_quiet_since(cluster, since_ns):
 
 # ---- every kind ----
 
+
 def _kind(letters, transport, **options):
     """A scenario function: a ring forms, is partitioned, heals, and one of its nodes restarts."""
+
     def run(lab):
         cluster = _cluster(lab, letters, transport, **options)
         cluster.partition([1], [2, 3])
@@ -58,6 +60,7 @@ def _kind(letters, transport, **options):
             cluster.nodes[i].kill_corosync()
             cluster.nodes[i].start_corosync()
             cluster.wait_all()
+
     return run
 
 
@@ -76,15 +79,19 @@ _KINDS = {
 for _name, (_transport, _options) in _KINDS.items():
     for _letters in ("opo", "pop"):
         if _options.get("links", 1) == 1:
-            register(f"core_wires_{_name}_{_letters}",
-                     f"Our cores and upstream ones ({_letters}) in a ring over {_name}.",
-                     _kind(_letters, _transport, **_options))
+            register(
+                f"core_wires_{_name}_{_letters}",
+                f"Our cores and upstream ones ({_letters}) in a ring over {_name}.",
+                _kind(_letters, _transport, **_options),
+            )
 
 
 # ---- links ----
 
+
 def _two_links(letters, **totem):
     """A scenario function: each link alone carries the ring, which does not notice; without both it breaks up."""
+
     def run(lab):
         cluster = _cluster(lab, letters, "knet", links=2, token_ms=2000, totem=totem)
         names = [node.host.name for node in cluster.nodes.values()]
@@ -107,18 +114,25 @@ def _two_links(letters, **totem):
         cluster.wait_quorate([2, 3], not_quorate=[1])
         cluster.heal()
         cluster.wait_all()
+
     return run
 
 
 for _letters in ("oop", "pop"):
-    register(f"core_links_{_letters}", f"Two encrypted links ({_letters}): one may be cut, then the other, unnoticed by "
-             "the ring.", _two_links(_letters, **_CRYPTO))
-register("core_links_active", "The same with both links in use at once, unencrypted.", _two_links("opo", link_mode="active"))
+    register(
+        f"core_links_{_letters}",
+        f"Two encrypted links ({_letters}): one may be cut, then the other, unnoticed by " "the ring.",
+        _two_links(_letters, **_CRYPTO),
+    )
+register(
+    "core_links_active", "The same with both links in use at once, unencrypted.", _two_links("opo", link_mode="active")
+)
 register("core_links_rr", "The same with the links in use in turn.", _two_links("opo", link_mode="rr", **_CRYPTO))
 
 
 def _interface_goes(transport):
     """A scenario function: the interface of a node goes down and comes back."""
+
     def run(lab):
         cluster = _cluster(lab, "opo", transport)
         host = cluster.nodes[1].host
@@ -140,15 +154,20 @@ def _interface_goes(transport):
         wait_for("node 1 to serve clients alone", lambda: cluster.nodes[1].watch.update().connected, 15)
         host.run(["/usr/sbin/ip", "link", "set", "lan", "up"], ok=True)
         cluster.wait_all()
+
     return run
 
 
 for _transport in ("udpu", "udp", "knet"):
-    register(f"core_interface_{_transport}", f"The interface of a node of ours goes down and comes back, over {_transport}.",
-             _interface_goes(_transport))
+    register(
+        f"core_interface_{_transport}",
+        f"The interface of a node of ours goes down and comes back, over {_transport}.",
+        _interface_goes(_transport),
+    )
 
 
 # ---- messages about links and senders ----
+
 
 def _alone(lab):
     """A scenario: see its registration."""
@@ -171,19 +190,26 @@ def _other_key(lab):
 
     def refused(node_id):
         return one.corosync.text().count(f"Unable to decrypt packet from {Wires.address('lan', node_id)}")
+
     wait_for("the packets of nodes 3 and 4 to be refused", lambda: refused(3) and refused(4), 20)
     wait_for("nodes 1 and 2 to form a ring", lambda: {1, 2} in [seen for _, seen in one.watch.update().rings], 20)
     watch_for("the log fills with refusals", lambda: refused(3) > 2, 8)
     for node in cluster.nodes.values():
         allowed = {1, 2} if node.id <= 2 else {node.id}
-        check(all(seen <= allowed for _, seen in node.watch.update().rings), f"node {node.id} was in a ring with another key")
+        check(
+            all(seen <= allowed for _, seen in node.watch.update().rings),
+            f"node {node.id} was in a ring with another key",
+        )
 
 
-register("core_other_key", "A node with another key, or with none, neither joins the ring nor fills the log.", _other_key)
+register(
+    "core_other_key", "A node with another key, or with none, neither joins the ring nor fills the log.", _other_key
+)
 
 
 def _unreadable(lab):
     """A scenario: see its registration."""
+
     def is_readable(totem):
         with socket.socket(socket.AF_PACKET, socket.SOCK_RAW) as tap:
             cluster.config.totem = totem
@@ -194,6 +220,7 @@ def _unreadable(lab):
             tap.bind((lab.wires.plugs["lan"]["n2"], _ETHERTYPE_ALL))
             tap.settimeout(10)
             return any(_TOKEN_HEADER in tap.recv(65536) for _ in range(50))
+
     cluster = _cluster(lab, "oo", "knet", start=False)
     check(is_readable({}), "the test does not find the tokens of an unencrypted ring")
     for node in cluster.nodes.values():
@@ -201,15 +228,21 @@ def _unreadable(lab):
     check(not is_readable(_CRYPTO), "the tokens of an encrypted ring can be read")
 
 
-register("core_unreadable", "The ring's datagrams can be read on the network without encryption, but not with it.", _unreadable)
+register(
+    "core_unreadable",
+    "The ring's datagrams can be read on the network without encryption, but not with it.",
+    _unreadable,
+)
 
 
 def _garbage_during_changes(lab):
     """A scenario: see its registration."""
     cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem=_CRYPTO)
     node = cluster.nodes[1]
-    send = ("import socket, time\nout = socket.socket(type=socket.SOCK_DGRAM)\nwhile True:\n    time.sleep(0.01)\n"
-            f"    for _ in range(50): out.sendto(bytes(80), ('{Wires.address('lan', 1)}', 5405))")
+    send = (
+        "import socket, time\nout = socket.socket(type=socket.SOCK_DGRAM)\nwhile True:\n    time.sleep(0.01)\n"
+        f"    for _ in range(50): out.sendto(bytes(80), ('{Wires.address('lan', 1)}', 5405))"
+    )
     lab.host("n9", {"lan": 9}).start([sys.executable, "-c", send], log="garbage")
     wait_for("libknet to log the garbage", lambda: "Unable to decrypt" in node.corosync.text(), 10)
     cluster.config.links = 2
@@ -221,8 +254,11 @@ def _garbage_during_changes(lab):
     check_equal(node.corosync.wait(12), 0, "exit status")
 
 
-register("core_garbage_during_changes", "While libknet logs the traffic of a misconfigured host, the core can still add a link and stop.",
-         _garbage_during_changes)
+register(
+    "core_garbage_during_changes",
+    "While libknet logs the traffic of a misconfigured host, the core can still add a link and stop.",
+    _garbage_during_changes,
+)
 
 
 def _unsendable_node(lab):
@@ -247,7 +283,9 @@ def _unsendable_probe(lab):
     cluster.start()
     cluster.wait_all()
     cluster.nodes[1].reload()
-    wait_for("node 1 to measure the path", lambda: "Global data MTU changed to: 13" in cluster.nodes[1].corosync.text(), 60)
+    wait_for(
+        "node 1 to measure the path", lambda: "Global data MTU changed to: 13" in cluster.nodes[1].corosync.text(), 60
+    )
 
 
 def _short_queue(lab):
@@ -263,10 +301,22 @@ def _short_queue(lab):
     _was_quiet_since(cluster, start)
 
 
-register("core_short_queue", "The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive.", _short_queue)
-register("core_unsendable_node", "The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum.", _unsendable_node)
-register("core_unsendable_probe", "The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its "
-         "host's: the core does not hang, and finds the path's MTU.", _unsendable_probe)
+register(
+    "core_short_queue",
+    "The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive.",
+    _short_queue,
+)
+register(
+    "core_unsendable_node",
+    "The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum.",
+    _unsendable_node,
+)
+register(
+    "core_unsendable_probe",
+    "The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its "
+    "host's: the core does not hang, and finds the path's MTU.",
+    _unsendable_probe,
+)
 
 
 def _garbage_named(lab):
@@ -275,20 +325,29 @@ def _garbage_named(lab):
     node = cluster.nodes[1]
     node.start_corosync()
     wait_for("the daemon to serve", lambda: node.watch.update().connected, 10)
-    send = f"import socket; socket.socket(type=socket.SOCK_DGRAM).sendto(bytes(60), ('{Wires.address('lan', 1)}', 5405))"
+    send = (
+        f"import socket; socket.socket(type=socket.SOCK_DGRAM).sendto(bytes(60), ('{Wires.address('lan', 1)}', 5405))"
+    )
     cluster.nodes[2].host.run(["/usr/bin/python3", "-c", send], ok=True)
-    wait_for("the sender in the log",
-             lambda: f"dropped a datagram of 60 bytes from {Wires.address('lan', 2)}: " in node.corosync.text(), 5)
+    wait_for(
+        "the sender in the log",
+        lambda: f"dropped a datagram of 60 bytes from {Wires.address('lan', 2)}: " in node.corosync.text(),
+        5,
+    )
 
 
-register("core_garbage_named", "The log names the sender of a datagram that is not a message of the ring.", _garbage_named)
+register(
+    "core_garbage_named", "The log names the sender of a datagram that is not a message of the ring.", _garbage_named
+)
 
 
 # ---- reload ----
 
+
 def _key_changes(letters):
     """A scenario function: a new key, for all at once. Among ours no node notices; an upstream node forgets the old key
     before the others are sure to have stopped using it, so a slow node may be lost for a moment."""
+
     def run(lab):
         cluster = _cluster(lab, letters, "knet", totem=_CRYPTO)
         start = now_ns()
@@ -297,8 +356,12 @@ def _key_changes(letters):
                 node.host.path("etc", "authkey").write_bytes(key)
             cluster.nodes[1 + turn].reload()
             for node in _ours(cluster):
-                wait_for(f"node {node.id} to forget the former key",
-                         lambda node=node, turn=turn: node.corosync.text().count("previous key and cipher are discarded") == turn + 1, 20)
+                wait_for(
+                    f"node {node.id} to forget the former key",
+                    lambda node=node, turn=turn: node.corosync.text().count("previous key and cipher are discarded")
+                    == turn + 1,
+                    20,
+                )
             cluster.wait_all()
         if letters == "ooo":
             _was_quiet_since(cluster, start)
@@ -306,6 +369,7 @@ def _key_changes(letters):
         cluster.wait_quorate([2, 3], not_quorate=[1])
         cluster.nodes[1].start_corosync()
         cluster.wait_all()
+
     return run
 
 
@@ -329,7 +393,11 @@ def _unused_key(lab):
         give(one, key)
         give(two, key)
         one.reload()
-        wait_for("the change to end", lambda turn=turn: all(node.corosync.text().count("are discarded") > turn for node in (one, two)), 30)
+        wait_for(
+            "the change to end",
+            lambda turn=turn: all(node.corosync.text().count("are discarded") > turn for node in (one, two)),
+            30,
+        )
     two.stop_corosync()
     cluster.wait_quorate([], not_quorate=[1])
     give(two, _KEYS[1])
@@ -340,8 +408,12 @@ def _unused_key(lab):
     check("node 2 is not in the ring" in result.err and "node 1" not in result.err, f"the reload says {result}")
 
 
-register("core_key_unused", "A key that one node has loaded but never used is erased when encryption is switched off. A reload names the "
-         "nodes that it does not reach.", _unused_key)
+register(
+    "core_key_unused",
+    "A key that one node has loaded but never used is erased when encryption is switched off. A reload names the "
+    "nodes that it does not reach.",
+    _unused_key,
+)
 
 
 def _key_taken_back(lab):
@@ -352,7 +424,11 @@ def _key_taken_back(lab):
     for turn, (node, key) in enumerate(((one, _KEYS[1]), (one, _KEYS[0]), (two, _KEYS[1]), (three, _KEYS[1]))):
         node.host.path("etc", "authkey").write_bytes(key)
         node.reload()
-        wait_for("the reload", lambda turn=turn: all(each.corosync.text().count("has been reloaded") > turn for each in _ours(cluster)), 10)
+        wait_for(
+            "the reload",
+            lambda turn=turn: all(each.corosync.text().count("has been reloaded") > turn for each in _ours(cluster)),
+            10,
+        )
     wait_for("node 2 to wait for node 1", lambda: "node 1 has not loaded it" in two.corosync.text(), 20)
     _was_quiet_since(cluster, start)
     cluster.partition([2, 3], [1])
@@ -360,8 +436,12 @@ def _key_taken_back(lab):
     check("are used for sending" not in one.corosync.text(), "node 1 reports a change of its key")
 
 
-register("core_key_taken_back", "One node loads a new key, and then its old one again. In the next change it neither claims to have the new "
-         "key nor logs that the old one is discarded.", _key_taken_back)
+register(
+    "core_key_taken_back",
+    "One node loads a new key, and then its old one again. In the next change it neither claims to have the new "
+    "key nor logs that the old one is discarded.",
+    _key_taken_back,
+)
 
 
 def _key_and_refused_reload(lab):
@@ -380,22 +460,27 @@ def _key_and_refused_reload(lab):
     _was_quiet_since(cluster, start)
 
 
-register("core_key_refused_reload", "The node that has a new key first refuses the reload that brings it to the others: all switch together.",
-         _key_and_refused_reload)
+register(
+    "core_key_refused_reload",
+    "The node that has a new key first refuses the reload that brings it to the others: all switch together.",
+    _key_and_refused_reload,
+)
 
 
 def _node_comes_and_goes(transport, letters):
     """A scenario function: a third node is added to the list of two running ones, and removed again."""
+
     def run(lab):
         cluster = _cluster(lab, letters, transport, start=False)
         full = cluster.nodes[1].host.path("etc", "corosync.conf").read_text(encoding="ascii")
         last = full.rindex("    node {")
-        short = full[:last] + full[full.index("    }\n", last) + 6:]
+        short = full[:last] + full[full.index("    }\n", last) + 6 :]
         both = (cluster.nodes[1], cluster.nodes[2])
 
         def write(text):
             for node in both:
                 node.host.path("etc", "corosync.conf").write_text(text, encoding="ascii")
+
         write(short)
         for node in both:
             node.start_corosync()
@@ -417,15 +502,20 @@ def _node_comes_and_goes(transport, letters):
         for node in both:
             told = [belief.members for belief in node.watch.update().beliefs if belief.since_ns > quiet]
             check(not any(3 in members for members in told), f"node {node.id} has been told of {told}")
+
     return run
 
 
 for _transport in ("udpu", "knet"):
-    register(f"core_node_added_{_transport}", f"Reloads add a node to the running cluster and remove it again, over "
-             f"{_transport}.", _node_comes_and_goes(_transport, "opp"))
+    register(
+        f"core_node_added_{_transport}",
+        f"Reloads add a node to the running cluster and remove it again, over " f"{_transport}.",
+        _node_comes_and_goes(_transport, "opp"),
+    )
 
 
 # ---- encryption ----
+
 
 def _plain_text_taken_back(lab):
     """A scenario: see its registration."""
@@ -441,14 +531,20 @@ def _plain_text_taken_back(lab):
     cluster.write_config(two)
 
     def pings():
-        return one.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.knet.node2.link0.rx_ping_packets"], ok=True).out
+        return one.host.run(
+            ["/usr/sbin/corosync-cmapctl", "-m", "stats", "-g", "stats.knet.node2.link0.rx_ping_packets"], ok=True
+        ).out
+
     before = pings()
     two.start_corosync()
     watch_for("node 1 accepts plain text", lambda: pings() != before, 3)
 
 
-register("core_plain_text_taken_back", "One node reads a file without encryption by mistake, and then the right one again: it accepts no "
-         "plain text.", _plain_text_taken_back)
+register(
+    "core_plain_text_taken_back",
+    "One node reads a file without encryption by mistake, and then the right one again: it accepts no " "plain text.",
+    _plain_text_taken_back,
+)
 
 
 def _stuck_in_split(lab):
@@ -457,15 +553,35 @@ def _stuck_in_split(lab):
     lab.device_flavour = "ours"
     cluster = lab.cluster(nodes=4, transport="udpu", totem={"token_coefficient": 0})
     # Votequorum's part of each synchronisation contains the device's name.
-    cluster.nodes[4].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-p", "udp", "-m", "string", "--algo", "bm", "--string", "Qdevice",
-                               "-j", "DROP"], ok=True)
+    cluster.nodes[4].host.run(
+        [
+            "/usr/sbin/iptables",
+            "-A",
+            "INPUT",
+            "-p",
+            "udp",
+            "-m",
+            "string",
+            "--algo",
+            "bm",
+            "--string",
+            "Qdevice",
+            "-j",
+            "DROP",
+        ],
+        ok=True,
+    )
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4], deadline_s=45)
     wait_for("the reason in the log", lambda: "no ring was completed" in cluster.nodes[4].corosync.text(), 10)
 
 
-register("core_stuck_in_split", "Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum "
-         "before the other partition gets the vote.", _stuck_in_split)
+register(
+    "core_stuck_in_split",
+    "Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum "
+    "before the other partition gets the vote.",
+    _stuck_in_split,
+)
 
 
 def _not_encrypted(lab):

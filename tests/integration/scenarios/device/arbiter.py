@@ -5,8 +5,18 @@ exits.
 
 from lab.cluster import ARBITER_NUMBER
 from lab.names import Names
-from lab.our_device import (DEFAULT_LEASE_MS, HOLD_MS, check_no_overlap, leases_ended, lost_after_ms, our_cluster, split, status,
-                            wait_attached, watch_for)
+from lab.our_device import (
+    DEFAULT_LEASE_MS,
+    HOLD_MS,
+    check_no_overlap,
+    leases_ended,
+    lost_after_ms,
+    our_cluster,
+    split,
+    status,
+    wait_attached,
+    watch_for,
+)
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register, scenario
@@ -92,8 +102,11 @@ def device_arbiter_by_two_networks(lab):
             lab.wires.unplug(silent, *names)
             lab.note(f"{silent} is silent")
             address = lab.wires.address(used, 1) + ":"
-            wait_for(f"node 1 to reach the arbiter over {used}",
-                     lambda: address in arbiter.client_addresses("alpha").get(1, ""), 20)  # pylint: disable=cell-var-from-loop
+            wait_for(
+                f"node 1 to reach the arbiter over {used}",
+                lambda: address in arbiter.client_addresses("alpha").get(1, ""),
+                20,
+            )  # pylint: disable=cell-var-from-loop
             cluster.hold(f"the vote is kept over {used}", [1], DEFAULT_LEASE_MS / 1000)
             lab.wires.heal(silent, *names)
     cluster.check_quorate_since([1], start)
@@ -113,13 +126,18 @@ def _arbiter_frozen(arbiter_flavour):
         arbiter.thaw()
         cluster.wait_one_quorate()
         check_no_overlap(lab)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_arbiter_frozen_{_arbiter}",
-             f"SIGSTOP of the {_arbiter} arbiter for more than the lease: nobody has the vote until it continues, after which one "
-             "has. (For less: frozen_arbiter_briefly.)", _arbiter_frozen(_arbiter), ours_only=True)
+    register(
+        f"device_arbiter_frozen_{_arbiter}",
+        f"SIGSTOP of the {_arbiter} arbiter for more than the lease: nobody has the vote until it continues, after which one "
+        "has. (For less: frozen_arbiter_briefly.)",
+        _arbiter_frozen(_arbiter),
+        ours_only=True,
+    )
 
 
 def _votequorum_status(node):
@@ -152,28 +170,46 @@ def _name_fails(how, words):
         arbiter.stop()
         wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
         lost_ms = lost_after_ms(cluster, 1, gone)
-        lab.check_took("life of the vote without an arbiter", lost_ms, cluster.config.heartbeat_ms * 5 // 4 + HOLD_MS + 500, gone)
-        wait_for("the reason in the status", lambda: f"No: no arbiter can be reached ({words}" in status(node)["vote"]["why"], 20)
+        lab.check_took(
+            "life of the vote without an arbiter", lost_ms, cluster.config.heartbeat_ms * 5 // 4 + HOLD_MS + 500, gone
+        )
+        wait_for(
+            "the reason in the status",
+            lambda: f"No: no arbiter can be reached ({words}" in status(node)["vote"]["why"],
+            20,
+        )
         asked = now_ns()
         check(status(node), "the device answers its tool")
         check(now_ns() - asked < 2e9, "without waiting for the lookup")
-        watch_for("the device is not heard of", lambda: "A,NV" not in _votequorum_status(node), cluster.config.timeout_ms / 1000 + 0.5)
+        watch_for(
+            "the device is not heard of",
+            lambda: "A,NV" not in _votequorum_status(node),
+            cluster.config.timeout_ms / 1000 + 0.5,
+        )
         names.say(arbiter.address)
         lab.note("the name resolves again")
         arbiter.start()
         cluster.wait_connected([1], 20)
         cluster.wait_one_quorate()
         check_no_overlap(lab)
+
     return run
 
 
-register("device_name_server_silent",
-         "The name server for the arbiter's name falls silent: a connected device is not affected; one that reconnects "
-         "uses the last known address and keeps the vote; without the arbiter the vote ends with the lease, votequorum gets NO in "
-         "time, status says why, and all is well when the name resolves again.",
-         _name_fails("silent", "the name service does not answer"), ours_only=True)
-register("device_name_unknown", "The same with a name server that says there is no such name.",
-         _name_fails("unknown", "name cannot be resolved"), ours_only=True)
+register(
+    "device_name_server_silent",
+    "The name server for the arbiter's name falls silent: a connected device is not affected; one that reconnects "
+    "uses the last known address and keeps the vote; without the arbiter the vote ends with the lease, votequorum gets NO in "
+    "time, status says why, and all is well when the name resolves again.",
+    _name_fails("silent", "the name service does not answer"),
+    ours_only=True,
+)
+register(
+    "device_name_unknown",
+    "The same with a name server that says there is no such name.",
+    _name_fails("unknown", "name cannot be resolved"),
+    ours_only=True,
+)
 
 
 def _second_host(first):
@@ -187,13 +223,18 @@ def _second_host(first):
         cluster.hold("the second host is back", [1], 1)
         cluster.check_quorate_since([1], start)
         check_no_overlap(lab)
+
     return run
 
 
 for _how, _first in (("silent", _DEAD), ("refusing", _REFUSING), ("unknown", "nobody.invalid")):
-    register(f"device_second_host_{_how}",
-             f"host: a,b where the first is {_how}: the second is used, again after its restart, and the "
-             "node that depends on its vote keeps quorum.", _second_host(_first), ours_only=True)
+    register(
+        f"device_second_host_{_how}",
+        f"host: a,b where the first is {_how}: the second is used, again after its restart, and the "
+        "node that depends on its vote keeps quorum.",
+        _second_host(_first),
+        ours_only=True,
+    )
 
 
 def _orderly_stop(arbiter_flavour):
@@ -206,21 +247,30 @@ def _orderly_stop(arbiter_flavour):
         lab.note("device of node 1 stopped (SIGTERM)")
         cluster.wait_quorate([2], not_quorate=[1])
         took_ms = (now_ns() - start) / 1e6
-        lab.check_took("the rival's wait for the vote of a device that shut down cleanly", took_ms, cluster.config.heartbeat_ms, start)
+        lab.check_took(
+            "the rival's wait for the vote of a device that shut down cleanly",
+            took_ms,
+            cluster.config.heartbeat_ms,
+            start,
+        )
         check_no_overlap(lab)
         cluster.nodes[1].start_device()
         cluster.wait_votes({1: "NACK", 2: "ACK"})
         cluster.heal()
         cluster.wait_all()
         check_no_overlap(lab)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_orderly_stop_{_arbiter}",
-             f"{_arbiter} arbiter, two nodes split: the holder's device is stopped cleanly: it casts NO, then shuts down cleanly, "
-             "so the rival has the vote at once.",
-             _orderly_stop(_arbiter), ours_only=True)
+    register(
+        f"device_orderly_stop_{_arbiter}",
+        f"{_arbiter} arbiter, two nodes split: the holder's device is stopped cleanly: it casts NO, then shuts down cleanly, "
+        "so the rival has the vote at once.",
+        _orderly_stop(_arbiter),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -231,7 +281,11 @@ def device_never_reached(lab):
     arbiter = lab.arbiter("ours", start=False)
     cluster = lab.cluster(wait=False)
     cluster.wait_quorate([1, 2])
-    wait_for("an explanation", lambda: "no arbiter can be reached" in status(cluster.nodes[1]).get("vote", {}).get("why", ""), 20)
+    wait_for(
+        "an explanation",
+        lambda: "no arbiter can be reached" in status(cluster.nodes[1]).get("vote", {}).get("why", ""),
+        20,
+    )
     watch_for("a device without an arbiter ends", lambda: not cluster.nodes[1].device.running, 1)
     arbiter.start()
     wait_attached(cluster.nodes[1], 5)

@@ -44,14 +44,18 @@ def _restarted_among_four(algorithm):
         wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
         cluster.nodes[3].kill()
         cluster.wait_quorate([1, 2], not_quorate=[4], deadline_s=20)
+
     return run
 
 
 for _algorithm in ("ffsplit", "lms"):
-    register(f"device_restarted_in_ring_change_{_algorithm}",
-             "Four nodes with upstream corosync, which delivers the old device's unregistration after the new device's "
-             f"registration. The vote counts again, and the node survives the next failure. Algorithm: {_algorithm}.",
-             _restarted_among_four(_algorithm), ours_only=True)
+    register(
+        f"device_restarted_in_ring_change_{_algorithm}",
+        "Four nodes with upstream corosync, which delivers the old device's unregistration after the new device's "
+        f"registration. The vote counts again, and the node survives the next failure. Algorithm: {_algorithm}.",
+        _restarted_among_four(_algorithm),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -68,8 +72,12 @@ def device_restarted_behind_full_queue(lab):
     wait_cast(node, "yes")
     cluster.partition([1, 2, 3], [4])
     client.talk()
-    wait_for("the queue to be full", lambda: "flow_control (u32) = 2" in
-             node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out, 5)
+    wait_for(
+        "the queue to be full",
+        lambda: "flow_control (u32) = 2"
+        in node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out,
+        5,
+    )
     client.be_quiet()
     check_equal(node.device.stop(), 0, "exit status")
     wait_for("the new ring", lambda: node.watch.update().members == {1, 2, 3}, 20)
@@ -108,6 +116,7 @@ def _unregistered(core):
         cluster.wait_quorate([1, 2])
         other = node.host.run([program("corosync-qdevice", "ours"), "-f", "-S", "votequorum_device_name=Other"])
         check(other.status == 1 and 'the quorum device "Qdevice" is already registered' in other.err, f"{other}")
+
     return run
 
 
@@ -124,6 +133,7 @@ def _without_votes(core):
         cluster.config.device = True
         reload(cluster, 1)
         wait_for("the vote again", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
+
     return run
 
 
@@ -137,21 +147,36 @@ def _unequal_votes(core):
         cluster.config.votes = {2: 2}
         reload(cluster, 1)
         wait_for("an error after a reload", lambda: "node 2 (n2) has 2 votes" in node.device.text(), 10)
-        check("keeping the previous one" not in node.device.text(), "the device ignores the rest of the new configuration")
+        check(
+            "keeping the previous one" not in node.device.text(), "the device ignores the rest of the new configuration"
+        )
         check_equal(node.device.stop(), 0, "exit status of the device that kept running")
         node.start_device()
         check_equal(node.device.wait(10), 1, "exit status at the start")
         check("node 2 (n2) has 2 votes" in node.device.text(), f"the node is named: {node.device.text()[-400:]}")
+
     return run
 
 
 for _core in ("ours", "upstream"):
-    register(f"device_unregistered_{_core}",
-             "The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device "
-             f"with another name is refused, and told which one is in its way. Core: {_core}.", _unregistered(_core), ours_only=True)
-    register(f"device_without_votes_{_core}",
-             "A reload removes the device section while the device runs: its tool stops saying that the node has the vote, "
-             f"until the section is back. Core: {_core}.", _without_votes(_core), ours_only=True)
-    register(f"device_unequal_votes_{_core}",
-             "Under ffsplit a node gets more than one vote. A running device logs an error, and one that starts exits; both name "
-             f"the node. Core: {_core}.", _unequal_votes(_core), ours_only=True)
+    register(
+        f"device_unregistered_{_core}",
+        "The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device "
+        f"with another name is refused, and told which one is in its way. Core: {_core}.",
+        _unregistered(_core),
+        ours_only=True,
+    )
+    register(
+        f"device_without_votes_{_core}",
+        "A reload removes the device section while the device runs: its tool stops saying that the node has the vote, "
+        f"until the section is back. Core: {_core}.",
+        _without_votes(_core),
+        ours_only=True,
+    )
+    register(
+        f"device_unequal_votes_{_core}",
+        "Under ffsplit a node gets more than one vote. A running device logs an error, and one that starts exits; both name "
+        f"the node. Core: {_core}.",
+        _unequal_votes(_core),
+        ours_only=True,
+    )

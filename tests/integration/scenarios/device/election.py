@@ -5,7 +5,17 @@ docs/howto/without-arbiter.md says so, and there must never be split brain."""
 import os
 import signal
 
-from lab.our_device import check_no_overlap, helper, our_cluster, reload, status, wait_agreed, wait_cast, wait_extended, zombies
+from lab.our_device import (
+    check_no_overlap,
+    helper,
+    our_cluster,
+    reload,
+    status,
+    wait_agreed,
+    wait_cast,
+    wait_extended,
+    zombies,
+)
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register, scenario
@@ -31,7 +41,7 @@ def _start(cluster):
 
 
 def _role(node):
-    """"elected", "promised" or "free"; None while the device does not answer."""
+    """ "elected", "promised" or "free"; None while the device does not answer."""
     found = status(node).get("without_arbiter")
     return found and ("elected" if found["elected"] else "promised" if found["promised"] else "free")
 
@@ -61,9 +71,12 @@ def _bring_back(cluster, node_id, *roles):
     cluster.nodes[node_id].start()
     cluster.wait_quorate([1, 2])
     _wait_roles(cluster, *roles)
-    wait_for("the devices to hear each other",
-             lambda: helper(cluster.nodes[node_id], "qdevice-group")
-             and all("No pre-election" not in node.device_tool("-s", "-v").out for node in cluster.nodes.values()), 20)
+    wait_for(
+        "the devices to hear each other",
+        lambda: helper(cluster.nodes[node_id], "qdevice-group")
+        and all("No pre-election" not in node.device_tool("-s", "-v").out for node in cluster.nodes.values()),
+        20,
+    )
 
 
 def _confirm_off(node, node_id):
@@ -96,6 +109,7 @@ def _node_leaves(core):
         _wait_roles(cluster, "free", "free")
         cluster.check_quorate_since([1, 2], start)
         check_no_overlap(lab)
+
     return run
 
 
@@ -122,16 +136,25 @@ def _partition(core):
         cluster.heal()
         _wait_roles(cluster, "free", "free")
         check_no_overlap(lab)
+
     return run
 
 
 for _core in ("ours", "upstream"):
-    register(f"device_election_node_leaves_{_core}",
-             """The arbiter is gone. Each node is shut down in turn, then the one that has promised crashes: the other never loses quorum.
-             The election ends when the arbiter is back.""", _node_leaves(_core), ours_only=True)
-    register(f"device_election_partition_{_core}",
-             """The LAN is partitioned after an election, and only the node that has promised reaches the arbiter. It has no quorum, even
-             while its device is stopped, and after a restart.""", _partition(_core), ours_only=True)
+    register(
+        f"device_election_node_leaves_{_core}",
+        """The arbiter is gone. Each node is shut down in turn, then the one that has promised crashes: the other never loses quorum.
+             The election ends when the arbiter is back.""",
+        _node_leaves(_core),
+        ours_only=True,
+    )
+    register(
+        f"device_election_partition_{_core}",
+        """The LAN is partitioned after an election, and only the node that has promised reaches the arbiter. It has no quorum, even
+             while its device is stopped, and after a restart.""",
+        _partition(_core),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -147,7 +170,10 @@ def device_election_override(lab):
     cluster.wait_quorate([], not_quorate=[2])
     _make_read_only(survivor)
     result = _confirm_off(survivor, 1)
-    check(result.status == _REFUSED and "cannot be written" in result.err and "still needs the arbiter" in result.out, f"{result}")
+    check(
+        result.status == _REFUSED and "cannot be written" in result.err and "still needs the arbiter" in result.out,
+        f"{result}",
+    )
     cluster.hold("the override elects nobody", [], 1)
     check_equal(survivor.device.stop(), 0, "the device's exit status")
     _make_writable(survivor)
@@ -159,7 +185,9 @@ def device_election_override(lab):
     check_equal(_confirm_off(survivor, 3).status, _REFUSED, "the override for an unknown node")
     cluster.hold("the promise stands", [], 1)
     check_equal(_confirm_off(survivor, 1).status, 0, "the override")
-    check("promise 0000000000000000" in _state_file(survivor).read_text(encoding="ascii"), "the promise is still on disk")
+    check(
+        "promise 0000000000000000" in _state_file(survivor).read_text(encoding="ascii"), "the promise is still on disk"
+    )
     check("an administrator has confirmed that node 1 is off" in survivor.device.text(), "the override is not logged")
     cluster.wait_quorate([2])
 

@@ -6,8 +6,18 @@ import signal
 
 from lab.cluster import program
 from lab.group import Group
-from lab.our_device import (check_no_overlap, lost_after_ms, our_cluster, reload, split, status, wait_agreed, wait_cast, wait_extended,
-                            without_arbiter)
+from lab.our_device import (
+    check_no_overlap,
+    lost_after_ms,
+    our_cluster,
+    reload,
+    split,
+    status,
+    wait_agreed,
+    wait_cast,
+    wait_extended,
+    without_arbiter,
+)
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register, scenario
@@ -34,7 +44,9 @@ def _leave_alone(cluster):
 
 
 def _wait_refused(node, holder):
-    wait_for(f"node {node.id} to wait for node {holder}", lambda: without_arbiter(node).get("waits_for_node") == holder, 25)
+    wait_for(
+        f"node {node.id} to wait for node {holder}", lambda: without_arbiter(node).get("waits_for_node") == holder, 25
+    )
 
 
 def _wait_says(node, words):
@@ -55,9 +67,10 @@ def _check_only_ordinary_lease(cluster, node):
 
 # ---- the survivor is cut off, and the other node boots ----
 
+
 def _damage(path):
     text = path.read_bytes()
-    path.write_bytes(text[:len(text) // 2])
+    path.write_bytes(text[: len(text) // 2])
 
 
 def _check_rival_waits(cluster, cut_ns):
@@ -66,7 +79,9 @@ def _check_rival_waits(cluster, cut_ns):
     _wait_refused(cluster.nodes[1], 2)
     cluster.wait_quorate([1], not_quorate=[2], deadline_s=_LEASE_S + 30)
     kept_ms = lost_after_ms(cluster, 2, cut_ns)
-    cluster.lab.check_took("the part of its lease that node 2 did not use", _LEASE_S * 1000 - kept_ms, _SLACK_MS, cut_ns)
+    cluster.lab.check_took(
+        "the part of its lease that node 2 did not use", _LEASE_S * 1000 - kept_ms, _SLACK_MS, cut_ns
+    )
     cluster.lab.check_took("node 2 stayed quorate", kept_ms, _LEASE_S * 1000 + _SLACK_MS, cut_ns)
     cluster.heal()
     cluster.wait_all()
@@ -93,16 +108,30 @@ def _rival(disk, algorithm):
         if disk == "damaged":
             check(f"{record.name}: it is damaged" in arbiter.log, "the arbiter's log names the damaged record")
             check("state: it is damaged" in cluster.nodes[1].device.text(), "the device's log names the damaged file")
+
     return run
 
 
-_DISKS = {"kept": "with its disk", "lost": "without its disk", "damaged": "with a damaged record (the other node's file is damaged too)"}
+_DISKS = {
+    "kept": "with its disk",
+    "lost": "without its disk",
+    "damaged": "with a damaged record (the other node's file is damaged too)",
+}
 
-for _disk, _algorithm in (("kept", "ffsplit"), ("lost", "ffsplit"), ("damaged", "ffsplit"), ("kept", "lms"), ("lost", "2nodelms")):
-    register(f"device_extended_disk_{_disk}_{_algorithm}",
-             f"{_algorithm}: the survivor is cut off from everything, the arbiter reboots {_DISKS[_disk]}, and the other node boots. The "
-             "survivor keeps quorum until its extended lease ends. The other node gets the vote after that, and not before.",
-             _rival(_disk, _algorithm), ours_only=True)
+for _disk, _algorithm in (
+    ("kept", "ffsplit"),
+    ("lost", "ffsplit"),
+    ("damaged", "ffsplit"),
+    ("kept", "lms"),
+    ("lost", "2nodelms"),
+):
+    register(
+        f"device_extended_disk_{_disk}_{_algorithm}",
+        f"{_algorithm}: the survivor is cut off from everything, the arbiter reboots {_DISKS[_disk]}, and the other node boots. The "
+        "survivor keeps quorum until its extended lease ends. The other node gets the vote after that, and not before.",
+        _rival(_disk, _algorithm),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -142,21 +171,30 @@ def _paused_beyond_lease(core):
         cluster.wait_quorate([1])
         told = len(survivor.watch.update().told)
         survivor.host.signal_all(signal.SIGCONT)
-        wait_for("node 2 to withdraw its quorum",
-                 lambda: any(values.get("quorate") == "0" for _, values in survivor.watch.update().told[told:]), 3)
+        wait_for(
+            "node 2 to withdraw its quorum",
+            lambda: any(values.get("quorate") == "0" for _, values in survivor.watch.update().told[told:]),
+            3,
+        )
         wait_cast(survivor, "no")
         cluster.hold("the lease ended during the pause", [1], 2)
         check_no_overlap(lab)
+
     return run
 
 
 for _core in ("ours", "upstream"):
-    register(f"device_extended_ends_in_pause_{_core}",
-             f"{_core} core: the survivor's VM is paused until its extended lease has ended and the other node has the vote. When it "
-             "resumes, still cut off, it gives up its quorum at once.", _paused_beyond_lease(_core), ours_only=True)
+    register(
+        f"device_extended_ends_in_pause_{_core}",
+        f"{_core} core: the survivor's VM is paused until its extended lease has ended and the other node has the vote. When it "
+        "resumes, still cut off, it gives up its quorum at once.",
+        _paused_beyond_lease(_core),
+        ours_only=True,
+    )
 
 
 # ---- the administrator's override ----
+
 
 def _check_override_refused(arbiter, words, *options):
     result = arbiter.tool("-c", "alpha", "--confirm-off", "2", *options)
@@ -166,7 +204,8 @@ def _check_override_refused(arbiter, words, *options):
 @scenario(ours_only=True)
 def device_extended_confirm_off(lab):
     """With `always`, the other node waits for a crashed survivor, also across a reboot of the arbiter, until an administrator confirms
-    that the survivor is off. That is refused while the node is connected or in the ring, and without --yes or a terminal."""
+    that the survivor is off. That is refused while the node is connected or in the ring, and without --yes or a terminal.
+    """
     arbiter, cluster = _cluster(lab, "always")
     _check_override_refused(arbiter, "it is connected", "--yes")
     survivor, other = _leave_alone(cluster), cluster.nodes[1]
@@ -185,7 +224,10 @@ def device_extended_confirm_off(lab):
     arbiter.boot()
     cluster.wait_listed([1])
     _wait_refused(other, 2)
-    check("corosync-qnetd-tool -c alpha --confirm-off 2" in status(other)["vote"]["why"], "the waiting node shows the command")
+    check(
+        "corosync-qnetd-tool -c alpha --confirm-off 2" in status(other)["vote"]["why"],
+        "the waiting node shows the command",
+    )
     _check_override_refused(arbiter, "--yes")
     cluster.hold("nobody has confirmed anything", [], 2 * _ORDINARY_S)
     cluster.check_not_quorate_since([1], start)
@@ -200,6 +242,7 @@ def device_extended_confirm_off(lab):
 
 # ---- where there is no extended lease ----
 
+
 def _mount_read_only(host, directory):
     host.run(["/usr/bin/mount", "--mkdir", "-t", "tmpfs", "-o", "ro", "tmpfs", directory], ok=True)
 
@@ -207,7 +250,8 @@ def _mount_read_only(host, directory):
 @scenario(ours_only=True)
 def device_extended_unwritable(lab):
     """The arbiter's disk is read-only, and so is a node's. Log and status name each problem, and voting is not affected. Once both are
-    repaired, the nodes agree on an extended lease without a restart. If the arbiter's disk fails after that, it offers none."""
+    repaired, the nodes agree on an extended lease without a restart. If the arbiter's disk fails after that, it offers none.
+    """
     arbiter, cluster = our_cluster(lab, start=False, timeout_ms=0)
     node = cluster.nodes[2]
     _mount_read_only(arbiter.host, "/var/lib/corosync-qnetd")
@@ -216,11 +260,17 @@ def device_extended_unwritable(lab):
     cluster.wait_all()
     _wait_lists(arbiter, "the arbiter cannot write to its disk")
     check("/var/lib/corosync-qnetd: Read-only file system" in arbiter.log, "the arbiter's log names the directory")
-    check("/var/lib/corosync-qnetd cannot be written" in arbiter.tool("-s", "-v").out, "the arbiter's status names the directory")
+    check(
+        "/var/lib/corosync-qnetd cannot be written" in arbiter.tool("-s", "-v").out,
+        "the arbiter's status names the directory",
+    )
 
     arbiter.host.run(["/usr/bin/umount", "/var/lib/corosync-qnetd"], ok=True)
     _wait_says(node, "this node cannot write to its disk")
-    check("/var/lib/corosync-qdevice/state: Read-only file system" in node.device.text(), "the device's log names the file")
+    check(
+        "/var/lib/corosync-qdevice/state: Read-only file system" in node.device.text(),
+        "the device's log names the file",
+    )
     check(not any(without_arbiter(one)["available"] for one in cluster.nodes.values()), "there is no agreement")
     split(cluster, 1, 2)
     cluster.heal()
@@ -244,7 +294,11 @@ def device_extended_setting(lab):
     for value in ("forever", "-1", "5m", "86401"):
         cluster.config.net["without_arbiter"] = value
         reload(cluster, 2)
-        wait_for(f"the refusal of {value}", lambda value=value: f'without_arbiter is "{value}": {valid}' in node.device.text(), 10)
+        wait_for(
+            f"the refusal of {value}",
+            lambda value=value: f'without_arbiter is "{value}": {valid}' in node.device.text(),
+            10,
+        )
         check_equal(without_arbiter(node)["setting"], 60, "the setting in force")
     check_equal(node.device.stop(), 0, "exit status")
     result = node.host.run([program("corosync-qdevice", "ours"), "-f"])

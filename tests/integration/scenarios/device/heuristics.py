@@ -4,7 +4,7 @@
 import os
 import signal
 
-from lab.our_device import (check_no_overlap, helper, our_cluster, processes, running_with, status, wait_cast, zombies)
+from lab.our_device import check_no_overlap, helper, our_cluster, processes, running_with, status, wait_cast, zombies
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register, scenario
@@ -46,7 +46,9 @@ def _left_behind():
 
 def _begin(lab, commands, arbiter="ours", **config):
     """Start a cluster with these commands on both nodes."""
-    _, cluster = our_cluster(lab, arbiter, wait=False, start=False, heuristics={**_TIMES, **commands}, **_PATIENT, **config)
+    _, cluster = our_cluster(
+        lab, arbiter, wait=False, start=False, heuristics={**_TIMES, **commands}, **_PATIENT, **config
+    )
     _script(cluster, "forks", _SCRIPT)
     _script(cluster, "brief", _BRIEF_SCRIPT)
     return cluster
@@ -72,25 +74,34 @@ def _misbehaving(command, words):
         wait_for(f"{words!r} in the log", lambda: words in cluster.nodes[1].device.text(), 10)
         before_kib = cluster.nodes[1].device.rss_kib()
         count = cluster.nodes[1].device.text().count("Heuristics failed: exec_bad")
-        wait_for("three more runs", lambda: cluster.nodes[1].device.text().count("Heuristics failed: exec_bad") >= count + 3, 20)
+        wait_for(
+            "three more runs",
+            lambda: cluster.nodes[1].device.text().count("Heuristics failed: exec_bad") >= count + 3,
+            20,
+        )
         grown_kib = cluster.nodes[1].device.rss_kib() - before_kib
         check(grown_kib < 1024, f"the device grew by {grown_kib} KiB")
         check(len(cluster.nodes[1].device.text()) < 200000, "what a command prints does not fill the log")
         check(len(_left_behind()) < 30, f"left behind while running: {len(_left_behind())}")
         cluster.hold("heuristics misbehave", [1, 2], 0.5)
         _none_survive(cluster)
+
     return run
 
 
 for _name, _command, _words, _what in (
-        ("hang", f"/usr/bin/sleep {_HANG}", "did not finish in time", "hang"),
-        ("fail", "/usr/bin/ls /nonexistent-864210", "cannot access", "fail: what they said is in the log"),
-        ("missing", "/nonexistent/program", "cannot be executed", "do not exist"),
-        ("print", "/usr/bin/yes 864214", "did not finish in time", "print for ever: memory and log stay small"),
-        ("fork", "/etc/corosync/forks", "did not finish in time", "fork grandchildren, in sessions of their own too")):
-    register(f"device_heuristics_{_name}",
-             f"Heuristics that {_what}: each run fails in time, votes are not affected, no process is left.",
-             _misbehaving(_command, _words), ours_only=True)
+    ("hang", f"/usr/bin/sleep {_HANG}", "did not finish in time", "hang"),
+    ("fail", "/usr/bin/ls /nonexistent-864210", "cannot access", "fail: what they said is in the log"),
+    ("missing", "/nonexistent/program", "cannot be executed", "do not exist"),
+    ("print", "/usr/bin/yes 864214", "did not finish in time", "print for ever: memory and log stay small"),
+    ("fork", "/etc/corosync/forks", "did not finish in time", "fork grandchildren, in sessions of their own too"),
+):
+    register(
+        f"device_heuristics_{_name}",
+        f"Heuristics that {_what}: each run fails in time, votes are not affected, no process is left.",
+        _misbehaving(_command, _words),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -114,7 +125,9 @@ def _slow_split(arbiter):
         cluster.start()
         cluster.wait_all()
         _wait_result(cluster, "pass")
-        cluster.nodes[1].host.path("etc", "flag").write_text(f"#!/bin/sh\nexec /usr/bin/sleep {_HANG}\n", encoding="ascii")
+        cluster.nodes[1].host.path("etc", "flag").write_text(
+            f"#!/bin/sh\nexec /usr/bin/sleep {_HANG}\n", encoding="ascii"
+        )
         start = now_ns()
         cluster.partition([1], [2])
         cluster.wait_quorate([2], not_quorate=[1])
@@ -122,14 +135,18 @@ def _slow_split(arbiter):
         lab.check_took("time to settle", took_ms, 9000, start)
         check_no_overlap(lab)
         _none_survive(cluster)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_heuristics_slow_split_{_arbiter}",
-             f"{_arbiter} arbiter, heuristics hang on the favourite when the LAN is partitioned: they fail after their sync_timeout, the other "
-             "node wins, well within votequorum's own wait.",
-             _slow_split(_arbiter), ours_only=True)
+    register(
+        f"device_heuristics_slow_split_{_arbiter}",
+        f"{_arbiter} arbiter, heuristics hang on the favourite when the LAN is partitioned: they fail after their sync_timeout, the other "
+        "node wins, well within votequorum's own wait.",
+        _slow_split(_arbiter),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -146,12 +163,16 @@ def device_heuristics_worker(lab):
         worker = helper(node, _WORKER)
         os.kill(worker, number)
         lab.note(f"worker of node 1: {number.name}")
-        wait_for("another worker", lambda: helper(node, _WORKER) not in (None, worker), 10)  # pylint: disable=cell-var-from-loop
+        wait_for(
+            "another worker", lambda: helper(node, _WORKER) not in (None, worker), 10
+        )  # pylint: disable=cell-var-from-loop
         _wait_result(cluster, "pass")
         wait_for("all processes to be reaped", lambda: zombies(node) == [], 10)
     wait_cast(node, "yes")
     cluster.check_quorate_since([1, 2], start)
-    check(sum(name == _WORKER for name, _, parent in processes().values() if parent == node.device.pid) == 1, "one worker")
+    check(
+        sum(name == _WORKER for name, _, parent in processes().values() if parent == node.device.pid) == 1, "one worker"
+    )
 
 
 @scenario(ours_only=True)

@@ -21,7 +21,9 @@ def device_stays_in_its_cgroup(lab):
     node.start_device_alone()
     node.wait_device_answers()
     check("Could not set SCHED_RR" in node.device.text(), f"a warning: {node.device.text()}")
-    check_equal(node.host.run(["/usr/bin/cat", "/sys/fs/cgroup/cgroup.procs"], ok=True).out, "", "moves into the root group")
+    check_equal(
+        node.host.run(["/usr/bin/cat", "/sys/fs/cgroup/cgroup.procs"], ok=True).out, "", "moves into the root group"
+    )
 
 
 @scenario(ours_only=True)

@@ -22,14 +22,18 @@ def _node_killed(arbiter):
         cluster.nodes[1].start()
         cluster.wait_all()
         check_no_overlap(lab)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_node_killed_{_arbiter}",
-             f"{_arbiter} arbiter, default times: device and core of the favourite are killed, no clean shutdown; the survivor is "
-             "settled in seconds.",
-             _node_killed(_arbiter), ours_only=True)
+    register(
+        f"device_node_killed_{_arbiter}",
+        f"{_arbiter} arbiter, default times: device and core of the favourite are killed, no clean shutdown; the survivor is "
+        "settled in seconds.",
+        _node_killed(_arbiter),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -85,14 +89,18 @@ def _mixed(arbiter):
         cluster.heal()
         cluster.wait_all()
         check_no_overlap(lab)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_mixed_{_arbiter}",
-             f"{_arbiter} arbiter, our device on the favourite, upstream's on the other: a LAN partition, then the favourite "
-             "loses everything; the two are never both quorate.",
-             _mixed(_arbiter), ours_only=True)
+    register(
+        f"device_mixed_{_arbiter}",
+        f"{_arbiter} arbiter, our device on the favourite, upstream's on the other: a LAN partition, then the favourite "
+        "loses everything; the two are never both quorate.",
+        _mixed(_arbiter),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)

@@ -11,8 +11,18 @@ from .. import register
 
 _SLACK_MS = 1000
 
-_SHORT_CASES = {"blip": (3,), "silence": (10,), "reboot": ("reset", 8), "slow_line": (4, 12), "split": ("arbiter", 3),
-                "reset": (4.5,), "reset_upstream": (7,), "switch": (0,), "cold_start": (2,), "failover": ("isolated",)}
+_SHORT_CASES = {
+    "blip": (3,),
+    "silence": (10,),
+    "reboot": ("reset", 8),
+    "slow_line": (4, 12),
+    "split": ("arbiter", 3),
+    "reset": (4.5,),
+    "reset_upstream": (7,),
+    "switch": (0,),
+    "cold_start": (2,),
+    "failover": ("isolated",),
+}
 """For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
 
 
@@ -27,6 +37,7 @@ def _register(name, row, case, core=None, soak=False):
             lab.check_took(row.title, result.seconds * 1000, row.wanted_s * 1000 + _SLACK_MS, start)
         else:
             check(not result.seconds, f"seconds without quorum: {result.seconds}")
+
     register(f"device_outage_{name}", f"{row.title}; case {', '.join(map(str, case))}.", run, ours_only=True, soak=soak)
 
 

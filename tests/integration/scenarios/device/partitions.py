@@ -13,6 +13,7 @@ _SLACK_MS = 1500
 
 def _isolated(arbiter, **config):
     """The favourite loses LAN and arbiter; all times are defaults."""
+
     def run(lab):
         the_arbiter, cluster = our_cluster(lab, arbiter, timeout_ms=0, **config)
         the_arbiter.wait_all_known()
@@ -28,15 +29,19 @@ def _isolated(arbiter, **config):
         cluster.heal()
         cluster.wait_all()
         check_no_overlap(lab)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
     for _algorithm in ("ffsplit", "lms"):
-        register(f"device_isolated_{_arbiter}_{_algorithm}",
-                 f"Our device, {_arbiter} arbiter, {_algorithm}, default times: the favourite loses LAN and arbiter at "
-                 "once; the other takes over in seconds, and the two never both believe in quorum.",
-                 _isolated(_arbiter, algorithm=_algorithm), ours_only=True)
+        register(
+            f"device_isolated_{_arbiter}_{_algorithm}",
+            f"Our device, {_arbiter} arbiter, {_algorithm}, default times: the favourite loses LAN and arbiter at "
+            "once; the other takes over in seconds, and the two never both believe in quorum.",
+            _isolated(_arbiter, algorithm=_algorithm),
+            ours_only=True,
+        )
 
 
 def _holder_isolated(arbiter):
@@ -52,11 +57,15 @@ def _holder_isolated(arbiter):
         cluster.heal()
         cluster.wait_all()
         check_no_overlap(lab)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_holder_loses_{_arbiter}",
-             f"Our device, {_arbiter} arbiter: two nodes split, then packets between holder and arbiter vanish; the vote "
-             "moves only when the holder has given it up.",
-             _holder_isolated(_arbiter), ours_only=True)
+    register(
+        f"device_holder_loses_{_arbiter}",
+        f"Our device, {_arbiter} arbiter: two nodes split, then packets between holder and arbiter vanish; the vote "
+        "moves only when the holder has given it up.",
+        _holder_isolated(_arbiter),
+        ours_only=True,
+    )

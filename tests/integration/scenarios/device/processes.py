@@ -6,8 +6,20 @@ import os
 import re
 import signal
 
-from lab.our_device import (always_quorate, check_no_overlap, helper, leases_ended, lost_after_ms, our_cluster, running_with, split, status,
-                            wait_cast, watch_for, zombies)
+from lab.our_device import (
+    always_quorate,
+    check_no_overlap,
+    helper,
+    leases_ended,
+    lost_after_ms,
+    our_cluster,
+    running_with,
+    split,
+    status,
+    wait_cast,
+    watch_for,
+    zombies,
+)
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import register, scenario
@@ -53,15 +65,19 @@ def _device_killed(arbiter):
         cluster.heal()
         cluster.wait_all()
         check_no_overlap(lab)
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_killed_{_arbiter}",
-             f"{_arbiter} arbiter, two nodes split: the holder's device is killed (SIGKILL); its voter withdraws the vote "
-             "within a second, whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, it "
-             + ("gets the vote back." if _arbiter == "ours" else "finds that the other has it."),
-             _device_killed(_arbiter), ours_only=True)
+    register(
+        f"device_killed_{_arbiter}",
+        f"{_arbiter} arbiter, two nodes split: the holder's device is killed (SIGKILL); its voter withdraws the vote "
+        "within a second, whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, it "
+        + ("gets the vote back." if _arbiter == "ours" else "finds that the other has it."),
+        _device_killed(_arbiter),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -74,7 +90,9 @@ def device_voter_killed(lab):
         voter = helper(node, _VOTER)
         os.kill(voter, signal.SIGKILL)
         lab.note("voter of node 1 killed")
-        always_quorate(cluster, 1, "another voter", lambda: helper(node, _VOTER) not in (None, voter))  # pylint: disable=cell-var-from-loop
+        always_quorate(
+            cluster, 1, "another voter", lambda: helper(node, _VOTER) not in (None, voter)
+        )  # pylint: disable=cell-var-from-loop
         wait_cast(node, "yes")
         cluster.hold("the voter was killed", [1], 1)
         wait_for("all processes to be reaped", lambda: zombies(node) == [], 10)
@@ -103,7 +121,9 @@ def device_and_voter_killed(lab):
     wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
     lost_ms = lost_after_ms(cluster, 1, start)
     # The newest poll was up to half a timeout earlier.
-    check(cluster.config.timeout_ms / 2 - 100 < lost_ms, f"the vote lived for {lost_ms:.0f} ms only: somebody withdrew it")
+    check(
+        cluster.config.timeout_ms / 2 - 100 < lost_ms, f"the vote lived for {lost_ms:.0f} ms only: somebody withdrew it"
+    )
     lab.check_took("votequorum dropped the vote", lost_ms, cluster.config.timeout_ms + 500, start)
     cluster.wait_quorate([2], not_quorate=[1])
 
@@ -126,14 +146,18 @@ def _core_restarted(arbiter):
             check(node.device.running and node.device.pid == pid, "the device lived through it")
         check_no_overlap(lab)
         check_equal(status(node)["members"], [1, 2], "members as the device sees them")
+
     return run
 
 
 for _arbiter in ("ours", "upstream"):
-    register(f"device_core_restarted_{_arbiter}",
-             f"{_arbiter} arbiter: corosync is killed and restarted under the device, twice: the same process attaches again and "
-             "votes, while the other node depends on the arbiter's vote.",
-             _core_restarted(_arbiter), ours_only=True)
+    register(
+        f"device_core_restarted_{_arbiter}",
+        f"{_arbiter} arbiter: corosync is killed and restarted under the device, twice: the same process attaches again and "
+        "votes, while the other node depends on the arbiter's vote.",
+        _core_restarted(_arbiter),
+        ours_only=True,
+    )
 
 
 def _core_hangs(algorithm, nodes):
@@ -151,14 +175,18 @@ def _core_hangs(algorithm, nodes):
         cluster.wait_all()
         check("corosync answers again" in node.device.text(), "the log says so")
         check_no_overlap(lab)
+
     return run
 
 
 for _algorithm, _nodes in (("ffsplit", 2), ("lms", 2), ("lms", 3)):
-    register(f"device_core_hung_{_algorithm}_{_nodes}",
-             f"{_algorithm}, {_nodes} nodes, default times: the favourite's core hangs (SIGSTOP); its device leaves the arbiter and "
-             "stays away until the core continues; the others keep their quorum.",
-             _core_hangs(_algorithm, _nodes), ours_only=True)
+    register(
+        f"device_core_hung_{_algorithm}_{_nodes}",
+        f"{_algorithm}, {_nodes} nodes, default times: the favourite's core hangs (SIGSTOP); its device leaves the arbiter and "
+        "stays away until the core continues; the others keep their quorum.",
+        _core_hangs(_algorithm, _nodes),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -181,7 +209,9 @@ def device_core_ended(lab):
     node.watch.update().died(now_ns())
     lab.note("corosync of node 1 killed")
     cluster.wait_quorate([2])
-    check(re.search(r" node 1\b.*: disconnected with a clean shutdown", arbiter.log), "the device has shut down cleanly")
+    check(
+        re.search(r" node 1\b.*: disconnected with a clean shutdown", arbiter.log), "the device has shut down cleanly"
+    )
     check("waiting for node 1 (disconnected" not in arbiter.log, "nobody waits for its lease")
     check_no_overlap(lab)
 
@@ -241,5 +271,9 @@ def device_starved(lab):
     worker = helper(node, _WORKER)
     os.kill(worker, signal.SIGKILL)
     wait_for("another heuristics worker", lambda: helper(node, _WORKER) not in (None, worker), 60)
-    check_equal(_policy(helper(node, _WORKER)), os.SCHED_OTHER, "scheduling policy of a heuristics worker that the device has started")
+    check_equal(
+        _policy(helper(node, _WORKER)),
+        os.SCHED_OTHER,
+        "scheduling policy of a heuristics worker that the device has started",
+    )
     check_no_overlap(lab)

@@ -30,8 +30,11 @@ def device_reload_unchanged(lab):
     for version in range(1, 11):
         cluster.config.totem["config_version"] = version
         reload(cluster)
-    wait_for("the newest version at the arbiter",
-             lambda: "10" in lab.the_arbiter.listing(cluster.config.name, "-v")[1].get("Configuration version", ""), 10)
+    wait_for(
+        "the newest version at the arbiter",
+        lambda: "10" in lab.the_arbiter.listing(cluster.config.name, "-v")[1].get("Configuration version", ""),
+        10,
+    )
     cluster.hold("twenty reloads", [1], 1)
     cluster.check_quorate_since([1], start)
     check_equal(_session(lab, cluster, 1), session, "the connection of node 1")
@@ -84,8 +87,12 @@ def device_reload_heuristics(lab):
     session = _session(lab, cluster, 1)
 
     def wait_shown(node, result):
-        wait_for(f"{result} of node {node} at the arbiter",
-                 lambda: lab.the_arbiter.listing("alpha").get(node, {}).get("Heuristics", "Undefined").startswith(result), 10)
+        wait_for(
+            f"{result} of node {node} at the arbiter",
+            lambda: lab.the_arbiter.listing("alpha").get(node, {}).get("Heuristics", "Undefined").startswith(result),
+            10,
+        )
+
     cluster.config.heuristics = {"mode": "on", "interval": 1000, "timeout": 4000, "sync_timeout": 4000, "exec_a": _PASS}
     for node in (1, 2):
         reload(cluster, node)
@@ -111,15 +118,21 @@ def device_reload_invalid(lab):
     _, cluster = our_cluster(lab, **_PATIENT)
     start = split(cluster, 1, 2)
     node, good = cluster.nodes[1], cluster.config
-    invalid = ({"heuristics": {"mode": "on", "interval": 5, "exec_a": _PASS}},
-               {"heuristics": {"mode": "sometimes", "exec_a": _PASS}},
-               {"tie_breaker": "tallest"}, {"algorithm": "majority"}, {"net": {"port": 70000}})
+    invalid = (
+        {"heuristics": {"mode": "on", "interval": 5, "exec_a": _PASS}},
+        {"heuristics": {"mode": "sometimes", "exec_a": _PASS}},
+        {"tie_breaker": "tallest"},
+        {"algorithm": "majority"},
+        {"net": {"port": 70000}},
+    )
     for count, change in enumerate(invalid, 1):
         former = {name: getattr(good, name) for name in change}
         for name, value in change.items():
             setattr(good, name, value)
         reload(cluster)
-        wait_for(f"a refusal of {change}", lambda: node.device.text().count("keeping the previous one") >= count, 10)  # pylint: disable=cell-var-from-loop
+        wait_for(
+            f"a refusal of {change}", lambda: node.device.text().count("keeping the previous one") >= count, 10
+        )  # pylint: disable=cell-var-from-loop
         for name, value in former.items():
             setattr(good, name, value)
         check(node.device.running, f"the device lives after {change}")
@@ -139,7 +152,9 @@ def device_reload_timeout(lab):
     for timeout_ms, lease_ms in ((3000, 3000), (10000, 3299)):
         cluster.config.timeout_ms = timeout_ms
         reload(cluster)
-        wait_for("the new timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == timeout_ms, 10)  # pylint: disable=cell-var-from-loop
+        wait_for(
+            "the new timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == timeout_ms, 10
+        )  # pylint: disable=cell-var-from-loop
         cluster.wait_votes({1: "ACK", 2: "NACK"})
         timing = status(cluster.nodes[1])["timing"]
         check_equal(timing["lease_ms"], lease_ms, "lease")
@@ -152,7 +167,8 @@ def device_reload_timeout(lab):
 @scenario(ours_only=True)
 def device_reload_timeout_appears(lab):
     """quorum.device.timeout, not set before (10 s), becomes 2500: the heartbeat interval stays the same, so the device need not introduce
-    itself again, but votequorum now drops a vote that is not repeated for 2.5 s. The voter repeats it in time from the start."""
+    itself again, but votequorum now drops a vote that is not repeated for 2.5 s. The voter repeats it in time from the start.
+    """
     _, cluster = our_cluster(lab, timeout_ms=0)
     start = split(cluster, 1, 2)
     session = _session(lab, cluster, 1)
@@ -173,8 +189,12 @@ def device_reload_host(lab):
     split(cluster, 1, 2)
     cluster.config.host = "arbiter4"
     reload(cluster)
-    wait_for("the new host in use", lambda: status(cluster.nodes[1])["arbiter"]["host"] == "arbiter4"
-             and status(cluster.nodes[1])["arbiter"]["state"] == "connected", 10)
+    wait_for(
+        "the new host in use",
+        lambda: status(cluster.nodes[1])["arbiter"]["host"] == "arbiter4"
+        and status(cluster.nodes[1])["arbiter"]["state"] == "connected",
+        10,
+    )
     cluster.wait_one_quorate()
     cluster.heal()
     cluster.wait_all()
@@ -183,6 +203,7 @@ def device_reload_host(lab):
 
 def _under_load(arbiter, groups, changes, config):
     """Reload five times a second, with these changes of the configuration in turn, while the LAN is partitioned and healed."""
+
     def run(lab):
         _, cluster = our_cluster(lab, arbiter, nodes=sum(map(len, groups)), **config)
         favourites, others = groups
@@ -190,6 +211,7 @@ def _under_load(arbiter, groups, changes, config):
 
         def reload_without_waiting():
             reloads.extend(one.host.start(["/usr/sbin/corosync-cfgtool", "-R"]) for one in cluster.nodes.values())
+
         for change in changes:
             change(cluster.config)
             for one in cluster.nodes.values():
@@ -211,6 +233,7 @@ def _under_load(arbiter, groups, changes, config):
             check("keeping the previous one" not in node.device.text(), "nothing was refused")
         check_no_overlap(lab)
         return cluster
+
     return run
 
 
@@ -227,10 +250,17 @@ def _last_timing(lab):
     wait_for("the last timing", lambda: status(cluster.nodes[1])["timing"]["device_timeout_ms"] == 6000, 10)
 
 
-register("device_reload_under_load",
-         "Reloads while the LAN is partitioned and healed: rings form, synchronise and ask for votes meanwhile. The favourite never loses "
-         "quorum, nobody is refused, and the device never delays a ring.", _last_timing, ours_only=True)
+register(
+    "device_reload_under_load",
+    "Reloads while the LAN is partitioned and healed: rings form, synchronise and ask for votes meanwhile. The favourite never loses "
+    "quorum, nobody is refused, and the device never delays a ring.",
+    _last_timing,
+    ours_only=True,
+)
 # With a new timeout the device introduces itself again, which costs the vote with an upstream arbiter.
-register("device_reload_under_load_four",
-         "The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version.",
-         _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], _PATIENT), ours_only=True)
+register(
+    "device_reload_under_load_four",
+    "The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version.",
+    _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], _PATIENT),
+    ours_only=True,
+)

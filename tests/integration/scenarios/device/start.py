@@ -24,8 +24,10 @@ def device_stopped_early(lab):
     """SIGTERM while there is no core yet, and while the device waits for the first heuristics: exit status 0, no file is left."""
     lab.device_flavour = "ours"
     lab.arbiter("ours")
-    cluster = lab.cluster(start=False, heuristics={"mode": "on", "timeout": 20000, "sync_timeout": 20000,
-                                                   "exec_a": "/usr/bin/sleep 864217"})
+    cluster = lab.cluster(
+        start=False,
+        heuristics={"mode": "on", "timeout": 20000, "sync_timeout": 20000, "exec_a": "/usr/bin/sleep 864217"},
+    )
     node = cluster.nodes[1]
     node.start_device_alone()
     node.wait_device_answers()
@@ -89,13 +91,18 @@ def _first_device(core):
         for each in cluster.nodes.values():
             each.start_device()
         cluster.wait_all()
+
     return run
 
 
 for _core in ("ours", "upstream"):
-    register(f"device_first_{_core}",
-             "A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is 1, it ends "
-             f"at once and says what to do; after that, it gets the vote. Core: {_core}.", _first_device(_core), ours_only=True)
+    register(
+        f"device_first_{_core}",
+        "A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is 1, it ends "
+        f"at once and says what to do; after that, it gets the vote. Core: {_core}.",
+        _first_device(_core),
+        ours_only=True,
+    )
 
 
 @scenario(ours_only=True)
@@ -112,12 +119,25 @@ def device_log_messages(lab):
     check_equal(node.device.stop(), 0, "exit status")
     certs.install_device(node.host, lab.certificates, "beta")
     node.start_device()
-    wait_for("the arbiter's objection in the log",
-             lambda: "it refuses this node: corosync-qdevice-net-certutil --check shows why" in node.device.text(), 10)
-    wait_for("it in the status, which says so without being asked for more",
-             lambda: re.search(r"^Vote:\t+No: the arbiter refuses this node \(corosync-qdevice-net-certutil --check shows why",
-                               node.device_tool("-s").out, re.M), 30)
-    wait_for("the refusal in the arbiter's status", lambda: "(the certificate is for another cluster)" in arbiter.tool("-s").out, 10)
+    wait_for(
+        "the arbiter's objection in the log",
+        lambda: "it refuses this node: corosync-qdevice-net-certutil --check shows why" in node.device.text(),
+        10,
+    )
+    wait_for(
+        "it in the status, which says so without being asked for more",
+        lambda: re.search(
+            r"^Vote:\t+No: the arbiter refuses this node \(corosync-qdevice-net-certutil --check shows why",
+            node.device_tool("-s").out,
+            re.M,
+        ),
+        30,
+    )
+    wait_for(
+        "the refusal in the arbiter's status",
+        lambda: "(the certificate is for another cluster)" in arbiter.tool("-s").out,
+        10,
+    )
     wait_first(node, "arbiter", "corosync-qnetd-certutil --invite alpha")
     cluster.hold("one device is refused", [1, 2], 1)
     check(node.device.running, "the device goes on trying")

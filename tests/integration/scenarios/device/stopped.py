@@ -60,9 +60,13 @@ def device_stopped_after_partition(lab):
 
 def _with_heuristics(lab):
     """A settled cluster at default times, and the path of each node's heuristics command, which passes."""
-    _, cluster = our_cluster(lab, wait=False, start=False, timeout_ms=0,
-                             heuristics={"mode": "sync", "timeout": 1000, "sync_timeout": 20000,
-                                         "exec_flag": "/etc/corosync/flag"})
+    _, cluster = our_cluster(
+        lab,
+        wait=False,
+        start=False,
+        timeout_ms=0,
+        heuristics={"mode": "sync", "timeout": 1000, "sync_timeout": 20000, "exec_flag": "/etc/corosync/flag"},
+    )
     flags = {i: node.host.path("etc", "flag") for i, node in cluster.nodes.items()}
     for path in flags.values():
         path.write_text("#!/bin/sh\nexit 0\n", encoding="ascii")
@@ -106,13 +110,23 @@ def _voter_stopped(partition_first):
         cluster.wait_quorate([2], not_quorate=[1])
         check(status(node)["vote"]["cast"] == "no", "status tells what was carried out")
         check_no_overlap(lab)
+
     return run
 
 
-register("device_voter_stopped", "The holder's voter is stopped (SIGSTOP): it is replaced in time, the vote is kept; then the "
-         "path to the arbiter goes silent, and the vote ends with the lease.", _voter_stopped(False), ours_only=True)
-register("device_voter_stopped_in_silence", "The same, but the path goes silent first: the vote ends with the lease.",
-         _voter_stopped(True), ours_only=True)
+register(
+    "device_voter_stopped",
+    "The holder's voter is stopped (SIGSTOP): it is replaced in time, the vote is kept; then the "
+    "path to the arbiter goes silent, and the vote ends with the lease.",
+    _voter_stopped(False),
+    ours_only=True,
+)
+register(
+    "device_voter_stopped_in_silence",
+    "The same, but the path goes silent first: the vote ends with the lease.",
+    _voter_stopped(True),
+    ours_only=True,
+)
 
 
 @scenario(ours_only=True)

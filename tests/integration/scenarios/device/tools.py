@@ -35,6 +35,7 @@ def _wait_settled(node):
     def settled():
         text = _tool(node, "upstream", "-s", "-v").out
         return all(sign in text for sign in signs)
+
     wait_for("a device that casts a vote and has had an echo answered", settled, 10)
 
 
@@ -50,7 +51,9 @@ def device_tools_crossed(lab):
     wanted = {query: _tool(node, "upstream", *query) for query in _QUERIES}
     for query, answer in wanted.items():
         ours = _tool(node, "ours", *query)
-        check_equal((ours.status, _shape(ours.out)), (answer.status, _shape(answer.out)), f"our tool, upstream device, {query}")
+        check_equal(
+            (ours.status, _shape(ours.out)), (answer.status, _shape(answer.out)), f"our tool, upstream device, {query}"
+        )
     check_equal(_tool(node, "ours", "-s", "--format=json").status, 4, "JSON asked of the upstream device")
     lab.device_flavour = "ours"
     for each in cluster.nodes.values():
@@ -60,13 +63,22 @@ def device_tools_crossed(lab):
     _wait_settled(node)
     for query, answer in wanted.items():
         upstream, ours = _tool(node, "upstream", *query), _tool(node, "ours", *query)
-        check_equal((ours.status, _shape(ours.out)), (upstream.status, _shape(upstream.out)), f"our device, both tools, {query}")
+        check_equal(
+            (ours.status, _shape(ours.out)), (upstream.status, _shape(upstream.out)), f"our device, both tools, {query}"
+        )
         lines = [line for line in _shape(upstream.out).splitlines() if line.split(":")[0] not in _OURS_ONLY]
         check_equal("\n".join(lines), _shape(answer.out).rstrip("\n"), f"our device's text, {query}")
     fields = tooltext.fields(_tool(node, "upstream", "-s", "-v").out)
-    for name, value in {"Model": "Net", "Node ID": "1", "Algorithm": "Fifty-Fifty split", "State": "Connected",
-                        "HB interval": "1600ms", "Quorate": "Yes", "TLS": "Supported",
-                        "TLS active": "Yes (client certificate sent)"}.items():
+    for name, value in {
+        "Model": "Net",
+        "Node ID": "1",
+        "Algorithm": "Fifty-Fifty split",
+        "State": "Connected",
+        "HB interval": "1600ms",
+        "Quorate": "Yes",
+        "TLS": "Supported",
+        "TLS active": "Yes (client certificate sent)",
+    }.items():
         check_equal(fields.get(name), value, name)
 
 
@@ -86,12 +98,19 @@ def device_tool_json(lab):
         check("ffsplit: 1 against 1" in one["vote"]["why"], f"the arbiter's reason: {one['vote']['why']}")
         check_equal((one["members"], one["quorate"]), ([i], i == 2), f"members and quorum of node {i}")
         check_equal([entry["node_id"] for entry in one["configured_nodes"]], [1, 2], "configured nodes")
-        check_equal((one["arbiter"]["state"], one["arbiter"]["tls_active"], one["arbiter"]["honours_leases"]),
-                    ("connected", True, True), "arbiter")
+        check_equal(
+            (one["arbiter"]["state"], one["arbiter"]["tls_active"], one["arbiter"]["honours_leases"]),
+            ("connected", True, True),
+            "arbiter",
+        )
         check_equal((one["timing"]["heartbeat_ms"], one["timing"]["lease_ms"]), (4000, 5000), "timing")
     check(0 < found[2]["vote"]["lease_left_ms"] <= 5000, "what is left of the lease")
     arbiter.kill()
-    wait_for("the grant that still holds", lambda: "its grant still holds" in _tool(cluster.nodes[2], "ours", "-s", "-v").out, 4)
+    wait_for(
+        "the grant that still holds",
+        lambda: "its grant still holds" in _tool(cluster.nodes[2], "ours", "-s", "-v").out,
+        4,
+    )
     wait_for("no arbiter", lambda: "no arbiter can be reached" in _tool(cluster.nodes[2], "ours", "-s", "-v").out, 15)
 
 
@@ -109,6 +128,7 @@ def device_tool_exits(lab):
             check_equal(got.status, wanted.status, f"exit status of {case} {when}")
             if wanted.status != 1:
                 check_equal((got.out, got.err), (wanted.out, wanted.err), f"words of {case} {when}")
+
     node.kill_device()
     compare("after a crash")
     check_equal(_tool(node, "ours", "-s").status, 3, "exit status without a device")

@@ -38,14 +38,18 @@ def _wan(flavour):
         arbiter.wait_all_known()
         _isolated(cluster)
         check_no_overlap(lab)
+
     return run
 
 
 for _flavour in ("ours", "upstream"):
-    register(f"device_wan_{_flavour}",
-             f"Our device, default times, {_flavour} arbiter 50 ms away: a LAN partition leaves the favourite quorate without a gap; "
-             "when it loses LAN and arbiter, the other takes over within 4.5 s, and the two never both believe in quorum.",
-             _wan(_flavour), ours_only=True)
+    register(
+        f"device_wan_{_flavour}",
+        f"Our device, default times, {_flavour} arbiter 50 ms away: a LAN partition leaves the favourite quorate without a gap; "
+        "when it loses LAN and arbiter, the other takes over within 4.5 s, and the two never both believe in quorum.",
+        _wan(_flavour),
+        ours_only=True,
+    )
 
 
 def _after_next_echo(line, delay_ms):

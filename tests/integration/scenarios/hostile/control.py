@@ -46,9 +46,22 @@ def hostile_control_socket(lab):
     the answer: the tool still gets its answers, and so do clients."""
     siege = Siege(lab)
     chance = random.Random(1)
-    garbage = [b"\0" * 100, b"\n" * 5000, bytes(chance.randrange(256) for _ in range(3000)), b"x" * 100000,
-               b"x" * 4095 + b"\n", b"x" * 4096 + b"\n", b"status" + b" verbose" * 10000, b"status\0verbose\n", b"status",
-               b"\xff\xfe\n", b"list cluster=" + b"a" * 3000 + b"\n", b"list cluster=\"\n", b"quit quit\n", b"\n"]
+    garbage = [
+        b"\0" * 100,
+        b"\n" * 5000,
+        bytes(chance.randrange(256) for _ in range(3000)),
+        b"x" * 100000,
+        b"x" * 4095 + b"\n",
+        b"x" * 4096 + b"\n",
+        b"status" + b" verbose" * 10000,
+        b"status\0verbose\n",
+        b"status",
+        b"\xff\xfe\n",
+        b"list cluster=" + b"a" * 3000 + b"\n",
+        b'list cluster="\n',
+        b"quit quit\n",
+        b"\n",
+    ]
 
     def attack():
         silent = [_connect(siege) for _ in range(40)]
@@ -82,6 +95,7 @@ def hostile_control_socket(lab):
         siege.served("with deaf local clients")
         for control in deaf:
             control.close()
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -94,7 +108,10 @@ def _answer_for_ever(listener):
             words = client.makefile().readline().split()
             answer = {"schema": 1, "warnings": ["\033[2Ja warning"]}
             if words[0] == "list":
-                answer |= {"clusters": [{"name": "\033]0;title\a", "reason": "\u009b2J", "nodes": []}], "next": int(words[3]) + 1}
+                answer |= {
+                    "clusters": [{"name": "\033]0;title\a", "reason": "\u009b2J", "nodes": []}],
+                    "next": int(words[3]) + 1,
+                }
             client.sendall(b"OK\n" + json.dumps(answer).encode())
 
 
@@ -123,6 +140,7 @@ def _false_arbiter(host, answer):
                 with listener.accept()[0] as client:
                     client.recv(4096)
                     _send(client, answer)
+
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as listener:
         listener.bind(str(path))
         listener.listen(16)
@@ -138,10 +156,16 @@ def _false_arbiter(host, answer):
 def hostile_arbiter_answers_too_much(lab):
     """A false arbiter's answer is huge, becomes huge when decoded, or has pages without end: the tools give up."""
     host = lab.host("arbiter", {"arb": 254})
-    for answer in (b"{}" + b" " * (40 << 20), b'{"clusters": [' + b"{}," * 1500000 + b"{}]}", b'{"clusters": [], "next": 1}'):
+    for answer in (
+        b"{}" + b" " * (40 << 20),
+        b'{"clusters": [' + b"{}," * 1500000 + b"{}]}",
+        b'{"clusters": [], "next": 1}',
+    ):
         with _false_arbiter(host, b"OK\n" + answer):
             done = host.run([program("corosync-qnetd-tool", "ours"), "-l", "--format=json"], timeout_s=60)
-        check(done.status == 3 and "too large" in done.err, f"the tool accepts {answer[:30]}: {done.status}, {done.err}")
+        check(
+            done.status == 3 and "too large" in done.err, f"the tool accepts {answer[:30]}: {done.status}, {done.err}"
+        )
     with _false_arbiter(host, b"OK\n" + b'Cluster "x":\n' * 123456):
         shown = host.run([program("quorate/quorate", "ours")], timeout_s=60).out
     check("100000" in shown, f"quorate takes any number of clusters: {shown[:300]}")
@@ -151,8 +175,14 @@ def hostile_arbiter_answers_too_much(lab):
 def hostile_arbiter_decides_at_length(lab):
     """quorate serve and quorate watch keep the latest decisions in memory, but not one of a megabyte."""
     host = lab.host("arbiter", {"arb": 254})
-    decisions = [{"time": "", "cluster": "", "text": "the-end"} | {key: "long" * 250000} for key in ("time", "cluster", "text")]
-    answer = {"newest_decision": 4, "newest": 4, "decisions": [*decisions, {"time": "", "cluster": "short", "text": "the-end"}]}
+    decisions = [
+        {"time": "", "cluster": "", "text": "the-end"} | {key: "long" * 250000} for key in ("time", "cluster", "text")
+    ]
+    answer = {
+        "newest_decision": 4,
+        "newest": 4,
+        "decisions": [*decisions, {"time": "", "cluster": "short", "text": "the-end"}],
+    }
     with _false_arbiter(host, b"OK\n" + json.dumps(answer).encode()):
         process = host.start([program("quorate/quorate", "ours"), "watch"], log="watch")
         wait_for("the short decision", lambda: "short: the-end" in process.text(), 30)
@@ -165,9 +195,17 @@ def hostile_arbiter_steers_no_terminal(lab):
     """Control characters in a false arbiter's decisions, keys and errors do not reach root's terminal."""
     host = lab.host("arbiter", {"arb": 254})
     tool, text = program("corosync-qnetd-tool", "ours"), "\033]0;x\a\u009b2J the-end"
-    decided = "OK\n" + json.dumps({text: 1, "newest_decision": 1, "newest": 1, "decisions": [{"time": "", "text": text}]})
-    for number, (answer, *command) in enumerate(((decided, program("quorate/quorate", "ours"), "watch"), (decided, tool, "--decisions"),
-                                                 (decided, tool, "-s", "--format=json"), ("Error\n" + text, tool, "-s"))):
+    decided = "OK\n" + json.dumps(
+        {text: 1, "newest_decision": 1, "newest": 1, "decisions": [{"time": "", "text": text}]}
+    )
+    for number, (answer, *command) in enumerate(
+        (
+            (decided, program("quorate/quorate", "ours"), "watch"),
+            (decided, tool, "--decisions"),
+            (decided, tool, "-s", "--format=json"),
+            ("Error\n" + text, tool, "-s"),
+        )
+    ):
         with _false_arbiter(host, answer.encode()):
             process = host.start(command, log=f"tool-{number}")
             wait_for(f"the output of {command}", lambda process=process: "the-end" in process.text(), 30)

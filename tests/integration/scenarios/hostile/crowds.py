@@ -25,15 +25,22 @@ _DEAF = 16
 _CLUSTERS_OF_ONE_ADDRESS = 256
 _RUSH = int(os.environ.get("Q_CLIENTS", "1000"))
 _VOTERS = 10
-_PROVOKING = (Type.PREINIT_REPLY, Type.STARTTLS, Type.INIT, Type.ECHO_REQUEST, Type.NODE_LIST, 18, 0xffff)
+_PROVOKING = (Type.PREINIT_REPLY, Type.STARTTLS, Type.INIT, Type.ECHO_REQUEST, Type.NODE_LIST, 18, 0xFFFF)
 
 
 @scenario(ours_only=True)
 def hostile_silent_crowd(lab):
     """3200 connections that say nothing, half of a header, or half of a message, all at once, twice."""
     siege = Siege(lab)
-    begins = (b"", b"\0", qnet.preinit("alpha")[:9], qnet.preinit("alpha"), qnet.preinit("alpha") + qnet.starttls(),
-              qnet.preinit("alpha") + qnet.starttls() + b"\x16\3\1\2", b"\0\x0a\0\0\x70\0" + bytes(100))
+    begins = (
+        b"",
+        b"\0",
+        qnet.preinit("alpha")[:9],
+        qnet.preinit("alpha"),
+        qnet.preinit("alpha") + qnet.starttls(),
+        qnet.preinit("alpha") + qnet.starttls() + b"\x16\3\1\2",
+        b"\0\x0a\0\0\x70\0" + bytes(100),
+    )
     number = 0
 
     def begin(probe):
@@ -45,6 +52,7 @@ def hostile_silent_crowd(lab):
         with siege.crowd(_CROWD, begin):
             siege.served("with 3200 silent peers")
             siege.idle()
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -61,7 +69,9 @@ def hostile_socket_memory(lab):
             for _ in range(1000):
                 unauthenticated.sendall(qnet.message(Type.ECHO_REQUEST) * 4000)
         sockets = siege.arbiter.host.run(["/usr/bin/ss", "-tmn"], ok=True).out
-        most = max(int(received) + int(unsent) for received, unsent in re.findall(r"skmem:\(r(\d+),.*?,w(\d+),", sockets))
+        most = max(
+            int(received) + int(unsent) for received, unsent in re.findall(r"skmem:\(r(\d+),.*?,w(\d+),", sockets)
+        )
         check(most < 100000, f"a socket holds {most} bytes")
     siege.unharmed()
 
@@ -135,10 +145,11 @@ def hostile_slow_crowd(lab):
                     text = slow[index % 2]
                     # The second half of the crowd is in the middle of its ClientHello.
                     at = second + (0 if index % 2 == 0 else len(slow[0]) + 14 + 9)
-                    peer.send_raw(text[:at + 1] if second == 0 else text[at:at + 1])
+                    peer.send_raw(text[: at + 1] if second == 0 else text[at : at + 1])
                 siege.served(f"with 3200 slow peers, byte {second + 1}")
                 while time.monotonic() < start + second + 1:
                     time.sleep(0.02)
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -157,9 +168,10 @@ def hostile_slow_crowd_runs_out_of_time(lab):
         def ended():
             nonlocal at
             for index, peer in enumerate(peers):
-                peer.send_raw((text if index % 2 else hello)[at:at + 1])
+                peer.send_raw((text if index % 2 else hello)[at : at + 1])
             at += 1
             return siege.open_files() <= siege.files
+
         wait_for("all of them to be closed", ended, 3 + siege.warm_s + 7)
         check(time.monotonic() - start > 2.5, "they were closed too early")
     siege.unharmed()
@@ -199,10 +211,13 @@ def hostile_deaf_members(lab):
             siege.idle()
             siege.served("with deaf members")
             resident_kib = siege.arbiter.process.rss_kib()
-            check(resident_kib < siege.rss_kib + _DEAF * 1200 + 300000 * sanitized(),
-                  f"{_DEAF} deaf members cost {resident_kib - siege.rss_kib} KiB")
+            check(
+                resident_kib < siege.rss_kib + _DEAF * 1200 + 300000 * sanitized(),
+                f"{_DEAF} deaf members cost {resident_kib - siege.rss_kib} KiB",
+            )
             for peer in peers:
                 peer.close()
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -223,6 +238,7 @@ def hostile_clients_that_never_read(lab):
                     continue
             siege.served("with deaf unauthenticated clients")
             siege.idle()
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -231,8 +247,14 @@ def hostile_clients_that_never_read(lab):
 def hostile_half_closed_and_reset(lab):
     """Thousands of connections that are half-closed or reset at every stage, including those of members."""
     siege = Siege(lab)
-    stages = (b"", qnet.preinit("alpha"), qnet.preinit("alpha") + qnet.starttls(), qnet.preinit("alpha")[:7],
-              qnet.init(1), qnet.preinit("alpha") + qnet.starttls() + b"\x16\3\1")
+    stages = (
+        b"",
+        qnet.preinit("alpha"),
+        qnet.preinit("alpha") + qnet.starttls(),
+        qnet.preinit("alpha")[:7],
+        qnet.init(1),
+        qnet.preinit("alpha") + qnet.starttls() + b"\x16\3\1",
+    )
 
     def attack():
         for i in range(1200):
@@ -260,6 +282,7 @@ def hostile_half_closed_and_reset(lab):
                 wait_for("the arbiter to close a half-closed member", lambda one=peer: _ended(one), 10)
                 peer.close()
         siege.served("after half-closed and reset members")
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -287,8 +310,11 @@ def hostile_cluster_names(lab):
             founders = []
             for i in range(_CLUSTERS_OF_ONE_ADDRESS - 1):
                 founders.append(siege.probe())
-                founders[-1].send(qnet.preinit(f"c{i}" if i % 20 else f"\0/../{i}\n" + "x" * 200),
-                                  qnet.init(1, heartbeat_ms=4000), qnet.lists([1]))
+                founders[-1].send(
+                    qnet.preinit(f"c{i}" if i % 20 else f"\0/../{i}\n" + "x" * 200),
+                    qnet.init(1, heartbeat_ms=4000),
+                    qnet.lists([1]),
+                )
                 founders[-1].expect(Type.PREINIT_REPLY)
                 founders[-1].expect(Type.INIT_REPLY)
                 if i % 50 == 0:
@@ -304,6 +330,7 @@ def hostile_cluster_names(lab):
             for founder in founders:
                 founder.close()
             wait_for("the clusters to be forgotten", lambda: siege.arbiter.status()["Connected clusters"] == "1", 20)
+
         siege.rounds(attack, 2)
         other.echo()
     siege.unharmed()
@@ -321,14 +348,27 @@ def _start_crowded(lab):
     arbiter.host.run(["/bin/sh", "-c", f"echo {2 * _RUSH} >/proc/sys/net/core/somaxconn"], ok=True)
     patience = f"init_timeout=3600000,dpd_enabled=off,listen_backlog={2 * _RUSH}"
     arbiter.start(options=["-S", f"{patience},{certificates}"])
-    return arbiter, [*arbiter.wrapper, program("tests/bench/bench-load", "ours"), "-p", 5403, "-s", arbiter.process.pid,
-                     "-c", _RUSH // 2, "-d", files, "-T", 600]
+    return arbiter, [
+        *arbiter.wrapper,
+        program("tests/bench/bench-load", "ours"),
+        "-p",
+        5403,
+        "-s",
+        arbiter.process.pid,
+        "-c",
+        _RUSH // 2,
+        "-d",
+        files,
+        "-T",
+        600,
+    ]
 
 
 @scenario(ours_only=True)
 def hostile_rush_seen(lab):
     """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak-rush`, needs less than a second of CPU time, including the
     arbiter's. The time on the clock is only reported, because it depends on what else runs here."""
+
     def used_s():
         children = resource.getrusage(resource.RUSAGE_CHILDREN)
         return children.ru_utime + children.ru_stime + arbiter.process.cpu_s()
@@ -358,14 +398,22 @@ def hostile_rush(lab):
     check_equal(first["ready"], _RUSH, "clients connected")
     for crowd, voters in (results[:2], results[2:]):
         check_equal(crowd["ready"], _RUSH, f"clients that got their vote: {crowd}")
-        check_equal((voters["decided"], voters["wrong"], voters["early"]), (2 * voters["tried"], 0, 0), f"votes: {voters}")
+        check_equal(
+            (voters["decided"], voters["wrong"], voters["early"]), (2 * voters["tried"], 0, 0), f"votes: {voters}"
+        )
         # The arbiter's own time: how long a vote takes on the clock depends on what else runs here.
         limit_ms = min(1000, 150 * crowd["cpu_s"])
         for what in ("vote", "return"):
-            check(voters[f"{what}_cpu_max_ms"] <= limit_ms, f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}")
+            check(
+                voters[f"{what}_cpu_max_ms"] <= limit_ms,
+                f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}",
+            )
     check_equal(voters["returned"], voters["tried"], "new connections served in the siege")
     # The first one arrives behind the whole crowd. Handshakes are most of the crowd's cost, and it must not wait for those.
-    check(voters["first_return_cpu_max_ms"] <= 1000 * crowd["cpu_s"] / 3, f"the first new connection waited for {crowd}: {voters}")
+    check(
+        voters["first_return_cpu_max_ms"] <= 1000 * crowd["cpu_s"] / 3,
+        f"the first new connection waited for {crowd}: {voters}",
+    )
 
 
 @scenario(ours_only=True)
@@ -383,7 +431,9 @@ def hostile_no_descriptors_for_new_connections(lab):
             new_client.send(qnet.preinit("beta"))
             wait_for("a word about it in the log", lambda: "Clients are refused" in siege.arbiter.log, 10)
             woken = process.times_woken()
-            watch_for("the arbiter wakes up for a client that it cannot serve", lambda: process.times_woken() - woken > 50, 2)
+            watch_for(
+                "the arbiter wakes up for a client that it cannot serve", lambda: process.times_woken() - woken > 50, 2
+            )
             second.close()
             new_client.expect(Type.PREINIT_REPLY)
         resource.prlimit(process.pid, resource.RLIMIT_NOFILE, former)

@@ -55,8 +55,11 @@ def hostile_second_introduction(lab):
         member.send(qnet.lists([1, 2]))
         other.wait_vote(qnet.ACK)
         before = siege.arbiter.listing("alpha", "-v")
-        for data, error in ((qnet.preinit("beta"), Error.UNEXPECTED), (qnet.preinit("alpha"), Error.UNEXPECTED),
-                            (qnet.starttls(), Error.UNEXPECTED)):
+        for data, error in (
+            (qnet.preinit("beta"), Error.UNEXPECTED),
+            (qnet.preinit("alpha"), Error.UNEXPECTED),
+            (qnet.starttls(), Error.UNEXPECTED),
+        ):
             member.send(data)
             check_equal(member.receive_until(Type.SERVER_ERROR).error, error, "error")
         for options in ({"algorithm": 3}, {"algorithm": 0}, {"tie_breaker": (2, 0)}, {"heartbeat_ms": 1000}, {}):
@@ -131,7 +134,7 @@ def hostile_shortened_bodies(lab):
     with siege.member(1) as member, siege.member(2) as other:
         for data in qnet.every_request().values():
             for size in range(len(data) - qnet.HEADER_SIZE):
-                member.send(data[:2], struct.pack(">I", size), data[qnet.HEADER_SIZE:qnet.HEADER_SIZE + size])
+                member.send(data[:2], struct.pack(">I", size), data[qnet.HEADER_SIZE : qnet.HEADER_SIZE + size])
             member.echo()
         other.echo()
         siege.served("after shortened bodies")
@@ -148,8 +151,8 @@ def hostile_corrupted_bytes(lab):
     member = siege.member(node_id)
     for data in qnet.every_request(node_id=10).values():
         for at in range(len(data)):
-            for value in {0, 0xff, data[at] ^ 1, data[at] ^ 0x80, chance.randrange(256)} - {data[at]}:
-                member.send(data[:at] + bytes([value]) + data[at + 1:])
+            for value in {0, 0xFF, data[at] ^ 1, data[at] ^ 0x80, chance.randrange(256)} - {data[at]}:
+                member.send(data[:at] + bytes([value]) + data[at + 1 :])
                 if 2 <= at < qnet.HEADER_SIZE:
                     member.close()
                     member = siege.probe("alpha")
@@ -168,38 +171,57 @@ def hostile_lengths_and_unknown_types(lab):
     kept, and the message after a skipped one is answered."""
     siege = Siege(lab)
     zeros = bytes(65536)
-    for kind in (*Type, 18, 99, 0xffff):
-        for size in (0x7fffffff, 0xffffffff, 0xfffffffa, 32763):
+    for kind in (*Type, 18, 99, 0xFFFF):
+        for size in (0x7FFFFFFF, 0xFFFFFFFF, 0xFFFFFFFA, 32763):
             with siege.probe() as probe:
                 probe.send_raw(struct.pack(">HI", kind, size) + zeros[:1000])
-    with siege.crowd(50, lambda probe: probe.send_raw(struct.pack(">HI", 10, 0xffffffff))) as peers:
+    with siege.crowd(50, lambda probe: probe.send_raw(struct.pack(">HI", 10, 0xFFFFFFFF))) as peers:
         for _ in range(16):
             for peer in peers:
                 peer.send_raw(zeros)
         siege.served("while 50 peers send endless messages")
     with siege.probe() as probe:
-        for kind, size, error in ((99, 0, Error.UNSUPPORTED_MESSAGE), (99, 16 * _MIB, Error.UNSUPPORTED_MESSAGE),
-                                  (18, 1, Error.UNSUPPORTED_MESSAGE), (10, 32763, Error.TOO_LONG),
-                                  (0, 4 * _MIB, Error.TOO_LONG)):
+        for kind, size, error in (
+            (99, 0, Error.UNSUPPORTED_MESSAGE),
+            (99, 16 * _MIB, Error.UNSUPPORTED_MESSAGE),
+            (18, 1, Error.UNSUPPORTED_MESSAGE),
+            (10, 32763, Error.TOO_LONG),
+            (0, 4 * _MIB, Error.TOO_LONG),
+        ):
             probe.send_raw(struct.pack(">HI", kind, size) + bytes(size))
             probe.expect_error(error)
         probe.introduce("alpha")
     with siege.member(1) as member:
-        for kind in (18, 99, 0xffff):
+        for kind in (18, 99, 0xFFFF):
             member.send(struct.pack(">HI", kind, _MIB) + bytes(_MIB))
             check_equal(member.receive_until(Type.SERVER_ERROR).error, Error.UNSUPPORTED_MESSAGE, "error")
-        member.send(struct.pack(">HI", Type.ECHO_REQUEST, 0xffffffff) + bytes(_MIB))
+        member.send(struct.pack(">HI", Type.ECHO_REQUEST, 0xFFFFFFFF) + bytes(_MIB))
         siege.served("while a member sends an endless message")
     siege.unharmed()
 
 
 _BAD_TLVS = (
-    b"", b"\0", b"\0\0\0", b"\0\0\0\4", b"\0\0\xff\xff\0\0\0\1", b"\0\x11\0\0", b"\0\x11\0\3\0\x09\0",
-    qnet.tlv(Option.SEQ, b"\0" * 3), qnet.tlv(Option.SEQ, b"\0" * 5), qnet.tlv(Option.RING_ID, b"\0" * 11),
-    qnet.u8(Option.LIST_TYPE, 4), qnet.u8(Option.VOTE, 0), qnet.u8(Option.QUORATE, 2), qnet.u8(Option.HEURISTICS, 3),
-    qnet.u8(Option.KEEP_ACTIVE_PARTITION, 2), qnet.tlv(Option.TIE_BREAKER, b"\0\0\0\0\0"),
-    qnet.tlv(Option.SUPPORTED_MESSAGES, b"\0"), qnet.node(0), qnet.tlv(Option.NODE_INFO, qnet.u8(Option.NODE_STATE, 9)),
-    qnet.tlv(Option.NODE_INFO, qnet.node(1)), qnet.tlv(Option.NODE_INFO, qnet.u32(Option.NODE_ID, 1) + b"\0"),
+    b"",
+    b"\0",
+    b"\0\0\0",
+    b"\0\0\0\4",
+    b"\0\0\xff\xff\0\0\0\1",
+    b"\0\x11\0\0",
+    b"\0\x11\0\3\0\x09\0",
+    qnet.tlv(Option.SEQ, b"\0" * 3),
+    qnet.tlv(Option.SEQ, b"\0" * 5),
+    qnet.tlv(Option.RING_ID, b"\0" * 11),
+    qnet.u8(Option.LIST_TYPE, 4),
+    qnet.u8(Option.VOTE, 0),
+    qnet.u8(Option.QUORATE, 2),
+    qnet.u8(Option.HEURISTICS, 3),
+    qnet.u8(Option.KEEP_ACTIVE_PARTITION, 2),
+    qnet.tlv(Option.TIE_BREAKER, b"\0\0\0\0\0"),
+    qnet.tlv(Option.SUPPORTED_MESSAGES, b"\0"),
+    qnet.node(0),
+    qnet.tlv(Option.NODE_INFO, qnet.u8(Option.NODE_STATE, 9)),
+    qnet.tlv(Option.NODE_INFO, qnet.node(1)),
+    qnet.tlv(Option.NODE_INFO, qnet.u32(Option.NODE_ID, 1) + b"\0"),
 )
 
 
@@ -216,7 +238,9 @@ def hostile_malformed_tlvs(lab):
         for kind in requests:
             for bad in _BAD_TLVS:
                 member.send(qnet.message(kind, bad))
-                check_equal(member.receive_until(Type.SERVER_ERROR).error, Error.DECODING, f"{kind.name} with {bad.hex()}")
+                check_equal(
+                    member.receive_until(Type.SERVER_ERROR).error, Error.DECODING, f"{kind.name} with {bad.hex()}"
+                )
             for lacking in (qnet.u32(1000, 1), qnet.u32(Option.NODE_ID, 1)):
                 member.send(qnet.message(kind, lacking))
             member.send(qnet.message(kind, *[qnet.tlv(2000 + i, b"") for i in range(2000)]))
@@ -241,7 +265,7 @@ def hostile_node_lists(lab):
         kinds = (qnet.CONFIG, qnet.CHANGED_CONFIG, qnet.MEMBERSHIP, qnet.QUORUM)
         for _ in range(20):
             for kind in kinds:
-                for ids in (most[:1600], [], [2] * 1600, [0xffffffff, 2], most[2:129]):
+                for ids in (most[:1600], [], [2] * 1600, [0xFFFFFFFF, 2], most[2:129]):
                     evil.send(qnet.node_list(kind, ids, ring=(1, 1)))
             evil.echo()
         good.echo()
@@ -285,14 +309,19 @@ def hostile_expensive_decisions(lab):
         members[-1].send(qnet.lists([node_id] + [1000 * node_id + i for i in range(1, 128)], ring=(node_id, 1)))
         members[-1].send(qnet.node_list(qnet.MEMBERSHIP, [node_id, 1000 * node_id], ring=(node_id, 2)))
     siege.served("with lists that have nothing in common")
-    changes = [qnet.message(Type.HEURISTICS_CHANGE, qnet.u32(Option.SEQ, 9), qnet.u8(Option.HEURISTICS, 1 + i % 2))
-               for i in range(100)]
+    changes = [
+        qnet.message(Type.HEURISTICS_CHANGE, qnet.u32(Option.SEQ, 9), qnet.u8(Option.HEURISTICS, 1 + i % 2))
+        for i in range(100)
+    ]
     for member in members:
         member.send(*changes)
     before_s = siege.arbiter.process.cpu_s()
     victim.echo()
     worked_s = siege.arbiter.process.cpu_s() - before_s
-    check(worked_s < (2.5 if sanitized() else 0.5), f"the arbiter worked for {worked_s:.2f} s before it answered a member of another cluster")
+    check(
+        worked_s < (2.5 if sanitized() else 0.5),
+        f"the arbiter worked for {worked_s:.2f} s before it answered a member of another cluster",
+    )
     log_size = len(siege.arbiter.log)
     check(log_size < 1000000, f"{log_size} bytes of log")
     for member in [victim, *members]:
@@ -319,6 +348,8 @@ def hostile_incomplete_sessions(lab):
             with siege.member(1, algorithm=first) as member:
                 check_equal(member.init(1, algorithm=second).error, Error.DUPLICATE_NODE_ID, "second INIT")
                 member.send(qnet.lists([1, 2]))
-                member.send(qnet.message(Type.HEURISTICS_CHANGE, qnet.u32(Option.SEQ, 9), qnet.u8(Option.HEURISTICS, 1)))
+                member.send(
+                    qnet.message(Type.HEURISTICS_CHANGE, qnet.u32(Option.SEQ, 9), qnet.u8(Option.HEURISTICS, 1))
+                )
                 member.echo()
     siege.unharmed()

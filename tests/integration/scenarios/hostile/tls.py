@@ -59,7 +59,7 @@ def hostile_certificates(lab):
             hello = bytearray(probe.client_hello())
             hello[1:3] = hello[9:11] = b"\3\2"
             at = hello.find(b"\0\x2b\0")
-            hello[at:at + 2] = b"\xff\x2b"
+            hello[at : at + 2] = b"\xff\x2b"
             probe.send_raw(qnet.starttls() + bytes(hello))
             try:
                 probe.handshake()
@@ -79,10 +79,14 @@ def hostile_certificates(lab):
 def hostile_costly_certificates(lab):
     """Certificates outside the limits are refused: with TLS 1.2, with 1.3, and at enrolment."""
     siege = Siege(lab)
-    for words, certificates in (("explicit parameters", [costly.own_curve()] * 10), ("relative name", [costly.relative_points()]),
-                                ("too many", [costly.named_curve()] * 11), ("excessive message size", [bytes(16400)]),
-                                ("too many name attributes", [costly.long_name()]),
-                                ("cannot be decoded", [b"x", costly.own_curve()])):
+    for words, certificates in (
+        ("explicit parameters", [costly.own_curve()] * 10),
+        ("relative name", [costly.relative_points()]),
+        ("too many", [costly.named_curve()] * 11),
+        ("excessive message size", [bytes(16400)]),
+        ("too many name attributes", [costly.long_name()]),
+        ("cannot be decoded", [b"x", costly.own_curve()]),
+    ):
         with siege.probe("", ssl.TLSVersion.TLSv1_2) as probe:
             probe.introduce("alpha")
             probe.send_raw(qnet.starttls() + probe.client_hello() + costly.records(certificates))
@@ -93,10 +97,19 @@ def hostile_costly_certificates(lab):
     # TLS 1.3 encrypts the message, so OpenSSL has to send it: behind a good certificate.
     good = lab.certificates / "probe" / "alpha.pem"
     with tempfile.NamedTemporaryFile("w", encoding="ascii") as chain:
-        print(good.read_text(encoding="ascii"), ssl.DER_cert_to_PEM_cert(costly.own_curve()), sep="\n", file=chain, flush=True)
+        print(
+            good.read_text(encoding="ascii"),
+            ssl.DER_cert_to_PEM_cert(costly.own_curve()),
+            sep="\n",
+            file=chain,
+            flush=True,
+        )
         siege.contexts["costly", None] = attackers.trusting_context(chain.name)
         _refused(siege, "costly", "alpha", None)
-        check("granted" in attackers.say(siege.address, b"", certificate=good), "enrolment does not accept the good certificate")
+        check(
+            "granted" in attackers.say(siege.address, b"", certificate=good),
+            "enrolment does not accept the good certificate",
+        )
         check_equal(attackers.say(siege.address, b"", certificate=chain.name), "", "the answer of enrolment")
     siege.served("after costly certificates")
 
@@ -106,15 +119,21 @@ def hostile_costly_hellos(lab):
     """A ClientHello outside the limits gets an alert; one of the size that post-quantum keys need gets an answer."""
     siege = Siege(lab)
     x25519, ffdhe8192, unknown = (29, b"\x09" + bytes(31)), (260, bytes(1023) + b"\4"), (0x7778, b"x")
-    for words, hello in (("", costly.hello([0x7778, 29], [(0x7778, bytes(4500)), x25519])),
-                         ("ClientHello is too long", costly.hello([0x7777] * 800 + [29], [x25519])),
-                         ("ClientHello is too long", costly.hello([29], [x25519], ca_certs=1000)),
-                         ("ClientHello is too long", costly.hello([0x7778, 29], [(0x7778, bytes(6200)), x25519])),
-                         ("finite-field", costly.hello([0x7778, 260, 23], [unknown, ffdhe8192]))):
+    for words, hello in (
+        ("", costly.hello([0x7778, 29], [(0x7778, bytes(4500)), x25519])),
+        ("ClientHello is too long", costly.hello([0x7777] * 800 + [29], [x25519])),
+        ("ClientHello is too long", costly.hello([29], [x25519], ca_certs=1000)),
+        ("ClientHello is too long", costly.hello([0x7778, 29], [(0x7778, bytes(6200)), x25519])),
+        ("finite-field", costly.hello([0x7778, 260, 23], [unknown, ffdhe8192])),
+    ):
         with siege.probe() as probe:
             probe.introduce("alpha")
             probe.send_raw(qnet.starttls() + hello)
-            check_equal(probe.socket.recv(1), b"\x15" if words else b"\x16", f"the type of the answer ({words or 'a good hello'})")
+            check_equal(
+                probe.socket.recv(1),
+                b"\x15" if words else b"\x16",
+                f"the type of the answer ({words or 'a good hello'})",
+            )
         wait_for(f"the log to say: {words}", lambda words=words: words in siege.arbiter.log, 10)
     siege.served("after costly hellos")
 
@@ -168,10 +187,22 @@ def _record(kind, data, version=0x0301):
 
 
 _NOT_HELLOS = (
-    b"GET / HTTP/1.1\r\n\r\n", b"\x16", b"\x16\3\1", b"\x16\3\1\xff\xff", b"\x16\3\1\0\0" * 5000,
-    _record(22, b"\x01\xff\xff\xff"), _record(22, b"\x01"), _record(21, b"\2\x28"), _record(21, b"\1\x5a") * 5000,
-    _record(20, b"\1") * 5000, _record(23, bytes(16000)), _record(22, b"\x01\0\0\0"), _record(22, b"\0\0\0\0") * 5000,
-    b"\x80\x2e\1\0\2" + bytes(60), bytes(100000), _record(22, b"\x01\xff\xff\xff" + bytes(16000)) + _record(22, bytes(16384)) * 64,
+    b"GET / HTTP/1.1\r\n\r\n",
+    b"\x16",
+    b"\x16\3\1",
+    b"\x16\3\1\xff\xff",
+    b"\x16\3\1\0\0" * 5000,
+    _record(22, b"\x01\xff\xff\xff"),
+    _record(22, b"\x01"),
+    _record(21, b"\2\x28"),
+    _record(21, b"\1\x5a") * 5000,
+    _record(20, b"\1") * 5000,
+    _record(23, bytes(16000)),
+    _record(22, b"\x01\0\0\0"),
+    _record(22, b"\0\0\0\0") * 5000,
+    b"\x80\x2e\1\0\2" + bytes(60),
+    bytes(100000),
+    _record(22, b"\x01\xff\xff\xff" + bytes(16000)) + _record(22, bytes(16384)) * 64,
     b"".join(_record(22, bytes([byte])) for byte in b"\x01\0\xff\xff" + bytes(65535)),
 )
 
@@ -194,12 +225,13 @@ def hostile_not_a_handshake(lab):
             siege.served(f"after {data[:8]!r}... instead of a ClientHello")
         with siege.crowd(50, lambda probe: probe.send_raw(qnet.preinit("alpha") + qnet.starttls() + _NOT_HELLOS[-2])):
             siege.served("while 50 peers send endless hellos")
+
     attack()
     with siege.probe("alpha") as probe:
         hello = probe.client_hello()
     for at in range(len(hello)):
         garbage(hello[:at])
-        garbage(hello[:at] + bytes([hello[at] ^ 0xff]) + hello[at + 1:])
+        garbage(hello[:at] + bytes([hello[at] ^ 0xFF]) + hello[at + 1 :])
     siege.settle()
     siege.rounds(attack, 2)
     siege.unharmed()
@@ -217,7 +249,7 @@ def hostile_damaged_records(lab):
                 member.send_raw(bytes(record) + member.seal(qnet.echo()) * 2 + bytes(66000))
                 member.expect_closed("a damaged record")
             with siege.member(2) as member:
-                member.send_raw(member.seal(qnet.echo())[:at % 30])
+                member.send_raw(member.seal(qnet.echo())[: at % 30])
         with siege.member(2) as member:
             record = member.seal(qnet.echo())
             member.send_raw(record * 2)
@@ -244,11 +276,15 @@ def hostile_handshake_flood(lab):
             probe.send_raw(begin)
             if count % 600 == 0:
                 siege.served(f"after {count} ClientHellos")
+
         with siege.crowd(_HANDSHAKES, hello):
             siege.served("with the whole flood waiting")
             siege.idle()
             siege.served("with all of them silent")
-            wait_for("stalled handshakes to make room", lambda: siege.open_files() - siege.files <= _HANDSHAKES_KEPT, 40)
+            wait_for(
+                "stalled handshakes to make room", lambda: siege.open_files() - siege.files <= _HANDSHAKES_KEPT, 40
+            )
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -306,7 +342,9 @@ def hostile_neighbour(lab):
     siege = Siege(lab, "-s", "req", "-S", "max_handshakes=60")
     with _Neighbours(siege, 400):
         siege.served("while the flood comes from another address")
-        check(any(_gets_in(siege, patience_s=3) for _ in range(5)), "a node that shares the flood's address is not served")
+        check(
+            any(_gets_in(siege, patience_s=3) for _ in range(5)), "a node that shares the flood's address is not served"
+        )
     siege.unharmed()
 
 
@@ -354,6 +392,7 @@ def hostile_key_updates(lab):
             check_equal(flood(True, lambda peer: peer.renegotiate()), 0, "renegotiations")
         # With messages between them they are legal, and must cost no more than messages.
         flood(False, lambda peer: peer.update_keys(False) and peer.write(qnet.echo()) and False)
+
     siege.rounds(attack, 2)
     siege.unharmed()
 
@@ -362,7 +401,9 @@ def hostile_key_updates(lab):
 def hostile_key_updates_at_once(lab):
     """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as fast as they
     can: another cluster is served."""
-    siege = Siege(lab, "-s", "req", "-S", "init_timeout=3600000")  # on a busy machine the preparation takes over a minute
+    siege = Siege(
+        lab, "-s", "req", "-S", "init_timeout=3600000"
+    )  # on a busy machine the preparation takes over a minute
 
     def prepare(probe):
         probe.introduce("alpha")
@@ -372,6 +413,7 @@ def hostile_key_updates_at_once(lab):
         for number in range(_KEY_UPDATES_AT_ONCE):
             check((number % 30 > 0 or peer.write(b"\xff")) and peer.update_keys(), "libssl does not update its keys")
         return peer.held_back()
+
     with siege.crowd(10, lambda probe: None) as probes:
         threads = [threading.Thread(target=probe.send_raw, args=(prepare(probe),)) for probe in probes]
         for thread in threads:
@@ -394,8 +436,22 @@ def hostile_other_cluster(lab):
             member.wait_vote(qnet.ACK)
         before = siege.arbiter.listing("beta")
         # The other name from the start, and names that look like one or the other.
-        for name in ("beta", "BETA", "beta\0alpha", "alpha\0beta", "alpha\0", "alpha.", "alpha ", " alpha", "*", "", "alph",
-                     "alphaa", "CN=alpha", "a" * 300):
+        for name in (
+            "beta",
+            "BETA",
+            "beta\0alpha",
+            "alpha\0beta",
+            "alpha\0",
+            "alpha.",
+            "alpha ",
+            " alpha",
+            "*",
+            "",
+            "alph",
+            "alphaa",
+            "CN=alpha",
+            "a" * 300,
+        ):
             with siege.probe("alpha") as probe:
                 with contextlib.suppress(qnet.Closed):
                     probe.secure(name)
@@ -411,7 +467,7 @@ def hostile_other_cluster(lab):
             probe.send(qnet.preinit("beta"))
             probe.expect_error(Error.UNEXPECTED)
             init = qnet.init(1)
-            probe.send(qnet.message(Type.INIT, init[qnet.HEADER_SIZE:], qnet.tlv(Option.CLUSTER_NAME, b"beta")))
+            probe.send(qnet.message(Type.INIT, init[qnet.HEADER_SIZE :], qnet.tlv(Option.CLUSTER_NAME, b"beta")))
             check_equal(probe.expect(Type.INIT_REPLY).error, Error.NONE, "INIT into alpha")
             probe.send(qnet.preinit("beta"))
             probe.expect_error(Error.UNEXPECTED)

@@ -14,10 +14,14 @@ def remedy_confirm_off(lab):
     arbiter = lab.arbiter()
     cluster = lab.cluster(net={"without_arbiter": "always"})
     one, two = cluster.nodes.values()
-    wait_for("the nodes to agree to extended leases", lambda: "No extended lease" not in one.device_tool("-s", "-v").out, 20)
+    wait_for(
+        "the nodes to agree to extended leases", lambda: "No extended lease" not in one.device_tool("-s", "-v").out, 20
+    )
     two.stop()
     wait_for("the extended lease", lambda: "Extended lease left" in one.device_tool("-s", "-v").out, 20)
     one.kill()
     two.start()
-    follow(two, wait_first(two, "no_quorum", "--confirm-off 1 on the arbiter's host"), "corosync-qnetd-tool", where=arbiter)
+    follow(
+        two, wait_first(two, "no_quorum", "--confirm-off 1 on the arbiter's host"), "corosync-qnetd-tool", where=arbiter
+    )
     cluster.wait_quorate([2])

@@ -39,13 +39,17 @@ class _DataArbiter(Arbiter):
         attackers.attach(lab, _GUEST)
 
     def start(self):
-        self.process = self.host.start(self.command("arbiter", f"--data={self.data}", f"--port={_PORT}", "--", "-d"), log="arbiter")
+        self.process = self.host.start(
+            self.command("arbiter", f"--data={self.data}", f"--port={_PORT}", "--", "-d"), log="arbiter"
+        )
         self.meant_to_run = True
         wait_for("the arbiter to answer its tool", self._answers, _START_S)
 
     def quorate(self, *words, status=0, stdin=None, user=_USER):
         """Returns all of its output."""
-        result = self.host.run(self.command(f"--data={self.data}", "--timeout=30", *words, user=user), stdin=stdin, timeout_s=_START_S)
+        result = self.host.run(
+            self.command(f"--data={self.data}", "--timeout=30", *words, user=user), stdin=stdin, timeout_s=_START_S
+        )
         check(status is None or result.status == status, f"quorate {' '.join(words)} must exit with {status}: {result}")
         return result.out + result.err
 
@@ -61,11 +65,20 @@ class _OrdinaryArbiter(_DataArbiter):
         os.chown(self.outside.parent, _USER, _USER)
         # The user may not be able to reach the build directory where it is.
         self.host.run(["/usr/bin/mkdir", "/run/build"], ok=True)
-        self.host.run(["/usr/bin/mount", "--bind", os.path.dirname(program("corosync-qnetd", "ours")), "/run/build"], ok=True)
+        self.host.run(
+            ["/usr/bin/mount", "--bind", os.path.dirname(program("corosync-qnetd", "ours")), "/run/build"], ok=True
+        )
 
     @staticmethod
     def command(*words, user=_USER):
-        return ["/usr/bin/setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups", "/run/build/quorate/quorate", *words]
+        return [
+            "/usr/bin/setpriv",
+            f"--reuid={user}",
+            f"--regid={user}",
+            "--clear-groups",
+            "/run/build/quorate/quorate",
+            *words,
+        ]
 
     def tool(self, *options):
         return self.host.run([program("corosync-qnetd-tool", "ours"), *options], env={"QUORATE_DATA": self.data})
@@ -88,7 +101,8 @@ class _StaticArbiter(_DataArbiter):
 
     def _emulate(self, name, machine):
         """The executable starts its helpers from its own file, so the kernel must know the emulator. Since Linux 6.7 a user namespace can
-        have binfmt_misc entries of its own, which leaves the machine's alone. Returns the words that enter that namespace."""
+        have binfmt_misc entries of its own, which leaves the machine's alone. Returns the words that enter that namespace.
+        """
         holder = self.host.start(["/usr/bin/unshare", "--user", "/usr/bin/sleep", "infinity"], log="namespace")
         proc = pathlib.Path(f"/proc/{holder.pid}")
         wait_for("the user namespace", lambda: (proc / "comm").read_text() == "sleep\n", 10)
@@ -96,16 +110,26 @@ class _StaticArbiter(_DataArbiter):
             (proc / map_name).write_text("0 0 65536\n")
         enter = ["/usr/bin/nsenter", f"--user={proc}/ns/user"]
         magic = "".join(f"\\x{byte:02x}" for byte in struct.pack("<H", machine))
-        script = ("mount -t binfmt_misc none /proc/sys/fs/binfmt_misc && "
-                  f"printf %s ':{name}:M:18:{magic}::/usr/bin/qemu-{name}-static:FP' >/proc/sys/fs/binfmt_misc/register && "
-                  "echo ready && exec sleep infinity")
+        script = (
+            "mount -t binfmt_misc none /proc/sys/fs/binfmt_misc && "
+            f"printf %s ':{name}:M:18:{magic}::/usr/bin/qemu-{name}-static:FP' >/proc/sys/fs/binfmt_misc/register && "
+            "echo ready && exec sleep infinity"
+        )
         mounted = self.host.start([*enter, "/usr/bin/unshare", "--mount", "/bin/sh", "-c", script], log="binfmt")
         wait_for("binfmt_misc", lambda: "ready" in mounted.text() or not mounted.running, 10)
         check(mounted.running, f"emulation needs qemu-user-static and Linux 6.7: {mounted.text()}")
         return enter
 
     def command(self, *words, user=_USER):
-        return [*self.emulation, "/usr/sbin/chroot", f"--userspec={user}:{user}", "--groups=", self.root, "/quorate", *words]
+        return [
+            *self.emulation,
+            "/usr/sbin/chroot",
+            f"--userspec={user}:{user}",
+            "--groups=",
+            self.root,
+            "/quorate",
+            *words,
+        ]
 
     def tool(self, *options, name="corosync-qnetd-tool"):
         return self.host.run(self.command(name, *options), env={"QUORATE_DATA": self.data})
@@ -114,10 +138,15 @@ class _StaticArbiter(_DataArbiter):
 def _enrol_two_nodes(lab, arbiter):
     """Returns the running cluster."""
     arbiter.start()
-    check(re.search(rf"quorate --data {arbiter.data} invite CLUSTER .* --port={_PORT}$", arbiter.log, re.M), f"how to invite: {arbiter.log}")
+    check(
+        re.search(rf"quorate --data {arbiter.data} invite CLUSTER .* --port={_PORT}$", arbiter.log, re.M),
+        f"how to invite: {arbiter.log}",
+    )
     cluster = lab.cluster(start=False, tls="required", net={"port": _PORT}, timeout_ms=5000)
     # As root, which must leave files that the arbiter's user can use.
-    codes = re.findall(r"code (\S+)$", arbiter.quorate("invite", "alpha", "n1", "n2", f"--host={arbiter.address}", user=0), re.M)
+    codes = re.findall(
+        r"code (\S+)$", arbiter.quorate("invite", "alpha", "n1", "n2", f"--host={arbiter.address}", user=0), re.M
+    )
     for node, code in zip(cluster.nodes.values(), codes, strict=True):
         shutil.rmtree(node.host.path("etc", "qdevice"))
         _join(node, arbiter, code)
@@ -128,8 +157,11 @@ def _enrol_two_nodes(lab, arbiter):
 
 
 def _join(node, arbiter, code):
-    node.host.run([program("corosync-qdevice-net-certutil", "ours"), "--join", code, "--host", arbiter.address, "--port", _PORT],
-                  timeout_s=_START_S, ok=True)
+    node.host.run(
+        [program("corosync-qdevice-net-certutil", "ours"), "--join", code, "--host", arbiter.address, "--port", _PORT],
+        timeout_s=_START_S,
+        ok=True,
+    )
 
 
 def _decide_a_split(arbiter, cluster):
@@ -144,7 +176,9 @@ def _decide_a_split(arbiter, cluster):
 
 
 def _serve_the_page(arbiter):
-    serve = arbiter.host.start(arbiter.command(f"--data={arbiter.data}", "serve", f"--listen={arbiter.address}:5480", "--public"), log="serve")
+    serve = arbiter.host.start(
+        arbiter.command(f"--data={arbiter.data}", "serve", f"--listen={arbiter.address}:5480", "--public"), log="serve"
+    )
 
     def fetch(path):
         check(serve.running, f"quorate serve has ended: {serve.text()}")
@@ -153,28 +187,44 @@ def _serve_the_page(arbiter):
                 return answer.read().decode()
         except (urllib.error.URLError, ConnectionError):
             return ""
+
     wait_for("the cluster on the page", lambda: '"alpha"' in fetch("status.json"), 60)
     check("<html" in fetch(""), "the page")
     http = pathlib.Path(f"/proc/{serve.pid}/task/{serve.pid}/children").read_text().split()[0]
     sees_keys = os.path.exists(f"/proc/{http}/root{arbiter.data}/certificates")
-    check_equal("cannot be isolated" in serve.text(), sees_keys, "a warning if, and only if, the HTTP process can reach the keys")
+    check_equal(
+        "cannot be isolated" in serve.text(),
+        sees_keys,
+        "a warning if, and only if, the HTTP process can reach the keys",
+    )
     serve.stop()
 
 
 def _back_up_and_restore(arbiter, cluster):
     """Returns with the restored arbiter serving the cluster."""
-    code, = re.findall(r"code (\S+)$", arbiter.quorate("invite", "alpha", "n1", f"--host={arbiter.address}"), re.M)
+    (code,) = re.findall(r"code (\S+)$", arbiter.quorate("invite", "alpha", "n1", f"--host={arbiter.address}"), re.M)
     backup = arbiter.host.run(arbiter.command(f"--data={arbiter.data}", "backup", "-"), ok=True).out
-    check("is running" in arbiter.quorate("restore", "-", "--replace", stdin=backup, status=3), "a running arbiter is left alone")
+    check(
+        "is running" in arbiter.quorate("restore", "-", "--replace", stdin=backup, status=3),
+        "a running arbiter is left alone",
+    )
     arbiter.stop()
     check("--replace" in arbiter.quorate("restore", "-", stdin=backup, status=3), "nothing is overwritten silently")
-    check("not a backup" in arbiter.quorate("restore", "-", "--replace", stdin=backup[:-9], status=3), "a truncated backup is refused")
+    check(
+        "not a backup" in arbiter.quorate("restore", "-", "--replace", stdin=backup[:-9], status=3),
+        "a truncated backup is refused",
+    )
     check(list(arbiter.outside.glob("run/state/*")), "the stopped arbiter has records")
     arbiter.quorate("restore", "-", "--replace", stdin=backup)
-    check_equal([*arbiter.outside.glob("run/state/*"), *arbiter.outside.glob("lib/agreement-*")], [], "records after a restore")
+    check_equal(
+        [*arbiter.outside.glob("run/state/*"), *arbiter.outside.glob("lib/agreement-*")], [], "records after a restore"
+    )
     check_equal(len(list(arbiter.outside.glob("before-restore-*"))), 1, "copies of the previous state")
     arbiter.start()
-    check("not known for certain" in arbiter.log and "new CA" not in arbiter.log, f"the restored arbiter is careful: {arbiter.log}")
+    check(
+        "not known for certain" in arbiter.log and "new CA" not in arbiter.log,
+        f"the restored arbiter is careful: {arbiter.log}",
+    )
     cluster.wait_all()
     _join(cluster.nodes[1], arbiter, code)
 
@@ -229,7 +279,10 @@ def data_dir_lost_certificates(lab):
     backup = json.loads(arbiter.host.path("log", "backup").read_text())
     for name in ("lib/../../escaped", "run/state/marker", "lib/agreement-alpha"):
         changed = json.dumps({**backup, "files": {**backup["files"], name: "00"}})
-        check("not a backup" in arbiter.quorate("restore", "-", stdin=changed, status=3), f"a backup with {name} is refused")
+        check(
+            "not a backup" in arbiter.quorate("restore", "-", stdin=changed, status=3),
+            f"a backup with {name} is refused",
+        )
     arbiter.quorate("restore", "-", stdin=json.dumps(backup))
     arbiter.start()
     check_equal((arbiter.outside / "certificates/pem/ca.key").read_bytes(), ca, "the CA")
@@ -237,12 +290,18 @@ def data_dir_lost_certificates(lab):
 
 def _connect_cluster(arbiter, name, key):
     """Two imitated nodes, with a certificate that the static corosync-qnetd-certutil has signed. Returns their connections."""
-    subprocess.run(["/usr/bin/openssl", "req", "-new", "-key", key, "-subj", f"/CN={name}", "-out", arbiter.outside / "request"], check=True)
+    subprocess.run(
+        ["/usr/bin/openssl", "req", "-new", "-key", key, "-subj", f"/CN={name}", "-out", arbiter.outside / "request"],
+        check=True,
+    )
     signed = arbiter.tool("-s", "-c", "/data/request", "-n", name, name="corosync-qnetd-certutil")
     check_equal(signed.status, 0, f"signing: {signed}")
     context = attackers.trusting_context()
     context.load_cert_chain(arbiter.outside / f"certificates/pem/cluster-{name}.pem", key)
-    nodes = [qnet.Probe(arbiter.address, context, port=_PORT, timeout_s=60).join(name, node_id, heartbeat_ms=120000) for node_id in (1, 2)]
+    nodes = [
+        qnet.Probe(arbiter.address, context, port=_PORT, timeout_s=60).join(name, node_id, heartbeat_ms=120000)
+        for node_id in (1, 2)
+    ]
     for node in nodes:
         node.send(qnet.lists([1, 2]))
     for node in nodes:
@@ -257,8 +316,13 @@ def _check_footprint(lab, arbiter):
     status = arbiter.status()
     check_equal((status["Connected clusters"], status["Connected clients"]), ("10", "20"), "clusters and nodes")
     size, resident = (arbiter.root / "quorate").stat().st_size, arbiter.process.rss_kib() * 1024
-    lab.note(f"{size / 1e6:.1f} MB on disk" + ("" if arbiter.emulation else f", {resident / 1e6:.1f} MB resident with ten clusters"))
-    if size > _FILE_SIZE_MAX or (resident > _RESIDENT_MAX and not arbiter.emulation):  # the emulator's memory says nothing
+    lab.note(
+        f"{size / 1e6:.1f} MB on disk"
+        + ("" if arbiter.emulation else f", {resident / 1e6:.1f} MB resident with ten clusters")
+    )
+    if size > _FILE_SIZE_MAX or (
+        resident > _RESIDENT_MAX and not arbiter.emulation
+    ):  # the emulator's memory says nothing
         raise Failure(f"too large: {size} bytes on disk, {resident} resident")
     for nodes in connections:
         for node in nodes:
@@ -267,7 +331,10 @@ def _check_footprint(lab, arbiter):
 
 def _static(architecture, lab):
     arbiter = _StaticArbiter(lab, architecture)
-    check(re.fullmatch(r"quorate \S+ \(commit \w+, static\)\n", arbiter.quorate("--version")), "the version names the build")
+    check(
+        re.fullmatch(r"quorate \S+ \(commit \w+, static\)\n", arbiter.quorate("--version")),
+        "the version names the build",
+    )
     cluster = _enrol_two_nodes(lab, arbiter)
     _decide_a_split(arbiter, cluster)
     _serve_the_page(arbiter)
@@ -277,6 +344,11 @@ def _static(architecture, lab):
 
 
 for _architecture in _ARCHITECTURES:
-    register(f"static_{_architecture}", "The static executable, in an otherwise empty root and as an ordinary user, enrols two nodes with "
-             "upstream's device, decides a split, serves its page, stays small with ten clusters, and is backed up and restored.",
-             lambda lab, architecture=_architecture: _static(architecture, lab), ours_only=True, soak=True)
+    register(
+        f"static_{_architecture}",
+        "The static executable, in an otherwise empty root and as an ordinary user, enrols two nodes with "
+        "upstream's device, decides a split, serves its page, stays small with ten clusters, and is backed up and restored.",
+        lambda lab, architecture=_architecture: _static(architecture, lab),
+        ours_only=True,
+        soak=True,
+    )

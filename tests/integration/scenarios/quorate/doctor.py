@@ -25,7 +25,11 @@ def doctor_two_nodes(lab):
     for node in (one, two):
         wait_names(node, [])
     text = quorate(one).out
-    check("Cluster alpha is quorate: n1 and n2, with the arbiter, have 3 of 3 votes; 2 are needed." in " ".join(text.split()), text)
+    check(
+        "Cluster alpha is quorate: n1 and n2, with the arbiter, have 3 of 3 votes; 2 are needed."
+        in " ".join(text.split()),
+        text,
+    )
     check(any(words in " ".join(text.split()) for words in ("No problems found.", *OF_THE_MACHINE.values())), text)
     _check_quick(one)
 
@@ -83,7 +87,12 @@ def _files(lab, node):
     env = {"LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)), "ASAN_OPTIONS": "verify_asan_link_order=0"}
     wait_first(node, "certificate_ended", "--renew", env={**env, "CLOCK_SHIFT_S": str(120 * 365 * _DAY_S)})
     ends_s = int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(node, "metrics").out)[1])
-    wait_first(node, "certificate_ends", "expires in 9 days", env={**env, "CLOCK_SHIFT_S": str(ends_s - int(time.time()) - 19 * _DAY_S // 2)})
+    wait_first(
+        node,
+        "certificate_ends",
+        "expires in 9 days",
+        env={**env, "CLOCK_SHIFT_S": str(ends_s - int(time.time()) - 19 * _DAY_S // 2)},
+    )
 
 
 @scenario()
@@ -100,7 +109,9 @@ def doctor_three_nodes(lab):
 
     three.stop()
     conf = three.host.path("etc", "corosync.conf")
-    conf.write_text(conf.read_text(encoding="ascii").replace("ring0_addr: 10.1.0.3", "ring0_addr: n3"), encoding="ascii")
+    conf.write_text(
+        conf.read_text(encoding="ascii").replace("ring0_addr: 10.1.0.3", "ring0_addr: n3"), encoding="ascii"
+    )
     three.host.hosts_file.write_text("127.0.0.1 localhost\n127.0.1.1 n3\n", encoding="ascii")
     three.start_corosync()
     wait_first(three, "loopback_address", "In /etc/hosts, give n3 the address")
@@ -134,7 +145,7 @@ def doctor_two_node_left(lab):
     one, two = cluster.nodes.values()
     conf = two.host.path("etc", "corosync.conf")
     text = conf.read_text(encoding="ascii")
-    conf.write_text(text[:text.index("    device {")] + "    two_node: 1\n}\n", encoding="ascii")
+    conf.write_text(text[: text.index("    device {")] + "    two_node: 1\n}\n", encoding="ascii")
     one.start()
     two.start_corosync()
     cluster.wait_quorate([1, 2])
@@ -142,5 +153,9 @@ def doctor_two_node_left(lab):
     wait_first(one, "neighbour_device", "does not set two_node")
     wait_first(lab.the_arbiter, "clusters_partly", "alpha: node 2 is not connected")
     lab.the_arbiter.stop()
-    follow(lab.the_arbiter, wait_first(lab.the_arbiter, "arbiter_daemon", "systemctl enable --now corosync-qnetd"), "systemctl")
+    follow(
+        lab.the_arbiter,
+        wait_first(lab.the_arbiter, "arbiter_daemon", "systemctl enable --now corosync-qnetd"),
+        "systemctl",
+    )
     wait_gone(lab.the_arbiter, "arbiter_daemon")

@@ -64,8 +64,12 @@ def doctor_lossy_network(lab):
     groups.talk(1500)
     found = wait_first(cluster.nodes[1], "packets_lost", "retransmissions")
     line.lose(0)
-    wait_for("the counts to stay low after a reset",
-             lambda: follow(cluster.nodes[1], found, "corosync-cmapctl") and "packets_lost" not in [one["name"] for one in findings(cluster.nodes[1])], _KEPT_S)
+    wait_for(
+        "the counts to stay low after a reset",
+        lambda: follow(cluster.nodes[1], found, "corosync-cmapctl")
+        and "packets_lost" not in [one["name"] for one in findings(cluster.nodes[1])],
+        _KEPT_S,
+    )
 
 
 @scenario()
@@ -78,7 +82,9 @@ def doctor_unstable_link(lab):
         lab.wires.unplug("lan", "n2")
         wait_first(one, "link_down", "Link 0 to n2")
         lab.wires.heal("lan", "n2")
-        wait_for("the link to be up again", lambda: "link_down" not in [found["name"] for found in findings(one)], _KEPT_S)
+        wait_for(
+            "the link to be up again", lambda: "link_down" not in [found["name"] for found in findings(one)], _KEPT_S
+        )
     cluster.nodes[2].host.run(["/usr/sbin/iptables", "-A", "INPUT", "-i", "lan", "-j", "DROP"], ok=True)
     wait_first(one, "half_deaf", "n2 is heard here, but does not hear this node")
     cluster.nodes[2].host.run(["/usr/sbin/iptables", "-F"], ok=True)
@@ -161,7 +167,9 @@ def doctor_machines(lab):
 
     one.host.run(["/usr/bin/mkdir", "-p", "/run/systemd/system"], ok=True)
     wait_first(one, "device_boot", "systemctl enable corosync-qdevice")
-    check_equal("clock" in [found["name"] for found in findings(one)], _clock_is_free(), "whether the doctor warns of the clock")
+    check_equal(
+        "clock" in [found["name"] for found in findings(one)], _clock_is_free(), "whether the doctor warns of the clock"
+    )
 
 
 @scenario(no_device=True)

@@ -68,15 +68,25 @@ def events_brief_losses(lab):
     seen = _changes(one)[before:]
     check(seen.count("quorum_lost") >= _LOSSES, f"the lab saw {seen}")
 
-    for who, names in (("the hook", lambda: [line.split()[0] for line in hooked.read_text(encoding="utf-8").splitlines()]),
-                       ("quorate watch", lambda: [json.loads(line)["name"] for line in watch.text().split("\n")[:-1]]),
-                       ("the page", lambda: [event["name"] for event in serve.status()["events"]])):
-        wait_for(f"{who} to have {seen}", lambda names=names: _of_quorum(names())[-len(seen):] == seen, _NOTICED_S)
+    for who, names in (
+        ("the hook", lambda: [line.split()[0] for line in hooked.read_text(encoding="utf-8").splitlines()]),
+        ("quorate watch", lambda: [json.loads(line)["name"] for line in watch.text().split("\n")[:-1]]),
+        ("the page", lambda: [event["name"] for event in serve.status()["events"]]),
+    ):
+        wait_for(f"{who} to have {seen}", lambda names=names: _of_quorum(names())[-len(seen) :] == seen, _NOTICED_S)
     found = _found(one, "quorum_losses")
-    check(found["severity"] == "warning" and "times in the last hour" in found["what"] and "n2 was missing." in found["evidence"], str(found))
+    check(
+        found["severity"] == "warning"
+        and "times in the last hour" in found["what"]
+        and "n2 was missing." in found["evidence"],
+        str(found),
+    )
     if lab.device_flavour == "ours":
         check("corosync-qdevice was stopped" in found["evidence"], f"the cause in {found}")
-        check("quorum_lost n2 was missing. corosync-qdevice was stopped" in hooked.read_text(encoding="utf-8"), "the cause for hooks")
+        check(
+            "quorum_lost n2 was missing. corosync-qdevice was stopped" in hooked.read_text(encoding="utf-8"),
+            "the cause for hooks",
+        )
 
 
 @scenario()
@@ -93,9 +103,17 @@ def events_without_serve(lab):
     cluster.wait_all()
     if lab.device_flavour == "upstream":
         check_equal(_status(two)["events_since"], None, "since when events are known")
-        check("Recent losses of quorum are unknown" in quorate(two, "doctor").out, "the doctor admits what it does not know")
+        check(
+            "Recent losses of quorum are unknown" in quorate(two, "doctor").out,
+            "the doctor admits what it does not know",
+        )
         return
-    wait_for("the events", lambda: _of_quorum(event["name"] for event in _status(two)["events"])[-2:] == ["quorum_lost", "quorum_regained"], _NOTICED_S)
+    wait_for(
+        "the events",
+        lambda: _of_quorum(event["name"] for event in _status(two)["events"])[-2:]
+        == ["quorum_lost", "quorum_regained"],
+        _NOTICED_S,
+    )
     check(_status(two)["events_since"], "since when events are known")
     lab.note(quorate(two, "doctor").out)
     evidence = _found(two, "quorum_losses")["evidence"]

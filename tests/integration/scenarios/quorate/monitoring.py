@@ -23,11 +23,16 @@ _SCRAPED_S = 30
 _UNSTABLE = "ClusterLinkUnstable"
 """Fires for real links, too, if the machine is busy."""
 
-_DASHBOARDS = ("ha_cluster_corosync_quorate{instance='n1'}", "ha_cluster_corosync_ring_errors{instance='n1'}",
-               *(f"ha_cluster_corosync_quorum_votes{{instance='n1',type='{kind}'}}"
-                 for kind in ("expected_votes", "highest_expected", "total_votes", "quorum")),
-               "count(ha_cluster_corosync_quorate == 1) by (job) / count(ha_cluster_corosync_quorate) by (job)",
-               "sum(ha_cluster_corosync_quorate) by (job) / count(ha_cluster_corosync_quorate) by (job)")
+_DASHBOARDS = (
+    "ha_cluster_corosync_quorate{instance='n1'}",
+    "ha_cluster_corosync_ring_errors{instance='n1'}",
+    *(
+        f"ha_cluster_corosync_quorum_votes{{instance='n1',type='{kind}'}}"
+        for kind in ("expected_votes", "highest_expected", "total_votes", "quorum")
+    ),
+    "count(ha_cluster_corosync_quorate == 1) by (job) / count(ha_cluster_corosync_quorate) by (job)",
+    "sum(ha_cluster_corosync_quorate) by (job) / count(ha_cluster_corosync_quorate) by (job)",
+)
 """What the Grafana dashboards of ClusterLabs' ha_cluster_exporter ask about corosync."""
 
 
@@ -55,25 +60,52 @@ class _Prometheus:
     def scrape(self, now=None):
         """The metrics from now on. Time begins at 0 for promtool, so certificates end so much earlier."""
         now = now or int(self.hosts[0].host.run(["/usr/bin/date", "+%s"], ok=True).out)
-        self.stages.append({_with_labels(series, host): float(value) - (now if "timestamp" in series else 0)
-                            for host in self.hosts for series, value in _metrics(host).items()})
+        self.stages.append(
+            {
+                _with_labels(series, host): float(value) - (now if "timestamp" in series else 0)
+                for host in self.hosts
+                for series, value in _metrics(host).items()
+            }
+        )
 
     def check(self, expressions, alerts):
         """Each expression has a value in the second stage; in each stage just these alerts fire."""
         rules = _MONITORING / "alerts.yml"
         questions = [(f"count({expression}) > bool 0", "9m", 1) for expression in expressions]
         for number, wanted in enumerate(alerts):
-            questions += [(f"count(ALERTS{{alertname='{name}',alertstate='firing'}}) > bool 0 or vector(0)", f"{5 * number + 4}m45s", int(name in wanted))
-                          for name in re.findall(r"alert: (\w+)", rules.read_text(encoding="utf-8")) if name != _UNSTABLE]
+            questions += [
+                (
+                    f"count(ALERTS{{alertname='{name}',alertstate='firing'}}) > bool 0 or vector(0)",
+                    f"{5 * number + 4}m45s",
+                    int(name in wanted),
+                )
+                for name in re.findall(r"alert: (\w+)", rules.read_text(encoding="utf-8"))
+                if name != _UNSTABLE
+            ]
         questions.append((f"count(ALERTS{{alertname='{_UNSTABLE}',instance='n9'}})", "9m", 1))
         series = sorted({name for stage in self.stages for name in stage})
-        test = {"interval": "15s",
-                "input_series": [{"series": name, "values": " ".join(f"{stage[name]:.10g}x19" if name in stage else "stale _x19" for stage in self.stages)}
-                                 for name in series] + [{"series": "quorate_link_down_total{instance='n9'}", "values": "0+1x40"}],
-                "promql_expr_test": [{"expr": question, "eval_time": at, "exp_samples": [{"labels": "{}", "value": value}]}
-                                     for question, at, value in questions]}
+        test = {
+            "interval": "15s",
+            "input_series": [
+                {
+                    "series": name,
+                    "values": " ".join(
+                        f"{stage[name]:.10g}x19" if name in stage else "stale _x19" for stage in self.stages
+                    ),
+                }
+                for name in series
+            ]
+            + [{"series": "quorate_link_down_total{instance='n9'}", "values": "0+1x40"}],
+            "promql_expr_test": [
+                {"expr": question, "eval_time": at, "exp_samples": [{"labels": "{}", "value": value}]}
+                for question, at, value in questions
+            ],
+        }
         path = self.hosts[0].host.path("output", "promtool.yml")
-        path.write_text(json.dumps({"rule_files": [str(rules)], "evaluation_interval": "15s", "tests": [test]}, indent=1), encoding="utf-8")
+        path.write_text(
+            json.dumps({"rule_files": [str(rules)], "evaluation_interval": "15s", "tests": [test]}, indent=1),
+            encoding="utf-8",
+        )
         self.hosts[0].host.run([_PROMTOOL, "test", "rules", path], ok=True)
 
 
@@ -94,7 +126,9 @@ def metrics_and_alerts(lab):
     prometheus = _Prometheus(one, lab.the_arbiter)
     prometheus.scrape()
     metrics = _metrics(one)
-    answered = {name: float(value) for name, value in metrics.items() if name.startswith("quorate_link_pings_answered_total")}
+    answered = {
+        name: float(value) for name, value in metrics.items() if name.startswith("quorate_link_pings_answered_total")
+    }
     check(len(answered) == 2 and all(answered.values()), f"answered pings on both links in {metrics}")
     if lab.device_flavour == "ours":
         check(float(metrics["quorate_device_lease_left_seconds"]) > 0, f"a lease in {metrics}")
@@ -116,12 +150,16 @@ def metrics_and_alerts(lab):
     cluster.wait_quorate([], not_quorate=[1])
     wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
     prometheus.scrape()
-    prometheus.check([*_DASHBOARDS, *(asked for asked in _our_dashboard() if lab.flavour == "ours" or "decisions" not in asked)],
-                     [[], ["ClusterLinkDown"], [], ["CertificateExpires"], ["ClusterWithoutQuorum", "ArbiterNotReached"]])
+    prometheus.check(
+        [*_DASHBOARDS, *(asked for asked in _our_dashboard() if lab.flavour == "ours" or "decisions" not in asked)],
+        [[], ["ClusterLinkDown"], [], ["CertificateExpires"], ["ClusterWithoutQuorum", "ArbiterNotReached"]],
+    )
 
     served = _metrics(lab.the_arbiter)
     check_equal(served["quorate_arbiter_up"], "1", "quorate_arbiter_up")
-    check('quorate_certificate_expiry_timestamp_seconds{of="arbiter"}' in served, f"the arbiter's certificate in {served}")
+    check(
+        'quorate_certificate_expiry_timestamp_seconds{of="arbiter"}' in served, f"the arbiter's certificate in {served}"
+    )
     one.hang_corosync()
     metrics = _metrics(one)
     check_equal(metrics["quorate_corosync_up"], "0", "quorate_corosync_up of a core that hangs")
@@ -147,11 +185,21 @@ def prometheus_scrapes(lab):
         start(host, f"--listen={targets[-1]}", "--public")
     config = one.host.path("output", "prometheus.yml")
     config.write_text(_SCRAPING.format(rules=_MONITORING / "alerts.yml", targets=targets), encoding="ascii")
-    one.host.start(["/usr/bin/prometheus", f"--config.file={config}", "--storage.tsdb.path=/run/prometheus", "--web.listen-address=127.0.0.1:9090"])
+    one.host.start(
+        [
+            "/usr/bin/prometheus",
+            f"--config.file={config}",
+            "--storage.tsdb.path=/run/prometheus",
+            "--web.listen-address=127.0.0.1:9090",
+        ]
+    )
 
     def answer(query):
         return one.host.run([_PROMTOOL, "query", "instant", "http://127.0.0.1:9090", query]).out.strip()
-    for target, query in zip(targets, ("ha_cluster_corosync_quorate == 1", "quorate_arbiter_clusters{state='whole'} == 1")):
+
+    for target, query in zip(
+        targets, ("ha_cluster_corosync_quorate == 1", "quorate_arbiter_clusters{state='whole'} == 1")
+    ):
         wait_for(f"{query} from {target}", lambda target=target, query=query: target in answer(query), _SCRAPED_S)
     check_equal(answer("up == 0"), "", "hosts that Prometheus does not reach")
 
@@ -163,14 +211,22 @@ def hooks_in_order(lab):
     cluster = healthy_cluster(lab, token_ms=3000)
     one = cluster.nodes[1]
     own_etc(one)
-    for name, script in {"note": 'echo "$1 $2 $3" >>/var/log/events', "hang": "echo $1 >>/var/log/hung; exec sleep 1000",
-                         "not.a.hook": "touch /var/log/wrong"}.items():
+    for name, script in {
+        "note": 'echo "$1 $2 $3" >>/var/log/events',
+        "hang": "echo $1 >>/var/log/hung; exec sleep 1000",
+        "not.a.hook": "touch /var/log/wrong",
+    }.items():
         add_hook(one, name, script)
     events = one.host.path("log", "events")
     events.touch()
 
     def told(about):
-        return [name for name, node, *_ in map(str.split, events.read_text(encoding="utf-8").splitlines()) if node == "n2" and name.startswith(about)]
+        return [
+            name
+            for name, node, *_ in map(str.split, events.read_text(encoding="utf-8").splitlines())
+            if node == "n2" and name.startswith(about)
+        ]
+
     Serve(lab, one.host, "lan", 1).status()
     for _ in range(2):
         lab.wires.unplug("lan", "n2")
@@ -180,8 +236,11 @@ def hooks_in_order(lab):
     cluster.nodes[2].kill()
     wait_for("node_left", lambda: told("node")[-1:] == ["node_left"], _NOTICED_S)
     check_equal(told("link")[:4], ["link_down", "link_up"] * 2, "what happened to the link")
-    check_equal(one.host.path("log", "hung").read_text(encoding="ascii").split()[0], events.read_text(encoding="utf-8").split()[0],
-                "what the hook that hangs was told")
+    check_equal(
+        one.host.path("log", "hung").read_text(encoding="ascii").split()[0],
+        events.read_text(encoding="utf-8").split()[0],
+        "what the hook that hangs was told",
+    )
     check(not one.host.path("log", "wrong").exists(), "a file that is not a hook was run")
 
 
@@ -192,7 +251,7 @@ def _secrets(host):
             continue
         content = path.read_bytes()
         for start in range(0, len(content) - 31, max(32, len(content) // 64)):
-            piece = content[start:start + 32]
+            piece = content[start : start + 32]
             if len(set(piece)) > 8:
                 yield path.name, piece
 
@@ -225,14 +284,22 @@ def report_without_secrets(lab):
     env = {"PATH": f"{os.environ['Q_BUILD']}:{os.environ['Q_BUILD']}/quorate:/usr/sbin:/usr/bin:/sbin:/bin"}
     for node in (cluster.nodes[1], lab.the_arbiter):
         _lay_links(node.host, "/var/log/elsewhere")
-        done = node.host.run(["/usr/bin/sh", "-c", f"cd /var/log && exec {program('quorate/quorate', 'ours')} report"], env=env, ok=True)
+        done = node.host.run(
+            ["/usr/bin/sh", "-c", f"cd /var/log && exec {program('quorate/quorate', 'ours')} report"], env=env, ok=True
+        )
         check(not node.host.path("log", "elsewhere").exists(), "the archive was written through a link")
         archives = [path for path in node.host.path("log").glob("quorate-report-*.tar.gz") if not path.is_symlink()]
         check_equal(len(archives), 1, f"archives after {done}")
         check_equal(archives[0].stat().st_mode & 0o77, 0, "rights of others")
         with tarfile.open(archives[0]) as archive:
-            files = {pathlib.Path(member.name).name: archive.extractfile(member).read() for member in archive if member.isfile()}
-        for secret, piece in [("code", code.encode()) for code in codes] + [("password", b"Open-Sesame")] + list(_secrets(node.host)):
+            files = {
+                pathlib.Path(member.name).name: archive.extractfile(member).read()
+                for member in archive
+                if member.isfile()
+            }
+        for secret, piece in (
+            [("code", code.encode()) for code in codes] + [("password", b"Open-Sesame")] + list(_secrets(node.host))
+        ):
             for name, content in files.items():
                 check(piece not in content, f"{name} has a piece of {secret}: {piece}")
         check({"quorate.txt", "doctor.txt", "metrics.txt", "network.txt"} <= set(files), f"files {sorted(files)}")
@@ -240,4 +307,7 @@ def report_without_secrets(lab):
         trace = lab.scratch / "arbiter.trace"
         trace.write_bytes(files["arbiter.trace"])
         played = lab.the_arbiter.host.run([program("tests/trace/run_trace", "ours"), trace])
-        check(played.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(encoding="utf-8"), f"{played} of {trace.read_text(encoding='utf-8')}")
+        check(
+            played.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(encoding="utf-8"),
+            f"{played} of {trace.read_text(encoding='utf-8')}",
+        )

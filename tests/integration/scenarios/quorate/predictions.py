@@ -42,6 +42,7 @@ class Row:
 
 # ---- states ----
 
+
 def _off(*ids):
     def state(cluster):
         for node_id in ids:
@@ -49,7 +50,12 @@ def _off(*ids):
             left = [i for i, node in cluster.nodes.items() if node.corosync.running]
             cluster.wait_quorate(left)
             if cluster.config.quorum.get("last_man_standing"):
-                wait_for("fewer expected votes", lambda left=left: _ask(cluster.nodes[1])["cluster"]["expected_votes"] == len(left), 10)
+                wait_for(
+                    "fewer expected votes",
+                    lambda left=left: _ask(cluster.nodes[1])["cluster"]["expected_votes"] == len(left),
+                    10,
+                )
+
     return state
 
 
@@ -70,6 +76,7 @@ def _split(*groups):
     def state(cluster):
         cluster.partition(*groups)
         cluster.wait_quorate(groups[0], not_quorate=groups[1])
+
     return state
 
 
@@ -80,8 +87,11 @@ def _alone_with_lease(cluster):
 
 
 def _can_elect(cluster):
-    wait_for("the devices to hear each other",
-             lambda: all("No pre-election" not in node.device_tool("-s", "-v").out for node in cluster.nodes.values()), 20)
+    wait_for(
+        "the devices to hear each other",
+        lambda: all("No pre-election" not in node.device_tool("-s", "-v").out for node in cluster.nodes.values()),
+        20,
+    )
 
 
 def _before_election(cluster):
@@ -109,8 +119,15 @@ def _removed_and_on(cluster):
     cluster.nodes[3].start()
     cluster.wait_listed([1, 2, 3])
     if cluster.lab.device_flavour == _OURS:
-        wait_for("the news of n3", lambda: all("node 3 does not" in cluster.nodes[i].device_tool("-s").out for i in (1, 2)), 10)
-        check("removed_node" in [one["name"] for one in _ask(cluster.nodes[1])["findings"]], "the doctor does not name the removed node")
+        wait_for(
+            "the news of n3",
+            lambda: all("node 3 does not" in cluster.nodes[i].device_tool("-s").out for i in (1, 2)),
+            10,
+        )
+        check(
+            "removed_node" in [one["name"] for one in _ask(cluster.nodes[1])["findings"]],
+            "the doctor does not name the removed node",
+        )
 
 
 def _two_node_left(cluster):
@@ -119,13 +136,22 @@ def _two_node_left(cluster):
     _shut_down(two)
     conf = two.host.path("etc", "corosync.conf")
     text = conf.read_text(encoding="ascii")
-    conf.write_text(text[:text.index("    device {")] + "    two_node: 1\n" + text[text.index("}\nlogging"):], encoding="ascii")
+    conf.write_text(
+        text[: text.index("    device {")] + "    two_node: 1\n" + text[text.index("}\nlogging") :], encoding="ascii"
+    )
     two.start_corosync()
 
 
 def _heuristics(passing):
-    return {"heuristics": {"mode": "on", "interval": 1000, "timeout": 5000, "sync_timeout": 5000,
-                           "exec_host": f"/bin/grep -qx n{passing} /proc/sys/kernel/hostname"}}
+    return {
+        "heuristics": {
+            "mode": "on",
+            "interval": 1000,
+            "timeout": 5000,
+            "sync_timeout": 5000,
+            "exec_host": f"/bin/grep -qx n{passing} /proc/sys/kernel/hostname",
+        }
+    }
 
 
 _ALL_OURS, _ALL_UP = (_OURS, _OURS, _OURS), (_UP, _UP, _UP)
@@ -143,14 +169,26 @@ ROWS = (
     Row("tie_breaker", (_OURS,), {"quorum": _ATB}),
     Row("tie_breaker_highest", (_UP,), {"quorum": {**_ATB, "auto_tie_breaker_node": "highest"}}),
     Row("tie_breaker_list", (_OURS,), {"nodes": 4, "quorum": {**_ATB, "auto_tie_breaker_node": "3 1"}}),
-    Row("tie_breaker_odd", (_UP,), {"nodes": 3, "quorum": _ATB, "wait_for_all": True}, _off(3), (1, 2),
-        unknown=("*: crash n2", "*: stop n2", "*: cut n2")),
+    Row(
+        "tie_breaker_odd",
+        (_UP,),
+        {"nodes": 3, "quorum": _ATB, "wait_for_all": True},
+        _off(3),
+        (1, 2),
+        unknown=("*: crash n2", "*: stop n2", "*: cut n2"),
+    ),
     Row("votes_2_1", (_UP,), {"votes": {1: 2, 2: 1}}),
     Row("votes_1_2", (_OURS,), {"votes": {1: 1, 2: 2}}),
     Row("votes_3_1_1", (_OURS,), {"nodes": 3, "votes": {1: 3}}),
     Row("three_one_off", (_UP,), {"nodes": 3, "wait_for_all": True}, _off(3), (1, 2)),
     Row("expected_votes", (_OURS,), {"nodes": 3, "quorum": {"expected_votes": 5}}),
-    Row("last_man_standing", (_UP,), {"nodes": 5, "quorum": {"last_man_standing": 1, "last_man_standing_window": 500}}, _off(5, 4), (1, 2, 3)),
+    Row(
+        "last_man_standing",
+        (_UP,),
+        {"nodes": 5, "quorum": {"last_man_standing": 1, "last_man_standing_window": 500}},
+        _off(5, 4),
+        (1, 2, 3),
+    ),
     Row("downscale", (_OURS,), {"quorum": {"allow_downscale": 1, "expected_votes": 1}}),
     # Healthy, with an arbiter.
     Row("ffsplit", _ALL_OURS),
@@ -169,17 +207,46 @@ ROWS = (
     Row("device_killed", (_UP, _OURS, _OURS), {}, _device_killed, voters=(1,)),
     Row("arbiter_gone", (_OURS, _UP, _OURS), {}, _without_arbiter(1, 2), voters=()),
     Row("lms_one_without_vote", _ALL_OURS, {"nodes": 3, "algorithm": "lms"}, _without_arbiter(3), voters=(1, 2)),
-    Row("master_wins", (_UP, _UP, _OURS), {"nodes": 4}, _one_off_and_one_without_arbiter, (1, 2, 3), (1, 2),
-        options=("-S", "master_wins=on")),
+    Row(
+        "master_wins",
+        (_UP, _UP, _OURS),
+        {"nodes": 4},
+        _one_off_and_one_without_arbiter,
+        (1, 2, 3),
+        (1, 2),
+        options=("-S", "master_wins=on"),
+    ),
     Row("ffsplit_half_left", (_OURS, _UP, _UP), {"nodes": 4}, _off(4, 3), (1, 2), unknown=("*: crash n?", "*: cut n2")),
-    Row("lms_one_cut_off", _ALL_OURS, {"nodes": 3, "algorithm": "lms", "tie_breaker": "highest"}, _split([1, 2], [3]), (1, 2)),
+    Row(
+        "lms_one_cut_off",
+        _ALL_OURS,
+        {"nodes": 3, "algorithm": "lms", "tie_breaker": "highest"},
+        _split([1, 2], [3]),
+        (1, 2),
+    ),
     Row("split", (_UP, _OURS, _OURS), {}, _split([1], [2]), (1,), unknown=_LAST),
     Row("alone", (_OURS, _UP, _OURS), {}, _off(2), (1,), unknown=_LAST),
-    Row("2nodelms_upstream_without_arbiter", (_UP, _UP, _OURS), {"algorithm": "2nodelms"}, _off(2), (1,), unknown=_LAST),
-    Row("two_node_left", (_OURS, _OURS, _OURS), {}, _two_node_left, voters=(1,), unknown=("n1: crash n1", "n1: stop n1", "n1: cut n2")),
+    Row(
+        "2nodelms_upstream_without_arbiter", (_UP, _UP, _OURS), {"algorithm": "2nodelms"}, _off(2), (1,), unknown=_LAST
+    ),
+    Row(
+        "two_node_left",
+        (_OURS, _OURS, _OURS),
+        {},
+        _two_node_left,
+        voters=(1,),
+        unknown=("n1: crash n1", "n1: stop n1", "n1: cut n2"),
+    ),
     Row("removed_and_off", _ALL_OURS, {"nodes": 3}, _removed, (1, 2)),
     Row("removed_and_on", _ALL_OURS, {"nodes": 3}, _removed_and_on, (1, 2)),
-    Row("removed_and_on_upstream", _ALL_UP, {"nodes": 3}, _removed_and_on, (1, 2), unknown=("*: crash n?", "*: stop n?", "*: cut n2")),
+    Row(
+        "removed_and_on_upstream",
+        _ALL_UP,
+        {"nodes": 3},
+        _removed_and_on,
+        (1, 2),
+        unknown=("*: crash n?", "*: stop n?", "*: cut n2"),
+    ),
     # Quorum without the arbiter.
     Row("lease", _ALL_OURS, {"net": {"without_arbiter": _LEASE_S}}, _alone_with_lease, (1,)),
     Row("lease_always", (_UP, _OURS, _OURS), _ALWAYS, _alone_with_lease, (1,)),
@@ -189,6 +256,7 @@ ROWS = (
 
 
 # ---- asking ----
+
 
 def _ask(node):
     return json.loads(quorate(node, "--format=json").out)
@@ -211,9 +279,15 @@ def _shows_state(answer, row, node_id):
         return False
     nodes, device = answer["cluster"]["nodes"], answer["arbiter"]
     has_vote = node_id in row.voters
-    return ([node["node_id"] for node in nodes if node["online"]] == list(row.members)
-            and [node["node_id"] for node in nodes if node["arbiter_vote"]] == list(row.voters)
-            and (device is None or device["vote"] == has_vote and device["connected"] == (has_vote and row.state is not _elected)))
+    return (
+        [node["node_id"] for node in nodes if node["online"]] == list(row.members)
+        and [node["node_id"] for node in nodes if node["arbiter_vote"]] == list(row.voters)
+        and (
+            device is None
+            or device["vote"] == has_vote
+            and device["connected"] == (has_vote and row.state is not _elected)
+        )
+    )
 
 
 def _answers(cluster, row, node_id, failure):
@@ -229,6 +303,7 @@ def _answers(cluster, row, node_id, failure):
         if failure.startswith("stop"):
             found[failure] = _can_stop(node, *_ids(failure.split()[1:]))
         return len(node.watch.update().told) == events
+
     try:
         wait_for(f"n{node_id} to see the state", answered, 10)
     except Failure as problem:
@@ -250,6 +325,7 @@ def _can_stop(node, target):
 
 
 # ---- causing ----
+
 
 def _shut_down(node):
     if node.device and node.device.running:
@@ -291,9 +367,11 @@ def _gets_vote(node, row):
 
 def _start(cluster, row):
     """From any state to that of the row."""
+
     def is_whole():
         _revive(cluster)
         return all(watch.quorate and watch.members == frozenset(cluster.nodes) for watch in cluster.watches())
+
     for node in cluster.nodes.values():
         cluster.write_config(node)
         if row.state in _CHANGE_CONFIG and node.corosync:
@@ -327,6 +405,7 @@ def _cause(cluster, row, failure):
 
 # ---- comparing ----
 
+
 def _is_true(prediction, sides, quorate_ids):
     """Whether the prediction fits the nodes that are quorate now."""
     outcome = prediction["outcome"]
@@ -334,8 +413,9 @@ def _is_true(prediction, sides, quorate_ids):
         return (outcome == "yes") == (bool(sides[0]) and set(sides[0]) <= set(quorate_ids))
     members = [i for side in sides for i in side]
     count = sum(bool(set(side) & set(quorate_ids)) for side in (*sides, set(quorate_ids) - set(members)))
-    return (count == {"stops": 0, "continues": 1, "stops_later": 1, "split_brain": 2}[outcome]
-            and prediction["quorate_nodes"] in (None, [f"n{i}" for i in quorate_ids]))
+    return count == {"stops": 0, "continues": 1, "stops_later": 1, "split_brain": 2}[outcome] and prediction[
+        "quorate_nodes"
+    ] in (None, [f"n{i}" for i in quorate_ids])
 
 
 def _is_unknown(prediction):
@@ -349,6 +429,7 @@ def _compare(cluster, sides, known, caused_ns):
     def wrong():
         quorate_ids = cluster.quorate()
         return [f"{asked} said: {one['text']}" for asked, one in known.items() if not _is_true(one, sides, quorate_ids)]
+
     wait_for(f"the partitions {sides}", has_settled, 40)
     if cluster.config.device:
         pause_ms(_VOTES_MOVE_MS - (now_ns() - caused_ns) / 1e6)
@@ -411,11 +492,18 @@ def _scenario(row):
             listed, has_changed = _try(cluster, row, failure)
             done.add(failure)
             waiting = (waiting | listed) - done
-        check(("arbiter" in done or not others) and any(one.startswith("cut") for one in done) == (len(row.members) > 1),
-              f"the failures that quorate lists: {sorted(done)}")
+        check(
+            ("arbiter" in done or not others) and any(one.startswith("cut") for one in done) == (len(row.members) > 1),
+            f"the failures that quorate lists: {sorted(done)}",
+        )
+
     return run
 
 
 for _row in ROWS:
-    register(f"predict_{_row.name}", f"What quorate predicts comes true: {'/'.join(_row.cast)}, {_row.name.replace('_', ' ')}.",
-             _scenario(_row), ours_only=True)
+    register(
+        f"predict_{_row.name}",
+        f"What quorate predicts comes true: {'/'.join(_row.cast)}, {_row.name.replace('_', ' ')}.",
+        _scenario(_row),
+        ours_only=True,
+    )

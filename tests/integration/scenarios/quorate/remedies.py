@@ -31,12 +31,18 @@ def _names(node, **options):
 
 
 def _shifted(lab, seconds):
-    return {"LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)), "ASAN_OPTIONS": "verify_asan_link_order=0", "CLOCK_SHIFT_S": str(seconds)}
+    return {
+        "LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)),
+        "ASAN_OPTIONS": "verify_asan_link_order=0",
+        "CLOCK_SHIFT_S": str(seconds),
+    }
 
 
 def _valid_s(node):
     """Seconds until the node's certificate expires."""
-    return int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(node, "metrics").out)[1]) - int(time.time())
+    return int(re.search(r'expiry_timestamp_seconds{of="node"} (\d+)', quorate(node, "metrics").out)[1]) - int(
+        time.time()
+    )
 
 
 @scenario()
@@ -86,8 +92,11 @@ def remedy_no_certificate(lab):
     one.start_device()
     found = wait_first(one, "arbiter", "has no usable certificate")
     if lab.device_flavour == "ours":
-        wait_for("the first screen to know it too, without a probe",
-                 lambda: "has no usable certificate" in json.loads(quorate(one, "--format=json").out)["findings"][0]["what"], _NOTICED_S)
+        wait_for(
+            "the first screen to know it too, without a probe",
+            lambda: "has no usable certificate" in json.loads(quorate(one, "--format=json").out)["findings"][0]["what"],
+            _NOTICED_S,
+        )
     printed = follow(one, found, "corosync-qnetd-certutil", where=door.arbiter)
     check("corosync-qdevice-net-certutil --join" in printed.err, str(printed))
     door.join(one.host, printed.out.strip())
@@ -107,9 +116,14 @@ def remedy_certificate_expires(lab):
     follow(one, found, "corosync-qdevice-net-certutil")
     check(door.fingerprint(one.host) != before, "the node has a new certificate")
 
-    for host, port, error in ((door.arbiter.address, "5499", "port 5499"), (door.arbiter.address, "none", "--port"),
-                              (f"{door.arbiter.address}, other", "5403", "several arbiters")):
-        one.host.path("etc", "corosync.conf").write_text(f"quorum {{\ndevice {{\nnet {{\nhost: {host}\nport: {port}\n}}\n}}\n}}\n")
+    for host, port, error in (
+        (door.arbiter.address, "5499", "port 5499"),
+        (door.arbiter.address, "none", "--port"),
+        (f"{door.arbiter.address}, other", "5403", "several arbiters"),
+    ):
+        one.host.path("etc", "corosync.conf").write_text(
+            f"quorum {{\ndevice {{\nnet {{\nhost: {host}\nport: {port}\n}}\n}}\n}}\n"
+        )
         result = door.hands.device(one.host, "ours", "--renew", status=None)
         check(result.status != 0 and error in result.err, str(result))
 
@@ -123,7 +137,10 @@ def remedy_wrong_clock(lab):
     cluster.block_arbiter(2)
     for shift_s, name in ((120 * _YEAR_S, "certificate_ended"), (-2 * _YEAR_S, "clock_behind")):
         found = wait_finding(one, name, env=_shifted(lab, shift_s))
-        check("clock" in found["what"] and re.match("(If that date is wrong, s|S)et the clock", found["remedy"]), str(found))
+        check(
+            "clock" in found["what"] and re.match("(If that date is wrong, s|S)et the clock", found["remedy"]),
+            str(found),
+        )
     wait_finding(one, "neighbour_device", "does not count on n2, although corosync-qdevice runs there")
 
     valid_s = _valid_s(one)
@@ -144,7 +161,10 @@ def remedy_device_runs(lab):
     wait_first(two, "device", "corosync still counts the arbiter's vote")
     two.freeze_device()
     found = wait_first(two, "device", "runs on this node but does not answer")
-    check("is not running" not in wait_finding(one, "neighbour_device")["what"], "n1 says that a device that hangs is not running")
+    check(
+        "is not running" not in wait_finding(one, "neighbour_device")["what"],
+        "n1 says that a device that hangs is not running",
+    )
     follow(two, found, "systemctl")
     wait_gone(two, "device")
     wait_gone(one, "neighbour_device")
@@ -167,7 +187,10 @@ def remedy_reload(lab):
     wait_gone(one, "file_not_read")
 
     _edit([one], "cluster_name: alpha", "cluster_name: beta")
-    check("cfgtool" not in wait_finding(one, "file_not_read", "cluster_name")["remedy"], "a reload is advised although it cannot help")
+    check(
+        "cfgtool" not in wait_finding(one, "file_not_read", "cluster_name")["remedy"],
+        "a reload is advised although it cannot help",
+    )
     _edit([one], "cluster_name: beta", "cluster_name: alpha")
 
     three.stop()
@@ -175,10 +198,17 @@ def remedy_reload(lab):
     _edit([one, two], r"    node \{\n[^}]*name: n3\n    \}\n", "")
     one.reload()
     wait_gone(one, "node_missing")
-    check_equal([node["name"] for node in json.loads(quorate(one, "--format=json").out)["cluster"]["nodes"]], ["n1", "n2"], "the nodes shown")
+    check_equal(
+        [node["name"] for node in json.loads(quorate(one, "--format=json").out)["cluster"]["nodes"]],
+        ["n1", "n2"],
+        "the nodes shown",
+    )
 
-    wait_for("both nodes to have told the arbiter", lambda: all(
-        lab.the_arbiter.listing("alpha")[i].get("Configured node list") == "1, 2" for i in (1, 2)), _NOTICED_S * 5)
+    wait_for(
+        "both nodes to have told the arbiter",
+        lambda: all(lab.the_arbiter.listing("alpha")[i].get("Configured node list") == "1, 2" for i in (1, 2)),
+        _NOTICED_S * 5,
+    )
     logged = len(lab.the_arbiter.log)
     three.start()
     wait_finding(three, "no_quorum")
@@ -199,7 +229,9 @@ def silenced_checks(lab):
     check_equal(quorate(one, "silence", "pauses").status, 0, "silencing what a busy machine causes")
 
     def expect(status, health):
-        wait_for(f"exit status {status}", lambda: quorate(one).status == quorate(one, "doctor").status == status, _NOTICED_S)
+        wait_for(
+            f"exit status {status}", lambda: quorate(one).status == quorate(one, "doctor").status == status, _NOTICED_S
+        )
         wait_for(f"health {health}", lambda: serve.ask("health")[0] == health, _NOTICED_S)
 
     check_equal(wait_finding(one, "one_link")["severity"], "advice", "what one network is")
@@ -211,7 +243,11 @@ def silenced_checks(lab):
     check_equal(quorate(one, "silence", "file_not_read").status, 0, "exit status of quorate silence")
     expect(0, 200)
     check("file_not_read" in quorate(one, "doctor").out, "the doctor lists what is silenced")
-    wait_for("the metric", lambda: 'quorate_finding{name="file_not_read",severity="warning",silenced="true"}' in serve.metrics(), _NOTICED_S)
+    wait_for(
+        "the metric",
+        lambda: 'quorate_finding{name="file_not_read",severity="warning",silenced="true"}' in serve.metrics(),
+        _NOTICED_S,
+    )
 
     for name in ("one_lnk", "no_quorum", "../x"):
         result = quorate(one, "silence", name)

@@ -79,7 +79,10 @@ def _http_pid(serve):
 def start(host, *options):
     """Start it; returns the `Process`. This host's /usr/libexec is the directory in which our HTTP process was built."""
     if host.run(["/usr/bin/mountpoint", "-q", "/usr/libexec"]).status != 0:
-        host.run(["/usr/bin/mount", "--bind", os.path.dirname(program("quorate/quorate-http", "ours")), "/usr/libexec"], ok=True)
+        host.run(
+            ["/usr/bin/mount", "--bind", os.path.dirname(program("quorate/quorate-http", "ours")), "/usr/libexec"],
+            ok=True,
+        )
     return host.start([program("quorate/quorate", "ours"), "serve", "--user=nobody", *options])
 
 
@@ -93,7 +96,9 @@ def _isolated(pid):
     check_equal(os.listdir(proc / "root"), [], "what the HTTP process sees of the file system")
     devices = (proc / "net" / "dev").read_text(encoding="ascii").splitlines()[2:]
     check_equal([line.split(":")[0].strip() for line in devices], ["lo"], "interfaces that the HTTP process sees")
-    check_equal((proc / "net" / "unix").read_text(encoding="ascii").count("\n"), 1, "local sockets that the HTTP process sees")
+    check_equal(
+        (proc / "net" / "unix").read_text(encoding="ascii").count("\n"), 1, "local sockets that the HTTP process sees"
+    )
 
 
 @scenario()
@@ -107,11 +112,19 @@ def serve_node(lab):
 
     check_equal(serve.metrics()["ha_cluster_corosync_quorate"], "1", "quorate")
     status, headers, text = serve.ask("metrics", Accept="application/openmetrics-text;version=1.0.0")
-    check(status == 200 and headers["Content-Type"].startswith("application/openmetrics-text") and text.endswith("\n# EOF\n"), text)
+    check(
+        status == 200
+        and headers["Content-Type"].startswith("application/openmetrics-text")
+        and text.endswith("\n# EOF\n"),
+        text,
+    )
     check_equal(serve.ask("health")[0], 200, "health of a cluster that is well")
     wait_for("the cluster in JSON", lambda: serve.status()["cluster"]["name"] == cluster.config.name, _NOTICED_S)
 
-    watches = [one.host.start([program("quorate/quorate", "ours"), "watch", *options], log="watch-events") for options in ([], ["--format=json"])]
+    watches = [
+        one.host.start([program("quorate/quorate", "ours"), "watch", *options], log="watch-events")
+        for options in ([], ["--format=json"])
+    ]
     two.kill()
     wait_for("an event", lambda: "node_left" in [event["name"] for event in serve.status()["events"]], _NOTICED_S * 4)
     cluster.block_arbiter(1)
@@ -135,9 +148,14 @@ def serve_node(lab):
 
 def _refused(host):
     """Command lines that it does not take."""
-    for options, words in ((["--listen=0.0.0.0:1"], "--public"), (["--listen=localhost:1"], "not an IP address"), (["--listen=1"], "ADDRESS:PORT"),
-                           (["--user=nobody-at-all"], "systemd-sysusers"), (["--user=root"], "must not run as root"),
-                           ([f"--listen=10.1.0.1:{_PORT}", "--public"], "Address already in use")):
+    for options, words in (
+        (["--listen=0.0.0.0:1"], "--public"),
+        (["--listen=localhost:1"], "not an IP address"),
+        (["--listen=1"], "ADDRESS:PORT"),
+        (["--user=nobody-at-all"], "systemd-sysusers"),
+        (["--user=root"], "must not run as root"),
+        ([f"--listen=10.1.0.1:{_PORT}", "--public"], "Address already in use"),
+    ):
         process = start(host, *options)
         check_equal(process.wait(_STARTED_S), 3, f"exit status with {options}")
         check(words in process.text() and process.text().count("\n") == 1, f"{options}: {process.text()}")
@@ -173,11 +191,20 @@ def hostile_http(lab):
             deaf.connect(serve.address)
             deaf.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
             deaf.recv(1)
-        orphans = cluster.nodes[1].host.run(["/usr/bin/ss", "-Htn", "state", "fin-wait-1", f"sport = :{_PORT}"], ok=True).out.count("\n")
+        orphans = (
+            cluster.nodes[1]
+            .host.run(["/usr/bin/ss", "-Htn", "state", "fin-wait-1", f"sport = :{_PORT}"], ok=True)
+            .out.count("\n")
+        )
         check(orphans < 50, f"the kernel keeps the answers of {orphans} clients that were cut off")
 
-    begins = (b"", b"G", b"GET / HTTP/1.1\r\nHost: x\r\nA: ", b"GET /status.json HTTP/1.1\r\nHost: x\r\n\r\n" * 50,
-              b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\nx")
+    begins = (
+        b"",
+        b"G",
+        b"GET / HTTP/1.1\r\nHost: x\r\nA: ",
+        b"GET /status.json HTTP/1.1\r\nHost: x\r\n\r\n" * 50,
+        b"POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\nx",
+    )
     crowd = []
     for number in range(900):
         crowd.append(socket.create_connection(serve.address))
@@ -191,24 +218,44 @@ def hostile_http(lab):
             except ConnectionError:
                 pass
     served("after nonsense")
-    with socket.create_connection(serve.address, _CLIENT_LIFE_S / 2) as client, contextlib.suppress(ConnectionResetError):
+    with socket.create_connection(serve.address, _CLIENT_LIFE_S / 2) as client, contextlib.suppress(
+        ConnectionResetError
+    ):
         client.sendall(b"GET / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;" + b"e" * 9000)
         check(client.recv(100) == b"", "a chunked request should end the connection")
-    for path in ("../etc/passwd", "..%2f..%2fetc/passwd", "%2e%2e/%2e%2e/etc/shadow", "/etc/passwd", "metrics/../../etc/passwd"):
+    for path in (
+        "../etc/passwd",
+        "..%2f..%2fetc/passwd",
+        "%2e%2e/%2e%2e/etc/shadow",
+        "/etc/passwd",
+        "metrics/../../etc/passwd",
+    ):
         with socket.create_connection(serve.address) as client:
             client.sendall(f"GET /{path} HTTP/1.0\r\n\r\n".encode())
             check(client.recv(100).startswith(b"HTTP/1.1 404"), f"the answer to {path}")
     for client in crowd:
         client.close()
     served("after all of them")
-    wait_for("descriptors to be given back", lambda: len(os.listdir(http / "fd")) <= files + 1, _CLIENT_LIFE_S + _NOTICED_S)
+    wait_for(
+        "descriptors to be given back", lambda: len(os.listdir(http / "fd")) <= files + 1, _CLIENT_LIFE_S + _NOTICED_S
+    )
     check(serve.process.running, "quorate serve has ended")
 
 
 def _row(cluster, node, connected=True, vote=True, partition=1):
     """A node in the arbiter's overview."""
-    return [node, f"n{node}.site{cluster}", f"10.{cluster // 256}.{cluster % 256}.{node}", connected, vote, 0, partition,
-            int(time.time()), False, 4000000000]
+    return [
+        node,
+        f"n{node}.site{cluster}",
+        f"10.{cluster // 256}.{cluster % 256}.{node}",
+        connected,
+        vote,
+        0,
+        partition,
+        int(time.time()),
+        False,
+        4000000000,
+    ]
 
 
 class CrowdedArbiter:
@@ -225,13 +272,23 @@ class CrowdedArbiter:
     @staticmethod
     def _cluster(number):
         nodes = [_row(number, node) for node in (1, 2)]
-        return {"name": f"cluster-{number:04}", "nodes": nodes, "decision": "ffsplit: 2 of 2 nodes are together: nodes 1,2 get the vote"}
+        return {
+            "name": f"cluster-{number:04}",
+            "nodes": nodes,
+            "decision": "ffsplit: 2 of 2 nodes are together: nodes 1,2 get the vote",
+        }
 
     def lose_node(self, number):
         """A node of this cluster is gone."""
         self.clusters[number]["nodes"][1] = _row(number, 2, connected=False, vote=False, partition=0)
-        self.decisions.append({"time": "2026-12-31T23:59:59.000+01:00", "cluster": self.clusters[number]["name"], "node_id": None,
-                               "text": "ffsplit: 1 of 2 nodes: node 1 gets the vote"})
+        self.decisions.append(
+            {
+                "time": "2026-12-31T23:59:59.000+01:00",
+                "cluster": self.clusters[number]["name"],
+                "node_id": None,
+                "text": "ffsplit: 1 of 2 nodes: node 1 gets the vote",
+            }
+        )
 
     def _serve(self):
         while True:
@@ -240,7 +297,7 @@ class CrowdedArbiter:
                 words = client.makefile().readline().split()
                 answer = {"schema": 1, "warnings": [], "newest_decision": len(self.decisions)}
                 if words[0] == "decisions":
-                    answer = {"newest": len(self.decisions), "decisions": self.decisions[int(words[2]):]}
+                    answer = {"newest": len(self.decisions), "decisions": self.decisions[int(words[2]) :]}
                 if words[0] == "overview":
                     offset, limit = int(words[words.index("offset") + 1]), int(words[words.index("limit") + 1])
                     end = offset + limit
@@ -268,7 +325,11 @@ def page_node(lab):
     wait_for("the port", lambda: one.host.run(["/usr/bin/ss", "-Hltn", "sport = :5480"]).out, _STARTED_S)
     with Browser(one.host, f"http://127.0.0.1:{_PORT}/") as browser:
         browser.wait_text("link 0 up")
-        check_equal(browser.value("document.querySelector('#host').textContent"), one.host.run(["/usr/bin/uname", "-n"]).out.strip(), "the header")
+        check_equal(
+            browser.value("document.querySelector('#host').textContent"),
+            one.host.run(["/usr/bin/uname", "-n"]).out.strip(),
+            "the header",
+        )
         colour = "getComputedStyle(document.querySelector('.group .state')).color"
         green = browser.value(colour)
         both = (serve.pid, _http_pid(serve))  # the collector would give up on an HTTP process that hangs
@@ -289,18 +350,29 @@ def page_node(lab):
         check(browser.value("getComputedStyle(document.body).backgroundColor") != light, "dark and light look the same")
 
         browser.type("\t")
-        check_equal(browser.value("document.activeElement.tagName"), "OL", "the events, to be scrolled by keyboard, have the focus")
+        check_equal(
+            browser.value("document.activeElement.tagName"),
+            "OL",
+            "the events, to be scrolled by keyboard, have the focus",
+        )
         browser.type("/\t\t\n")
         browser.wait("the second served cluster", "document.querySelector('#chosen').innerText.includes('n2.site1')")
         lab.wires.heal("lan", "n2")
         browser.wait_text("link 0 up")
-        check_equal(browser.value("document.activeElement.textContent"), "cluster-0001", "what has the focus after the page has changed")
+        check_equal(
+            browser.value("document.activeElement.textContent"),
+            "cluster-0001",
+            "what has the focus after the page has changed",
+        )
         served["nodes"] = [_row(1, node, vote=node < 4, partition=1 if node < 4 else 4) for node in range(1, 6)]
         browser.wait("five nodes in two partitions", "document.querySelectorAll('#chosen .tall .group').length === 2")
         browser.wait("which cluster is split", "document.title.includes('Cluster cluster-0001 is split')")
         for screen, size in _SCREENS.items():
             browser.resize(size)
-            check(browser.value("document.documentElement.scrollWidth") <= size[0], f"five nodes are too wide for a {screen}")
+            check(
+                browser.value("document.documentElement.scrollWidth") <= size[0],
+                f"five nodes are too wide for a {screen}",
+            )
             _keep_screenshot(browser, f"node-and-arbiter-{screen}-dark.png")
         browser.check_clean()
 
@@ -322,8 +394,13 @@ def _look(browser, serve, name, headline, arbiter, *groups):
 
     def shown():
         seen.update(browser.value(_SEEN))
-        return ((seen["url"], seen["tone"], seen["arbiter"], seen["groups"]) == (serve.url, headline[0], arbiter, list(groups))
-                and headline[1] in seen["headline"])
+        return (seen["url"], seen["tone"], seen["arbiter"], seen["groups"]) == (
+            serve.url,
+            headline[0],
+            arbiter,
+            list(groups),
+        ) and headline[1] in seen["headline"]
+
     browser.visit(serve.url)
     try:
         wait_for(f"the page to show {name}", shown, _SHOWN_S)
@@ -332,8 +409,10 @@ def _look(browser, serve, name, headline, arbiter, *groups):
     for screen, (width, height) in _SCREENS.items():
         browser.resize((width, height))
         check(browser.value("document.documentElement.scrollWidth") <= width, f"{name} is too wide for a {screen}")
-        check(browser.value("document.querySelector('.picture')?.getBoundingClientRect().bottom ?? 0") <= height,
-              f"on a {screen}, the picture of {name} is not on the first screen")
+        check(
+            browser.value("document.querySelector('.picture')?.getBoundingClientRect().bottom ?? 0") <= height,
+            f"on a {screen}, the picture of {name} is not on the first screen",
+        )
         for scheme in ("dark", "light") if os.environ.get("Q_SCREENSHOTS") else ():
             browser.dark(scheme == "dark")
             _keep_screenshot(browser, f"{name}-{screen}-{scheme}.png")
@@ -349,7 +428,9 @@ def page_states(lab):
     for node in (one, two):
         own_etc(node)
         check_equal(quorate(node, "silence", "pauses").status, 0, "silencing what a busy machine causes")
-    first, second, third = (Serve(lab, host, "arb", number) for host, number in ((one.host, 1), (two.host, 2), (arbiter.host, 254)))
+    first, second, third = (
+        Serve(lab, host, "arb", number) for host, number in ((one.host, 1), (two.host, 2), (arbiter.host, 254))
+    )
     runs, stops = "Services can run here", "Services cannot run here"
     both = ["good", runs, "n1 good: has vote", "n2 good: has vote"]
     winner = ["good", runs, "n1 good: has vote"]
@@ -364,33 +445,77 @@ def page_states(lab):
         _look(browser, third, "arbiter-healthy", ("good", "alpha is healthy"), "good", holds + both[2:])
 
         cluster.partition([1], [2])
-        _look(browser, second, "node-split-loser", ("bad", "n2 has no quorum"), "told", loser,
-              ["told", "Services probably run there", "n1 told: has vote"])
+        _look(
+            browser,
+            second,
+            "node-split-loser",
+            ("bad", "n2 has no quorum"),
+            "told",
+            loser,
+            ["told", "Services probably run there", "n1 told: has vote"],
+        )
         browser.wait("the loss on the timeline", "document.querySelector('.track .bad') !== null")
-        _look(browser, first, "node-split-winner", ("warn", "has quorum"), "good", winner,
-              ["unknown", "Was running when the cluster split", missing[2]])
+        _look(
+            browser,
+            first,
+            "node-split-winner",
+            ("warn", "has quorum"),
+            "good",
+            winner,
+            ["unknown", "Was running when the cluster split", missing[2]],
+        )
         check("Fix the network between this node and n2" in browser.text(), f"the remedy: {browser.text()}")
-        _look(browser, third, "arbiter-split", ("warn", "alpha is split"), "good", holds + winner[2:],
-              ["bad", "Services should have stopped", "n2 bad: no vote"])
+        _look(
+            browser,
+            third,
+            "arbiter-split",
+            ("warn", "alpha is split"),
+            "good",
+            holds + winner[2:],
+            ["bad", "Services should have stopped", "n2 bad: no vote"],
+        )
         cluster.heal()
         cluster.wait_all()
 
         arbiter.kill()
         _look(browser, third, "arbiter-arbiter-gone", ("bad", "is not running"), None)
-        _look(browser, first, "node-arbiter-gone", ("warn", "has quorum"), "bad", ["good", runs, "n1 bad: no contact", "n2 warn: no vote"])
+        _look(
+            browser,
+            first,
+            "node-arbiter-gone",
+            ("warn", "has quorum"),
+            "bad",
+            ["good", runs, "n1 bad: no contact", "n2 warn: no vote"],
+        )
         arbiter.start()
         cluster.wait_all()
 
         two.stop()
         _look(browser, first, "node-one-off", ("warn", "n2"), "good", winner, missing)
-        _look(browser, third, "arbiter-one-off", ("warn", "n2 is not connected"), "good", holds + winner[2:], [*missing[:2], "n2 bad: no contact"])
+        _look(
+            browser,
+            third,
+            "arbiter-one-off",
+            ("warn", "n2 is not connected"),
+            "good",
+            holds + winner[2:],
+            [*missing[:2], "n2 bad: no contact"],
+        )
 
         one.stop()
         _look(browser, first, "node-vanished", ("bad", "corosync"), None)
-        _look(browser, third, "arbiter-vanished", ("bad", "alpha: last seen"), "unknown",
-              ["unknown", "Unknown whether services run there", "n1 bad: no contact", "n2 bad: no contact"])
+        _look(
+            browser,
+            third,
+            "arbiter-vanished",
+            ("bad", "alpha: last seen"),
+            "unknown",
+            ["unknown", "Unknown whether services run there", "n1 bad: no contact", "n2 bad: no contact"],
+        )
         status, _, text = third.ask("health")
-        check(status == 503 and "alpha: last seen" in text, f"health of an arbiter that misses a cluster: {status} {text}")
+        check(
+            status == 503 and "alpha: last seen" in text, f"health of an arbiter that misses a cluster: {status} {text}"
+        )
         browser.check_clean()
 
 
@@ -405,7 +530,7 @@ def _on_screen(watch):
     lines = [""]
     for piece in re.split(r"(\x1b\[\d+A\r\x1b\[J)", output.replace("\r\n", "\n")):
         if up := re.match(r"\x1b\[(\d+)A", piece):
-            lines = lines[:-int(up[1]) - 1] + [""]
+            lines = lines[: -int(up[1]) - 1] + [""]
         else:
             first, *more = piece.split("\n")
             lines = [*lines[:-1], lines[-1] + first, *more]
@@ -417,7 +542,8 @@ def _terminal_page(text):
     text = re.sub(r"\x1b\[1m", "<b>", html.escape(text))
     text = re.sub(r"\x1b\[1;3[13]m", "<b style='color: #e0a82e'>", text).replace("\x1b[0m", "</b>")
     return "data:text/html;charset=utf-8," + urllib.parse.quote(
-        f"<body style='background: #0f1318; color: #e6edf3; font: 15px/1.35 monospace'><pre>$ sudo quorate watch\n{text}</pre>")
+        f"<body style='background: #0f1318; color: #e6edf3; font: 15px/1.35 monospace'><pre>$ sudo quorate watch\n{text}</pre>"
+    )
 
 
 @scenario(ours_only=True)
@@ -426,13 +552,18 @@ def watch_terminal(lab):
     lab.arbiter()
     cluster = healthy_cluster(lab)
     host = cluster.nodes[1].host
-    watch = host.start(["/usr/bin/script", "-qec", f"stty cols 90 rows 40; {program('quorate/quorate', 'ours')} watch", "/dev/null"],
-                       env={"TERM": "xterm", "LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"})
+    watch = host.start(
+        ["/usr/bin/script", "-qec", f"stty cols 90 rows 40; {program('quorate/quorate', 'ours')} watch", "/dev/null"],
+        env={"TERM": "xterm", "LC_ALL": "C.UTF-8", "PATH": "/usr/bin:/bin"},
+    )
     wait_for("the first screen", lambda: "2 of 2 links up" in _on_screen(watch), _STARTED_S)
     lab.wires.unplug("lan", "n2")
     wait_for("the current screen", lambda: "1 of 2 links up" in _on_screen(watch), 20)
     shown = _on_screen(watch)
-    check(re.search(r"^\d\d:\d\d:\d\d  Link 0 to n2 \(10.1.0.2\) is down\.\n(.*\n)*\n.*Cluster alpha", shown, re.M), f"events come first: {shown}")
+    check(
+        re.search(r"^\d\d:\d\d:\d\d  Link 0 to n2 \(10.1.0.2\) is down\.\n(.*\n)*\n.*Cluster alpha", shown, re.M),
+        f"events come first: {shown}",
+    )
     check_equal(shown.count("Cluster alpha is quorate"), 1, "how often the state is shown")
     if os.environ.get("Q_SCREENSHOTS"):
         with Browser(host, _terminal_page(shown), size=(760, 440)) as browser:
@@ -460,7 +591,9 @@ def page_arbiter(lab):
         browser.type("/")
         check_equal(browser.value("document.activeElement.id"), "filter", "what has the focus after the key /")
         browser.type("cluster-8999")
-        check_equal(browser.value("document.querySelectorAll('#rows tbody').length"), 1, "clusters that the filter finds")
+        check_equal(
+            browser.value("document.querySelectorAll('#rows tbody').length"), 1, "clusters that the filter finds"
+        )
         arbiter.lose_node(8999)
         browser.wait_text("Degraded 1")
         browser.wait_text("cluster-8999: ffsplit: 1 of 2 nodes")

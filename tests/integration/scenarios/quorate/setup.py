@@ -43,7 +43,8 @@ def _quorate(host, *words, stdin=None, status=0):
 def _add_unit(host, name, flavour, *options):
     _root(host, "/run/systemd/system").mkdir(parents=True, exist_ok=True)
     _root(host, f"/run/systemd/system/{name}.service").write_text(
-        f"[Service]\nExecStart={program(name, flavour)} -f {' '.join(options)}\n", encoding="ascii")
+        f"[Service]\nExecStart={program(name, flavour)} -f {' '.join(options)}\n", encoding="ascii"
+    )
     run(host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
     run(host, "/usr/bin/mount", "--bind", _SYSTEMCTL, "/usr/bin/systemctl")
 
@@ -66,7 +67,14 @@ def _wait_votes(nodes, votes):
 
 
 def _fresh_certificates(lab, arbiter):
-    run(arbiter.host, "/usr/bin/rm", "-rf", "/etc/corosync/qnetd", "/var/lib/corosync-qnetd", "/run/corosync-qnetd/state")
+    run(
+        arbiter.host,
+        "/usr/bin/rm",
+        "-rf",
+        "/etc/corosync/qnetd",
+        "/var/lib/corosync-qnetd",
+        "/run/corosync-qnetd/state",
+    )
     run(arbiter.host, program("corosync-qnetd-certutil", "ours"), "-i")
     lab.note("the arbiter has a new CA")
 
@@ -101,8 +109,12 @@ def _in_turn(nodes, commands, votes):
     """Each node but the last says whom it waits for; the last one counts the votes."""
     for index, (node, (words, stdin)) in enumerate(zip(nodes, commands)):
         last_line = _quorate(node.host, *words, "--yes", stdin=stdin).out.splitlines()[-1]
-        later = ", ".join(f"n{other.id}" for other in nodes[index + 1:])
-        wanted = f"Waiting for {later}. Run the same command there." if later else f"The cluster has {votes} of {votes} votes."
+        later = ", ".join(f"n{other.id}" for other in nodes[index + 1 :])
+        wanted = (
+            f"Waiting for {later}. Run the same command there."
+            if later
+            else f"The cluster has {votes} of {votes} votes."
+        )
         check_equal(last_line, wanted, f"the last line on n{node.id}")
     _wait_votes(nodes, votes)
 
@@ -136,7 +148,9 @@ def _background_log(node):
 
 def _start_command(node, *words, wrapper=()):
     """Start a command that needs no code and stays in the foreground."""
-    return node.host.start([*wrapper, program("quorate/quorate", "ours"), "--timeout=20", *words, "--yes", "--wait"], log="quorate")
+    return node.host.start(
+        [*wrapper, program("quorate/quorate", "ours"), "--timeout=20", *words, "--yes", "--wait"], log="quorate"
+    )
 
 
 def _start_waiting(node, *words):
@@ -151,7 +165,14 @@ def _enrol(arbiter, nodes):
     """Give the nodes their certificates. Returns the words of the join command, which then needs no code."""
     commands = _invite(arbiter, nodes)
     for node, (_, code) in zip(nodes, commands):
-        run(node.host, program("corosync-qdevice-net-certutil", "ours"), "--join", code.strip(), "--host", arbiter.address)
+        run(
+            node.host,
+            program("corosync-qdevice-net-certutil", "ours"),
+            "--join",
+            code.strip(),
+            "--host",
+            arbiter.address,
+        )
     return commands[0][0]
 
 
@@ -196,16 +217,26 @@ def setup_two_nodes(lab):
     since_ns, before = _start(cluster), _conf(nodes[0])
     _join(arbiter, nodes, 3)
     _wait_idle(nodes)
-    check(_background_log(nodes[0]).endswith("The cluster has 3 of 3 votes.\n"), f"the log of n1: {_background_log(nodes[0])}")
+    check(
+        _background_log(nodes[0]).endswith("The cluster has 3 of 3 votes.\n"),
+        f"the log of n1: {_background_log(nodes[0])}",
+    )
     for node in nodes:
         check(_unit_is(node, "is-enabled"), "the device starts at boot")
-        check_equal([path.read_text() for path in node.host.path("etc").glob("corosync.conf.*")], [before], "one backup")
+        check_equal(
+            [path.read_text() for path in node.host.path("etc").glob("corosync.conf.*")], [before], "one backup"
+        )
         again = _quorate(node.host, "join", arbiter.address).out
-        check(again.endswith("The cluster has 3 of 3 votes.\n") and "needs no change" in again, f"nothing is left to do: {again}")
+        check(
+            again.endswith("The cluster has 3 of 3 votes.\n") and "needs no change" in again,
+            f"nothing is left to do: {again}",
+        )
     _leave(nodes)
     for node in nodes:
         check_equal(_conf(node), before, "the file after leaving")
-        check(not _unit_is(node, "is-enabled") and not _unit_is(node, "is-active"), "the device is disabled and stopped")
+        check(
+            not _unit_is(node, "is-enabled") and not _unit_is(node, "is-active"), "the device is disabled and stopped"
+        )
     nodes[1].kill_corosync()
     cluster.wait_quorate([1], members=[1])
     cluster.check_quorate_since([1], since_ns)
@@ -236,8 +267,10 @@ def _write_conf(nodes, text):
 
 def _wait_listed(nodes, count):
     """A reload reaches the other nodes a little later."""
+
     def listed(node):
         return node.host.run(["/usr/sbin/corosync-cmapctl", "nodelist.node."]).out.count(".nodeid ")
+
     wait_for(f"corosync to list {count} nodes", lambda: all(listed(node) == count for node in nodes), 60)
 
 
@@ -276,7 +309,7 @@ def setup_add_and_remove_nodes(lab):
         _reload(old, count)
         _boot(new)
         cluster.wait_quorate(range(1, count + 1))
-        (_, code), = _invite(arbiter, [new])
+        ((_, code),) = _invite(arbiter, [new])
         _fit_algorithm(arbiter, nodes[:count], code)
     for count in (3, 2):
         _shut_down(nodes[count])
@@ -308,7 +341,11 @@ def setup_shared_file(lab):
     _wait_votes(nodes, 3)
     check("config_version: 8\n" in _conf(nodes[1]), f"the version is raised once: {_conf(nodes[1])}")
     _leave(nodes)
-    check_equal((shared / "corosync.conf").read_text(), before.replace("config_version: 7", "config_version: 9"), "after leaving")
+    check_equal(
+        (shared / "corosync.conf").read_text(),
+        before.replace("config_version: 7", "config_version: 9"),
+        "after leaving",
+    )
     cluster.check_quorate_since([1, 2], since_ns)
 
 
@@ -321,19 +358,27 @@ def setup_refusals(lab):
     before = _conf(first)
     (words, code), (_, other_code) = _invite(arbiter, [first, second])
     shown = _quorate(first.host, *words, "--dry-run").out
-    check(re.search(r"^- +two_node: 1$", shown, re.M) and re.search(r"^\+ +algorithm: ffsplit$", shown, re.M), f"the change: {shown}")
+    check(
+        re.search(r"^- +two_node: 1$", shown, re.M) and re.search(r"^\+ +algorithm: ffsplit$", shown, re.M),
+        f"the change: {shown}",
+    )
     check("--yes" in _quorate(first.host, *words, stdin=code, status=3).err, "a script must confirm")
     check("code" in _quorate(first.host, *words, "--yes", status=3).err, "a code is needed")
     _quorate(first.host, *words, "--yes", stdin="AAAAA-AAAAA\n", status=3)
     first.host.path("etc", "corosync.conf").write_text(before + "quorum {\n}\n", encoding="ascii")
     refusal = _quorate(first.host, *words, "--yes", stdin=code, status=3).err
-    check("second \"quorum\"" in refusal and f"host: {arbiter.address}" in refusal, f"the reason, and the section to paste: {refusal}")
+    check(
+        'second "quorum"' in refusal and f"host: {arbiter.address}" in refusal,
+        f"the reason, and the section to paste: {refusal}",
+    )
     first.host.path("etc", "corosync.conf").write_text(before, encoding="ascii")
 
     _quorate(first.host, *words, "--yes", stdin=code)
     with second.host.hosts_file.open("a") as hosts:
         hosts.write(f"{arbiter.address} other.example\n")
-    check("Waiting for n1." in _quorate(second.host, "join", "other.example", "--yes", stdin=other_code).out, "n2 waits")
+    check(
+        "Waiting for n1." in _quorate(second.host, "join", "other.example", "--yes", stdin=other_code).out, "n2 waits"
+    )
     for node in (first, second):
         _quorate(node.host, "leave")
         _wait_idle([node])
@@ -347,16 +392,24 @@ def setup_newest_command_counts(lab):
     command says why it has stopped."""
     arbiter, cluster, (first, _) = _without_arbiter(lab, quorum={"two_node": 1})
     _start(cluster)
-    (words, code), = _invite(arbiter, [first])
+    ((words, code),) = _invite(arbiter, [first])
     quorate = shlex.join([program("quorate/quorate", "ours"), "--timeout=20", "--yes"])
-    result = first.host.run(["/usr/bin/sh", "-c", f"{quorate} {shlex.join(words)} && {quorate} leave"], stdin=code, timeout_s=180)
-    check(result.status == 0 and result.out.endswith("The cluster has 2 of 2 votes.\n"), f"leave right after join: {result}")
+    result = first.host.run(
+        ["/usr/bin/sh", "-c", f"{quorate} {shlex.join(words)} && {quorate} leave"], stdin=code, timeout_s=180
+    )
+    check(
+        result.status == 0 and result.out.endswith("The cluster has 2 of 2 votes.\n"),
+        f"leave right after join: {result}",
+    )
     _wait_idle([first])
     check("a newer join or leave" in _background_log(first), f"the log of the join: {_background_log(first)}")
 
     waiting = _start_waiting(first, *words)
     check("Stopping an earlier" in _quorate(first.host, "leave").out, "the newer command says what it does")
-    check(waiting.wait(60) == 3 and "a newer join or leave" in waiting.text(), f"so does the earlier one: {waiting.text()}")
+    check(
+        waiting.wait(60) == 3 and "a newer join or leave" in waiting.text(),
+        f"so does the earlier one: {waiting.text()}",
+    )
 
 
 @scenario(ours_only=True)
@@ -395,7 +448,10 @@ def setup_restart_before_reload(lab):
         repeated = _start_waiting(first, *words)
         frozen.signal(signal.SIGCONT)
         for command in (repeated, frozen):
-            check(command.wait(180) == 0 and command.text().endswith(f"{votes} of {votes} votes.\n"), f"{words}: {command.text()}")
+            check(
+                command.wait(180) == 0 and command.text().endswith(f"{votes} of {votes} votes.\n"),
+                f"{words}: {command.text()}",
+            )
         check_equal(_conf(first), _conf(second), "the two files")
 
 
@@ -422,12 +478,17 @@ def _killed_at(lab, steps):
             _wait_idle(nodes)
             _wait_votes(nodes, votes)
             check_equal(_conf(first), _conf(second), "the two files")
-            check_equal([_unit_is(node, "is-enabled") for node in nodes], [words == join] * 2, "whether the devices start at boot")
+            check_equal(
+                [_unit_is(node, "is-enabled") for node in nodes],
+                [words == join] * 2,
+                "whether the devices start at boot",
+            )
         check_equal(_conf(second), without_device, "the file after leaving")
 
 
 def _kill_command(process):
     """Returns when the programs that it has called, such as systemctl, have ended too."""
+
     def is_group_empty():
         try:
             os.killpg(process.pid, 0)
@@ -443,6 +504,7 @@ def _kill_command(process):
 def setup_killed_between_steps(lab):
     """join and leave are killed after each change to the device's unit, and join also after the reload. Each time the whole cluster
     restarts with quorum, and repeating the command finishes the change."""
+
     def wrapper(name, script):
         path = lab.scratch / name / "systemctl"
         path.parent.mkdir()
@@ -451,16 +513,37 @@ def setup_killed_between_steps(lab):
         return ["/usr/bin/env", f"PATH={path.parent}:/usr/sbin:/usr/bin"]
 
     real = '/usr/bin/systemctl "$@" || exit'
-    _killed_at(lab, [("after systemctl enable or disable", wrapper("able", f"{real}; case $1 in *able) kill -9 $PPID; esac")),
-                     ("after systemctl stop", wrapper("stop", f"{real}; case $1 in stop) kill -9 $PPID; esac")),
-                     ("before systemctl start", wrapper("start", f"case $1 in *start) kill -9 $PPID; exit; esac; {real}"))])
+    _killed_at(
+        lab,
+        [
+            ("after systemctl enable or disable", wrapper("able", f"{real}; case $1 in *able) kill -9 $PPID; esac")),
+            ("after systemctl stop", wrapper("stop", f"{real}; case $1 in stop) kill -9 $PPID; esac")),
+            ("before systemctl start", wrapper("start", f"case $1 in *start) kill -9 $PPID; exit; esac; {real}")),
+        ],
+    )
 
 
 @scenario(ours_only=True)
 def setup_killed_while_editing(lab):
     """The same with a kill before and after each rename, of the backup and of corosync.conf."""
-    _killed_at(lab, [(f"at fsync {number}", ["/usr/bin/strace", "-o", "/dev/null", "-e", "trace=fsync", "-e", f"inject=fsync:signal=KILL:when={number}"])
-                     for number in range(1, 5)])
+    _killed_at(
+        lab,
+        [
+            (
+                f"at fsync {number}",
+                [
+                    "/usr/bin/strace",
+                    "-o",
+                    "/dev/null",
+                    "-e",
+                    "trace=fsync",
+                    "-e",
+                    f"inject=fsync:signal=KILL:when={number}",
+                ],
+            )
+            for number in range(1, 5)
+        ],
+    )
 
 
 @scenario(ours_only=True)
@@ -473,7 +556,7 @@ def setup_backup_and_replace(lab):
     _join(arbiter, nodes, 3)
     if lab.device_flavour == "ours":
         wait_for("the agreement", lambda: list(host.path("lib", "corosync-qnetd").glob("agreement-*")), 30)
-    (words, unused_code), = _invite(arbiter, nodes[:1])
+    ((words, unused_code),) = _invite(arbiter, nodes[:1])
     _quorate(host, "backup", backup)
     check_equal(host.path("log", "backup.tar.gz").stat().st_mode & 0o777, 0o600, "mode of the backup")
     check("exists" in _quorate(host, "backup", backup, status=3).err, "a backup is not overwritten")
@@ -483,21 +566,39 @@ def setup_backup_and_replace(lab):
     arbiter.start()
     run(host, "/usr/bin/mount", "--bind", "/usr/bin/false", "/usr/bin/systemctl")
     check("--replace" in _quorate(host, "restore", backup, status=3).err, "nothing is overwritten silently")
-    check("not a backup" in _quorate(host, "restore", _other_archive(host), "--replace", status=3).err, "only a backup is restored")
-    check("is running" in _quorate(host, "restore", backup, "--replace", status=3).err, "a running arbiter is left alone")
+    check(
+        "not a backup" in _quorate(host, "restore", _other_archive(host), "--replace", status=3).err,
+        "only a backup is restored",
+    )
+    check(
+        "is running" in _quorate(host, "restore", backup, "--replace", status=3).err, "a running arbiter is left alone"
+    )
     arbiter.stop()
     _quorate(host, "restore", backup, "--replace")
-    check(not _root(host, "/run/corosync-qnetd/state").exists() and not list(host.path("lib").glob("*/agreement-*")), "no records")
+    check(
+        not _root(host, "/run/corosync-qnetd/state").exists() and not list(host.path("lib").glob("*/agreement-*")),
+        "no records",
+    )
     arbiter.start()
     cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)  # the nodes may still be counting the old arbiter's vote
     _wait_votes(nodes, 3)
-    run(nodes[0].host, program("corosync-qdevice-net-certutil", "ours"), "--join", unused_code.strip(), "--host", arbiter.address)
+    run(
+        nodes[0].host,
+        program("corosync-qdevice-net-certutil", "ours"),
+        "--join",
+        unused_code.strip(),
+        "--host",
+        arbiter.address,
+    )
 
     arbiter.stop()
     _fresh_certificates(lab, arbiter)
     arbiter.start()
     commands = _invite(arbiter, nodes)
-    check("--replace" in _quorate(nodes[0].host, *words, stdin=commands[0][1], status=3).err, "another arbiter needs --replace")
+    check(
+        "--replace" in _quorate(nodes[0].host, *words, stdin=commands[0][1], status=3).err,
+        "another arbiter needs --replace",
+    )
     for node, (words, code) in zip(nodes, commands):
         _quorate(node.host, *words, "--replace", stdin=code)
     cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
@@ -525,7 +626,7 @@ def setup_replace_while_node_is_off(lab):
     cluster.wait_quorate([], not_quorate=[1])
     _fresh_certificates(lab, arbiter)
     arbiter.start()
-    (words, code), = _invite(arbiter, [first])
+    ((words, code),) = _invite(arbiter, [first])
     refusal = _quorate(first.host, *words, "--replace", "--yes", stdin=code, status=3).err
     check("does not have the arbiter's vote" in refusal, f"n1 is set up, but has no vote yet: {refusal}")
     wait_for("n1 to wait for n2", lambda: "--confirm-off 2" in first.device_tool("-s").out, 30)
@@ -533,6 +634,6 @@ def setup_replace_while_node_is_off(lab):
     cluster.wait_quorate([1])
     second.start_corosync()
     cluster.wait_quorate([1, 2], members=[1, 2])
-    (words, code), = _invite(arbiter, [second])
+    ((words, code),) = _invite(arbiter, [second])
     _quorate(second.host, *words, "--replace", "--yes", stdin=code)
     _wait_votes([first, second], 3)

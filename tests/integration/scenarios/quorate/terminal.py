@@ -43,11 +43,21 @@ def quorate_in_a_terminal(lab):
 
     check_equal(quorate(one, "status").out.splitlines()[0], quorate(one).out.splitlines()[0], "quorate status")
     check_equal(vars(quorate(one, "help")), vars(quorate(one, "--help")), "quorate help")
-    for words in (["can-stop", "n7"], ["can-stop", "7"], ["can-stop", ""], ["can-stop", "n1", "n2"], ["status", "n1"], ["nonsense"]):
+    for words in (
+        ["can-stop", "n7"],
+        ["can-stop", "7"],
+        ["can-stop", ""],
+        ["can-stop", "n1", "n2"],
+        ["status", "n1"],
+        ["nonsense"],
+    ):
         result = quorate(one, *words)
         check(result.status == 3 and not result.out and f'"{words[-1]}"' in result.err, f"quorate {words}: {result}")
     cluster.nodes[2].stop_corosync()
     cluster.wait_quorate([], not_quorate=[1])
-    for node, status, start in ((one, 1, "No. This node has no quorum."), (cluster.nodes[2], 2, "Unknown. corosync is not running")):
+    for node, status, start in (
+        (one, 1, "No. This node has no quorum."),
+        (cluster.nodes[2], 2, "Unknown. corosync is not running"),
+    ):
         result = quorate(node, "can-stop")
         check(result.status == status and result.out.startswith(start), f"can-stop on n{node.id}: {result}")

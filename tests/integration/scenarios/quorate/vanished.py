@@ -25,6 +25,7 @@ def _wait_state(arbiter, state):
     def reached():
         seen[:] = _served(arbiter)
         return [cluster["state"] for cluster in seen] == [state]
+
     try:
         wait_for(f"the arbiter's cluster to be {state}", reached, _NOTICED_S)
     except Failure as failure:
@@ -50,6 +51,7 @@ def _wait_written(arbiter, what, condition):
             return condition("".join(path.read_text(encoding="utf-8") for path in directory.glob("seen-*")))
         except FileNotFoundError:
             return False
+
     wait_for(f"the arbiter's disk to {what}", written, _NOTICED_S)
 
 
@@ -61,12 +63,26 @@ def arbiter_sees_split(lab):
     one, two = ("n1", "n2") if lab.flavour == lab.device_flavour == "ours" else ("node 1", "node 2")
     nodes = _wait_state(arbiter, "healthy")["nodes"]
     check_equal([node["name"] for node in nodes], [one, two], "names")
-    check(all(cluster.nodes[node["node_id"]].host.run(["/usr/sbin/ip", "-o", "address"]).out.count(f" {node['address']}/") == 1
-              for node in nodes), f"addresses: {nodes}")
+    check(
+        all(
+            cluster.nodes[node["node_id"]].host.run(["/usr/sbin/ip", "-o", "address"]).out.count(f" {node['address']}/")
+            == 1
+            for node in nodes
+        ),
+        f"addresses: {nodes}",
+    )
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
-    wait_for("the split in words", lambda: f"alpha is split: {one} has the arbiter's vote, and {two} does not." in _words(arbiter), _NOTICED_S)
-    check_equal([(node["partition"], node["vote"]) for node in _wait_state(arbiter, "split")["nodes"]], [(1, True), (2, False)], "the two sides")
+    wait_for(
+        "the split in words",
+        lambda: f"alpha is split: {one} has the arbiter's vote, and {two} does not." in _words(arbiter),
+        _NOTICED_S,
+    )
+    check_equal(
+        [(node["partition"], node["vote"]) for node in _wait_state(arbiter, "split")["nodes"]],
+        [(1, True), (2, False)],
+        "the two sides",
+    )
     check_equal(quorate(arbiter).status, 1, "exit status")
 
 
@@ -76,7 +92,9 @@ def arbiter_misses_cluster(lab):
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     refusal = _forget(arbiter)
-    check(refusal.status == _REFUSED and "are connected" in refusal.err, f"forgetting a cluster that is there: {refusal}")
+    check(
+        refusal.status == _REFUSED and "are connected" in refusal.err, f"forgetting a cluster that is there: {refusal}"
+    )
     for node in cluster.nodes.values():
         node.kill()
     vanished = _wait_state(arbiter, "vanished")
