@@ -10,8 +10,14 @@ Inside, process 1 only reaps children, so that daemons that detach do not remain
 
 import ctypes
 import os
+import pickle
+import select
 import signal
 import sys
+import tempfile
+import traceback
+
+from .wait import Failure
 
 CLONE_NEWNS = 0x00020000
 CLONE_NEWUTS = 0x04000000
@@ -94,3 +100,50 @@ def enter():
     os.setsid()
     # Ctrl-C reaches the process outside; SIGTERM from inside unwinds normally.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
+
+
+def call(function, timeout_s):
+    """Call `function()` in a sandbox of its own, and return its result, which must be picklable. Needs root.
+
+    An exception is raised again here, as a `Failure` that holds its traceback. So is a call that takes longer than
+    `timeout_s`. However the call ends, no process that it has started is left."""
+    with tempfile.TemporaryFile() as outcome:
+        sys.stdout.flush()
+        sys.stderr.flush()
+        pid = os.fork()
+        if pid == 0:
+            _call_inside(function, outcome)
+        pidfd = os.pidfd_open(pid)
+        try:
+            ended = select.select([pidfd], [], [], timeout_s)[0]
+        finally:
+            os.close(pidfd)
+            os.kill(pid, signal.SIGKILL)
+            _, status = os.waitpid(pid, 0)
+        if not ended:
+            raise Failure(f"took longer than {timeout_s:g} s")
+        if status != 0:
+            raise Failure(f"the sandbox ended with status {os.waitstatus_to_exitcode(status)}")
+        outcome.seek(0)
+        result, error = pickle.load(outcome)
+    if error:
+        raise Failure(error)
+    return result
+
+
+def _call_inside(function, outcome):
+    """In the child: write (result, None) or (None, what went wrong) to the file `outcome`, and exit."""
+    status = 1
+    try:
+        try:
+            die_with_parent()
+            enter()
+            answer = pickle.dumps((function(), None))
+        except BaseException as error:  # pylint: disable=broad-except
+            answer = pickle.dumps((None, f"{error}\n\n{traceback.format_exc()}"))
+        outcome.write(answer)
+        for file in (outcome, sys.stdout, sys.stderr):
+            file.flush()
+        status = 0
+    finally:
+        os._exit(status)
