@@ -4,9 +4,13 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "tests/sim/cluster/campaign.h"
 #include "tests/sim/cluster/canon.h"
+#include "tests/sim/cluster/core.h"
+#include "tests/sim/cluster/device.h"
+#include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/ride.h"
 #include "tests/sim/cluster/scenario.h"
 #include "tests/sim/mutations/mutations.h"
@@ -72,6 +76,56 @@ static void test_ride(void)
                        ride.name, ride.longest_ms);
         result(ride.good, name, ride.failure);
     }
+}
+
+static struct sim_cluster *add_pair(struct world *world, uint32_t timeout_ms)
+{
+    static const struct device_ops *const ops[] = {&device_upstream, &device_upstream};
+    struct cluster_settings settings;
+
+    scenario_settings(&settings, WIRE_ALGORITHM_FFSPLIT, timeout_ms);
+    return world_add_cluster(world, &settings, 2, ops, &core_model);
+}
+
+/*
+ * Cluster 0 never recovers: only one of its two nodes runs, and the arbiter is never started. Cluster 1 is
+ * switched off. Returns whether LIVENESS fails as soon as the bound of cluster 0 has passed.
+ * `silent_loser_in`: the cluster with a loser that has fallen silent, or -1.
+ */
+static bool fails_on_time(uint32_t neighbour_timeout_ms, int silent_loser_in)
+{
+    static struct world world;
+    struct sim_cluster *stuck;
+    uint64_t deadline_ms;
+    bool failed;
+
+    world_init(&world);
+    world_reset(&world, 1, false);
+    stuck = add_pair(&world, 10000);
+    (void)add_pair(&world, neighbour_timeout_ms);
+    deadline_ms = world.now_ms + scenario_recovery_bound_ms(stuck) + 1000;
+    if (silent_loser_in >= 0) {
+        struct ledger *loser = &world.clusters[silent_loser_in].nodes[1].ledger;
+
+        loser->gone = true;
+        loser->stuck_until_ms = deadline_ms;
+    }
+    node_start(&stuck->nodes[0]);
+    scenario_settle(&world);
+    while (world.now_ms < deadline_ms && world_step(&world)) {
+    }
+    failed = world.failed && strstr(world.failure, "LIVENESS") != NULL;
+    world_fini(&world);
+    return failed;
+}
+
+/* Tests the checker itself: what excuses one cluster must not excuse another. */
+static void test_liveness_deadline(void)
+{
+    result(fails_on_time(10000, -1), "a cluster that does not recover violates LIVENESS", "it was excused");
+    result(!fails_on_time(10000, 0), "its own silent loser gives it more time", "it was not excused");
+    result(fails_on_time(10000, 1), "another cluster's silent loser does not", "it was excused");
+    result(fails_on_time(60000, -1), "nor do another cluster's longer timeouts", "it was excused");
 }
 
 static void test_determinism(uint64_t first, uint64_t last)
@@ -230,6 +284,7 @@ int tap_run(void)
     test_pairs(slow ? 60 : is_short ? 100 : 600, false);
     test_pairs(slow || is_short ? 40 : 200, true);
     test_ride();
+    test_liveness_deadline();
     test_determinism(1, slow ? 10 : 60);
     test_canon(slow || is_short ? 83 : 7);
     if (!slow) { /* mutations test the checkers, for which one build is enough */

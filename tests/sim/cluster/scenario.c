@@ -61,19 +61,35 @@ void scenario_note_state(struct world *world)
  * ORDER then makes the arbiter wait for a fixed time, which with short timeouts is longer than the recovery
  * bound. The winners get one more heartbeat for their votes.
  */
-static bool waits_for_silent_loser(const struct world *world)
+static bool waits_for_silent_loser(const struct sim_cluster *cluster)
 {
-    for (unsigned i = 0; i < world->cluster_count; i++) {
-        const struct sim_cluster *cluster = &world->clusters[i];
+    for (unsigned i = 0; i < cluster->node_count; i++) {
+        const struct node *node = &cluster->nodes[i];
 
-        for (unsigned j = 0; j < cluster->node_count; j++) {
-            const struct node *node = &cluster->nodes[j];
-
-            if ((node->core_hangs || node->ledger.gone) &&
-                world->now_ms < node->ledger.stuck_until_ms + cluster->settings.heartbeat_ms) {
-                return true;
-            }
+        if ((node->core_hangs || node->ledger.gone) &&
+            cluster->world->now_ms < node->ledger.stuck_until_ms + cluster->settings.heartbeat_ms) {
+            return true;
         }
+    }
+    return false;
+}
+
+/*
+ * Whether the right nodes of this cluster are quorate. If they are not and its time is up, the run fails.
+ * Each cluster has its own deadline: neither the timeouts nor the excuses of another cluster extend it.
+ */
+static bool look_at_recovery(struct sim_cluster *cluster)
+{
+    struct world *world = cluster->world;
+    uint64_t took_ms = world->now_ms - cluster->healed_ms;
+    char why[160] = "";
+
+    if (check_recovered(cluster, why, sizeof why) && check_winner(cluster, why, sizeof why)) {
+        return true;
+    }
+    if (took_ms > scenario_recovery_bound_ms(cluster) && !waits_for_silent_loser(cluster)) {
+        scenario_note_state(world);
+        world_fail(world, "LIVENESS", "%llu ms after the last fault: %s", (unsigned long long)took_ms, why);
     }
     return false;
 }
@@ -84,23 +100,18 @@ static void on_look(const struct occurrence *occurrence)
     struct world *world = occurrence->who;
     uint64_t since_ms = occurrence->a;
     uint64_t settle_ms = 0;
-    uint64_t bound_ms = 0;
     bool good = true;
-    char why[160] = "";
 
-    for (unsigned i = 0; i < world->cluster_count; i++) {
+    for (unsigned i = 0; i < world->cluster_count && !world->failed; i++) {
         struct sim_cluster *cluster = &world->clusters[i];
-        uint64_t cluster_bound_ms = scenario_recovery_bound_ms(cluster);
 
         if (scenario_pair_attend(cluster)) {
-            world->healed_ms = world->now_ms;
+            world->healed_ms = cluster->healed_ms = world->now_ms;
             since_ms = 0;
         }
-
-        bound_ms = cluster_bound_ms > bound_ms ? cluster_bound_ms : bound_ms;
         settle_ms =
             3 * cluster->settings.timeout_ms > settle_ms ? 3 * cluster->settings.timeout_ms : settle_ms;
-        good = check_recovered(cluster, why, sizeof why) && check_winner(cluster, why, sizeof why) && good;
+        good = look_at_recovery(cluster) && good;
     }
     if (good && since_ms == 0) {
         since_ms = world->now_ms;
@@ -114,18 +125,15 @@ static void on_look(const struct occurrence *occurrence)
         world->done = true;
         return;
     }
-    if (!good && world->now_ms > world->healed_ms + bound_ms && !waits_for_silent_loser(world)) {
-        scenario_note_state(world);
-        world_fail(world, "LIVENESS", "%llu ms after the last fault: %s",
-                   (unsigned long long)(world->now_ms - world->healed_ms), why);
-        return;
-    }
     schedule_add(&world->schedule, world->now_ms + SETTLE_LOOK_MS, on_look, world, since_ms, 0, 0);
 }
 
 void scenario_settle(struct world *world)
 {
     world->healed_ms = world->now_ms;
+    for (unsigned i = 0; i < world->cluster_count; i++) {
+        world->clusters[i].healed_ms = world->now_ms;
+    }
     schedule_add(&world->schedule, world->now_ms + SETTLE_LOOK_MS, on_look, world, 0, 0, 0);
 }
 

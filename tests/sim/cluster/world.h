@@ -335,6 +335,8 @@ struct sim_cluster {
     bool reformed;          /* real cores were one ring when it was looked at last */
     /* when nodes of real cores came, went, paused or could reach others than before, last */
     uint64_t topology_ms;
+    uint64_t
+        healed_ms; /* its recovery is timed from here: the last fault, or its administrator's last wait */
     struct synchrony_log *logs;
     uint64_t
         contradiction_ms; /* since when the reports at the arbiter contradict each other; 0: they do not */
