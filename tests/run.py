@@ -121,7 +121,7 @@ def command(suite, path, build):
         found = os.path.join(SRC, path)
     if suite == "fuzz":
         corpus = os.path.basename(path).replace("fuzz_", "", 1)
-        return [found, os.path.join(SRC, "tests/fuzz/corpus", corpus)]
+        return [found, os.path.join(SRC, "tests/fuzz/corpus", corpus + ".hex")]
     if suite == "unit" and os.environ.get("Q_EMULATOR"):
         return [os.environ["Q_EMULATOR"], found]
     return [found]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Fuzz targets. Each defines LLVMFuzzerTestOneInput; with --enable-fuzzing it is linked with libFuzzer,
-# else with a main that replays the corpus tests/fuzz/corpus/X, which is what `make check` does.
+# else with a main that replays the corpus tests/fuzz/corpus/X.hex, which is what `make check` does.
 #   FUZZERS += tests/fuzz/fuzz_X
 #   tests_fuzz_fuzz_X_SOURCES = tests/fuzz/fuzz_X.c $(fuzz_main)
 #   tests_fuzz_fuzz_X_LDADD = $(PURE_LIBS)

@@ -1,79 +1,71 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The main function of a fuzz target that is not linked with libFuzzer: passes every file on the command
- * line, or in directories named there, to LLVMFuzzerTestOneInput, in the order of their names, and reports in
- * TAP. A crash is the failure; the file that caused it is the last one named on standard output.
+ * The main function of a fuzz target that is not linked with libFuzzer: `fuzz_X tests/fuzz/corpus/X.hex`
+ * passes each input of the corpus to LLVMFuzzerTestOneInput, and reports in TAP. corpus.py describes the
+ * format. A crash is the failure; the input that caused it is the last one named on standard output. A corpus
+ * that is missing, empty or malformed fails too.
  */
-#include <dirent.h>
+#include <errno.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/stat.h>
+#include <string.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static unsigned replay_file(const char *path)
+static _Noreturn void fail(const char *subject, const char *problem)
 {
-    FILE *file = fopen(path, "rb");
-    struct stat st;
-    uint8_t *data;
-    size_t size;
-
-    if (file == NULL || fstat(fileno(file), &st) != 0) {
-        perror(path);
-        exit(1);
-    }
-    printf("# %s\n", path);
-    /* Of the exact size, so that the sanitizer notices a read of one byte past the end. */
-    size = (size_t)st.st_size;
-    data = malloc(size);
-    if ((data == NULL && size > 0) || fread(data, 1, size, file) != size) {
-        perror(path);
-        exit(1);
-    }
-    fclose(file);
-    LLVMFuzzerTestOneInput(data, size);
-    free(data);
-    return 1;
+    printf("not ok 1 - %s: %s\n", subject, problem);
+    exit(1);
 }
 
-static unsigned replay_directory(const char *path)
+static void replay(char *line)
 {
-    struct dirent **names;
-    unsigned count = 0;
-    int found = scandir(path, &names, NULL, alphasort);
+    char *rest = line;
+    const char *name = strsep(&rest, " \n");
+    const char *digits = rest != NULL ? rest : "";
+    size_t length = strcspn(digits, "\n");
+    size_t size = length / 2;
+    uint8_t *data;
 
-    if (found < 0) {
-        perror(path);
-        exit(1);
-    }
-    for (int i = 0; i < found; i++) {
-        char child[4096];
-        if (names[i]->d_name[0] != '.') {
-            snprintf(child, sizeof(child), "%s/%s", path, names[i]->d_name);
-            count += replay_file(child);
-        }
-        free(names[i]);
-    }
-    free(names);
-    return count;
+    if (name[0] == '\0' || length % 2 != 0 || strspn(digits, "0123456789abcdef") != length)
+        fail(name, "expected a name, a space and pairs of hexadecimal digits");
+    /* Of the exact size, so that the sanitizer notices a read of one byte past the end. */
+    data = malloc(size);
+    if (data == NULL && size > 0)
+        fail(name, strerror(errno));
+    for (size_t i = 0; i < size; i++)
+        data[i] = (uint8_t)strtoul((char[]){digits[2 * i], digits[2 * i + 1], '\0'}, NULL, 16);
+    printf("# %s\n", name);
+    LLVMFuzzerTestOneInput(data, size);
+    free(data);
 }
 
 int main(int argc, char **argv)
 {
+    FILE *corpus;
+    char *line = NULL;
+    size_t capacity = 0;
+    unsigned count = 0;
+
+    if (argc != 2) {
+        fprintf(stderr, "usage: %s CORPUS.hex\n", argv[0]);
+        return 2;
+    }
     /* Names must be written before a crash. */
     setvbuf(stdout, NULL, _IOLBF, 0);
-    printf("1..%d\n", argc - 1);
-    for (int i = 1; i < argc; i++) {
-        struct stat st;
-        unsigned count;
-
-        if (stat(argv[i], &st) != 0) {
-            perror(argv[i]);
-            return 1;
-        }
-        count = S_ISDIR(st.st_mode) ? replay_directory(argv[i]) : replay_file(argv[i]);
-        printf("ok %d - %u inputs replayed without a finding\n", i, count);
-    }
+    printf("1..1\n");
+    corpus = fopen(argv[1], "re");
+    if (corpus == NULL)
+        fail(argv[1], strerror(errno));
+    for (; getline(&line, &capacity, corpus) > 0; count++)
+        replay(line);
+    free(line);
+    if (ferror(corpus))
+        fail(argv[1], strerror(errno));
+    fclose(corpus);
+    if (count == 0)
+        fail(argv[1], "the corpus is empty");
+    printf("ok 1 - %u inputs replayed without a finding\n", count);
     return 0;
 }

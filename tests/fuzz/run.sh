@@ -5,7 +5,7 @@
 # Q_BUILD is a build made with --enable-fuzzing (default: build-fuzz). `make soak-fuzz` calls this.
 #
 # A target works in $Q_BUILD/fuzz/TARGET: corpus/ grows from run to run; findings/ keeps what crashed. With
-# MINIMISE=1 what the run adds to coverage is put, minimised, into tests/fuzz/corpus/TARGET, for `make check`.
+# MINIMISE=1 what the run adds to coverage is put, minimised, into tests/fuzz/corpus/TARGET.hex, for `make check`.
 set -euo pipefail
 
 src=${Q_SRC:-$(cd "$(dirname "$0")/../.." && pwd)}
@@ -27,8 +27,10 @@ failed=0
 for target in "${targets[@]}"; do
     name=${target#fuzz_}
     work=$build/fuzz/$name
-    corpus=$src/tests/fuzz/corpus/$name
-    mkdir -p "$work/corpus" "$work/findings" "$corpus" "$seeds/$name"
+    corpus=$work/unpacked
+    mkdir -p "$work/corpus" "$work/findings" "$seeds/$name"
+    rm -rf "$corpus"
+    "$src/tests/fuzz/corpus.py" unpack "$name" "$corpus"
     echo "== fuzz_$name: $minutes CPU min; corpus in ${work#"$src"/}, findings in ${work#"$src"/}/findings"
     status=0
     nice -n 19 "$build/tests/fuzz/fuzz_$name" -timeout=60 -rss_limit_mb=1024 \
@@ -60,9 +62,8 @@ for target in "${targets[@]}"; do
         rm -rf "$work/minimal" && mkdir "$work/minimal"
         "$build/tests/fuzz/fuzz_$name" -set_cover_merge=1 -use_counters=0 -max_len=4096 "$work/minimal" "$corpus" "$seeds/$name" \
             "$work/corpus" >"$work/merge.log" 2>&1
-        find "$corpus" -type f ! -name 'mutation-*' -delete
-        cp "$work"/minimal/* "$corpus"/
-        echo "fuzz_$name: $(find "$corpus" -type f | wc -l) files kept in tests/fuzz/corpus/$name"
+        "$src/tests/fuzz/corpus.py" pack "$name" "$work/minimal"
+        echo "fuzz_$name: $(wc -l <"$src/tests/fuzz/corpus/$name.hex") inputs kept in tests/fuzz/corpus/$name.hex"
     fi
 done
 exit $failed

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Usage: tests/fuzz/seeds.py DIR. Writes seed inputs for the fuzz targets to DIR/<target>/seed-*.
 
-tests/fuzz/run.sh starts from these. The minimised results of fuzzing are kept in tests/fuzz/corpus.
+tests/fuzz/run.sh starts from these. The minimised results of fuzzing are kept in tests/fuzz/corpus/<target>.hex.
 """
 import os
 import re
