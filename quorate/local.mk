@@ -4,7 +4,6 @@
 noinst_LIBRARIES += libquorate_logic.a
 
 libquorate_logic_a_SOURCES = \
-	quorate/logic/checks.h \
 	quorate/logic/checks_arbiter.c \
 	quorate/logic/checks_device.c \
 	quorate/logic/checks_history.c \
@@ -13,37 +12,21 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/checks_node.c \
 	quorate/logic/checks_quorum.c \
 	quorate/logic/conf_edit.c \
-	quorate/logic/conf_edit.h \
 	quorate/logic/events.c \
-	quorate/logic/events.h \
 	quorate/logic/facts.c \
-	quorate/logic/facts.h \
 	quorate/logic/findings.c \
-	quorate/logic/findings.h \
 	quorate/logic/forecast.c \
-	quorate/logic/forecast.h \
 	quorate/logic/headline.c \
-	quorate/logic/headline.h \
 	quorate/logic/metrics.c \
-	quorate/logic/metrics.h \
 	quorate/logic/openmetrics.c \
-	quorate/logic/openmetrics.h \
 	quorate/logic/outlook.c \
-	quorate/logic/outlook.h \
 	quorate/logic/rollout.c \
-	quorate/logic/rollout.h \
 	quorate/logic/screen.c \
-	quorate/logic/screen.h \
 	quorate/logic/served.c \
-	quorate/logic/served.h \
 	quorate/logic/site.c \
-	quorate/logic/site.h \
 	quorate/logic/snapshot.c \
-	quorate/logic/snapshot.h \
 	quorate/logic/vote.c \
-	quorate/logic/vote.h \
-	quorate/logic/words.c \
-	quorate/logic/words.h
+	quorate/logic/words.c
 
 # The code that really votes, for forecast.c. It is listed here because a build may lack the core.
 libquorate_logic_a_SOURCES += \
@@ -61,38 +44,25 @@ quorate_on_nodes = \
 	quorate/gather/core.c \
 	quorate/gather/history.c \
 	quorate/setup/cluster.c \
-	quorate/setup/cluster.h \
 	quorate/setup/conf_file.c \
-	quorate/setup/conf_file.h \
 	quorate/setup/job.c \
-	quorate/setup/job.h \
 	quorate/setup/node.c
 quorate_anywhere = \
 	certs/tools/probe.c \
-	certs/tools/probe.h \
 	quorate/data/backup.c \
 	quorate/data/data.c \
-	quorate/data/data.h \
 	quorate/gather/arbiter.c \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \
-	quorate/gather/gather.h \
 	quorate/gather/network.c \
 	quorate/hooks.c \
-	quorate/hooks.h \
 	quorate/json.c \
-	quorate/json.h \
 	quorate/main.c \
 	quorate/programs.c \
-	quorate/programs.h \
 	quorate/serve.c \
-	quorate/serve.h \
 	quorate/silence.c \
-	quorate/silence.h \
 	quorate/setup/invite.c \
-	quorate/setup/setup.h \
-	quorate/watch.c \
-	quorate/watch.h
+	quorate/watch.c
 # quorate runs these, from the same directory.
 bin_SCRIPTS += quorate/quorate-backup quorate/quorate-report
 CLEANFILES += quorate/quorate-backup quorate/quorate-report
@@ -106,9 +76,7 @@ quorate_quorate_LDADD = libquorate_logic.a $(CERTS_LIBS) $(COROSYNC_LIBS)
 # The HTTP process of `quorate serve`, a program of its own, so that quorate does without its library.
 noinst_LIBRARIES += libquorate_http.a
 libquorate_http_a_SOURCES = \
-	quorate/http/page.h \
-	quorate/http/server.c \
-	quorate/http/server.h
+	quorate/http/server.c
 nodist_libquorate_http_a_SOURCES = quorate/http/page.c
 HTTP_LIBS = libquorate_http.a libquorate_logic.a libshell.a $(PURE_LIBS) $(MICROHTTPD_LIBS)
 

@@ -6,7 +6,6 @@ noinst_PROGRAMS += static/quorate
 static_quorate_SOURCES = \
 	static/main.c \
 	static/no_node.c \
-	static/programs.h \
 	$(corosync_qnetd_SOURCES) \
 	$(corosync_qnetd_certutil_SOURCES) \
 	$(corosync_qnetd_enrol_SOURCES) \

@@ -3,29 +3,19 @@
 
 libcerts_a_SOURCES += \
 	certs/store/ca.c \
-	certs/store/ca.h \
-	certs/store/ca_internal.h \
 	certs/store/ca_transfer.c \
 	certs/store/directory.c \
-	certs/store/directory.h \
 	certs/store/form.c \
-	certs/store/form.h \
 	certs/store/form_pem.c \
 	certs/store/issued.c \
-	certs/store/issued.h \
 	certs/store/node_store.c \
-	certs/store/node_store.h \
 	certs/store/place.c \
-	certs/store/place.h \
 	certs/store/revoked.c \
-	certs/store/revoked.h \
-	certs/store/roll_over.c \
-	certs/store/roll_over.h
+	certs/store/roll_over.c
 if STATIC
 libcerts_a_SOURCES += certs/store/no_nss.c
 else
 libcerts_a_SOURCES += \
 	certs/store/form_nss.c \
-	certs/store/nss_db.c \
-	certs/store/nss_db.h
+	certs/store/nss_db.c
 endif

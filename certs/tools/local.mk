@@ -4,18 +4,13 @@
 # What the two share.
 certs_tool = \
 	certs/tools/check.c \
-	certs/tools/check.h \
-	certs/tools/check_host.h \
 	certs/tools/check_unit.c \
 	certs/tools/listing.c \
-	certs/tools/listing.h \
 	certs/tools/tool.c \
-	certs/tools/tool.h \
-	certs/tools/transfer.c \
-	certs/tools/transfer.h
+	certs/tools/transfer.c
 
 bin_PROGRAMS += corosync-qnetd-certutil
-corosync_qnetd_certutil_SOURCES = certs/tools/qnetd_main.c certs/tools/check_arbiter.c certs/tools/roll_tool.c certs/tools/roll_tool.h $(certs_tool)
+corosync_qnetd_certutil_SOURCES = certs/tools/qnetd_main.c certs/tools/check_arbiter.c certs/tools/roll_tool.c $(certs_tool)
 corosync_qnetd_certutil_LDADD = $(CERTS_LIBS)
 
 if BUILD_DEVICE
@@ -25,7 +20,6 @@ corosync_qdevice_net_certutil_SOURCES = \
 	certs/tools/check_node.c \
 	certs/tools/device_main.c \
 	certs/tools/probe.c \
-	certs/tools/probe.h \
 	$(certs_tool)
 nodist_corosync_qdevice_net_certutil_SOURCES = certs/tools/quick_start_script.c
 CLEANFILES += certs/tools/quick_start_script.c

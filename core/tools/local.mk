@@ -15,9 +15,7 @@ noinst_PROGRAMS += $(CORE_TOOLS)
 noinst_LIBRARIES += libcoretools.a
 libcoretools_a_SOURCES = \
 	core/tools/nodes.c \
-	core/tools/nodes.h \
-	core/tools/tool.c \
-	core/tools/tool.h
+	core/tools/tool.c
 # Never libcore_logic.a: functions of its services have the names of those in the client libraries.
 CORE_TOOL_LIBS = libcoretools.a $(SHELL_LIBS) $(COROSYNC_LIBS)
 
@@ -31,7 +29,7 @@ corosync_cpgtool_SOURCES = core/tools/cpgtool.c
 corosync_cpgtool_LDADD = $(CORE_TOOL_LIBS)
 corosync_keygen_SOURCES = core/tools/keygen.c
 corosync_keygen_LDADD = $(CORE_TOOL_LIBS)
-corosync_quorumtool_SOURCES = core/tools/quorum_status.c core/tools/quorum_status.h core/tools/quorumtool.c
+corosync_quorumtool_SOURCES = core/tools/quorum_status.c core/tools/quorumtool.c
 corosync_quorumtool_LDADD = $(CORE_TOOL_LIBS)
 
 all-local: corosync

@@ -12,7 +12,7 @@ BENCH_BINARIES += tests/bench/cpg_load
 tests_bench_cpg_load_SOURCES = tests/bench/cpg_load.c
 tests_bench_cpg_load_LDADD = -lcpg
 
-tests_bench_bench_credentials_SOURCES = tests/bench/credentials.c tests/bench/names.h
+tests_bench_bench_credentials_SOURCES = tests/bench/credentials.c
 tests_bench_bench_credentials_LDADD = $(OPENSSL_LIBS)
 
 tests_bench_bench_tls_reference_SOURCES = tests/bench/tls_reference.c
@@ -20,23 +20,14 @@ tests_bench_bench_tls_reference_LDADD = $(OPENSSL_LIBS)
 
 tests_bench_bench_load_SOURCES = \
 	tests/bench/device.c \
-	tests/bench/device.h \
 	tests/bench/fleet.c \
-	tests/bench/fleet.h \
 	tests/bench/load.c \
-	tests/bench/names.h \
 	tests/bench/phases.c \
-	tests/bench/phases.h \
 	tests/bench/priority.c \
-	tests/bench/priority.h \
 	tests/bench/process_usage.c \
-	tests/bench/process_usage.h \
 	tests/bench/samples.c \
-	tests/bench/samples.h \
 	tests/bench/tls_client.c \
-	tests/bench/tls_client.h \
-	tests/bench/verdict.c \
-	tests/bench/verdict.h
+	tests/bench/verdict.c
 tests_bench_bench_load_LDADD = $(PURE_LIBS) $(OPENSSL_LIBS)
 
 EXTRA_PROGRAMS = $(BENCH_BINARIES)

@@ -54,7 +54,7 @@ tests_fuzz_fuzz_certs_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
 if BUILD_DEVICE
 FUZZERS += tests/fuzz/fuzz_agent
-tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/fuzz/agent_model.c tests/fuzz/agent_model.h $(fuzz_main)
+tests_fuzz_fuzz_agent_SOURCES = tests/fuzz/fuzz_agent.c tests/fuzz/agent_model.c $(fuzz_main)
 tests_fuzz_fuzz_agent_LDADD = libqdevice_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_agent_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
@@ -71,7 +71,7 @@ endif
 
 if BUILD_CORE
 FUZZERS += tests/fuzz/fuzz_core_config
-tests_fuzz_fuzz_core_config_SOURCES = tests/fuzz/fuzz_core_config.c tests/unit/core/support/config_host.h $(fuzz_main)
+tests_fuzz_fuzz_core_config_SOURCES = tests/fuzz/fuzz_core_config.c $(fuzz_main)
 tests_fuzz_fuzz_core_config_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_core_config_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
@@ -81,11 +81,11 @@ tests_fuzz_fuzz_totem_wire_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_totem_wire_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
 FUZZERS += tests/fuzz/fuzz_totem_ring
-tests_fuzz_fuzz_totem_ring_SOURCES = tests/fuzz/fuzz_totem_ring.c tests/unit/core/support/ring_settings.h $(fuzz_main)
+tests_fuzz_fuzz_totem_ring_SOURCES = tests/fuzz/fuzz_totem_ring.c $(fuzz_main)
 tests_fuzz_fuzz_totem_ring_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_totem_ring_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
-service_world = tests/fuzz/service_world.c tests/fuzz/service_world.h
+service_world = tests/fuzz/service_world.c
 FUZZERS += tests/fuzz/fuzz_cfg
 tests_fuzz_fuzz_cfg_SOURCES = tests/fuzz/fuzz_cfg.c $(service_world) $(fuzz_main)
 tests_fuzz_fuzz_cfg_LDADD = libcore_logic.a $(PURE_LIBS)
@@ -107,7 +107,7 @@ tests_fuzz_fuzz_cpg_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_cpg_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 
 FUZZERS += tests/fuzz/fuzz_votequorum
-tests_fuzz_fuzz_votequorum_SOURCES = tests/fuzz/fuzz_votequorum.c tests/unit/core/support/votequorum_request.h $(fuzz_main)
+tests_fuzz_fuzz_votequorum_SOURCES = tests/fuzz/fuzz_votequorum.c $(fuzz_main)
 tests_fuzz_fuzz_votequorum_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_votequorum_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 

@@ -3,7 +3,7 @@
 # time. Files of the arbiter and the device that use MUTATION() are compiled a second time for it. Other files
 # get their switches from tests/sim/mutations/*.patch, in copies under .patched/ in the build directory.
 
-LOGIC_FILES = $(filter %.c,$(libcore_logic_a_SOURCES) $(libqdevice_logic_a_SOURCES) $(libqnetd_logic_a_SOURCES))
+LOGIC_FILES = $(libcore_logic_a_SOURCES) $(libqdevice_logic_a_SOURCES) $(libqnetd_logic_a_SOURCES)
 MUTABLE_FILES = $(filter-out $(PATCHED_FILES),$(shell cd $(srcdir) && grep -lw MUTATION $(LOGIC_FILES)))
 MUTATION_PATCHES = $(wildcard $(srcdir)/tests/sim/mutations/*.patch)
 PATCHED_FILES = $(sort $(shell sed -n 's/^--- //p' $(MUTATION_PATCHES)))
@@ -24,73 +24,40 @@ SIM_TESTS += tests/sim/cluster/check.sh
 
 tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/arbiter_host.c \
-	tests/sim/cluster/arbiter_host.h \
 	tests/sim/cluster/campaign.c \
-	tests/sim/cluster/campaign.h \
 	tests/sim/cluster/canon.c \
-	tests/sim/cluster/canon.h \
 	tests/sim/cluster/check.c \
-	tests/sim/cluster/check.h \
 	tests/sim/cluster/check_rights.c \
-	tests/sim/cluster/check_rights.h \
-	tests/sim/cluster/core.h \
 	tests/sim/cluster/core_model.c \
 	tests/sim/cluster/core_stack.c \
-	tests/sim/cluster/core_stack.h \
 	tests/sim/cluster/cpg_client.c \
-	tests/sim/cluster/cpg_client.h \
 	tests/sim/cluster/device.c \
-	tests/sim/cluster/device.h \
 	tests/sim/cluster/device_agent.c \
 	tests/sim/cluster/device_ours.c \
 	tests/sim/cluster/device_upstream.c \
 	tests/sim/cluster/disk.c \
-	tests/sim/cluster/disk.h \
 	tests/sim/cluster/group.c \
-	tests/sim/cluster/group.h \
 	tests/sim/cluster/lan.c \
-	tests/sim/cluster/lan.h \
 	tests/sim/cluster/model_totem.c \
-	tests/sim/cluster/model_totem.h \
 	tests/sim/cluster/model_votequorum.c \
-	tests/sim/cluster/model_votequorum.h \
 	tests/sim/cluster/network.c \
-	tests/sim/cluster/network.h \
 	tests/sim/cluster/node.c \
-	tests/sim/cluster/node.h \
 	tests/sim/cluster/owner_host.c \
-	tests/sim/cluster/owner_host.h \
 	tests/sim/cluster/qsim.c \
 	tests/sim/cluster/ride.c \
-	tests/sim/cluster/ride.h \
 	tests/sim/cluster/scenario.c \
-	tests/sim/cluster/scenario.h \
 	tests/sim/cluster/scenario_pair.c \
-	tests/sim/cluster/scenario_pair.h \
 	tests/sim/cluster/scenario_real.c \
-	tests/sim/cluster/scenario_real.h \
 	tests/sim/cluster/scenario_several.c \
-	tests/sim/cluster/scenario_several.h \
 	tests/sim/cluster/schedule.c \
-	tests/sim/cluster/schedule.h \
 	tests/sim/cluster/stack_config.c \
-	tests/sim/cluster/stack_config.h \
 	tests/sim/cluster/stack_groups.c \
-	tests/sim/cluster/stack_host.h \
 	tests/sim/cluster/stack_votes.c \
 	tests/sim/cluster/store.c \
-	tests/sim/cluster/store.h \
 	tests/sim/cluster/synchrony.c \
-	tests/sim/cluster/synchrony.h \
 	tests/sim/cluster/voter.c \
-	tests/sim/cluster/voter.h \
 	tests/sim/cluster/world.c \
-	tests/sim/cluster/world.h \
-	tests/sim/mutations/mutations.h \
-	tests/sim/prng.h \
-	tests/sim/tap.c \
-	tests/sim/tap.h \
-	tests/unit/core/support/client_id.h
+	tests/sim/tap.c
 tests_sim_qsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_qsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
@@ -99,13 +66,9 @@ SIM_BINARIES += tests/sim/ringsim
 SIM_TESTS += tests/sim/ring/check.sh
 tests_sim_ringsim_SOURCES = \
 	tests/sim/ring/check.c \
-	tests/sim/ring/check.h \
 	tests/sim/ring/repair.c \
-	tests/sim/ring/repair.h \
 	tests/sim/ring/ringsim.c \
-	tests/sim/ring/world.c \
-	tests/sim/ring/world.h \
-	tests/unit/core/support/ring_settings.h
+	tests/sim/ring/world.c
 tests_sim_ringsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_ringsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
@@ -116,9 +79,7 @@ SIM_TESTS += tests/sim/shrink/check.sh
 endif
 tests_sim_shrinksim_SOURCES = \
 	tests/sim/shrink/shrinksim.c \
-	tests/unit/core/support/votequorum_cluster.c \
-	tests/unit/core/support/votequorum_cluster.h \
-	tests/unit/core/support/votequorum_request.h
+	tests/unit/core/support/votequorum_cluster.c
 tests_sim_shrinksim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_shrinksim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 

@@ -12,18 +12,12 @@ TRACE_BINARIES += tests/trace/run_trace
 TRACE_TESTS += tests/trace/run_trace
 tests_trace_run_trace_SOURCES = \
 	qnetd/server/history.c \
-	qnetd/server/history.h \
 	tests/trace/commands.c \
-	tests/trace/commands.h \
 	tests/trace/devices.c \
-	tests/trace/devices.h \
 	tests/trace/run_trace.c \
 	tests/trace/script.c \
-	tests/trace/script.h \
 	tests/trace/words.c \
-	tests/trace/words.h \
-	tests/trace/world.c \
-	tests/trace/world.h
+	tests/trace/world.c
 tests_trace_run_trace_LDADD = libqnetd_logic.a $(SHELL_LIBS)
 
 # The same traces, with each of the arbiter's allocations failing in turn.
@@ -31,17 +25,11 @@ TRACE_BINARIES += tests/trace/no_memory
 TRACE_TESTS += tests/trace/no_memory
 tests_trace_no_memory_SOURCES = \
 	qnetd/server/history.c \
-	qnetd/server/history.h \
 	tests/trace/commands.c \
-	tests/trace/commands.h \
 	tests/trace/devices.c \
-	tests/trace/devices.h \
 	tests/trace/no_memory.c \
 	tests/trace/script.c \
-	tests/trace/script.h \
 	tests/trace/words.c \
-	tests/trace/words.h \
-	tests/trace/world.c \
-	tests/trace/world.h
+	tests/trace/world.c
 tests_trace_no_memory_LDADD = libqnetd_logic.a $(SHELL_LIBS)
 tests_trace_no_memory_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc

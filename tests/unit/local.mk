@@ -5,8 +5,8 @@
 # Put a component's library first (libqnetd_logic.a); code that does I/O needs $(SHELL_LIBS) instead of $(PURE_LIBS).
 # _SOURCES is needed only if there is more than test_X.c.
 
-WIRE_TEXT = tests/unit/support/wire_text.c tests/unit/support/wire_text.h
-TLS_TEST_SOURCES = tests/unit/support/certs.c tests/unit/support/certs.h tests/unit/support/tls_pair.c tests/unit/support/tls_pair.h
+WIRE_TEXT = tests/unit/support/wire_text.c
+TLS_TEST_SOURCES = tests/unit/support/certs.c tests/unit/support/tls_pair.c
 
 include tests/unit/common/local.mk
 include tests/unit/qnetd/local.mk

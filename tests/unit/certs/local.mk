@@ -12,7 +12,7 @@ tests_unit_certs_test_certs_roll_SOURCES = tests/unit/certs/test_certs_roll.c $(
 tests_unit_certs_test_certs_roll_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/certs/test_certs_store
-tests_unit_certs_test_certs_store_SOURCES = tests/unit/certs/test_certs_store.c tests/unit/support/certs.c tests/unit/support/certs.h
+tests_unit_certs_test_certs_store_SOURCES = tests/unit/certs/test_certs_store.c tests/unit/support/certs.c
 tests_unit_certs_test_certs_store_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/certs/test_check_unit
@@ -20,7 +20,7 @@ tests_unit_certs_test_check_unit_SOURCES = tests/unit/certs/test_check_unit.c ce
 tests_unit_certs_test_check_unit_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/certs/test_enrol
-tests_unit_certs_test_enrol_SOURCES = tests/unit/certs/test_enrol.c tests/unit/support/certs.c tests/unit/support/certs.h
+tests_unit_certs_test_enrol_SOURCES = tests/unit/certs/test_enrol.c tests/unit/support/certs.c
 tests_unit_certs_test_enrol_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/certs/test_revocations

@@ -20,7 +20,6 @@ UNIT_TESTS += tests/unit/common/test_err
 tests_unit_common_test_err_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/common/test_framer
-tests_unit_common_test_framer_SOURCES = tests/unit/common/test_framer.c tests/unit/support/wire_help.h tests/unit/support/wire_vectors.h
 tests_unit_common_test_framer_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/common/test_log_budget
@@ -76,13 +75,12 @@ tests_unit_common_test_tls_pem_SOURCES = tests/unit/common/test_tls_pem.c $(TLS_
 tests_unit_common_test_tls_pem_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/common/test_wire_golden
-tests_unit_common_test_wire_golden_SOURCES = tests/unit/common/test_wire_golden.c $(WIRE_TEXT) tests/unit/support/wire_help.h tests/unit/support/wire_vectors.h
+tests_unit_common_test_wire_golden_SOURCES = tests/unit/common/test_wire_golden.c $(WIRE_TEXT)
 tests_unit_common_test_wire_golden_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/common/test_wire_required
-tests_unit_common_test_wire_required_SOURCES = tests/unit/common/test_wire_required.c $(WIRE_TEXT) tests/unit/support/wire_help.h
+tests_unit_common_test_wire_required_SOURCES = tests/unit/common/test_wire_required.c $(WIRE_TEXT)
 tests_unit_common_test_wire_required_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/common/test_wire_rules
-tests_unit_common_test_wire_rules_SOURCES = tests/unit/common/test_wire_rules.c tests/unit/support/wire_help.h
 tests_unit_common_test_wire_rules_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)

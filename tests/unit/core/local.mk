@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The unit tests of core/. tests/unit/local.mk says how to add one.
 
-SERVICE_DRIVER = tests/unit/core/support/service_driver.c tests/unit/core/support/service_driver.h
-CMAP_DRIVER = tests/unit/core/support/cmap_driver.c tests/unit/core/support/cmap_driver.h $(SERVICE_DRIVER)
-TOTEM_DRIVER = tests/unit/core/support/ring_settings.h tests/unit/core/support/totem_driver.c tests/unit/core/support/totem_driver.h
-VQ_CLUSTER = tests/unit/core/support/votequorum_cluster.c tests/unit/core/support/votequorum_cluster.h tests/unit/core/support/votequorum_request.h
-CPG_CLUSTER = tests/unit/core/support/cpg_cluster.c tests/unit/core/support/cpg_cluster.h
-TRANSPORT_LAB = tests/unit/core/support/transport_lab.c tests/unit/core/support/transport_lab.h $(KNET_QUIRKS)
-STACK_CLUSTER = tests/unit/core/support/client_id.h tests/unit/core/support/config_host.h tests/unit/core/support/stack_cluster.c tests/unit/core/support/stack_cluster.h
+SERVICE_DRIVER = tests/unit/core/support/service_driver.c
+CMAP_DRIVER = tests/unit/core/support/cmap_driver.c $(SERVICE_DRIVER)
+TOTEM_DRIVER = tests/unit/core/support/totem_driver.c
+VQ_CLUSTER = tests/unit/core/support/votequorum_cluster.c
+CPG_CLUSTER = tests/unit/core/support/cpg_cluster.c
+TRANSPORT_LAB = tests/unit/core/support/transport_lab.c $(KNET_QUIRKS)
+STACK_CLUSTER = tests/unit/core/support/stack_cluster.c
 
 UNIT_TESTS += tests/unit/core/test_cfg
 tests_unit_core_test_cfg_SOURCES = tests/unit/core/test_cfg.c $(SERVICE_DRIVER)
@@ -29,11 +29,9 @@ UNIT_TESTS += tests/unit/core/test_cmap_store
 tests_unit_core_test_cmap_store_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_config_reload
-tests_unit_core_test_config_reload_SOURCES = tests/unit/core/test_config_reload.c tests/unit/core/support/config_host.h
 tests_unit_core_test_config_reload_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_core_config
-tests_unit_core_test_core_config_SOURCES = tests/unit/core/test_core_config.c tests/unit/core/support/config_host.h
 tests_unit_core_test_core_config_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_core_logging
@@ -58,7 +56,7 @@ tests_unit_core_test_quorum_SOURCES = tests/unit/core/test_quorum.c $(SERVICE_DR
 tests_unit_core_test_quorum_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_quorum_ipc
-tests_unit_core_test_quorum_ipc_SOURCES = tests/unit/core/test_quorum_ipc.c tests/unit/core/support/votequorum_request.h $(SERVICE_DRIVER)
+tests_unit_core_test_quorum_ipc_SOURCES = tests/unit/core/test_quorum_ipc.c $(SERVICE_DRIVER)
 tests_unit_core_test_quorum_ipc_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_real_time
@@ -101,11 +99,9 @@ tests_unit_core_test_totem_ring_SOURCES = tests/unit/core/test_totem_ring.c $(TO
 tests_unit_core_test_totem_ring_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_totem_settings
-tests_unit_core_test_totem_settings_SOURCES = tests/unit/core/test_totem_settings.c tests/unit/core/support/ring_settings.h
 tests_unit_core_test_totem_settings_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_totem_wire
-tests_unit_core_test_totem_wire_SOURCES = tests/unit/core/test_totem_wire.c tests/unit/core/support/totem_vectors.h
 tests_unit_core_test_totem_wire_LDADD = libcore_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/core/test_transport_knet

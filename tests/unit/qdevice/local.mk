@@ -2,19 +2,19 @@
 # The unit tests of qdevice/. tests/unit/local.mk says how to add one.
 
 UNIT_TESTS += tests/unit/qdevice/test_agent_hostile
-tests_unit_qdevice_test_agent_hostile_SOURCES = tests/unit/qdevice/test_agent_hostile.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_hostile_SOURCES = tests/unit/qdevice/test_agent_hostile.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_hostile_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_agent_link
-tests_unit_qdevice_test_agent_link_SOURCES = tests/unit/qdevice/test_agent_link.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_link_SOURCES = tests/unit/qdevice/test_agent_link.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_link_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_agent_extended
-tests_unit_qdevice_test_agent_extended_SOURCES = tests/unit/qdevice/test_agent_extended.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_extended_SOURCES = tests/unit/qdevice/test_agent_extended.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_extended_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_agent_vote
-tests_unit_qdevice_test_agent_vote_SOURCES = tests/unit/qdevice/test_agent_vote.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_agent_vote_SOURCES = tests/unit/qdevice/test_agent_vote.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_agent_vote_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_arbiter_link
@@ -27,7 +27,7 @@ UNIT_TESTS += tests/unit/qdevice/test_device_config
 tests_unit_qdevice_test_device_config_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_election
-tests_unit_qdevice_test_election_SOURCES = tests/unit/qdevice/test_election.c tests/unit/qdevice/agent_driver.c tests/unit/qdevice/agent_driver.h
+tests_unit_qdevice_test_election_SOURCES = tests/unit/qdevice/test_election.c tests/unit/qdevice/agent_driver.c
 tests_unit_qdevice_test_election_LDADD = libqdevice_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qdevice/test_heuristics

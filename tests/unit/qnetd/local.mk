@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # The unit tests of qnetd/. tests/unit/local.mk says how to add one.
 
-SPLIT = tests/unit/qnetd/split.c tests/unit/qnetd/split.h
-ARBITER_DRIVER = tests/unit/qnetd/arbiter_driver.c tests/unit/qnetd/arbiter_driver.h
+SPLIT = tests/unit/qnetd/split.c
+ARBITER_DRIVER = tests/unit/qnetd/arbiter_driver.c
 
 UNIT_TESTS += tests/unit/qnetd/test_connection_table
 tests_unit_qnetd_test_connection_table_LDADD = libqnetd.a $(SHELL_LIBS) $(CMOCKA_LIBS)
@@ -91,5 +91,5 @@ tests_unit_qnetd_test_status_text_SOURCES = tests/unit/qnetd/test_status_text.c 
 tests_unit_qnetd_test_status_text_LDADD = libqnetd.a libqnetd_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/qnetd/test_what_if
-tests_unit_qnetd_test_what_if_SOURCES = tests/unit/qnetd/test_what_if.c qnetd/tool/what_if.c qnetd/tool/what_if.h
+tests_unit_qnetd_test_what_if_SOURCES = tests/unit/qnetd/test_what_if.c qnetd/tool/what_if.c
 tests_unit_qnetd_test_what_if_LDADD = libqnetd_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
