@@ -3,7 +3,7 @@
 #   UNIT_TESTS += tests/unit/common/test_X
 #   tests_unit_common_test_X_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 # Put a component's library first (libqnetd_logic.a); code that does I/O needs $(SHELL_LIBS) instead of $(PURE_LIBS).
-# _SOURCES is needed only if there is more than test_X.c.
+# _SOURCES is needed only if there is more than test_X.c. Include tests/unit/support/unit.h to get cmocka.
 
 WIRE_TEXT = tests/unit/support/wire_text.c
 TLS_TEST_SOURCES = tests/unit/support/certs.c tests/unit/support/tls_pair.c

@@ -10,16 +10,12 @@
  *
  * The second part tests the opposite case: an unexpected node joins one side of a partition.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/sim/mutations/mutations.h"
 #include "tests/unit/core/support/votequorum_cluster.h"
+#include "tests/unit/support/unit.h"
 
 enum step {
     STEP_RELOAD, /* partition before it */

@@ -2,11 +2,6 @@
 /*
  * Certificate requests: which of their fields get signed, which certificates are accepted, and invalid files.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -21,6 +16,7 @@
 #include "certs/x509/issue.h"
 #include "certs/logic/name.h"
 #include "common/tls/peer_names.h"
+#include "tests/unit/support/unit.h"
 
 #define NOW ((int64_t)time(NULL))
 

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Certificates: decisions that do not need OpenSSL: names, serial numbers, validity. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "certs/logic/conf_value.h"
 #include "certs/logic/name.h"
 #include "certs/logic/profile.h"
 #include "certs/logic/serial.h"
+#include "tests/unit/support/unit.h"
 
 static void names_that_clusters_have_are_accepted(void **state)
 {

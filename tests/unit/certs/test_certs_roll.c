@@ -3,11 +3,6 @@
  * CA rollover and renewal of the arbiter's certificate, with NSS and PEM stores. After each step, the test
  * checks the files, and that the right handshakes succeed.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,6 +18,7 @@
 #include "certs/x509/decode.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/tls_pair.h"
+#include "tests/unit/support/unit.h"
 
 enum { NODES = 3 };
 

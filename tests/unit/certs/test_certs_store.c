@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* NSS and PEM certificate stores: creation, repair, concurrent use, replacement and file modes. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,6 +16,7 @@
 #include "certs/store/node_store.h"
 #include "common/os/clock.h"
 #include "tests/unit/support/certs.h"
+#include "tests/unit/support/unit.h"
 
 struct world {
     char *dir;

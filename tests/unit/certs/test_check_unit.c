@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What --check says about a systemd unit: if it is stopped, or would not start at the next boot, that is a
  * problem with a remedy. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <string.h>
 
 #include <jansson.h>
 
 #include "certs/tools/check_host.h"
+#include "tests/unit/support/unit.h"
 
 static void assert_said(const char *shown, const char *level, const char *words)
 {

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Enrolment: codes as people type them, and the arbiter's answers to nodes and to unauthenticated clients,
  * over a connection. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -26,6 +20,7 @@
 #include "certs/x509/issue.h"
 #include "common/tls/peer_names.h"
 #include "tests/unit/support/certs.h"
+#include "tests/unit/support/unit.h"
 
 #define NOW ((int64_t)time(NULL))
 #define DAY_S 86400

@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The revocation list: which certificates it matches, and its file format. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "certs/logic/revocations.h"
+#include "tests/unit/support/unit.h"
 
 /* `identity` 0: of any. */
 static void revoke(struct revocations *list, int64_t until_ms, const char *cluster, const char *node,

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "tests/unit/support/unit.h"
 
 static void an_empty_buffer_owns_nothing(void **state)
 {

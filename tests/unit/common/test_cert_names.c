@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Which names of a certificate are a cluster's. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <string.h>
 
 #include "common/base/cert_names.h"
+#include "tests/unit/support/unit.h"
 
 static enum cert_names_match match(const char *cluster)
 {

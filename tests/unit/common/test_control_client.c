@@ -3,11 +3,6 @@
  * How a tool reacts to a daemon that answers, hangs up, hangs, or sends garbage. (docs/spec/defects.md, tools
  * 1 and 2.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +13,7 @@
 
 #include "common/control/client.h"
 #include "common/os/clock.h"
+#include "tests/unit/support/unit.h"
 
 #define PATIENCE_MS 20000
 #define SHORT_MS 100

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Words and replies of the control socket (docs/spec/tools.md section 3). */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/text.h"
 #include "common/control/request.h"
 #include "common/control/server.h"
+#include "tests/unit/support/unit.h"
 
 /* The words, each in angle brackets. */
 static const char *words(const char *bytes, size_t size, bool quoting)

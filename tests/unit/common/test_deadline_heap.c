@@ -2,13 +2,8 @@
 /*
  * The heap of deadlines compared with a plain search for the earliest one.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "common/base/deadline_heap.h"
+#include "tests/unit/support/unit.h"
 
 #define ENTRIES 200
 

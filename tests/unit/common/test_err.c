@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "common/base/err.h"
+#include "tests/unit/support/unit.h"
 
 static void every_value_has_a_text_of_its_own(void **state)
 {

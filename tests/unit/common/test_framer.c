@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Dividing a stream into messages (spec section 5.1), and how much memory that may use. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "common/wire/framer.h"
+#include "tests/unit/support/unit.h"
 #include "tests/unit/support/wire_help.h"
 #include "tests/unit/support/wire_vectors.h"
 

@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Rate limiting of log lines per peer: a burst, then a trickle, and a count of the suppressed lines. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "common/base/log_budget.h"
+#include "tests/unit/support/unit.h"
 
 #define BURST 5
 #define REFILL_MS 100

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The end of a stream of messages; test_framer and test_tls_channel cover what comes before. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <errno.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/tls/message_stream.h"
 #include "tests/unit/support/tls_pair.h"
+#include "tests/unit/support/unit.h"
 
 static const struct message_stream_limits limits = {
     .receive_size = 1024, .queued_messages = 4, .queued_bytes = 4096};

@@ -2,15 +2,11 @@
 /*
  * Node sets compared with a bit mask, over all subsets of a few ids; and what they print.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/node_set.h"
+#include "tests/unit/support/unit.h"
 
 #define IDS 6
 #define MASKS (1u << IDS)

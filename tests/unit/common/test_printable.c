@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "common/base/printable.h"
+#include "tests/unit/support/unit.h"
 
 static const char *shown(const void *bytes, size_t size)
 {

@@ -4,11 +4,7 @@
  * second case is tested.
  */
 #include <sched.h>
-#include <setjmp.h>
 #include <signal.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/prctl.h>
@@ -18,10 +14,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <cmocka.h>
 #include <stdlib.h>
 
 #include "common/os/qb_listener.h"
+#include "tests/unit/support/unit.h"
 
 #define NOBODY 65534
 

@@ -1,9 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/log/syslog_socket.h"
+#include "tests/unit/support/unit.h"
 
 static char top[64], path[80];
 static struct syslog_socket log_socket;

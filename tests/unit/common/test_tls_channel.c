@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The stream: plain text, upgrade, data, back pressure, ends. Which peers are accepted:
  * test_tls_handshake.c. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -21,6 +16,7 @@
 #include "common/tls/peer_names.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/tls_pair.h"
+#include "tests/unit/support/unit.h"
 
 static struct tls_credentials *server_creds;
 static struct tls_credentials *client_creds;

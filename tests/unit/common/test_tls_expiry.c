@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "common/tls/expiry.h"
+#include "tests/unit/support/unit.h"
 
 #define DAY ((time_t)86400)
 #define NOON_2026_11_22 ((time_t)1795348800) /* a Sunday, 12:00 UTC */

@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* When credentials must be loaded again because their files have changed. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,6 +7,7 @@
 
 #include "common/tls/file_watch.h"
 #include "tests/unit/support/certs.h"
+#include "tests/unit/support/unit.h"
 
 struct place {
     char *dir, *one, *other;

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Which peers are accepted, in both roles, with our own channel and with plain OpenSSL. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -17,6 +12,7 @@
 #include "common/tls/peer_names.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/tls_pair.h"
+#include "tests/unit/support/unit.h"
 
 #define DAY_S (24L * 60 * 60)
 

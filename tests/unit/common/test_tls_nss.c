@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Credentials from NSS databases, made with certutil as the upstream scripts do. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +11,7 @@
 #include "common/tls/peer_names.h"
 #include "tests/unit/support/certs.h"
 #include "tests/unit/support/tls_pair.h"
+#include "tests/unit/support/unit.h"
 
 /* Two databases: the arbiter's, with the CA, and a device's. */
 struct world {

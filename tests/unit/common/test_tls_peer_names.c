@@ -1,9 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,6 +7,7 @@
 
 #include "common/tls/peer_names.h"
 #include "tests/unit/support/certs.h"
+#include "tests/unit/support/unit.h"
 
 static struct test_cert issuer;
 

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Credentials from PEM files: what is accepted, what is refused, and the messages. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +11,7 @@
 
 #include "common/tls/credentials.h"
 #include "tests/unit/support/certs.h"
+#include "tests/unit/support/unit.h"
 
 #define DAY_S (24L * 60 * 60)
 

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
+#include "tests/unit/support/unit.h"
 #include "tests/unit/support/wire_help.h"
 #include "tests/unit/support/wire_text.h"
 #include "tests/unit/support/wire_vectors.h"

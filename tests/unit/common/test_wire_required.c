@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Which TLVs a receiver requires (spec section 3), and the names of protocol constants. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
+#include "tests/unit/support/unit.h"
 #include "tests/unit/support/wire_help.h"
 #include "tests/unit/support/wire_text.h"
 

@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What a message may contain, TLV by TLV: lengths, values, repetition, nesting (spec sections 4 and 5.2). */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 
+#include "tests/unit/support/unit.h"
 #include "tests/unit/support/wire_help.h"
 
 static struct q_buf bytes;

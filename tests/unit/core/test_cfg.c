@@ -4,11 +4,6 @@
  * vetoes, and truncated input. The offsets are those of docs/spec/corosync-ipc.md section 4 and totem-wire.md
  * section 8.6.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +11,7 @@
 #include "core/services/cfg/cfg.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/service_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define ME 2
 #define PRIVATE_ID 0x1122334455667788

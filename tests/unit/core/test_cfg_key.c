@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A new key for the ring: which node announces what, and when the key is used (docs/spec/totem-protocol.md
  * section 15.5). */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "core/services/cfg/cfg.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/service_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define ME 2
 #define MESSAGE_SIZE 24

@@ -3,11 +3,6 @@
  * What the service cmap knows about the cluster: members and versions of configurations as rings come and go,
  * byte by byte as in docs/spec/totem-wire.md section 8.5; and messages of misbehaving nodes.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +10,7 @@
 #include "core/services/cmap/wire.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/cmap_driver.h"
+#include "tests/unit/support/unit.h"
 
 static void event_is(size_t n, uint32_t event, const char *name)
 {

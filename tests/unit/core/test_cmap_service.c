@@ -4,17 +4,13 @@
  * section 4: what they read, change, walk and track, in the map of keys and in that of statistics; and
  * requests cut off at every length.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/cmap_driver.h"
+#include "tests/unit/support/unit.h"
 
 /* ---- requests ---- */
 

@@ -3,16 +3,12 @@
  * The key/value map (docs/spec/corosync-ipc.md section 5): every type with every operation, names, iteration
  * while the map changes, every combination of a tracker's bits, and the limits.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/cmap/store.h"
+#include "tests/unit/support/unit.h"
 
 static struct cmap_store store;
 static struct cmap_changes changes;

@@ -3,14 +3,9 @@
  * Reloading the configuration (docs/spec/corosync-conf.md section 9): which values change, which are kept,
  * which are refused, and the order in which keys are updated.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "core/config/votequorum_config.h"
 #include "tests/unit/core/support/config_host.h"
+#include "tests/unit/support/unit.h"
 
 static struct config_host_loaded now, next;
 static struct cmap_store live;

@@ -4,15 +4,10 @@
  * defaults, and the derived keys. tests/integration/core_config.py shows that the verdicts are those of the
  * upstream daemon.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "common/base/conf_reader.h"
 #include "core/config/config_start.h"
 #include "tests/unit/core/support/config_host.h"
+#include "tests/unit/support/unit.h"
 
 #define NODE_1 "node {\nring0_addr: 10.4.0.1\nnodeid: 1\nname: n1\n}\n"
 #define NODE_2 "node {\nring0_addr: 10.4.0.2\nnodeid: 2\nname: n2\n}\n"

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The core's log: writing never waits, lines of subsystems go to their targets, in the right format. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,6 +8,7 @@
 
 #include "common/log/writer.h"
 #include "core/host/logging.h"
+#include "tests/unit/support/unit.h"
 
 static char directory[64];
 

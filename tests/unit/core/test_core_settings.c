@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The command line of corosync-core: the upstream daemon's options, long names, paths that still work after a
  * change of directory. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "core/settings.h"
+#include "tests/unit/support/unit.h"
 
 static struct core_settings settings;
 

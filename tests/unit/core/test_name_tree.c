@@ -3,16 +3,12 @@
  * The tree compared with a plain array that is searched from front to back, over a long fixed sequence of
  * additions and removals; and that it stays balanced.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/cmap/name_tree.h"
+#include "tests/unit/support/unit.h"
 
 #define THINGS 512
 

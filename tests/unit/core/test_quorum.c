@@ -3,17 +3,13 @@
  * What clients of the service quorum are told: models, trackers, views, and who has joined and left
  * (docs/spec/corosync-ipc.md section 7, votequorum.md 6.3), read at the offsets of section 4.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
 #include "core/services/quorum.h"
 #include "tests/unit/core/support/service_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define OLD 70 /* a client of model 0 */
 #define NEW 71 /* of model 1 */

@@ -4,15 +4,11 @@
  * arrived, or have names that do not end; and the ids and sizes of all answers (docs/spec/corosync-ipc.md
  * sections 4, 7 and 8).
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "tests/unit/core/support/service_driver.h"
 #include "tests/unit/core/support/votequorum_request.h"
+#include "tests/unit/support/unit.h"
 
 #define CONN 5
 

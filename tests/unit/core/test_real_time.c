@@ -3,10 +3,6 @@
  * Real-time priority: what a process and its children get, and what is logged. The tests run in child
  * processes that have dropped privileges.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <errno.h>
 #include <sched.h>
 #include <stdio.h>
@@ -19,10 +15,9 @@
 
 #include <linux/capability.h>
 
-#include <cmocka.h>
-
 #include "common/daemon/real_time.h"
 #include "core/host/scheduling.h"
+#include "tests/unit/support/unit.h"
 
 static bool limit_rights(rlim_t nice_limit)
 {

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Ring state across a restart: files that match upstream's byte for byte, and invalid files. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +9,7 @@
 #include <unistd.h>
 
 #include "core/host/ring_store.h"
+#include "tests/unit/support/unit.h"
 
 static char directory[64];
 static struct q_failure why;

@@ -1,11 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Memory is locked where the system permits it, by whichever right: tested in children that drop
  * privileges. */
-#include <setjmp.h>
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -15,9 +11,8 @@
 
 #include <linux/capability.h>
 
-#include <cmocka.h>
-
 #include "core/host/scheduling.h"
+#include "tests/unit/support/unit.h"
 
 #define LIMIT ((rlim_t)1 << 30)
 

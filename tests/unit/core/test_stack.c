@@ -1,17 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Whole nodes: ring, synchronisation and services working together. Each also has its own tests. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
 #include <stdio.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "core/services/ipc_wire.h"
 #include "core/services/quorum.h"
 #include "core/services/votequorum/votequorum.h"
 #include "tests/unit/core/support/stack_cluster.h"
+#include "tests/unit/support/unit.h"
 
 #define TOTEM "token: 1000\n"
 #define DEVICE "device {\nmodel: net\nvotes: 1\nnet {\nhost: h\n}\n}\n"

@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* A whole node whose application sends more than the ring can carry. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/stack_cluster.h"
+#include "tests/unit/support/unit.h"
 
 #define CPG_JOIN_REQUEST 0
 #define CPG_MCAST_REQUEST 2

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How long a node reports the former ring's quorum (core/stack/overdue.c). */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "core/services/ipc_wire.h"
 #include "core/services/votequorum/votequorum.h"
 #include "core/totem/wire.h"
 #include "tests/unit/core/support/stack_cluster.h"
+#include "tests/unit/support/unit.h"
 
 #define DEVICE "device {\nmodel: net\nvotes: 1\nsync_timeout: 60000\nnet {\nhost: h\n}\n}\n"
 #define EVENT_QUORUM 3 /* of libquorum and of libvotequorum */

@@ -8,15 +8,11 @@
  *  S3  INIT of all services comes first, ABORT only for the current service, COMPLETE last, once.
  *  S4  A member that lacks a service answers for it: nobody waits for ever.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/services/sync.h"
+#include "tests/unit/support/unit.h"
 
 /* ---- messages ------------------------------------------------------------------------------------------ */
 

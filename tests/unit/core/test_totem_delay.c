@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Holding the token for a few microseconds (core/totem/token_delay.c): when, how long, and what is sent. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "tests/unit/core/support/totem_driver.h"
+#include "tests/unit/support/unit.h"
 
 /* Synchronised with node 2; the token with number 9 has been here. */
 static void be_two(void)

@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Recoveries after many messages have piled up behind one that is missing. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "tests/unit/core/support/totem_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define OLD_COUNT 12000 /* two copies of each are more than a store holds */
 

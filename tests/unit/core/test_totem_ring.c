@@ -4,16 +4,12 @@
  * udpu, token 1000 ms), and where its state table and timers matter. tests/sim/ring tests many of them
  * together. Long because all its tests share the helpers that play the other nodes.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "tests/unit/core/support/totem_driver.h"
+#include "tests/unit/support/unit.h"
 
 static void a_lone_node_is_a_ring_at_once(void **state)
 {

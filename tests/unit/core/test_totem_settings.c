@@ -1,12 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "core/totem/machine.h"
 #include "tests/unit/core/support/ring_settings.h"
+#include "tests/unit/support/unit.h"
 
 static void the_heartbeat_is_off_unless_it_is_faster_than_the_token(void **state)
 {

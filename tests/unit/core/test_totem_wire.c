@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
 #include <stdlib.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "core/totem/frame.h"
 #include "core/totem/wire.h"
 #include "tests/unit/core/support/totem_vectors.h"
+#include "tests/unit/support/unit.h"
 
 #define BYTES_MAX 16384
 

@@ -1,18 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* libknet between nodes on the loopback network: which nodes hear each other, links, keys and their
  * change. */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "tests/unit/core/support/transport_lab.h"
+#include "tests/unit/support/unit.h"
 
 static char key_path[64];
 

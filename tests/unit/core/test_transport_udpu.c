@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* udpu between nodes on the loopback network: which nodes hear each other. */
 #include <arpa/inet.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <cmocka.h>
-
 #include "core/transport/ip_address.h"
 #include "tests/unit/core/support/transport_lab.h"
+#include "tests/unit/support/unit.h"
 
 static int set_up(void **state)
 {

@@ -4,15 +4,11 @@
  * client is told and what `corosync-quorumtool` would show. Where a fact was observed with the upstream
  * daemon, the test uses its numbers.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/core/support/votequorum_cluster.h"
+#include "tests/unit/support/unit.h"
 
 static struct vq_cluster cluster; /* too large for the stack */
 

@@ -3,14 +3,10 @@
  * The quorum section of the configuration: derived values and conflicting options, at startup and after a
  * reload. The error messages are those that `corosync -f` prints for the same configurations.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "core/config/votequorum_config.h"
+#include "tests/unit/support/unit.h"
 
 static struct votequorum_config_node nodes[3];
 static struct votequorum_config config;

@@ -4,15 +4,11 @@
  * vote, and when a vote counts (docs/spec/votequorum.md 5.3, 6.2, 9.2; docs/spec/observed.md). Flags and
  * numbers are those of the upstream daemon.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/core/support/votequorum_cluster.h"
+#include "tests/unit/support/unit.h"
 
 static struct vq_cluster cluster; /* too large for the stack */
 

@@ -20,15 +20,11 @@
  *  M6  Device with V votes: a node is quorate if its side's votes, with V if its own device votes, are more
  *      than half of n + V; or if master wins and a device votes for any node of the side.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/core/support/votequorum_cluster.h"
+#include "tests/unit/support/unit.h"
 
 static struct vq_cluster cluster; /* too large for the stack */
 

@@ -23,16 +23,12 @@
  *  R8  Otherwise not quorate; a node that is not quorate and must wait for all waits (again); one that is
  *  does not.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "core/services/votequorum/rules.h"
 #include "core/services/votequorum/wire.h"
+#include "tests/unit/support/unit.h"
 
 #define NODES_MAX 5
 #define SETS (1u << NODES_MAX)

@@ -4,15 +4,11 @@
  * encryption, with the garbage it leaves in its padding), in both byte orders, truncated at every length, and
  * with every field damaged.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/services/votequorum/wire.h"
+#include "tests/unit/support/unit.h"
 
 static const char node_info[] = "000005000000000020000000000000000300000001000000030000000c000000";
 static const char device_info[] = "0000050000000000200000000000000000000000000000000000000000000000";

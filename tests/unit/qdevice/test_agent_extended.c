@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The device's side of the extended lease. The ordinary lease is 2,500 ms, and quorum.device.timeout 10 s. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
 
 static struct agent_driver d; /* large */
 

@@ -4,15 +4,11 @@
  * tests/fuzz/fuzz_agent.c. The heartbeat interval is 2000 ms, the lease 2500 ms, and the echo interval 500
  * ms.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "common/base/printable.h"
 #include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
 
 static struct agent_driver d; /* large */
 

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How a device finds and reaches an arbiter, how often it tries, and what it says when it cannot. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define OURS true
 

@@ -3,14 +3,10 @@
  * How the device votes in each situation, and that a YES ends with its lease. The heartbeat interval is 2000
  * ms, the lease 2500 ms, and the echo interval 500 ms.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define OURS true
 #define UPSTREAM false

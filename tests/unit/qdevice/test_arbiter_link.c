@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The device's connection to the arbiter, when it changes state between the actions of one step. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
@@ -12,6 +7,7 @@
 #include <unistd.h>
 
 #include "qdevice/link/arbiter_link.h"
+#include "tests/unit/support/unit.h"
 
 static struct arbiter_link arbiter_link;
 static qb_loop_t *loop;

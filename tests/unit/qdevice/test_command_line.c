@@ -2,16 +2,12 @@
 /*
  * Command lines of heuristics: quoting as in a shell, nothing expanded, nothing lost.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "qdevice/logic/command_line.h"
+#include "tests/unit/support/unit.h"
 
 /* The arguments of `text`, each in brackets: "[ls][-l]"; "error N" if it is invalid. */
 static const char *parsed(const char *text)

@@ -3,15 +3,11 @@
  * Every key of the device's configuration: default, valid values, and the sentence that refuses the others.
  * (docs/spec/qdevice-daemon.md section 5.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "qdevice/logic/device_config.h"
+#include "tests/unit/support/unit.h"
 
 #define NET "quorum.device.net."
 #define HEURISTICS "quorum.device.heuristics."

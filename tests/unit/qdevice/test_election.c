@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Pre-election: two agents, wired together. Arrays are indexed by node ID. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define DELAY_MS 1000
 #define OTHER(id) (3 - (id))

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The heuristics worker, driven through a real loop: what commands may do, and what is left after them. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,6 +9,7 @@
 
 #include "common/os/clock.h"
 #include "qdevice/heuristics/heuristics.h"
+#include "tests/unit/support/unit.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define DEADLINE_MS 20000

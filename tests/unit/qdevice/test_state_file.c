@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The device's state file, and the background writer behind it. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +7,7 @@
 #include <unistd.h>
 
 #include "qdevice/state_file.h"
+#include "tests/unit/support/unit.h"
 
 static const struct agent_stored example = {{UINT64_C(0x8c01d2e3f4a5b6c7), WIRE_FOREVER_S}, UINT64_MAX};
 

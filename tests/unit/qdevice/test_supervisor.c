@@ -1,13 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* When the voter is replaced, and when the core counts as hung. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "qdevice/logic/supervisor.h"
 #include "qdevice/logic/timing.h"
+#include "tests/unit/support/unit.h"
 
 #define HUNG_MS 3100
 

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The voter's protocol, and its NO when time is up or the agent is gone; no core runs here, so every poll
  * fails. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -21,6 +16,7 @@
 #include "common/base/array.h"
 #include "common/os/clock.h"
 #include "qdevice/voter/voter.h"
+#include "tests/unit/support/unit.h"
 
 #define DEADLINE_MS 20000
 #define NEVER_MS 3600000 /* between two polls: none but those that are asked for */

@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The device and its real voter processes, with no core or a hung one. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -16,6 +11,7 @@
 
 #include "common/os/clock.h"
 #include "qdevice/voter/watch.h"
+#include "tests/unit/support/unit.h"
 
 #define NS_PER_MS UINT64_C(1000000)
 #define DEADLINE_MS 20000

@@ -1,14 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* What the voter polls and when, without a process or a core: expiry of commands, rings the agent has not
  * reported, results. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 
 #include "qdevice/logic/voting.h"
+#include "tests/unit/support/unit.h"
 
 #define START_MS 1000
 #define LEASE_MS 2500

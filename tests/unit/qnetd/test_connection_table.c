@@ -1,12 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <sys/socket.h>
 
 #include "qnetd/server/connection.h"
+#include "tests/unit/support/unit.h"
 
 /* Shared by the tests, which leave it empty. */
 static struct connection_table table;

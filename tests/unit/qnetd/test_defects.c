@@ -3,15 +3,11 @@
  * What the upstream arbiter does wrong, tried on ours: one test for each defect that takes more than one
  * module to show. The U and P numbers are those of docs/spec/defects.md, which lists them all.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define LMS WIRE_ALGORITHM_LMS

@@ -2,14 +2,10 @@
 /*
  * Losers before winners, leases, expiring grants, records: the order in which votes leave the arbiter.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define U WIRE_HEURISTICS_UNDEFINED

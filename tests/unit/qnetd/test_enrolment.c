@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* How the arbiter passes nodes that enrol on to a separate program, without ever waiting for it. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +8,7 @@
 #include <unistd.h>
 
 #include "qnetd/server/enrolment.h"
+#include "tests/unit/support/unit.h"
 
 static char dir[] = "/tmp/test_enrolment.XXXXXX", program[sizeof(dir) + 16], word[] = "none";
 static struct settings settings = {.enrol_program = program, .nss.dir = word, .nss.nickname = word};

@@ -1,16 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Transactions carry every condition of qnetd/logic/owner.h, and a doubtful answer counts as none. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include <openssl/evp.h>
 
 #include "qnetd/etcd/txn.h"
+#include "tests/unit/support/unit.h"
 
 #define HEADER "'header':{'revision':'7'},"
 #define BATCH(txn) "{" HEADER "'succeeded':true,'responses':[{'response_txn':{" txn "}}]}"

@@ -3,15 +3,11 @@
  * The arbiter's side of keeping quorum while it is away: the agreement, the extended lease, and who comes
  * first after an outage. Two nodes with our device: H = 2 s, an ordinary lease of 2,777 ms with margins.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define ACK WIRE_VOTE_ACK
 #define NACK WIRE_VOTE_NACK

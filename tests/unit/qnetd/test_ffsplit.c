@@ -3,15 +3,11 @@
  * The verdicts of ffsplit for every way in which two to six nodes can be split, compared with the rules as
  * written in the specification, and with its tables. (docs/spec/arbitration.md sections 4.4, 7.1, 7.2, 8.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/split.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 

@@ -2,16 +2,12 @@
 /*
  * The grant record: what was written is read back, and nothing damaged is ever accepted.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "qnetd/logic/grant_record.h"
+#include "tests/unit/support/unit.h"
 
 static uint32_t two_ids[] = {1, UINT32_MAX};
 static struct grant_holder three_holders[] = {{1, 19000}, {2, 0}, {UINT32_MAX, UINT32_MAX}};

@@ -4,16 +4,12 @@
  * which nodes the arbiter serves while others are connected, have left, or have left a vote behind.
  * (docs/design/safety.md.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define U WIRE_HEURISTICS_UNDEFINED

@@ -3,16 +3,12 @@
  * INIT: every combination of missing and wrong parts, what must match the rest of the cluster, and how
  * clusters come and go. (docs/spec/qnet-protocol.md section 7.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define LMS WIRE_ALGORITHM_LMS

@@ -3,13 +3,8 @@
  * How long a vote can outlive its holder: the upstream device's bounds (docs/design/safety.md), our device's,
  * and what a hostile one may claim.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "qnetd/logic/lease.h"
+#include "tests/unit/support/unit.h"
 
 #define NOW UINT64_C(5000000)
 

@@ -4,17 +4,13 @@
  * own rules and the specification's tables; and the upstream arbiter's mistakes. (docs/spec/arbitration.md
  * sections 5, 6, 7.3, 7.4; docs/spec/defects.md.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "qnetd/logic/machine.h"
 #include "tests/unit/qnetd/split.h"
+#include "tests/unit/support/unit.h"
 
 #define LMS WIRE_ALGORITHM_LMS
 #define TWO WIRE_ALGORITHM_2NODELMS

@@ -3,17 +3,13 @@
  * How one of several arbiters acquires a cluster, keeps its record, and loses it (qnetd/logic/owner.h), and
  * how the arbiter's logic handles a cluster that it takes over while running.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "qnetd/logic/owner.h"
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define ME 1
 #define OTHER 2

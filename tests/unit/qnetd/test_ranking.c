@@ -3,15 +3,11 @@
  * The order of preference among rival partitions: it is total, the same from whichever side and in whatever
  * order it is examined, and each criterion counts only where all before it are equal.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "qnetd/logic/ranking.h"
 #include "tests/unit/qnetd/split.h"
+#include "tests/unit/support/unit.h"
 
 static bool anybody(const struct view *view, const struct view_partition *partition)
 {

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Which clients were refused recently: one entry per address, removed when the client is admitted, limited in
  * time and number. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <string.h>
 
 #include "qnetd/server/refusals.h"
+#include "tests/unit/support/unit.h"
 
 static struct refusals refusals;
 

@@ -4,16 +4,12 @@
  * situation, and which reports are refused (docs/spec/qnet-protocol.md section 8, docs/spec/arbitration.md
  * sections 3 to 6).
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define TEST WIRE_ALGORITHM_TEST
 #define FF WIRE_ALGORITHM_FFSPLIT

@@ -3,14 +3,10 @@
  * The arbiter starts: with records of its earlier grants, without any, and with devices of both kinds. The
  * upstream arbiter forgets (defects U5, U22). (docs/design/safety.md.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define LMS WIRE_ALGORITHM_LMS

@@ -1,11 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The arbiter's list of revoked certificates: missing, damaged, repaired, at run time and at the start. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +11,7 @@
 #include "certs/logic/serial.h"
 #include "qnetd/server/revocation.h"
 #include "qnetd/settings.h"
+#include "tests/unit/support/unit.h"
 
 static char dir[] = "/tmp/quorate-revocation-XXXXXX";
 static char cert_file[sizeof(dir) + 16], list_file[sizeof(dir) + 16];

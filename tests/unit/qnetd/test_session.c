@@ -3,16 +3,12 @@
  * One connection's protocol: every message in every state under every TLS policy, identity, certificates,
  * deadlines. (The table of qnetd/logic/arbiter.h; docs/spec/qnet-protocol.md sections 5.3, 6, 8.7, 9, 10.2.)
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "tests/unit/qnetd/arbiter_driver.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define U WIRE_HEURISTICS_UNDEFINED

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The command line of corosync-qnetd: upstream names and ranges, and ours (docs/spec/tools.md sections 6 and
  * 7). */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "qnetd/settings.h"
+#include "tests/unit/support/unit.h"
 
 static struct settings settings;
 static struct q_failure why;

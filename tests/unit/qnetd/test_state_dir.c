@@ -1,10 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Grants on disk, over several runs of the arbiter, in a separate directory. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +10,7 @@
 
 #include "common/os/file.h"
 #include "qnetd/state/state_dir.h"
+#include "tests/unit/support/unit.h"
 
 #define LONGEST_MS 300000
 

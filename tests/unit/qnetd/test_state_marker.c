@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* When the grant records on disk are complete, and when they are not. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <string.h>
 
 #include "qnetd/state/state_marker.h"
+#include "tests/unit/support/unit.h"
 
 #define BOOT "93b05ff5-167a-442c-9cf0-c203082ee37b"
 

@@ -3,15 +3,11 @@
  * The what-if table: each case appears once, cases with the same name agree, and the predicted votes and
  * quorum are right (docs/spec/arbitration.md section 1).
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "qnetd/tool/what_if.h"
+#include "tests/unit/support/unit.h"
 
 #define FF WIRE_ALGORITHM_FFSPLIT
 #define LMS WIRE_ALGORITHM_LMS

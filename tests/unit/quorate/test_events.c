@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* quorate: lines of the event log become events with their causes, and the doctor reports the losses. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <string.h>
 
 #include "quorate/logic/events.h"
 #include "quorate/logic/findings.h"
+#include "tests/unit/support/unit.h"
 
 #define NOW 1800000000
 #define DAY_S 86400

@@ -1,16 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* quorate: the exit status follows quorate(8); causes hide their effects; remedies fit the cause. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/array.h"
 #include "quorate/logic/findings.h"
+#include "tests/unit/support/unit.h"
 
 #define NOW 1800000000
 #define DAY_S 86400

@@ -3,12 +3,6 @@
  * quorate's outlook, headline and sentences about the vote. Whether predictions come true is tested on real
  * daemons (tests/integration/scenarios/quorate/predictions.py); here are the words, and the rarer cases.
  */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <string.h>
 
@@ -18,6 +12,7 @@
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/vote.h"
+#include "tests/unit/support/unit.h"
 
 #define STOPS "the cluster loses quorum and services stop."
 

@@ -1,12 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* quorate: a healthy cluster has no finding; each fault is named first, with its remedy; sentences
  * match the votes. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 #include <string.h>
 
@@ -14,6 +8,7 @@
 #include "quorate/logic/findings.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/words.h"
+#include "tests/unit/support/unit.h"
 
 #define NOW 1800000000
 #define DAY_S 86400

@@ -1,14 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The SBD timeouts in corosync-qnetd(8) and in the how-to are those of the rule that the doctor applies. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include <stdio.h>
 
 #include "quorate/logic/checks.h"
+#include "tests/unit/support/unit.h"
 
 #define ROWS_MAX 10
 

@@ -1,19 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The pure parts of `quorate serve`: snapshots in a pipe, OpenMetrics, what is served. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <setjmp.h>
-#include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-
-#include <cmocka.h>
 
 #include "common/base/array.h"
 #include "common/base/text.h"
 #include "quorate/logic/openmetrics.h"
 #include "quorate/logic/site.h"
 #include "quorate/logic/snapshot.h"
+#include "tests/unit/support/unit.h"
 
 /* ---- snapshots ---- */
 

@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The pure parts of `quorate join` and `leave`: the editor of corosync.conf, and the order of steps. */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "quorate/logic/conf_edit.h"
 #include "quorate/logic/rollout.h"
+#include "tests/unit/support/unit.h"
 
 #define NODE "  node {\n    ring0_addr: n\n  }\n"
 #define TWO_NODES "nodelist {\n" NODE NODE "}\n"

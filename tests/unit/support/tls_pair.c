@@ -1,13 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "tests/unit/support/tls_pair.h"
+#include "tests/unit/support/unit.h"
 
 /* More than the flights of the longest handshake. */
 #define ROUNDS_MAX 50

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Shared by the tests of the wire codec: messages built TLV by TLV, right or wrong, and taken apart.
- * Include after cmocka.h.
  */
 #ifndef QUORATE_TESTS_UNIT_SUPPORT_WIRE_HELP_H
 #define QUORATE_TESTS_UNIT_SUPPORT_WIRE_HELP_H
@@ -13,6 +12,7 @@
 #include "common/base/buf.h"
 #include "common/wire/tables.h"
 #include "common/wire/wire.h"
+#include "tests/unit/support/unit.h"
 
 static struct wire_message decoded; /* too large for the stack */
 

@@ -1,11 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
-
 #include "tests/unit/core/support/cmap_driver.h"
+#include "tests/unit/support/unit.h"
 
 struct cmap_store keys;
 struct cmap_service *service;

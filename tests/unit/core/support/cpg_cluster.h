@@ -15,15 +15,11 @@
 #ifndef QUORATE_TESTS_UNIT_CORE_SUPPORT_CPG_CLUSTER_H
 #define QUORATE_TESTS_UNIT_CORE_SUPPORT_CPG_CLUSTER_H
 
-#include <stdarg.h>
 #include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
-#include <cmocka.h>
 
 #include "common/base/buf.h"
 #include "core/services/cpg/cpg.h"
+#include "tests/unit/support/unit.h"
 
 #define CLUSTER_NODES_MAX 5
 #define CLUSTER_CLIENTS_MAX 1024

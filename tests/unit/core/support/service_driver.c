@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "tests/unit/core/support/service_driver.h"
 
-#include <stdarg.h>
-#include <setjmp.h>
-#include <cmocka.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "core/services/ipc_wire.h"
+#include "tests/unit/support/unit.h"
 
 void driver_init(struct service_driver *driver, void *service,
                  enum q_err (*step)(void *service, const struct service_event *event, struct outbox *out))

@@ -2,19 +2,15 @@
 #include "tests/unit/core/support/stack_cluster.h"
 
 #include <assert.h>
-#include <stdarg.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <setjmp.h>
-#include <cmocka.h>
 
 #include "core/config/config_reload.h"
 #include "core/services/ipc_wire.h"
 #include "tests/unit/core/support/client_id.h"
 #include "tests/unit/core/support/config_host.h"
+#include "tests/unit/support/unit.h"
 
 #define FLIGHT_US 50
 

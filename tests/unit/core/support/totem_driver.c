@@ -1,15 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <cmocka.h>
 
 #include "tests/unit/core/support/ring_settings.h"
 #include "tests/unit/core/support/totem_driver.h"
+#include "tests/unit/support/unit.h"
 
 struct totem *ring;
 static struct totem_actions actions;
