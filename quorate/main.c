@@ -25,8 +25,8 @@
 #include "quorate/watch.h"
 
 #define PROGRAM "quorate"
-#define PATIENCE_MS 2000 /* until a daemon is reported as hung */
-#define EXIT_NOT_DONE 3  /* 0 to 2 depend on the findings */
+#define DEFAULT_TIMEOUT_MS 2000 /* until a daemon is reported as hung */
+#define EXIT_NOT_DONE 3         /* 0 to 2 depend on the findings */
 
 static const char help[] =
     "usage: " PROGRAM " [status | doctor | metrics | watch] [--format=text|json] [--timeout=SECONDS]\n"
@@ -83,7 +83,7 @@ static const char help[] =
     "For can-stop: 0 yes, 1 no, 2 unknown, 3 as above.\n";
 
 struct call {
-    uint32_t patience_ms;
+    uint32_t timeout_ms;
     bool json;
     const char *const *words; /* the command and its arguments, then NULL */
     int argument_count;
@@ -96,7 +96,7 @@ struct call {
 /* NULL after an error message. */
 static const struct facts *ask(const struct call *call, enum gather_depth depth)
 {
-    const struct facts *facts = gather(call->patience_ms, depth);
+    const struct facts *facts = gather(call->timeout_ms, depth);
 
     if (facts == NULL)
         fprintf(stderr, PROGRAM ": Cannot start the processes that ask the daemons: %s\n", strerror(errno));
@@ -185,12 +185,12 @@ static int run_unsilence(const struct call *call)
 
 static int run_watch(const struct call *call)
 {
-    return watch_run(call->patience_ms, call->json) ? 0 : EXIT_NOT_DONE;
+    return watch_run(call->timeout_ms, call->json) ? 0 : EXIT_NOT_DONE;
 }
 
 static int run_serve(const struct call *call)
 {
-    return serve_run(&call->serve, call->patience_ms);
+    return serve_run(&call->serve, call->timeout_ms);
 }
 
 typedef void put_function(const struct facts *facts, const struct findings *findings, bool colour,
@@ -376,11 +376,12 @@ int main(int argc, char **argv)
     const char *data = getenv(ARBITER_DATA_VARIABLE);
     const struct command *command;
     struct q_failure why;
-    struct call call = {.patience_ms = PATIENCE_MS, .serve = {.listen = SERVE_LISTEN, .user = SERVE_USER}};
+    struct call call = {.timeout_ms = DEFAULT_TIMEOUT_MS,
+                        .serve = {.listen = SERVE_LISTEN, .user = SERVE_USER}};
     const struct option_row rows[] = {
         {0, "data", .text = &data, .min = 1, .expected = "is not a directory"},
         {0, "format", .json = &call.json},
-        {0, "timeout", OPTION_SECONDS(&call.patience_ms)},
+        {0, "timeout", OPTION_SECONDS(&call.timeout_ms)},
         {0, "listen", .text = &call.serve.listen},
         {0, "public", .flag = &call.serve.is_public},
         {0, "user", .text = &call.serve.user},
@@ -406,6 +407,6 @@ int main(int argc, char **argv)
         return conclude(Q_ERR_INVALID, &why);
     call.words = (const char *const *)argv + optind;
     call.argument_count = argc - optind - 1;
-    call.setup.timeout_ms = call.patience_ms;
+    call.setup.timeout_ms = call.timeout_ms;
     return command->run != NULL ? command->run(&call) : run(command, &call);
 }

@@ -29,8 +29,8 @@
 
 #define FAILED 3 /* exit status */
 #define INTERVAL_MS 500
-#define CLUSTERS_PER_MS 5     /* so that thousands of them do not keep an arbiter busy */
-#define PIPE_PATIENCE_MS 5000 /* an HTTP process that reads nothing for this long is hung */
+#define CLUSTERS_PER_MS 5    /* so that thousands of them do not keep an arbiter busy */
+#define PIPE_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */
 #define DAY_S 86400
 
 struct collector {
@@ -106,9 +106,9 @@ static void put_summary(const struct facts *facts, struct q_buf *out)
 }
 
 /* Asks all daemons. False: there is no memory, or there are no processes. */
-static bool collect(struct collector *collector, uint64_t patience_ms, struct q_buf *out)
+static bool collect(struct collector *collector, uint64_t timeout_ms, struct q_buf *out)
 {
-    const struct facts *now = gather(patience_ms, GATHER_HOST);
+    const struct facts *now = gather(timeout_ms, GATHER_HOST);
     struct q_buf parts[SNAPSHOT_PARTS];
     static struct findings findings;
     struct snapshot snapshot;
@@ -152,7 +152,7 @@ static bool pass_on(int pipe, struct q_buf *out)
 
         if (written > 0)
             q_buf_consume(out, (size_t)written);
-        else if (errno != EAGAIN || poll(&wait, 1, PIPE_PATIENCE_MS) <= 0)
+        else if (errno != EAGAIN || poll(&wait, 1, PIPE_TIMEOUT_MS) <= 0)
             return false;
     }
     return true;
@@ -193,7 +193,7 @@ static int end_http(pid_t http)
     return FAILED;
 }
 
-int serve_run(const struct serve_options *options, uint64_t patience_ms)
+int serve_run(const struct serve_options *options, uint64_t timeout_ms)
 {
     static struct collector collector;
     const char *program = programs_find(PROGRAM_HTTP);
@@ -213,7 +213,7 @@ int serve_run(const struct serve_options *options, uint64_t patience_ms)
     gather_follow_events();
     q_buf_init(&out);
     for (;;) {
-        if (!collect(&collector, patience_ms, &out)) {
+        if (!collect(&collector, timeout_ms, &out)) {
             fprintf(stderr, "quorate: Cannot ask the daemons: %s\n", strerror(errno));
             break;
         }

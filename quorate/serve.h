@@ -19,7 +19,7 @@ struct serve_options {
     bool is_public;     /* other hosts may connect */
 };
 
-/* Until the HTTP process ends; returns the exit status. `patience_ms`: how long a daemon has to answer. */
-int serve_run(const struct serve_options *options, uint64_t patience_ms);
+/* Until the HTTP process ends; returns the exit status. `timeout_ms`: how long a daemon has to answer. */
+int serve_run(const struct serve_options *options, uint64_t timeout_ms);
 
 #endif

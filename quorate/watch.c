@@ -64,7 +64,7 @@ static void put_events(struct watch *watch)
     }
 }
 
-bool watch_run(uint64_t patience_ms, bool json)
+bool watch_run(uint64_t timeout_ms, bool json)
 {
     static struct findings findings;
     static struct watch watch;
@@ -78,7 +78,7 @@ bool watch_run(uint64_t patience_ms, bool json)
     q_buf_init(&watch.out);
     q_buf_init(&screen);
     while (ferror(stdout) == 0) {
-        watch.facts = gather(patience_ms, GATHER_HOST);
+        watch.facts = gather(timeout_ms, GATHER_HOST);
         if (watch.facts == NULL)
             return false;
         q_buf_reset(&watch.out);

@@ -13,6 +13,6 @@
  * Until interrupted, or until standard output is closed; returns false, with errno, if there are no
  * processes.
  */
-bool watch_run(uint64_t patience_ms, bool json);
+bool watch_run(uint64_t timeout_ms, bool json);
 
 #endif

@@ -12,13 +12,13 @@
 #include "common/base/printable.h"
 #include "common/os/clock.h"
 
-#define PATIENCE_MS 20000
+#define REQUEST_TIMEOUT_MS 20000
 /* An upstream arbiter takes the beginning of TLS for part of a message, and waits for the rest. */
-#define QUESTION_PATIENCE_MS 5000
+#define QUESTION_TIMEOUT_MS 5000
 #define ANSWER_SIZE_MAX 65536
 /* An overloaded arbiter closes connections at once: for how long to try again, and how often. */
-#define CROWD_PATIENCE_MS 5000
-#define CROWD_PAUSE_MS 250
+#define OVERLOAD_TIMEOUT_MS 5000
+#define OVERLOAD_PAUSE_MS 250
 #define TIME_MS_MAX (INT64_MAX / 2) /* so that differences cannot overflow */
 
 /* "TIME granted", "TIME refused WHY" or "TIME failed", and certificates in PEM after the first. */
@@ -80,7 +80,7 @@ static enum q_err explain(const char *host, uint16_t port, enum q_err err, const
 enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_side *side,
                        const struct q_buf *request, struct ask_answer *answer, struct q_failure *why)
 {
-    uint64_t until_ms = clock_monotonic_ms() + CROWD_PATIENCE_MS;
+    uint64_t until_ms = clock_monotonic_ms() + OVERLOAD_TIMEOUT_MS;
     struct exchange x;
     enum q_err err;
     int fd;
@@ -91,11 +91,11 @@ enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_si
         err = certs_reach(host, port, &fd, why);
         if (err != Q_OK)
             return err;
-        err = exchange_open(&x, side, fd, request->size > 0 ? PATIENCE_MS : QUESTION_PATIENCE_MS);
+        err = exchange_open(&x, side, fd, request->size > 0 ? REQUEST_TIMEOUT_MS : QUESTION_TIMEOUT_MS);
         if (err != Q_ERR_CLOSED || clock_monotonic_ms() >= until_ms)
             break;
         exchange_close(&x);
-        poll(NULL, 0, CROWD_PAUSE_MS);
+        poll(NULL, 0, OVERLOAD_PAUSE_MS);
     }
     if (err == Q_OK)
         err = talk(&x, request, answer);

@@ -167,12 +167,12 @@ static enum q_err explain(struct exchange *x, int result)
     return err;
 }
 
-enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned patience_ms)
+enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned timeout_ms)
 {
     const char *refusal;
     int result, on = 1;
 
-    *x = (struct exchange){.side = side, .fd = fd, .until_ms = clock_monotonic_ms() + patience_ms};
+    *x = (struct exchange){.side = side, .fd = fd, .until_ms = clock_monotonic_ms() + timeout_ms};
     ERR_clear_error();
     /* the end of a message is a segment of its own */
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));

@@ -47,7 +47,7 @@ struct exchange {
  * node, and then looks at by_code, peer and peer_err; a node goes on with the right arbiter only. On failure
  * x->why says why: Q_ERR_CLOSED, the peer closed the connection; Q_ERR_AGAIN, the time is up; Q_ERR_INVALID.
  */
-enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned patience_ms);
+enum q_err exchange_open(struct exchange *x, const struct exchange_side *side, int fd, unsigned timeout_ms);
 
 /* Sends our only message. Errors as above. */
 enum q_err exchange_send(struct exchange *x, const struct q_buf *message);

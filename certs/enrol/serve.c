@@ -285,7 +285,7 @@ static bool talk(struct enrol_session *v, const struct certs_identity *own, int 
     bool known = false;
     enum q_err err;
 
-    err = exchange_open(&v->exchange, &side, fd, SERVE_PATIENCE_MS);
+    err = exchange_open(&v->exchange, &side, fd, SERVE_TIMEOUT_MS);
     if (err == Q_OK)
         err = exchange_receive(&v->exchange, &request, REQUEST_SIZE_MAX);
     if (err == Q_OK) {

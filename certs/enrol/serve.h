@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The arbiter's side of one enrolment, renewal or check, from the handshake to the answer
- * (docs/design/enrolment.md). It logs the result. It waits up to SERVE_PATIENCE_MS for the node, and may also
+ * (docs/design/enrolment.md). It logs the result. It waits up to SERVE_TIMEOUT_MS for the node, and may also
  * wait for the lock on the invitations, so each call has its own process.
  */
 #ifndef QUORATE_CERTS_ENROL_SERVE_H
@@ -11,7 +11,7 @@
 
 #include "certs/store/place.h"
 
-#define SERVE_PATIENCE_MS 10000
+#define SERVE_TIMEOUT_MS 10000
 
 struct serve_setting {
     struct certs_place place; /* where the arbiter's certificates are */

@@ -26,7 +26,7 @@
 /* A database has 40 KB; room for somebody who keeps more in it. */
 #define DATABASE_SIZE_MAX ((size_t)64 << 20)
 
-unsigned certs_directory_patience_ms = 20000;
+unsigned certs_directory_lock_timeout_ms = 20000;
 
 static enum q_err fail_at(const struct certs_directory *directory, const char *what, const char *name,
                           struct q_failure *why)
@@ -125,11 +125,11 @@ static enum q_err take_lock(const struct certs_directory *directory, struct q_fa
         if (errno != EWOULDBLOCK && errno != EINTR)
             return certs_fail_errno(why, "Cannot lock the parent directory of", directory->path);
         find_holder(directory->lock, holder);
-        if (waited_ms >= certs_directory_patience_ms)
+        if (waited_ms >= certs_directory_lock_timeout_ms)
             return q_fail(why, Q_ERR_BUSY,
                           "%s has been working on %s for more than %u s. Retry when it has finished, or kill "
                           "it if it hangs.",
-                          holder, directory->path, certs_directory_patience_ms / 1000);
+                          holder, directory->path, certs_directory_lock_timeout_ms / 1000);
         if (waited_ms == 0)
             fprintf(stderr, "Waiting for %s, which is using %s\n", holder, directory->path);
         nanosleep(&pause, NULL);

@@ -58,13 +58,13 @@ enum certs_access {
  * If run as root, new files get owner and group of the parent directory, as with the upstream script
  * (certificates.md 3.1); where that group is root's too and a group named reader_group exists (NULL: none),
  * they get that, so that the daemon can read them. Waits for the lock, and says so on stderr. Q_ERR_BUSY:
- * somebody holds it for longer than certs_directory_patience_ms; the sentence says who.
+ * somebody holds it for longer than certs_directory_lock_timeout_ms; the sentence says who.
  */
 enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
                                 const char *reader_group, struct q_failure *why);
 
 /* Tests lower it. */
-extern unsigned certs_directory_patience_ms;
+extern unsigned certs_directory_lock_timeout_ms;
 
 /* Removes ".new" and drops the lock. Also allowed after a failed open, and a second time. */
 void certs_directory_close(struct certs_directory *directory);

@@ -23,7 +23,7 @@
 #include "common/tls/expiry.h"
 
 #define DAEMON_USER "coroqnetd"
-#define CONTROL_PATIENCE_MS 5000
+#define CONTROL_TIMEOUT_MS 5000
 
 /* --- What the daemon can read ------------------------------------------------------------------------ */
 
@@ -164,8 +164,7 @@ static void check_refused(struct check *check)
     size_t budget = CONTROL_JSON_BUDGET;
     json_t *status;
 
-    control_ask(arbiter_path(ARBITER_PATH_SOCKET), request, sizeof(request) - 1, CONTROL_PATIENCE_MS,
-                &answer);
+    control_ask(arbiter_path(ARBITER_PATH_SOCKET), request, sizeof(request) - 1, CONTROL_TIMEOUT_MS, &answer);
     status = answer.outcome == CONTROL_OK ? control_json(&answer, &budget) : NULL;
     control_answer_fini(&answer);
     if (json_is_string(json_object_get(status, "refused")))

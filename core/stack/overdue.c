@@ -25,7 +25,7 @@ static uint64_t limit_ms(const struct stack *stack)
     uint64_t attempts = has_device(stack) ? 2 : 4;
     uint64_t ms = attempts * ((uint64_t)stack->settings.token_ms + stack->settings.consensus_ms);
 
-    return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_patience_ms(stack->votequorum);
+    return (ms > LIMIT_MS_MIN ? ms : LIMIT_MS_MIN) + votequorum_device_wait_ms(stack->votequorum);
 }
 
 /* The services hear of a ring's end only when the next has formed, and get its last messages before that. */
@@ -46,7 +46,7 @@ static bool is_forming(const struct stack *stack)
 /* The arbiter may be waiting for this node to lose its quorum, and its wait does not stand still. */
 static bool may_be_loser(const struct stack *stack)
 {
-    return stack->synchronising && has_device(stack) && votequorum_device_patience_ms(stack->votequorum) == 0;
+    return stack->synchronising && has_device(stack) && votequorum_device_wait_ms(stack->votequorum) == 0;
 }
 
 bool stack_ring_is_forming(const struct stack *stack)

@@ -10,12 +10,12 @@
  * After any restart or partition, links come up one by one, and the network is half deaf for a moment. So
  * nothing is ignored unless all nodes report, the result has been the same for STABLE_TICKS, and
  *  - members of one ring have lost each other and are about to give each other up anyway, or
- *  - the problem has lasted for PATIENCE_TICKS.
+ *  - the problem has lasted for DEAF_TIMEOUT_TICKS.
  */
 #include "core/totem/machine.h"
 
 #define STABLE_TICKS 4
-#define PATIENCE_TICKS (3 * SURVEY_TICKS)
+#define DEAF_TIMEOUT_TICKS (3 * SURVEY_TICKS)
 
 static int size_of(survey_set set)
 {
@@ -208,7 +208,7 @@ void parting_on_tick(struct totem *m)
     if (others != 0 && s->stable_ticks < STABLE_TICKS)
         return;
     s->ignored &= others;
-    if (s->deaf_ticks >= PATIENCE_TICKS)
+    if (s->deaf_ticks >= DEAF_TIMEOUT_TICKS)
         part(m);
 }
 

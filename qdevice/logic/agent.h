@@ -27,9 +27,9 @@
  *   NO
  *   READY, verdict ACK for the ring        | YES
  *   READY, verdict NACK for the ring       | NO
- *   READY, new ring, no verdict yet        | nothing (votequorum waits), NO when the lease ends or patience
- *   runs out, or at
- *                                          | once if a NACK for the former ring is still to be confirmed
+ *   READY, new ring, no verdict yet        | nothing (votequorum waits), NO when the lease ends or the
+ *                                          | verdict times out, or at once if a NACK for the former ring is
+ *                                          | still to be confirmed
  *   READY, ACK, then ASK_LATER or the like | YES until the lease ends, which echoes do not prolong any more
  *   link lost, verdict ACK, ride           | YES until the lease ends
  *   link lost, verdict ACK, no ride        | NO

@@ -83,7 +83,7 @@ struct agent {
     uint32_t addresses_left;    /* to be tried in this attempt, the present one included */
     size_t resolved_host;       /* the host that they belong to; AGENT_HOSTS_MAX: unknown */
     bool remembering;           /* this attempt uses the result of an earlier lookup */
-    bool patient;               /* wait for the next lookup all the same, unless there is a vote to lose */
+    bool waits_for_lookup;      /* wait for the next lookup all the same, unless there is a vote to lose */
     char problem[PROBLEM_SIZE]; /* why no arbiter can be reached, in words; "": nothing has failed */
     bool refused;               /* the problem was that an arbiter refuses this node */
     size_t lookup_problem_size; /* the part of it that is about the lookup, while `remembering` */
@@ -129,8 +129,8 @@ struct agent {
     uint64_t ride_until_ms; /* end of the lease of a verdict of an earlier session */
     /* the arbiter has since announced a new decision: the lease is not extended; AGENT_NEVER */
     uint64_t undecided_until_ms;
-    uint64_t patience_until_ms; /* for a verdict on this ring */
-    char reason[REASON_SIZE];   /* the arbiter's words, printable */
+    uint64_t verdict_deadline_ms; /* for a verdict on this ring */
+    char reason[REASON_SIZE];     /* the arbiter's words, printable */
 
     struct wire_ring_id
         acked_ring; /* of the newest verdict if that was ACK, even after its lease has ended */

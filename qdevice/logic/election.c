@@ -131,8 +131,8 @@ static void withdraw(struct agent *a, const char *why)
         return;
     a->elected = false;
     /* The YES for this ring may rest on nothing else, and votequorum would count it during a wait. */
-    if (a->patience_until_ms > a->now_ms)
-        a->patience_until_ms = a->now_ms;
+    if (a->verdict_deadline_ms > a->now_ms)
+        a->verdict_deadline_ms = a->now_ms;
     agent_act_note(a, LOG_NOTICE, "this node is no longer elected: %s", why);
 }
 

@@ -88,14 +88,14 @@ static bool knows_addresses(const struct agent *a)
 /* A failing name service does not cost the vote: its previous answer is nearly always still right. */
 static void resolve(struct agent *a)
 {
-    uint32_t patience_ms = a->config.timing.connect_timeout_ms;
+    uint32_t timeout_ms = a->config.timing.connect_timeout_ms;
 
-    if (knows_addresses(a) && (!a->patient || vote_rides(a)))
-        patience_ms = a->config.timing.attempt_ms;
+    if (knows_addresses(a) && (!a->waits_for_lookup || vote_rides(a)))
+        timeout_ms = a->config.timing.attempt_ms;
     a->link = AGENT_RESOLVING;
     a->remembering = false;
     a->conn++; /* so that an answer to an older lookup is recognised */
-    a->lookup_until_ms = a->now_ms + patience_ms;
+    a->lookup_until_ms = a->now_ms + timeout_ms;
     agent_act_resolve(a);
 }
 
@@ -161,7 +161,7 @@ static void fail(struct agent *a)
 
     if (!more && a->remembering)
         /* the address may have changed: every other time, wait for the name service */
-        a->patient = !a->patient;
+        a->waits_for_lookup = !a->waits_for_lookup;
     a->failures++;
     if (more) {
         a->address = (a->address + 1) % a->address_count;
@@ -303,7 +303,7 @@ void link_on_resolved(struct agent *a, uint32_t address_count, const char *text)
         do_without_lookup(a);
         return;
     }
-    a->patient = false;
+    a->waits_for_lookup = false;
     a->resolved_host = a->host;
     a->address_count = address_count;
     connect_first(a, 0);

@@ -4,9 +4,9 @@
 #include "qdevice/logic/timing.h"
 
 /* While a NO is due: half of what the arbiter allows for; the other half is for the successor. */
-#define URGENT_PATIENCE_MS (TIMING_HOLD_MS / 2)
+#define URGENT_TIMEOUT_MS (TIMING_HOLD_MS / 2)
 /* At other times: longer than the stalls of a busy machine, which no successor would shorten. */
-#define CALM_PATIENCE_MS 1500
+#define CALM_TIMEOUT_MS 1500
 /* For so long neither the voter nor a successor has answered, or the voter was refused: the core hangs. */
 #define HUNG_MS 3100
 #define ASK_MS 250
@@ -23,17 +23,17 @@ static uint32_t shortest(uint32_t a, uint32_t b)
 }
 
 /* How long the voter may be silent from owes_since_ms on, before a successor, or the next one, is started. */
-static uint32_t patience_ms(const struct supervisor *s)
+static uint32_t voter_timeout_ms(const struct supervisor *s)
 {
     /* The successor has to repeat the vote before votequorum drops it. */
-    uint32_t calm_ms = shortest(CALM_PATIENCE_MS, s->command.device_timeout_ms / 4);
+    uint32_t calm_ms = shortest(CALM_TIMEOUT_MS, s->command.device_timeout_ms / 4);
 
     if (s->waited_ms >= HUNG_MS)
         return HUNG_MS;
     if (s->waited_ms > 0) /* it doubles while successors do not help */
-        return shortest(s->waited_ms + URGENT_PATIENCE_MS, HUNG_MS - s->waited_ms);
-    if (s->report.sequence < s->withdrawal || calm_ms < URGENT_PATIENCE_MS)
-        return URGENT_PATIENCE_MS;
+        return shortest(s->waited_ms + URGENT_TIMEOUT_MS, HUNG_MS - s->waited_ms);
+    if (s->report.sequence < s->withdrawal || calm_ms < URGENT_TIMEOUT_MS)
+        return URGENT_TIMEOUT_MS;
     return calm_ms;
 }
 
@@ -93,9 +93,9 @@ static void on_report(struct supervisor *s, const struct voting_report *report, 
 }
 
 /* If the voter was stopped, its successor connects; if no successor does, the core is to blame. */
-static void lose_patience(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
+static void on_voter_timeout(struct supervisor *s, uint64_t now_ms, struct supervisor_actions *out)
 {
-    s->waited_ms = shortest(s->waited_ms + patience_ms(s), HUNG_MS);
+    s->waited_ms = shortest(s->waited_ms + voter_timeout_ms(s), HUNG_MS);
     out->silent_ms = s->core_hung ? 0 : s->waited_ms;
     s->owes_since_ms = now_ms;
     end_successor(s, out);
@@ -131,7 +131,7 @@ struct supervisor_actions supervisor_step(struct supervisor *s, const struct sup
         if (event->now_ms < supervisor_deadline_ms(s))
             break;
         if (s->owes_since_ms != 0) {
-            lose_patience(s, event->now_ms, &out);
+            on_voter_timeout(s, event->now_ms, &out);
         } else {
             s->command.poll = false;
             send_command(s, event->now_ms, &out);
@@ -144,7 +144,7 @@ struct supervisor_actions supervisor_step(struct supervisor *s, const struct sup
 uint64_t supervisor_deadline_ms(const struct supervisor *s)
 {
     if (s->owes_since_ms != 0)
-        return s->owes_since_ms + patience_ms(s);
+        return s->owes_since_ms + voter_timeout_ms(s);
     return s->command.cast == AGENT_CAST_NOTHING ? VOTING_NEVER : s->answered_ms + ASK_MS;
 }
 

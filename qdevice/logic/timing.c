@@ -74,6 +74,6 @@ void timing_derive(const struct timing_input *input, struct timing *timing)
     timing->attempt_ms = clamp(ATTEMPT_MS, 1, timing->connect_timeout_ms);
     timing->pause_ms_min = PAUSE_MS_MIN;
     timing->pause_ms_max = PAUSE_MS_MAX;
-    timing->patience_ms = (uint32_t)((uint64_t)timing->sync_timeout_ms * 9 / 10);
-    timing->skew_ms = clamp(derive_skew_ms(input->token_ms), 0, timing->patience_ms);
+    timing->verdict_timeout_ms = (uint32_t)((uint64_t)timing->sync_timeout_ms * 9 / 10);
+    timing->skew_ms = clamp(derive_skew_ms(input->token_ms), 0, timing->verdict_timeout_ms);
 }

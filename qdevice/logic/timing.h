@@ -45,7 +45,7 @@ struct timing {
     uint32_t pause_ms_min;
     uint32_t pause_ms_max;
     /* how long to wait for a verdict on a new ring before casting NO, so that the node can continue */
-    uint32_t patience_ms;
+    uint32_t verdict_timeout_ms;
     /* how much later than this node another one may notice a network partition and give up quorum */
     uint32_t skew_ms;
 };

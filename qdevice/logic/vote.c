@@ -11,7 +11,7 @@
 #include "qdevice/logic/agent_machine.h"
 
 /* A voter that has not carried out a withdrawal within this time never will. */
-#define STOP_PATIENCE_MS 2000
+#define STOP_TIMEOUT_MS 2000
 /* For four messages and a write to disk. With the rest of the exit, this fits into TimeoutStopSec=10. */
 #define HAND_OVER_MS 4000
 
@@ -85,7 +85,7 @@ bool vote_can_wait(const struct agent *a)
  */
 static uint64_t wait_until_ms(const struct agent *a)
 {
-    uint64_t until = a->patience_until_ms;
+    uint64_t until = a->verdict_deadline_ms;
 
     if (a->verdict == WIRE_VOTE_ACK)
         until = earliest(until, vote_lease_until_ms(a));
@@ -153,7 +153,7 @@ static void forget_ended_verdict(struct agent *a)
     a->verdict = WIRE_VOTE_UNDEFINED;
     a->undecided_until_ms = AGENT_NEVER;
     a->ride_until_ms = 0;
-    a->patience_until_ms = a->now_ms; /* nothing to wait for: say NO until there is a new verdict */
+    a->verdict_deadline_ms = a->now_ms; /* nothing to wait for: say NO until there is a new verdict */
     if (a->shutting_down)
         return;
     if (without_arbiter_may_vote(a))
@@ -246,7 +246,7 @@ void vote_on_verdict(struct agent *a, enum wire_vote vote, struct wire_ring_id r
 static void end_wait(struct agent *a)
 {
     if (!verdict_is_current(a))
-        a->patience_until_ms = earliest(a->patience_until_ms, a->now_ms);
+        a->verdict_deadline_ms = earliest(a->verdict_deadline_ms, a->now_ms);
 }
 
 void vote_on_info(struct agent *a, const struct wire_message *message)
@@ -270,7 +270,7 @@ void vote_on_ring(struct agent *a)
     bool is_minority =
         a->config.algorithm == WIRE_ALGORITHM_FFSPLIT && 2 * a->members.count < a->config.node_count;
 
-    a->patience_until_ms = a->now_ms + a->config.timing.patience_ms;
+    a->verdict_deadline_ms = a->now_ms + a->config.timing.verdict_timeout_ms;
     a->reason[0] = '\0';
     /*
      * While votequorum waits, it shows its former answer. That may be "quorate" although this node holds no
@@ -342,7 +342,7 @@ void vote_begin_stop(struct agent *a)
     a->cast_again = true;
     vote_update(a);
     a->stop_pending = true;
-    a->stop_until_ms = a->now_ms + (election_is_handing_over(a) ? HAND_OVER_MS : STOP_PATIENCE_MS);
+    a->stop_until_ms = a->now_ms + (election_is_handing_over(a) ? HAND_OVER_MS : STOP_TIMEOUT_MS);
 }
 
 void vote_on_core_lost(struct agent *a)
@@ -386,7 +386,7 @@ void vote_on_introduction(struct agent *a)
         a->verdict = WIRE_VOTE_UNDEFINED;
         a->undecided_until_ms = AGENT_NEVER;
         a->ride_until_ms = 0;
-        a->patience_until_ms = a->now_ms;
+        a->verdict_deadline_ms = a->now_ms;
     }
     vote_update(a);
     a->init_pending = !vote_is_carried_out(a);

@@ -44,7 +44,7 @@ void extended_limit(struct agent *a, uint32_t seconds, const char *why)
     /*
      * The YES for this ring may rest on nothing else, and votequorum would go on counting it during a wait.
      */
-    a->patience_until_ms = earliest(a->patience_until_ms, a->now_ms);
+    a->verdict_deadline_ms = earliest(a->verdict_deadline_ms, a->now_ms);
     agent_act_note(a, LOG_NOTICE, "the extended lease has ended: %s", why);
 }
 

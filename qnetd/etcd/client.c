@@ -21,7 +21,7 @@
 #define ERROR_SIZE 256
 #define EVENTS_PER_TURN 8
 /* Checking a password costs etcd a tenth of a second. */
-#define LOGIN_PATIENCE_MS 3000
+#define LOGIN_TIMEOUT_MS 3000
 #define LOGIN_INTERVAL_MS 1000
 /*
  * A token expires after five minutes at the members that are not in use. They are needed when etcd has lost
@@ -84,7 +84,7 @@ static bool prepare(struct etcd_client *client, struct etcd_request *request, co
            SET(HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1) && SET(HTTPHEADER, request->headers) &&
            SET(POSTFIELDS, request->body) && SET(PRIVATE, request) && SET(ERRORBUFFER, request->error) &&
            SET(WRITEFUNCTION, on_bytes) && SET(WRITEDATA, &request->answer) && SET(NOSIGNAL, 1L) &&
-           SET(TIMEOUT_MS, (long)(is_login ? LOGIN_PATIENCE_MS : OWNER_PATIENCE_MS)) &&
+           SET(TIMEOUT_MS, (long)(is_login ? LOGIN_TIMEOUT_MS : OWNER_REQUEST_TIMEOUT_MS)) &&
            SET(QUICK_EXIT, 1L) /* a timeout does not wait for the name service */ &&
            SET(SSLCERT, settings->etcd_cert_file) && SET(SSLKEY, settings->etcd_key_file) &&
            (settings->etcd_ca_file == NULL || (SET(CAINFO, settings->etcd_ca_file) && SET(CAPATH, NULL)));

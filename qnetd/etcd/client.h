@@ -19,8 +19,8 @@ struct etcd_client;
 enum etcd_lane { ETCD_LANE_KEEPALIVE, ETCD_LANE_WRITE, ETCD_LANE_COUNT };
 
 /*
- * `answer` is borrowed. NULL: an error, or no answer within OWNER_PATIENCE_MS; `error` then says which. etcd
- * may still carry out such a request.
+ * `answer` is borrowed. NULL: an error, or no answer within OWNER_REQUEST_TIMEOUT_MS; `error` then says
+ * which. etcd may still carry out such a request.
  */
 typedef void (*etcd_answer_fn)(void *data, const json_t *answer, const char *error);
 
@@ -39,7 +39,7 @@ bool etcd_client_send(struct etcd_client *client, enum etcd_lane lane, json_t *t
 /* Abandons the requests of all lanes: their callbacks are not called. */
 void etcd_client_cancel(struct etcd_client *client);
 
-/* For the end of the process: cancels, sends `txn`, and blocks for OWNER_PATIENCE_MS at most. */
+/* For the end of the process: cancels, sends `txn`, and blocks for OWNER_REQUEST_TIMEOUT_MS at most. */
 void etcd_client_send_last(struct etcd_client *client, json_t *txn);
 
 /* The URL of the member that gets the next request. */

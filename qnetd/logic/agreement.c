@@ -23,7 +23,7 @@
 #include "qnetd/logic/machine.h"
 
 /* How long ACKs wait for a longer ordinary lease to reach the disk. A broken disk must not stop the vote. */
-#define SAVE_PATIENCE_MS 1000
+#define SAVE_TIMEOUT_MS 1000
 
 static bool can_agree(const struct member *member)
 {
@@ -114,7 +114,7 @@ void agreement_review(struct arbiter *a, struct cluster *cluster)
         }
         if (lease_bound_ms(m, &a->settings) > agreement->lease_ms) {
             agreement->lease_ms = lease_bound_ms(m, &a->settings);
-            cluster->durable.awaited_until_ms = a->now_ms + SAVE_PATIENCE_MS;
+            cluster->durable.awaited_until_ms = a->now_ms + SAVE_TIMEOUT_MS;
         }
     }
 }

@@ -22,8 +22,9 @@
  *    There is one write at a time. A write that was refused or not answered proves nothing, and is repeated.
  *
  * Contract of the shell: each KEEPALIVE and WRITE is answered exactly once, by KEEPALIVE_DONE and WRITTEN. If
- * the store has not answered after OWNER_PATIENCE_MS, the result is OWNER_UNANSWERED, and the next request
- * goes to another member. The store may still carry out an unanswered request at any time, even twice.
+ * the store has not answered after OWNER_REQUEST_TIMEOUT_MS, the result is OWNER_UNANSWERED, and the next
+ * request goes to another member. The store may still carry out an unanswered request at any time, even
+ * twice.
  */
 #ifndef QUORATE_QNETD_LOGIC_OWNER_H
 #define QUORATE_QNETD_LOGIC_OWNER_H
@@ -38,7 +39,7 @@
 struct owner;
 
 #define OWNER_KEEPALIVE_MS 100
-#define OWNER_PATIENCE_MS 250
+#define OWNER_REQUEST_TIMEOUT_MS 250
 /*
  * A transaction costs the store far more than an operation in it. So a busy arbiter lets work gather: after a
  * burst of ten, it sends 40 keep-alives a second, and its shell as many batches of writes (group commit).

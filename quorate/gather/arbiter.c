@@ -87,13 +87,13 @@ static void take_text(const json_t *object, const char *key, char *shown, size_t
 }
 
 /* The answer to one request; NULL: none, or not in JSON, which the arbiter's state tells apart. */
-static json_t *ask(const char *request, uint64_t patience_ms, struct arbiter_facts *arbiter)
+static json_t *ask(const char *request, uint64_t timeout_ms, struct arbiter_facts *arbiter)
 {
     struct control_answer answer;
     size_t budget = CONTROL_JSON_BUDGET;
     json_t *value = NULL;
 
-    control_ask(ARBITER_SOCKET, request, strlen(request), patience_ms, &answer);
+    control_ask(ARBITER_SOCKET, request, strlen(request), timeout_ms, &answer);
     if (answer.outcome == CONTROL_CANNOT_CONNECT)
         arbiter->state = strcmp(answer.error_text, strerror(EACCES)) == 0 ? SOURCE_DENIED : SOURCE_ABSENT;
     else
@@ -150,7 +150,7 @@ static void read_cluster(const json_t *object, struct cluster_facts *cluster, st
 }
 
 /* False: an answer is missing, and so are clusters. */
-static bool read_clusters(uint64_t patience_ms, struct arbiter_facts *arbiter)
+static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
 {
     json_int_t offset = 0;
 
@@ -162,7 +162,7 @@ static bool read_clusters(uint64_t patience_ms, struct arbiter_facts *arbiter)
 
         snprintf(request, sizeof(request), "overview offset %" JSON_INTEGER_FORMAT " limit %d\n", offset,
                  PAGE_SIZE);
-        page = ask(request, patience_ms, arbiter);
+        page = ask(request, timeout_ms, arbiter);
         if (page == NULL)
             return false;
         json_array_foreach(json_object_get(page, "clusters"), index, one)
@@ -207,7 +207,7 @@ json_t *gather_decisions(const struct facts *facts)
     has_begun = true;
     if (newest != since) {
         snprintf(request, sizeof(request), "decisions since %" PRIu64 " json\n", since);
-        answer = ask(request, facts->patience_ms, &ignored);
+        answer = ask(request, facts->timeout_ms, &ignored);
     }
     decisions = json_object_get(answer, "decisions");
     json_array_foreach(decisions, index, decision)
@@ -310,14 +310,14 @@ static void read_line(struct reading *at, const char *line)
         read_node_line(at, line);
 }
 
-static void read_upstream(uint64_t patience_ms, struct arbiter_facts *arbiter)
+static void read_upstream(uint64_t timeout_ms, struct arbiter_facts *arbiter)
 {
     static const char request[] = "list \n";
     struct reading at = {.arbiter = arbiter};
     struct control_answer answer;
     char *rest = NULL;
 
-    control_ask(ARBITER_SOCKET, request, sizeof(request) - 1, patience_ms, &answer);
+    control_ask(ARBITER_SOCKET, request, sizeof(request) - 1, timeout_ms, &answer);
     q_buf_append_u8(&answer.body, '\0');
     if (answer.outcome != CONTROL_OK || answer.body.failed) {
         arbiter->state = SOURCE_SILENT;
@@ -350,7 +350,7 @@ static void note_last_seen(struct cluster_facts *cluster, int64_t now_s)
 void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
-    json_t *status = ask("status json\n", facts->patience_ms, arbiter), *warning;
+    json_t *status = ask("status json\n", facts->timeout_ms, arbiter), *warning;
     char path[CERTS_PATH_SIZE];
     size_t index;
 
@@ -373,10 +373,10 @@ void gather_arbiter(struct facts *facts)
                   sizeof(arbiter->etcd_problem));
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,
                   sizeof(arbiter->group_warning));
-        if (!read_clusters(facts->patience_ms, arbiter) && arbiter->state == SOURCE_ANSWERS)
+        if (!read_clusters(facts->timeout_ms, arbiter) && arbiter->state == SOURCE_ANSWERS)
             arbiter->state = SOURCE_SILENT; /* a part of the list must not pass for all of it */
     } else if (arbiter->state == SOURCE_ANSWERS) {
-        read_upstream(facts->patience_ms, arbiter);
+        read_upstream(facts->timeout_ms, arbiter);
     }
     json_decref(status);
     served_assess(arbiter);

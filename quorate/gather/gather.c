@@ -42,7 +42,7 @@ static void gather_device(struct facts *facts)
         facts->device.state = SOURCE_ABSENT;
         return;
     }
-    control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, 2 * facts->patience_ms, &answer);
+    control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, 2 * facts->timeout_ms, &answer);
     q_buf_append_u8(&answer.body, '\0');
     if (answer.outcome == CONTROL_OK && !answer.body.failed) {
         facts_read_device((const char *)q_buf_bytes(&answer.body), &facts->device);
@@ -245,7 +245,7 @@ static void listen_again(struct facts *facts)
     (void)poll(NULL, 0, LISTEN_MS);
     if (!ask_core())
         return;
-    hear_core(&later, clock_monotonic_ms() + facts->patience_ms);
+    hear_core(&later, clock_monotonic_ms() + facts->timeout_ms);
     for (uint32_t i = 0; i < facts->core.node_count && i < later.node_count; i++) {
         for (int k = 0; k < FACTS_LINKS_MAX; k++) {
             struct link_facts *link = &facts->core.nodes[i].links[k];
@@ -258,14 +258,14 @@ static void listen_again(struct facts *facts)
 
 /* ---- all ---- */
 
-const struct facts *gather(uint64_t patience_ms, enum gather_depth depth)
+const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
 {
     static gatherer *const gatherers[] = {gather_device, gather_files, gather_certificate};
     /* Reading it takes longer than everything else. */
     static struct certificate_facts certificate, arbiter_certificate;
     static int64_t certificate_read;
 
-    uint64_t end_ms = clock_monotonic_ms() + patience_ms;
+    uint64_t end_ms = clock_monotonic_ms() + timeout_ms;
     size_t count = sizeof(gatherers) / sizeof(gatherers[0]);
     struct facts *facts = share_facts();
     struct crew crew;
@@ -275,7 +275,7 @@ const struct facts *gather(uint64_t patience_ms, enum gather_depth depth)
         return NULL;
     facts->now = time(NULL);
     strftime(facts->today, sizeof(facts->today), "%Y-%m-%d", localtime(&(time_t){facts->now}));
-    facts->patience_ms = patience_ms;
+    facts->timeout_ms = timeout_ms;
     (void)gethostname(facts->host, sizeof(facts->host) - 1);
     facts->certificate = certificate;
     facts->arbiter_certificate = arbiter_certificate;

@@ -22,7 +22,7 @@ enum gather_depth {
  * NULL, with errno: no memory, or no processes. Free it with gather_free. On repeated calls, expensive
  * sources are read only once a minute.
  */
-const struct facts *gather(uint64_t patience_ms, enum gather_depth depth);
+const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth);
 void gather_free(const struct facts *facts); /* NULL is allowed */
 
 /* Ends the process that gather() keeps for its next call. Call it before a fork whose child gathers. */

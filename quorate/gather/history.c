@@ -123,7 +123,7 @@ static _Noreturn void record(pid_t parent, int ready)
 }
 
 /* Starts the recorder, and starts it again if it was killed. */
-static void keep_recording(uint64_t patience_ms)
+static void keep_recording(uint64_t timeout_ms)
 {
     static pid_t recorder;
     pid_t parent = getpid();
@@ -138,7 +138,7 @@ static void keep_recording(uint64_t patience_ms)
     if (recorder == 0)
         record(parent, ends[1]);
     close(ends[1]);
-    (void)poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, (int)patience_ms);
+    (void)poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, (int)timeout_ms);
     close(ends[0]);
 }
 
@@ -204,7 +204,7 @@ void gather_history(struct facts *facts)
 
     history.time_text = clock_text;
     if (is_following && facts_is_node(facts))
-        keep_recording(facts->patience_ms);
+        keep_recording(facts->timeout_ms);
     if (history.core.state != SOURCE_ANSWERS)
         events_name_nodes(&history, &facts->core);
     read_log(&history);

@@ -19,7 +19,7 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
     } else if (arbiter->state == SOURCE_SILENT) {
         SAY(f->what, "The arbiter on this host, corosync-qnetd, does not answer: it is hung, or this machine "
                      "is overloaded.");
-        SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->patience_ms);
+        SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->timeout_ms);
         SAY(f->remedy, "Look at the load of this machine with top. If it is low, %s.",
             arbiter->has_data_dir ? "restart quorate arbiter" : "run systemctl restart corosync-qnetd");
     } else {

@@ -80,7 +80,7 @@ bool check_core(const struct facts *facts, struct finding *f)
     }
     SAY(f->what,
         "corosync runs on this node but does not answer: it is hung, or this machine is overloaded.");
-    SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->patience_ms);
+    SAY(f->evidence, "No answer within %" PRIu64 " ms.", facts->timeout_ms);
     SAY(f->remedy,
         "Look at the load of this machine with top, and run quorate on the other nodes. If the load "
         "is low and they have quorum without this node, run systemctl restart corosync here.");

@@ -234,9 +234,9 @@ struct arbiter_facts {
 struct history; /* events.h */
 
 struct facts {
-    int64_t now;          /* seconds since 1970 */
-    char today[16];       /* the same as a local date: "2026-12-31" */
-    uint64_t patience_ms; /* how long daemons had to answer */
+    int64_t now;         /* seconds since 1970 */
+    char today[16];      /* the same as a local date: "2026-12-31" */
+    uint64_t timeout_ms; /* how long daemons had to answer */
     char host[FACTS_TEXT_SIZE];
     struct core_facts core;
     struct device_facts device;

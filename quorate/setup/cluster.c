@@ -24,7 +24,7 @@
 #define LOOK_MS 300
 #define READY_MS 3000 /* the other nodes' administrator may be minutes away, so do not wait long */
 #define STEP_MS 40000 /* a new arbiter may withhold its first vote for 19 s */
-#define PATIENT_MS 86400000
+#define LONG_WAIT_MS 86400000
 #define RELOAD_AGAIN_MS 5000 /* corosync refuses a reload while the ring changes */
 #define RELOADS_MAX 3
 #define UNIT "corosync-qdevice"
@@ -44,8 +44,8 @@ struct run {
     struct rollout_state state;
     uint64_t change_hash; /* only nodes that want the same change meet at a barrier */
     struct barrier ready, prepared, confirmed;
-    bool was_applied; /* before this run */
-    bool is_patient;  /* it has said whom it waits for, and now waits up to a day */
+    bool was_applied;     /* before this run */
+    bool is_in_long_wait; /* it has said whom it waits for, and now waits up to a day */
     unsigned reloads;
     uint64_t reload_ms;
     char awaited[512]; /* the names of the nodes that the present step waits for */
@@ -300,15 +300,15 @@ static enum q_err finish(struct run *run)
 }
 
 /* Names the nodes in run->awaited, and keeps waiting for them. This node stays at its barriers. */
-static enum q_err become_patient(struct run *run)
+static enum q_err begin_long_wait(struct run *run)
 {
     const char *awaited = run->awaited[0] != '\0' ? run->awaited : "corosync";
     char line[sizeof(run->awaited) + 64];
 
-    if (run->is_patient)
+    if (run->is_in_long_wait)
         return q_fail(run->why, Q_ERR_IO,
                       "Gave up waiting for %s after a day. Run this command again on every node.", awaited);
-    run->is_patient = true;
+    run->is_in_long_wait = true;
     snprintf(line, sizeof(line), "Waiting for %s. Run the same command there.", awaited);
     if (run->change->stays_in_foreground) {
         puts(line);
@@ -327,7 +327,7 @@ static enum q_err wait_for(struct run *run, enum rollout_step step, uint64_t sin
         (step == ROLLOUT_WAIT_READY && own != NULL && is_ready(run, own)) ||
         (step == ROLLOUT_WAIT_CONFIRMED && own != NULL && is_at(&run->confirmed, own) && run->was_applied) ||
         (step == ROLLOUT_WAIT_FINISHED && has_own_vote(run) && run->was_applied);
-    uint64_t limit_ms = run->is_patient ? PATIENT_MS : is_for_people ? READY_MS : STEP_MS;
+    uint64_t limit_ms = run->is_in_long_wait ? LONG_WAIT_MS : is_for_people ? READY_MS : STEP_MS;
 
     if (clock_monotonic_ms() - since_ms < limit_ms) {
         poll(NULL, 0, LOOK_MS);
@@ -346,7 +346,7 @@ static enum q_err wait_for(struct run *run, enum rollout_step step, uint64_t sin
              : step == ROLLOUT_WAIT_PREPARED  ? is_prepared
              : step == ROLLOUT_WAIT_CONFIRMED ? has_confirmed
                                               : is_finished);
-    return become_patient(run);
+    return begin_long_wait(run);
 }
 
 static enum q_err take(struct run *run, enum rollout_step step, uint64_t since_ms)

@@ -296,7 +296,7 @@ static void start_tls(struct fleet *fleet, struct device *device)
         fail(fleet, device, "the ClientHello could not be sent at once");
     /* Its ClientHello still leaves at once: the arbiter, not this program, must put the others first. */
     if (device->can_wait)
-        move(fleet, device, fleet->epoll_fd, fleet->patient_epoll_fd);
+        move(fleet, device, fleet->epoll_fd, fleet->low_priority_epoll_fd);
 }
 
 static void on_preinit_reply(struct fleet *fleet, struct device *device)
@@ -395,7 +395,7 @@ static void carry_on_handshake(struct fleet *fleet, struct device *device)
         send_init(fleet, device);
     }
     if (device->can_wait) /* from now on, the other node's vote may depend on its answers */
-        move(fleet, device, fleet->patient_epoll_fd, fleet->epoll_fd);
+        move(fleet, device, fleet->low_priority_epoll_fd, fleet->epoll_fd);
     if (device->state != DEVICE_FAILED)
         read_tls(fleet, device);
 }

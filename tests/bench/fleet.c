@@ -41,9 +41,9 @@ void fleet_init(struct fleet *fleet, const struct fleet_options *options)
     fleet->options = *options;
     fleet->device_count = options->cluster_count * FLEET_NODES;
     fleet->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-    fleet->patient_epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+    fleet->low_priority_epoll_fd = epoll_create1(EPOLL_CLOEXEC);
     fleet->clusters = calloc(options->cluster_count, sizeof(*fleet->clusters));
-    if (epoll_ctl(fleet->epoll_fd, EPOLL_CTL_ADD, fleet->patient_epoll_fd,
+    if (epoll_ctl(fleet->epoll_fd, EPOLL_CTL_ADD, fleet->low_priority_epoll_fd,
                   &(struct epoll_event){.events = EPOLLIN}) != 0 ||
         fleet->clusters == NULL) {
         perror("bench-load");
@@ -63,7 +63,7 @@ void fleet_fini(struct fleet *fleet)
     q_buf_fini(&fleet->out);
     free(fleet->clusters);
     close(fleet->epoll_fd);
-    close(fleet->patient_epoll_fd);
+    close(fleet->low_priority_epoll_fd);
 }
 
 struct device *fleet_device(struct fleet *fleet, unsigned index)
@@ -106,7 +106,7 @@ void fleet_pump(struct fleet *fleet, int timeout_ms)
 
     for (int i = 0; i < count; i++)
         if (events[i].data.ptr != NULL ||
-            (count == 1 && epoll_wait(fleet->patient_epoll_fd, &events[i], 1, 0) == 1))
+            (count == 1 && epoll_wait(fleet->low_priority_epoll_fd, &events[i], 1, 0) == 1))
             device_on_event(fleet, events[i].data.ptr);
     if (fleet->on_echo == NULL)
         keep_alive(fleet);

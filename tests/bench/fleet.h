@@ -82,7 +82,8 @@ struct fleet_options {
 struct fleet {
     struct fleet_options options;
     int epoll_fd;
-    int patient_epoll_fd; /* devices that can wait: on hosts of their own they would not delay the others */
+    /* devices that can wait: on hosts of their own they would not delay the others */
+    int low_priority_epoll_fd;
     SSL_CTX *tls;
     EVP_PKEY *cluster_key;
     X509 **cluster_certs; /* one per cluster */

@@ -261,7 +261,7 @@ static void check_end(const struct agent_model *model, const struct agent_action
     if (action->cast == AGENT_CAST_YES || (model->grant.ack && !model->hosts_changed))
         assert(action->until_ms <= grant_until_ms(model));
     if (action->cast == AGENT_CAST_NOTHING)
-        assert(action->until_ms <= model->ring_since_ms + model->patience_ms);
+        assert(action->until_ms <= model->ring_since_ms + model->verdict_timeout_ms);
     if (action->cast == AGENT_CAST_NOTHING && model->line.ready)
         assert(action->until_ms <= heard_until_ms);
 }
@@ -369,7 +369,7 @@ static void check_vote(struct agent_model *model)
     assert(yes || !may_cast_yes(model) || model->hosts_changed);
     /* A new ring is not held up for ever. */
     assert(vote->cast != AGENT_CAST_NOTHING || !model->has_ring ||
-           model->now_ms < model->ring_since_ms + model->patience_ms);
+           model->now_ms < model->ring_since_ms + model->verdict_timeout_ms);
 }
 
 static void check_status(const struct agent_model *model)
@@ -426,7 +426,7 @@ static void note_ring(struct agent_model *model, struct wire_ring_id ring)
     model->core_ended = false;
     model->ring = ring;
     model->ring_since_ms = model->now_ms;
-    model->patience_ms = model->config->timing.patience_ms;
+    model->verdict_timeout_ms = model->config->timing.verdict_timeout_ms;
     /* An ACK was about a former ring; a NACK is to be cast for this one. */
     model->confirmation.due = model->confirmation.due && model->confirmation.nack;
     model->confirmation.cast_sequence = 0;

@@ -81,7 +81,7 @@ struct agent_model {
     bool has_ring;
     struct wire_ring_id ring;
     uint64_t ring_since_ms;
-    uint32_t patience_ms; /* in force when the ring was formed */
+    uint32_t verdict_timeout_ms; /* in force when the ring was formed */
     struct agent_model_line line;
     struct agent_model_grant grant;
     bool hosts_changed; /* since the grant: the agent may take it for another's */

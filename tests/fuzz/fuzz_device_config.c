@@ -216,7 +216,7 @@ static void check_timing(const struct timing *timing, const struct device_limits
     assert(timing->poll_ms >= 1 && timing->connect_timeout_ms >= 1);
     assert(is_within(timing->attempt_ms, 1, timing->connect_timeout_ms));
     assert(is_within(timing->pause_ms_min, 1, timing->pause_ms_max));
-    assert(timing->patience_ms <= timing->sync_timeout_ms);
+    assert(timing->verdict_timeout_ms <= timing->sync_timeout_ms);
 }
 
 static void check_heuristics(const struct device_config *config, const struct device_limits *limits)

@@ -22,7 +22,7 @@
 #define CRYPTO_PHASE 16
 #define CRYPTO_SIZE 24
 #define CRYPTO_REPEAT_MS 1000
-#define CRYPTO_PATIENCE 5 /* repetitions before a late member is named */
+#define CRYPTO_LATE_REPEATS 5 /* repetitions before a late member is named */
 
 /* ---- lifetime ---- */
 
@@ -216,7 +216,7 @@ static void repeat_loaded(struct cfg *cfg, uint64_t now_ms, struct outbox *out)
         return;
     if (cfg->crypto_deadline_ms != 0) {
         announce_loaded(cfg, out);
-        if (++cfg->crypto_announcements == CRYPTO_PATIENCE && late != 0)
+        if (++cfg->crypto_announcements == CRYPTO_LATE_REPEATS && late != 0)
             outbox_note(out, SERVICE_CFG, LOG_WARNING,
                         "The new key or cipher is not used yet: node %u has not loaded it. Give that node "
                         "the same key and "

@@ -10,7 +10,7 @@
  *    1 if a client of this node is waiting for the result, and expects one cfg_reloaded for each, in the same
  *    order.
  *  - A shutdown that was decided is multicast too; OUTBOX_LEAVE follows when it comes back, or after
- *    CFG_LEAVE_PATIENCE_MS without a ring that could deliver it.
+ *    CFG_LEAVE_TIMEOUT_MS without a ring that could deliver it.
  *  - Each node announces that it has loaded a new key. OUTBOX_CRYPTO_USE follows when all members have,
  *    OUTBOX_CRYPTO_FORGET when this node's other announcement, that it uses the key, comes back.
  */
@@ -35,7 +35,7 @@ enum cfg_message {
 };
 
 #define CFG_SHUTDOWN_TIMEOUT_MS 5000 /* without the key cfg.shutdown_timeout */
-#define CFG_LEAVE_PATIENCE_MS 5000
+#define CFG_LEAVE_TIMEOUT_MS 5000
 
 struct cfg;
 

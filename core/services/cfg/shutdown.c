@@ -182,7 +182,7 @@ void cfg_shutdown_time(struct cfg *cfg, uint64_t now_ms, struct outbox *out)
     if (cfg->shutdown == CFG_ASKING && cfg->shutdown_deadline_ms <= now_ms)
         decide(cfg, false, out);
     if (cfg->shutdown == CFG_ENDING && cfg->shutdown_deadline_ms == 0)
-        cfg->shutdown_deadline_ms = now_ms + CFG_LEAVE_PATIENCE_MS;
+        cfg->shutdown_deadline_ms = now_ms + CFG_LEAVE_TIMEOUT_MS;
     else if (cfg->shutdown == CFG_ENDING && cfg->shutdown_deadline_ms <= now_ms)
         leave(cfg, out);
 }

@@ -81,7 +81,7 @@ void votequorum_await_device(struct votequorum *vq)
                 vq->settings.device_sync_timeout_ms);
 }
 
-uint32_t votequorum_device_patience_ms(const struct votequorum *vq)
+uint32_t votequorum_device_wait_ms(const struct votequorum *vq)
 {
     return votequorum_device_has(vq, VOTEQUORUM_FLAG_DEVICE_CAST_VOTE) ? vq->settings.device_sync_timeout_ms
                                                                        : 0;

@@ -132,7 +132,7 @@ bool votequorum_partition_has_quorum(struct votequorum *vq, const struct node_se
 /* Whether the last synchronised ring had members besides these, and its quorum depends on them. */
 bool votequorum_needs_others(struct votequorum *vq, const struct node_set *present);
 /* quorum.device.sync_timeout while the device's last word is YES, for whichever ring; otherwise 0. */
-uint32_t votequorum_device_patience_ms(const struct votequorum *vq);
+uint32_t votequorum_device_wait_ms(const struct votequorum *vq);
 /* A member has announced a clean stop. */
 void votequorum_peer_ends(struct votequorum *vq, uint32_t node_id);
 /* This node is about to leave cleanly: flush what is sent. */

@@ -21,10 +21,10 @@
  * When the kernel has no room for a packet, libknet retries without limit and keeps its locks. That suits a
  * busy link, but one node that cannot be sent to at all stops all traffic and hangs the core. libknet has no
  * option for this, so the core wraps the two libc functions that libknet sends with. Once an address has
- * accepted nothing for PATIENCE_MS, its refused packets are reported as sent, and are lost like any others.
- * Nothing else in the core sends to an IP address with these functions.
+ * accepted nothing for SEND_TIMEOUT_MS, its refused packets are reported as sent, and are lost like any
+ * others. Nothing else in the core sends to an IP address with these functions.
  */
-#define PATIENCE_MS 100
+#define SEND_TIMEOUT_MS 100
 #define DROPS_QUIET_MS 60000
 
 static atomic_uint dropped_count; /* since it was last logged */
@@ -37,7 +37,8 @@ __attribute__((constructor)) static void find_libc_sendmsg(void)
 
 /*
  * This thread's record of when the address began to refuse packets; 0 there means that it accepts them.
- * NULL: not an IP address. Addresses may share a record; at worst, each packet then waits for PATIENCE_MS.
+ * NULL: not an IP address. Addresses may share a record; at worst, each packet then waits for
+ * SEND_TIMEOUT_MS.
  */
 static uint64_t *refused_since_ms(const struct sockaddr *address)
 {
@@ -65,7 +66,7 @@ ssize_t sendmsg(int fd, const struct msghdr *message, int flags)
         return sent;
     if (*since_ms == 0)
         *since_ms = clock_monotonic_ms();
-    if (clock_monotonic_ms() - *since_ms < PATIENCE_MS)
+    if (clock_monotonic_ms() - *since_ms < SEND_TIMEOUT_MS)
         return sent;
     dropped_count++;
     for (size_t i = 0; i < message->msg_iovlen; i++)

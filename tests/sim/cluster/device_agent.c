@@ -18,7 +18,7 @@
 #include "tests/sim/cluster/voter.h"
 #include "tests/sim/mutations/mutations.h"
 
-#define PATIENCE_STEPS 50
+#define STOP_STEPS_MAX 50
 
 struct agent_device {
     struct node *node;
@@ -365,7 +365,7 @@ static void shut_down(struct agent_device *device, uint64_t now_ms)
     }
     /* A real votequorum that does not accept its last vote (it may not know the device yet): it stops waiting
      * at once. */
-    for (int i = 0; i < PATIENCE_STEPS && !device->stopped && device->node->cluster->core != &core_model;
+    for (int i = 0; i < STOP_STEPS_MAX && !device->stopped && device->node->cluster->core != &core_model;
          i++) {
         struct agent_event late = {.type = AGENT_EV_TIME};
 

@@ -12,8 +12,8 @@
 #include "tests/sim/cluster/node.h"
 #include "tests/sim/cluster/store.h"
 
-#define STRIKES_MAX 8     /* in one run */
-#define PATIENCE_MS 60000 /* the administrator sits out a wait of this length */
+#define STRIKES_MAX 8       /* in one run */
+#define ADMIN_WAIT_MS 60000 /* the administrator sits out a wait of this length */
 
 static struct prng *dice(struct world *world)
 {
@@ -505,7 +505,7 @@ static bool attend_refusal(struct node *node)
         !is_absent(&node->cluster->nodes[index])) {
         return false;
     }
-    if (ledger->waits_until_ms < world->no_more_faults_ms + PATIENCE_MS) {
+    if (ledger->waits_until_ms < world->no_more_faults_ms + ADMIN_WAIT_MS) {
         return world->now_ms < ledger->waits_until_ms;
     }
     return switch_off_for(node, &node->cluster->nodes[index]);

@@ -266,7 +266,7 @@ void store_submit(struct arbiter_host *host, const struct owner_action *action, 
         return;
     }
     if (late || down || prng_chance(&world->prng, store->lose_permille)) {
-        schedule_add(&world->schedule, world->now_ms + OWNER_PATIENCE_MS, on_answer, request, 1, 0, 0);
+        schedule_add(&world->schedule, world->now_ms + OWNER_REQUEST_TIMEOUT_MS, on_answer, request, 1, 0, 0);
     } else {
         schedule_add(&world->schedule, answer_ms, on_answer, request, 0, 0, 0);
     }

@@ -43,7 +43,7 @@ enum {
     MUTATION_padded_reports,
     MUTATION_part_in_time,
     MUTATION_parting,
-    MUTATION_patience,
+    MUTATION_deaf_timeout,
     MUTATION_quiet_upstream,
     MUTATION_receive_time,
     MUTATION_recovered,

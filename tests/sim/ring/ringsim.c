@@ -96,7 +96,7 @@ static const struct {
     {"receive_time", MUTATION_receive_time, PLOT_HICCUP, 10},
     {"other_repeats", MUTATION_other_repeats, PLOT_DEAF, 1},
     {"part_in_time", MUTATION_part_in_time, PLOT_DEAF, 1},
-    {"patience", MUTATION_patience, PLOT_RESTART, 1},
+    {"deaf_timeout", MUTATION_deaf_timeout, PLOT_RESTART, 1},
     {"cohesion", MUTATION_cohesion, PLOT_DEAF, 66},
     {"unreachable", MUTATION_unreachable, PLOT_DEAF, 1},
     {"reunion", MUTATION_reunion, PLOT_DEAF, 1},

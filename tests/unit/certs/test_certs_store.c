@@ -256,7 +256,7 @@ static void a_tool_that_hangs_is_named(void **state)
     assert_int_equal(create(w), Q_OK);
     fd = open(parent, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     assert_int_equal(flock(fd, LOCK_EX), 0);
-    certs_directory_patience_ms = 100;
+    certs_directory_lock_timeout_ms = 100;
     assert_int_equal(prctl(PR_SET_NAME, "a\033[m"), 0); /* the holder chooses its name */
     assert_int_equal(certs_ca_open(&w->arbiter, CERTS_CHANGE, &a, &why), Q_ERR_BUSY);
     snprintf(holder, sizeof(holder), "a?[m (process %d) has been working on", getpid());

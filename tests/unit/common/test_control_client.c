@@ -15,7 +15,7 @@
 #include "common/os/clock.h"
 #include "tests/unit/support/unit.h"
 
-#define PATIENCE_MS 20000
+#define TIMEOUT_MS 20000
 #define SHORT_MS 100
 
 static char directory[] = "/tmp/quorate-test-XXXXXX";
@@ -59,7 +59,7 @@ static void ask(const char *reply, struct control_answer *answer)
             _exit(1);
         _exit(send(fd, reply, strlen(reply), MSG_NOSIGNAL) == (ssize_t)strlen(reply) ? 0 : 2);
     }
-    control_ask(path, request, sizeof(request) - 1, PATIENCE_MS, answer);
+    control_ask(path, request, sizeof(request) - 1, TIMEOUT_MS, answer);
     assert_int_equal(waitpid(daemon, &status, 0), daemon);
     assert_int_equal(status, 0);
 }

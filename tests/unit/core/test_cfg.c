@@ -554,7 +554,7 @@ static void haste_overtakes_a_vote(void **state)
 }
 
 /* The order to leave does not come back: there is no ring. */
-static void without_a_ring_patience_ends(void **state)
+static void without_a_ring_leaving_times_out(void **state)
 {
     (void)state;
     cfg_shutdown(cfg, fresh());
@@ -723,7 +723,7 @@ int main(void)
         TEST(without_who_has_asked_it_is_off),
         TEST(a_signal_asks_nobody),
         TEST(haste_overtakes_a_vote),
-        TEST(without_a_ring_patience_ends),
+        TEST(without_a_ring_leaving_times_out),
         TEST(reloads_are_answered_one_by_one),
         TEST(nobody_waits_for_a_reload),
         TEST(any_order_to_reload_counts),

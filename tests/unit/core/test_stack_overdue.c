@@ -377,7 +377,7 @@ static void a_stuck_synchronisation_does_not_prolong_a_losers_quorum(void **stat
 }
 
 /* The device has not been told of the new ring, so its NO names another. The arbiter's wait begins. */
-static void a_no_for_the_former_ring_ends_the_patience(void **state)
+static void a_no_for_the_former_ring_ends_the_wait(void **state)
 {
     uint8_t body[296 - IPC_REQUEST_SIZE] = "Qdevice";
 
@@ -583,7 +583,7 @@ int main(void)
         cmocka_unit_test_teardown(lost_messages_keep_only_the_winner_quorate, tear_down),
         cmocka_unit_test_teardown(a_ring_that_is_gone_makes_nobody_quorate, tear_down),
         cmocka_unit_test_teardown(an_odd_cluster_has_no_ties, tear_down),
-        cmocka_unit_test_teardown(a_no_for_the_former_ring_ends_the_patience, tear_down),
+        cmocka_unit_test_teardown(a_no_for_the_former_ring_ends_the_wait, tear_down),
         cmocka_unit_test_teardown(a_stuck_synchronisation_does_not_prolong_a_losers_quorum, tear_down),
         cmocka_unit_test_teardown(rings_that_send_nothing_may_fill_the_queue, tear_down),
         cmocka_unit_test_teardown(an_interrupted_ring_does_not_let_both_partitions_win_the_tie, tear_down),

@@ -123,7 +123,7 @@ static void nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict(void 
     agent_driver_fini(&d);
 }
 
-static void nothing_is_cast_no_longer_than_patience_lasts(void **state)
+static void nothing_is_cast_no_longer_than_the_verdict_timeout(void **state)
 {
     (void)state;
     granted(OURS);
@@ -247,7 +247,7 @@ static void a_new_ring_waits_for_its_verdict(void **state)
     agent_driver_fini(&d);
 }
 
-static void patience_with_an_arbiter_that_does_not_decide_is_bounded(void **state)
+static void the_wait_for_an_arbiter_that_does_not_decide_is_bounded(void **state)
 {
     (void)state;
     granted(OURS);
@@ -670,7 +670,7 @@ int main(void)
         cmocka_unit_test(a_repeated_nack_is_cast_again),
         cmocka_unit_test(a_vote_for_a_former_ring_changes_nothing_and_is_confirmed),
         cmocka_unit_test(nothing_is_cast_no_longer_than_the_lease_of_the_former_verdict),
-        cmocka_unit_test(nothing_is_cast_no_longer_than_patience_lasts),
+        cmocka_unit_test(nothing_is_cast_no_longer_than_the_verdict_timeout),
         cmocka_unit_test(a_nack_for_a_former_ring_ends_the_wait_for_the_present_one),
         cmocka_unit_test(a_nack_that_a_new_ring_overtakes_is_cast_there_and_then_confirmed),
         cmocka_unit_test(a_no_that_has_not_shown_yet_is_cast_for_the_next_ring_too),
@@ -679,7 +679,7 @@ int main(void)
         cmocka_unit_test(an_arbiter_that_changes_nothing_prolongs_as_before),
         cmocka_unit_test(another_pace_is_taken_up_at_once),
         cmocka_unit_test(a_new_ring_waits_for_its_verdict),
-        cmocka_unit_test(patience_with_an_arbiter_that_does_not_decide_is_bounded),
+        cmocka_unit_test(the_wait_for_an_arbiter_that_does_not_decide_is_bounded),
         cmocka_unit_test(silence_that_shows_at_another_event_ends_the_session),
         cmocka_unit_test(a_silent_arbiter_ends_the_wait_with_the_lease),
         cmocka_unit_test(a_lost_connection_to_our_arbiter_is_ridden_through),

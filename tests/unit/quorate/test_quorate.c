@@ -44,7 +44,7 @@ static void healthy(uint32_t nodes, const char *algorithm)
 {
     memset(&facts, 0, sizeof(facts));
     facts.now = NOW;
-    facts.patience_ms = 2000;
+    facts.timeout_ms = 2000;
     facts.core.state = SOURCE_ANSWERS;
     facts.core.counts_votes = facts.core.running.known = facts.file.known = true;
     facts.core.own_id = 1;
