@@ -469,11 +469,11 @@ static void on_tick(void *context)
  */
 static void be_prompt(void)
 {
-    struct real_time_wish wish = {.priority = sched_get_priority_min(SCHED_RR), /* the core comes first */
-                                  .is_inherited = false,
-                                  .consequence = "on a busy machine the arbiter's vote may be lost"};
+    struct real_time_params params = {.priority = sched_get_priority_min(SCHED_RR), /* the core comes first */
+                                      .is_inherited = false,
+                                      .consequence = "on a busy machine the arbiter's vote may be lost"};
 
-    real_time_request(&wish);
+    real_time_request(&params);
 }
 
 /* The helpers are forked before there are descriptors, signal handlers and a loop for them to inherit. */

@@ -139,7 +139,7 @@ static enum q_err draw_identity(struct cluster_identity *identity, struct q_fail
     return Q_OK;
 }
 
-/* The identity of the wished cluster; a new one is on disk before any certificate has it. */
+/* The identity of the requested cluster; a new one is on disk before any certificate has it. */
 static enum q_err choose_identity(struct arbiter_stores *stores, const struct invite_params *params,
                                   struct cluster_identity *identity, struct q_failure *why)
 {

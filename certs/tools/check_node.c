@@ -143,7 +143,7 @@ static bool probe_as_device(struct check *check, const struct certs_place *place
                                        [PROBE_GREETING] = "port",
                                        [PROBE_HANDSHAKE] = "TLS",
                                        [PROBE_ACCEPTED] = "acceptance"};
-    const struct probe_wish params = {
+    const struct probe_params params = {
         .place = place, .cluster_name = target->cluster_name, .host = target->host, .port = target->port};
     struct probe_result result;
     char expiry[EXPIRY_TEXT_SIZE];

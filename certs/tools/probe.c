@@ -17,7 +17,7 @@
 #define OBJECTION_MS 700
 
 struct probe {
-    const struct probe_wish *wish;
+    const struct probe_params *params;
     struct probe_result *result;
     struct q_failure *why;
     struct message_stream stream;
@@ -59,7 +59,7 @@ static enum q_err silent(struct probe *p)
     return q_fail(
         p->why, Q_ERR_AGAIN,
         "%s, port %u, accepts the connection but does not answer: it is not corosync-qnetd, or it hangs.",
-        p->wish->host, p->wish->port);
+        p->params->host, p->params->port);
 }
 
 static enum q_err say(struct probe *p, const struct wire_message *message)
@@ -79,7 +79,7 @@ static enum q_err say(struct probe *p, const struct wire_message *message)
     if (err == Q_ERR_NO_MEMORY)
         return certs_fail_memory(p->why);
     if (err != Q_OK)
-        return q_fail(p->why, err, "The connection to %s broke: %s.", p->wish->host,
+        return q_fail(p->why, err, "The connection to %s broke: %s.", p->params->host,
                       tls_channel_error(&p->stream.channel));
     return Q_OK;
 }
@@ -112,7 +112,7 @@ static enum q_err objected(struct probe *p, const struct wire_message *message)
 
 static enum q_err greet(struct probe *p)
 {
-    const char *name = p->wish->cluster_name;
+    const char *name = p->params->cluster_name;
     struct wire_message hello = {.type = WIRE_PREINIT,
                                  .present =
                                      WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) | WIRE_HAS(WIRE_TLV_CLUSTER_NAME),
@@ -135,11 +135,11 @@ static enum q_err greet(struct probe *p)
     if (err != Q_OK || answer.type != WIRE_PREINIT_REPLY)
         return q_fail(p->why, Q_ERR_INVALID,
                       "%s, port %u, does not speak the arbiter's protocol: check host and port.",
-                      p->wish->host, p->wish->port);
-    if (p->wish->without_tls && answer.u.preinit_reply.tls_supported == WIRE_TLS_REQUIRED)
+                      p->params->host, p->params->port);
+    if (p->params->without_tls && answer.u.preinit_reply.tls_supported == WIRE_TLS_REQUIRED)
         return q_fail(p->why, Q_ERR_INVALID,
                       "The arbiter requires TLS, but quorum.device.net.tls is off on this node.");
-    if (p->wish->without_tls)
+    if (p->params->without_tls)
         return Q_OK;
     if (answer.u.preinit_reply.tls_supported == WIRE_TLS_UNSUPPORTED)
         return q_fail(p->why, Q_ERR_INVALID,
@@ -195,24 +195,25 @@ static enum q_err await_objection(struct probe *p, struct tls_credentials *crede
                   "certificate, %s, for the cluster \"%s\". Its log (journalctl -u corosync-qnetd) says why.",
                   tls_channel_error(&p->stream.channel)[0] != '\0' ? ", " : "",
                   tls_channel_error(&p->stream.channel), tls_credentials_facts(credentials)->own.subject,
-                  p->wish->cluster_name);
+                  p->params->cluster_name);
 }
 
-enum q_err probe_arbiter(const struct probe_wish *wish, struct probe_result *result, struct q_failure *why)
+enum q_err probe_arbiter(const struct probe_params *params, struct probe_result *result,
+                         struct q_failure *why)
 {
-    struct probe p = {.wish = wish, .result = result, .why = why};
+    struct probe p = {.params = params, .result = result, .why = why};
     struct tls_credentials *credentials = NULL;
     enum q_err err;
     int fd;
 
     *result = (struct probe_result){.step = PROBE_CONNECT};
-    err = certs_reach(wish->host, wish->port, &fd, why);
+    err = certs_reach(params->host, params->port, &fd, why);
     if (err != Q_OK)
         return err;
     message_stream_init(&p.stream, fd, &limits);
     err = greet(&p);
-    if (err == Q_OK && !wish->without_tls) {
-        err = probe_credentials(wish->place, &credentials, why);
+    if (err == Q_OK && !params->without_tls) {
+        err = probe_credentials(params->place, &credentials, why);
         if (err == Q_OK)
             err = shake_hands(&p, credentials);
         if (err == Q_OK)

@@ -28,7 +28,7 @@ struct probe_result {
     time_t arbiter_not_after;
 };
 
-struct probe_wish {
+struct probe_params {
     const struct certs_place *place; /* a node's store */
     const char *cluster_name;
     const char *host;
@@ -37,7 +37,8 @@ struct probe_wish {
 };
 
 /* Anything but Q_OK: why says what went wrong in result->step, and what to do. */
-enum q_err probe_arbiter(const struct probe_wish *wish, struct probe_result *result, struct q_failure *why);
+enum q_err probe_arbiter(const struct probe_params *params, struct probe_result *result,
+                         struct q_failure *why);
 
 /* A node's certificate, also one that has ended, as its device loads it. Released with
  * tls_credentials_unref. */

@@ -84,25 +84,25 @@ static int set_highest_ordinary(bool is_inherited)
     return setpriority(PRIO_PROCESS, 0, NICE_HIGHEST) == 0 ? 0 : errno;
 }
 
-void real_time_request(const struct real_time_wish *wish)
+void real_time_request(const struct real_time_params *params)
 {
-    int error = real_time_set(wish->priority, wish->is_inherited);
+    int error = real_time_set(params->priority, params->is_inherited);
     int ordinary_error;
 
-    if (error != 0 && wish->may_change_group && move_to_root_group() == 0)
-        error = real_time_set(wish->priority, wish->is_inherited);
+    if (error != 0 && params->may_change_group && move_to_root_group() == 0)
+        error = real_time_set(params->priority, params->is_inherited);
     if (error == 0)
         return;
-    ordinary_error = set_highest_ordinary(wish->is_inherited);
+    ordinary_error = set_highest_ordinary(params->is_inherited);
     if (ordinary_error == 0)
         log_line(
             LOG_WARNING,
             "Could not set SCHED_RR at priority %d: %s. Running at the highest ordinary priority instead; %s",
-            wish->priority, strerror(error), wish->consequence);
+            params->priority, strerror(error), params->consequence);
     else
         log_line(
             LOG_WARNING,
             "Could not set SCHED_RR at priority %d: %s, nor the highest ordinary priority: %s. Running at "
             "ordinary priority; %s",
-            wish->priority, strerror(error), strerror(ordinary_error), wish->consequence);
+            params->priority, strerror(error), strerror(ordinary_error), params->consequence);
 }

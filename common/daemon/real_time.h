@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-struct real_time_wish {
+struct real_time_params {
     int priority; /* of SCHED_RR */
     /* by threads and child processes; otherwise those start with ordinary priority */
     bool is_inherited;
@@ -18,7 +18,7 @@ struct real_time_wish {
 };
 
 /* Logs once what was refused, and what is used instead. */
-void real_time_request(const struct real_time_wish *wish);
+void real_time_request(const struct real_time_params *params);
 
 /* For a process without a log. 0, or errno. */
 int real_time_set(int priority, bool is_inherited);

@@ -36,15 +36,15 @@ static void set_nice(const char *priority)
 
 void scheduling_apply(const struct core_system *settings)
 {
-    struct real_time_wish wish = {.priority = sched_get_priority_max(SCHED_RR),
-                                  .is_inherited = true, /* by libknet's threads */
-                                  .may_change_group = settings->move_to_root_cgroup == CORE_CGROUP_AUTO,
-                                  .consequence = "on a busy machine tokens may come late"};
+    struct real_time_params params = {.priority = sched_get_priority_max(SCHED_RR),
+                                      .is_inherited = true, /* by libknet's threads */
+                                      .may_change_group = settings->move_to_root_cgroup == CORE_CGROUP_AUTO,
+                                      .consequence = "on a busy machine tokens may come late"};
 
     if (settings->move_to_root_cgroup == CORE_CGROUP_YES)
         real_time_move_to_root_group();
     if (settings->sched_rr)
-        real_time_request(&wish);
+        real_time_request(&params);
     else
         set_nice(settings->priority);
 }

@@ -63,7 +63,7 @@ static void gather_probe(struct facts *facts)
     const struct config_file_facts *conf = &facts->core.running;
     char host[FACTS_TEXT_SIZE];
     struct certs_place place;
-    struct probe_wish wish = {
+    struct probe_params params = {
         .place = &place, .cluster_name = conf->value[CONF_CLUSTER_NAME], .host = host, .port = PORT_DEFAULT};
     struct probe_result result;
     struct q_failure why;
@@ -72,14 +72,14 @@ static void gather_probe(struct facts *facts)
     bool uses_tls;
 
     facts_arbiter_host(facts, host);
-    wish.without_tls = text_parse_bool(conf->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
+    params.without_tls = text_parse_bool(conf->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
     if (sscanf(conf->value[CONF_DEVICE_PORT], "%u", &port) == 1)
-        wish.port = (uint16_t)port;
+        params.port = (uint16_t)port;
     snprintf(facts->probe.why, sizeof(facts->probe.why),
              "%s, port %u, does not answer at all: a firewall or the network drops what is sent there.", host,
-             (unsigned)wish.port);
+             (unsigned)params.port);
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    err = probe_arbiter(&wish, &result, &why);
+    err = probe_arbiter(&params, &result, &why);
     if (err == Q_OK)
         why.text[0] = '\0';
     facts->probe.has_passed = err == Q_OK;

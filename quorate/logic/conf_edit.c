@@ -253,13 +253,13 @@ static void put_line(const struct layout *layout, int depth, const char *key, co
     text_append(out, "%s%s%s", key, value, layout->newline);
 }
 
-static void put_address(const struct layout *layout, const struct conf_wish *wish, struct q_buf *out)
+static void put_address(const struct layout *layout, const struct conf_request *request, struct q_buf *out)
 {
     char port[8];
 
-    snprintf(port, sizeof(port), "%u", (unsigned)wish->port);
-    put_line(layout, 3, "host: ", wish->host, out);
-    if (wish->port != CONF_EDIT_PORT_DEFAULT)
+    snprintf(port, sizeof(port), "%u", (unsigned)request->port);
+    put_line(layout, 3, "host: ", request->host, out);
+    if (request->port != CONF_EDIT_PORT_DEFAULT)
         put_line(layout, 3, "port: ", port, out);
 }
 
@@ -273,7 +273,7 @@ static const char *fitting_algorithm(const struct layout *layout)
     return is_even(layout) ? "ffsplit" : "lms";
 }
 
-static void put_section(const struct layout *layout, const struct conf_wish *wish, struct q_buf *out)
+static void put_section(const struct layout *layout, const struct conf_request *request, struct q_buf *out)
 {
     put_line(layout, 1, "device {", "", out);
     if (is_on(layout, TWO_NODE))
@@ -284,7 +284,7 @@ static void put_section(const struct layout *layout, const struct conf_wish *wis
     if (is_even(layout))
         put_line(layout, 2, "votes: ", "1", out);
     put_line(layout, 2, "net {", "", out);
-    put_address(layout, wish, out);
+    put_address(layout, request, out);
     put_line(layout, 3, "tls: ", "required", out);
     put_line(layout, 3, "algorithm: ", fitting_algorithm(layout), out);
     put_line(layout, 2, "}", "", out);
@@ -293,7 +293,7 @@ static void put_section(const struct layout *layout, const struct conf_wish *wis
 
 /* ---- the changes ---- */
 
-static enum q_err add_device(const struct layout *layout, const struct conf_wish *wish,
+static enum q_err add_device(const struct layout *layout, const struct conf_request *request,
                              struct splices *splices, struct q_failure *why)
 {
     static const enum item rivals[] = {LAST_MAN_STANDING, AUTO_TIE_BREAKER, ALLOW_DOWNSCALE};
@@ -315,18 +315,19 @@ static enum q_err add_device(const struct layout *layout, const struct conf_wish
         replace_item(layout, TWO_NODE, splices);
     if (is_on(layout, EXPECTED_VOTES))
         replace_item(layout, EXPECTED_VOTES, splices);
-    put_section(layout, wish, splice(splices, closing, closing));
+    put_section(layout, request, splice(splices, closing, closing));
     return Q_OK;
 }
 
 /* Votes that the administrator has distributed, and algorithms for special purposes, are left alone. */
-static bool sets_algorithm(const struct layout *layout, const struct conf_wish *wish)
+static bool sets_algorithm(const struct layout *layout, const struct conf_request *request)
 {
     const char *algorithm = has(layout, ALGORITHM) ? layout->items[ALGORITHM].value : "ffsplit";
 
     if (!has(layout, DEVICE))
         return true;
-    if (wish->replace || layout->node_count < 2 || layout->has_unequal_votes || is_on(layout, EXPECTED_VOTES))
+    if (request->replace || layout->node_count < 2 || layout->has_unequal_votes ||
+        is_on(layout, EXPECTED_VOTES))
         return false;
     if (strcmp(algorithm, "2nodelms") == 0)
         return layout->node_count > 2;
@@ -351,7 +352,7 @@ static void change_algorithm(const struct layout *layout, struct splices *splice
         put_line(layout, 2, "votes: ", "1", votes);
 }
 
-static enum q_err update_device(const struct layout *layout, const struct conf_wish *wish,
+static enum q_err update_device(const struct layout *layout, const struct conf_request *request,
                                 struct splices *splices, struct q_failure *why)
 {
     uint64_t port = CONF_EDIT_PORT_DEFAULT;
@@ -361,15 +362,15 @@ static enum q_err update_device(const struct layout *layout, const struct conf_w
         return q_fail(why, Q_ERR_INVALID, "Its device section has no valid host and port.");
     if (is_on(layout, TWO_NODE))
         return q_fail(why, Q_ERR_INVALID, "It has both a device section and two_node. Remove two_node.");
-    if (strcmp(layout->items[HOST].value, wish->host) == 0 && port == wish->port) {
-        if (sets_algorithm(layout, wish))
+    if (strcmp(layout->items[HOST].value, request->host) == 0 && port == request->port) {
+        if (sets_algorithm(layout, request))
             change_algorithm(layout, splices);
         return Q_OK;
     }
-    if (!wish->replace)
+    if (!request->replace)
         return q_fail(why, Q_ERR_BUSY, "This cluster already has an arbiter: %s, port %" PRIu64 ".",
                       layout->items[HOST].value, port);
-    put_address(layout, wish, replace_item(layout, HOST, splices));
+    put_address(layout, request, replace_item(layout, HOST, splices));
     if (has(layout, PORT))
         replace_item(layout, PORT, splices);
     return Q_OK;
@@ -417,24 +418,24 @@ static enum q_err raise_version(const struct layout *layout, struct splices *spl
     return Q_OK;
 }
 
-static enum q_err plan(struct layout *layout, const struct conf_wish *wish, struct splices *splices,
+static enum q_err plan(struct layout *layout, const struct conf_request *request, struct splices *splices,
                        struct q_failure *why)
 {
     enum q_err err = read_items(layout, why);
 
-    if (err != Q_OK || (wish->host == NULL && !has(layout, DEVICE)))
+    if (err != Q_OK || (request->host == NULL && !has(layout, DEVICE)))
         return err;
     if (strcmp(layout->items[PROVIDER].value, "corosync_votequorum") != 0)
         return q_fail(why, Q_ERR_INVALID, "It has no quorum section with provider: corosync_votequorum.");
     adopt_style(layout);
-    if (wish->host == NULL)
+    if (request->host == NULL)
         err = remove_device(layout, splices, why);
     else if (has(layout, DEVICE))
-        err = update_device(layout, wish, splices, why);
+        err = update_device(layout, request, splices, why);
     else
-        err = add_device(layout, wish, splices, why);
-    return err == Q_OK && splices->count > 0 && wish->raise_version ? raise_version(layout, splices, why)
-                                                                    : err;
+        err = add_device(layout, request, splices, why);
+    return err == Q_OK && splices->count > 0 && request->raise_version ? raise_version(layout, splices, why)
+                                                                       : err;
 }
 
 bool conf_edit_is_host(const char *host)
@@ -444,20 +445,21 @@ bool conf_edit_is_host(const char *host)
     return size > 0 && size <= HOST_LENGTH_MAX && host[size] == '\0' && host[0] != '-';
 }
 
-enum q_err conf_edit(const void *text, size_t size, const struct conf_wish *wish, struct conf_edit *edit,
-                     struct q_failure *why)
+enum q_err conf_edit(const void *text, size_t size, const struct conf_request *request,
+                     struct conf_edit *edit, struct q_failure *why)
 {
     const char *start = size > 0 ? text : "";
     struct layout layout = {.text = start, .end = start + size, .newline = "\n", .indent = "    "};
     struct splices splices = {0};
-    enum q_err err = plan(&layout, wish, &splices, why);
+    enum q_err err = plan(&layout, request, &splices, why);
 
     *edit = (struct conf_edit){.node_count = layout.node_count};
     if (err == Q_OK)
         apply(&layout, &splices, edit);
-    if (err == Q_OK && wish->host != NULL)
+    if (err == Q_OK && request->host != NULL)
         snprintf(edit->algorithm, sizeof(edit->algorithm), "%.*s", (int)sizeof(edit->algorithm) - 1,
-                 sets_algorithm(&layout, wish) ? fitting_algorithm(&layout) : layout.items[ALGORITHM].value);
+                 sets_algorithm(&layout, request) ? fitting_algorithm(&layout)
+                                                  : layout.items[ALGORITHM].value);
     for (size_t i = 0; i < splices.count; i++)
         q_buf_fini(&splices.list[i].text);
     return edit->text.failed || edit->changes.failed ? q_fail(why, Q_ERR_NO_MEMORY, "Out of memory.") : err;
@@ -469,9 +471,9 @@ void conf_edit_fini(struct conf_edit *edit)
     q_buf_fini(&edit->changes);
 }
 
-void conf_edit_section(const struct conf_wish *wish, uint32_t node_count, struct q_buf *out)
+void conf_edit_section(const struct conf_request *request, uint32_t node_count, struct q_buf *out)
 {
     const struct layout layout = {.node_count = node_count, .newline = "\n", .indent = "    "};
 
-    put_section(&layout, wish, out);
+    put_section(&layout, request, out);
 }

@@ -11,7 +11,7 @@
 
 #define CONF_EDIT_PORT_DEFAULT 5403
 
-struct conf_wish {
+struct conf_request {
     const char *host; /* of the arbiter; NULL: remove the device */
     uint16_t port;
     bool replace;       /* change only the address in an existing section */
@@ -36,11 +36,11 @@ bool conf_edit_is_host(const char *host);
  * `edit` is initialised, and freed with conf_edit_fini after any result. Q_ERR_INVALID: the text cannot be
  * edited with certainty. Q_ERR_BUSY: it names another arbiter. Q_ERR_NO_MEMORY.
  */
-enum q_err conf_edit(const void *text, size_t size, const struct conf_wish *wish, struct conf_edit *edit,
-                     struct q_failure *why);
+enum q_err conf_edit(const void *text, size_t size, const struct conf_request *request,
+                     struct conf_edit *edit, struct q_failure *why);
 void conf_edit_fini(struct conf_edit *edit); /* frees the two buffers; the other fields stay valid */
 
 /* Appends the section that conf_edit would add, for somebody who has to paste it into the quorum section. */
-void conf_edit_section(const struct conf_wish *wish, uint32_t node_count, struct q_buf *out);
+void conf_edit_section(const struct conf_request *request, uint32_t node_count, struct q_buf *out);
 
 #endif

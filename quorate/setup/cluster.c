@@ -54,7 +54,7 @@ struct run {
 
 static bool is_joining(const struct run *run)
 {
-    return run->change->wish.host != NULL;
+    return run->change->request.host != NULL;
 }
 
 /* ---- other programs ---- */
@@ -78,12 +78,12 @@ static enum q_err call(struct run *run, const char *program, const char *first, 
 
 static enum q_err hash_change(struct run *run)
 {
-    const struct conf_wish *wish = &run->change->wish;
+    const struct conf_request *request = &run->change->request;
     struct conf_edit edit;
-    enum q_err err = conf_file_plan(CONF_FILE_OWN, wish, &edit, run->why);
+    enum q_err err = conf_file_plan(CONF_FILE_OWN, request, &edit, run->why);
 
     if (is_joining(run)) {
-        run->change_hash = hash_bytes(HASH_START + wish->port, wish->host, strlen(wish->host) + 1);
+        run->change_hash = hash_bytes(HASH_START + request->port, request->host, strlen(request->host) + 1);
         run->change_hash = hash_bytes(run->change_hash, edit.algorithm, strlen(edit.algorithm));
     }
     conf_edit_fini(&edit);
@@ -192,9 +192,9 @@ static bool corosync_has_change(const struct run *run, const struct conf_edit *e
 
     if (!is_joining(run))
         return running->known && running->value[CONF_DEVICE_MODEL][0] == '\0';
-    return strcmp(running->value[CONF_DEVICE_HOST], run->change->wish.host) == 0 &&
+    return strcmp(running->value[CONF_DEVICE_HOST], run->change->request.host) == 0 &&
            strcmp(running->value[CONF_DEVICE_ALGORITHM], edit->algorithm) == 0 &&
-           (port[0] != '\0' ? strtoul(port, NULL, 10) : CONF_EDIT_PORT_DEFAULT) == run->change->wish.port;
+           (port[0] != '\0' ? strtoul(port, NULL, 10) : CONF_EDIT_PORT_DEFAULT) == run->change->request.port;
 }
 
 static bool is_lowest(const struct core_facts *core)
@@ -228,7 +228,7 @@ static enum q_err look(struct run *run)
 {
     struct rollout_state *state = &run->state;
     struct conf_edit edit;
-    enum q_err err = conf_file_plan(CONF_FILE_OWN, &run->change->wish, &edit, run->why);
+    enum q_err err = conf_file_plan(CONF_FILE_OWN, &run->change->request, &edit, run->why);
 
     state->is_edited = edit.changes.size == 0;
     conf_edit_fini(&edit);
@@ -259,7 +259,7 @@ static enum q_err prepare(struct run *run)
     if (err == Q_OK && !(is_joining(run) && run->was_applied))
         err = call(run, "systemctl", "stop", UNIT);
     if (err == Q_OK && !run->state.is_shared)
-        err = conf_file_change(CONF_FILE_OWN, &run->change->wish, run->why);
+        err = conf_file_change(CONF_FILE_OWN, &run->change->request, run->why);
     run->state.is_prepared = true;
     return err == Q_OK ? barrier_join(run, &run->prepared, "prepared") : err;
 }
@@ -371,7 +371,7 @@ static enum q_err take(struct run *run, enum rollout_step step, uint64_t since_m
         poll(NULL, 0, clock_monotonic_ms() < run->reload_ms ? LOOK_MS : 0);
         return reload(run);
     case ROLLOUT_EDIT_SHARED:
-        if (conf_file_change(CONF_FILE_SHARED, &run->change->wish, run->why) != Q_OK)
+        if (conf_file_change(CONF_FILE_SHARED, &run->change->request, run->why) != Q_OK)
             return Q_ERR_IO;
         break;
     case ROLLOUT_WAIT_READY:

@@ -9,7 +9,7 @@
 #include "quorate/logic/conf_edit.h"
 
 struct cluster_change {
-    struct conf_wish wish;
+    struct conf_request request;
     bool has_new_certificate; /* then a running device is restarted */
     bool stays_in_foreground; /* while it waits for the other nodes */
     uint64_t timeout_ms;      /* for an answer from a daemon */

@@ -22,11 +22,11 @@ bool conf_file_is_shared(void)
     return access(CONF_FILE_SHARED, F_OK) == 0;
 }
 
-static enum q_err read_and_plan(const char *path, const struct conf_wish *wish, struct q_buf *old,
+static enum q_err read_and_plan(const char *path, const struct conf_request *request, struct q_buf *old,
                                 struct conf_edit *edit, struct q_failure *why)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
-    struct conf_wish for_path = *wish;
+    struct conf_request for_path = *request;
 
     *edit = (struct conf_edit){0};
     if (fd < 0 || !file_read(fd, SIZE_MAX_BYTES, old))
@@ -36,11 +36,11 @@ static enum q_err read_and_plan(const char *path, const struct conf_wish *wish, 
     return conf_edit(q_buf_bytes(old), old->size, &for_path, edit, why);
 }
 
-enum q_err conf_file_plan(const char *path, const struct conf_wish *wish, struct conf_edit *edit,
+enum q_err conf_file_plan(const char *path, const struct conf_request *request, struct conf_edit *edit,
                           struct q_failure *why)
 {
     struct q_buf old = {0};
-    enum q_err err = read_and_plan(path, wish, &old, edit, why);
+    enum q_err err = read_and_plan(path, request, &old, edit, why);
 
     q_buf_fini(&old);
     return err;
@@ -111,11 +111,11 @@ static enum q_err save(const char *path, const struct q_buf *old, const struct q
     return err;
 }
 
-enum q_err conf_file_change(const char *path, const struct conf_wish *wish, struct q_failure *why)
+enum q_err conf_file_change(const char *path, const struct conf_request *request, struct q_failure *why)
 {
     struct q_buf old = {0};
     struct conf_edit edit;
-    enum q_err err = read_and_plan(path, wish, &old, &edit, why);
+    enum q_err err = read_and_plan(path, request, &old, &edit, why);
 
     if (err == Q_OK && edit.changes.size > 0)
         err = save(path, &old, &edit.text, why);

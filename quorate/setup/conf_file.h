@@ -11,13 +11,13 @@
 bool conf_file_is_shared(void);
 
 /* conf_edit for the file at `path`, which is not changed. Also Q_ERR_IO. */
-enum q_err conf_file_plan(const char *path, const struct conf_wish *wish, struct conf_edit *edit,
+enum q_err conf_file_plan(const char *path, const struct conf_request *request, struct conf_edit *edit,
                           struct q_failure *why);
 
 /*
- * Carries out the wish, unless the file is as wished. The old text is first saved beside CONF_FILE_OWN, under
- * a name with the time. After a crash the file has either the old text or the new one.
+ * Carries out the request, unless nothing would change. The old text is first saved beside CONF_FILE_OWN,
+ * under a name with the time. After a crash the file has either the old text or the new one.
  */
-enum q_err conf_file_change(const char *path, const struct conf_wish *wish, struct q_failure *why);
+enum q_err conf_file_change(const char *path, const struct conf_request *request, struct q_failure *why);
 
 #endif

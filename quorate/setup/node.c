@@ -33,21 +33,21 @@ static void print_buffer(FILE *file, const struct q_buf *text)
         fwrite(q_buf_bytes(text), 1, text->size, file);
 }
 
-static enum q_err explain_refusal(const char *path, const struct conf_wish *wish, const struct facts *facts,
-                                  struct q_failure *why)
+static enum q_err explain_refusal(const char *path, const struct conf_request *request,
+                                  const struct facts *facts, struct q_failure *why)
 {
     struct q_buf section = {0};
     uint32_t node_count = 0;
 
     fprintf(stderr, "Cannot edit %s. %s\n", path, why->text);
-    if (wish->host == NULL)
+    if (request->host == NULL)
         return q_fail(
             why, Q_ERR_INVALID,
             "Nothing was changed. Fix that, or remove the device section by hand on every node, stop "
             "corosync-qdevice, and run corosync-cfgtool -R.");
     for (uint32_t i = 0; i < facts->core.node_count; i++)
         node_count += facts->core.nodes[i].is_configured;
-    conf_edit_section(wish, node_count, &section);
+    conf_edit_section(request, node_count, &section);
     fprintf(stderr,
             "\nTo do it by hand, put this into the quorum section on every node, remove two_node, and "
             "run\ncorosync-cfgtool -R:\n\n");
@@ -69,15 +69,15 @@ static enum q_err ask(struct q_failure *why)
 }
 
 /* Shows the change to corosync.conf, and has it confirmed. */
-static enum q_err propose(const struct setup_options *options, const struct conf_wish *wish,
+static enum q_err propose(const struct setup_options *options, const struct conf_request *request,
                           const struct facts *facts, struct q_failure *why)
 {
     const char *path = conf_file_is_shared() ? CONF_FILE_SHARED : CONF_FILE_OWN;
     struct conf_edit edit;
-    enum q_err err = conf_file_plan(path, wish, &edit, why);
+    enum q_err err = conf_file_plan(path, request, &edit, why);
 
     if (err == Q_ERR_INVALID)
-        err = explain_refusal(path, wish, facts, why);
+        err = explain_refusal(path, request, facts, why);
     if (err == Q_ERR_BUSY)
         strcat(why->text, " To move to the new one, add --replace.");
     if (err == Q_OK && edit.changes.size == 0)
@@ -86,7 +86,7 @@ static enum q_err propose(const struct setup_options *options, const struct conf
         printf("When this command has been run on every node, %s changes:\n\n", path);
         print_buffer(stdout, &edit.changes);
         printf("\nThen corosync reloads it, and corosync-qdevice is %s. Services keep running.\n",
-               wish->host != NULL ? "enabled and started" : "stopped and disabled");
+               request->host != NULL ? "enabled and started" : "stopped and disabled");
         err = options->yes || options->dry_run ? Q_OK : ask(why);
     }
     conf_edit_fini(&edit);
@@ -102,16 +102,16 @@ static enum q_err enrol(const struct facts *facts, struct cluster_change *change
     const char *cluster = facts->core.running.value[CONF_CLUSTER_NAME];
     char code[JOIN_TYPED_SIZE], certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
     struct certs_place place;
-    const struct probe_wish probe = {
-        .place = &place, .cluster_name = cluster, .host = change->wish.host, .port = change->wish.port};
+    const struct probe_params probe = {
+        .place = &place, .cluster_name = cluster, .host = change->request.host, .port = change->request.port};
     const struct join_params params = {
         .place = &place,
         .code = code,
-        .host = change->wish.host,
-        .port = change->wish.port,
+        .host = change->request.host,
+        .port = change->request.port,
         .cluster = cluster,
         .node = own != NULL && certs_node_name_problem(own->name) == NULL ? own->name : NULL,
-        .replace = change->wish.replace};
+        .replace = change->request.replace};
     struct probe_result result = {.step = PROBE_HANDSHAKE};
     enum q_err err;
 
@@ -134,16 +134,16 @@ static enum q_err change_node(const struct setup_options *options, const char *h
 {
     const struct facts *facts = gather(options->timeout_ms, GATHER_NODE);
     struct cluster_change change = {
-        .wish = {.host = host,
-                 .port = options->port != 0 ? (uint16_t)options->port : CONF_EDIT_PORT_DEFAULT,
-                 .replace = options->replace},
+        .request = {.host = host,
+                    .port = options->port != 0 ? (uint16_t)options->port : CONF_EDIT_PORT_DEFAULT,
+                    .replace = options->replace},
         .stays_in_foreground = options->wait,
         .timeout_ms = options->timeout_ms};
     enum q_err err = check_node(facts, why);
 
     setvbuf(stdout, NULL, _IOLBF, 0); /* other programs write in between */
     if (err == Q_OK)
-        err = propose(options, &change.wish, facts, why);
+        err = propose(options, &change.request, facts, why);
     if (err == Q_OK && !options->dry_run && host != NULL)
         err = enrol(facts, &change, why);
     gather_free(facts);

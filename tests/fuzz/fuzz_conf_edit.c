@@ -58,7 +58,7 @@ static void read_keys(const void *text, size_t size, struct keys *keys)
     }
 }
 
-static void check_result(const void *text, size_t size, const struct conf_wish *wish,
+static void check_result(const void *text, size_t size, const struct conf_request *request,
                          const struct conf_edit *edit)
 {
     struct keys before, after;
@@ -70,36 +70,37 @@ static void check_result(const void *text, size_t size, const struct conf_wish *
     assert(before.others.size == after.others.size);
     assert(after.others.size == 0 ||
            memcmp(q_buf_bytes(&before.others), q_buf_bytes(&after.others), after.others.size) == 0);
-    if (wish->host != NULL)
-        assert(after.host_count == 1 && strcmp(after.host, wish->host) == 0 && after.two_node_count == 0);
+    if (request->host != NULL)
+        assert(after.host_count == 1 && strcmp(after.host, request->host) == 0 && after.two_node_count == 0);
     else
         assert(after.device_count == 0);
     assert((edit->changes.size == 0) ==
            (edit->text.size == size && (size == 0 || memcmp(q_buf_bytes(&edit->text), text, size) == 0)));
-    assert(conf_edit(q_buf_bytes(&edit->text), edit->text.size, wish, &again, &why) == Q_OK);
+    assert(conf_edit(q_buf_bytes(&edit->text), edit->text.size, request, &again, &why) == Q_OK);
     assert(again.changes.size == 0);
     conf_edit_fini(&again);
     q_buf_fini(&before.others);
     q_buf_fini(&after.others);
 }
 
-static bool try_edit(const void *text, size_t size, const struct conf_wish *wish, struct conf_edit *edit)
+static bool try_edit(const void *text, size_t size, const struct conf_request *request,
+                     struct conf_edit *edit)
 {
     struct q_failure why = {""};
 
-    if (conf_edit(text, size, wish, edit, &why) != Q_OK) {
+    if (conf_edit(text, size, request, edit, &why) != Q_OK) {
         assert(why.text[0] != '\0' && edit->text.size == 0);
         return false;
     }
-    check_result(text, size, wish, edit);
+    check_result(text, size, request, edit);
     return true;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct conf_wish leave = {0};
-    static const struct conf_wish joins[] = {{"arbiter.example", CONF_EDIT_PORT_DEFAULT, false, false},
-                                             {"fd00::1", 1, true, true}};
+    static const struct conf_request leave = {0};
+    static const struct conf_request joins[] = {{"arbiter.example", CONF_EDIT_PORT_DEFAULT, false, false},
+                                                {"fd00::1", 1, true, true}};
     struct conf_edit joined, left;
     bool has_no_device = try_edit(data, size, &leave, &left) && left.changes.size == 0;
 

@@ -39,7 +39,7 @@ static struct q_failure why;
 static int set_up(void **state, enum certs_form form)
 {
     static const char *const names[NODES] = {"n0/store", "n1/store", "n2/store"};
-    const struct certs_ca_params wish = {0};
+    const struct certs_ca_params params = {0};
     struct world *w = calloc(1, sizeof(*w));
 
     w->dir = test_dir_make();
@@ -49,7 +49,7 @@ static int set_up(void **state, enum certs_form form)
         w->node_dirs[i] = test_path(w->dir, names[i]);
         w->nodes[i] = (struct certs_place){.form = form, .dir = w->node_dirs[i]};
     }
-    good(certs_ca_create(&w->arbiter, &wish, &why));
+    good(certs_ca_create(&w->arbiter, &params, &why));
     *state = w;
     return 0;
 }
@@ -88,19 +88,19 @@ enum step { RENEW, BEGIN, FINISH };
 
 static enum q_err take_step(const struct world *w, enum step step, const char *const *names)
 {
-    const struct certs_ca_params wish = {.alternatives = names};
+    const struct certs_ca_params params = {.alternatives = names};
     struct certs_ca *a = arbiter_of(w);
     enum q_err err = Q_OK;
 
     switch (step) {
     case RENEW:
-        err = roll_over_renew(a, &wish, &why);
+        err = roll_over_renew(a, &params, &why);
         break;
     case BEGIN:
-        err = roll_over_begin(a, &wish, &why);
+        err = roll_over_begin(a, &params, &why);
         break;
     case FINISH:
-        err = roll_over_finish(a, &wish, &why);
+        err = roll_over_finish(a, &params, &why);
         break;
     }
     certs_ca_close(a);

@@ -62,9 +62,9 @@ static int tear_down(void **state)
 
 static enum q_err create(const struct world *w)
 {
-    const struct certs_ca_params wish = {0};
+    const struct certs_ca_params params = {0};
 
-    return certs_ca_create(&w->arbiter, &wish, &why);
+    return certs_ca_create(&w->arbiter, &params, &why);
 }
 
 static struct certs_ca *open_arbiter(const struct world *w, enum certs_access access)

@@ -97,14 +97,14 @@ struct world {
 
 static int set_up(void **state)
 {
-    const struct certs_ca_params wish = {0};
+    const struct certs_ca_params params = {0};
     struct world *w = calloc(1, sizeof(*w));
 
     w->dir = test_dir_make();
     w->store = test_path(w->dir, "qnetd/pem");
     w->invitations = test_path(w->dir, "lib/invitations");
     w->place = (struct certs_place){CERTS_PEM, w->store};
-    good(certs_ca_create(&w->place, &wish, &why));
+    good(certs_ca_create(&w->place, &params, &why));
     good(certs_ca_open(&w->place, CERTS_CHANGE, &w->ca, &why));
     w->key = EVP_EC_gen("P-256");
     w->other_key = EVP_EC_gen("P-256");
@@ -282,9 +282,9 @@ static void what_is_revoked_is_not_granted(void **state)
 static void nobody_poses_as_an_arbiter_whose_ca_has_ended(void **state)
 {
     const struct world *w = *state;
-    const struct test_cert_wish wish = {
+    const struct test_cert_params params = {
         .common_name = CERTS_CA_NAME, .is_ca = true, .not_after_offset_s = -60};
-    struct test_cert another = test_cert_make(&wish, NULL);
+    struct test_cert another = test_cert_make(&params, NULL);
     struct certs_identity trust = {.ca_certs = sk_X509_new_null()};
     const struct exchange_side side = {.own = &trust, .any_time = true};
     X509 *its = X509_dup(certs_ca_certificate(w->ca));

@@ -30,12 +30,12 @@ static size_t feed(size_t size)
     size_t fed = 0;
 
     while (fed < size && stream.size > 0) {
-        size_t wish = size - fed < stream.size ? size - fed : stream.size;
+        size_t wanted = size - fed < stream.size ? size - fed : stream.size;
         size_t room;
-        uint8_t *memory = wire_framer_room(&framer, wish, &room);
+        uint8_t *memory = wire_framer_room(&framer, wanted, &room);
 
         assert_non_null(memory);
-        assert_true(room > 0 && room <= wish);
+        assert_true(room > 0 && room <= wanted);
         memcpy(memory, q_buf_bytes(&stream), room);
         wire_framer_fed(&framer, room);
         q_buf_consume(&stream, room);

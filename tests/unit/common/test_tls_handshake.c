@@ -257,7 +257,7 @@ static void an_unknown_issuer_is_named(void **state)
 
 static void expired_certificates_are_refused(void **state)
 {
-    struct test_cert_wish past = {
+    struct test_cert_params past = {
         .common_name = "alpha", .not_before_offset_s = -9 * DAY_S, .not_after_offset_s = -DAY_S};
     struct test_cert expired = test_cert_make(&past, &ca);
     struct bare b;
@@ -288,8 +288,8 @@ static void a_leaf_cannot_sign(void **state)
 
 static void elliptic_curve_certificates_are_taken(void **state)
 {
-    struct test_cert_wish wish = {.common_name = "alpha", .key_kind = TEST_KEY_EC_P256};
-    struct test_cert ec = test_cert_make(&wish, &ca);
+    struct test_cert_params params = {.common_name = "alpha", .key_kind = TEST_KEY_EC_P256};
+    struct test_cert ec = test_cert_make(&params, &ca);
     struct bare b;
 
     (void)state;
@@ -304,8 +304,8 @@ static void elliptic_curve_certificates_are_taken(void **state)
 
 static void a_certificate_with_an_impossible_name_is_refused(void **state)
 {
-    struct test_cert_wish wish = {.common_name = "alpha\0.evil", .common_name_length = 11};
-    struct test_cert bad = test_cert_make(&wish, &ca);
+    struct test_cert_params params = {.common_name = "alpha\0.evil", .common_name_length = 11};
+    struct test_cert bad = test_cert_make(&params, &ca);
     struct bare b;
 
     (void)state;
@@ -453,7 +453,7 @@ static void the_device_checks_the_arbiters_name(void **state)
     static const char *const bad_alternatives[] = {"DNS:arbiter.example", NULL};
     static const char *const address_only[] = {"IP:127.0.0.1", NULL};
     const struct {
-        struct test_cert_wish wish;
+        struct test_cert_params params;
         bool good;
     } cases[] = {
         {{.common_name = "Qnetd Server"}, true},
@@ -471,11 +471,11 @@ static void the_device_checks_the_arbiters_name(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-        struct test_cert_wish wish = cases[i].wish;
+        struct test_cert_params params = cases[i].params;
         struct test_cert own;
 
-        wish.key = server_cert.key;
-        own = test_cert_make(&wish, &ca);
+        params.key = server_cert.key;
+        own = test_cert_make(&params, &ca);
         assert_int_equal(client_meets(&own, false, why, sizeof(why), &server_why),
                          cases[i].good ? Q_OK : Q_ERR_INVALID);
         if (!cases[i].good) {
@@ -488,10 +488,10 @@ static void the_device_checks_the_arbiters_name(void **state)
 
 static void a_clock_that_is_behind_excuses_only_the_date(void **state)
 {
-    struct test_cert_wish wish = {
+    struct test_cert_params params = {
         .common_name = "Qnetd Server", .key = server_cert.key, .not_before_offset_s = 9 * DAY_S};
-    struct test_cert early = test_cert_make(&wish, &ca);
-    struct test_cert forged = test_cert_make(&wish, &foreign_ca);
+    struct test_cert early = test_cert_make(&params, &ca);
+    struct test_cert forged = test_cert_make(&params, &foreign_ca);
     const char *server_why;
     char why[256];
 
@@ -504,11 +504,11 @@ static void a_clock_that_is_behind_excuses_only_the_date(void **state)
 
 static void the_device_refuses_expired_arbiters_unless_told(void **state)
 {
-    struct test_cert_wish wish = {.common_name = "Qnetd Server",
-                                  .key = server_cert.key,
-                                  .not_before_offset_s = -9 * DAY_S,
-                                  .not_after_offset_s = -DAY_S};
-    struct test_cert expired = test_cert_make(&wish, &ca);
+    struct test_cert_params params = {.common_name = "Qnetd Server",
+                                      .key = server_cert.key,
+                                      .not_before_offset_s = -9 * DAY_S,
+                                      .not_after_offset_s = -DAY_S};
+    struct test_cert expired = test_cert_make(&params, &ca);
     const char *server_why;
     struct test_cert other;
     char why[256];
@@ -521,13 +521,13 @@ static void the_device_refuses_expired_arbiters_unless_told(void **state)
     test_cert_free(&expired);
 
     /* The switch permits nothing else. */
-    wish.common_name = "Other";
-    other = test_cert_make(&wish, &ca);
+    params.common_name = "Other";
+    other = test_cert_make(&params, &ca);
     assert_int_equal(client_meets(&other, true, why, sizeof(why), &server_why), Q_ERR_INVALID);
     assert_non_null(strstr(why, "its name is not"));
     test_cert_free(&other);
-    wish.common_name = "Qnetd Server";
-    other = test_cert_make(&wish, &foreign_ca);
+    params.common_name = "Qnetd Server";
+    other = test_cert_make(&params, &foreign_ca);
     assert_int_equal(client_meets(&other, true, why, sizeof(why), &server_why), Q_ERR_INVALID);
     test_cert_free(&other);
 }
@@ -582,10 +582,10 @@ static void a_channel_outlives_the_reload_of_its_credentials(void **state)
 
 static void intermediate_cas_are_sent_and_followed(void **state)
 {
-    struct test_cert_wish root_wish = {.common_name = "Root", .is_ca = true, .path_length = 1};
-    struct test_cert_wish middle_wish = {.common_name = "Middle", .is_ca = true};
-    struct test_cert root = test_cert_make(&root_wish, NULL);
-    struct test_cert middle = test_cert_make(&middle_wish, &root);
+    struct test_cert_params root_params = {.common_name = "Root", .is_ca = true, .path_length = 1};
+    struct test_cert_params middle_params = {.common_name = "Middle", .is_ca = true};
+    struct test_cert root = test_cert_make(&root_params, NULL);
+    struct test_cert middle = test_cert_make(&middle_params, &root);
     struct test_cert server_leaf = test_cert_leaf("Qnetd Server", &middle);
     struct test_cert client_leaf = test_cert_leaf("alpha", &middle);
     struct tls_credentials_source src = {.kind = TLS_SOURCE_PEM, .client_cert_required = true};

@@ -15,7 +15,7 @@ static int make_issuer(void **state)
 {
     (void)state;
     issuer =
-        test_cert_make(&(struct test_cert_wish){.common_name = "CA", .key_kind = TEST_KEY_EC_P256}, NULL);
+        test_cert_make(&(struct test_cert_params){.common_name = "CA", .key_kind = TEST_KEY_EC_P256}, NULL);
     return 0;
 }
 
@@ -28,12 +28,12 @@ static int drop_issuer(void **state)
 
 static struct test_cert make(const char *common_name, size_t length, const char *const *alternatives)
 {
-    struct test_cert_wish wish = {.common_name = common_name,
-                                  .common_name_length = length,
-                                  .alternatives = alternatives,
-                                  .key = issuer.key};
+    struct test_cert_params params = {.common_name = common_name,
+                                      .common_name_length = length,
+                                      .alternatives = alternatives,
+                                      .key = issuer.key};
 
-    return test_cert_make(&wish, &issuer);
+    return test_cert_make(&params, &issuer);
 }
 
 static void expect_names(struct test_cert cert, size_t count, const char *first)

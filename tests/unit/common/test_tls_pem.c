@@ -212,11 +212,11 @@ static void text_around_the_certificate_does_not_matter(void **state)
 
 static void an_expired_certificate_needs_permission(void **state)
 {
-    struct test_cert_wish wish = {.common_name = "Qnetd Server",
-                                  .key = own.key,
-                                  .not_before_offset_s = -9 * DAY_S,
-                                  .not_after_offset_s = -DAY_S - 60};
-    struct test_cert expired = test_cert_make(&wish, &ca);
+    struct test_cert_params params = {.common_name = "Qnetd Server",
+                                      .key = own.key,
+                                      .not_before_offset_s = -9 * DAY_S,
+                                      .not_after_offset_s = -DAY_S - 60};
+    struct test_cert expired = test_cert_make(&params, &ca);
     struct files f = make_files();
     struct tls_credentials *creds;
 
@@ -234,9 +234,9 @@ static void an_expired_certificate_needs_permission(void **state)
 
 static void a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning(void **state)
 {
-    struct test_cert_wish wish = {
+    struct test_cert_params params = {
         .common_name = "Qnetd Server", .key = own.key, .not_before_offset_s = 3 * DAY_S};
-    struct test_cert early = test_cert_make(&wish, &ca);
+    struct test_cert early = test_cert_make(&params, &ca);
     char warning[EXPIRY_CLOCK_WARNING_SIZE];
     struct files f = make_files();
     struct tls_credentials *creds;
@@ -254,12 +254,12 @@ static void a_certificate_that_is_not_yet_valid_is_loaded_with_a_warning(void **
 
 static void cas_that_have_all_expired_are_refused(void **state)
 {
-    struct test_cert_wish wish = {.common_name = "Old CA",
-                                  .is_ca = true,
-                                  .key = ca.key,
-                                  .not_before_offset_s = -9 * DAY_S,
-                                  .not_after_offset_s = -DAY_S};
-    struct test_cert old = test_cert_make(&wish, NULL);
+    struct test_cert_params params = {.common_name = "Old CA",
+                                      .is_ca = true,
+                                      .key = ca.key,
+                                      .not_before_offset_s = -9 * DAY_S,
+                                      .not_after_offset_s = -DAY_S};
+    struct test_cert old = test_cert_make(&params, NULL);
     struct files f = make_files();
     struct tls_credentials *creds;
 

@@ -78,7 +78,7 @@ static void the_log_does_not_claim_a_priority_that_was_refused(void **state)
     assert_null(strstr(text, "instead"));
 }
 
-static const struct real_time_wish wish = {.priority = 1, .consequence = "it will be late"};
+static const struct real_time_params params = {.priority = 1, .consequence = "it will be late"};
 
 /* In a child of the process that has asked. */
 static void check_child(bool (*is_good)(void))
@@ -101,7 +101,7 @@ static void ask_with_a_right_to_nice_values(void)
 {
     if (!limit_rights(40))
         _exit(IMPOSSIBLE);
-    real_time_request(&wish);
+    real_time_request(&params);
     if (getpriority(PRIO_PROCESS, 0) != -20)
         _exit(1);
     check_child(is_ordinary);
@@ -124,7 +124,7 @@ static void ask_with_all_rights(void)
 {
     if (real_time_set(1, false) != 0)
         _exit(IMPOSSIBLE);
-    real_time_request(&wish);
+    real_time_request(&params);
     if ((sched_getscheduler(0) & ~SCHED_RESET_ON_FORK) != SCHED_RR)
         _exit(1);
     check_child(is_ordinary);

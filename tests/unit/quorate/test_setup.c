@@ -15,17 +15,17 @@
     "      tls: required\n      algorithm: ffsplit\n    }\n  }\n"
 #define AT_ARB "      host: arb\n"
 
-static const struct conf_wish join = {"arb", CONF_EDIT_PORT_DEFAULT, false, false};
-static const struct conf_wish leave = {0};
+static const struct conf_request join = {"arb", CONF_EDIT_PORT_DEFAULT, false, false};
+static const struct conf_request leave = {0};
 
 /* The new text, or the reason for a refusal. */
-static const char *edited(const char *text, const struct conf_wish *wish, enum q_err expected)
+static const char *edited(const char *text, const struct conf_request *request, enum q_err expected)
 {
     static char result[4096];
     struct conf_edit edit;
     struct q_failure why;
 
-    assert_int_equal(conf_edit(text, strlen(text), wish, &edit, &why), expected);
+    assert_int_equal(conf_edit(text, strlen(text), request, &edit, &why), expected);
     if (expected == Q_OK)
         snprintf(result, sizeof(result), "%.*s", (int)edit.text.size, (const char *)q_buf_bytes(&edit.text));
     else
@@ -79,7 +79,7 @@ static void tabs_line_ends_and_an_open_last_line_are_kept(void **state)
 static void the_version_is_raised_only_with_a_change(void **state)
 {
     static const char after[] = TWO_NODES QUORUM(DEVICE("", AT_ARB)) "totem {\n  config_version: 10\n}\n";
-    const struct conf_wish shared = {.host = "arb", .port = CONF_EDIT_PORT_DEFAULT, .raise_version = true};
+    const struct conf_request shared = {.host = "arb", .port = CONF_EDIT_PORT_DEFAULT, .raise_version = true};
 
     (void)state;
     assert_string_equal(edited(TWO_NODES QUORUM("") "totem {\n  config_version: 9\n}\n", &shared, Q_OK),
@@ -91,7 +91,7 @@ static void the_version_is_raised_only_with_a_change(void **state)
 static void another_arbiter_is_replaced_only_on_request(void **state)
 {
     static const char old[] = TWO_NODES QUORUM(DEVICE("", "      port: 99\n      host: old\n"));
-    const struct conf_wish replace = {.host = "arb", .port = CONF_EDIT_PORT_DEFAULT, .replace = true};
+    const struct conf_request replace = {.host = "arb", .port = CONF_EDIT_PORT_DEFAULT, .replace = true};
 
     (void)state;
     assert_non_null(strstr(edited(old, &join, Q_ERR_BUSY), "old, port 99"));
@@ -114,7 +114,7 @@ static void the_algorithm_follows_the_number_of_nodes(void **state)
         {TWO_NODES SECTION("", USES("lms"), ""), even},
         {TWO_NODES SECTION("", USES("lms"), "    votes: 2\n"), even},
     };
-    const struct conf_wish replace = {.host = "arb", .port = CONF_EDIT_PORT_DEFAULT, .replace = true};
+    const struct conf_request replace = {.host = "arb", .port = CONF_EDIT_PORT_DEFAULT, .replace = true};
 
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {

@@ -132,17 +132,17 @@ static void add_alternatives(X509 *cert, const char *const *alternatives)
     GENERAL_NAMES_free(names);
 }
 
-static void set_subject(X509 *cert, const struct test_cert_wish *wish)
+static void set_subject(X509 *cert, const struct test_cert_params *params)
 {
     X509_NAME *name = X509_NAME_new();
     size_t length;
 
     must(name != NULL, "no memory");
-    if (wish->common_name != NULL) {
-        length = wish->common_name_length != 0 ? wish->common_name_length : strlen(wish->common_name);
+    if (params->common_name != NULL) {
+        length = params->common_name_length != 0 ? params->common_name_length : strlen(params->common_name);
         /* ASN1_STRING by type: the usual function refuses names over 64 bytes. */
         X509_NAME_ENTRY *entry = X509_NAME_ENTRY_create_by_NID(
-            NULL, NID_commonName, V_ASN1_UTF8STRING, (const unsigned char *)wish->common_name, (int)length);
+            NULL, NID_commonName, V_ASN1_UTF8STRING, (const unsigned char *)params->common_name, (int)length);
         must(entry != NULL && X509_NAME_add_entry(name, entry, -1, 0) == 1, "common name");
         X509_NAME_ENTRY_free(entry);
     }
@@ -150,45 +150,45 @@ static void set_subject(X509 *cert, const struct test_cert_wish *wish)
     X509_NAME_free(name);
 }
 
-struct test_cert test_cert_make(const struct test_cert_wish *wish, const struct test_cert *issuer)
+struct test_cert test_cert_make(const struct test_cert_params *params, const struct test_cert *issuer)
 {
     static long serial = 100;
-    struct test_cert made = {.cert = X509_new(), .key = wish->key};
+    struct test_cert made = {.cert = X509_new(), .key = params->key};
     const struct test_cert *by = issuer != NULL ? issuer : &made;
-    long before = wish->not_before_offset_s != 0 ? wish->not_before_offset_s : -DAY_S;
-    long after = wish->not_after_offset_s != 0 ? wish->not_after_offset_s : 3650 * DAY_S;
+    long before = params->not_before_offset_s != 0 ? params->not_before_offset_s : -DAY_S;
+    long after = params->not_after_offset_s != 0 ? params->not_after_offset_s : 3650 * DAY_S;
     char constraints[64];
 
     if (made.key != NULL)
         EVP_PKEY_up_ref(made.key);
     else
-        made.key = make_key(wish->key_kind);
+        made.key = make_key(params->key_kind);
     must(made.cert != NULL && X509_set_version(made.cert, X509_VERSION_3) == 1, "no memory");
     ASN1_INTEGER_set(X509_get_serialNumber(made.cert), ++serial);
     X509_gmtime_adj(X509_getm_notBefore(made.cert), before);
     X509_gmtime_adj(X509_getm_notAfter(made.cert), after);
-    set_subject(made.cert, wish);
+    set_subject(made.cert, params);
     must(X509_set_issuer_name(made.cert, X509_get_subject_name(by->cert)) == 1 &&
              X509_set_pubkey(made.cert, made.key) == 1,
          "issuer and key");
-    if (wish->is_ca) {
-        snprintf(constraints, sizeof(constraints), "critical,CA:TRUE,pathlen:%d", wish->path_length);
+    if (params->is_ca) {
+        snprintf(constraints, sizeof(constraints), "critical,CA:TRUE,pathlen:%d", params->path_length);
         add_extension(made.cert, NID_basic_constraints, constraints);
     }
-    if (wish->alternatives != NULL)
-        add_alternatives(made.cert, wish->alternatives);
+    if (params->alternatives != NULL)
+        add_alternatives(made.cert, params->alternatives);
     must(X509_sign(made.cert, by->key, EVP_sha256()) > 0, "signature");
     return made;
 }
 
 struct test_cert test_cert_ca(const char *common_name)
 {
-    return test_cert_make(&(struct test_cert_wish){.common_name = common_name, .is_ca = true}, NULL);
+    return test_cert_make(&(struct test_cert_params){.common_name = common_name, .is_ca = true}, NULL);
 }
 
 struct test_cert test_cert_leaf(const char *common_name, const struct test_cert *issuer)
 {
-    return test_cert_make(&(struct test_cert_wish){.common_name = common_name}, issuer);
+    return test_cert_make(&(struct test_cert_params){.common_name = common_name}, issuer);
 }
 
 void test_cert_free(struct test_cert *cert)

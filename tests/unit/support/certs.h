@@ -24,7 +24,7 @@ struct test_cert {
 };
 
 /* Describes a certificate. Zero values are useful: RSA, valid for ten years from yesterday. */
-struct test_cert_wish {
+struct test_cert_params {
     const char *common_name;         /* NULL: no common name at all */
     size_t common_name_length;       /* 0: strlen */
     const char *const *alternatives; /* "DNS:a" entries are dNSNames, "IP:127.0.0.1" addresses; NULL-ended */
@@ -37,7 +37,7 @@ struct test_cert_wish {
 };
 
 /* issuer NULL: self-signed. */
-struct test_cert test_cert_make(const struct test_cert_wish *wish, const struct test_cert *issuer);
+struct test_cert test_cert_make(const struct test_cert_params *params, const struct test_cert *issuer);
 
 /* A CA "QNet CA" and a leaf, both with the upstream kind of names and keys. */
 struct test_cert test_cert_ca(const char *common_name);
