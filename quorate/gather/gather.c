@@ -118,41 +118,41 @@ static pid_t fork_sharing(struct facts *facts)
 }
 
 /* Running processes; each keeps the other end of the pipe open until it ends. */
-struct crew {
+struct workers {
     pid_t children[GATHERERS_MAX];
     size_t count;
     int all_ended;
 };
 
-static bool start(struct crew *crew, gatherer *const gatherers[], size_t count, struct facts *facts)
+static bool start(struct workers *workers, gatherer *const gatherers[], size_t count, struct facts *facts)
 {
     int ends[2];
 
-    crew->count = 0;
+    workers->count = 0;
     if (pipe2(ends, O_CLOEXEC) != 0)
         return false;
-    crew->all_ended = ends[0];
-    for (pid_t child; crew->count < count; crew->children[crew->count++] = child) {
+    workers->all_ended = ends[0];
+    for (pid_t child; workers->count < count; workers->children[workers->count++] = child) {
         child = fork_sharing(facts);
         if (child < 0)
             break;
         if (child == 0) {
-            gatherers[crew->count](facts);
+            gatherers[workers->count](facts);
             _exit(0);
         }
     }
     close(ends[1]);
-    return crew->count == count;
+    return workers->count == count;
 }
 
 /* Kills the processes that have not finished by then; their facts stay unknown. */
-static void finish(struct crew *crew, uint64_t end_ms)
+static void finish(struct workers *workers, uint64_t end_ms)
 {
-    (void)certs_wait(crew->all_ended, POLLIN, end_ms);
-    close(crew->all_ended);
-    for (size_t i = 0; i < crew->count; i++) {
-        kill(crew->children[i], SIGKILL);
-        waitpid(crew->children[i], NULL, 0);
+    (void)certs_wait(workers->all_ended, POLLIN, end_ms);
+    close(workers->all_ended);
+    for (size_t i = 0; i < workers->count; i++) {
+        kill(workers->children[i], SIGKILL);
+        waitpid(workers->children[i], NULL, 0);
     }
 }
 
@@ -166,7 +166,7 @@ static struct {
     pid_t pid;
     int channel;         /* one byte there: ask; one byte back: done */
     struct facts *facts; /* shared; of these it fills in `core` */
-} asker = {.channel = -1};
+} core_caller = {.channel = -1};
 
 static void answer_for_ever(int channel)
 {
@@ -174,9 +174,9 @@ static void answer_for_ever(int channel)
 
     while (read(channel, &byte, 1) == 1) {
         if (gather_wants_node())
-            gather_core(asker.facts);
+            gather_core(core_caller.facts);
         else
-            asker.facts->core.state = SOURCE_ABSENT;
+            core_caller.facts->core.state = SOURCE_ABSENT;
         if (write(channel, &byte, 1) != 1)
             break;
     }
@@ -187,46 +187,46 @@ static bool ask_core(void)
 {
     int ends[2];
 
-    if (asker.facts == NULL)
-        asker.facts = share_facts();
-    if (asker.channel < 0 && asker.facts != NULL &&
+    if (core_caller.facts == NULL)
+        core_caller.facts = share_facts();
+    if (core_caller.channel < 0 && core_caller.facts != NULL &&
         socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0) {
-        asker.pid = fork_sharing(asker.facts);
-        if (asker.pid == 0) {
+        core_caller.pid = fork_sharing(core_caller.facts);
+        if (core_caller.pid == 0) {
             close(ends[0]);
             answer_for_ever(ends[1]);
         }
         close(ends[1]);
-        asker.channel = ends[0];
+        core_caller.channel = ends[0];
     }
-    return asker.channel >= 0 && asker.pid > 0 && write(asker.channel, "", 1) == 1;
+    return core_caller.channel >= 0 && core_caller.pid > 0 && write(core_caller.channel, "", 1) == 1;
 }
 
-static void stop_asker(void)
+static void stop_core_caller(void)
 {
-    kill(asker.pid, SIGKILL);
-    waitpid(asker.pid, NULL, 0);
-    close(asker.channel);
-    asker.channel = -1;
+    kill(core_caller.pid, SIGKILL);
+    waitpid(core_caller.pid, NULL, 0);
+    close(core_caller.channel);
+    core_caller.channel = -1;
 }
 
 void gather_stop(void)
 {
-    if (asker.channel >= 0 && asker.pid > 0)
-        stop_asker();
-    if (asker.facts != NULL)
-        munmap(asker.facts, sizeof(*asker.facts));
-    asker.facts = NULL;
+    if (core_caller.channel >= 0 && core_caller.pid > 0)
+        stop_core_caller();
+    if (core_caller.facts != NULL)
+        munmap(core_caller.facts, sizeof(*core_caller.facts));
+    core_caller.facts = NULL;
 }
 
 static void hear_core(struct core_facts *core, uint64_t end_ms)
 {
     uint8_t byte;
 
-    if (certs_wait(asker.channel, POLLIN, end_ms) && read(asker.channel, &byte, 1) == 1)
-        *core = asker.facts->core;
+    if (certs_wait(core_caller.channel, POLLIN, end_ms) && read(core_caller.channel, &byte, 1) == 1)
+        *core = core_caller.facts->core;
     else
-        stop_asker();
+        stop_core_caller();
 }
 
 /* Whether the other end of a link that is down can be heard: looks a second time, a while later. */
@@ -268,7 +268,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     uint64_t end_ms = clock_monotonic_ms() + timeout_ms;
     size_t count = sizeof(gatherers) / sizeof(gatherers[0]);
     struct facts *facts = share_facts();
-    struct crew crew;
+    struct workers workers;
     bool started;
 
     if (facts == NULL)
@@ -283,23 +283,23 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
         count--;
     else
         certificate_read = facts->now;
-    started = ask_core() && start(&crew, gatherers, count, facts);
+    started = ask_core() && start(&workers, gatherers, count, facts);
     if (started) {
         if (depth > GATHER_NODE)
             gather_arbiter(facts);
         /* A slow arbiter may have used up the time. The answers that have arrived meanwhile still count. */
         end_ms = MAX(end_ms, clock_monotonic_ms() + COLLECT_MS);
-        finish(&crew, end_ms);
+        finish(&workers, end_ms);
         hear_core(&facts->core, end_ms);
         gather_history(facts);
         certificate = facts->certificate;
         arbiter_certificate = facts->arbiter_certificate;
     }
     if (started && depth == GATHER_THOROUGH) {
-        started = start(&crew, (gatherer *const[]){gather_route, gather_probe},
+        started = start(&workers, (gatherer *const[]){gather_route, gather_probe},
                         is_worth_a_probe(facts) ? 2 : 1, facts);
         listen_again(facts);
-        finish(&crew, clock_monotonic_ms() + PROBE_MS);
+        finish(&workers, clock_monotonic_ms() + PROBE_MS);
     }
     if (!started) {
         gather_free(facts);
