@@ -203,7 +203,7 @@ static void visit(struct totem *m, struct totem_token *token)
     uint32_t aru_before = m->last_aru;
     uint32_t allowed;
     uint32_t sent;
-    uint32_t news;
+    uint32_t sent_new;
     bool forward = !(i_am_representative(m) && m->token_held);
     bool alone = token->seq == m->seq_passed;
 
@@ -223,8 +223,8 @@ static void visit(struct totem *m, struct totem_token *token)
     allowed = flow_window_guard(&m->settings,
                                 m->state == TOTEM_RECOVERY || m->members.count == 0 ? 1 : m->members.count,
                                 ordering_store(m)->released, token->seq, allowed);
-    news = send_messages(m, token, allowed);
-    sent += news;
+    sent_new = send_messages(m, token, allowed);
+    sent += sent_new;
     token->fcc += sent - m->sent_last_visit;
     token->backlog += m->backlog_now - m->backlog_last;
     m->sent_last_visit = sent;
@@ -237,7 +237,8 @@ static void visit(struct totem *m, struct totem_token *token)
     m->my_token_seq = token->token_seq++;
     if (m->state == TOTEM_RECOVERY)
         recovery_on_visit(m, token);
-    keep_token(m, token, forward && !(alone && token_delay_after_visit(m, token, news, allowed - news)));
+    keep_token(m, token,
+               forward && !(alone && token_delay_after_visit(m, token, sent_new, allowed - sent_new)));
     if (m->state == TOTEM_OPERATIONAL)
         ordering_deliver(m);
     arm_timers(m, forward);

@@ -50,7 +50,7 @@ static bool wants(const struct voting *voting, uint64_t now_ms, struct voting_po
            wire_ring_id_equal(voting->accepted_ring, voting->command.ring_id);
 }
 
-static bool is_news(const struct voting *voting, const struct voting_poll *poll)
+static bool is_update(const struct voting *voting, const struct voting_poll *poll)
 {
     return voting->polled != (poll->yes ? AGENT_CAST_YES : AGENT_CAST_NO) ||
            !wire_ring_id_equal(voting->polled_ring, poll->ring_id);
@@ -83,7 +83,7 @@ void voting_on_agent_gone(struct voting *voting)
 bool voting_next_poll(const struct voting *voting, uint64_t now_ms, struct voting_poll *poll)
 {
     return wants(voting, now_ms, poll) &&
-           (voting->poll_now || is_news(voting, poll) || now_ms >= voting->poll_at_ms);
+           (voting->poll_now || is_update(voting, poll) || now_ms >= voting->poll_at_ms);
 }
 
 void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enum voting_result result,
@@ -127,7 +127,7 @@ uint64_t voting_deadline_ms(const struct voting *voting, uint64_t now_ms)
     struct voting_poll poll;
 
     if (wants(voting, now_ms, &poll))
-        at_ms = voting->poll_now || is_news(voting, &poll) ? now_ms : voting->poll_at_ms;
+        at_ms = voting->poll_now || is_update(voting, &poll) ? now_ms : voting->poll_at_ms;
     if (voting->told && !is_void(voting, now_ms))
         at_ms = earliest(at_ms, voting->command.until_ms);
     return at_ms;

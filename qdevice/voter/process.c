@@ -224,16 +224,16 @@ static void serve(struct process *process)
     while (process->fd >= 0) {
         struct pollfd fds[2] = {{.fd = process->fd, .events = POLLIN},
                                 {.fd = core_fd(process), .events = POLLIN}};
-        bool news;
+        bool updated;
 
         if (poll(fds, 2, time_left_ms(process)) < 0 && errno != EINTR)
             return;
-        news = fds[0].revents != 0 && take_commands(process);
+        updated = fds[0].revents != 0 && take_commands(process);
         if (process->fd < 0)
             return;
-        if (news)
+        if (updated)
             follow_rings(process);
-        if (vote(process) || news)
+        if (vote(process) || updated)
             report(process);
     }
 }

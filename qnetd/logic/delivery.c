@@ -207,7 +207,7 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
  * Whether a holder's ACK is worth repeating. A removed node that connects with its old node list does not
  * take the vote away, but changes who would get it after a failure. Our device learns of it from the reason.
  */
-static bool has_news(const struct cluster *cluster, const struct member *member)
+static bool needs_update(const struct cluster *cluster, const struct member *member)
 {
     return member->vote.extended_s != extended_offer_s(cluster, member) ||
            (member->has_lease && member->vote.knows_of_dispute != cluster->config_disputed);
@@ -218,7 +218,7 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
 {
     extended_plan(a, cluster);
     for (struct member *m = cluster->members; m != NULL && cluster->phase == CLUSTER_SETTLED; m = m->next)
-        if (delivery_is_winner(cluster, m) && has_verdict(m, WIRE_VOTE_ACK) && has_news(cluster, m))
+        if (delivery_is_winner(cluster, m) && has_verdict(m, WIRE_VOTE_ACK) && needs_update(cluster, m))
             send_verdict(a, cluster, m, WIRE_VOTE_ACK);
     agreement_negotiate(a, cluster);
     durable_update(a, cluster);
@@ -254,7 +254,7 @@ static enum q_err remember_grant(struct cluster *cluster)
 /* Sends the ACKs: nothing stands in the way and the record is in place. */
 static void release(struct arbiter *a, struct cluster *cluster)
 {
-    bool news = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
+    bool changed = !node_set_equal(&cluster->granted.nodes, &cluster->winner);
 
     if (remember_grant(cluster) != Q_OK) {
         a->out->failed = true;
@@ -265,9 +265,9 @@ static void release(struct arbiter *a, struct cluster *cluster)
         if (!delivery_is_due(cluster, m))
             continue;
         send_verdict(a, cluster, m, WIRE_VOTE_ACK);
-        news = true;
+        changed = true;
     }
-    if (news && cluster->waited) {
+    if (changed && cluster->waited) {
         char nodes[64];
 
         node_set_text(&cluster->winner, nodes, sizeof(nodes));
@@ -442,14 +442,14 @@ static void find_delays(const struct arbiter *a, const struct cluster *cluster,
 
 static void wait_for(struct arbiter *a, struct cluster *cluster, const struct obstacles *obstacles)
 {
-    bool news = cluster->phase != CLUSTER_WAITING || cluster->waiting_until_ms != obstacles->until_ms;
+    bool changed = cluster->phase != CLUSTER_WAITING || cluster->waiting_until_ms != obstacles->until_ms;
 
     if (cluster->phase != CLUSTER_WAITING)
         cluster->warning[0] = '\0';
     set_phase(cluster, CLUSTER_WAITING);
     cluster->waiting_until_ms = obstacles->until_ms;
     memcpy(cluster->waiting_for, obstacles->text, sizeof(cluster->waiting_for));
-    if (news && obstacles->until_ms != ARBITER_NEVER) {
+    if (changed && obstacles->until_ms != ARBITER_NEVER) {
         cluster->waited = true;
         emit_decision(a, cluster, "waiting for %s", obstacles->text);
     }

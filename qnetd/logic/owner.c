@@ -67,7 +67,7 @@ struct owner {
     uint64_t made;      /* revision at which arbiters/ID was made; 0: it is not known to be there */
     uint64_t revision;  /* of its newest keep-alive */
     uint64_t keepalive; /* number of the newest that has left */
-    bool pulsing;       /* which has not been answered */
+    bool is_unanswered; /* that keep-alive has not been answered */
     bool is_regular;    /* and left because it was time */
     bool is_urgent;     /* the next one must not wait */
     uint64_t next_ms;   /* of the regular ones */
@@ -429,7 +429,7 @@ static void see_peers(struct owner *o, const struct owner_event *event)
 
 static void on_keepalive_done(struct owner *o, const struct owner_event *event)
 {
-    o->pulsing = false;
+    o->is_unanswered = false;
     if (event->answer == OWNER_UNANSWERED)
         return;
     /* Refused: evicted. An older revision: an older copy of the store. */
@@ -457,7 +457,7 @@ static void keepalive(struct owner *o)
     if (o->is_regular)
         o->next_ms = o->now_ms + OWNER_KEEPALIVE_MS;
     o->is_urgent = false;
-    o->pulsing = true;
+    o->is_unanswered = true;
     o->keepalive++;
     act(o, OWNER_ACT_KEEPALIVE)->made = o->made;
 }
@@ -498,7 +498,7 @@ uint64_t owner_deadline_ms(const struct owner *owner)
 {
     uint64_t urgent_ms = rate_limit_due_ms(&owner->keepalives, OWNER_BURST_MS);
 
-    if (owner->pulsing || owner->has_ended)
+    if (owner->is_unanswered || owner->has_ended)
         return UINT64_MAX;
     return owner->is_urgent && urgent_ms < owner->next_ms ? urgent_ms : owner->next_ms;
 }

@@ -133,7 +133,7 @@ static int give_up_without_root(void)
 /* ---- at work ---- */
 
 /* Reads what the pipe holds. False: the collector has ended, or there is no memory for what it says. */
-static bool receive(struct http_server *server, struct q_buf *in, bool *has_news)
+static bool receive(struct http_server *server, struct q_buf *in, bool *has_snapshot)
 {
     uint8_t *into = q_buf_reserve(in, READ_SIZE);
     ssize_t got = into == NULL ? 0 : read(STDIN_FILENO, into, READ_SIZE);
@@ -148,7 +148,7 @@ static bool receive(struct http_server *server, struct q_buf *in, bool *has_news
         if (!http_server_update(server, &snapshot))
             return false;
         q_buf_consume(in, length);
-        *has_news = true;
+        *has_snapshot = true;
     }
     return err == Q_ERR_AGAIN;
 }
@@ -157,7 +157,7 @@ int main(int argc, char **argv)
 {
     struct http_server *server;
     struct options options;
-    bool has_news = false;
+    bool has_snapshot = false;
     struct q_buf in;
     int listener;
 
@@ -176,12 +176,12 @@ int main(int argc, char **argv)
         return FAILED;
     }
     q_buf_init(&in);
-    while (receive(server, &in, &has_news)) {
+    while (receive(server, &in, &has_snapshot)) {
         struct pollfd wait[] = {{.fd = STDIN_FILENO, .events = POLLIN},
                                 {.fd = http_server_fd(server), .events = POLLIN}};
 
         /* Clients wait until the first snapshot arrives. */
-        while (has_news && wait[0].revents == 0)
+        while (has_snapshot && wait[0].revents == 0)
             (void)poll(wait, 2, http_server_turn(server));
     }
     _exit(0); /* a sanitizer's search for leaks would need /proc */

@@ -18,7 +18,7 @@
 #define CLIENTS_MAX 400      /* beyond this, the longest idle client is dropped */
 #define CLIENT_LIFE_MS 20000 /* after its latest request; also the time to read the answer */
 #define CLIENT_MEMORY 8192   /* bytes; a longer request is refused */
-#define NEWS_LIFE_MS 30000
+#define SNAPSHOT_LIFE_MS 30000
 
 struct client {
     TAILQ_ENTRY(client) link;
@@ -34,7 +34,7 @@ struct http_server {
     struct MHD_Response *responses[SITE_CONTENTS];
     struct site_state state;
     char etag[24];
-    uint64_t news_ms; /* when the latest snapshot came */
+    uint64_t updated_ms; /* when the latest snapshot came */
 };
 
 /* ---- clients ---- */
@@ -128,7 +128,8 @@ static enum MHD_Result on_request(void *context, struct MHD_Connection *connecti
         return MHD_NO;
     remove_client(server, client);
     add_client(server, client);
-    server->state.has_news = server->news_ms != 0 && clock_monotonic_ms() - server->news_ms < NEWS_LIFE_MS;
+    server->state.is_up_to_date =
+        server->updated_ms != 0 && clock_monotonic_ms() - server->updated_ms < SNAPSHOT_LIFE_MS;
     content = site_choose(&request, &server->state);
     if (*request_context == NULL && content != SITE_METHOD) {
         /*
@@ -172,7 +173,7 @@ bool http_server_update(struct http_server *server, const struct snapshot *snaps
 {
     const struct snapshot_text *parts = snapshot->parts, *summary = &parts[SNAPSHOT_SUMMARY];
 
-    server->news_ms = clock_monotonic_ms();
+    server->updated_ms = clock_monotonic_ms();
     server->state.problem = snapshot->problem;
     snprintf(server->etag, sizeof(server->etag), "\"%" PRIx64 "\"", snapshot->version);
     return set_response(server, SITE_JSON, parts[SNAPSHOT_JSON].bytes, parts[SNAPSHOT_JSON].size) &&

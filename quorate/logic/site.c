@@ -17,7 +17,7 @@ const struct site_row site_rows[SITE_CONTENTS] = {
     [SITE_NOT_FOUND] = {404, TEXT, "Not found. Try /, /health, /metrics and /status.json.\n"},
     [SITE_METHOD] = {405, TEXT, "Only GET and HEAD are allowed.\n"},
     [SITE_HOST] = {421, TEXT, "Use localhost or an IP address as the name of this host.\n"},
-    [SITE_NO_NEWS] = {503, TEXT, "quorate serve has not heard from its collector for too long.\n"},
+    [SITE_STALE] = {503, TEXT, "quorate serve has not heard from its collector for too long.\n"},
 };
 
 static const struct {
@@ -56,8 +56,8 @@ enum site_content site_choose(const struct site_request *request, const struct s
     }
     if (content == SITE_PAGE || content == SITE_NOT_FOUND)
         return content;
-    if (!state->has_news)
-        return SITE_NO_NEWS;
+    if (!state->is_up_to_date)
+        return SITE_STALE;
     if (content == SITE_HEALTH && state->problem)
         return SITE_HEALTH_PROBLEM;
     if (content == SITE_JSON && request->if_none_match != NULL &&

@@ -19,7 +19,7 @@ enum site_content {
     SITE_NOT_FOUND,
     SITE_METHOD,
     SITE_HOST,
-    SITE_NO_NEWS,
+    SITE_STALE,
     SITE_CONTENTS
 };
 
@@ -40,7 +40,7 @@ struct site_request {
 };
 
 struct site_state {
-    bool has_news; /* there is a snapshot, and it is fresh */
+    bool is_up_to_date; /* there is a snapshot, and it is fresh */
     bool problem;
     bool any_host;    /* requests may name this host as they like */
     const char *etag; /* of the JSON */

@@ -147,7 +147,7 @@ static void add_decision(const struct core_facts *core, const char *why, const s
 {
     bool has_winner = memchr(decision->wins, true, core->node_count) != NULL;
 
-    /* The winners are not told when the losers are switched off, so their news may be old. */
+    /* The winners are not told when the losers are switched off, so their information may be old. */
     if (has_winner && decision->loser_count > 0)
         words_add(text, size, "%s ",
                   decision->is_refusal ? "The cluster is split." : "The cluster has split.");

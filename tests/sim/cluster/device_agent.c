@@ -308,7 +308,7 @@ static void on_group(struct agent_device *device, const struct device_event *fro
 static void on_heuristics(struct agent_device *device, const struct device_event *from)
 {
     struct agent_event event = {.type = AGENT_EV_HEURISTICS};
-    bool news = !device->regular || from->heuristics != device->latest;
+    bool is_update = !device->regular || from->heuristics != device->latest;
 
     if (from->run != device->run) {
         return;
@@ -321,7 +321,7 @@ static void on_heuristics(struct agent_device *device, const struct device_event
     event.u.heuristics.run = device->regular ? AGENT_RUN_REGULAR : device->run_kind;
     event.u.heuristics.sequence = device->regular ? 0 : device->run_sequence;
     event.u.heuristics.result = from->heuristics;
-    if (news) {
+    if (is_update) {
         step(device, &event, from->now_ms);
     }
 }

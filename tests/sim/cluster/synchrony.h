@@ -25,7 +25,7 @@ struct synchrony_change {
     unsigned left_count;
     unsigned joined_count;
     bool of_ring;  /* it came with a new ring, not with a message */
-    bool of_death; /* somebody has died: the news may come while services synchronise */
+    bool of_death; /* somebody has died: the update may come while services synchronise */
 };
 
 /* A message, or a change that came with one. */

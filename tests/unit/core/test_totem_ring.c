@@ -296,7 +296,7 @@ static void failure_to_receive_ends_a_recovery(void **state)
     assert_int_equal(known_up_to(), aru);
 }
 
-/* Old news from a member of my ring: it dates from when I had given it up, too. */
+/* A stale message from a member of my ring: it dates from when I had given it up, too. */
 static void who_is_in_the_ring_is_not_given_up_again(void **state)
 {
     (void)state;

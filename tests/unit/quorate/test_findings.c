@@ -122,7 +122,7 @@ static void the_exit_status_follows_the_manual(void **state)
     }
 }
 
-static void trouble_is_never_silenced(void **state)
+static void a_problem_is_never_silenced(void **state)
 {
     (void)state;
     cluster(5, 4, NONE);
@@ -234,7 +234,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_exit_status_follows_the_manual),
-        cmocka_unit_test(trouble_is_never_silenced),
+        cmocka_unit_test(a_problem_is_never_silenced),
         cmocka_unit_test(each_obstacle_has_its_remedy),
         cmocka_unit_test(effects_are_left_out),
         cmocka_unit_test(no_vote_is_promised),

@@ -92,7 +92,7 @@ static const struct {
 
 static void requests_and_their_answers(void **state)
 {
-    struct site_state site = {.has_news = true, .etag = "\"7\""};
+    struct site_state site = {.is_up_to_date = true, .etag = "\"7\""};
 
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
@@ -109,14 +109,14 @@ static void nothing_stale_is_served(void **state)
     for (size_t i = 0; i < ARRAY_COUNT(requests); i++) {
         enum site_content content = site_choose(&requests[i].request, &site);
 
-        assert_true(content == SITE_NO_NEWS || (content == requests[i].content &&
-                                                (site_rows[content].text != NULL || content == SITE_PAGE)));
+        assert_true(content == SITE_STALE || (content == requests[i].content &&
+                                              (site_rows[content].text != NULL || content == SITE_PAGE)));
     }
 }
 
 static void problem_and_names_of_this_host(void **state)
 {
-    struct site_state site = {.has_news = true, .problem = true, .any_host = true, .etag = "\"7\""};
+    struct site_state site = {.is_up_to_date = true, .problem = true, .any_host = true, .etag = "\"7\""};
     struct site_request request = {.method = "GET", .path = "/health", .host = "n1.example.com"};
 
     (void)state;
