@@ -82,7 +82,7 @@ include tests/unit/local.mk
 include tests/trace/local.mk
 include tests/fuzz/local.mk
 include tests/lint/local.mk
-# These play whole clusters.
+# These run whole clusters.
 if BUILD_EVERYTHING
 include tests/sim/local.mk
 include tests/integration/local.mk

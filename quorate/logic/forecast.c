@@ -14,7 +14,7 @@
 enum side { SIDE_REST, SIDE_CUT_OFF, SIDE_MISSING, SIDE_COUNT, SIDE_DOWN = SIDE_COUNT };
 
 /* One failure under one set of assumptions. The arrays go by the index in core.nodes. */
-struct play {
+struct trial {
     const struct facts *facts;
     struct failure failure;
     unsigned assumed;
@@ -45,9 +45,9 @@ static void ids_add(struct ids *ids, uint32_t id)
     ids->storage[at] = id;
 }
 
-static bool assumes(const struct play *play, enum assumption assumption)
+static bool assumes(const struct trial *trial, enum assumption assumption)
 {
-    return (play->assumed & assumption) != 0;
+    return (trial->assumed & assumption) != 0;
 }
 
 /* ---- what the facts prove ---- */
@@ -178,13 +178,13 @@ bool forecast_is_hit(const struct core_facts *core, struct failure failure, cons
     return node->is_member && 2 * lower >= members;
 }
 
-static enum side side_of(const struct play *play, const struct node_facts *node)
+static enum side side_of(const struct trial *trial, const struct node_facts *node)
 {
     if (!node->is_member)
-        return node->is_configured && assumes(play, ASSUME_MISSING_RUN) ? SIDE_MISSING : SIDE_DOWN;
-    if (!forecast_is_hit(&play->facts->core, play->failure, node))
+        return node->is_configured && assumes(trial, ASSUME_MISSING_RUN) ? SIDE_MISSING : SIDE_DOWN;
+    if (!forecast_is_hit(&trial->facts->core, trial->failure, node))
         return SIDE_REST;
-    return play->failure.kind == FAILURE_PARTITION ? SIDE_CUT_OFF : SIDE_DOWN;
+    return trial->failure.kind == FAILURE_PARTITION ? SIDE_CUT_OFF : SIDE_DOWN;
 }
 
 /* ---- the arbiter ---- */
@@ -193,38 +193,38 @@ static enum side side_of(const struct play *play, const struct node_facts *node)
  * Whether the arbiter hears the node's device. The arbiter votes for a whole partition, so a member that
  * lacks the vote while another one has it is not connected.
  */
-static bool reports(const struct play *play, const struct node_facts *node)
+static bool reports(const struct trial *trial, const struct node_facts *node)
 {
-    const struct facts *facts = play->facts;
+    const struct facts *facts = trial->facts;
     const struct device_facts *device = &facts->device;
 
     if (!node->is_member)
         return true;
     if (is_own(facts, node) && device->state == SOURCE_ABSENT)
         return false;
-    if (play->arbiter_withholds)
-        return assumes(play, ASSUME_ARBITER_GRANTS) && node->has_device;
+    if (trial->arbiter_withholds)
+        return assumes(trial, ASSUME_ARBITER_GRANTS) && node->has_device;
     if (is_own(facts, node) && device->state == SOURCE_SILENT)
-        return node->has_device_vote && !assumes(play, ASSUME_DEVICE_HANGS);
+        return node->has_device_vote && !assumes(trial, ASSUME_DEVICE_HANGS);
     if (!is_own(facts, node) || device->state != SOURCE_ANSWERS)
-        return node->has_device_vote && !assumes(play, ASSUME_VOTES_LEFT_OVER);
+        return node->has_device_vote && !assumes(trial, ASSUME_VOTES_LEFT_OVER);
     /* With lms and wait_for_all, an upstream device says "Connected" even if the arbiter is silent. */
-    if (assumes(play, ASSUME_VOTES_LEFT_OVER) && !own_device_is_ours(facts) &&
-        play->rules.algorithm == WIRE_ALGORITHM_LMS)
+    if (assumes(trial, ASSUME_VOTES_LEFT_OVER) && !own_device_is_ours(facts) &&
+        trial->rules.algorithm == WIRE_ALGORITHM_LMS)
         return false;
     return device->connected && node->has_device_vote;
 }
 
-static void add_report(const struct play *play, const struct node_facts *node, enum side side,
+static void add_report(const struct trial *trial, const struct node_facts *node, enum side side,
                        struct view_partition *partition)
 {
     static const enum assumption passes[] = {ASSUME_REST_PASSES, ASSUME_CUT_OFF_PASSES, ASSUME_MISSING_PASS};
-    enum wire_heuristics result = assumes(play, passes[side]) ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL;
+    enum wire_heuristics result = assumes(trial, passes[side]) ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL;
 
-    if (!play->rules.has_heuristics)
+    if (!trial->rules.has_heuristics)
         result = WIRE_HEURISTICS_UNDEFINED;
-    else if (is_own(play->facts, node) && play->facts->device.heuristics != WIRE_HEURISTICS_UNDEFINED)
-        result = play->facts->device.heuristics;
+    else if (is_own(trial->facts, node) && trial->facts->device.heuristics != WIRE_HEURISTICS_UNDEFINED)
+        result = trial->facts->device.heuristics;
     if (partition->reporting++ == 0)
         partition->lowest_reporting = node->id;
     partition->highest_reporting = node->id;
@@ -241,37 +241,38 @@ struct arbiter_input {
     struct ids config;
 };
 
-static bool is_upstream_arbiter(const struct play *play)
+static bool is_upstream_arbiter(const struct trial *trial)
 {
-    return arbiter_is_known(play->facts) ? !play->facts->device.arbiter_is_ours
-                                         : assumes(play, ASSUME_UPSTREAM_ARBITER);
+    return arbiter_is_known(trial->facts) ? !trial->facts->device.arbiter_is_ours
+                                          : assumes(trial, ASSUME_UPSTREAM_ARBITER);
 }
 
 /*
  * With 2nodelms an upstream arbiter decides once, when the survivor asks. If it has not noticed the crash by
  * then, the dead node counts as a rival, and the decision is never revised (docs/spec/defects.md U12).
  */
-static enum side side_for_arbiter(const struct play *play, uint32_t index)
+static enum side side_for_arbiter(const struct trial *trial, uint32_t index)
 {
-    bool has_crashed = &play->facts->core.nodes[index] == play->failure.node;
+    bool has_crashed = &trial->facts->core.nodes[index] == trial->failure.node;
 
-    return has_crashed && assumes(play, ASSUME_LATE_NOTICE) && is_upstream_arbiter(play) ? SIDE_CUT_OFF
-                                                                                         : play->side[index];
+    return has_crashed && assumes(trial, ASSUME_LATE_NOTICE) && is_upstream_arbiter(trial)
+               ? SIDE_CUT_OFF
+               : trial->side[index];
 }
 
-static void add_side(const struct play *play, enum side side, struct arbiter_input *input)
+static void add_side(const struct trial *trial, enum side side, struct arbiter_input *input)
 {
-    const struct core_facts *core = &play->facts->core;
+    const struct core_facts *core = &trial->facts->core;
     size_t n = input->view.partition_count;
     struct view_partition partition = {.incumbent = side != SIDE_MISSING};
 
     ids_init(&input->members[n]);
     for (uint32_t i = 0; i < core->node_count; i++) {
-        if (side_for_arbiter(play, i) != side)
+        if (side_for_arbiter(trial, i) != side)
             continue;
         ids_add(&input->members[n], core->nodes[i].id);
-        if (reports(play, &core->nodes[i]))
-            add_report(play, &core->nodes[i], side, &partition);
+        if (reports(trial, &core->nodes[i]))
+            add_report(trial, &core->nodes[i], side, &partition);
     }
     if (partition.reporting == 0)
         return;
@@ -296,18 +297,18 @@ static void add_removed_node(uint32_t id, struct arbiter_input *input)
     input->view.config_disputed = true;
 }
 
-static void build_arbiter_input(const struct play *play, struct arbiter_input *input)
+static void build_arbiter_input(const struct trial *trial, struct arbiter_input *input)
 {
-    const struct core_facts *core = &play->facts->core;
-    uint32_t removed_id = vote_unlisted(core, play->facts->device.why).id;
-    bool is_optional = algorithm_table[play->rules.algorithm].keeps_active;
+    const struct core_facts *core = &trial->facts->core;
+    uint32_t removed_id = vote_unlisted(core, trial->facts->device.why).id;
+    bool is_optional = algorithm_table[trial->rules.algorithm].keeps_active;
 
     /* With the lms algorithms our arbiter always prefers the active partition, and upstream's never does. */
-    input->view = (struct view){.algorithm = play->rules.algorithm,
-                                .tie_breaker = play->rules.tie_breaker,
+    input->view = (struct view){.algorithm = trial->rules.algorithm,
+                                .tie_breaker = trial->rules.tie_breaker,
                                 .config = &input->config.set,
-                                .keep_active_partition = is_optional ? play->facts->device.keeps_active
-                                                                     : !is_upstream_arbiter(play),
+                                .keep_active_partition = is_optional ? trial->facts->device.keeps_active
+                                                                     : !is_upstream_arbiter(trial),
                                 .partitions = input->partitions};
     ids_init(&input->config);
     for (uint32_t i = 0; i < core->node_count; i++) {
@@ -315,7 +316,7 @@ static void build_arbiter_input(const struct play *play, struct arbiter_input *i
             ids_add(&input->config, core->nodes[i].id);
     }
     for (enum side side = SIDE_REST; side < SIDE_COUNT; side++)
-        add_side(play, side, input);
+        add_side(trial, side, input);
     if (removed_id != 0)
         add_removed_node(removed_id, input);
 }
@@ -342,24 +343,24 @@ static bool upstream_passes_over(const struct view *view, uint32_t id)
     return decided_by == RANKING_TIE_BREAKER || decided_by == RANKING_LOWEST_NODE;
 }
 
-static void ask_arbiter(struct play *play)
+static void ask_arbiter(struct trial *trial)
 {
-    const struct algorithm *algorithm = &algorithm_table[play->rules.algorithm];
-    const struct core_facts *core = &play->facts->core;
+    const struct algorithm *algorithm = &algorithm_table[trial->rules.algorithm];
+    const struct core_facts *core = &trial->facts->core;
     struct verdict verdict = {.winner = VERDICT_NOBODY};
     struct arbiter_input input;
 
-    if (assumes(play, ASSUME_REMOVED_INTERFERE))
+    if (assumes(trial, ASSUME_REMOVED_INTERFERE))
         return;
-    build_arbiter_input(play, &input);
+    build_arbiter_input(trial, &input);
     if (algorithm->decide != NULL && input.view.partition_count > 0)
         algorithm->decide(&input.view, &verdict);
     for (uint32_t i = 0; i < core->node_count; i++) {
-        bool wins = verdict.winner != VERDICT_NOBODY && play->side[i] == input.sides[verdict.winner] &&
-                    !(is_upstream_arbiter(play) && upstream_passes_over(&input.view, core->nodes[i].id));
+        bool wins = verdict.winner != VERDICT_NOBODY && trial->side[i] == input.sides[verdict.winner] &&
+                    !(is_upstream_arbiter(trial) && upstream_passes_over(&input.view, core->nodes[i].id));
 
         /* The algorithm "test" has no decision: every device that asks gets the vote. */
-        play->has_vote[i] = (wins || algorithm->decide == NULL) && reports(play, &core->nodes[i]);
+        trial->has_vote[i] = (wins || algorithm->decide == NULL) && reports(trial, &core->nodes[i]);
     }
 }
 
@@ -369,42 +370,43 @@ static void ask_arbiter(struct play *play)
  * Of two nodes, the one that casts the vote whatever an arbiter says (docs/howto/without-arbiter.md). The
  * other one then casts none. NULL: the arbiter decides.
  */
-static const struct node_facts *sole_voter(const struct play *play)
+static const struct node_facts *sole_voter(const struct trial *trial)
 {
-    const struct facts *facts = play->facts;
+    const struct facts *facts = trial->facts;
     const struct node_facts *own = facts_node(&facts->core, facts->core.own_id),
                             *peer = facts_peer(&facts->core);
     bool is_always = strcmp(facts->core.running.value[CONF_DEVICE_WITHOUT_ARBITER], "always") == 0;
 
     /* A node that is shut down hands over first, even if there has been no election yet. */
-    if (play->failure.kind == FAILURE_SHUTDOWN && is_always && own_device_is_ours(facts) &&
+    if (trial->failure.kind == FAILURE_SHUTDOWN && is_always && own_device_is_ours(facts) &&
         !facts->device.election_is_blocked && peer != NULL && peer->has_device)
-        return play->failure.node == own ? peer : own;
+        return trial->failure.node == own ? peer : own;
     if (votes_without_arbiter(&facts->device))
         return own;
     return facts->device.promised && peer != NULL && peer->has_device_vote ? peer : NULL;
 }
 
-static void cast_votes(struct play *play)
+static void cast_votes(struct trial *trial)
 {
-    const struct facts *facts = play->facts;
-    const struct node_facts *voter = sole_voter(play);
+    const struct facts *facts = trial->facts;
+    const struct node_facts *voter = sole_voter(trial);
 
     if (voter != NULL) {
-        play->has_vote[voter - facts->core.nodes] = true;
+        trial->has_vote[voter - facts->core.nodes] = true;
         return;
     }
-    if (play->failure.kind != FAILURE_ARBITER || assumes(play, ASSUME_SPARE_ARBITER)) {
-        ask_arbiter(play);
+    if (trial->failure.kind != FAILURE_ARBITER || assumes(trial, ASSUME_SPARE_ARBITER)) {
+        ask_arbiter(trial);
         return;
     }
     for (uint32_t i = 0; i < facts->core.node_count; i++) {
         const struct node_facts *node = &facts->core.nodes[i];
         bool is_upstream = is_own(facts, node) && facts->device.state == SOURCE_ANSWERS
                                ? !own_device_is_ours(facts)
-                               : assumes(play, ASSUME_UPSTREAM_DEVICES);
+                               : assumes(trial, ASSUME_UPSTREAM_DEVICES);
 
-        play->has_vote[i] = node->has_device_vote && is_upstream && upstream_keeps_vote(facts, &play->rules);
+        trial->has_vote[i] =
+            node->has_device_vote && is_upstream && upstream_keeps_vote(facts, &trial->rules);
     }
 }
 
@@ -438,14 +440,14 @@ static void read_tie_breaker(const struct core_facts *core, struct core_input *i
             strcmp(text, "highest") == 0 ? VOTEQUORUM_TIE_BREAKER_HIGHEST : VOTEQUORUM_TIE_BREAKER_LOWEST;
 }
 
-static void add_voter(const struct play *play, uint32_t index, struct core_input *input)
+static void add_voter(const struct trial *trial, uint32_t index, struct core_input *input)
 {
-    const struct core_facts *core = &play->facts->core;
+    const struct core_facts *core = &trial->facts->core;
     const struct node_facts *node = &core->nodes[index];
-    uint32_t flags = (play->has_vote[index] ? VOTEQUORUM_FLAG_DEVICE_CAST_VOTE : 0U) |
+    uint32_t flags = (trial->has_vote[index] ? VOTEQUORUM_FLAG_DEVICE_CAST_VOTE : 0U) |
                      (node->master_wins ? VOTEQUORUM_FLAG_DEVICE_MASTER_WINS : 0U);
     /* Upstream's auto_tie_breaker rounds half of an odd number down. The quorum stays as it is. */
-    uint32_t expected_votes = core->expected_votes - (assumes(play, ASSUME_UPSTREAM_CORE) ? 1 : 0);
+    uint32_t expected_votes = core->expected_votes - (assumes(trial, ASSUME_UPSTREAM_CORE) ? 1 : 0);
 
     ids_add(&input->members, node->id);
     input->index[input->view.voter_count] = index;
@@ -457,9 +459,9 @@ static void add_voter(const struct play *play, uint32_t index, struct core_input
  * A quorate node does not wait for all. last_man_standing lowers the quorum only some time after a failure
  * that the cluster has survived, so it shows in core.quorum, and changes nothing about the next failure.
  */
-static void build_core_input(const struct play *play, enum side side, struct core_input *input)
+static void build_core_input(const struct trial *trial, enum side side, struct core_input *input)
 {
-    const struct core_facts *core = &play->facts->core;
+    const struct core_facts *core = &trial->facts->core;
 
     input->options = (struct votequorum_options){.wait_for_all = core->wait_for_all,
                                                  .allow_downscale = core->allow_downscale};
@@ -483,55 +485,55 @@ static void build_core_input(const struct play *play, enum side side, struct cor
             ids_add(&input->before, core->nodes[i].id);
         if (core->nodes[i].is_configured)
             ids_add(&input->listed, core->nodes[i].id);
-        if (play->side[i] == side)
-            add_voter(play, i, input);
+        if (trial->side[i] == side)
+            add_voter(trial, i, input);
     }
     input->view.lowest_node_id = node_set_lowest(&input->before.set);
     input->view.highest_node_id = node_set_highest(&input->before.set);
 }
 
 /* Corosync does not show another node's quorum. 0 makes the rules count it from the expected votes. */
-static uint32_t quorum_of_peer(const struct play *play, const struct core_input *input)
+static uint32_t quorum_of_peer(const struct trial *trial, const struct core_input *input)
 {
-    const struct core_facts *core = &play->facts->core;
+    const struct core_facts *core = &trial->facts->core;
     uint32_t listed_votes = 0;
 
-    if (!assumes(play, ASSUME_NOT_DOWNSCALED))
+    if (!assumes(trial, ASSUME_NOT_DOWNSCALED))
         return core->allow_downscale || core->two_node != input->options.two_node ? 0 : core->quorum;
     for (uint32_t i = 0; i < core->node_count; i++)
         listed_votes += core->nodes[i].is_configured ? core->nodes[i].votes : 0;
     return votequorum_quorum_if(&input->view, listed_votes);
 }
 
-static bool is_quorate(const struct play *play, struct core_input *input, size_t voter)
+static bool is_quorate(const struct trial *trial, struct core_input *input, size_t voter)
 {
-    const struct core_facts *core = &play->facts->core;
+    const struct core_facts *core = &trial->facts->core;
     const struct node_facts *node = &core->nodes[input->index[voter]];
-    bool downscales = play->failure.kind == FAILURE_SHUTDOWN && core->allow_downscale;
+    bool downscales = trial->failure.kind == FAILURE_SHUTDOWN && core->allow_downscale;
 
     /* Corosync does not accept a device together with two_node, so the nodes can differ in that. */
-    if (is_own(play->facts, node))
+    if (is_own(trial->facts, node))
         input->options.two_node = core->two_node;
     else
         input->options.two_node =
-            assumes(play, ASSUME_PEER_TWO_NODE) || (core->two_node && !node->has_registered_device);
+            assumes(trial, ASSUME_PEER_TWO_NODE) || (core->two_node && !node->has_registered_device);
     input->view.own = voter;
     input->view.master_wins = node->master_wins;
-    input->view.quorum = is_own(play->facts, node) ? core->quorum : quorum_of_peer(play, input);
+    input->view.quorum = is_own(trial->facts, node) ? core->quorum : quorum_of_peer(trial, input);
     return votequorum_decide(&input->view, (struct votequorum_question){downscales, downscales}).quorate;
 }
 
-static void count_side(const struct play *play, enum side side, struct forecast *result)
+static void count_side(const struct trial *trial, enum side side, struct forecast *result)
 {
-    const struct core_facts *core = &play->facts->core;
+    const struct core_facts *core = &trial->facts->core;
     struct core_input input;
     bool any = false, quorate = false;
 
-    build_core_input(play, side, &input);
+    build_core_input(trial, side, &input);
     for (size_t i = 0; i < input.view.voter_count; i++) {
         /* Usually, nodes without a device all come to one result. That saves much time in a large cluster. */
         if (i == 0 || core->device_votes > 0 || core->allow_downscale)
-            quorate = is_quorate(play, &input, i);
+            quorate = is_quorate(trial, &input, i);
         result->quorate[input.index[i]] = quorate;
         any = any || quorate;
     }
@@ -540,36 +542,36 @@ static void count_side(const struct play *play, enum side side, struct forecast 
 
 /* ---- all ---- */
 
-static void play_out(struct play *play, struct forecast *result)
+static void count_outcome(struct trial *trial, struct forecast *result)
 {
     *result = (struct forecast){0};
     for (enum side side = SIDE_REST; side < SIDE_COUNT; side++)
-        count_side(play, side, result);
+        count_side(trial, side, result);
 }
 
 void forecast_run(const struct facts *facts, struct failure failure, unsigned assumed,
                   struct forecast *result)
 {
     const struct device_facts *device = &facts->device;
-    struct play play = {.facts = facts,
-                        .failure = failure,
-                        .assumed = assumed,
-                        .rules = facts_device_rules(facts),
-                        .arbiter_withholds = arbiter_withholds(facts)};
+    struct trial trial = {.facts = facts,
+                          .failure = failure,
+                          .assumed = assumed,
+                          .rules = facts_device_rules(facts),
+                          .arbiter_withholds = arbiter_withholds(facts)};
     bool is_renewed =
-        device->connected && (failure.kind != FAILURE_ARBITER || assumes(&play, ASSUME_SPARE_ARBITER));
+        device->connected && (failure.kind != FAILURE_ARBITER || assumes(&trial, ASSUME_SPARE_ARBITER));
     struct forecast later;
 
     for (uint32_t i = 0; i < facts->core.node_count; i++)
-        play.side[i] = side_of(&play, &facts->core.nodes[i]);
+        trial.side[i] = side_of(&trial, &facts->core.nodes[i]);
     if (facts->core.device_votes > 0)
-        cast_votes(&play);
-    play_out(&play, result);
+        cast_votes(&trial);
+    count_outcome(&trial, result);
     if (result->quorate_sides == 0 || is_renewed || device->elected || device->extended_left_s == 0 ||
         device->extended_left_s == WIRE_FOREVER_S)
         return;
-    memset(play.has_vote, 0, sizeof(play.has_vote));
-    play_out(&play, &later);
+    memset(trial.has_vote, 0, sizeof(trial.has_vote));
+    count_outcome(&trial, &later);
     if (later.quorate_sides == 0)
         result->lasts_s = facts_vote_lasts_s(device);
 }

@@ -21,7 +21,7 @@ static void usage(void)
 {
     fputs("usage: bench-load -p PORT -s SERVER-PID -c CLUSTERS -d CREDENTIALS [options] PHASE...\n"
           "phases: connect or takeover=SPLIT-CLUSTERS, echo=PER-SECOND, split=CLUSTERS (one at a time),\n"
-          "        storm, rush=VOTERS, siege=VOTERS\n"
+          "        storm, rush=VOTERS, flood=VOTERS\n"
           "  -b       the server is bench-tls-reference\n"
           "  -w N     devices connecting at a time (32)\n"
           "  -H MS    heartbeat interval (120000)\n"

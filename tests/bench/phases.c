@@ -389,7 +389,7 @@ static void run_rush(struct fleet *fleet, const struct phase_limits *limits, uns
     printf(
         "{\"phase\": \"%s\", \"tried\": %u, \"decided\": %zu, \"returned\": %zu, \"wrong\": %u, \"early\": "
         "%u, ",
-        one_address ? "siege" : "rush", tried, votes.time.count, first_return.time.count + returns.time.count,
+        one_address ? "flood" : "rush", tried, votes.time.count, first_return.time.count + returns.time.count,
         fleet->wrong_verdicts, fleet->early_verdicts);
     print_effort("vote", &votes);
     print_effort("first_return", &first_return);
@@ -421,7 +421,7 @@ bool phase_run(struct fleet *fleet, const struct phase_limits *limits, const cha
                   {"split=", run_split},
                   {"storm", run_storm},
                   {"rush=", run_rush_from_everywhere},
-                  {"siege=", run_rush_from_one_address}};
+                  {"flood=", run_rush_from_one_address}};
 
     for (size_t i = 0; i < sizeof(phases) / sizeof(phases[0]); i++) {
         size_t length = strlen(phases[i].name);

@@ -22,7 +22,7 @@ struct phase_limits {
 /*
  * Runs "connect", "echo=RATE" (per second, spread evenly over the devices), "split=COUNT" (clusters, one at a
  * time), "storm" (all clusters at once, then all merge again), "rush=COUNT" (all but so many clusters lose
- * their connections and return at once, while the others go on voting), or "siege=COUNT" (the same, but the
+ * their connections and return at once, while the others go on voting), or "flood=COUNT" (the same, but the
  * crowd returns from a single address, and nodes of the others leave and return, too). The last two end with
  * the crowd gone. "takeover=COUNT" takes the place of "connect": all arrive at once, and so many clusters
  * are split. False if that is none of these.

@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define NODES 3
 #define MESSAGE_MAX 304
 
-struct play {
+struct run {
     struct service_world world;
     struct cfg *cfg;
     struct cmap_store keys;
@@ -37,39 +37,39 @@ static enum q_err step(void *service, const struct service_event *event, struct 
     return cfg_step(service, event, out);
 }
 
-static void start(struct play *play, const uint8_t *data, size_t size)
+static void start(struct run *run, const uint8_t *data, size_t size)
 {
-    memset(play, 0, sizeof(*play));
-    world_init(&play->world, SERVICE_CFG, OWN, data, size);
-    cmap_store_init(&play->keys);
+    memset(run, 0, sizeof(*run));
+    world_init(&run->world, SERVICE_CFG, OWN, data, size);
+    cmap_store_init(&run->keys);
     for (uint32_t i = 0; i < NODES; i++) {
-        play->nodes[i].id = i + 1;
-        play->nodes[i].addresses[i].family = i == 1 ? 6 : 4;
-        play->node_links[i].node_id = i + 1;
-        play->node_links[i].links[i].exists = true;
-        memset(play->node_links[i].links[i].source, 's', LINK_STATUS_ADDRESS_SIZE);
+        run->nodes[i].id = i + 1;
+        run->nodes[i].addresses[i].family = i == 1 ? 6 : 4;
+        run->node_links[i].node_id = i + 1;
+        run->node_links[i].links[i].exists = true;
+        memset(run->node_links[i].links[i].source, 's', LINK_STATUS_ADDRESS_SIZE);
     }
-    play->config = (struct core_config){.nodes = play->nodes, .node_count = NODES};
-    play->links = (struct link_status_table){play->node_links, NODES};
-    play->cfg = cfg_new(OWN, 7);
-    assert(play->cfg != NULL);
-    cfg_set_view(play->cfg, &play->config, &play->keys, &play->links);
-    play->world.service = play->cfg;
-    play->world.step = step;
+    run->config = (struct core_config){.nodes = run->nodes, .node_count = NODES};
+    run->links = (struct link_status_table){run->node_links, NODES};
+    run->cfg = cfg_new(OWN, 7);
+    assert(run->cfg != NULL);
+    cfg_set_view(run->cfg, &run->config, &run->keys, &run->links);
+    run->world.service = run->cfg;
+    run->world.step = step;
 }
 
-static void stop(struct play *play)
+static void stop(struct run *run)
 {
-    cfg_free(play->cfg);
-    cmap_store_fini(&play->keys);
-    world_fini(&play->world);
+    cfg_free(run->cfg);
+    cmap_store_fini(&run->keys);
+    world_fini(&run->world);
 }
 
 /* ---- what happens ---- */
 
-static void ask(struct play *play, bool is_whole)
+static void ask(struct run *run, bool is_whole)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
     unsigned client = world_take(world) % WORLD_CLIENTS;
     uint8_t bytes[MESSAGE_MAX] = {0};
     size_t size = 288;
@@ -87,9 +87,9 @@ static void ask(struct play *play, bool is_whole)
     world_ask(world, client, bytes, size, is_whole);
 }
 
-static void hear(struct play *play)
+static void hear(struct run *run)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
     enum totem_order order = world_take_order(world);
     uint32_t sender = world_take(world) % 4 + 1;
     uint8_t bytes[MESSAGE_MAX] = {0};
@@ -101,35 +101,35 @@ static void hear(struct play *play)
     world_deliver(world, sender, order, bytes, size);
 }
 
-static void reload_done(struct play *play, enum cs_error result)
+static void reload_done(struct run *run, enum cs_error result)
 {
-    if (play->reloads_done == play->world.task_counts[OUTBOX_RELOAD])
+    if (run->reloads_done == run->world.task_counts[OUTBOX_RELOAD])
         return;
-    play->reloads_done++;
-    cfg_reloaded(play->cfg, result, &play->world.out);
-    world_check(&play->world);
+    run->reloads_done++;
+    cfg_reloaded(run->cfg, result, &run->world.out);
+    world_check(&run->world);
 }
 
-static void time_passes(struct play *play, uint64_t ms)
+static void time_passes(struct run *run, uint64_t ms)
 {
-    play->world.now_ms += ms;
-    world_step(&play->world, (struct service_event){.type = SERVICE_EV_TIME});
-    assert(cfg_deadline_ms(play->cfg) > play->world.now_ms);
+    run->world.now_ms += ms;
+    world_step(&run->world, (struct service_event){.type = SERVICE_EV_TIME});
+    assert(cfg_deadline_ms(run->cfg) > run->world.now_ms);
 }
 
-static void set_keys(struct play *play)
+static void set_keys(struct run *run)
 {
     char name[64];
 
-    (void)snprintf(name, sizeof(name), "runtime.members.%u.status", world_take_number(&play->world));
-    (void)cmap_store_set_text(&play->keys, name, world_take(&play->world) % 2 == 0 ? "joined" : "left", NULL);
-    (void)cmap_store_set_number(&play->keys, "cfg.shutdown_timeout", CMAP_U32,
-                                world_take_number(&play->world), NULL);
+    (void)snprintf(name, sizeof(name), "runtime.members.%u.status", world_take_number(&run->world));
+    (void)cmap_store_set_text(&run->keys, name, world_take(&run->world) % 2 == 0 ? "joined" : "left", NULL);
+    (void)cmap_store_set_number(&run->keys, "cfg.shutdown_timeout", CMAP_U32, world_take_number(&run->world),
+                                NULL);
 }
 
-static void happen(struct play *play)
+static void happen(struct run *run)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
 
     switch (world_take(world) % 12) {
     case 0:
@@ -141,33 +141,33 @@ static void happen(struct play *play)
     case 2:
     case 3:
     case 4:
-        ask(play, true);
+        ask(run, true);
         break;
     case 5:
-        ask(play, false);
+        ask(run, false);
         break;
     case 6:
-        hear(play);
+        hear(run);
         break;
     case 7:
         world_deliver_own(world);
         break;
     case 8:
-        reload_done(play, world_take(world) % 2 == 0 ? CS_ERROR_OK : CS_ERROR_INVALID_PARAM);
+        reload_done(run, world_take(world) % 2 == 0 ? CS_ERROR_OK : CS_ERROR_INVALID_PARAM);
         break;
     case 9:
-        time_passes(play, (uint64_t)world_take(world) * 40);
+        time_passes(run, (uint64_t)world_take(world) * 40);
         break;
     case 10:
-        set_keys(play);
+        set_keys(run);
         break;
     case 11:
         if (world_take(world) % 4 == 0)
-            cfg_shutdown(play->cfg, &world->out);
+            cfg_shutdown(run->cfg, &world->out);
         else if (world_take(world) % 4 == 0)
-            cfg_crypto_cancel(play->cfg);
+            cfg_crypto_cancel(run->cfg);
         else
-            cfg_crypto_changed(play->cfg, &world->out);
+            cfg_crypto_changed(run->cfg, &world->out);
         world_check(world);
         break;
     }
@@ -176,48 +176,48 @@ static void happen(struct play *play)
 }
 
 /* Everything outstanding arrives; then all requests are answered. */
-static void come_to_an_end(struct play *play)
+static void come_to_an_end(struct run *run)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
 
     for (unsigned i = 0; i < 4 * WORLD_MESSAGES && world->message_count > 0; i++)
         world_deliver_own(world);
     assert(world->message_count == 0);
     /* A new key waits as long as a member has not loaded it. */
-    for (size_t i = 0; i < play->config.node_count; i++) {
+    for (size_t i = 0; i < run->config.node_count; i++) {
         char name[64];
 
-        (void)snprintf(name, sizeof(name), "runtime.members.%u.status", play->config.nodes[i].id);
-        (void)cmap_store_set_text(&play->keys, name, "left", NULL);
+        (void)snprintf(name, sizeof(name), "runtime.members.%u.status", run->config.nodes[i].id);
+        (void)cmap_store_set_text(&run->keys, name, "left", NULL);
     }
-    while (play->reloads_done < world->task_counts[OUTBOX_RELOAD])
-        reload_done(play, CS_ERROR_OK);
+    while (run->reloads_done < world->task_counts[OUTBOX_RELOAD])
+        reload_done(run, CS_ERROR_OK);
     for (unsigned i = 0; i < 3; i++)
-        time_passes(play, (uint64_t)UINT32_MAX + 1);
+        time_passes(run, (uint64_t)UINT32_MAX + 1);
     while (world->message_count > 0)
         world_deliver_own(world);
-    assert(cfg_deadline_ms(play->cfg) == SERVICE_NEVER);
+    assert(cfg_deadline_ms(run->cfg) == SERVICE_NEVER);
     for (unsigned i = 0; i < WORLD_CLIENTS; i++)
         assert(world->clients[i].owed == 0);
     assert(world->task_counts[OUTBOX_LEAVE] <= 1);
     assert(world->task_counts[OUTBOX_CRYPTO_FORGET] <= world->task_counts[OUTBOX_CRYPTO_USE]);
 }
 
-static uint64_t run(const uint8_t *data, size_t size)
+static uint64_t run_once(const uint8_t *data, size_t size)
 {
-    struct play play;
+    struct run run;
     uint64_t hash;
 
-    start(&play, data, size);
-    while (play.world.input_size > 0)
-        happen(&play);
-    come_to_an_end(&play);
-    hash = play.world.hash;
-    stop(&play);
+    start(&run, data, size);
+    while (run.world.input_size > 0)
+        happen(&run);
+    come_to_an_end(&run);
+    hash = run.world.hash;
+    stop(&run);
     return hash;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    return world_run_twice(run, data, size);
+    return world_run_twice(run_once, data, size);
 }

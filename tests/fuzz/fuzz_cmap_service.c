@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 #define HANDLES 8
 #define STATISTICS 3
 
-struct play {
+struct run {
     struct service_world world;
     struct cmap_service *service;
     struct cmap_store keys;
@@ -52,40 +52,40 @@ static enum q_err step(void *service, const struct service_event *event, struct 
     return cmap_service_step(service, event, out);
 }
 
-static void statistic(struct play *play, unsigned index, uint64_t value)
+static void statistic(struct run *run, unsigned index, uint64_t value)
 {
     char name[32];
 
     (void)snprintf(name, sizeof(name), "stats.srp.%u", index);
     if (value == 0)
-        (void)cmap_store_delete(cmap_service_statistics(play->service), name, NULL);
+        (void)cmap_store_delete(cmap_service_statistics(run->service), name, NULL);
     else
-        (void)cmap_store_set_number(cmap_service_statistics(play->service), name, CMAP_U64, value, NULL);
+        (void)cmap_store_set_number(cmap_service_statistics(run->service), name, CMAP_U64, value, NULL);
 }
 
-static void start(struct play *play, const uint8_t *data, size_t size)
+static void start(struct run *run, const uint8_t *data, size_t size)
 {
-    memset(play, 0, sizeof(*play));
-    world_init(&play->world, SERVICE_CMAP, OWN, data, size);
-    cmap_store_init(&play->keys);
-    cmap_changes_init(&play->changes);
-    assert(cmap_store_set_number(&play->keys, "totem.version", CMAP_U32, 2, NULL) == CS_ERROR_OK);
-    play->service = cmap_service_new(OWN, &play->keys);
-    assert(play->service != NULL);
+    memset(run, 0, sizeof(*run));
+    world_init(&run->world, SERVICE_CMAP, OWN, data, size);
+    cmap_store_init(&run->keys);
+    cmap_changes_init(&run->changes);
+    assert(cmap_store_set_number(&run->keys, "totem.version", CMAP_U32, 2, NULL) == CS_ERROR_OK);
+    run->service = cmap_service_new(OWN, &run->keys);
+    assert(run->service != NULL);
     static struct core_node own = {.id = OWN, .addresses = {{.family = 4, .text = "10.0.0.2"}}};
     static const struct core_config config = {.nodes = &own, .node_count = 1};
-    cmap_service_set_config(play->service, &config);
-    statistic(play, 0, 1);
-    play->world.service = play->service;
-    play->world.step = step;
+    cmap_service_set_config(run->service, &config);
+    statistic(run, 0, 1);
+    run->world.service = run->service;
+    run->world.step = step;
 }
 
-static void stop(struct play *play)
+static void stop(struct run *run)
 {
-    cmap_service_free(play->service);
-    cmap_changes_fini(&play->changes);
-    cmap_store_fini(&play->keys);
-    world_fini(&play->world);
+    cmap_service_free(run->service);
+    cmap_changes_fini(&run->changes);
+    cmap_store_fini(&run->keys);
+    world_fini(&run->world);
 }
 
 /* ---- clients ---- */
@@ -104,28 +104,28 @@ static void put_name(struct service_world *world, uint8_t *bytes)
     }
 }
 
-static uint64_t some_handle(struct play *play)
+static uint64_t some_handle(struct run *run)
 {
-    return play->handles[world_take(&play->world) % HANDLES];
+    return run->handles[world_take(&run->world) % HANDLES];
 }
 
 /* The handles of iterators and trackers are at the same offset. */
-static void remember_handle(struct play *play)
+static void remember_handle(struct run *run)
 {
-    uint32_t id = ipc_get_u32(play->world.answer, 0);
+    uint32_t id = ipc_get_u32(run->world.answer, 0);
 
     if (id == 4 || id == 7)
-        play->handles[play->handle_count++ % HANDLES] = ipc_get_u64(play->world.answer, 24);
+        run->handles[run->handle_count++ % HANDLES] = ipc_get_u64(run->world.answer, 24);
 }
 
-static void fill_request(struct play *play, uint8_t *bytes, size_t *size)
+static void fill_request(struct run *run, uint8_t *bytes, size_t *size)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
     uint32_t id = world_take(world) % 11;
 
     ipc_put_u32(bytes, 0, id);
     if (id == 5 || id == 6 || id == 8) {
-        ipc_put_u64(bytes, 16, some_handle(play));
+        ipc_put_u64(bytes, 16, some_handle(run));
         *size = 24;
     } else if (id == 9) {
         ipc_put_u32(bytes, 16, world_take_number(world));
@@ -139,15 +139,15 @@ static void fill_request(struct play *play, uint8_t *bytes, size_t *size)
     }
 }
 
-static void ask(struct play *play, bool is_whole)
+static void ask(struct run *run, bool is_whole)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
     unsigned client = world_take(world) % WORLD_CLIENTS;
     uint8_t bytes[REQUEST_MAX] = {0};
     size_t size;
 
     if (is_whole) {
-        fill_request(play, bytes, &size);
+        fill_request(run, bytes, &size);
     } else {
         size = IPC_REQUEST_SIZE + world_take(world) * 2;
         ipc_put_u32(bytes, 0, world_take_number(world));
@@ -155,7 +155,7 @@ static void ask(struct play *play, bool is_whole)
     }
     world_ask(world, client, bytes, size, is_whole);
     assert(world->clients[client].owed == 0);
-    remember_handle(play);
+    remember_handle(run);
 }
 
 /* ---- the cluster ---- */
@@ -168,14 +168,14 @@ static void fill_set(struct node_set *set, uint8_t bits)
             assert(node_set_add(set, i + 1) == Q_OK);
 }
 
-static void synchronise(struct play *play)
+static void synchronise(struct run *run)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
     unsigned done = world->sync_done_count;
     struct node_set members, transitional;
 
-    play->members = world_take(world) | 1u << (OWN - 1);
-    fill_set(&members, play->members);
+    run->members = world_take(world) | 1u << (OWN - 1);
+    fill_set(&members, run->members);
     fill_set(&transitional, world_take(world));
     world_step(world, (struct service_event){.type = SERVICE_EV_SYNC_INIT,
                                              .u.init = {{1, 4}, &members, &transitional}});
@@ -191,9 +191,9 @@ static void synchronise(struct play *play)
     world_step(world, (struct service_event){.type = SERVICE_EV_SYNC_ACTIVATE});
 }
 
-static void hear(struct play *play)
+static void hear(struct run *run)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
     enum totem_order order = world_take_order(world);
     uint32_t sender = world_take(world) % 9 + 1;
     uint8_t bytes[REQUEST_MAX] = {0};
@@ -215,28 +215,28 @@ static void hear(struct play *play)
     world_deliver(world, sender, order, bytes, size);
 }
 
-static void change_keys(struct play *play)
+static void change_keys(struct run *run)
 {
-    const char *name = names[world_take(&play->world) % NAMES];
+    const char *name = names[world_take(&run->world) % NAMES];
 
     if (strcmp(name, "totem.version") == 0)
         return;
-    (void)cmap_store_set_number(&play->keys, name, CMAP_U64, world_take(&play->world), &play->changes);
-    cmap_service_tell(play->service, &play->changes, &play->world.out);
-    assert(play->changes.count == 0);
-    world_check(&play->world);
+    (void)cmap_store_set_number(&run->keys, name, CMAP_U64, world_take(&run->world), &run->changes);
+    cmap_service_tell(run->service, &run->changes, &run->world.out);
+    assert(run->changes.count == 0);
+    world_check(&run->world);
 }
 
-static void time_passes(struct play *play)
+static void time_passes(struct run *run)
 {
-    play->world.now_ms += (uint64_t)world_take(&play->world) * 10;
-    world_step(&play->world, (struct service_event){.type = SERVICE_EV_TIME});
-    assert(cmap_service_deadline_ms(play->service) > play->world.now_ms);
+    run->world.now_ms += (uint64_t)world_take(&run->world) * 10;
+    world_step(&run->world, (struct service_event){.type = SERVICE_EV_TIME});
+    assert(cmap_service_deadline_ms(run->service) > run->world.now_ms);
 }
 
-static void happen(struct play *play)
+static void happen(struct run *run)
 {
-    struct service_world *world = &play->world;
+    struct service_world *world = &run->world;
 
     switch (world_take(world) % 12) {
     case 0:
@@ -249,57 +249,57 @@ static void happen(struct play *play)
     case 3:
     case 4:
     case 5:
-        ask(play, true);
+        ask(run, true);
         break;
     case 6:
-        ask(play, false);
+        ask(run, false);
         break;
     case 7:
-        synchronise(play);
+        synchronise(run);
         break;
     case 8:
-        hear(play);
+        hear(run);
         break;
     case 9:
-        change_keys(play);
+        change_keys(run);
         break;
     case 10:
-        statistic(play, world_take(world) % STATISTICS, world_take(world));
+        statistic(run, world_take(world) % STATISTICS, world_take(world));
         break;
     case 11:
-        time_passes(play);
+        time_passes(run);
         break;
     }
     world_make_room(world);
 }
 
-static void check(struct play *play)
+static void check(struct run *run)
 {
     struct cmap_value value;
     uint64_t number;
 
-    assert(cmap_store_number(&play->keys, "totem.version", CMAP_U32, &number) && number == 2);
-    for (const char *name = ""; (name = cmap_store_next(&play->keys, "", name, &value)) != NULL;)
+    assert(cmap_store_number(&run->keys, "totem.version", CMAP_U32, &number) && number == 2);
+    for (const char *name = ""; (name = cmap_store_next(&run->keys, "", name, &value)) != NULL;)
         assert(cmap_name_is_valid(name) && cmap_value_is_valid(&value));
     for (unsigned i = 0; i < WORLD_CLIENTS; i++)
-        assert(play->world.clients[i].owed == 0);
+        assert(run->world.clients[i].owed == 0);
 }
 
-static uint64_t run(const uint8_t *data, size_t size)
+static uint64_t run_once(const uint8_t *data, size_t size)
 {
-    struct play play;
+    struct run run;
     uint64_t hash;
 
-    start(&play, data, size);
-    while (play.world.input_size > 0)
-        happen(&play);
-    check(&play);
-    hash = play.world.hash;
-    stop(&play);
+    start(&run, data, size);
+    while (run.world.input_size > 0)
+        happen(&run);
+    check(&run);
+    hash = run.world.hash;
+    stop(&run);
     return hash;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    return world_run_twice(run, data, size);
+    return world_run_twice(run_once, data, size);
 }

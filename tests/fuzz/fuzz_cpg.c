@@ -48,7 +48,7 @@ struct own_message {
     size_t size;
 };
 
-struct game {
+struct run {
     struct cpg *cpg;
     struct outbox out;
     const uint8_t *data;
@@ -70,40 +70,40 @@ struct game {
     uint64_t hash; /* of all actions */
 };
 
-static void hash_bytes(struct game *game, const uint8_t *bytes, size_t size)
+static void hash_bytes(struct run *run, const uint8_t *bytes, size_t size)
 {
     for (size_t i = 0; i < size; i++)
-        game->hash = (game->hash ^ bytes[i]) * UINT64_C(1099511628211);
+        run->hash = (run->hash ^ bytes[i]) * UINT64_C(1099511628211);
 }
 
-static uint8_t take(struct game *game)
+static uint8_t take(struct run *run)
 {
-    if (game->size == 0)
+    if (run->size == 0)
         return 0;
-    game->size--;
-    return *game->data++;
+    run->size--;
+    return *run->data++;
 }
 
 /* A copy of exactly that length, so that a sanitizer notices any read beyond it. */
-static uint8_t *take_bytes(struct game *game, size_t size)
+static uint8_t *take_bytes(struct run *run, size_t size)
 {
     uint8_t *bytes = calloc(1, size > 0 ? size : 1);
-    size_t had = size < game->size ? size : game->size;
+    size_t had = size < run->size ? size : run->size;
 
     assert(bytes != NULL);
     if (had > 0)
-        memcpy(bytes, game->data, had);
-    game->data += had;
-    game->size -= had;
+        memcpy(bytes, run->data, had);
+    run->data += had;
+    run->size -= had;
     return bytes;
 }
 
 /* ---- what comes out ------------------------------------------------------------------------------------ */
 
-static bool is_there(const struct game *game, uint64_t conn)
+static bool is_there(const struct run *run, uint64_t conn)
 {
     for (size_t i = 0; i < CLIENTS; i++)
-        if (game->conns[i] == conn)
+        if (run->conns[i] == conn)
             return conn != 0;
     return false;
 }
@@ -116,14 +116,14 @@ static void check_message(const struct outbox_item *item, const uint8_t *head)
     assert(ipc_get_u32(head, 8) == size);
 }
 
-static void keep_own(struct game *game, const struct outbox_item *item, const uint8_t *head)
+static void keep_own(struct run *run, const struct outbox_item *item, const uint8_t *head)
 {
     struct own_message *own;
     struct cpg_message message;
 
-    if (game->queue_count == QUEUE_MAX)
+    if (run->queue_count == QUEUE_MAX)
         return; /* as if there had been no room; only joins and leaves would be missed, see has_room */
-    own = &game->queue[game->queue_count++];
+    own = &run->queue[run->queue_count++];
     own->size = item->head_size + item->body_size;
     own->for_this_ring = item->for_this_ring;
     own->bytes = malloc(own->size);
@@ -135,25 +135,25 @@ static void keep_own(struct game *game, const struct outbox_item *item, const ui
     assert(cpg_message_decode(own->bytes, own->size, TOTEM_ORDER_OURS, &message) == Q_OK);
 }
 
-static void carry_out(struct game *game, const struct outbox_item *item)
+static void carry_out(struct run *run, const struct outbox_item *item)
 {
-    const uint8_t *head = outbox_head_of(&game->out, item);
+    const uint8_t *head = outbox_head_of(&run->out, item);
 
-    hash_bytes(game, head, item->head_size);
-    hash_bytes(game, item->body, item->body_size);
+    hash_bytes(run, head, item->head_size);
+    hash_bytes(run, item->body, item->body_size);
     switch (item->type) {
     case OUTBOX_ANSWER:
-        game->answers++;
+        run->answers++;
         /* fall through */
     case OUTBOX_EVENT:
-        assert(is_there(game, item->conn));
+        assert(is_there(run, item->conn));
         check_message(item, head);
         break;
     case OUTBOX_MULTICAST:
-        keep_own(game, item, head);
+        keep_own(run, item, head);
         break;
     case OUTBOX_SYNC_DONE:
-        game->done++;
+        run->done++;
         break;
     case OUTBOX_NOTE:
         assert(item->head_size > 0);
@@ -165,42 +165,42 @@ static void carry_out(struct game *game, const struct outbox_item *item)
     }
 }
 
-static void step(struct game *game, struct service_event *event)
+static void step(struct run *run, struct service_event *event)
 {
-    event->now_ms = game->now_ms;
-    game->answers = 0;
-    game->done = 0;
-    outbox_reset(&game->out);
-    assert(cpg_step(game->cpg, event, &game->out) == Q_OK);
-    for (size_t i = 0; i < game->out.list.count; i++)
-        carry_out(game, outbox_at(&game->out, i));
-    cpg_check(game->cpg);
+    event->now_ms = run->now_ms;
+    run->answers = 0;
+    run->done = 0;
+    outbox_reset(&run->out);
+    assert(cpg_step(run->cpg, event, &run->out) == Q_OK);
+    for (size_t i = 0; i < run->out.list.count; i++)
+        carry_out(run, outbox_at(&run->out, i));
+    cpg_check(run->cpg);
 }
 
 /* A step adds at most two messages, and one for a client that ends unasked. */
-static bool has_room(const struct game *game)
+static bool has_room(const struct run *run)
 {
-    return game->queue_count + 2 + CLIENTS < QUEUE_MAX;
+    return run->queue_count + 2 + CLIENTS < QUEUE_MAX;
 }
 
 /* ---- what goes in -------------------------------------------------------------------------------------- */
 
-static void connect_or_not(struct game *game, size_t client)
+static void connect_or_not(struct run *run, size_t client)
 {
     struct service_event event = {.type = SERVICE_EV_CONNECT};
 
-    if (game->conns[client] == 0) {
-        game->conns[client] = ++game->next_conn;
-        event.u.client.conn = game->conns[client];
+    if (run->conns[client] == 0) {
+        run->conns[client] = ++run->next_conn;
+        event.u.client.conn = run->conns[client];
         event.u.client.pid = (uint32_t)client;
     } else {
-        if (!has_room(game))
+        if (!has_room(run))
             return;
         event.type = SERVICE_EV_GONE;
-        event.u.client.conn = game->conns[client];
-        game->conns[client] = 0;
+        event.u.client.conn = run->conns[client];
+        run->conns[client] = 0;
     }
-    step(game, &event);
+    step(run, &event);
 }
 
 static bool is_gated(uint32_t id)
@@ -208,78 +208,78 @@ static bool is_gated(uint32_t id)
     return id < 3 || id >= 8;
 }
 
-static void ask(struct game *game, size_t client, const uint8_t *bytes, size_t size)
+static void ask(struct run *run, size_t client, const uint8_t *bytes, size_t size)
 {
     struct service_event event = {.type = SERVICE_EV_REQUEST};
     uint32_t id = ipc_get_u32(bytes, 0);
 
-    if (game->conns[client] == 0 || !game->had_ring || !has_room(game) ||
-        (is_gated(id) && game->sync != SYNC_NONE))
+    if (run->conns[client] == 0 || !run->had_ring || !has_room(run) ||
+        (is_gated(id) && run->sync != SYNC_NONE))
         return;
-    event.u.client.conn = game->conns[client];
+    event.u.client.conn = run->conns[client];
     event.u.client.bytes = bytes;
     event.u.client.size = size;
-    step(game, &event);
-    assert(game->answers == (id == REQUEST_MCAST ? 0 : 1));
+    step(run, &event);
+    assert(run->answers == (id == REQUEST_MCAST ? 0 : 1));
 }
 
-static void ask_raw(struct game *game, size_t client)
+static void ask_raw(struct run *run, size_t client)
 {
-    size_t size = IPC_REQUEST_SIZE + take(game);
-    uint8_t *bytes = take_bytes(game, size);
+    size_t size = IPC_REQUEST_SIZE + take(run);
+    uint8_t *bytes = take_bytes(run, size);
 
-    ask(game, client, bytes, size);
+    ask(run, client, bytes, size);
     free(bytes);
 }
 
-static void put_group(struct game *game, uint8_t *bytes, size_t offset)
+static void put_group(struct run *run, uint8_t *bytes, size_t offset)
 {
-    uint8_t which = take(game);
+    uint8_t which = take(run);
 
     ipc_put_u32(bytes, offset, which % 4);
     memcpy(bytes + offset + 8, "aab", 3);
     bytes[offset + 8] = which / 4 % 2;
 }
 
-static void ask_join(struct game *game, size_t client)
+static void ask_join(struct run *run, size_t client)
 {
     uint8_t bytes[168] = {0};
 
     ipc_put_u32(bytes, 8, sizeof(bytes));
-    put_group(game, bytes, 16);
-    ipc_put_u32(bytes, 152, take(game) % 3);
-    ipc_put_u32(bytes, 160, take(game));
-    ask(game, client, bytes, sizeof(bytes));
+    put_group(run, bytes, 16);
+    ipc_put_u32(bytes, 152, take(run) % 3);
+    ipc_put_u32(bytes, 160, take(run));
+    ask(run, client, bytes, sizeof(bytes));
 }
 
-static void ask_mcast(struct game *game, size_t client)
+static void ask_mcast(struct run *run, size_t client)
 {
-    size_t size = 40 + (size_t)take(game);
+    size_t size = 40 + (size_t)take(run);
     uint8_t *bytes = calloc(1, size);
 
     assert(bytes != NULL);
     bytes[0] = REQUEST_MCAST;
     ipc_put_u32(bytes, 8, (uint32_t)size);
     ipc_put_u32(bytes, 32, (uint32_t)size - 40);
-    ask(game, client, bytes, size);
+    ask(run, client, bytes, size);
     free(bytes);
 }
 
-static void ask_fragment(struct game *game, size_t client)
+static void ask_fragment(struct run *run, size_t client)
 {
     uint8_t bytes[56 + 16] = {12};
-    uint32_t type = take(game) % 5;
-    uint32_t whole = take(game);
-    uint32_t length = take(game) % 17;
+    uint32_t type = take(run) % 5;
+    uint32_t whole = take(run);
+    uint32_t length = take(run) % 17;
 
     ipc_put_u32(bytes, 8, 56 + length);
     ipc_put_u32(bytes, 32, whole);
     ipc_put_u32(bytes, 40, length);
     ipc_put_u32(bytes, 48, type);
-    ask(game, client, bytes, 56 + (size_t)length);
+    ask(run, client, bytes, 56 + (size_t)length);
 }
 
-static void deliver(struct game *game, uint32_t sender, enum totem_order order, const uint8_t *bytes,
+static void deliver(struct run *run, uint32_t sender, enum totem_order order, const uint8_t *bytes,
                     size_t size)
 {
     struct service_event event = {.type = SERVICE_EV_DELIVERED};
@@ -288,23 +288,23 @@ static void deliver(struct game *game, uint32_t sender, enum totem_order order, 
     event.u.delivered.order = order;
     event.u.delivered.bytes = bytes;
     event.u.delivered.size = size;
-    step(game, &event);
-    assert(game->answers == 0 && game->done == 0);
+    step(run, &event);
+    assert(run->answers == 0 && run->done == 0);
 }
 
-static void deliver_raw(struct game *game, uint32_t sender, enum totem_order order)
+static void deliver_raw(struct run *run, uint32_t sender, enum totem_order order)
 {
-    size_t size = SERVICE_MESSAGE_HEADER_SIZE + 2 * (size_t)take(game);
-    uint8_t *bytes = take_bytes(game, size);
+    size_t size = SERVICE_MESSAGE_HEADER_SIZE + 2 * (size_t)take(run);
+    uint8_t *bytes = take_bytes(run, size);
 
-    deliver(game, sender, order, bytes, size);
+    deliver(run, sender, order, bytes, size);
     free(bytes);
 }
 
-static void deliver_peer(struct game *game, uint32_t sender)
+static void deliver_peer(struct run *run, uint32_t sender)
 {
     uint8_t bytes[512] = {0};
-    uint32_t function = take(game) % 7;
+    uint32_t function = take(run) % 7;
     static const uint32_t sizes[] = {168, 168, 24 + 2 * 144, 184 + 16, 1560, 1568, 200 + 8};
 
     if (function == 4 || function == 5)
@@ -313,39 +313,39 @@ static void deliver_peer(struct game *game, uint32_t sender)
     ipc_put_u32(bytes, 8, sizes[function]);
     if (function == 2) {
         for (size_t i = 0; i < 2; i++) {
-            ipc_put_u32(bytes, 24 + 144 * i, take(game) % 4);
-            put_group(game, bytes, 32 + 144 * i);
+            ipc_put_u32(bytes, 24 + 144 * i, take(run) % 4);
+            put_group(run, bytes, 32 + 144 * i);
         }
     } else {
-        put_group(game, bytes, 16);
-        ipc_put_u32(bytes, 152, function == 3 ? 16 : take(game) % 32);
-        ipc_put_u32(bytes, 160, function == 6 ? 8 : take(game) % 6);
-        ipc_put_u32(bytes, 168, take(game) % 4);
-        ipc_put_u32(bytes, 176, take(game) % 4);
+        put_group(run, bytes, 16);
+        ipc_put_u32(bytes, 152, function == 3 ? 16 : take(run) % 32);
+        ipc_put_u32(bytes, 160, function == 6 ? 8 : take(run) % 6);
+        ipc_put_u32(bytes, 168, take(run) % 4);
+        ipc_put_u32(bytes, 176, take(run) % 4);
     }
-    deliver(game, sender, TOTEM_ORDER_OURS, bytes, sizes[function]);
+    deliver(run, sender, TOTEM_ORDER_OURS, bytes, sizes[function]);
 }
 
 /* Our oldest message, of those that may be sent now. */
-static void deliver_own(struct game *game)
+static void deliver_own(struct run *run)
 {
-    for (size_t i = 0; i < game->queue_count; i++) {
-        struct own_message own = game->queue[i];
+    for (size_t i = 0; i < run->queue_count; i++) {
+        struct own_message own = run->queue[i];
 
-        if (game->sync != SYNC_NONE && !own.for_this_ring)
+        if (run->sync != SYNC_NONE && !own.for_this_ring)
             continue;
-        game->queue_count--;
-        memmove(game->queue + i, game->queue + i + 1, (game->queue_count - i) * sizeof(own));
-        deliver(game, OWN, TOTEM_ORDER_OURS, own.bytes, own.size);
+        run->queue_count--;
+        memmove(run->queue + i, run->queue + i + 1, (run->queue_count - i) * sizeof(own));
+        deliver(run, OWN, TOTEM_ORDER_OURS, own.bytes, own.size);
         free(own.bytes);
         return;
     }
 }
 
-static void init_sync(struct game *game)
+static void init_sync(struct run *run)
 {
     struct service_event event = {.type = SERVICE_EV_SYNC_INIT};
-    uint8_t bits = take(game);
+    uint8_t bits = take(run);
     uint32_t members[NODES] = {OWN};
     uint32_t together[NODES] = {OWN};
     size_t member_count = 1;
@@ -361,123 +361,123 @@ static void init_sync(struct game *game)
         if ((bits >> (id + 3) & 1) != 0)
             together[together_count++] = id;
     }
-    for (size_t i = 0; i < game->queue_count; i++)
-        if (game->queue[i].for_this_ring)
-            free(game->queue[i].bytes);
+    for (size_t i = 0; i < run->queue_count; i++)
+        if (run->queue[i].for_this_ring)
+            free(run->queue[i].bytes);
         else
-            game->queue[kept++] = game->queue[i];
-    game->queue_count = kept;
+            run->queue[kept++] = run->queue[i];
+    run->queue_count = kept;
     node_set_init(&member_set);
     node_set_init(&together_set);
     assert(node_set_assign(&member_set, members, member_count) == Q_OK);
     assert(node_set_assign(&together_set, together, together_count) == Q_OK);
-    event.u.init.ring_id = (struct totem_ring_id){OWN, ++game->seq};
+    event.u.init.ring_id = (struct totem_ring_id){OWN, ++run->seq};
     event.u.init.members = &member_set;
     event.u.init.transitional = &together_set;
-    game->sync = SYNC_INIT;
-    step(game, &event);
+    run->sync = SYNC_INIT;
+    step(run, &event);
     node_set_fini(&member_set);
     node_set_fini(&together_set);
 }
 
-static void sync_step(struct game *game, enum operation op)
+static void sync_step(struct run *run, enum operation op)
 {
     struct service_event event = {.type = SERVICE_EV_SYNC_ABORT};
 
-    if (game->sync == SYNC_NONE || game->sync == SYNC_ABORTED || !has_room(game))
+    if (run->sync == SYNC_NONE || run->sync == SYNC_ABORTED || !has_room(run))
         return;
     if (op == OP_PROCESS) {
-        if (game->sync != SYNC_INIT)
+        if (run->sync != SYNC_INIT)
             return;
         event.type = SERVICE_EV_SYNC_PROCESS;
-        step(game, &event);
-        assert(game->done == 1);
-        game->sync = SYNC_SAID;
+        step(run, &event);
+        assert(run->done == 1);
+        run->sync = SYNC_SAID;
         return;
     }
     if (op == OP_ACTIVATE) {
-        if (game->sync != SYNC_SAID)
+        if (run->sync != SYNC_SAID)
             return;
         event.type = SERVICE_EV_SYNC_ACTIVATE;
-        game->had_ring = true;
+        run->had_ring = true;
     }
-    game->sync = op == OP_ABORT ? SYNC_ABORTED : SYNC_NONE;
-    step(game, &event);
+    run->sync = op == OP_ABORT ? SYNC_ABORTED : SYNC_NONE;
+    step(run, &event);
 }
 
-static void play_one(struct game *game)
+static void run_event(struct run *run)
 {
-    uint8_t byte = take(game);
+    uint8_t byte = take(run);
     size_t client = (size_t)(byte >> 4) % CLIENTS;
     uint32_t node = 2 + (uint32_t)(byte >> 4) % NODES; /* one of them is never a member */
 
     switch ((enum operation)(byte % 16)) {
     case OP_CONNECT:
-        connect_or_not(game, client);
+        connect_or_not(run, client);
         break;
     case OP_REQUEST:
-        ask_raw(game, client);
+        ask_raw(run, client);
         break;
     case OP_JOIN:
-        ask_join(game, client);
+        ask_join(run, client);
         break;
     case OP_MCAST:
-        ask_mcast(game, client);
+        ask_mcast(run, client);
         break;
     case OP_FRAGMENT:
-        ask_fragment(game, client);
+        ask_fragment(run, client);
         break;
     case OP_BACK:
-        deliver_own(game);
+        deliver_own(run);
         break;
     case OP_DELIVER:
-        deliver_raw(game, node, TOTEM_ORDER_OURS);
+        deliver_raw(run, node, TOTEM_ORDER_OURS);
         break;
     case OP_DELIVER_ODD:
-        deliver_raw(game, node,
+        deliver_raw(run, node,
                     TOTEM_ORDER_OURS == TOTEM_LITTLE_ENDIAN ? TOTEM_BIG_ENDIAN : TOTEM_LITTLE_ENDIAN);
         break;
     case OP_PEER:
-        deliver_peer(game, node);
+        deliver_peer(run, node);
         break;
     case OP_INIT:
-        init_sync(game);
+        init_sync(run);
         break;
     case OP_PROCESS:
-        sync_step(game, OP_PROCESS);
+        sync_step(run, OP_PROCESS);
         break;
     case OP_ACTIVATE:
-        sync_step(game, OP_ACTIVATE);
+        sync_step(run, OP_ACTIVATE);
         break;
     case OP_ABORT:
-        sync_step(game, OP_ABORT);
+        sync_step(run, OP_ABORT);
         break;
     case OP_TIME:
-        game->now_ms += 1000 * (uint64_t)client;
+        run->now_ms += 1000 * (uint64_t)client;
         break;
     default:
         break;
     }
 }
 
-static uint64_t play(const uint8_t *data, size_t size)
+static uint64_t run_once(const uint8_t *data, size_t size)
 {
-    struct game game = {.data = data, .size = size, .hash = UINT64_C(14695981039346656037)};
+    struct run run = {.data = data, .size = size, .hash = UINT64_C(14695981039346656037)};
 
-    game.cpg = cpg_new(OWN);
-    assert(game.cpg != NULL);
-    outbox_init(&game.out);
-    while (game.size > 0)
-        play_one(&game);
-    for (size_t i = 0; i < game.queue_count; i++)
-        free(game.queue[i].bytes);
-    outbox_fini(&game.out);
-    cpg_free(game.cpg);
-    return game.hash;
+    run.cpg = cpg_new(OWN);
+    assert(run.cpg != NULL);
+    outbox_init(&run.out);
+    while (run.size > 0)
+        run_event(&run);
+    for (size_t i = 0; i < run.queue_count; i++)
+        free(run.queue[i].bytes);
+    outbox_fini(&run.out);
+    cpg_free(run.cpg);
+    return run.hash;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    assert(play(data, size) == play(data, size));
+    assert(run_once(data, size) == run_once(data, size));
     return 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Plays every trace once for each allocation the arbiter makes in it, and lets that one fail. The step must
+ * Runs every trace once for each allocation the arbiter makes in it, and lets that one fail. The step must
  * say so, not crash, and leave nothing that cannot be freed (AddressSanitizer). Then the arbiter restarts, as
  * the daemon would; its answers from there on are not compared, but its invariants must hold, and each of its
  * messages must be complete. Linked with malloc, calloc and realloc wrapped.
@@ -50,7 +50,7 @@ static void on_step(bool begins)
     in_step = begins;
 }
 
-static void play(struct script_line *lines, size_t count)
+static void run_once(struct script_line *lines, size_t count)
 {
     static struct world world;
 
@@ -72,17 +72,17 @@ static void play(struct script_line *lines, size_t count)
 }
 
 /* As many runs as the scenario has allocations. */
-static unsigned long play_scenario(struct script_line *lines, size_t count)
+static unsigned long run_scenario(struct script_line *lines, size_t count)
 {
     fail_at = 0;
     do {
         fail_at++;
-        play(lines, count);
+        run_once(lines, count);
     } while (allocations >= fail_at);
     return fail_at - 1;
 }
 
-static void play_file(const char *path, unsigned number)
+static void run_file(const char *path, unsigned number)
 {
     struct script *script = script_read(path);
     unsigned long runs = 0;
@@ -92,7 +92,7 @@ static void play_file(const char *path, unsigned number)
         struct script_line *lines = script_lines(script, i, &count);
 
         printf("# %s: %s\n", path, script_title(script, i));
-        runs += play_scenario(lines, count);
+        runs += run_scenario(lines, count);
     }
     printf("%sok %u - %s with each of %lu allocations failing\n", script == NULL ? "not " : "", number, path,
            runs);
@@ -113,7 +113,7 @@ int main(int argc, char **argv)
     }
     world_step_hook = on_step;
     for (size_t i = 0; i < found.gl_pathc; i++) {
-        play_file(found.gl_pathv[i], (unsigned)i + 1);
+        run_file(found.gl_pathv[i], (unsigned)i + 1);
     }
     printf("1..%zu\n", found.gl_pathc);
     globfree(&found);

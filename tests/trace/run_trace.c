@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Plays trace files against the arbiter's logic and compares the answers: run_trace [FILE...] prints TAP, one
+ * Runs trace files against the arbiter's logic and compares the answers: run_trace [FILE...] prints TAP, one
  * test per scenario. `run_trace -p FILE` prints the actual answers. The language: tests/trace/README.md.
  */
 #include <glob.h>
@@ -162,7 +162,7 @@ static bool run_scenario(struct script_line *lines, size_t count, bool print)
     return good;
 }
 
-/* Whether what the arbiter has recorded of a scenario plays to the same decisions. */
+/* Whether what the arbiter has recorded of a scenario replays to the same decisions. */
 static bool replays(const struct q_buf *recorded)
 {
     static const char unknown[] = "granted before the arbiter started";

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Plays three scenarios of docs/spec/arbitration.md section 8: S2 (two nodes partitioned), S4 (two against
+ * Runs three scenarios of docs/spec/arbitration.md section 8: S2 (two nodes partitioned), S4 (two against
  * two) and S8 (the arbiter restarts during a partition).
  *
  * The arbiter, or its host, is killed at every point of the decision, and the devices reconnect in every

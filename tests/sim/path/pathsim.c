@@ -235,7 +235,7 @@ static uint32_t change_scene(void)
     return (uint32_t[]){5, 60, 150, 300, 2000}[below(5)];
 }
 
-static void play_scene(uint32_t scene)
+static void run_scene(uint32_t scene)
 {
     uint32_t ticks = scene == 0 ? open_act() : change_scene(), fate = below(24), id = 1 + below(run.nodes);
 
@@ -250,7 +250,7 @@ static void play_scene(uint32_t scene)
 }
 
 /* Returns the failure, or NULL. */
-static const char *play(uint64_t seed)
+static const char *run_seed(uint64_t seed)
 {
     const struct setup *setup = &setups[seed % ARRAY_COUNT(setups)];
 
@@ -265,7 +265,7 @@ static const char *play(uint64_t seed)
         stack_cluster_start(&cluster, id, run.config);
     pass_ms(2000);
     for (uint32_t scene = 0; scene < ACTS * SCENES && run.failure == NULL; scene++)
-        play_scene(scene % SCENES);
+        run_scene(scene % SCENES);
     cluster.loses = NULL;
     for (uint32_t ms = 0; ms < RECOVERY_MS_MAX + CALM_MS && run.failure == NULL; ms += 100) {
         pass_ms(100);
@@ -283,7 +283,7 @@ static bool finds_mutation(void)
 
     mutation_active = MUTATION_overdue_sync;
     for (uint64_t seed = 0; seed < 200 && !found; seed++)
-        found = play(seed) != NULL;
+        found = run_seed(seed) != NULL;
     return found;
 }
 
@@ -300,7 +300,7 @@ int main(int argc, char **argv)
     count = strtoull(argv[2], NULL, 10);
     timeline = argc > 3;
     for (uint64_t seed = first; seed < first + count; seed++) {
-        const char *failure = play(seed);
+        const char *failure = run_seed(seed);
 
         if (failure != NULL)
             printf("# seed %" PRIu64 ": %s\n", seed, failure);

@@ -48,25 +48,25 @@ enum happening {
 };
 
 /* What a run consists of. */
-enum plot {
-    PLOT_LIFE,
-    PLOT_PARTITION,
-    PLOT_LINK,
-    PLOT_START,
-    PLOT_RESTART,
-    PLOT_RACE,
-    PLOT_HICCUP,
-    PLOT_NARROW,
-    PLOT_DEAF,
-    PLOT_MIXED,
-    PLOT_MIXED_ANY,
-    PLOT_COUNT
+enum scenario {
+    SCENARIO_LIFE,
+    SCENARIO_PARTITION,
+    SCENARIO_LINK,
+    SCENARIO_START,
+    SCENARIO_RESTART,
+    SCENARIO_RACE,
+    SCENARIO_HICCUP,
+    SCENARIO_NARROW,
+    SCENARIO_DEAF,
+    SCENARIO_MIXED,
+    SCENARIO_MIXED_ANY,
+    SCENARIO_COUNT
 };
 static const struct {
     const char *name;
-    void (*play)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
+    void (*run)(struct ring_world *world, uint64_t *whole_us); /* begins with a whole ring */
     uint64_t tap_seeds;
-} plots[PLOT_COUNT] = {
+} scenarios[SCENARIO_COUNT] = {
     {"life", NULL, TAP_SEEDS},
     {"partition", repair_partition, TAP_SEEDS},
     {"link", repair_link, TAP_SEEDS / 10},
@@ -85,55 +85,55 @@ int mutation_active = MUTATION_none;
 static const struct {
     const char *name;
     int mutation;
-    enum plot plot;      /* where it shows */
-    uint64_t first_seed; /* of the search: the last one known to show it, if few do */
+    enum scenario scenario; /* where it shows */
+    uint64_t first_seed;    /* of the search: the last one known to show it, if few do */
 } mutations[] = {
-    {"ring_room", MUTATION_ring_room, PLOT_LIFE, 1},
-    {"ring_claims", MUTATION_ring_claims, PLOT_LIFE, 12},
-    {"begin_again", MUTATION_begin_again, PLOT_LIFE, 1},
-    {"reminder", MUTATION_reminder, PLOT_LINK, 1},
-    {"consensus_wait", MUTATION_consensus_wait, PLOT_PARTITION, 1},
-    {"receive_time", MUTATION_receive_time, PLOT_HICCUP, 10},
-    {"other_repeats", MUTATION_other_repeats, PLOT_DEAF, 1},
-    {"part_in_time", MUTATION_part_in_time, PLOT_DEAF, 1},
-    {"deaf_timeout", MUTATION_deaf_timeout, PLOT_RESTART, 1},
-    {"cohesion", MUTATION_cohesion, PLOT_DEAF, 66},
-    {"unreachable", MUTATION_unreachable, PLOT_DEAF, 1},
-    {"reunion", MUTATION_reunion, PLOT_DEAF, 1},
-    {"padded_reports", MUTATION_padded_reports, PLOT_NARROW, 1},
-    {"unreported", MUTATION_unreported, PLOT_MIXED, 1},
-    {"withdrawal", MUTATION_withdrawal, PLOT_MIXED, 1},
-    {"backoff", MUTATION_backoff, PLOT_MIXED, 1},
-    {"take_turns", MUTATION_take_turns, PLOT_MIXED_ANY, 21},
-    {"doubt", MUTATION_doubt, PLOT_MIXED_ANY, 379},
-    {"make_way", MUTATION_make_way, PLOT_MIXED_ANY, 14},
-    {"late_accuser", MUTATION_late_accuser, PLOT_RACE, 736},
-    {"late_wait", MUTATION_late_wait, PLOT_RACE, 463},
-    {"retreat", MUTATION_retreat, PLOT_MIXED_ANY, 1},
-    {"late_survey", MUTATION_late_survey, PLOT_RACE, 58},
-    {"hurry_members", MUTATION_hurry_members, PLOT_RACE, 4587},
-    {"gone_silent", MUTATION_gone_silent, PLOT_RESTART, 20097},
-    {"quiet_upstream", MUTATION_quiet_upstream, PLOT_MIXED_ANY, 92},
-    {"hostile_commit", MUTATION_hostile_commit, PLOT_RACE, 579},
-    {"feud", MUTATION_feud, PLOT_RACE, 2396},
-    {"same_attempt", MUTATION_same_attempt, PLOT_RESTART, 706},
-    {"doomed_commit", MUTATION_doomed_commit, PLOT_START, 1},
+    {"ring_room", MUTATION_ring_room, SCENARIO_LIFE, 1},
+    {"ring_claims", MUTATION_ring_claims, SCENARIO_LIFE, 12},
+    {"begin_again", MUTATION_begin_again, SCENARIO_LIFE, 1},
+    {"reminder", MUTATION_reminder, SCENARIO_LINK, 1},
+    {"consensus_wait", MUTATION_consensus_wait, SCENARIO_PARTITION, 1},
+    {"receive_time", MUTATION_receive_time, SCENARIO_HICCUP, 10},
+    {"other_repeats", MUTATION_other_repeats, SCENARIO_DEAF, 1},
+    {"part_in_time", MUTATION_part_in_time, SCENARIO_DEAF, 1},
+    {"deaf_timeout", MUTATION_deaf_timeout, SCENARIO_RESTART, 1},
+    {"cohesion", MUTATION_cohesion, SCENARIO_DEAF, 66},
+    {"unreachable", MUTATION_unreachable, SCENARIO_DEAF, 1},
+    {"reunion", MUTATION_reunion, SCENARIO_DEAF, 1},
+    {"padded_reports", MUTATION_padded_reports, SCENARIO_NARROW, 1},
+    {"unreported", MUTATION_unreported, SCENARIO_MIXED, 1},
+    {"withdrawal", MUTATION_withdrawal, SCENARIO_MIXED, 1},
+    {"backoff", MUTATION_backoff, SCENARIO_MIXED, 1},
+    {"take_turns", MUTATION_take_turns, SCENARIO_MIXED_ANY, 21},
+    {"doubt", MUTATION_doubt, SCENARIO_MIXED_ANY, 379},
+    {"make_way", MUTATION_make_way, SCENARIO_MIXED_ANY, 14},
+    {"late_accuser", MUTATION_late_accuser, SCENARIO_RACE, 736},
+    {"late_wait", MUTATION_late_wait, SCENARIO_RACE, 463},
+    {"retreat", MUTATION_retreat, SCENARIO_MIXED_ANY, 1},
+    {"late_survey", MUTATION_late_survey, SCENARIO_RACE, 58},
+    {"hurry_members", MUTATION_hurry_members, SCENARIO_RACE, 4587},
+    {"gone_silent", MUTATION_gone_silent, SCENARIO_RESTART, 20097},
+    {"quiet_upstream", MUTATION_quiet_upstream, SCENARIO_MIXED_ANY, 92},
+    {"hostile_commit", MUTATION_hostile_commit, SCENARIO_RACE, 579},
+    {"feud", MUTATION_feud, SCENARIO_RACE, 2396},
+    {"same_attempt", MUTATION_same_attempt, SCENARIO_RESTART, 706},
+    {"doomed_commit", MUTATION_doomed_commit, SCENARIO_START, 1},
 };
 
 /* Seeds that once failed; make check runs them besides the first ones. */
 static const struct {
-    enum plot plot;
+    enum scenario scenario;
     uint64_t seed;
 } regressions[] = {
-    {PLOT_LIFE, 7581},     /* a forged JOIN waits in the socket of a paused node when the faults end */
-    {PLOT_RACE, 11485},    /* rings merge while a message of an interrupted synchronisation is half sent */
-    {PLOT_RACE, 20192},    /* the last link of a latecomer comes up just before the consensus timeout */
-    {PLOT_RACE, 21037},    /* the same */
-    {PLOT_RACE, 6787},     /* two upstream nodes keep accusing each other after the repair */
-    {PLOT_RACE, 2396},     /* the same */
-    {PLOT_RESTART, 20097}, /* one node after the other falls silent during a survey */
-    {PLOT_RESTART, 20892}, /* the same */
-    {PLOT_RESTART, 706},   /* an upstream node that returns causes three rings within 120 ms */
+    {SCENARIO_LIFE, 7581},  /* a forged JOIN waits in the socket of a paused node when the faults end */
+    {SCENARIO_RACE, 11485}, /* rings merge while a message of an interrupted synchronisation is half sent */
+    {SCENARIO_RACE, 20192}, /* the last link of a latecomer comes up just before the consensus timeout */
+    {SCENARIO_RACE, 21037}, /* the same */
+    {SCENARIO_RACE, 6787},  /* two upstream nodes keep accusing each other after the repair */
+    {SCENARIO_RACE, 2396},  /* the same */
+    {SCENARIO_RESTART, 20097}, /* one node after the other falls silent during a survey */
+    {SCENARIO_RESTART, 20892}, /* the same */
+    {SCENARIO_RESTART, 706},   /* an upstream node that returns causes three rings within 120 ms */
 };
 
 struct result {
@@ -424,20 +424,20 @@ static void form(struct ring_world *world)
         check_fail(&world->check, "LIVENESS: no ring after a start without faults");
 }
 
-static uint32_t any_node_count(enum plot plot, struct prng *prng)
+static uint32_t any_node_count(enum scenario scenario, struct prng *prng)
 {
-    if (plot == PLOT_LIFE)
+    if (scenario == SCENARIO_LIFE)
         return prng_between(prng, 1, 6);
-    return plot == PLOT_MIXED ? 3 : prng_between(prng, 3, CHECK_NODES_MAX);
+    return scenario == SCENARIO_MIXED ? 3 : prng_between(prng, 3, CHECK_NODES_MAX);
 }
 
-static void run(enum plot plot, uint64_t seed, bool verbose, struct result *result)
+static void run(enum scenario scenario, uint64_t seed, bool verbose, struct result *result)
 {
     static struct ring_world world;
     struct prng prng;
 
     prng_seed(&prng, seed ^ UINT64_C(0x5bd1e995));
-    ring_world_init(&world, seed, any_node_count(plot, &prng), verbose);
+    ring_world_init(&world, seed, any_node_count(scenario, &prng), verbose);
     *result = (struct result){0};
     for (uint32_t id = 1; id <= world.node_count; id++) {
         if (prng_chance(&prng, 50))
@@ -446,12 +446,13 @@ static void run(enum plot plot, uint64_t seed, bool verbose, struct result *resu
     /* Most steps would be idle visits of the token, so most seeds hold it sooner than by default. */
     if (seed % 4 != 0)
         world.settings.seqno_unchanged_const = IDLE_VISITS;
-    if (plot == PLOT_LIFE) {
+    if (scenario == SCENARIO_LIFE) {
         live(&world, (uint64_t)prng_between(&prng, 1, 30) * SECOND_US, result);
     } else {
-        world.settings.cancel_token_hold_on_retransmit = plot >= PLOT_HICCUP && prng_chance(&prng, 300);
+        world.settings.cancel_token_hold_on_retransmit =
+            scenario >= SCENARIO_HICCUP && prng_chance(&prng, 300);
         form(&world);
-        plots[plot].play(&world, &result->formed_us);
+        scenarios[scenario].run(&world, &result->formed_us);
     }
     if (world.check.failure[0] == '\0')
         check_finish(&world.check);
@@ -464,7 +465,7 @@ static void run(enum plot plot, uint64_t seed, bool verbose, struct result *resu
     ring_world_fini(&world);
 }
 
-static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose)
+static int run_seeds(enum scenario scenario, uint64_t first, uint64_t last, bool verbose)
 {
     struct result result;
     uint64_t failed = 0;
@@ -474,11 +475,11 @@ static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose
     size_t rings = 0;
 
     for (uint64_t seed = first; seed <= last; seed++) {
-        run(plot, seed, verbose, &result);
+        run(scenario, seed, verbose, &result);
         if (result.failure[0] != '\0') {
             failed++;
-            printf("# %s\n# replay: ringsim --plot %s --seeds %llu..%llu --verbose\n", result.failure,
-                   plots[plot].name, (unsigned long long)seed, (unsigned long long)seed);
+            printf("# %s\n# replay: ringsim --scenario %s --seeds %llu..%llu --verbose\n", result.failure,
+                   scenarios[scenario].name, (unsigned long long)seed, (unsigned long long)seed);
         }
         if (result.formed_us > slowest_us)
             slowest_us = result.formed_us;
@@ -489,7 +490,7 @@ static int run_seeds(enum plot plot, uint64_t first, uint64_t last, bool verbose
     printf("# %zu deliveries in %zu rings; whole again after %llu ms on average, %llu at most\n", messages,
            rings, (unsigned long long)(formed_us / 1000 / (last - first + 1)),
            (unsigned long long)(slowest_us / 1000));
-    printf("# %s: %llu of %llu seeds failed\n", plots[plot].name, (unsigned long long)failed,
+    printf("# %s: %llu of %llu seeds failed\n", scenarios[scenario].name, (unsigned long long)failed,
            (unsigned long long)(last - first + 1));
     return failed == 0 ? 0 : 1;
 }
@@ -552,10 +553,10 @@ static bool finds_mutation(size_t index)
 
     mutation_active = mutations[index].mutation;
     while (result.failure[0] == '\0' && seed < mutations[index].first_seed + MUTATION_SEEDS)
-        run(mutations[index].plot, ++seed, false, &result);
+        run(mutations[index].scenario, ++seed, false, &result);
     mutation_active = MUTATION_none;
     printf("%s %zu - without %s a rule is seen broken (seed %llu)\n# %s\n",
-           result.failure[0] != '\0' ? "ok" : "not ok", PLOT_COUNT + 2 + index, mutations[index].name,
+           result.failure[0] != '\0' ? "ok" : "not ok", SCENARIO_COUNT + 2 + index, mutations[index].name,
            (unsigned long long)seed, result.failure);
     return result.failure[0] != '\0';
 }
@@ -567,27 +568,28 @@ static int run_tap(void)
     bool same = true;
     bool found = true;
 
-    printf("1..%zu\n", PLOT_COUNT + 1 + sizeof(mutations) / sizeof(mutations[0]));
-    for (int plot = 0; plot < PLOT_COUNT; plot++) {
-        int failed = run_seeds((enum plot)plot, 1, plots[plot].tap_seeds / divisor, false);
+    printf("1..%zu\n", SCENARIO_COUNT + 1 + sizeof(mutations) / sizeof(mutations[0]));
+    for (int scenario = 0; scenario < SCENARIO_COUNT; scenario++) {
+        int failed = run_seeds((enum scenario)scenario, 1, scenarios[scenario].tap_seeds / divisor, false);
 
         for (size_t i = 0; i < sizeof(regressions) / sizeof(regressions[0]); i++) {
-            if (regressions[i].plot == (enum plot)plot)
-                failed |= run_seeds(regressions[i].plot, regressions[i].seed, regressions[i].seed, false);
+            if (regressions[i].scenario == (enum scenario)scenario)
+                failed |= run_seeds(regressions[i].scenario, regressions[i].seed, regressions[i].seed, false);
         }
-        printf("%s %d - %s: rings keep their promises\n", failed == 0 ? "ok" : "not ok", plot + 1,
-               plots[plot].name);
+        printf("%s %d - %s: rings keep their promises\n", failed == 0 ? "ok" : "not ok", scenario + 1,
+               scenarios[scenario].name);
         status |= failed;
     }
     for (uint64_t seed = 1; seed <= 10; seed++) {
         struct result once;
         struct result twice;
 
-        run(PLOT_LIFE, seed, false, &once);
-        run(PLOT_LIFE, seed, false, &twice);
+        run(SCENARIO_LIFE, seed, false, &once);
+        run(SCENARIO_LIFE, seed, false, &twice);
         same = same && once.hash == twice.hash;
     }
-    printf("%s %d - seeds 1 to 10 give the same trace hash twice\n", same ? "ok" : "not ok", PLOT_COUNT + 1);
+    printf("%s %d - seeds 1 to 10 give the same trace hash twice\n", same ? "ok" : "not ok",
+           SCENARIO_COUNT + 1);
     for (size_t i = 0; i < sizeof(mutations) / sizeof(mutations[0]); i++)
         found = finds_mutation(i) && found;
     return same && found ? status : 1;
@@ -604,11 +606,11 @@ static bool mutate(const char *name)
     return mutation_active != MUTATION_none;
 }
 
-static bool choose_plot(const char *name, enum plot *plot)
+static bool choose_scenario(const char *name, enum scenario *scenario)
 {
-    for (int i = 0; i < PLOT_COUNT; i++) {
-        if (strcmp(plots[i].name, name) == 0) {
-            *plot = (enum plot)i;
+    for (int i = 0; i < SCENARIO_COUNT; i++) {
+        if (strcmp(scenarios[i].name, name) == 0) {
+            *scenario = (enum scenario)i;
             return true;
         }
     }
@@ -636,7 +638,7 @@ int main(int argc, char **argv)
     uint64_t last = TAP_SEEDS;
     bool verbose = false;
     bool compares = false;
-    enum plot plot = PLOT_LIFE;
+    enum scenario scenario = SCENARIO_LIFE;
 
     setvbuf(stdout, NULL, _IOLBF, 0);
     for (int i = 1; i < argc; i++) {
@@ -648,16 +650,17 @@ int main(int argc, char **argv)
             verbose = true;
         } else if (strcmp(argv[i], "--mutate") == 0 && i + 1 < argc && mutate(argv[i + 1])) {
             i++;
-        } else if (strcmp(argv[i], "--plot") == 0 && i + 1 < argc && choose_plot(argv[i + 1], &plot)) {
+        } else if (strcmp(argv[i], "--scenario") == 0 && i + 1 < argc &&
+                   choose_scenario(argv[i + 1], &scenario)) {
             i++;
         } else if (strcmp(argv[i], "--seeds") != 0 || i + 1 == argc ||
                    !parse_seeds(argv[++i], &first, &last)) {
-            fprintf(stderr, "usage: ringsim [--tap] [--plot NAME|--compare] [--seeds N|FIRST..LAST] "
+            fprintf(stderr, "usage: ringsim [--tap] [--scenario NAME|--compare] [--seeds N|FIRST..LAST] "
                             "[--verbose] [--mutate RULE]\n");
             return 2;
         }
     }
     if (compares)
         return compare(first, last, verbose) ? 0 : 1;
-    return run_seeds(plot, first, last, verbose);
+    return run_seeds(scenario, first, last, verbose);
 }

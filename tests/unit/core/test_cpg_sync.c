@@ -643,9 +643,9 @@ static void a_ring_is_cut_to_the_length_that_libraries_have_room_for(void **stat
 
 /* ---- anything in any order ----------------------------------------------------------------------------- */
 
-#define PLAY_NODES 4
-#define PLAY_CLIENTS 3
-#define PLAY_STEPS 400
+#define RANDOM_NODES 4
+#define RANDOM_CLIENTS 3
+#define RANDOM_STEPS 400
 
 static uint32_t next_random(uint32_t *seed)
 {
@@ -656,16 +656,16 @@ static uint32_t next_random(uint32_t *seed)
 /* Random rings, all nodes in one of them; some are interrupted. */
 static void shuffle(struct cluster *cluster, uint32_t *seed)
 {
-    uint32_t side_of[PLAY_NODES + 1];
+    uint32_t side_of[RANDOM_NODES + 1];
 
-    for (uint32_t id = 1; id <= PLAY_NODES; id++)
+    for (uint32_t id = 1; id <= RANDOM_NODES; id++)
         side_of[id] = next_random(seed) % 3;
     for (uint32_t side = 0; side < 3; side++) {
-        uint32_t members[PLAY_NODES + 1];
+        uint32_t members[RANDOM_NODES + 1];
         size_t count = 0;
         uint32_t how = next_random(seed) % 4;
 
-        for (uint32_t id = 1; id <= PLAY_NODES; id++)
+        for (uint32_t id = 1; id <= RANDOM_NODES; id++)
             if (side_of[id] == side && cluster->nodes[id].cpg != NULL)
                 members[count++] = id;
         members[count] = 0;
@@ -726,27 +726,27 @@ static void compare(struct cluster *cluster)
     uint32_t last = CLUSTER_CLIENTS_MAX - 1; /* a client only for this */
 
     cluster_deliver(cluster);
-    for (uint32_t id = 1; id <= PLAY_NODES; id++)
+    for (uint32_t id = 1; id <= RANDOM_NODES; id++)
         cluster_connect(cluster, id, last, 9);
     for (size_t i = 0; i < 3; i++)
-        for (uint32_t a = 1; a <= PLAY_NODES; a++)
-            for (uint32_t b = a + 1; b <= PLAY_NODES; b++) {
+        for (uint32_t a = 1; a <= RANDOM_NODES; a++)
+            for (uint32_t b = a + 1; b <= RANDOM_NODES; b++) {
                 if (cluster->nodes[a].ring != cluster->nodes[b].ring)
                     continue;
                 cluster_ask_members(cluster, a, last, groups[i]);
                 cluster_ask_members(cluster, b, last, groups[i]);
                 assert_string_equal(cluster_said(cluster, a, last), cluster_said(cluster, b, last));
             }
-    for (uint32_t id = 1; id <= PLAY_NODES; id++)
+    for (uint32_t id = 1; id <= RANDOM_NODES; id++)
         cluster_gone(cluster, id, last);
 }
 
-static void play(uint32_t seed)
+static void run_seed(uint32_t seed)
 {
-    struct cluster *cluster = nodes_up(PLAY_NODES);
+    struct cluster *cluster = nodes_up(RANDOM_NODES);
 
-    for (int i = 0; i < PLAY_STEPS; i++) {
-        uint32_t id = 1 + next_random(&seed) % PLAY_NODES;
+    for (int i = 0; i < RANDOM_STEPS; i++) {
+        uint32_t id = 1 + next_random(&seed) % RANDOM_NODES;
         uint32_t what = next_random(&seed) % 40;
 
         if (what == 0)
@@ -756,7 +756,7 @@ static void play(uint32_t seed)
         else if (what < 8)
             compare(cluster);
         else
-            act(cluster, &seed, id, next_random(&seed) % PLAY_CLIENTS);
+            act(cluster, &seed, id, next_random(&seed) % RANDOM_CLIENTS);
     }
     cluster_free(cluster);
 }
@@ -765,7 +765,7 @@ static void all_nodes_of_a_ring_agree_whatever_happens(void **state)
 {
     (void)state;
     for (uint32_t seed = 1; seed <= 50; seed++)
-        play(seed);
+        run_seed(seed);
 }
 
 int main(void)

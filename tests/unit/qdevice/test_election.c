@@ -671,7 +671,7 @@ static void suffer(unsigned number)
 }
 
 /* Returns whether the second accident came before everything had settled. */
-static bool play(unsigned first_at, unsigned first, unsigned second_at, unsigned second)
+static bool run_case(unsigned first_at, unsigned first, unsigned second_at, unsigned second)
 {
     bool was_busy;
 
@@ -704,7 +704,7 @@ static void any_two_accidents_at_any_steps_are_safe_and_end_with_an_election(voi
     for (unsigned first_at = 0; first_at <= length; first_at++)
         for (unsigned first = 0; first < 2 * ACCIDENT_COUNT; first++)
             for (unsigned second = 0; second < 2 * ACCIDENT_COUNT; second++)
-                for (unsigned second_at = 0; play(first_at, first, second_at, second); second_at++)
+                for (unsigned second_at = 0; run_case(first_at, first, second_at, second); second_at++)
                     continue;
 }
 
