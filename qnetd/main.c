@@ -149,7 +149,7 @@ static void warn_of_looseness(const struct settings *settings)
         log_line(LOG_WARNING, "Client certificates are not required (-c off): clients are not authenticated");
     if (!settings->logic.strict)
         log_line(LOG_WARNING,
-                 "vote_lease=packaged: split brain is possible for several seconds; use it only with "
+                 "vote_lease=upstream: split brain is possible for several seconds; use it only with "
                  "fencing");
 }
 

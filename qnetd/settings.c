@@ -34,7 +34,7 @@ static void set_defaults(struct settings *settings)
 
 static enum q_err read_options(struct settings *settings, int argc, char **argv, struct q_failure *why)
 {
-    static const char *const leases[] = {"packaged", "strict", NULL};
+    static const char *const leases[] = {"upstream", "strict", NULL};
     static const char *const tls_modes[] = {"off", "on", "req", "required", NULL};
     int tls = (int)settings->logic.tls, strict = settings->logic.strict;
     const struct option_row advanced[] = {

@@ -59,7 +59,7 @@ typedef void (*state_dir_record_fn)(void *context, const struct grant_record *re
 /*
  * Takes over the directory (created 0700 if missing), logs what keeps it from being used, and checks its
  * contents: unknown_since_ms and start_reason. `unknown_ms_max`: the longest that any vote can last.
- * `records_grants`: the arbiter will ask for a record before each grant; if not (vote_lease=packaged), the
+ * `records_grants`: the arbiter will ask for a record before each grant; if not (vote_lease=upstream), the
  * records go out of date and no later start may trust them.
  */
 void state_dir_open(struct state_dir *state, const char *path, const struct pid_lock *lock,

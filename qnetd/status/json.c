@@ -146,7 +146,7 @@ void status_json(const struct status_source *source, struct q_buf *out)
                        text_or_null(settings->listen_address), "port", number(settings->listen_port),
                        "clients", number(arbiter_client_count(source->arbiter)), "clusters",
                        number(arbiter_cluster_count(source->arbiter)), "tls", tls_value(source), "vote_lease",
-                       settings->logic.strict ? "strict" : "packaged", "limits", limits_value(settings)));
+                       settings->logic.strict ? "strict" : "upstream", "limits", limits_value(settings)));
     if (source->group != NULL)
         root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
     if (source->state != NULL)

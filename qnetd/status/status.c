@@ -86,7 +86,7 @@ static const char *why_no_extended_lease(const struct status_source *source, con
                                          const struct member *member)
 {
     if (!source->settings->logic.strict)
-        return "the arbiter runs with vote_lease=packaged";
+        return "the arbiter runs with vote_lease=upstream";
     if (member->reported.config.count != 2)
         return "only two-node clusters get one";
     if (!member->has_state)
@@ -170,7 +170,7 @@ void status_warnings(const struct status_source *source, struct status_warnings 
     if (logic->tls != WIRE_TLS_UNSUPPORTED && !logic->client_cert_required)
         warn(warnings, "Client certificates are not required: clients are not authenticated");
     if (!logic->strict)
-        warn(warnings, "vote_lease=packaged: split brain is possible for several seconds");
+        warn(warnings, "vote_lease=upstream: split brain is possible for several seconds");
     if (source->group != NULL && strstr(source->settings->etcd, "http://") != NULL)
         warn(warnings, "etcd is used without TLS: anybody who can reach it can change the records of votes");
     if (source->group == NULL && state != NULL && state_dir_status(state) != STATE_DIR_WORKING)

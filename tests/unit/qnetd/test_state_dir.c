@@ -169,7 +169,7 @@ static void records_survive_a_crash_and_a_stop(void **state)
     end_life();
 }
 
-/* vote_lease=packaged: ACKs leave unrecorded, so earlier records of strict arbiters are out of date. */
+/* vote_lease=upstream: ACKs leave unrecorded, so earlier records of strict arbiters are out of date. */
 static void nobody_trusts_records_after_a_life_that_did_not_write_them(void **state)
 {
     (void)state;

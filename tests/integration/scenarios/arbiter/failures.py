@@ -312,10 +312,10 @@ def short_arbiter_outage_in_split(lab):
 
 @scenario(ours_only=True)
 def upstream_timing_on_request(lab):
-    """With -S vote_lease=packaged, for clusters with fencing, the other node need not wait until the vote of a silent node
+    """With -S vote_lease=upstream, for clusters with fencing, the other node need not wait until the vote of a silent node
     must have ended. (Not checked for safety, which this setting gives up.)"""
     lab.safety_demanded = False
-    arbiter = lab.arbiter(lab.flavour, ["-S", "vote_lease=packaged"])
+    arbiter = lab.arbiter(lab.flavour, ["-S", "vote_lease=upstream"])
     cluster = lab.cluster(**_LONG_LEASE)
     cluster.isolate_host(1)
     start = now_ns()
@@ -323,7 +323,7 @@ def upstream_timing_on_request(lab):
     took_ms = (now_ns() - start) / 1e6
     limit_ms = 1.5 * cluster.config.heartbeat_ms + 1000
     lab.check_took("node 2's wait", took_ms, limit_ms, start)
-    check("vote_lease=packaged" in arbiter.log, "the log says which timing is in force")
+    check("vote_lease=upstream" in arbiter.log, "the log says which timing is in force")
 
 
 @scenario(ours_only=True)
