@@ -42,6 +42,9 @@ AC_ARG_ENABLE([sanitizers],
 AC_ARG_ENABLE([fuzzing],
     [AS_HELP_STRING([--enable-fuzzing], [link the fuzz targets with libFuzzer (needs clang)])],
     [], [enable_fuzzing=no])
+AC_ARG_ENABLE([coverage],
+    [AS_HELP_STRING([--enable-coverage], [count executed lines for tests/coverage (needs gcc)])],
+    [], [enable_coverage=no])
 AC_ARG_WITH([etcd],
     [AS_HELP_STRING([--without-etcd], [no groups of arbiters, and no need for libcurl])],
     [], [with_etcd=yes])
@@ -61,6 +64,7 @@ AS_IF([test "$enable_static_arbiter" = yes],
 AM_CONDITIONAL([STATIC], [test "$enable_static_arbiter" = yes])
 
 # Flags of our own must not override what the builder passes, only the default.
+AS_IF([test "$enable_coverage" = yes], [: ${CFLAGS="-Og -g"}])
 : ${CFLAGS="-O2 -g"}
 
 # -- tools ----------------------------------------------------------------------------------------
@@ -178,6 +182,13 @@ AS_IF([test "$enable_sanitizers" = yes], [
         [Q_CPPFLAGS="-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2"])
 ])
 
+AS_IF([test "$enable_coverage" = yes], [
+    # Some programs have threads. tests/coverage_exit.h explains the wrapper.
+    Q_CFLAGS="$Q_CFLAGS --coverage -fprofile-update=prefer-atomic"
+    Q_CPPFLAGS="$Q_CPPFLAGS -include tests/coverage_exit.h"
+    Q_LDFLAGS="$Q_LDFLAGS --coverage -Wl,--wrap=_exit"
+])
+
 FUZZ_LDFLAGS=
 AS_IF([test "$enable_fuzzing" = yes], [
     q_flag_taken=no
@@ -223,6 +234,7 @@ AC_MSG_NOTICE([
     warnings          errors: $enable_werror
     sanitizers        $enable_sanitizers
     libFuzzer         $enable_fuzzing
+    coverage          $enable_coverage
     unit tests        $have_cmocka
     systemd notify    $have_systemd
     prefix            $prefix
