@@ -1,19 +1,13 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Tests the checker of process groups (tests/integration/lab/cpg.py). It must find each kind of violation in made-up
+"""Tests the checker of process groups (lab/cpg.py). It must find each kind of violation in made-up
 logs, and accept logs in which only excusable messages are missing.
 """
-import os
-import sys
+import pytest
 
-import tree
+from lab import cpg
+from lab.wait import Failure
 
-sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(tree.SRC, "tests/integration"))
-
-# pylint: disable=wrong-import-position
-from lab import cpg  # noqa: E402
-from lab.wait import Failure  # noqa: E402
+pytestmark = pytest.mark.quick
 
 
 class Client:
@@ -110,11 +104,7 @@ CASES = (
 )
 
 
-def main():
-    with tree.Tap() as tap:
-        for name, cores, one, two, three, excused in CASES:
-            found = _verdict(cores, one, two, three)
-            tap.ok((not found) == excused, f"{'excuses' if excused else 'finds'}: {name}", found)
-
-
-main()
+@pytest.mark.parametrize("cores, one, two, three, excused", [pytest.param(*case, id=name) for name, *case in CASES])
+def test_verdict(cores, one, two, three, excused):
+    found = _verdict(cores, one, two, three)
+    assert (not found) == excused, found
