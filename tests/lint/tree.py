@@ -2,22 +2,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Shared by the lint tests: the files of the source tree and the reporting of findings.
 
-A check is a function that returns a list of findings, as text. Each runs twice: over the tree, where it
-must find nothing, and over wrong samples, where it must find something.
-
 Run as a program, this prints the source files, one per line. `make dist` packs exactly these.
 """
 import fnmatch
+import functools
 import os
 import shutil
 import subprocess
 import sys
 
 SRC = os.path.abspath(os.environ.get("Q_SRC") or os.path.join(os.path.dirname(__file__), "..", ".."))
-BUILD = os.path.abspath(os.environ.get("Q_BUILD") or os.path.join(SRC, "build"))
-sys.path.insert(0, os.path.join(SRC, "tests"))
-
-from tap import Tap, skip_all  # noqa: E402,F401  (for the tests that import this)
 
 
 def is_ignored(path, patterns):
@@ -50,37 +44,22 @@ def files_without_git():
         yield from (prefix + name for name in names if not is_ignored(prefix + name, patterns))
 
 
-def files(*endings):
-    """The paths of all source files, or of those with one of these endings. Whatever a build has made is left out."""
+@functools.cache
+def _all_files():
     if os.path.exists(os.path.join(SRC, ".git")) and shutil.which("git"):
-        # The clone may belong to another user.
-        found = (
-            subprocess.run(
-                [
-                    "git",
-                    "-c",
-                    "safe.directory=*",
-                    "-C",
-                    SRC,
-                    "ls-files",
-                    "-z",
-                    "--cached",
-                    "--others",
-                    "--exclude-standard",
-                ],
-                stdout=subprocess.PIPE,
-                check=True,
-            )
-            .stdout.decode()
-            .split("\0")
-        )
+        git = ["git", "-c", "safe.directory=*", "-C", SRC]  # the clone may belong to another user
+        listed = subprocess.check_output([*git, "ls-files", "-z", "--cached", "--others", "--exclude-standard"])
+        found = listed.decode().split("\0")
         builds = tuple(path.removesuffix("config.status") for path in found if path.endswith("/config.status"))
         found = [path for path in found if not path.startswith(builds)]
     else:
         found = files_without_git()
-    return sorted(
-        path for path in found if (not endings or path.endswith(endings)) and os.path.isfile(os.path.join(SRC, path))
-    )
+    return sorted(path for path in found if os.path.isfile(os.path.join(SRC, path)))
+
+
+def files(*endings):
+    """The paths of all source files, or of those with one of these endings. Whatever a build has made is left out."""
+    return [path for path in _all_files() if not endings or path.endswith(endings)]
 
 
 def read(path):
@@ -88,14 +67,16 @@ def read(path):
         return file.read()
 
 
-def tell(tap, name, findings):
-    """The tree passes if there are no findings."""
-    return tap.ok(not findings, name, "\n".join(findings))
+def assert_none(findings):
+    __tracebackhide__ = True
+    assert not findings, "\n" + "\n".join(findings)
 
 
-def tell_sample(tap, name, findings):
-    """A wrong sample passes if there is a finding."""
-    return tap.ok(bool(findings), "finds: " + name)
+def assert_clean(paths, check, *arguments):
+    """check(path, text, *arguments) finds nothing in any of these files."""
+    __tracebackhide__ = True
+    assert paths, "there are no files to check"
+    assert_none([finding for path in paths for finding in check(path, read(path), *arguments)])
 
 
 if __name__ == "__main__":

@@ -1,10 +1,13 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Citations: every page that comments, scripts and documents cite exists, and so do the cited sections."""
 import os
 import re
 
-import tree
+import pytest
+
+from lint import tree
+
+pytestmark = pytest.mark.quick
 
 SPEC = "docs/spec"
 PAGE = re.compile(r"(?<![\w/.*-])((?:\.\./|[\w-]+/)*[\w-]+\.md)\b[`)]?")
@@ -53,33 +56,32 @@ def check_own(path, text):
     return ["%s: has no section %s" % (path, number) for number in OWN.findall(text) if number not in sections_of(path)]
 
 
-def main():
-    with tree.Tap() as tap:
-        texts = {
-            path: tree.read(path)
-            for path in tree.files(".c", ".h", ".py", ".md", ".mk", ".am", ".sh", ".trace")
-            if not path.startswith("tests/lint/")
-        }  # these have wrong samples
-        tree.tell(
-            tap,
-            "cited pages and sections exist",
-            [finding for path in texts for finding in check_citations(path, texts[path])],
-        )
-        tree.tell(
-            tap,
-            "specifications refer to existing sections of their own",
-            [finding for path in texts if path.startswith(SPEC) for finding in check_own(path, texts[path])],
-        )
-        page = SPEC + "/tools.md"
-        samples = (
-            ("a missing page", "see docs/spec/nothing.md"),
-            ("a missing section", "(%s section 99)" % page),
-            ("one of several sections, on the next line", "/* (%s sections 1,\n * 2.1 and 99.1.) */" % page),
-            ("a section of a page cited by its name alone", "tools.md section 99"),
-        )
-        for name, text in samples:
-            tree.tell_sample(tap, name, check_citations("a.c", text))
-        tree.tell_sample(tap, "a missing section of the page itself", check_own(page, "as in §99"))
+def citing_files():
+    """Not the lints, which have wrong samples."""
+    paths = tree.files(".c", ".h", ".py", ".md", ".mk", ".am", ".sh", ".trace")
+    return [path for path in paths if not path.startswith("tests/lint/")]
 
 
-main()
+def test_cited_pages_and_sections_exist():
+    tree.assert_clean(citing_files(), check_citations)
+
+
+def test_specifications_refer_to_existing_sections_of_their_own():
+    tree.assert_clean([path for path in citing_files() if path.startswith(SPEC)], check_own)
+
+
+WRONG = {
+    "a missing page": "see docs/spec/nothing.md",
+    "a missing section": "(docs/spec/tools.md section 99)",
+    "one of several sections, on the next line": "/* (docs/spec/tools.md sections 1,\n * 2.1 and 99.1.) */",
+    "a section of a page cited by its name alone": "tools.md section 99",
+}
+
+
+@pytest.mark.parametrize("sample", WRONG)
+def test_finds(sample):
+    assert check_citations("a.c", WRONG[sample])
+
+
+def test_finds_a_missing_section_of_the_page_itself():
+    assert check_own(SPEC + "/tools.md", "as in §99")

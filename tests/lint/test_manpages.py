@@ -1,13 +1,15 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Manual pages: mandoc has no warnings, `man` shows them as text and not as a column of words, and every program has one."""
 import os
 import re
 import shutil
 import subprocess
-import tempfile
 
-import tree
+import pytest
+
+from lint import tree
+
+pytestmark = pytest.mark.quick
 
 WORDS_IN_A_COLUMN = 6
 NARROW = """.Dd January 1, 2026
@@ -23,7 +25,13 @@ NARROW = """.Dd January 1, 2026
 """
 
 
+def need(program):
+    if not shutil.which(program):
+        pytest.skip(program + " is not installed")
+
+
 def check(path):
+    need("mandoc")
     done = subprocess.run(
         ["mandoc", "-T", "lint", "-W", "warning", path],
         stdout=subprocess.PIPE,
@@ -37,6 +45,7 @@ def check(path):
 
 def check_shown(path):
     """With the program that people use: groff prints some lists, with which mandoc is content, as one word per line."""
+    need("man")
     done = subprocess.run(
         ["man", "--warnings", "-E", "UTF-8", "-l", path],
         stdout=subprocess.PIPE,
@@ -62,34 +71,37 @@ def programs():
     return [os.path.basename(name) for name in names], words("man_MANS") + words("CORE_TOOL_MANS")
 
 
-def main():
-    for program in ("mandoc", "man"):
-        if not shutil.which(program):
-            tree.skip_all(program + " is not installed")
-    with tree.Tap() as tap:
-        pages = [path for path in tree.files() if re.fullmatch(r"docs/man/[^/]+\.[1-8]", path)]
-        for path in pages:
-            tree.tell(tap, "%s is without warnings" % path, check(os.path.join(tree.SRC, path)))
-            tree.tell(tap, "man shows %s correctly" % path, check_shown(os.path.join(tree.SRC, path)))
-        names, installed = programs()
-        tree.tell(
-            tap,
-            "every program has a manual page that is installed",
-            [
-                name
-                for name in names
-                if pages and not any(os.path.basename(page).startswith(name + ".") for page in installed)
-            ],
-        )
-        tree.tell(tap, "every manual page is installed", sorted(set(pages) - set(installed)))
-        with tempfile.NamedTemporaryFile("w", suffix=".8") as sample:
-            sample.write(".Dd January 1, 2026\n.Dt BAD 8\n.Os\n.Sh NAME\n.Nm bad\n.Nd x\n.Bl\n.Zz\n")
-            sample.flush()
-            tree.tell_sample(tap, "an unknown macro in a page", check(sample.name))
-        with tempfile.NamedTemporaryFile("w", suffix=".8") as sample:
-            sample.write(NARROW)
-            sample.flush()
-            tree.tell_sample(tap, "a table with a column of single words", check_shown(sample.name))
+def pages():
+    found = [path for path in tree.files() if re.fullmatch(r"docs/man/[^/]+\.[1-8]", path)]
+    assert found
+    return found
 
 
-main()
+def test_mandoc_has_no_warnings():
+    tree.assert_none([finding for path in pages() for finding in check(os.path.join(tree.SRC, path))])
+
+
+def test_man_shows_the_pages_correctly():
+    tree.assert_none(
+        [f"{path}: {finding}" for path in pages() for finding in check_shown(os.path.join(tree.SRC, path))]
+    )
+
+
+def test_every_program_has_a_page_and_every_page_is_installed():
+    names, installed = programs()
+    assert not set(names) - {os.path.basename(page).rpartition(".")[0] for page in installed}
+    assert not set(pages()) - set(installed)
+
+
+@pytest.mark.parametrize(
+    "checker, text",
+    [
+        pytest.param(
+            check, ".Dd January 1, 2026\n.Dt BAD 8\n.Os\n.Sh NAME\n.Nm bad\n.Nd x\n.Bl\n.Zz\n", id="an unknown macro"
+        ),
+        pytest.param(check_shown, NARROW, id="a column of single words"),
+    ],
+)
+def test_finds(checker, text, tmp_path):
+    (tmp_path / "bad.8").write_text(text)
+    assert checker(tmp_path / "bad.8")

@@ -1,12 +1,15 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Options: what a program accepts (its tables in the source), what --help shows and what its manual page describes are the same.
 Every setting of -S is in the page."""
-import os
 import re
 import subprocess
 
-import tree
+import pytest
+
+from build_info import BUILD
+from lint import tree
+
+pytestmark = pytest.mark.quick
 
 CERTS = ("certs/tools/tool.c", "common/os/options.c")
 DAEMON = ("common/daemon/daemon.c", "common/daemon/daemon.h")
@@ -109,55 +112,52 @@ def known(word, taken):
     return word in taken if word.startswith("--") else word[:2] in taken
 
 
-def main():
-    with tree.Tap() as tap:
-        for program, (sources, *calls) in PROGRAMS.items():
-            source = "\n".join(tree.read(path) for path in sources)
-            page = tree.read("docs/man/%s.8" % program)
-            path = os.path.join(tree.BUILD, program)
-            path = os.path.join(path, program) if os.path.isdir(path) else path
-            shown = None
-            if os.path.exists(path):
-                shown = in_help(
-                    "".join(
-                        subprocess.run([path, *call], stdout=subprocess.PIPE, text=True, check=False).stdout
-                        for call in calls
-                    ),
-                    [other for other in PROGRAMS if other != program],
-                )
-            tree.tell(
-                tap,
-                "%s: options, manual page%s agree" % (program, "" if shown is None else " and --help"),
-                compare(program, in_tables(source), in_page(page), shown),
-            )
-            names = settings(source)
-            if "common/daemon/daemon.c" in " ".join(sources):
-                tree.tell(
-                    tap,
-                    "%s: each setting of -S is in the manual page" % program,
-                    sorted(name for name in names if not re.search(r"\b%s\b" % name, page))
-                    if names
-                    else ["no settings found"],
-                )
-        taken = {
-            program: in_tables("\n".join(tree.read(path) for path in sources))
-            for program, (sources, *_) in PROGRAMS.items()
-        }
-        for path in tree.files(".md"):
-            tree.tell(tap, "%s: its options of our programs exist" % path, check_document(path, tree.read(path), taken))
-        tree.tell_sample(
-            tap, "a command with an unknown option", check_document("x", "`corosync-qnetd-tool --nonsense`", taken)
-        )
-        sample = 'struct option_row own[] = {\n    {\'x\', "extra", .flag = 1},\n    {KEY, "more"},\n};\n'
-        tree.tell_sample(
-            tap, "an option that the page lacks", compare("p", in_tables(sample), in_page(".It Fl x , -more\n"), None)
-        )
-        tree.tell_sample(
-            tap, "an option that help lacks", compare("p", {"-x", "--more"}, {"-x", "--more"}, in_help("[-x]"))
-        )
-        tree.tell_sample(
-            tap, "an unknown option", compare("p", {"-x"}, in_page(".Op Fl x\n.Op Fl y Ar file\n"), {"-x"})
-        )
+def source_of(program):
+    return "\n".join(tree.read(path) for path in PROGRAMS[program][0])
 
 
-main()
+def accepted():
+    return {program: in_tables(source_of(program)) for program in PROGRAMS}
+
+
+def shown_by_help(program):
+    """None if the build does not have the program."""
+    path = BUILD / program / program if (BUILD / program).is_dir() else BUILD / program
+    if not path.exists():
+        return None
+    calls = PROGRAMS[program][1:]
+    text = "".join(
+        subprocess.run([path, *call], stdout=subprocess.PIPE, text=True, check=False).stdout for call in calls
+    )
+    return in_help(text, [other for other in PROGRAMS if other != program])
+
+
+@pytest.mark.parametrize("program", PROGRAMS)
+def test_options_page_and_help_agree(program):
+    page = tree.read("docs/man/%s.8" % program)
+    tree.assert_none(compare(program, in_tables(source_of(program)), in_page(page), shown_by_help(program)))
+
+
+@pytest.mark.parametrize("program", [program for program, (sources, *_) in PROGRAMS.items() if DAEMON[0] in sources])
+def test_each_setting_is_in_the_page(program):
+    names, page = settings(source_of(program)), tree.read("docs/man/%s.8" % program)
+    assert names
+    assert not [name for name in names if not re.search(r"\b%s\b" % name, page)]
+
+
+def test_options_in_documents_exist():
+    tree.assert_clean(tree.files(".md"), check_document, accepted())
+
+
+TABLE = 'struct option_row own[] = {\n    {\'x\', "extra", .flag = 1},\n    {KEY, "more"},\n};\n'
+WRONG = {
+    "a command with an unknown option": lambda: check_document("x", "`corosync-qnetd-tool --nonsense`", accepted()),
+    "an option that the page lacks": lambda: compare("p", in_tables(TABLE), in_page(".It Fl x , -more\n"), None),
+    "an option that help lacks": lambda: compare("p", {"-x", "--more"}, {"-x", "--more"}, in_help("[-x]")),
+    "an unknown option": lambda: compare("p", {"-x"}, in_page(".Op Fl x\n.Op Fl y Ar file\n"), {"-x"}),
+}
+
+
+@pytest.mark.parametrize("sample", WRONG)
+def test_finds(sample):
+    assert WRONG[sample]()

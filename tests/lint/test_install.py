@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """`make install` puts everything where the upstream programs are, and the programs are hardened.
 
@@ -7,9 +6,13 @@ No installed program replaces a function of libc.
 import os
 import re
 import subprocess
-import tempfile
 
-import tree
+import pytest
+
+from build_info import BUILD
+from lint import tree
+
+pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("complete_build", "plain_build")]
 
 # For --prefix=/usr --sysconfdir=/etc, which GNUmakefile passes. pcs has /usr/bin/corosync-qnetd-tool built in.
 UPSTREAM = {
@@ -85,80 +88,39 @@ def installed(top):
     return {os.path.join(directory, name)[len(top) :] for directory, _, names in os.walk(top) for name in names}
 
 
-def main():
-    if os.environ.get("Q_SANITIZED"):
-        tree.skip_all("programs with sanitizers are not installed")
-    build = os.path.dirname(
-        os.path.realpath(os.path.join(tree.BUILD, "Makefile"))
-    )  # BUILD may be a directory of links to it
-    with open(os.path.join(build, "Makefile")) as makefile:
-        prefix = re.search(r"^prefix = (.*)$", makefile.read(), re.M).group(1)
+def make(top, *targets):
+    build = (BUILD / "Makefile").resolve().parent  # BUILD may be a directory of links to it
     env = {key: value for key, value in os.environ.items() if not key.startswith(("MAKE", "MFLAGS"))}
-    with tree.Tap() as tap, tempfile.TemporaryDirectory() as top:
-        done = subprocess.run(
-            ["make", "-C", build, "install", "DESTDIR=" + top],
-            env=env,
-            check=False,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            encoding="utf-8",
-        )
-        tap.ok(done.returncode == 0, "make install with DESTDIR", done.stdout)
-        tree.tell(
-            tap,
-            "make install leaves Debian's package corosync alone",
-            sorted(path for path in installed(top) if os.path.basename(path) in CORE_TOOLS),
-        )
-        done = subprocess.run(
-            ["make", "-C", build, "install-core-tools", "DESTDIR=" + top],
-            env=env,
-            check=False,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            encoding="utf-8",
-        )
-        tap.ok(done.returncode == 0, "make install-core-tools", done.stdout)
-        paths = installed(top)
-        programs = sorted(
-            path for path in paths if os.path.basename(path) in {**UPSTREAM, **CORE_TOOLS} and "/share/" not in path
-        )
-        if prefix == "/usr":
-            tree.tell(
-                tap,
-                "programs are where upstream's are",
-                [path for path in programs if path != {**UPSTREAM, **CORE_TOOLS}[os.path.basename(path)]],
-            )
-            tree.tell(
-                tap,
-                "units and related files are where upstream's are",
-                [wanted for wanted in FILES if not any(re.fullmatch(wanted, path) for path in paths)],
-            )
-        for path in programs:
-            tree.tell(tap, "%s is hardened" % os.path.basename(path), check_hardened(top + path))
-        tree.tell(
-            tap,
-            "no program replaces a function of libc",
-            check_overrides(top + path for path in sorted(paths) if os.access(top + path, os.X_OK)),
-        )
-        done = subprocess.run(
-            ["make", "-C", build, "uninstall", "uninstall-core-tools", "DESTDIR=" + top],
-            env=env,
-            check=False,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            encoding="utf-8",
-        )
-        tree.tell(tap, "make uninstall leaves nothing", sorted(installed(top)))
-
-        weak = os.path.join(top, "weak")
-        subprocess.run(
-            ["cc", "-no-pie", "-fno-stack-protector", "-U_FORTIFY_SOURCE", "-Wl,-z,lazy", "-o", weak, "-x", "c", "-"],
-            input="int rmdir(const char *p) { return !p; } int main(void) { return 0; }",
-            check=True,
-            encoding="utf-8",
-        )
-        tree.tell_sample(tap, "a program that is not hardened", check_hardened(weak))
-        tree.tell_sample(tap, "a program with its own rmdir", check_overrides([weak]))
+    subprocess.run(["make", "-C", build, *targets, "DESTDIR=" + top], env=env, check=True)
 
 
-main()
+def test_install_and_uninstall(tmp_path):
+    """One test, so that two workers never run make in the build directory at the same time."""
+    top = str(tmp_path)
+    make(top, "install")
+    assert not [path for path in installed(top) if os.path.basename(path) in CORE_TOOLS], "these need their own target"
+
+    make(top, "install-core-tools")
+    paths = installed(top)
+    places = UPSTREAM | CORE_TOOLS
+    programs = sorted(path for path in paths if os.path.basename(path) in places and "/share/" not in path)
+    assert {os.path.basename(path) for path in programs} == set(places)
+    if "\nprefix = /usr\n" in (BUILD / "Makefile").read_text(encoding="utf-8"):
+        assert programs == sorted(places.values())
+        assert not [wanted for wanted in FILES if not any(re.fullmatch(wanted, path) for path in paths)]
+    tree.assert_none([finding for path in programs for finding in check_hardened(top + path)])
+    tree.assert_none(check_overrides(top + path for path in sorted(paths) if os.access(top + path, os.X_OK)))
+
+    make(top, "uninstall", "uninstall-core-tools")
+    assert not installed(top)
+
+
+def test_finds_a_weak_program_with_its_own_rmdir(tmp_path):
+    weak = tmp_path / "weak"
+    subprocess.run(
+        ["cc", "-no-pie", "-fno-stack-protector", "-U_FORTIFY_SOURCE", "-Wl,-z,lazy", "-o", weak, "-x", "c", "-"],
+        input=b"int rmdir(const char *p) { return !p; } int main(void) { return 0; }",
+        check=True,
+    )
+    assert check_hardened(weak)
+    assert check_overrides([weak])

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Documents: their links, and the make targets, tests, messages and metrics that they name, exist. Prose is wrapped, and
 uses no retired word."""
@@ -6,16 +5,20 @@ import fnmatch
 import glob
 import os
 import re
-import subprocess
-import sys
 
-import tree
+import pytest
+
+from lint import tree
+
+pytestmark = pytest.mark.quick
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 TARGET = re.compile(r"\bmake ((?:[a-z][a-z-]*)(?: |`|$))", re.MULTILINE)
 # Targets that automake provides.
 STANDARD = {"install", "uninstall", "install-core-tools", "dist", "distcheck", "all", "clean"}
 COLUMNS_MAX = 100
+TOUR = "docs/design/architecture.md"
+METRICS = "quorate/logic/metrics.c"
 # Words that this project once invented, and what everybody else calls these things.
 RETIRED = {
     r"packaged": "upstream",
@@ -92,19 +95,20 @@ def check_words(path, text):
     prose = re.sub(r"`[^`\n]+`|\\?\"\w+\\?\"|vote_lease=packaged|^\.Cm .*", "", text, flags=re.MULTILINE)
     return [
         '%s: write "%s", not "%s"' % (path, better, found[0])
+        for found in re.finditer(r"\b(?:%s)\b" % "|".join(RETIRED), prose, re.IGNORECASE)
         for word, better in RETIRED.items()
-        for found in re.finditer(r"\b%s\b" % word, prose, re.IGNORECASE)
+        if re.fullmatch(word, found[0], re.IGNORECASE)
     ]
 
 
-def check_messages(text, program_text):
+def check_messages(text, sources):
     """The first column of the troubleshooting tables quotes messages."""
     cells = re.findall(r"^\| (`.*?`) \|", text[text.index("## By message") :], re.MULTILINE)
     return [
         'no program says "%s"' % message
         for cell in cells
         for message in re.findall(r"`(.*?)`", cell)
-        if message not in program_text
+        if message not in sources
     ]
 
 
@@ -140,13 +144,10 @@ def check_tests(path, text):
 
 
 def scenario_names():
-    listed = subprocess.run(
-        [sys.executable, os.path.join(tree.SRC, "tests/integration/run.py"), "--list"],
-        stdout=subprocess.PIPE,
-        text=True,
-        check=True,
-    ).stdout
-    return [line for line in listed.splitlines() if not line.startswith(" ")]
+    """Most families of scenarios get their names from loops, so only the registry knows them all."""
+    import scenarios  # not during collection: it takes a second
+
+    return list(scenarios.load())
 
 
 def check_scenarios(path, text, names):
@@ -179,82 +180,74 @@ def check_tour(text, sources):
     )
 
 
-def main():
-    with tree.Tap() as tap:
-        targets = STANDARD | {
-            name
-            for line in re.findall(r"^([a-z][a-z -]*):", tree.read("GNUmakefile"), re.MULTILINE)
-            for name in line.split()
-        }
-        documents = tree.files(".md")
-        tree.tell(
-            tap,
-            "documents have no broken links",
-            [finding for path in documents for finding in check_links(path, tree.read(path))],
-        )
-        tree.tell(
-            tap,
-            "documents name make targets that exist",
-            [finding for path in documents for finding in check_targets(path, tree.read(path), targets)],
-        )
-        tree.tell(
-            tap,
-            "documents name unit tests and traces that exist",
-            [finding for path in documents for finding in check_tests(path, tree.read(path))],
-        )
-        tree.tell(tap, "the index lists every document", check_index(documents))
-        tree.tell(
-            tap,
-            "prose wraps at %d columns" % COLUMNS_MAX,
-            [finding for path in documents for finding in check_width(path, tree.read(path))],
-        )
-        tree.tell(
-            tap,
-            "documents, manual pages, messages and comments use no retired word",
-            [
-                finding
-                for path in tree.files(".md", ".5", ".8", ".c", ".h")
-                for finding in check_words(path, tree.read(path))
-            ],
-        )
-        programs = re.sub(
-            r'"\s*"', "", "".join(tree.read(path) for path in tree.files(".c") if not path.startswith("tests/"))
-        )
-        tree.tell(
-            tap,
-            "the troubleshooting guide quotes real messages",
-            check_messages(tree.read("docs/troubleshooting.md"), programs),
-        )
-        metrics = tree.read("quorate/logic/metrics.c")
-        tree.tell(
-            tap, "the list of metrics is complete", check_metrics(tree.read("docs/reference/metrics.md"), metrics)
-        )
-        names = scenario_names()
-        tree.tell(
-            tap,
-            "documents name scenarios that exist",
-            [finding for path in documents for finding in check_scenarios(path, tree.read(path), names)],
-        )
-        tour, sources = tree.read("docs/design/architecture.md"), tree.files(".c", ".h")
-        tree.tell(tap, "the architecture tour matches the tree", check_tour(tour, sources))
-        tree.tell_sample(tap, "a directory that the tour lacks", check_tour(tour, sources + ["qnetd/new/a.c"]))
-        tree.tell_sample(tap, "a file of the tour that does not exist", check_tour(tour + "`nothing.c`", sources))
-        tree.tell_sample(tap, "a test that does not exist", check_tests("a.md", "`test_lease.c:nobody_wrote_this`"))
-        tree.tell_sample(tap, "a trace that does not exist", check_tests("a.md", "`S99_nothing.trace`"))
-        tree.tell_sample(tap, "a scenario that does not exist", check_scenarios("docs/a.md", "`device_dances`", names))
-        tree.tell_sample(
-            tap,
-            "a scenario of the table that does not exist",
-            check_scenarios("a.md", "| fault |\n|---|\n| `chaos_0_*` |", names),
-        )
-        tree.tell_sample(tap, "a link to nowhere", check_links("docs/a.md", "see [b](nowhere.md)"))
-        tree.tell_sample(tap, "a link to a missing heading", check_links("docs/a.md", "see [b](README.md#nowhere)"))
-        tree.tell_sample(tap, "a document outside the index", check_index(["docs/a.md"]))
-        tree.tell_sample(tap, "a long line", check_width("a.md", "word " * 21))
-        tree.tell_sample(tap, "a retired word", check_words("a.md", "The packaged arbiter"))
-        tree.tell_sample(tap, "an invented message", check_messages("## By message\n| `out of coffee` | |", programs))
-        tree.tell_sample(tap, "a metric that is not documented", check_metrics("", metrics))
-        tree.tell_sample(tap, "a target that does not exist", check_targets("a.md", "`make coffee`", targets))
+def make_targets():
+    rules = re.findall(r"^([a-z][a-z -]*):", tree.read("GNUmakefile"), re.MULTILINE)
+    return STANDARD | set(" ".join(rules).split())
 
 
-main()
+def program_text():
+    """The sources of all programs, with adjacent strings joined."""
+    return re.sub(r'"\s*"', "", "".join(tree.read(path) for path in tree.files(".c") if not path.startswith("tests/")))
+
+
+def test_links_are_not_broken():
+    tree.assert_clean(tree.files(".md"), check_links)
+
+
+def test_make_targets_exist():
+    tree.assert_clean(tree.files(".md"), check_targets, make_targets())
+
+
+def test_unit_tests_and_traces_exist():
+    tree.assert_clean(tree.files(".md"), check_tests)
+
+
+def test_scenarios_exist():
+    tree.assert_clean(tree.files(".md"), check_scenarios, scenario_names())
+
+
+def test_index_lists_every_document():
+    tree.assert_none(check_index(tree.files(".md")))
+
+
+def test_prose_is_wrapped():
+    tree.assert_clean(tree.files(".md"), check_width)
+
+
+def test_no_retired_word_is_used():
+    tree.assert_clean(tree.files(".md", ".5", ".8", ".c", ".h"), check_words)
+
+
+def test_troubleshooting_guide_quotes_real_messages():
+    tree.assert_none(check_messages(tree.read("docs/troubleshooting.md"), program_text()))
+
+
+def test_list_of_metrics_is_complete():
+    tree.assert_none(check_metrics(tree.read("docs/reference/metrics.md"), tree.read(METRICS)))
+
+
+def test_architecture_tour_matches_the_tree():
+    tree.assert_none(check_tour(tree.read(TOUR), tree.files(".c", ".h")))
+
+
+WRONG = {
+    "a directory that the tour lacks": lambda: check_tour(tree.read(TOUR), tree.files(".c", ".h") + ["qnetd/new/a.c"]),
+    "a missing file in the tour": lambda: check_tour(tree.read(TOUR) + "`nothing.c`", tree.files(".c", ".h")),
+    "a missing test": lambda: check_tests("a.md", "`test_lease.c:nobody_wrote_this`"),
+    "a missing trace": lambda: check_tests("a.md", "`S99_nothing.trace`"),
+    "a missing scenario": lambda: check_scenarios("docs/a.md", "`device_dances`", scenario_names()),
+    "a missing scenario in a table": lambda: check_scenarios("a.md", "| fault |\n| `chaos_0_*` |", scenario_names()),
+    "a link to nowhere": lambda: check_links("docs/a.md", "see [b](nowhere.md)"),
+    "a link to a missing heading": lambda: check_links("docs/a.md", "see [b](README.md#nowhere)"),
+    "a document outside the index": lambda: check_index(["docs/a.md"]),
+    "a long line": lambda: check_width("a.md", "word " * 21),
+    "a retired word": lambda: check_words("a.md", "The packaged arbiter"),
+    "an invented message": lambda: check_messages("## By message\n| `out of coffee` | |", program_text()),
+    "a metric that is not documented": lambda: check_metrics("", tree.read(METRICS)),
+    "a missing target": lambda: check_targets("a.md", "`make coffee`", make_targets()),
+}
+
+
+@pytest.mark.parametrize("sample", WRONG)
+def test_finds(sample):
+    assert WRONG[sample]()

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks with `nm` that pure code does no I/O and reads no clock.
 
@@ -6,9 +5,13 @@ Every symbol that a pure library uses must be defined by a pure library, or be i
 """
 import os
 import subprocess
-import tempfile
 
-import tree
+import pytest
+
+from build_info import BUILD
+from lint import tree
+
+pytestmark = [pytest.mark.quick, pytest.mark.usefixtures("complete_build", "plain_build")]
 
 LIBRARIES = (
     "libwire.a",
@@ -69,27 +72,25 @@ def sample(directory, name, text):
     return archive
 
 
-def main():
-    if os.environ.get("Q_SANITIZED"):
-        tree.skip_all("sanitizers call what they like")
-    with tree.Tap() as tap:
-        tree.tell(
-            tap,
-            "pure code calls only other pure code and a short list",
-            check([os.path.join(tree.BUILD, name) for name in LIBRARIES]),
-        )
-        with tempfile.TemporaryDirectory() as directory:
-            for name, text in (
-                ("the clock", "#include <time.h>\nlong f(void) { return (long)time(0); }\n"),
-                ("randomness", "#include <stdlib.h>\nint f(void) { return rand(); }\n"),
-                ("output", '#include <stdio.h>\nvoid f(int i) { printf("%d", i); }\n'),
-                ("the end of the process", "#include <stdlib.h>\nvoid f(void) { exit(1); }\n"),
-                ("a library", "int SSL_read(void *);\nint f(void) { return SSL_read(0); }\n"),
-            ):
-                tree.tell_sample(tap, name, check([sample(directory, "bad", text)]))
-            one = sample(directory, "one", "int other(void);\nint f(void) { return other(); }\n")
-            two = sample(directory, "two", "int other(void) { return 1; }\n")
-            tree.tell(tap, "accepts calls between pure libraries", check([one, two]))
+def test_pure_code_calls_only_pure_code_and_a_short_list():
+    tree.assert_none(check([BUILD / name for name in LIBRARIES]))
 
 
-main()
+WRONG = {
+    "the clock": "#include <time.h>\nlong f(void) { return (long)time(0); }\n",
+    "randomness": "#include <stdlib.h>\nint f(void) { return rand(); }\n",
+    "output": '#include <stdio.h>\nvoid f(int i) { printf("%d", i); }\n',
+    "exit": "#include <stdlib.h>\nvoid f(void) { exit(1); }\n",
+    "a library": "int SSL_read(void *);\nint f(void) { return SSL_read(0); }\n",
+}
+
+
+@pytest.mark.parametrize("name", WRONG)
+def test_finds(name, tmp_path):
+    assert check([sample(tmp_path, "bad", WRONG[name])])
+
+
+def test_accepts_calls_between_pure_libraries(tmp_path):
+    one = sample(tmp_path, "one", "int other(void);\nint f(void) { return other(); }\n")
+    two = sample(tmp_path, "two", "int other(void) { return 1; }\n")
+    tree.assert_none(check([one, two]))

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks the direction of includes: main -> shell -> logic -> common/wire.
 
@@ -16,7 +15,11 @@ directory may include it, and it may include their headers.
 import os
 import re
 
-import tree
+import pytest
+
+from lint import tree
+
+pytestmark = pytest.mark.quick
 
 COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate")
 LOGIC = (
@@ -48,7 +51,7 @@ C_HEADERS = {
     "strings.h",
     "sys/queue.h",  # only macros
     "syslog.h",
-}  # for its priorities; symbols.py finds the calls
+}  # for its priorities; test_symbols.py finds the calls
 # quorate predicts with the code that really votes.
 BORROWED = {
     "quorate/logic/forecast.c": (
@@ -157,73 +160,69 @@ def check_cycles(texts):
     return find_cycle(graph)
 
 
-def main():
-    with tree.Tap() as tap:
-        sources = {path: tree.read(path) for path in tree.files(".c", ".h")}
-        known = set(sources)
-        findings = []
-        for path, text in sources.items():
-            findings += check(path, text, known)
-        tree.tell(tap, "includes point from main to shell to logic to common/wire", findings)
-        tree.tell(tap, "neither modules nor directories include one another in a cycle", check_cycles(sources))
-
-        samples = [
-            ("the time in logic", "qnetd/logic/a.c", "#include <time.h>"),
-            ("libqb in logic", "qnetd/logic/a.c", "#include <qb/qbloop.h>"),
-            ("OpenSSL in logic", "qnetd/logic/a.h", "# include <openssl/ssl.h>"),
-            ("NSS in logic", "qnetd/logic/a.c", "#include <nss/nss.h>"),
-            ("system calls on the wire", "common/wire/a.c", "#include <unistd.h>"),
-            ("sockets in pure common code", "common/base/err.c", "#include <sys/socket.h>"),
-            ("shell in logic", "qnetd/logic/a.c", '#include "qnetd/shell.h"'),
-            ("shell of common in logic", "qnetd/logic/a.c", '#include "common/shell.h"'),
-            ("shell of common in pure common code", "common/base/err.c", '#include "common/shell.h"'),
-            ("logic on the wire", "common/wire/a.c", '#include "qnetd/logic/a.h"'),
-            ("a component in common", "common/shell.c", '#include "qnetd/shell.h"'),
-            ("a component in another", "qdevice/main.c", '#include "qnetd/shell.h"'),
-            ("a component in certs", "certs/main.c", '#include "qnetd/shell.h"'),
-            ("tests in a program", "qnetd/main.c", '#include "tests/a.h"'),
-            ("a path from the directory", "qnetd/main.c", '#include "shell.h"'),
-            ("the insides of another directory's machine", "qnetd/main.c", '#include "qnetd/logic/a_machine.h"'),
-        ]
-        known = {
-            "qnetd/logic/a_machine.h",
-            "common/base/err.h",
-            "common/shell.h",
-            "qnetd/shell.h",
-            "qnetd/logic/a.h",
-            "tests/a.h",
-        }
-        for name, path, text in samples:
-            tree.tell_sample(tap, name, check(path, text + "\n", known))
-        good = '#include <stdint.h>\n#include "common/base/err.h"\n#include "qnetd/logic/a.h"\n'
-        tree.tell(tap, "accepts logic that includes what it may", check("qnetd/logic/a.c", good, known))
-
-        cycles = [
-            ("two modules that need each other", {"a/b.h": '#include "a/c.h"', "a/c.c": '#include "a/b.h"'}),
-            (
-                "three modules in a cycle",
-                {"a/b.c": '#include "a/c.h"', "a/c.c": '#include "a/d.h"', "a/d.h": '#include "a/b.h"'},
-            ),
-            ("two directories that need each other", {"a/b.c": '#include "c/d.h"', "c/e.c": '#include "a/f.h"'}),
-            (
-                "a module and a directory that need each other",
-                {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/b.h"'},
-            ),
-        ]
-        for name, texts in cycles:
-            tree.tell_sample(tap, name, check_cycles(texts))
-        tree.tell(
-            tap,
-            "accepts a machine whose files share its insides",
-            check_cycles(
-                {
-                    "a/b.c": '#include "a/b_machine.h"',
-                    "a/b_machine.h": '#include "a/b.h"',
-                    "a/c.c": '#include "a/b_machine.h"',
-                    "a/d.c": '#include "a/b.h"',
-                }
-            ),
-        )
+def test_includes_point_from_main_to_shell_to_logic_to_wire():
+    sources = tree.files(".c", ".h")
+    tree.assert_clean(sources, check, set(sources))
 
 
-main()
+def test_no_cycle_among_modules_or_directories():
+    tree.assert_none(check_cycles({path: tree.read(path) for path in tree.files(".c", ".h")}))
+
+
+SAMPLE_HEADERS = {
+    "qnetd/logic/a_machine.h",
+    "common/base/err.h",
+    "common/shell.h",
+    "qnetd/shell.h",
+    "qnetd/logic/a.h",
+    "tests/a.h",
+}
+WRONG = {
+    "the time in logic": ("qnetd/logic/a.c", "#include <time.h>"),
+    "libqb in logic": ("qnetd/logic/a.c", "#include <qb/qbloop.h>"),
+    "OpenSSL in logic": ("qnetd/logic/a.h", "# include <openssl/ssl.h>"),
+    "NSS in logic": ("qnetd/logic/a.c", "#include <nss/nss.h>"),
+    "system calls on the wire": ("common/wire/a.c", "#include <unistd.h>"),
+    "sockets in pure common code": ("common/base/err.c", "#include <sys/socket.h>"),
+    "shell in logic": ("qnetd/logic/a.c", '#include "qnetd/shell.h"'),
+    "shell of common in logic": ("qnetd/logic/a.c", '#include "common/shell.h"'),
+    "shell of common in pure common code": ("common/base/err.c", '#include "common/shell.h"'),
+    "logic on the wire": ("common/wire/a.c", '#include "qnetd/logic/a.h"'),
+    "a component in common": ("common/shell.c", '#include "qnetd/shell.h"'),
+    "a component in another": ("qdevice/main.c", '#include "qnetd/shell.h"'),
+    "a component in certs": ("certs/main.c", '#include "qnetd/shell.h"'),
+    "tests in a program": ("qnetd/main.c", '#include "tests/a.h"'),
+    "a path from the directory": ("qnetd/main.c", '#include "shell.h"'),
+    "the insides of another directory's machine": ("qnetd/main.c", '#include "qnetd/logic/a_machine.h"'),
+}
+CYCLES = {
+    "two modules": {"a/b.h": '#include "a/c.h"', "a/c.c": '#include "a/b.h"'},
+    "three modules": {"a/b.c": '#include "a/c.h"', "a/c.c": '#include "a/d.h"', "a/d.h": '#include "a/b.h"'},
+    "two directories": {"a/b.c": '#include "c/d.h"', "c/e.c": '#include "a/f.h"'},
+    "a module and a directory": {"a/b.c": '#include "a/c/d.h"', "a/c/e.c": '#include "a/b.h"'},
+}
+
+
+@pytest.mark.parametrize("sample", WRONG)
+def test_finds(sample):
+    assert check(*WRONG[sample], SAMPLE_HEADERS)
+
+
+@pytest.mark.parametrize("sample", CYCLES)
+def test_finds_a_cycle_of(sample):
+    assert check_cycles(CYCLES[sample])
+
+
+def test_accepts_logic_that_includes_what_it_may():
+    good = '#include <stdint.h>\n#include "common/base/err.h"\n#include "qnetd/logic/a.h"\n'
+    tree.assert_none(check("qnetd/logic/a.c", good, SAMPLE_HEADERS))
+
+
+def test_accepts_a_machine_whose_files_share_its_internal_header():
+    texts = {
+        "a/b.c": '#include "a/b_machine.h"',
+        "a/b_machine.h": '#include "a/b.h"',
+        "a/c.c": '#include "a/b_machine.h"',
+        "a/d.c": '#include "a/b.h"',
+    }
+    tree.assert_none(check_cycles(texts))

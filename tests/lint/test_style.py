@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Every file needs a licence line, and every header an opening comment. Files and lines must not be too long, and must
 not contain a developer's own paths.
@@ -6,7 +5,11 @@ not contain a developer's own paths.
 import os
 import re
 
-import tree
+import pytest
+
+from lint import tree
+
+pytestmark = pytest.mark.quick
 
 CODE = (".c", ".h", ".py", ".sh", ".mk", ".am", ".ac")
 SPDX = "SPDX-License-Identifier: BSD-3-Clause"
@@ -70,46 +73,49 @@ def check_mutations(path, text):
     return []
 
 
-def main():
-    with tree.Tap() as tap:
-        texts = {path: tree.read(path) for path in tree.files()}
-        checks = (
-            ("every source names its licence", check_licence),
-            ("every header opens with a paragraph", check_paragraph),
-            ("no file is over %d lines without a reason" % LINES_MAX, check_length),
-            ("no line of C is over %d columns" % COLUMNS_MAX, check_columns),
-            ("no path exists only on one machine", check_paths),
-            ("nothing is marked as unfinished", check_finished),
-            ("the core contains no mutations", check_mutations),
-        )
-        for name, check in checks:
-            tree.tell(tap, name, [finding for path in texts for finding in check(path, texts[path])])
-        tree.tell(
-            tap,
-            "no file is over %d bytes" % SIZE_MAX,
-            [path for path in texts if os.path.getsize(os.path.join(tree.SRC, path)) > SIZE_MAX],
-        )
-
-        spdx = "/* %s */\n" % SPDX
-        samples = (
-            ("a source without licence", check_licence, "a.c", "int a;\n"),
-            ("a script without licence", check_licence, "a.py", "#!/usr/bin/python3\nprint()\n"),
-            ("a header without paragraph", check_paragraph, "a.h", spdx + "#ifndef A\n"),
-            ("a header with a single word", check_paragraph, "a.h", spdx + "/* Things. */\n#ifndef A\n"),
-            ("a long file", check_length, "a.c", spdx + "int a;\n" * LINES_MAX),
-            ("a long line", check_columns, "a.c", "int " + "a" * COLUMNS_MAX + ";\n"),
-            ("a home directory", check_paths, "a.py", 'open("/ho' 'me/me/x")'),
-            ("a working directory", check_paths, "a.md", "cd /wo" "rk/tree"),
-            ("an unfinished place", check_finished, "a.c", "/* TO" "DO: later */"),
-            ("a mutation in the core", check_mutations, "core/a.c", "if (!MUTATION(rule))"),
-        )
-        for name, check, path, text in samples:
-            tree.tell_sample(tap, name, check(path, text))
-        tree.tell(
-            tap,
-            "accepts a long file with a reason",
-            check_length("a.c", spdx + "/* Long because it is a table. */\n" + "int a;\n" * LINES_MAX),
-        )
+def check_size(path, _text):
+    size = os.path.getsize(os.path.join(tree.SRC, path))
+    return ["%s: %d bytes" % (path, size)] if size > SIZE_MAX else []
 
 
-main()
+@pytest.mark.parametrize(
+    "check",
+    [
+        check_licence,
+        check_paragraph,
+        check_length,
+        check_columns,
+        check_paths,
+        check_finished,
+        check_mutations,
+        check_size,
+    ],
+)
+def test_tree_passes(check):
+    """The fuzz corpora are data, which nobody has written."""
+    tree.assert_clean([path for path in tree.files() if not path.startswith("tests/fuzz/corpus")], check)
+
+
+LICENCE = "/* %s */\n" % SPDX
+WRONG = {
+    "a source without licence": (check_licence, "a.c", "int a;\n"),
+    "a script without licence": (check_licence, "a.py", "#!/usr/bin/python3\nprint()\n"),
+    "a header without paragraph": (check_paragraph, "a.h", LICENCE + "#ifndef A\n"),
+    "a header with a single word": (check_paragraph, "a.h", LICENCE + "/* Things. */\n#ifndef A\n"),
+    "a long file": (check_length, "a.c", LICENCE + "int a;\n" * LINES_MAX),
+    "a long line": (check_columns, "a.c", "int " + "a" * COLUMNS_MAX + ";\n"),
+    "a home directory": (check_paths, "a.py", 'open("/ho' 'me/me/x")'),
+    "a working directory": (check_paths, "a.md", "cd /wo" "rk/tree"),
+    "an unfinished place": (check_finished, "a.c", "/* TO" "DO: later */"),
+    "a mutation in the core": (check_mutations, "core/a.c", "if (!MUTATION(rule))"),
+}
+
+
+@pytest.mark.parametrize("sample", WRONG)
+def test_finds(sample):
+    check, path, text = WRONG[sample]
+    assert check(path, text)
+
+
+def test_accepts_a_long_file_with_a_reason():
+    tree.assert_none(check_length("a.c", LICENCE + "/* Long because it is a table. */\n" + "int a;\n" * LINES_MAX))
