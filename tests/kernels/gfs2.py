@@ -11,7 +11,7 @@ import re
 import time
 
 from lab.wait import check, check_equal
-from machines import CASTS, GUEST, Cast
+from machines import MIXES, GUEST, Mix
 
 RECORDS = "/mnt/records"
 WROTE = re.compile(r"writer: wrote (\d+) (n\d) (\w{16})")
@@ -25,10 +25,10 @@ fence_all {GUEST}/fence
 
 @dataclasses.dataclass(frozen=True)
 class Setup:
-    cast: Cast
+    mix: Mix
 
     def install(self, site):
-        site.install(self.cast, token_ms=0, sync_timeout_ms=30000)
+        site.install(self.mix, token_ms=0, sync_timeout_ms=30000)
         for machine in site.machines:
             machine.write("/etc/dlm/dlm.conf", DLM_CONF)
 
@@ -123,12 +123,12 @@ def healed_partition(site):
     _wait_fence_request(site.n1, site.n2, since)
     site.n2.wait_line("quorum quorate=0", since)
     healed_at = site.heal()
-    site.n2.wait_line("Exiting because dlm_controld on node 1 asked" if site.cast.core == "ours" else r"\d down", since)
+    site.n2.wait_line("Exiting because dlm_controld on node 1 asked" if site.mix.core == "ours" else r"\d down", since)
     return _fence_and_rejoin(site, site.n1, site.n2, since, healed_at)
 
 
 def fsck(site):
-    """After all other cases of this cast."""
+    """After all other cases of this mix."""
     _both_write(site)
     for machine in site.machines:
         machine.run("touch /run/stop-writing")
@@ -143,7 +143,7 @@ def fsck(site):
 def cases():
     """(name, setup, function), in the order in which they share machines."""
     return [
-        (f"gfs2_{name}_{case.__name__}", Setup(cast), case)
-        for name, cast in CASTS.items()
+        (f"gfs2_{name}_{case.__name__}", Setup(mix), case)
+        for name, mix in MIXES.items()
         for case in (partition, power_loss, frozen_core, frozen_device, healed_partition, fsck)
     ]

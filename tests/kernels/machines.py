@@ -247,7 +247,7 @@ class Machine:
 
 
 @dataclasses.dataclass(frozen=True)
-class Cast:
+class Mix:
     """Whose programs run: "ours" or "upstream"."""
 
     arbiter: str = "ours"
@@ -255,7 +255,7 @@ class Cast:
     core: str = "ours"
 
 
-CASTS = {"ours": Cast(), "upstream_core": Cast(core="upstream")}
+MIXES = {"ours": Mix(), "upstream_core": Mix(core="upstream")}
 
 
 class Site:
@@ -265,7 +265,7 @@ class Site:
         self.lab = lab
         self.timeline = timeline
         self.started_at = time.monotonic()
-        self.cast = None
+        self.mix = None
         self.arbiter = lab.arbiter(start=False, quiet=True)
         lab.wires.attach("arb", OWN_NUMBER)
         self.n1, self.n2 = self.machines = [Machine(self, number) for number in (1, 2)]
@@ -280,16 +280,16 @@ class Site:
         for machine in self.machines:
             machine.power_off()
 
-    def install(self, cast, **options):
+    def install(self, mix, **options):
         """Start afresh: empty disks, a new arbiter, and both machines off. `options` are those of ClusterConfig."""
         self.power_off()
-        self.cast = cast
+        self.mix = mix
         with open(self.lab.scratch / "shared-disk", "wb") as disk:
             disk.truncate(DISK_SIZE)
         self.arbiter.power_off()
         shutil.rmtree(self.arbiter.host.path("lib", "corosync-qnetd"), ignore_errors=True)
         self.arbiter.host.path("lib", "corosync-qnetd").mkdir()
-        self.arbiter.flavour = cast.arbiter
+        self.arbiter.flavour = mix.arbiter
         self.arbiter.boot()
         # By default the token makes 30 more rounds after each message, which keeps an emulated machine busy.
         config = ClusterConfig(timeout_ms=10000, totem={"seqno_unchanged_const": 3}, **options)
@@ -313,11 +313,11 @@ class Site:
             machine.power_on()
         for machine in off:
             machine.wait_line("boot: ready", machine.booted_at)
-            machine.start_daemon("core", program("corosync-core", self.cast.core))
+            machine.start_daemon("core", program("corosync-core", self.mix.core))
             machine.start(runner.watcher_path(self.lab.scratch))
         for machine in off:
             machine.wait_line(r"\d up node=", machine.booted_at)
-            machine.start_daemon("device", program("corosync-qdevice", self.cast.device))
+            machine.start_daemon("device", program("corosync-qdevice", self.mix.device))
         self.arbiter.wait_all_known()
         for machine in self.machines:
             machine.wait("quorum", lambda m=machine: re.search("=1 members=.,.", m.last("quorum quorate=")))

@@ -24,7 +24,7 @@ from lab.cluster import Lab  # noqa: E402
 from lab.wait import Failure  # noqa: E402
 
 
-def play(site, cases, results):
+def run(site, cases, results):
     """Cases with the same setup share the machines, until one fails."""
     installed = None
     for name, setup, case in cases:
@@ -84,7 +84,7 @@ def main():
             with Lab(scratch, runner.certificates_path(scratch)) as lab, open(
                 options.log, "w", buffering=1, encoding="utf-8"
             ) as timeline:
-                play(machines.Site(lab, timeline), cases, results)
+                run(machines.Site(lab, timeline), cases, results)
     finally:
         print(f"{results.count - results.failed} passed, {results.failed} failed", flush=True)
 

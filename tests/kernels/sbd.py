@@ -14,7 +14,7 @@ import time
 
 from lab.cluster import program
 from lab.wait import check, pause_ms
-from machines import CASTS, GUEST, Cast
+from machines import MIXES, GUEST, Mix
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/man/corosync-qnetd.8"
 ROW = re.compile(r"(?m)^\.It (\w+)/(\w+) Ta (\d+) Ta [\d.]+ s Ta (\d+) Ta (\d+) Ta (\d+)")
@@ -53,18 +53,18 @@ CIB = """\
 
 @dataclasses.dataclass(frozen=True)
 class Setup:
-    cast: Cast
+    mix: Mix
     token_ms: int
     sync_timeout_ms: int
     watchdog_s: int
     fence_wait_s: int
 
     def install(self, site):
-        net = {"without_arbiter": WITHOUT_ARBITER_S} if self.cast.device == "ours" else {}
+        net = {"without_arbiter": WITHOUT_ARBITER_S} if self.mix.device == "ours" else {}
         # Leave some of the only processor to Pacemaker and the device: a core is busy while it waits for a vote.
         # The GFS2 cases use knet and real-time priority.
         site.install(
-            self.cast,
+            self.mix,
             transport="udpu",
             real_time=False,
             token_ms=self.token_ms,
@@ -115,7 +115,7 @@ def _takeover(site, since):
     started_at = n1.wait_line("resource: started", since)
     check(fenced_at < started_at, "n1 started the resource without fencing n2")
     # An upstream device that freezes after the partition has begun can hold its vote a little beyond sync_timeout.
-    check(site.cast.device == "upstream" or not n1.lines("quorum quorate=0", since), "n1 lost quorum")
+    check(site.mix.device == "upstream" or not n1.lines("quorum quorate=0", since), "n1 lost quorum")
     ring_at = n1.wait_line(r"ring id=\S+ nodes=1$", since)
     return fenced_at - reset_at, (
         f"margin {fenced_at - reset_at:.1f} s; after n1's new ring, n2 was reset at {reset_at - ring_at:.1f} s, "
@@ -126,7 +126,7 @@ def _takeover(site, since):
 def _takeover_with_frozen_device(site):
     """n2 shows its old quorum for all of sync_timeout only if its device has polled within quorum.device.timeout
     (10 s) before the new ring. An upstream device polls only every 5 s, so it must be frozen a little later."""
-    if site.cast.device == "ours":
+    if site.mix.device == "ours":
         site.n2.freeze("device")
         since = site.partition()
     else:
@@ -189,7 +189,7 @@ def power_loss(site):
 def _lone_survivor(site):
     if site.n1.running or not site.n2.running:
         power_loss(site)
-    if site.cast.arbiter == site.cast.device == "ours":
+    if site.mix.arbiter == site.mix.device == "ours":
         tool = program("corosync-qdevice-tool", "ours")
         site.n2.wait("the extended lease", lambda: "Extended lease left" in site.n2.run(f"{tool} -s -v"))
     since = site.note("the arbiter loses power")
@@ -211,7 +211,7 @@ def arbiter_lost(site):
     """n2 is alone, and the arbiter stays away: n2 is reset when its lease has ended."""
     since = _lone_survivor(site)
     lived_s = site.n2.wait_reset() - since
-    if site.cast.arbiter == site.cast.device == "ours":
+    if site.mix.arbiter == site.mix.device == "ours":
         check(lived_s > WITHOUT_ARBITER_S, f"n2 was reset after {lived_s:.1f} s, within its extended lease")
     return f"n2 was reset after {lived_s:.1f} s"
 
@@ -224,18 +224,18 @@ def cases():
     for arbiter, device, *numbers in rows:
         values = [int(number) for number in numbers]
         if device == "Quorate":
-            ours = Setup(CASTS["ours"], *values)
+            ours = Setup(MIXES["ours"], *values)
             plan += [
                 ("old_values", dataclasses.replace(ours, fence_wait_s=2 * ours.watchdog_s), [unsafe]),
                 ("ours", ours, [partition, frozen_device, power_loss, arbiter_reboot, arbiter_lost]),
                 (
                     "upstream_core",
-                    Setup(CASTS["upstream_core"], *values),
+                    Setup(MIXES["upstream_core"], *values),
                     [partition, frozen_device, power_loss, arbiter_reboot],
                 ),
                 (
                     "upstream_arbiter",
-                    Setup(Cast("upstream", "ours", "upstream"), *values),
+                    Setup(Mix("upstream", "ours", "upstream"), *values),
                     [frozen_device, power_loss, arbiter_lost],
                 ),
             ]
@@ -243,12 +243,12 @@ def cases():
             plan.append(
                 (
                     f"upstream_device_{values[0]}",
-                    Setup(Cast("ours", "upstream", "upstream"), *values),
+                    Setup(Mix("ours", "upstream", "upstream"), *values),
                     [frozen_device, power_loss],
                 )
             )
         else:
             plan.append(
-                ("all_upstream", Setup(Cast("upstream", "upstream", "upstream"), *values), [frozen_device, power_loss])
+                ("all_upstream", Setup(Mix("upstream", "upstream", "upstream"), *values), [frozen_device, power_loss])
             )
     return [(f"sbd_{name}_{case.__name__}", setup, case) for name, setup, functions in plan for case in functions]

@@ -64,7 +64,7 @@ def check_hardened(path):
         (re.search(r"__\w+_chk\b", symbols), "is not fortified"),
         (not re.search(r"RPATH|RUNPATH", dynamic), "has a run path"),
     )
-    return ["%s %s" % (os.path.basename(path), fault) for good, fault in facts if not good]
+    return ["%s %s" % (os.path.basename(path), problem) for good, problem in facts if not good]
 
 
 def functions(path, *options):

@@ -55,11 +55,11 @@ def check_shown(path):
         errors="replace",
         env={"PATH": os.environ["PATH"], "LC_ALL": "C.UTF-8", "MANWIDTH": "80", "MANPAGER": "cat"},
     )
-    faults = done.stderr.splitlines()[:5]
+    problems = done.stderr.splitlines()[:5]
     if done.returncode != 0 or "NAME" not in done.stdout:
-        faults.append("man ended with status %d" % done.returncode)
+        problems.append("man exited with status %d" % done.returncode)
     narrow = re.search(r"(?:^ *[^\s{}]+\n){%d}" % WORDS_IN_A_COLUMN, done.stdout, re.M)
-    return faults + (["a column of single words: " + " ".join(narrow.group(0).split())] if narrow else [])
+    return problems + (["a column of single words: " + " ".join(narrow.group(0).split())] if narrow else [])
 
 
 def programs():

@@ -15,7 +15,7 @@ CERTS = ("certs/tools/tool.c", "common/os/options.c")
 DAEMON = ("common/daemon/daemon.c", "common/daemon/daemon.h")
 TOOL = ("common/control/tool.c", "common/control/tool.h", "common/os/options.c")
 CORE_TOOL = ("common/os/options.c",)
-# program: (where its tables are, the words that make it show all options)
+# program: (where its tables are, the arguments that make it show all options)
 PROGRAMS = {
     "corosync-qnetd": (("qnetd/settings.c",) + DAEMON, ["-h"]),
     "corosync-qdevice": (("qdevice/settings.c",) + DAEMON, ["-h"]),
@@ -98,18 +98,18 @@ def check_document(path, text, taken):
     findings = []
     for block in re.findall(r"```.*?```|`[^`\n]+`", text, re.DOTALL):
         for line in block.strip("`").replace("\\\n", " ").splitlines():
-            for program, words in re.findall(r"(?<![\w/-])(corosync-[a-z-]+)((?: +[^\s|;&#)]+)*)", line):
+            for program, arguments in re.findall(r"(?<![\w/-])(corosync-[a-z-]+)((?: +[^\s|;&#)]+)*)", line):
                 findings += [
-                    "%s: %s has no option %s" % (path, program, word)
-                    for word in re.findall(r" (--?[A-Za-z][\w-]*)", words)
-                    if program in taken and not known(word, taken[program])
+                    "%s: %s has no option %s" % (path, program, option)
+                    for option in re.findall(r" (--?[A-Za-z][\w-]*)", arguments)
+                    if program in taken and not known(option, taken[program])
                 ]
     return findings
 
 
-def known(word, taken):
+def known(option, taken):
     """--name, -x, or grouped letters, also -xyARGUMENT."""
-    return word in taken if word.startswith("--") else word[:2] in taken
+    return option in taken if option.startswith("--") else option[:2] in taken
 
 
 def source_of(program):

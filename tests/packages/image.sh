@@ -40,7 +40,7 @@ is_recreated() {
 shows_the_page() {
     within 60 "nsenter --net=/proc/$network/ns/net curl -fsS http://127.0.0.1:5480/status.json | grep mycluster"
 }
-ends_without_certificates() {
+exits_without_certificates() {
     rm -r "$volume/certificates"
     docker restart quorate
     within 20 'docker logs quorate 2>&1 | grep "certificates in .* are missing"' && [[ ! -e $volume/certificates/pem ]]
@@ -79,7 +79,7 @@ ok "the commands of the page work" bash -ec "cd /root; $(block look); $(block ba
 ok "recreated, it knows the votes granted" is_recreated
 ok "the node has its vote again" has_vote
 ok "a second container shows the page" shows_the_page
-ok "without its certificates it ends, and makes no others" ends_without_certificates
+ok "without its certificates it exits, and makes no others" exits_without_certificates
 ok "restored from the backup, it gives the node its vote" is_restored
 ok "it says whose a directory must be" needs_its_directory
 

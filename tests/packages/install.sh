@@ -21,7 +21,7 @@ purge_debians() {
 }
 
 ours=(corosync-qnetd corosync-qdevice corosync)
-# Programs that only other programs run have no manual pages. (An override would be needed on one release, and a fault on another.)
+# Programs that only other programs run have no manual pages. (An override would be needed on one release, and an error on another.)
 ok "lintian has nothing serious to say" lintian --fail-on error,warning --suppress-tags no-manual-page build/packages/*.deb
 ok "ours are installed, with Pacemaker, pcs and crm" install ./build/packages/*.deb pacemaker pcs crmsh resource-agents iproute2 procps
 ok "no package of Debian's core, device or arbiter is" only_ours

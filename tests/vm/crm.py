@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Debian's crm (crmsh) adds, shows and removes the device of a cluster with our installed packages, and creates a cluster."""
-from machines import CONFIG, HOSTS, allow_ssh, run_play
+from machines import CONFIG, HOSTS, allow_ssh, run_scenario
 from managers import check_device, check_no_device, install, tree
 from trees import blocks
 
@@ -9,24 +9,24 @@ from trees import blocks
 CSYNC2 = "nossl * *;\ngroup ha_group { key /etc/csync2.key; host n1; host n2; include /etc/corosync/corosync.conf; }\n"
 
 
-def play(machines):
+def scenario(machines):
     arbiter, nodes = install(machines, "crm", "pacemaker crmsh")
     first, second = nodes
     allow_ssh(machines.values())
     page = blocks("docs/howto/crmsh.md")
-    arbiter.play(page["sh", "crm-arbiter"])
+    arbiter.must(page["sh", "crm-arbiter"])
     for node in nodes:
-        node.play(page["sh", "crm-node"])
+        node.must(page["sh", "crm-node"])
         (node.tree / "etc/csync2.cfg").write_text(CSYNC2)
         (node.tree / "etc/csync2.key").write_text("secret" * 10 + "\n")
         (node.tree / "etc/corosync/corosync.conf").write_text(CONFIG)
-        node.play("systemctl start csync2.socket; crm cluster start")
+        node.must("systemctl start csync2.socket; crm cluster start")
     check_no_device(arbiter, nodes)
     first.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]")
-    first.play("crm configure property stonith-enabled=false; crm configure primitive dummy ocf:pacemaker:Dummy")
+    first.must("crm configure property stonith-enabled=false; crm configure primitive dummy ocf:pacemaker:Dummy")
     second.wait_says("crm_mon -1", "dummy.*Started")
 
-    first.play(page["sh", "crm-init"])
+    first.must(page["sh", "crm-init"])
     check_device(arbiter, nodes)
     first.says("crm corosync status ring", HOSTS["n1"], r"\sconnected")
     first.says("crm corosync status quorum", "Flags: +Quorate.* Qdevice")
@@ -34,16 +34,16 @@ def play(machines):
     first.says("crm corosync status qnetd", 'Cluster "mycluster"', "Node ID 1:", "Node ID 2:")
     second.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]", "dummy.*Started")
 
-    first.play("crm cluster remove -y --qdevice")
+    first.must("crm cluster remove -y --qdevice")
     check_no_device(arbiter, nodes)
 
     for node in nodes:
-        node.play("systemctl stop corosync; rm /etc/corosync/corosync.conf /var/lib/pacemaker/cib/*")
-    first.play(
+        node.must("systemctl stop corosync; rm /etc/corosync/corosync.conf /var/lib/pacemaker/cib/*")
+    first.must(
         "install -d -m 700 -o hacluster ~hacluster/.ssh"
     )  # crm 4.4 cannot: Debian gives this home directory to root
-    first.play("crm cluster init -y -n another -i host0")
+    first.must("crm cluster init -y -n another -i host0")
     first.says("crm corosync status quorum", "Nodes: +1$", "Quorate: +Yes")
 
 
-run_play(tree, play)
+run_scenario(tree, scenario)

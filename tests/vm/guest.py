@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The tests inside the machine that run.py boots: `guest.py PLAY MACHINE`, as root under its systemd.
+"""The tests inside the machine that run.py boots: `guest.py SCENARIO MACHINE`, as root under its systemd.
 
 Each line of the answer is "ok ...", "not ok ...", or a note that begins with "#"; the last one is "end".
 """
@@ -232,7 +232,7 @@ def scheduling(journal, expect_root):
 def quiet(unit, journal):
     """Neither the daemon nor systemd has any complaint."""
     bad = journal.text(unit, "-p warning")
-    if not WHOLE:  # a container may not raise the limit: that is told, and no fault of ours
+    if not WHOLE:  # a container may not raise the limit: that is told, and no bug of ours
         bad = "\n".join(line for line in bad.splitlines() if "RLIMIT_MEMLOCK" not in line)
     check("-- No entries --" in bad or not bad, f"no warnings about {unit}", bad)
 
@@ -304,13 +304,13 @@ def core_alone():
     journal = Journal()
     status, text = run("systemctl start corosync")
     check(status != 0, "a bad configuration is refused", text)
-    # One that is to be started again is "activating" from its end on.
+    # One that is to be started again is "activating" from its exit on.
     check(
         active("corosync") == "failed" and show("corosync", "NRestarts") == "0",
         "and it stays so",
         output("systemctl --no-pager status corosync"),
     )
-    check("corosync.conf" in journal.text("corosync"), "the journal names the fault", journal.text("corosync"))
+    check("corosync.conf" in journal.text("corosync"), "the journal names the problem", journal.text("corosync"))
     note(journal.text("corosync"))
     configure()
 
@@ -347,7 +347,7 @@ def arbiter():
     if not output("getent passwd coroqnetd"):
         status, _ = run("systemctl start corosync-qnetd")
         note(
-            f"without systemd-sysusers: start ends with status {status}, "
+            f"without systemd-sysusers: start exits with status {status}, "
             f"{show('corosync-qnetd', 'Result')}, {show('corosync-qnetd', 'ExecMainStatus')}"
         )
         run("systemctl stop corosync-qnetd; systemctl reset-failed corosync-qnetd")
@@ -464,7 +464,7 @@ def served(path):
 
 
 def page():
-    """In its sandbox it reaches all daemons, ends with its unit, and leaves nothing behind."""
+    """In its sandbox it reaches all daemons, stops with its unit, and leaves nothing behind."""
     section("live page")
     journal = Journal()
     does("systemctl enable --now quorate")
@@ -477,7 +477,7 @@ def page():
     does("systemctl kill --signal=KILL --kill-who=main quorate")
     holds("it is started again", lambda: active("quorate") == "active" and served("metrics"))
     does("systemctl disable --now quorate")
-    check(not output("pgrep -a quorate"), "and ends with its unit")
+    check(not output("pgrep -a quorate"), "and stops with its unit")
     note(journal.text("quorate"))
 
 
@@ -490,7 +490,7 @@ def fresh():
     check(not os.path.exists("/lib/systemd/system/corosync.service"), "no upstream corosync here")
     install()
     status, text = run("systemctl start corosync")
-    note(f"before enable: systemctl start corosync ends with status {status}: {text}")
+    note(f"before enable: systemctl start corosync exits with status {status}: {text}")
     does("systemctl enable corosync-core", "enable makes the alias corosync.service")
     units()
     core_alone()
@@ -594,7 +594,7 @@ def main():
     try:
         {"fresh": fresh, "beside": beside}[sys.argv[1]]()
     except Exception:  # pylint: disable=broad-except  (whatever it is, it is told)
-        check(False, "the play runs to its end", traceback.format_exc())
+        check(False, "the scenario runs to its end", traceback.format_exc())
     print("end")
 
 

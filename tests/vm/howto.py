@@ -5,7 +5,7 @@ Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
 import re
 import shutil
 
-from machines import ADDRESSES, Machine, check, reboot, run_play
+from machines import ADDRESSES, Machine, check, reboot, run_scenario
 from managers import tree
 from trees import PACKAGES, blocks
 
@@ -24,24 +24,24 @@ def install(machines):
     for machine in machines.values():
         for package in PACKAGES.glob("*.deb"):
             shutil.copy(package, machine.tree / "root")
-    arbiter.play("apt-get install -y --no-install-recommends ./quorate-{arbiter,monitor}_*.deb")
+    arbiter.must("apt-get install -y --no-install-recommends ./quorate-{arbiter,monitor}_*.deb")
     for node in nodes:
-        node.play(
+        node.must(
             "apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./quorate-{device,monitor}_*.deb"
         )
-        node.play(
+        node.must(
             "echo hacluster:secret | chpasswd; pcs cluster destroy --force"
         )  # Debian installs a cluster of one node
-    nodes[0].play(
+    nodes[0].must(
         "pcs host auth n1 n2 n3 -u hacluster -p secret; pcs cluster setup mycluster n1 n2 --enable --start --wait=300"
     )
-    nodes[0].play("pcs property set stonith-enabled=false; pcs resource defaults update resource-stickiness=100")
-    nodes[0].play("pcs resource create dummy ocf:pacemaker:Dummy state=/run/dummy.state --wait=300")
+    nodes[0].must("pcs property set stonith-enabled=false; pcs resource defaults update resource-stickiness=100")
+    nodes[0].must("pcs resource create dummy ocf:pacemaker:Dummy state=/run/dummy.state --wait=300")
     return arbiter, nodes
 
 
 def invite(arbiter, command):
-    return re.findall(r"code (\S+)$", arbiter.play(command), re.M)
+    return re.findall(r"code (\S+)$", arbiter.must(command), re.M)
 
 
 def wait_votes(nodes, votes):
@@ -51,7 +51,7 @@ def wait_votes(nodes, votes):
 
 def join(nodes, command, codes, votes):
     for node, code in zip(nodes, codes, strict=True):
-        text = node.play(command.replace("sudo quorate", f"echo {code} | sudo quorate --yes"))
+        text = node.must(command.replace("sudo quorate", f"echo {code} | sudo quorate --yes"))
     check(text.endswith(f"The cluster has {votes} of {votes} votes.\n"), "the last node counts the votes", text)
     wait_votes(nodes, votes)
 
@@ -67,34 +67,34 @@ def add_and_remove(arbiter, nodes):
     page = blocks("docs/howto/nodes.md")
     first = nodes[0]
     first.says("! pcs cluster node add n3", "Error: .*arbiter.example")
-    first.play(page["sh", "pcs-add"])
+    first.must(page["sh", "pcs-add"])
     join(nodes, page["sh", "join"], invite(arbiter, page["sh", "invite"]), 5)
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+LMS", "Node ID 3:")
-    first.play(page["sh", "pcs-remove"])
+    first.must(page["sh", "pcs-remove"])
     join(nodes[:2], page["sh", "join"], ["none"] * 2, 3)
-    arbiter.play(page["sh", "revoke"])
+    arbiter.must(page["sh", "revoke"])
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+Fifty-Fifty", "Node ID 1:", "Node ID 2:")
 
 
 def lose_arbiter(arbiter, nodes):
     """The arbiter is as if it had just been installed."""
-    arbiter.play(NEW_CA)
+    arbiter.must(NEW_CA)
     for node in nodes:
         node.wait_says("corosync-quorumtool -s", "Total votes: +2$")
 
 
 def restore_and_replace(arbiter, nodes):
     page = blocks("docs/howto/replace-arbiter.md")
-    arbiter.play(page["sh", "backup"])
+    arbiter.must(page["sh", "backup"])
     lose_arbiter(arbiter, nodes)
-    arbiter.play(page["sh", "restore"])
+    arbiter.must(page["sh", "restore"])
     wait_votes(nodes, 3)
     join(nodes, page["sh", "replace"].replace(arbiter.name, ADDRESSES[arbiter.name]), ["none"] * 2, 3)
     lose_arbiter(arbiter, nodes)
     join(nodes, page["sh", "replace"], invite(arbiter, page["sh", "invite"]), 3)
 
 
-def play(machines):
+def scenario(machines):
     arbiter, nodes = install(machines)
     pair = nodes[:2]
     before = service_history(pair)
@@ -108,4 +108,4 @@ def play(machines):
     )
 
 
-run_play(tree, play)
+run_scenario(tree, scenario)

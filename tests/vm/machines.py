@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Three machines with a booted systemd, an arbiter and two nodes, joined by a bridge in a network namespace of their own.
 
-A script with a play calls run_play(). run.py starts it twice: first with --trees, to make what needs the real network. Answers are lines as
+A script with a scenario calls run_scenario(). run.py starts it twice: first with --trees, to make what needs the real network. Answers are lines as
 in guest.py.
 """
 import contextlib
@@ -20,7 +20,7 @@ from trees import DIRECTORY, Failure, base, call, need, ours_depend
 BOOT = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "sudo"]
 SSH = ["openssh-server", "openssh-client"]
 HOSTS = {"arbiter.example": "10.75.0.1", "n1": "10.75.0.11", "n2": "10.75.0.12"}
-ADDRESSES = {**HOSTS, "n3": "10.75.0.13"}  # with a spare node, which most plays do not boot
+ADDRESSES = {**HOSTS, "n3": "10.75.0.13"}  # with a spare node, which most scenarios do not boot
 NODES = ("n1", "n2")
 OURS = {"arbiter.example": ["arbiter", "monitor"], **dict.fromkeys(NODES, ["core", "device", "monitor"])}
 DEADLINE_S = 120
@@ -89,16 +89,16 @@ def matches(text, patterns):
 class Machine:
     """A container with its own tree, an overlay on `tree`. A node gets `config` as its corosync.conf, unless that is None."""
 
-    def __init__(self, play, name, tree, config=CONFIG):
+    def __init__(self, scenario, name, tree, config=CONFIG):
         self.name = name
         self.port = "vb-" + name.split(".", maxsplit=1)[0]
-        self.directory = DIRECTORY / f"run-{play}-{name}"
+        self.directory = DIRECTORY / f"run-{scenario}-{name}"
         self.tree = self.directory / "root"
-        self.console = DIRECTORY / f"console-{play}-{name}.log"
+        self.console = DIRECTORY / f"console-{scenario}-{name}.log"
         self.process = None
         # Without control groups of their own, the machines would share those of their units, and remove each other's.
         mounts = [pathlib.Path("/sys/fs/cgroup", part) for part in ("", "systemd", "unified")]
-        self.cgroups = [mount / f"qr-{play}-{name}" for mount in mounts if (mount / "cgroup.procs").exists()]
+        self.cgroups = [mount / f"qr-{scenario}-{name}" for mount in mounts if (mount / "cgroup.procs").exists()]
         shutil.rmtree(self.directory, ignore_errors=True)
         for part in ("root", "changes", "work"):
             (self.directory / part).mkdir(parents=True)
@@ -216,7 +216,7 @@ class Machine:
             return -1, f"{late}\n{late.stdout}"
         return done.returncode, done.stdout
 
-    def play(self, text):
+    def must(self, text):
         """Run commands that must succeed; returns the output."""
         status, output = self.run(text)
         journal = "" if status == 0 else self.run("journalctl --no-pager -n 25 -o cat")[1]
@@ -230,7 +230,7 @@ class Machine:
 
     def says(self, text, *patterns):
         """Run commands that must succeed, and whose output must match all these regular expressions."""
-        output = self.play(text)
+        output = self.must(text)
         check(matches(output, patterns), "it says " + ", ".join(patterns), output)
 
     def wait_says(self, text, *patterns):
@@ -241,7 +241,7 @@ class Machine:
             lambda: self.run(text)[1] + self.run("journalctl --no-pager -n 30 -o cat")[1],
         )
 
-    def end(self):
+    def shut_down(self):
         """Like its power button."""
         if self.process and self.process.poll() is None:
             self.process.terminate()
@@ -275,7 +275,7 @@ def debians_left(machine):
 def allow_ssh(machines):
     """Root can log in from each machine to each."""
     keys = "".join(
-        machine.play("ssh-keygen -q -t rsa -b 2048 -N '' -f ~/.ssh/id_rsa; cat .ssh/id_rsa.pub") for machine in machines
+        machine.must("ssh-keygen -q -t rsa -b 2048 -N '' -f ~/.ssh/id_rsa; cat .ssh/id_rsa.pub") for machine in machines
     )
     for machine in machines:
         (machine.tree / "root/.ssh/authorized_keys").write_text(keys)
@@ -302,7 +302,7 @@ def wait_three_votes(nodes, when):
 
 def reboot(machines):
     for machine in machines:
-        machine.end()
+        machine.shut_down()
     for machine in machines:
         machine.boot()
     for machine in machines:
@@ -315,8 +315,8 @@ def isolate(nodes, on):
         call("bridge", "link", "set", "dev", node.port, "isolated", "on" if on else "off")
 
 
-def run_play(trees, play):
-    """trees() makes the machines' trees, in the real network; play(machines) boots machines, which it puts into the dictionary."""
+def run_scenario(trees, scenario):
+    """trees() makes the machines' trees, in the real network; scenario(machines) boots machines, which it puts into the dictionary."""
     machines = {}
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     try:
@@ -327,14 +327,14 @@ def run_play(trees, play):
         need("systemd-nspawn", "systemd-container")
         call("ip", "link", "add", "br0", "type", "bridge")
         call("ip", "link", "set", "br0", "up")
-        play(machines)
+        scenario(machines)
     except Failure as failure:
         check(False, str(failure))
     except Exception:  # pylint: disable=broad-except  (whatever it is, it is told)
-        check(False, "the play runs to its end", traceback.format_exc())
+        check(False, "the scenario runs to its end", traceback.format_exc())
     finally:
         for machine in machines.values():
-            machine.end()
+            machine.shut_down()
             if "--keep" not in sys.argv:
                 call("umount", "--lazy", machine.tree)
                 shutil.rmtree(machine.directory, ignore_errors=True)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""What the plays of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device or arbiter."""
+"""What the scenarios of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device or arbiter."""
 from machines import (
     BOOT,
     HOSTS,
@@ -21,16 +21,16 @@ def tree():
     return base("managers", BOOT + SSH + ours_depend() + ["pcs", "csync2", "resource-agents"], ["pacemaker", "crmsh"])
 
 
-def install(machines, play, on_nodes=""):
+def install(machines, scenario, on_nodes=""):
     """Boots the machines and installs our packages, on the nodes with these of Debian; there is no cluster yet. Returns the arbiter and the nodes."""
     for name in HOSTS:
-        machines[name] = Machine(play, name, tree(), config=None)
-        if play != "pcs":
+        machines[name] = Machine(scenario, name, tree(), config=None)
+        if scenario != "pcs":
             machines[name].at_boot("disable", "pcsd", "pcsd-ruby")
     reboot(machines.values())
     copy_packages(PACKAGES, machines)
     for name, machine in machines.items():
-        machine.play(
+        machine.must(
             "apt-get install -y --no-install-recommends ./packages/*.deb " + (on_nodes if name in NODES else "")
         )
         check(not debians_left(machine), f"{name} has no program of Debian's packages", debians_left(machine))
@@ -41,9 +41,9 @@ def install(machines, play, on_nodes=""):
 def check_device(arbiter, nodes):
     """The certificates are in order, and the device decides a split."""
     wait_three_votes(nodes, "after the set-up")
-    arbiter.play("corosync-qnetd-certutil --check")
+    arbiter.must("corosync-qnetd-certutil --check")
     for node in nodes:
-        node.play("corosync-qdevice-net-certutil --check; systemctl is-enabled corosync-qdevice")
+        node.must("corosync-qdevice-net-certutil --check; systemctl is-enabled corosync-qdevice")
     isolate(nodes, True)
     for node, answer in zip(nodes, ("Yes", "No")):
         node.wait_says("corosync-quorumtool -s", r"Nodes: +1$", f"Quorate: +{answer}")

@@ -22,7 +22,7 @@ from machines import (
     holds,
     quorate,
     reboot,
-    run_play,
+    run_scenario,
     wait_three_votes,
 )
 from pvecm import ARBITER_DB
@@ -38,7 +38,7 @@ def quorum_throughout(nodes, what):
     """These nodes have quorum meanwhile, according to every notification of votequorum."""
     unit = f"watch{next(_WATCHES)}"  # systemd may keep a stopped unit loaded
     for node in nodes:
-        node.play(
+        node.must(
             f"rm -f /srv/watch; systemd-run -q --unit={unit} -p StandardOutput=file:/srv/watch stdbuf -oL corosync-quorumtool -m"
         )
         node.wait_says("cat /srv/watch", "^Quorate:")
@@ -84,14 +84,14 @@ def check_stopped(machine, when):
 def install_ours(machine):
     """As the migration guide says. On n1 the administrator does not stop the services first; elsewhere they were stopped a moment ago."""
     if machine.name != "n1":
-        machine.play("systemctl stop " + " ".join(services(machine)))
+        machine.must("systemctl stop " + " ".join(services(machine)))
     machine.says("apt-get install -y ./packages/*.deb", "is not running. Start it", "purging Debian's package")
     check_stopped(machine, "after the installation")
-    machine.play(blocks("docs/howto/migrate.md")["sh", "purge"].replace("apt purge", "apt purge -y"))
+    machine.must(blocks("docs/howto/migrate.md")["sh", "purge"].replace("apt purge", "apt purge -y"))
 
 
 def install_debians(machine):
-    machine.play("apt-get install -y -o Dpkg::Options::=--force-confold " + " ".join(DEBIANS[machine.name]))
+    machine.must("apt-get install -y -o Dpkg::Options::=--force-confold " + " ".join(DEBIANS[machine.name]))
 
 
 def replace(machines, what, change):
@@ -100,7 +100,7 @@ def replace(machines, what, change):
     for name, machine in machines.items():
         with quorum_throughout([node for node in nodes if node is not machine], f"{name} {what}"):
             change(machine)
-            machine.play("systemctl start " + " ".join(services(machine)))
+            machine.must("systemctl start " + " ".join(services(machine)))
             settle(nodes, f"after {name} {what}")
 
 
@@ -108,9 +108,9 @@ def first_cluster(machines):
     """With Debian's packages. On n2 the administrator starts it by hand, never at boot."""
     nodes = [machines[name] for name in NODES]
     for name, machine in machines.items():
-        machine.play("apt-get install -y " + " ".join(DEBIANS[name]))
-    nodes[1].play("systemctl disable corosync pacemaker")
-    nodes[1].play("systemctl start pacemaker")
+        machine.must("apt-get install -y " + " ".join(DEBIANS[name]))
+    nodes[1].must("systemctl disable corosync pacemaker")
+    nodes[1].must("systemctl start pacemaker")
     for node in nodes:
         holds(
             f"{node.name} is in a cluster of two, without a device",
@@ -119,15 +119,15 @@ def first_cluster(machines):
         )  # pylint: disable=cell-var-from-loop
     allow_ssh(machines.values())
     pvecm.setup(nodes)
-    nodes[1].play("systemctl disable corosync-qdevice")
+    nodes[1].must("systemctl disable corosync-qdevice")
     wait_three_votes(nodes, "with Debian's packages")
-    nodes[0].play(
+    nodes[0].must(
         """crm_attribute -n stonith-enabled -v false
         cibadmin --create -o resources -X '<primitive id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>'"""
     )
     settle(nodes, "with Debian's packages")
     for node in nodes:
-        node.play("systemd-run -q --unit=load bash -c 'for ((i = 0; ; i++)); do attrd_updater -n load -U $i; done'")
+        node.must("systemd-run -q --unit=load bash -c 'for ((i = 0; ; i++)); do attrd_updater -n load -U $i; done'")
 
 
 def newer():
@@ -152,13 +152,13 @@ def daemons(machine):
     return {unit: pid for unit, pid in pids.items() if pid}
 
 
-def play(machines):
+def scenario(machines):
     for name, tree in debian_trees().items():
         machines[name] = Machine("packages", name, tree)
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     reboot(machines.values())
     first_cluster(machines)
-    ca = arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt")
+    ca = arbiter.must(f"cat {ARBITER_DB}/qnetd-cacert.crt")
 
     say("our packages take the place of Debian's")
     copy_packages(PACKAGES, machines)
@@ -166,15 +166,15 @@ def play(machines):
     for machine in machines.values():
         check(not debians_left(machine), f"{machine.name} has no program of Debian's packages", debians_left(machine))
     for node in nodes:
-        node.play("killall -0 corosync")
+        node.must("killall -0 corosync")
 
     say("a newer version")
-    nodes[1].play("systemctl stop corosync-qdevice")
+    nodes[1].must("systemctl stop corosync-qdevice")
     copy_packages(newer(), machines)
     for name, machine in machines.items():
         with quorum_throughout([nodes[0]] if name != "n1" else [], f"{name} is upgraded"):
             before = daemons(machine)
-            machine.play("apt-get install -y ./packages/*.deb")
+            machine.must("apt-get install -y ./packages/*.deb")
             holds(
                 f"{name} has restarted " + ", ".join(before),
                 lambda: all(
@@ -187,12 +187,12 @@ def play(machines):
         nodes[1].run("systemctl is-active corosync-qdevice")[1].strip() == "inactive",
         "a device that was stopped stays so",
     )
-    nodes[1].play("systemctl start corosync-qdevice")
+    nodes[1].must("systemctl start corosync-qdevice")
     settle(nodes, "after the upgrade")
     check(nodes[1].run("systemctl is-enabled corosync")[1].strip() == "disabled", "a core that was disabled stays so")
 
     say("all are rebooted")
-    nodes[1].play("systemctl enable corosync corosync-qdevice pacemaker")
+    nodes[1].must("systemctl enable corosync corosync-qdevice pacemaker")
     reboot(machines.values())
     settle(nodes, "after a reboot")
 
@@ -200,10 +200,10 @@ def play(machines):
     replace(machines, "gets Debian's packages", install_debians)
     for name, machine in machines.items():
         check(set(DEBIANS[name]) <= set(debians_left(machine)), f"{name} has Debian's packages", debians_left(machine))
-        machine.play("dpkg --purge " + " ".join(f"quorate-{package}" for package in OURS[name]))
+        machine.must("dpkg --purge " + " ".join(f"quorate-{package}" for package in OURS[name]))
     reboot(machines.values())
     settle(nodes, "after a reboot")
-    check(arbiter.play(f"cat {ARBITER_DB}/qnetd-cacert.crt") == ca, "the CA is the first one")
+    check(arbiter.must(f"cat {ARBITER_DB}/qnetd-cacert.crt") == ca, "the CA is the first one")
 
 
-run_play(debian_trees, play)
+run_scenario(debian_trees, scenario)

@@ -7,7 +7,7 @@ Debian has neither pvecm nor pmxcfs, the file system that all nodes share as /et
 import re
 import shutil
 
-from machines import CONFIG, HOSTS, allow_ssh, reboot, run_play, wait_three_votes
+from machines import CONFIG, HOSTS, allow_ssh, reboot, run_scenario, wait_three_votes
 from managers import check_device, check_no_device, install, tree
 
 ARBITER = HOSTS["arbiter.example"]
@@ -55,13 +55,13 @@ def configure(nodes, device):
         path = node.tree / "etc/corosync/corosync.conf"
         config = with_section(path.read_text(), QUORUM % device)
         path.write_text(re.sub(r"(?<=config_version: )\d+", lambda version: str(int(version[0]) + 1), config))
-    nodes[0].play("corosync-cfgtool -R")
+    nodes[0].must("corosync-cfgtool -R")
 
 
 def on_each(nodes, *commands):
     for node in nodes:
         for command in commands:
-            nodes[0].play(f"ssh {node.name} {command}")
+            nodes[0].must(f"ssh {node.name} {command}")
 
 
 def setup(nodes):
@@ -69,26 +69,26 @@ def setup(nodes):
     first = nodes[0]
     for node in nodes:
         (node.tree / "etc/pve").mkdir(exist_ok=True)
-    first.play(f"test ! -d {NODE_DB}")
-    first.play(
+    first.must(f"test ! -d {NODE_DB}")
+    first.must(
         f"! ssh {ARBITER} corosync-qnetd-certutil -i"
     )  # the installation has made certificates; pvecm ignores the status
-    first.play(f"scp {ARBITER}:{ARBITER_DB}/qnetd-cacert.crt /etc/pve/")
+    first.must(f"scp {ARBITER}:{ARBITER_DB}/qnetd-cacert.crt /etc/pve/")
     share(nodes, "/etc/pve/qnetd-cacert.crt")
     on_each(nodes, "corosync-qdevice-net-certutil -i -c /etc/pve/qnetd-cacert.crt", "rm /etc/pve/qnetd-cacert.crt")
-    first.play("corosync-qdevice-net-certutil -r -n mycluster")
-    first.play(f"scp {NODE_DB}/qdevice-net-node.crq {ARBITER}:/tmp")
-    first.play(f"ssh {ARBITER} corosync-qnetd-certutil -s -c /tmp/qdevice-net-node.crq -n mycluster")
-    first.play(f"scp {ARBITER}:{ARBITER_DB}/cluster-mycluster.crt {NODE_DB}")
-    first.play(f"corosync-qdevice-net-certutil -M -c {NODE_DB}/cluster-mycluster.crt")
-    first.play(f"scp {NODE_DB}/qdevice-net-node.p12 /etc/pve/")
+    first.must("corosync-qdevice-net-certutil -r -n mycluster")
+    first.must(f"scp {NODE_DB}/qdevice-net-node.crq {ARBITER}:/tmp")
+    first.must(f"ssh {ARBITER} corosync-qnetd-certutil -s -c /tmp/qdevice-net-node.crq -n mycluster")
+    first.must(f"scp {ARBITER}:{ARBITER_DB}/cluster-mycluster.crt {NODE_DB}")
+    first.must(f"corosync-qdevice-net-certutil -M -c {NODE_DB}/cluster-mycluster.crt")
+    first.must(f"scp {NODE_DB}/qdevice-net-node.p12 /etc/pve/")
     share(nodes, "/etc/pve/qdevice-net-node.p12")
     on_each(
         nodes, "corosync-qdevice-net-certutil -m -c /etc/pve/qdevice-net-node.p12", "rm /etc/pve/qdevice-net-node.p12"
     )
     configure(nodes, DEVICE)
     on_each(nodes, "systemctl start corosync-qdevice", "systemctl enable corosync-qdevice")
-    first.play("corosync-cfgtool -R")
+    first.must("corosync-cfgtool -R")
 
 
 def remove(nodes):
@@ -96,17 +96,17 @@ def remove(nodes):
     configure(nodes, "")
     on_each(nodes, "rm -rf /etc/corosync/qdevice")
     on_each(nodes, "systemctl stop corosync-qdevice", "systemctl disable corosync-qdevice")
-    nodes[0].play("corosync-cfgtool -R")
+    nodes[0].must("corosync-cfgtool -R")
 
 
-def play(machines):
+def scenario(machines):
     arbiter, nodes = install(machines, "pvecm")
     allow_ssh(machines.values())
-    nodes[0].play("corosync-keygen -l -k /etc/corosync/authkey")
+    nodes[0].must("corosync-keygen -l -k /etc/corosync/authkey")
     share(nodes, "/etc/corosync/authkey")
     for node in nodes:
         (node.tree / "etc/corosync/corosync.conf").write_text(with_section(with_section(CONFIG, TOTEM), QUORUM % ""))
-        node.play("systemctl restart corosync")
+        node.must("systemctl restart corosync")
     check_no_device(arbiter, nodes)
     setup(nodes)
     check_device(arbiter, nodes)
@@ -120,4 +120,4 @@ def play(machines):
 
 
 if __name__ == "__main__":
-    run_play(tree, play)
+    run_scenario(tree, scenario)

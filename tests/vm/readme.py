@@ -9,7 +9,7 @@ made what needs the real one. Answers are lines as in guest.py.
 import re
 import shutil
 
-from machines import HOSTS, NODES, Machine, check, debian_trees, holds, quorate, reboot, run_play, wait_three_votes
+from machines import HOSTS, NODES, Machine, check, debian_trees, holds, quorate, reboot, run_scenario, wait_three_votes
 from trees import PACKAGES, blocks, call, say
 
 # Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
@@ -34,7 +34,7 @@ def read_pages():
 
 def follow(machine, commands):
     """Run a page's commands unchanged, and say yes when apt asks."""
-    return machine.play(commands.replace("apt install", "apt install -y -o Dpkg::Options::=--force-confdef"))
+    return machine.must(commands.replace("apt install", "apt install -y -o Dpkg::Options::=--force-confdef"))
 
 
 def wait_shows(node, command, sample):
@@ -57,7 +57,7 @@ def service_history(nodes):
 
 
 def start_service(nodes):
-    nodes[0].play(
+    nodes[0].must(
         "crm_attribute -n stonith-enabled -v false && cibadmin -C -o resources -X "
         """'<primitive id="service" class="ocf" provider="pacemaker" type="Dummy"><instance_attributes id="a">"""
         """<nvpair id="b" name="state" value="/run/resource-agents/Dummy-service.state"/></instance_attributes></primitive>'"""
@@ -92,18 +92,18 @@ def share_directory(nodes):
 
 def with_shared_file(readme, nodes):
     """Join and leave as on Proxmox, whose file has a config_version and no two_node."""
-    nodes[0].play(
+    nodes[0].must(
         "sed -e /two_node/d -e '/cluster_name/a config_version: 1' /etc/corosync/corosync.conf >/etc/pve/corosync.conf"
     )
     for node in nodes:
-        node.play(f"cp /etc/pve/corosync.conf /etc/corosync; systemd-run --unit=pmxcfs sh -c '{PMXCFS}'")
-    nodes[0].play("corosync-cfgtool -R")
+        node.must(f"cp /etc/pve/corosync.conf /etc/corosync; systemd-run --unit=pmxcfs sh -c '{PMXCFS}'")
+    nodes[0].must("corosync-cfgtool -R")
     join(readme, nodes, ["none", "none"])
     nodes[1].says("cat /etc/pve/corosync.conf", "config_version: 2$", "host: arbiter.example$")
     leave(readme, nodes)
     for node in nodes:
         node.says("systemctl stop pmxcfs; corosync-cmapctl totem.config_version", "= 3$")
-    nodes[0].play("rm /etc/pve/corosync.conf")
+    nodes[0].must("rm /etc/pve/corosync.conf")
 
 
 def install(readme, machines):
@@ -124,7 +124,7 @@ def install(readme, machines):
     leave(readme, nodes)
     with_shared_file(readme, nodes)
     join(readme, nodes, ["none", "none"])
-    arbiter.play("quorate backup /tmp/arbiter.tar.gz && quorate restore /tmp/arbiter.tar.gz --replace")
+    arbiter.must("quorate backup /tmp/arbiter.tar.gz && quorate restore /tmp/arbiter.tar.gz --replace")
     wait_three_votes(nodes, "with a restored arbiter")
     check(
         service_history(nodes) == before,
@@ -161,7 +161,7 @@ def look(readme, machines):
     wait_three_votes((first, second), "when the network is repaired")
     second.wait_says(readme["sh", "can-stop"], "^Yes")
     first.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]", "service.*Started")
-    first.play("crm_resource --wait")
+    first.must("crm_resource --wait")
 
 
 def monitor(readme, node):
@@ -178,7 +178,7 @@ def back(readme, nodes):
     wait_three_votes(nodes, "with it")
 
 
-def play(machines):
+def scenario(machines):
     readme = read_pages()
     check(
         readme["sh", "build"] == "sudo make packages\n",
@@ -206,4 +206,4 @@ def play(machines):
     back(readme, [machines[name] for name in NODES])
 
 
-run_play(debian_trees, play)
+run_scenario(debian_trees, scenario)

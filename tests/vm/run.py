@@ -3,7 +3,7 @@
 """Our units and packages under a real systemd: makes a Debian tree, boots it, installs our programs, and tests them there.
 
 The machine is a container (systemd-nspawn: two seconds to boot, the kernel of this host) or with --machine qemu a whole one
-with Debian's kernel, emulated in software where there is no KVM. Each boot runs one PLAY (guest.py has them). Needs
+with Debian's kernel, emulated in software where there is no KVM. Each boot runs one SCENARIO (guest.py has them). Needs
 root, a finished build (Q_BUILD, default build/) and mmdebstrap with systemd-container, or qemu-system-x86. `make
 soak-systemd` runs it. Downloads stay in build-vm/ for the next run; everything else is removed.
 """
@@ -41,8 +41,8 @@ LIBRARIES = [
 BASE = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "iproute2", "procps", "openssl", "python3"] + LIBRARIES
 KERNEL = ["linux-image-cloud-amd64"]
 UPSTREAM = ["corosync", "corosync-qdevice", "corosync-qnetd", "pacemaker", "pacemaker-cli-utils", "resource-agents"]
-# What is installed in the machine where a play is given. Those with three machines have scripts of their own.
-PLAYS = {
+# What is installed in the machine where a scenario is given. Those with three machines have scripts of their own.
+SCENARIOS = {
     "readme": None,
     "packages": None,
     "pcs": None,
@@ -66,14 +66,14 @@ SuccessAction=poweroff-force
 FailureAction=poweroff-force
 [Service]
 Type=oneshot
-ExecStart=/usr/bin/python3 -B /opt/trial/guest.py {play} {machine}
+ExecStart=/usr/bin/python3 -B /opt/trial/guest.py {scenario} {machine}
 StandardOutput={output}
 StandardError={output}
 Environment=LC_ALL=C.UTF-8 PYTHONUNBUFFERED=1
 """
 
 
-def prepare(tree, play, machine):
+def prepare(tree, scenario, machine):
     """Our programs are in /opt/ours, as installed by `make install`; the guest copies them over its own."""
     log = DIRECTORY / "install.log"
     log.unlink(missing_ok=True)
@@ -81,14 +81,14 @@ def prepare(tree, play, machine):
     trial = tree / "opt/trial"
     trial.mkdir(parents=True)
     shutil.copy(HERE / "guest.py", trial)
-    if play == "fresh":
+    if scenario == "fresh":
         for tool in TOOLS:
             if not os.path.exists(f"/usr/sbin/{tool}"):
                 raise Failure(f"/usr/sbin/{tool} is missing: apt-get install --no-install-recommends corosync")
             shutil.copy(f"/usr/sbin/{tool}", tree / "usr/sbin")
     output = "file:/dev/ttyS1" if machine == "qemu" else "append:/opt/trial/answers"
     units = tree / "etc/systemd/system"
-    (units / "trial.service").write_text(UNIT.format(play=play, machine=machine, output=output))
+    (units / "trial.service").write_text(UNIT.format(scenario=scenario, machine=machine, output=output))
     (units / "multi-user.target.wants").mkdir(exist_ok=True)
     (units / "multi-user.target.wants/trial.service").symlink_to("../trial.service")
     (tree / "etc/hostname").write_text("trial\n")
@@ -175,16 +175,16 @@ def follow(process, answers, limit_s):
             time.sleep(0.2)
 
 
-def play_one(play, machine, keep):
-    tree = DIRECTORY / f"run-{play}-{os.getpid()}"
-    console = DIRECTORY / f"console-{play}-{machine}.log"
+def run_one(scenario, machine, keep):
+    tree = DIRECTORY / f"run-{scenario}-{os.getpid()}"
+    console = DIRECTORY / f"console-{scenario}-{machine}.log"
     process = None
     try:
-        packages = PLAYS[play] + (KERNEL if machine == "qemu" else [])
-        call("cp", "-a", "--reflink=auto", base(f"{play}-{machine}", packages), tree)
-        prepare(tree, play, machine)
+        packages = SCENARIOS[scenario] + (KERNEL if machine == "qemu" else [])
+        call("cp", "-a", "--reflink=auto", base(f"{scenario}-{machine}", packages), tree)
+        prepare(tree, scenario, machine)
         answers, command = (qemu if machine == "qemu" else container)(tree)
-        say(f"{play}: booting ({machine})")
+        say(f"{scenario}: booting ({machine})")
         with open(console, "wb") as out:
             process = subprocess.Popen(
                 [str(word) for word in command], stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT
@@ -204,13 +204,13 @@ def play_one(play, machine, keep):
     lines = text.splitlines()
     bad = [line for line in lines if line.startswith("not ok")]
     if not any(line == "end" for line in lines):
-        bad.append(f"not ok - {play}: the guest did not come to its end; see {console}")
+        bad.append(f"not ok - {scenario}: the guest did not come to its end; see {console}")
     return sum(line.startswith("ok ") for line in lines), bad
 
 
-def play_three(play, keep):
-    """In a separate network, whose bridge joins the machines, and with mounts that end with the play."""
-    script = [sys.executable, "-B", HERE / f"{play}.py"]
+def run_three(scenario, keep):
+    """In a separate network, whose bridge joins the machines, and with mounts that end with the scenario."""
+    script = [sys.executable, "-B", HERE / f"{scenario}.py"]
     subprocess.run(script + ["--trees"], stdin=subprocess.DEVNULL, check=False)
     command = ["unshare", "--net", "--mount"] + script + (["--keep"] if keep else [])
     with subprocess.Popen(
@@ -225,7 +225,7 @@ def play_three(play, keep):
             process.terminate()
     bad = [line for line in lines if line.startswith("not ok")]
     return sum(line.startswith("ok ") for line in lines), bad if "end" in lines else bad + [
-        f"not ok - {play}: it did not come to its end"
+        f"not ok - {scenario}: it did not come to its end"
     ]
 
 
@@ -238,23 +238,25 @@ def on_terminate(*_):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--machine", choices=sorted(LIMIT_S), default="container")
-    parser.add_argument("--only", choices=sorted(PLAYS), action="append", help="only this play")
+    parser.add_argument("--only", choices=sorted(SCENARIOS), action="append", help="only this scenario")
     parser.add_argument("--keep", action="store_true", help="leave the tree of the machine in build-vm/")
     options = parser.parse_args()
     if os.geteuid() != 0:
         sys.exit("Only root can make and boot a machine: sudo tests/vm/run.py")
-    if any(PLAYS[play] for play in options.only or PLAYS) and not (BUILD / "corosync-core").exists():
+    if any(SCENARIOS[scenario] for scenario in options.only or SCENARIOS) and not (BUILD / "corosync-core").exists():
         sys.exit(f"{BUILD} has no programs: make")
     signal.signal(signal.SIGTERM, on_terminate)
     DIRECTORY.mkdir(exist_ok=True)
     good, bad = 0, []
-    for play in options.only or PLAYS:
+    for scenario in options.only or SCENARIOS:
         try:
             passed, failed = (
-                play_one(play, options.machine, options.keep) if PLAYS[play] else play_three(play, options.keep)
+                run_one(scenario, options.machine, options.keep)
+                if SCENARIOS[scenario]
+                else run_three(scenario, options.keep)
             )
         except Failure as failure:
-            passed, failed = 0, [f"not ok - {play}: {failure}"]
+            passed, failed = 0, [f"not ok - {scenario}: {failure}"]
         good += passed
         bad += failed
     print("\n".join([f"{good} passed, {len(bad)} failed ({options.machine})"] + bad))

@@ -4,7 +4,7 @@
 import concurrent.futures
 import shutil
 
-from machines import BOOT, HOSTS, SSH, Machine, allow_ssh, reboot, run_play
+from machines import BOOT, HOSTS, SSH, Machine, allow_ssh, reboot, run_scenario
 from trees import PACKAGES, base, blocks, ours_depend
 
 
@@ -17,7 +17,7 @@ def follow(machine, step):
     commands = blocks("docs/howto/several-arbiters.md")["sh", step].replace("ME=10.0.0.1", f"ME={HOSTS[machine.name]}")
     for number, address in enumerate(HOSTS.values(), 1):
         commands = commands.replace(f"10.0.0.{number}", address)
-    machine.play(commands.replace("apt install", "apt install -y --no-install-recommends"))  # there is no network
+    machine.must(commands.replace("apt install", "apt install -y --no-install-recommends"))  # there is no network
 
 
 def wait_group(hosts):
@@ -31,7 +31,7 @@ def wait_group(hosts):
         )
 
 
-def play(machines):
+def scenario(machines):
     for name in HOSTS:
         machines[name] = Machine("several", name, tree(), config=None)
         for package in ("arbiter", "monitor"):
@@ -50,8 +50,8 @@ def play(machines):
     wait_group(hosts)
     reboot(hosts)
     wait_group(hosts)
-    hosts[0].end()
+    hosts[0].shut_down()
     wait_group(hosts[1:])
 
 
-run_play(tree, play)
+run_scenario(tree, scenario)
