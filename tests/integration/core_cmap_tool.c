@@ -2,7 +2,7 @@
 /*
  * Runs the same long, fixed sequence of operations on the running (upstream) daemon through its library and
  * on the core's own map, and compares every answer, every value and every notification. Ends with 0 if there
- * is no difference; otherwise prints the first one. Started by tests/integration/core_config.py.
+ * is no difference; otherwise prints the first one. Started by tests/integration/test_core_config.py.
  */
 #include <poll.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Reads a configuration as the core does, for the comparison in tests/integration/core_config.py.
+ * Reads a configuration as the core does, for the comparison in tests/integration/test_core_config.py.
  *
  * Errors and warnings go to standard error, one per line, prefixed with E or W. The resulting keys go to
  * standard output, in the format of corosync-cmapctl. The exit status is the core's. A second file is read as

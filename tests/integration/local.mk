@@ -5,8 +5,6 @@
 # Scenarios with real clusters are not added here but to tests/integration/scenarios/, which run.py runs.
 INTEGRATION_TESTS += tests/integration/run.py
 # Programs alone, without a cluster, where no time is measured: these run side by side.
-PROGRAM_TESTS += tests/integration/core_config.py
-PROGRAM_TESTS += tests/integration/certs_crash.py
 PROGRAM_TESTS += tests/integration/soak/test_accounting.py
 
 # The core's configuration and its key/value map beside the upstream daemon's.

@@ -1,24 +1,18 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The soak's accounting on made-up rounds: each column can be non-zero, and each excuse has its limits. Times are in seconds."""
 
 import math
-import pathlib
-import sys
 import tempfile
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:1] = [str(HERE.parent), str(HERE.parent.parent)]
-sys.dont_write_bytecode = True
+import pytest
 
-# pylint: disable=wrong-import-position
-import tap  # noqa: E402
-from lab.conf import ClusterConfig  # noqa: E402
-from lab.stalls import Stall  # noqa: E402
-from lab.wait import check_equal  # noqa: E402
-from lab.watch import Watch  # noqa: E402
-from soak import accounting, plan  # noqa: E402
-from soak.plan import ARBITER  # noqa: E402
+from lab.conf import ClusterConfig
+from lab.stalls import Stall
+from lab.watch import Watch
+from soak import accounting, plan
+from soak.plan import ARBITER
+
+pytestmark = pytest.mark.quick
 
 UPSTREAM = "upstream"
 
@@ -203,25 +197,21 @@ def examples():
     yield "a round that does not heal", record([], [], [], not_healed="why"), False, {"not_healed": 1}
 
 
-def main():
-    with tap.Tap() as t:
-        for name, example, passes, columns in examples():
-            with t.test(name):
-                row = accounting.Row()
-                row.add(example)
-                found = {
-                    column: round(value, 2)
-                    for column, value in (vars(row) | row.named_s).items()
-                    if value and column != "named_s"
-                }
-                check_equal(found, columns | {"rounds": 1}, "columns")
-                check_equal(accounting.passes(example), passes, "passes")
-        with t.test("ours may owe no more than upstream in the seeds that both have played"):
-            check_equal(accounting.compare_owed({1: 5, 2: 0, 3: 9}, {1: 0, 2: 6}), (True, [1]), "less in total")
-            check_equal(accounting.compare_owed({1: 5, 2: 0}, {1: 0, 2: 3, 3: 9}), (False, [1]), "more in total")
-        with t.test("a seed always gives the same plan"):
-            check_equal([plan.draw(seed) for seed in range(200)], [plan.draw(seed) for seed in range(200)], "plans")
+@pytest.mark.parametrize("example, passes, columns", [pytest.param(*rest, id=name) for name, *rest in examples()])
+def test_round(example, passes, columns):
+    row = accounting.Row()
+    row.add(example)
+    found = {
+        column: round(value, 2) for column, value in (vars(row) | row.named_s).items() if value and column != "named_s"
+    }
+    assert found == columns | {"rounds": 1}
+    assert accounting.passes(example) == passes
 
 
-if __name__ == "__main__":
-    main()
+def test_ours_may_owe_no_more_than_upstream_in_the_seeds_that_both_have_run():
+    assert accounting.compare_owed({1: 5, 2: 0, 3: 9}, {1: 0, 2: 6}) == (True, [1])
+    assert accounting.compare_owed({1: 5, 2: 0}, {1: 0, 2: 3, 3: 9}) == (False, [1])
+
+
+def test_a_seed_always_gives_the_same_plan():
+    assert [plan.draw(seed) for seed in range(200)] == [plan.draw(seed) for seed in range(200)]

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * The core's configuration on a simulated host: what errors say and where, the facts that it asks for,
- * defaults, and the derived keys. tests/integration/core_config.py shows that the verdicts are those of the
- * upstream daemon.
+ * defaults, and the derived keys. tests/integration/test_core_config.py shows that the verdicts are those
+ * of the upstream daemon.
  */
 #include "common/base/conf_reader.h"
 #include "core/config/config_start.h"

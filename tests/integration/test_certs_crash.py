@@ -1,36 +1,28 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Kills the certificate tools at their system calls. Arguments select steps by name.
+"""Kills the certificate tools at their system calls.
 
 After each kill, no file may have loose permissions, an existing database must be complete, and repeating the command
 must succeed. strace counts the calls of an undisturbed run, and then kills the tool just before the Nth call of each
 kind. All calls with a visible effect are tried. Of the writes to files that are not visible yet, only one of each kind
-is tried, unless Q_CRASH=all. For --join and --renew, the arbiter keeps running.
+is tried, except in the tests marked soak. For --join and --renew, the arbiter keeps running.
 """
 
+import contextlib
 import dataclasses
-import multiprocessing
 import os
 import pathlib
-import queue
 import re
 import shutil
 import socket
 import stat
 import subprocess
-import sys
-import tempfile
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent)]
-sys.dont_write_bytecode = True
+import pytest
 
-# pylint: disable=wrong-import-position
-from lab import isolate, runner  # noqa: E402
-from tap import Tap, skip_all  # noqa: E402
+from build_info import BUILD, SANITIZED
+from lab import isolate, runner
 
-BUILD = pathlib.Path(os.environ.get("Q_BUILD", ".")).resolve()
 QNETD = str(BUILD / "corosync-qnetd-certutil")
 DEVICE = str(BUILD / "corosync-qdevice-net-certutil")
 DAEMON, ENROL = str(BUILD / "corosync-qnetd"), str(BUILD / "corosync-qnetd-enrol")
@@ -38,11 +30,30 @@ PLACE = pathlib.Path("/etc/corosync")
 STATE = pathlib.Path("/var/lib/corosync-qnetd")
 ARBITER, NODE = PLACE / "qnetd/nssdb", PLACE / "qdevice/net/nssdb"
 ARBITER_PEM, NODE_PEM = PLACE / "qnetd/pem", PLACE / "qdevice/net/pem"
-WORKERS = 2
 COMMAND_S = 120
 """No command takes that long, not even under strace on a busy machine."""
-SILENCE_S = 600
-EVERYTHING = os.environ.get("Q_CRASH") == "all"
+STEP_S = 3600
+STEPS = (
+    "-i on the arbiter",
+    "-i on a node",
+    "-r",
+    "-s",
+    "--invite",
+    "--revoke",
+    "-M",
+    "-m, replacing another",
+    "-M --pem, replacing another",
+    "--join",
+    "--renew",
+    "--join --pem",
+    "--renew of the arbiter",
+    "--roll-over begin",
+    "--renew --pem, of two CAs",
+    "--roll-over finish",
+    "--roll-over begin --pem",
+    "--roll-over finish --pem",
+)
+"""The names of the steps that prepare() takes."""
 
 VISIBLE = (
     "rename",
@@ -88,8 +99,8 @@ class Step:
     former: frozenset = frozenset()
     """Contents of the arbiter's database before a step in the CA rollover; every certificate in it has its key, before and after."""
     calls: dict = None
-    asks: int = 0
-    """An arbiter that has certificates and must not lose them; those with the same number are one and the same."""
+    asks: bool = False
+    """Whether the command needs a running arbiter."""
 
 
 CA = frozenset({"QNet CA", "QNetd Cert"})
@@ -119,13 +130,18 @@ def must(argv):
     return done.stdout
 
 
-def own_place():
-    """A directory of certificates for this process alone."""
-    isolate.unshare(isolate.CLONE_NEWNS)
-    isolate.mount(None, "/", None, isolate.MS_REC | isolate.MS_PRIVATE)
-    isolate.mount("tmpfs", str(PLACE), "tmpfs", 0, "mode=755")
-    isolate.mount("tmpfs", str(STATE.parent), "tmpfs", 0, "mode=755")
-    (PLACE / "qnetd").mkdir()
+def in_sandbox(function, environment):
+    """Call the function on a host that has no certificates, and no network but loopback."""
+
+    def inside():
+        isolate.mount("tmpfs", PLACE, "tmpfs", 0, "mode=755")
+        isolate.mount("tmpfs", STATE.parent, "tmpfs", 0, "mode=755")
+        (PLACE / "qnetd").mkdir()
+        must(["ip", "link", "set", "lo", "up"])
+        os.environ.update(environment)
+        return function()
+
+    return isolate.call(inside, STEP_S)
 
 
 class Arbiter:
@@ -139,9 +155,8 @@ class Arbiter:
         files = ",".join(f"{name}={self.directory}/{name}" for name in ("lock_file", "local_socket_file"))
         log = open(self.directory / "arbiter.log", "wb")  # pylint: disable=consider-using-with
         with log:
-            # Not with a preexec_fn: the queue already has its thread here, so Python may block for ever before it gets to it.
             self.process = subprocess.Popen(
-                ["setpriv", "--pdeathsig", "KILL", DAEMON, "-f", "-S", f"enrol_program={ENROL},{files}"],
+                [DAEMON, "-f", "-S", f"enrol_program={ENROL},{files}"],
                 stdin=subprocess.DEVNULL,
                 stdout=log,
                 stderr=log,
@@ -164,12 +179,6 @@ class Arbiter:
                     self.directory / "arbiter.log"
                 ).read_text()
                 time.sleep(0.02)
-
-
-def own_network():
-    """A network with nothing but loopback."""
-    isolate.unshare(isolate.CLONE_NEWNET)
-    must(["ip", "link", "set", "lo", "up"])
 
 
 def restore_node(state):
@@ -312,17 +321,15 @@ def try_point(step, call, number):
     return "left behind: " + ", ".join(left) if left else None
 
 
-def points(step):
-    if sys.argv[1:] and step.name not in sys.argv[1:]:
-        return
+def points(step, everything):
     # Commands that ask an arbiter take the same steps as -m, and a CA rollover those of -i; they differ in which file
     # gets its name when.
     few = step.asks or step.former
     visible = ("renameat",) if few else VISIBLE
     for call, count in sorted(step.calls.items()):
-        if few and not EVERYTHING and call not in visible and call not in ("unlinkat", "write"):
+        if few and not everything and call not in visible and call not in ("unlinkat", "write"):
             continue
-        numbers = range(1, count + 1) if EVERYTHING or call in visible else [(count + 1) // 2]
+        numbers = range(1, count + 1) if everything or call in visible else [(count + 1) // 2]
         for number in numbers:
             yield call, number
 
@@ -385,12 +392,16 @@ def prepare(states):
     codes = must([QNETD, "--invite", "c", "--node", "n1", "--node", "n2"]).split()
     codes = [word for word in codes if re.fullmatch(r"[0-9A-Z]{5}(-[0-9A-Z]{5}){3}", word)]
     with Arbiter(states):
-        step("--join", [DEVICE, "--join", codes[0], "--host", "127.0.0.1"], NODE, CLUSTER, asks=1)
-        step("--renew", [DEVICE, "--renew", "--host", "127.0.0.1"], NODE, CLUSTER, asks=1)
+        step("--join", [DEVICE, "--join", codes[0], "--host", "127.0.0.1"], NODE, CLUSTER, asks=True)
+        step("--renew", [DEVICE, "--renew", "--host", "127.0.0.1"], NODE, CLUSTER, asks=True)
         shutil.rmtree(PLACE / "qdevice")
         (PLACE / "qdevice/net").mkdir(parents=True)
         step(
-            "--join --pem", [DEVICE, "--join", codes[1], "--host", "127.0.0.1", "--pem"], NODE_PEM, frozenset(), asks=1
+            "--join --pem",
+            [DEVICE, "--join", codes[1], "--host", "127.0.0.1", "--pem"],
+            NODE_PEM,
+            frozenset(),
+            asks=True,
         )
     step("--renew of the arbiter", [QNETD, "--renew"], ARBITER, CA, former=CA)
     step("--roll-over begin", [QNETD, "--roll-over", "begin"], ARBITER, BOTH, former=CA)
@@ -400,7 +411,7 @@ def prepare(states):
             [DEVICE, "--renew", "--host", "127.0.0.1", "--pem"],
             NODE_PEM,
             frozenset(),
-            asks=2,
+            asks=True,
         )
     step("--roll-over finish", [QNETD, "--roll-over", "finish", "--force"], ARBITER, CA, former=BOTH)
     for name in ("begin", "finish"):
@@ -408,88 +419,44 @@ def prepare(states):
     return steps
 
 
-def try_points(steps, todo, results):
-    for index, call, n in todo:
-        try:
-            wrong = try_point(steps[index], call, n)
-        except Exception as error:  # pylint: disable=broad-except
-            wrong = f"{type(error).__name__}: {error}"
-        results.put((index, f"{call} {n}: {wrong}" if wrong else None))
+@pytest.fixture(scope="module", params=["sample", pytest.param("all", marks=pytest.mark.soak)])
+def everything(request):
+    """Whether to kill at every call, and with real RSA keys."""
+    if SANITIZED:
+        pytest.skip("needs a build without sanitizers")  # which is ten times as fast
+    if lacking := runner.missing():
+        pytest.skip("needs " + lacking)
+    return request.param == "all"
 
 
-def worker(steps, number, results):
-    own_place()
-    own_network()
-    todo = [(index, call, n) for index, one in enumerate(steps) for call, n in points(one)][number::WORKERS]
-    try_points(steps, [one for one in todo if not steps[one[0]].asks], results)
-    for group in sorted({one.asks for one in steps if one.asks}):
-        asking = [one for one in todo if steps[one[0]].asks == group]
-        if not asking:
-            continue
-        restore(steps[asking[0][0]].before)
-        with tempfile.TemporaryDirectory() as directory, Arbiter(pathlib.Path(directory)):
-            try_points(steps, asking, results)
-    results.put(None)
+@pytest.fixture(scope="module")
+def environment(everything, tmp_path_factory):
+    if everything:
+        return {}
+    library = tmp_path_factory.mktemp("preload") / "quick-keys.so"
+    runner.compile_c("quick-keys.c", library, "-shared", "-fPIC")
+    return {"LD_PRELOAD": str(library)}
 
 
-def in_child(function, *arguments):
-    child = multiprocessing.Process(target=function, args=arguments, daemon=True)
-    child.start()
-    return child
+@pytest.fixture(scope="module")
+def steps(environment, tmp_path_factory):
+    states = tmp_path_factory.mktemp("states")
+    found = {step.name: step for step in in_sandbox(lambda: prepare(states), environment)}
+    assert tuple(found) == STEPS
+    return found
 
 
-def next_word(results, children):
-    """The next result of any child. A child that failed has said why on stderr, and nobody waits for the rest."""
-    end = time.monotonic() + SILENCE_S
-    while True:
-        failed = [child.exitcode for child in children if child.exitcode]
-        try:
-            return results.get(timeout=0.2)
-        except queue.Empty:
-            assert not failed, f"a process of the test ended with status {failed[0]}"
-            assert time.monotonic() < end, f"nothing was said in {SILENCE_S} s"
+@pytest.mark.parametrize("name", STEPS)
+def test_next_run_repairs_a_kill(name, steps, everything, environment, tmp_path):
+    step = steps[name]
 
+    def try_all():
+        restore(step.before)
+        with Arbiter(tmp_path) if step.asks else contextlib.nullcontext():
+            return {point: try_point(step, *point) for point in points(step, everything)}
 
-def prepare_in_child(states, results):
-    own_place()
-    own_network()
-    results.put(prepare(states))
-
-
-def main():
-    if os.geteuid() != 0:
-        skip_all("needs root (mount namespaces)")
-    if os.environ.get("Q_SANITIZED"):
-        skip_all("runs in the build without sanitizers, which is ten times as fast")
-    if not all(map(shutil.which, ("strace", "certutil", "openssl", "ip", "setpriv"))):
-        skip_all("needs strace, libnss3-tools, openssl, iproute2 and util-linux")
-    foreign = runner.foreign_paths(BUILD)
-    if foreign:
-        skip_all("needs " + foreign)
-    with Tap() as tap, tempfile.TemporaryDirectory() as directory:
-        if not EVERYTHING:
-            runner.compile_c("quick-keys.c", f"{directory}/quick-keys.so", "-shared", "-fPIC")
-            os.environ["LD_PRELOAD"] = f"{directory}/quick-keys.so"
-        results = multiprocessing.Queue()
-        child = in_child(prepare_in_child, pathlib.Path(directory), results)
-        steps = next_word(results, [child])
-        child.join()
-        children = [in_child(worker, steps, number, results) for number in range(WORKERS)]
-        wrong, tried = {index: [] for index in range(len(steps))}, {index: 0 for index in range(len(steps))}
-        for _ in children:
-            while (result := next_word(results, children)) is not None:
-                tried[result[0]] += 1
-                wrong[result[0]] += [result[1]] if result[1] else []
-        for index, step in enumerate(steps):
-            if not tried[index] and sys.argv[1:]:
-                continue
-            total = sum(step.calls.values())
-            tap.ok(
-                not wrong[index] and tried[index],
-                f"{step.name}, killed at {tried[index]} of {total} calls, is repaired by the next run",
-                "\n".join(wrong[index]),
-            )
-
-
-if __name__ == "__main__":
-    main()
+    results = in_sandbox(try_all, environment)
+    print(f"killed at {len(results)} of {sum(step.calls.values())} calls")
+    assert results
+    wrong = [f"{call} {number}: {problem}" for (call, number), problem in results.items() if problem]
+    assert not wrong, "\n".join(wrong)

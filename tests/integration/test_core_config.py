@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The core's configuration compared with the upstream daemon's: what each says about many files, and the keys it creates.
 
@@ -8,30 +7,26 @@ and it is given other files to reload.
 """
 import concurrent.futures
 import contextlib
-import os
+import functools
 import pathlib
 import re
-import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 import time
 
-HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent)]
-sys.dont_write_bytecode = True
+import pytest
 
-# pylint: disable=wrong-import-position
-import core_config_cases as cases  # noqa: E402
-import tap  # noqa: E402
-from lab import isolate  # noqa: E402
+import core_config_cases as cases
+from build_info import BUILD
+from lab import isolate, runner
 
 UPSTREAM = "/usr/sbin/corosync"
 CMAPCTL = "/usr/sbin/corosync-cmapctl"
-TOOL = pathlib.Path(os.environ.get("Q_BUILD", "build")) / "tests/integration/core_config_tool"
+TOOL = BUILD / "tests/integration/core_config_tool"
 CONF = pathlib.Path("/etc/corosync/corosync.conf")
 START_TIMEOUT_S = 20
+TEST_TIMEOUT_S = 600
 JOBS = 4  # they mostly wait
 # Lines of the upstream daemon's log that are not configuration errors.
 OTHER = re.compile(r"^(notice|info|debug|warning|trace) |exiting with status|^$|^\s*$")
@@ -68,7 +63,37 @@ link set qr-cf0 up
 link set qr-cf1 up
 """,
     )
-    return scratch / "files"
+
+
+@pytest.fixture(scope="module", autouse=True)
+def requirements():
+    if lacking := runner.missing():
+        pytest.skip("needs " + lacking)
+
+
+@pytest.fixture
+def files(tmp_path):
+    """The directory for which @DIR@ stands."""
+    return tmp_path / "files"
+
+
+def sandboxed(test):
+    """Run the test, which must take `files`, on a prepared host of its own. Upstream's programs exist only there."""
+
+    @functools.wraps(test)
+    def outside(**arguments):
+        def inside():
+            prepare(arguments["files"].parent)
+            test(**arguments)
+
+        isolate.call(inside, TEST_TIMEOUT_S)
+
+    return outside
+
+
+def each(table):
+    """Run the test with each configuration of {name: text}."""
+    return pytest.mark.parametrize("text", table.values(), ids=list(table))
 
 
 def run(*argv):
@@ -117,6 +142,29 @@ def difference(name, text, files):
         if status == 0 and warning != MIGRATE and not any(one.startswith(warning) for one in our_warnings):
             return "%s: does not warn: %s" % (name, warning)
     return ""
+
+
+@pytest.mark.parametrize("group", cases.CASES)
+@sandboxed
+def test_same_verdicts(group, files):
+    with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
+        found = [one for one in pool.map(lambda case: difference(*case, files), cases.CASES[group].items()) if one]
+    assert not found, "\n".join(found)
+
+
+@each(cases.STRICTER)
+@sandboxed
+def test_only_ours_refuses(text, files):
+    write(text, files)
+    status, errors, _, _ = ours(CONF)
+    assert status == 8 and errors
+
+
+@sandboxed
+def test_warns_about_sctp(files):
+    write(cases.conf("interface {\nknet_transport: sctp\n}"), files)
+    status, _, warnings, _ = ours(CONF)
+    assert status == 0 and any(one.startswith("with sctp") for one in warnings), warnings
 
 
 # ---- keys ----
@@ -200,7 +248,9 @@ def listed(keys):
     return {line for line in keys.splitlines() if LISTED.search(line) and not ADDED.search(line)}
 
 
-def check_keys(text, files):
+@each(KEYS)
+@sandboxed
+def test_keys(text, files):
     write(text, files)
     status, errors, _, keys = ours(CONF)
     assert status == 0, errors
@@ -287,7 +337,9 @@ NEXT_START = re.compile(
 LOST = re.compile(r"^(totem\.interface\.\d\.bindnetaddr|nodelist\.local_node_pos) ")
 
 
-def check_reload(text, files):
+@each(RELOADS)
+@sandboxed
+def test_reload(text, files):
     again = CONF.with_name("again.conf")
     write(RELOAD_BASE, files)
     write(text, files, again)
@@ -308,7 +360,9 @@ def check_reload(text, files):
     assert mine == theirs, "only ours: %s\nonly upstream: %s" % (sorted(mine - theirs), sorted(theirs - mine))
 
 
-def check_refused(text, files):
+@each(REFUSED)
+@sandboxed
+def test_reload_refused(text, files):
     again = CONF.with_name("again.conf")
     write(RELOAD_BASE, files)
     write(text, files, again)
@@ -341,7 +395,9 @@ NOT_STARTED = {
 }
 
 
-def check_not_started(text, files):
+@each(NOT_STARTED)
+@sandboxed
+def test_does_not_start(text, files):
     write(text, files)
     status, _, found = run(TOOL, CONF, "--start")
     errors = [line[2:].split(" [")[0] for line in found.splitlines() if line[:2] == "E "]
@@ -354,7 +410,9 @@ def check_not_started(text, files):
 # ---- the key/value map ----
 
 
-def check_cmap(files):
+@sandboxed
+def test_cmap(files):
+    """The same answers, values and notifications."""
     write(cases.conf(totem="token: 1000"), files)
     with upstream_daemon():
         status, output, _ = run(TOOL.with_name("core_cmap_tool"))
@@ -364,7 +422,8 @@ def check_cmap(files):
 # ---- files of uidgid.d ----
 
 
-def check_uidgid_dir(files):
+@sandboxed
+def test_uidgid_directory(files):
     directory = CONF.parent / "uidgid.d"
     directory.mkdir()
     write(cases.conf(), files)
@@ -386,62 +445,10 @@ def check_uidgid_dir(files):
         our_status, our_errors, _, _ = ours(CONF)
         assert status == our_status, (text, errors, our_errors)
         assert not errors or our_errors[0].startswith(errors[0]), (errors, our_errors)
-    shutil.rmtree(directory)
 
 
-def check_missing_file():
+@sandboxed
+def test_missing_file(files):
     status, errors, _ = upstream("/nonexistent")
     our_status, our_errors, _, _ = ours("/nonexistent")
     assert status == our_status == 8 and our_errors[0] == errors[0], (errors, our_errors)
-
-
-def work(t, scratch):
-    files = prepare(scratch)
-    for group, table in cases.CASES.items():
-        with concurrent.futures.ThreadPoolExecutor(JOBS) as pool:
-            found = [one for one in pool.map(lambda case: difference(*case, files), table.items()) if one]
-        t.ok(not found, "%s: %d files" % (group, len(table)), "\n".join(found))
-    for name, text in cases.STRICTER.items():
-        write(text, files)
-        status, errors, _, _ = ours(CONF)
-        t.ok(status == 8 and errors, "refuses " + name, "%s %s" % (status, errors))
-    write(cases.conf("interface {\nknet_transport: sctp\n}"), files)
-    status, _, warnings, _ = ours(CONF)
-    t.ok(
-        status == 0 and any(one.startswith("with sctp") for one in warnings),
-        "warns about sctp",
-        "%s %s" % (status, warnings),
-    )
-    with t.test("files of uidgid.d"):
-        check_uidgid_dir(files)
-    with t.test("a file that cannot be read"):
-        check_missing_file()
-    for name, text in KEYS.items():
-        with t.test("keys: " + name):
-            check_keys(text, files)
-    for name, text in NOT_STARTED.items():
-        with t.test("does not start: " + name):
-            check_not_started(text, files)
-    with t.test("the key/value map: the same answers, values and notices"):
-        check_cmap(files)
-    for name, text in RELOADS.items():
-        with t.test("reload: " + name):
-            check_reload(text, files)
-    for name, text in REFUSED.items():
-        with t.test("reload refused: " + name):
-            check_refused(text, files)
-
-
-def main():
-    if not os.path.exists(UPSTREAM):
-        tap.skip_all("corosync is not installed")
-    if os.geteuid() != 0:
-        tap.skip_all("namespaces need root")
-    global TOOL
-    TOOL = TOOL.resolve()
-    isolate.enter()
-    with tempfile.TemporaryDirectory(prefix="qr-cf-") as scratch, tap.Tap() as t:
-        work(t, pathlib.Path(scratch))
-
-
-main()
