@@ -9,7 +9,6 @@ import functools
 import os
 import shutil
 import subprocess
-import sys
 
 SRC = os.path.abspath(os.environ.get("Q_SRC") or os.path.join(os.path.dirname(__file__), "..", ".."))
 
