@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The tests inside the machine that run.py boots: `guest.py SCENARIO MACHINE`, as root under its systemd.
+"""The tests inside the machine that test_units.py boots: `guest.py SCENARIO MACHINE`, as root under its systemd.
 
 Each line of the answer is "ok ...", "not ok ...", or a note that begins with "#"; the last one is "end".
 """

@@ -1,21 +1,16 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Three machines with a booted systemd, an arbiter and two nodes, joined by a bridge in a network namespace of their own.
-
-A script with a scenario calls run_scenario(). run.py starts it twice: first with --trees, to make what needs the real network. Answers are lines as
-in guest.py.
-"""
+"""Three machines with a booted systemd, an arbiter and two nodes, joined by a bridge in a network namespace of their own."""
 import contextlib
+import ctypes
 import os
 import pathlib
 import re
 import shutil
-import signal
 import subprocess
-import sys
 import time
-import traceback
 
-from trees import DIRECTORY, Failure, base, call, need, ours_depend
+from lab.isolate import CLONE_NEWNET, unshare
+from vm.trees import DIRECTORY, base, call, ours_depend
 
 BOOT = ["systemd", "systemd-sysv", "dbus", "iproute2", "procps", "sudo"]
 SSH = ["openssh-server", "openssh-client"]
@@ -66,20 +61,19 @@ def debian_trees():
 
 
 def check(good, name, detail=""):
-    print(("ok - " if good else "not ok - ") + name + "\n", end="", flush=True)  # in one piece: threads call this
-    if not good:
-        for line in str(detail).splitlines():
-            print("# " + line)
-    return good
+    """An assertion that also reports success, so that the output tells how far a long scenario has come."""
+    __tracebackhide__ = True
+    assert good, f"not true: {name}\n{detail}"
+    print(f"ok - {name}\n", end="", flush=True)  # in one piece: threads call this
 
 
 def holds(name, condition, detail):
     """Wait for the condition."""
+    __tracebackhide__ = True
     end = time.monotonic() + DEADLINE_S
     while not (good := condition()) and time.monotonic() < end:
         time.sleep(0.3)
-    if not check(good, name, "" if good else detail()):
-        raise Failure("the rest would say nothing")
+    check(good, name, "" if good else detail())
 
 
 def matches(text, patterns):
@@ -220,12 +214,8 @@ class Machine:
         """Run commands that must succeed; returns the output."""
         status, output = self.run(text)
         journal = "" if status == 0 else self.run("journalctl --no-pager -n 25 -o cat")[1]
-        if not check(
-            status == 0,
-            f"{self.name}: " + "; ".join(text.strip().splitlines()),
-            f"status {status}\n{output}\n{journal}",
-        ):
-            raise Failure("a user who follows these steps is stuck here")
+        commands = "; ".join(text.strip().splitlines())
+        check(status == 0, f"{self.name}: {commands}", f"status {status}\n{output}\n{journal}")
         return output
 
     def says(self, text, *patterns):
@@ -254,6 +244,26 @@ class Machine:
             for directory, _, _ in os.walk(cgroup, topdown=False):
                 with contextlib.suppress(OSError):  # a machine that had to be killed may still have processes
                     os.rmdir(directory)
+
+    def close(self, keep_files):
+        self.shut_down()
+        call("umount", "--lazy", self.tree)
+        if not keep_files:
+            shutil.rmtree(self.directory, ignore_errors=True)
+
+
+@contextlib.contextmanager
+def bridged_network():
+    """Meanwhile, this thread and whatever it starts are in a new network that has only the bridge br0."""
+    with open("/proc/thread-self/ns/net", "rb") as real:
+        unshare(CLONE_NEWNET)
+        try:
+            call("ip", "link", "add", "br0", "type", "bridge")
+            call("ip", "link", "set", "br0", "up")
+            yield
+        finally:
+            if ctypes.CDLL(None).setns(real.fileno(), CLONE_NEWNET) != 0:
+                raise OSError("cannot return to the real network")
 
 
 def copy_packages(directory, machines):
@@ -313,29 +323,3 @@ def isolate(nodes, on):
     """The nodes can still reach the arbiter."""
     for node in nodes:
         call("bridge", "link", "set", "dev", node.port, "isolated", "on" if on else "off")
-
-
-def run_scenario(trees, scenario):
-    """trees() makes the machines' trees, in the real network; scenario(machines) boots machines, which it puts into the dictionary."""
-    machines = {}
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    try:
-        if "--trees" in sys.argv:
-            trees()
-            print("end")
-            return
-        need("systemd-nspawn", "systemd-container")
-        call("ip", "link", "add", "br0", "type", "bridge")
-        call("ip", "link", "set", "br0", "up")
-        scenario(machines)
-    except Failure as failure:
-        check(False, str(failure))
-    except Exception:  # pylint: disable=broad-except  (whatever it is, it is told)
-        check(False, "the scenario runs to its end", traceback.format_exc())
-    finally:
-        for machine in machines.values():
-            machine.shut_down()
-            if "--keep" not in sys.argv:
-                call("umount", "--lazy", machine.tree)
-                shutil.rmtree(machine.directory, ignore_errors=True)
-    print("end")

@@ -1,11 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What the scenarios of pcs, crm and pvecm share: machines that have our packages, and never had Debian's core, device or arbiter."""
-from machines import (
+from vm.machines import (
     BOOT,
     HOSTS,
     NODES,
     SSH,
-    Machine,
     check,
     copy_packages,
     debians_left,
@@ -13,7 +12,7 @@ from machines import (
     reboot,
     wait_three_votes,
 )
-from trees import PACKAGES, base, ours_depend
+from vm.trees import PACKAGES, base, ours_depend
 
 
 def tree():
@@ -21,12 +20,12 @@ def tree():
     return base("managers", BOOT + SSH + ours_depend() + ["pcs", "csync2", "resource-agents"], ["pacemaker", "crmsh"])
 
 
-def install(machines, scenario, on_nodes=""):
+def install(make_machines, on_nodes="", pcsd=False):
     """Boots the machines and installs our packages, on the nodes with these of Debian; there is no cluster yet. Returns the arbiter and the nodes."""
-    for name in HOSTS:
-        machines[name] = Machine(scenario, name, tree(), config=None)
-        if scenario != "pcs":
-            machines[name].at_boot("disable", "pcsd", "pcsd-ruby")
+    machines = make_machines(dict.fromkeys(HOSTS, tree()), config=None)
+    if not pcsd:
+        for machine in machines.values():
+            machine.at_boot("disable", "pcsd", "pcsd-ruby")
     reboot(machines.values())
     copy_packages(PACKAGES, machines)
     for name, machine in machines.items():

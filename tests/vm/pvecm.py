@@ -1,30 +1,16 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""The commands that Proxmox's `pvecm qdevice setup` and `remove` run (pve-cluster 8 and 9), over ssh, against our installed packages.
+"""The commands that Proxmox's `pvecm qdevice setup` and `remove` run (pve-cluster 8 and 9) over ssh.
 
 Debian has neither pvecm nor pmxcfs, the file system that all nodes share as /etc/pve: share() and configure() do the work of pmxcfs.
 """
 import re
 import shutil
 
-from machines import CONFIG, HOSTS, allow_ssh, reboot, run_scenario, wait_three_votes
-from managers import check_device, check_no_device, install, tree
+from vm.machines import HOSTS
 
 ARBITER = HOSTS["arbiter.example"]
 ARBITER_DB = "/etc/corosync/qnetd/nssdb"
 NODE_DB = "/etc/corosync/qdevice/net/nssdb"
-TOTEM = """totem {
-  cluster_name: mycluster
-  config_version: 2
-  interface {
-    linknumber: 0
-  }
-  ip_version: ipv4-6
-  link_mode: passive
-  secauth: on
-  version: 2
-}
-"""
 QUORUM = "quorum {\n%s  provider: corosync_votequorum\n}\n"
 DEVICE = (
     """  device {
@@ -64,7 +50,7 @@ def on_each(nodes, *commands):
             nodes[0].must(f"ssh {node.name} {command}")
 
 
-def setup(nodes):
+def set_up(nodes):
     """`pvecm qdevice setup ARBITER` on the first node; needs allow_ssh()."""
     first = nodes[0]
     for node in nodes:
@@ -97,27 +83,3 @@ def remove(nodes):
     on_each(nodes, "rm -rf /etc/corosync/qdevice")
     on_each(nodes, "systemctl stop corosync-qdevice", "systemctl disable corosync-qdevice")
     nodes[0].must("corosync-cfgtool -R")
-
-
-def scenario(machines):
-    arbiter, nodes = install(machines, "pvecm")
-    allow_ssh(machines.values())
-    nodes[0].must("corosync-keygen -l -k /etc/corosync/authkey")
-    share(nodes, "/etc/corosync/authkey")
-    for node in nodes:
-        (node.tree / "etc/corosync/corosync.conf").write_text(with_section(with_section(CONFIG, TOTEM), QUORUM % ""))
-        node.must("systemctl restart corosync")
-    check_no_device(arbiter, nodes)
-    setup(nodes)
-    check_device(arbiter, nodes)
-    nodes[0].says("corosync-quorumtool -siH", rf"^0x00000002 +1 +A,V,NMW {HOSTS['n2']}$")  # pvecm status
-    remove(nodes)
-    check_no_device(arbiter, nodes)
-    setup(nodes)
-    wait_three_votes(nodes, "after the second set-up")
-    reboot(machines.values())
-    wait_three_votes(nodes, "after a reboot")
-
-
-if __name__ == "__main__":
-    run_scenario(tree, scenario)

@@ -3,23 +3,19 @@
 build-vm/.
 """
 import os
-import pathlib
 import platform
 import re
 import shutil
 import subprocess
 
-SRC = pathlib.Path(__file__).resolve().parent.parent.parent
-BUILD = pathlib.Path(os.environ.get("Q_BUILD") or SRC / "build").resolve()
+import pytest
+
+from build_info import SRC
+from lab.wait import Failure
+
 DIRECTORY = SRC / "build-vm"
-PACKAGES = (
-    SRC / "build" / ("packages-" + os.environ["Q_RELEASE"] if os.environ.get("Q_RELEASE") else "packages")
-)  # make soak-packages
+PACKAGES = SRC / "build" / ("packages-" + os.environ["Q_RELEASE"] if os.environ.get("Q_RELEASE") else "packages")
 RELEASE = os.environ.get("Q_RELEASE") or platform.freedesktop_os_release()["VERSION_CODENAME"]
-
-
-class Failure(Exception):
-    """A machine cannot be made, or does not boot."""
 
 
 def say(text):
@@ -43,7 +39,7 @@ def call(*command, log=None):
 
 def need(program, package):
     if not shutil.which(program):
-        raise Failure(f"{program} is missing: apt-get install --no-install-recommends {package}")
+        pytest.skip(f"{program} is missing: apt-get install --no-install-recommends {package}")
 
 
 def blocks(page):
@@ -64,7 +60,7 @@ def ours_depend():
         ).stdout
         names |= {name.split()[0] for name in text.split(",") if name.strip()}
     if not names:
-        raise Failure(f"{PACKAGES} is empty: make soak-packages")
+        raise Failure(f"{PACKAGES} is empty: see tests/vm/README.md")
     return sorted(name for name in names if name.startswith("lib"))
 
 

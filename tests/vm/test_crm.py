@@ -1,18 +1,17 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Debian's crm (crmsh) adds, shows and removes the device of a cluster with our installed packages, and creates a cluster."""
-from machines import CONFIG, HOSTS, allow_ssh, run_scenario
-from managers import check_device, check_no_device, install, tree
-from trees import blocks
+from vm.machines import CONFIG, HOSTS, allow_ssh
+from vm.managers import check_device, check_no_device, install
+from vm.trees import blocks
 
 # crm distributes corosync.conf with csync2. `crm cluster join` would set that up, but on Debian 12 it uses the wrong paths.
 CSYNC2 = "nossl * *;\ngroup ha_group { key /etc/csync2.key; host n1; host n2; include /etc/corosync/corosync.conf; }\n"
 
 
-def scenario(machines):
-    arbiter, nodes = install(machines, "crm", "pacemaker crmsh")
+def test_crm(make_machines):
+    arbiter, nodes = install(make_machines, "pacemaker crmsh")
     first, second = nodes
-    allow_ssh(machines.values())
+    allow_ssh([arbiter, *nodes])
     page = blocks("docs/howto/crmsh.md")
     arbiter.must(page["sh", "crm-arbiter"])
     for node in nodes:
@@ -44,6 +43,3 @@ def scenario(machines):
     )  # crm 4.4 cannot: Debian gives this home directory to root
     first.must("crm cluster init -y -n another -i host0")
     first.says("crm corosync status quorum", "Nodes: +1$", "Quorate: +Yes")
-
-
-run_scenario(tree, scenario)

@@ -1,4 +1,3 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """Migrates a running cluster from Debian's packages to ours, machine by machine, upgrades ours, and goes back.
 
@@ -9,11 +8,10 @@ import itertools
 import re
 import shutil
 
-import pvecm
-from machines import (
+from vm import pvecm
+from vm.machines import (
     NODES,
     OURS,
-    Machine,
     allow_ssh,
     check,
     copy_packages,
@@ -22,11 +20,10 @@ from machines import (
     holds,
     quorate,
     reboot,
-    run_scenario,
     wait_three_votes,
 )
-from pvecm import ARBITER_DB
-from trees import DIRECTORY, PACKAGES, blocks, call, say
+from vm.pvecm import ARBITER_DB
+from vm.trees import DIRECTORY, PACKAGES, blocks, call, say
 
 DEBIANS = {"arbiter.example": ["corosync-qnetd"], "n1": ["corosync", "corosync-qdevice"]}
 DEBIANS["n2"] = DEBIANS["n1"]
@@ -118,7 +115,7 @@ def first_cluster(machines):
             lambda: node.run("journalctl --no-pager -n 30 -o cat")[1],
         )  # pylint: disable=cell-var-from-loop
     allow_ssh(machines.values())
-    pvecm.setup(nodes)
+    pvecm.set_up(nodes)
     nodes[1].must("systemctl disable corosync-qdevice")
     wait_three_votes(nodes, "with Debian's packages")
     nodes[0].must(
@@ -152,9 +149,8 @@ def daemons(machine):
     return {unit: pid for unit, pid in pids.items() if pid}
 
 
-def scenario(machines):
-    for name, tree in debian_trees().items():
-        machines[name] = Machine("packages", name, tree)
+def test_packages(make_machines):
+    machines = make_machines(debian_trees())
     arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
     reboot(machines.values())
     first_cluster(machines)
@@ -204,6 +200,3 @@ def scenario(machines):
     reboot(machines.values())
     settle(nodes, "after a reboot")
     check(arbiter.must(f"cat {ARBITER_DB}/qnetd-cacert.crt") == ca, "the CA is the first one")
-
-
-run_scenario(debian_trees, scenario)

@@ -1,13 +1,12 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The commands of docs/howto/nodes.md and docs/howto/replace-arbiter.md, taken from their text. pcs manages the nodes, which have
 Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
 import re
 import shutil
 
-from machines import ADDRESSES, Machine, check, reboot, run_scenario
-from managers import tree
-from trees import PACKAGES, blocks
+from vm.machines import ADDRESSES, check, reboot
+from vm.managers import tree
+from vm.trees import PACKAGES, blocks
 
 NEW_CA = """systemctl stop corosync-qnetd
 rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd/*
@@ -16,8 +15,6 @@ systemctl start corosync-qnetd"""
 
 
 def install(machines):
-    for name in ADDRESSES:
-        machines[name] = Machine("howto", name, tree(), config=None)
     arbiter, *nodes = machines.values()
     arbiter.at_boot("disable", "pcsd", "pcsd-ruby")
     reboot(machines.values())
@@ -94,8 +91,8 @@ def restore_and_replace(arbiter, nodes):
     join(nodes, page["sh", "replace"], invite(arbiter, page["sh", "invite"]), 3)
 
 
-def scenario(machines):
-    arbiter, nodes = install(machines)
+def test_howto(make_machines):
+    arbiter, nodes = install(make_machines(dict.fromkeys(ADDRESSES, tree()), config=None))
     pair = nodes[:2]
     before = service_history(pair)
     join(pair, "sudo quorate join arbiter.example", invite(arbiter, "quorate invite mycluster n1 n2"), 3)
@@ -106,6 +103,3 @@ def scenario(machines):
         "the resource, corosync and Pacemaker ran throughout",
         (before, service_history(pair)),
     )
-
-
-run_scenario(tree, scenario)

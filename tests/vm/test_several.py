@@ -1,11 +1,10 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The five commands of docs/howto/several-arbiters.md, taken from its text: each of the three machines gets a member of etcd and an arbiter."""
 import concurrent.futures
 import shutil
 
-from machines import BOOT, HOSTS, SSH, Machine, allow_ssh, reboot, run_scenario
-from trees import PACKAGES, base, blocks, ours_depend
+from vm.machines import BOOT, HOSTS, SSH, allow_ssh, reboot
+from vm.trees import PACKAGES, base, blocks, ours_depend
 
 
 def tree():
@@ -31,12 +30,11 @@ def wait_group(hosts):
         )
 
 
-def scenario(machines):
-    for name in HOSTS:
-        machines[name] = Machine("several", name, tree(), config=None)
+def test_several(make_machines):
+    hosts = list(make_machines(dict.fromkeys(HOSTS, tree()), config=None).values())
+    for host in hosts:
         for package in ("arbiter", "monitor"):
-            shutil.copy(next(PACKAGES.glob(f"quorate-{package}_*.deb")), machines[name].tree / "root")
-    hosts = list(machines.values())
+            shutil.copy(next(PACKAGES.glob(f"quorate-{package}_*.deb")), host.tree / "root")
     reboot(hosts)
     allow_ssh(hosts)
     for host in hosts:
@@ -52,6 +50,3 @@ def scenario(machines):
     wait_group(hosts)
     hosts[0].shut_down()
     wait_group(hosts[1:])
-
-
-run_scenario(tree, scenario)

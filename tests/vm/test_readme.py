@@ -1,16 +1,14 @@
-#!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
 """The commands of the README, the tutorial and some how-to guides, taken from their text, on three machines with a booted systemd:
 two nodes with Debian's corosync and Pacemaker, and an arbiter.
 
-A code block that begins with ```sh NAME is found by that name. run.py runs this in a separate network namespace, after --trees has
-made what needs the real one. Answers are lines as in guest.py.
+A code block that begins with ```sh NAME is found by that name.
 """
 import re
 import shutil
 
-from machines import HOSTS, NODES, Machine, check, debian_trees, holds, quorate, reboot, run_scenario, wait_three_votes
-from trees import PACKAGES, blocks, call, say
+from vm.machines import HOSTS, NODES, check, debian_trees, holds, quorate, reboot, wait_three_votes
+from vm.trees import PACKAGES, blocks, call, say
 
 # Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
 PMXCFS = (
@@ -178,15 +176,14 @@ def back(readme, nodes):
     wait_three_votes(nodes, "with it")
 
 
-def scenario(machines):
+def test_readme(make_machines):
     readme = read_pages()
     check(
         readme["sh", "build"] == "sudo make packages\n",
         "the packages were built with the README's command",
         readme["sh", "build"],
     )
-    for name, tree in debian_trees().items():
-        machines[name] = Machine("readme", name, tree, readme["conf", "cluster"])
+    machines = make_machines(debian_trees(), readme["conf", "cluster"])
     share_directory([machines[name] for name in NODES])
     reboot(machines.values())
     for name in NODES:
@@ -204,6 +201,3 @@ def scenario(machines):
     look(readme, machines)
     monitor(readme, machines["n1"])
     back(readme, [machines[name] for name in NODES])
-
-
-run_scenario(debian_trees, scenario)
