@@ -10,8 +10,8 @@ import math
 import re
 import time
 
+from kernels.machines import GUEST, MIXES, Mix
 from lab.wait import check, check_equal
-from machines import MIXES, GUEST, Mix
 
 RECORDS = "/mnt/records"
 WROTE = re.compile(r"writer: wrote (\d+) (n\d) (\w{16})")

@@ -20,6 +20,7 @@ import threading
 import time
 import typing
 
+from build_info import BUILD
 from lab import runner
 from lab.cluster import program
 from lab.conf import ClusterConfig
@@ -54,7 +55,7 @@ XZ_MAGIC = b"\xfd7zXZ\0\0\1"
 
 def packages():
     """Where `.ci/packages --guest` has unpacked the kernel and the programs that only the machines need."""
-    return pathlib.Path(os.environ["Q_BUILD"], "guest").resolve()
+    return (BUILD / "guest").resolve()
 
 
 def unpack_kernel(scratch):

@@ -12,9 +12,9 @@ import pathlib
 import re
 import time
 
+from kernels.machines import GUEST, MIXES, Mix
 from lab.cluster import program
 from lab.wait import check, pause_ms
-from machines import MIXES, GUEST, Mix
 
 MANUAL = pathlib.Path(__file__).resolve().parents[2] / "docs/man/corosync-qnetd.8"
 ROW = re.compile(r"(?m)^\.It (\w+)/(\w+) Ta (\d+) Ta [\d.]+ s Ta (\d+) Ta (\d+) Ta (\d+)")
