@@ -18,10 +18,10 @@ AM_LDFLAGS = $(Q_LDFLAGS)
 
 # The compiler writes down which headers an object was made from. (Automake's own way starts three processes for each object at configure.)
 AM_CPPFLAGS += -MMD -MP
-# `make static` has builds of its own below static/.
--include $(shell find . -path './static/*' -type d -prune -o -name '*.d' -type f -print)
+# `make static` has builds of its own below static/, and upstream/ and guest/ hold unpacked packages.
+-include $(shell find . \( -path './static/*' -o -path ./upstream -o -path ./guest \) -type d -prune -o -name '*.d' -type f -print)
 clean-local:
-	find . -name '*.d' -type f -delete
+	find . -name '*.d' -type f ! -path './upstream/*' ! -path './guest/*' -delete
 
 # Optimising the tests' own code takes far longer than running it.
 tests/unit/%.o tests/trace/%.o tests/fuzz/%.o: CFLAGS += -O0 -U_FORTIFY_SOURCE

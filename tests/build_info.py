@@ -6,6 +6,8 @@ import pathlib
 
 SRC = pathlib.Path(__file__).resolve().parents[1]
 BUILD = pathlib.Path(os.environ.get("Q_BUILD") or SRC / "build").resolve()
+UPSTREAM = BUILD / "upstream" if (BUILD / "upstream").is_dir() else SRC / "build" / "upstream"
+"""Where .ci/packages has unpacked upstream's daemons, laid out like a root directory. All builds share it."""
 
 
 def _config():

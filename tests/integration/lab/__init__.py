@@ -7,3 +7,8 @@ says what each node believed at every instant, timeline.py prints the events, wa
 
 A test calls `isolate.enter()` first; from there on everything it starts lives in namespaces that vanish with it.
 """
+
+import pathlib
+import sys
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))  # for build_info, in scripts such as the demo

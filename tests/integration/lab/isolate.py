@@ -6,16 +6,24 @@ daemons included, dies with it, and it dies with the process that called `enter(
 up. The caller itself stays outside and only passes on the exit status.
 
 Inside, process 1 only reaps children, so that daemons that detach do not remain as zombies.
+
+Upstream's daemons are not installed on the machine: .ci/packages unpacks them below build/. Inside, overlay mounts show
+them at their usual paths, and hide the machine's own cluster software and its configuration.
 """
 
 import ctypes
 import os
+import pathlib
 import pickle
 import select
 import signal
+import stat
+import subprocess
 import sys
 import tempfile
 import traceback
+
+from build_info import UPSTREAM
 
 from .wait import Failure
 
@@ -29,7 +37,18 @@ MS_BIND = 4096
 MS_REC = 16384
 MS_PRIVATE = 1 << 18
 
+_MNT_DETACH = 2
 _PR_SET_PDEATHSIG = 1
+
+_OVERLAID = ("etc", "usr/bin", "usr/sbin", "usr/lib", "usr/libexec", "usr/share", "usr/local/bin", "usr/local/sbin")
+"""Not /usr as a whole, because the source tree may be in /usr/src."""
+_SEARCHED = ("etc", "etc/default", "usr/bin", "usr/sbin", "usr/libexec", "usr/local/bin", "usr/local/sbin")
+"""Where the machine's files are hidden if their names start with one of `_HIDDEN`."""
+_HIDDEN = ("corosync", "quorate")
+_ACCOUNTS = (("coroqnetd", "coroqnetd", 64998), ("hacluster", "haclient", 64999))
+"""The users that the packages' maintainer scripts would create: name, group, and the ID of both."""
+_LAYERS = pathlib.Path("/sys")
+"""A tmpfs for the overlays' upper layers is mounted here for a moment. This directory exists, and holds no clone."""
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -59,6 +78,68 @@ def mount(source, target, fstype=None, flags=0, data=None):
 def die_with_parent():
     """SIGKILL for this process when the one that created it ends."""
     _check(_libc.prctl(_PR_SET_PDEATHSIG, signal.SIGKILL, 0, 0, 0), "prctl")
+
+
+def _hide_cluster_software(upper):
+    """Hide Corosync and Quorate as the machine has them, except where an unpacked program covers the file anyway."""
+    for directory in _SEARCHED:
+        (upper / directory).mkdir(parents=True, exist_ok=True)
+        unpacked = _names(UPSTREAM / directory)
+        for name in _names(f"/{directory}") - unpacked:
+            if name.startswith(_HIDDEN):
+                os.mknod(upper / directory / name, stat.S_IFCHR, 0)  # a whiteout
+
+
+def _names(directory):
+    return set(os.listdir(directory)) if os.path.isdir(directory) else set()
+
+
+def _add_accounts(upper):
+    """Write copies of /etc/passwd and /etc/group that have `_ACCOUNTS`, and not the user of our own packages."""
+    users = [f"{user}:x:{number}:{number}::/nonexistent:/usr/sbin/nologin" for user, _, number in _ACCOUNTS]
+    groups = [f"{group}:x:{number}:" for _, group, number in _ACCOUNTS]
+    for name, added in (("passwd", users), ("group", groups)):
+        dropped = {"quorate", *(line.split(":")[0] for line in added)}
+        lines = pathlib.Path("/etc", name).read_text(encoding="latin-1").splitlines()
+        kept = [line for line in lines if line.split(":")[0] not in dropped]
+        (upper / "etc" / name).write_text("\n".join([*kept, *added, ""]), encoding="latin-1")
+
+
+def _is_in_container():
+    """Whether the root directory is an overlay already, as under Docker."""
+    with open("/proc/self/mounts", encoding="latin-1") as mounts:
+        return any(line.split()[1:3] == ["/", "overlay"] for line in mounts)
+
+
+def overlay_upstream():
+    """Show the unpacked packages at their usual paths. Call it only in a private mount namespace, as `enter()` does.
+
+    The linker's cache does not list the unpacked libraries, but the linker also searches its default directories. The
+    kernel reads the layers with root's rights, so unprivileged users can run the programs wherever the clone is."""
+    umask = os.umask(0o022)
+    in_container = _is_in_container()
+    mount("tmpfs", _LAYERS, "tmpfs", 0, "mode=755")
+    # Overlayfs would split a path at commas and colons, and the path of the clone may contain them.
+    unpacked, upper, work = _LAYERS / "unpacked", _LAYERS / "upper", _LAYERS / "work"
+    unpacked.symlink_to(UPSTREAM)
+    _hide_cluster_software(upper)
+    _add_accounts(upper)
+    for directory in _OVERLAID:
+        if not os.path.isdir(f"/{directory}"):
+            continue
+        lower = ":".join(str(layer) for layer in (unpacked / directory, f"/{directory}") if os.path.isdir(layer))
+        for layer in (upper, work):
+            (layer / directory).mkdir(parents=True, exist_ok=True)
+        options = f"lowerdir={lower},upperdir={upper / directory},workdir={work / directory}"
+        mount("overlay", f"/{directory}", "overlay", 0, options)
+    if in_container:
+        # Some scenarios put an overlay of their own on /etc, and the kernel stacks at most two.
+        subprocess.run(["cp", "-a", "/etc", _LAYERS], check=True)
+        mount(_LAYERS / "etc", "/etc", None, MS_BIND)
+    os.makedirs("/etc/corosync", exist_ok=True)
+    mount("tmpfs", "/etc/corosync", "tmpfs", 0, "mode=755")
+    _check(_libc.umount2(os.fsencode(_LAYERS), _MNT_DETACH), f"umount of {_LAYERS}")
+    os.umask(umask)
 
 
 def _exit_like(status):
@@ -94,6 +175,7 @@ def enter():
     die_with_parent()
     mount(None, "/", None, MS_REC | MS_PRIVATE)
     mount("proc", "/proc", "proc")
+    overlay_upstream()
     worker = os.fork()
     if worker != 0:
         _exit_like(_wait_for(worker))

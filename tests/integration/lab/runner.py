@@ -10,15 +10,15 @@ import shutil
 import subprocess
 import tempfile
 
-from . import certs
+from build_info import UPSTREAM
+
+from . import certs, isolate
 from .cluster import program
 from .wait import Failure
 
 HERE = pathlib.Path(__file__).resolve().parent
+NEEDS_UNPACKED = ("usr/sbin/corosync", "usr/sbin/corosync-qdevice", "usr/bin/corosync-qnetd")
 NEEDS = {
-    "/usr/sbin/corosync": "corosync",
-    "/usr/sbin/corosync-qdevice": "corosync-qdevice",
-    "/usr/bin/corosync-qnetd": "corosync-qnetd",
     "/usr/bin/certutil": "libnss3-tools",
     "/usr/bin/nsenter": "util-linux",
     "/usr/bin/openssl": "openssl",
@@ -27,6 +27,7 @@ NEEDS = {
     "/usr/include/corosync/cpg.h": "libcpg-dev",
     "/usr/include/corosync/votequorum.h": "libvotequorum-dev",
 }
+_PROBE_TIMEOUT_S = 60
 
 
 PATHS = {"prefix": "/usr", "sysconfdir": "/etc", "localstatedir": "/var", "runstatedir": "/run"}
@@ -63,6 +64,12 @@ def missing():
     packages = sorted({package for path, package in NEEDS.items() if not os.path.exists(path)})
     if packages:
         return "Debian packages: apt-get install " + " ".join(packages)
+    if not all((UPSTREAM / path).exists() for path in NEEDS_UNPACKED):
+        return f"upstream's daemons in {UPSTREAM}: run `.ci/packages test`, which unpacks them without installing them"
+    try:
+        isolate.call(lambda: None, _PROBE_TIMEOUT_S)
+    except Failure as error:
+        return f"overlayfs, to show upstream's daemons inside the sandbox ({str(error).splitlines()[0]})"
     return foreign_paths(os.environ["Q_BUILD"]) if "Q_BUILD" in os.environ else ""
 
 
