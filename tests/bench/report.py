@@ -2,10 +2,16 @@
 """Markdown tables from the measurements of bench-load; also the measured sizes and rates, and the targets."""
 
 import os
+import pathlib
 import platform
 import statistics
 import subprocess
+import sys
 import time
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+
+from build_info import UPSTREAM as UNPACKED  # noqa: E402 pylint: disable=wrong-import-position
 
 BARE, OURS, UPSTREAM = "openssl", "quorate", "upstream"
 SERVERS = (BARE, OURS, UPSTREAM)
@@ -168,7 +174,8 @@ def machine():
             if line.startswith("model name"):
                 model = line.split(":", 1)[1].strip()
                 break
-    versions = output_of("dpkg-query", "-W", "-f", "${Package} ${Version}, ", "corosync-qnetd", "libssl3", "libnss3")
+    arbiter = output_of("grep", "^corosync-qnetd ", UNPACKED / "unpacked")
+    versions = f"{arbiter}, " + output_of("dpkg-query", "-W", "-f", "${Package} ${Version}, ", "libssl3", "libnss3")
     return (
         f"Measured on {time.strftime('%Y-%m-%d')}: {os.cpu_count()} CPUs ({model}), Linux {platform.release()},\n"
         f"{versions.rstrip(', ')};\nload average at the end {os.getloadavg()[0]:.1f}."

@@ -23,7 +23,7 @@ import report
 
 HERE = pathlib.Path(__file__).resolve().parent
 BUILD = pathlib.Path(os.environ.get("Q_BUILD", HERE.parent.parent / "build"))
-UPSTREAM = "/usr/bin/corosync-qnetd"
+UPSTREAM = str(report.UNPACKED / "usr/bin/corosync-qnetd")
 START_LIMIT_S = 10
 STOP_LIMIT_S = 20
 FDS = 40000

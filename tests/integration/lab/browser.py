@@ -34,7 +34,7 @@ class Browser:
     """See the module. `size` in pixels."""
 
     def __init__(self, host, url, size=(1100, 800)):
-        check(os.path.exists(PROGRAM), "Chromium is missing: apt-get install chromium")
+        check(os.path.exists(PROGRAM), "Chromium is missing: run `.ci/packages browser`")
         self.urls = []
         self.events = []
         self._last_id = 0

@@ -90,7 +90,7 @@ class Group:
     def __init__(self, lab, arbiters=2, members=3, scheme="http", data_dir="/run/etcd"):
         check(
             os.path.exists("/usr/bin/etcd") and os.path.exists("/usr/bin/etcdctl"),
-            "apt-get install etcd-server etcd-client",
+            "etcd is missing: run `.ci/packages daemons`",
         )
         self.lab = lab
         self.scheme = scheme
