@@ -46,15 +46,11 @@ SHELL_LIBS = libshell.a $(PURE_LIBS) \
 	$(LIBQB_LIBS) $(OPENSSL_LIBS) $(NSS_LIBS) $(JANSSON_LIBS) $(SYSTEMD_LIBS)
 CORE_LIBS = libcore.a libcore_logic.a $(SHELL_LIBS) $(KNET_LIBS)
 
-# Test programs and scripts by suite, filled by the fragments; tests/run.py runs them.
+# Test programs by suite, filled by the fragments.
 UNIT_TESTS =
 TRACE_TESTS =
-SIM_TESTS =
 FUZZERS =
-PROGRAM_TESTS =
-INTEGRATION_TESTS =
-LINT_TESTS =
-SIM_BINARIES =
+SIM_TESTS =
 
 include common/local.mk
 include qnetd/local.mk
@@ -81,45 +77,28 @@ include docs/local.mk
 include tests/unit/local.mk
 include tests/trace/local.mk
 include tests/fuzz/local.mk
-include tests/lint/local.mk
 # These run whole clusters.
 if BUILD_EVERYTHING
 include tests/sim/local.mk
 include tests/integration/local.mk
 include tests/bench/local.mk
-else
-CLUSTER_SKIP = the simulators and the scenarios need core, device and etcd support
 endif
 
 # -- running the tests ----------------------------------------------------------------------------
-# tests.list is what tests/run.py reads: lines of suite, path (in the build or
-# the source tree) and, if it cannot be run, why.
-# `make check` runs the same tests as in GNUmakefile, and skips those that need root or upstream's daemons if it lacks them.
-# SUITES="unit sim" chooses.
+# tests.list tells tests/test_programs.py which programs there are, as lines of suite and path.
 tests.list: Makefile
-	$(AM_V_GEN){ \
-	for t in $(UNIT_TESTS); do echo "unit $$t $(CMOCKA_SKIP)"; done; \
-	for t in $(TRACE_TESTS); do echo "trace $$t $(CMOCKA_SKIP)"; done; \
-	for t in $(SIM_TESTS); do echo "sim $$t"; done; \
-	for t in $(FUZZERS); do echo "fuzz $$t"; done; \
-	for t in $(PROGRAM_TESTS); do echo "program $$t"; done; \
-	for t in $(INTEGRATION_TESTS); do echo "integration $$t"; done; \
-	for t in $(LINT_TESTS); do echo "lint $$t"; done; \
-	test -z "$(CLUSTER_SKIP)" || echo "integration tests/integration/run.py $(CLUSTER_SKIP)"; \
-	} > $@.tmp && mv $@.tmp $@
+	$(AM_V_GEN)printf '%s %s\n' $(UNIT_TESTS:%=unit %) $(TRACE_TESTS:%=trace %) $(FUZZERS:%=fuzz %) $(SIM_TESTS:%=sim %) >$@
 CLEANFILES += tests.list
 
 if HAVE_CMOCKA
-CMOCKA_SKIP =
-check_PROGRAMS += $(UNIT_TESTS) $(TRACE_BINARIES)
-else
-CMOCKA_SKIP = cmocka was not found by configure
+check_PROGRAMS += $(UNIT_TESTS) $(TRACE_TESTS) $(FUZZERS) $(SIM_TESTS)
+check_DATA = tests.list
 endif
-check_PROGRAMS += $(SIM_BINARIES) $(FUZZERS)
+check-build: all-am $(check_PROGRAMS) $(check_DATA)
 
-check-build: all-am $(check_PROGRAMS) tests.list
+# For packagers: lint and the tests in C. Those that need root or a missing tool may be skipped.
 check-local: check-build
-	$(PYTHON3) $(top_srcdir)/tests/run.py --set check $(if $(SUITES),--suites "$(SUITES)") .
+	cd $(top_srcdir) && Q_BUILD='$(abs_builddir)' $(PYTHON3) -B -m pytest -q -m '(quick or sanitized) and not scenario' --allow-skips
 .PHONY: bench-build check-build install-core-tools uninstall-core-tools
 
 # -- distribution ---------------------------------------------------------------------------------

@@ -2,30 +2,61 @@
 """Rules for all tests: their environment, and that a test which did not run has not passed."""
 
 import os
+import pathlib
 import re
+import shutil
 import sys
+import tempfile
 
 import pytest
 
-sys.dont_write_bytecode = True  # most tests run as root, in somebody else's clone
-
 from build_info import BUILD, SANITIZED, SRC
 
-EXPECTED_SKIPS = ()
+# Every worker imports all tests, so they need a cache. Keep it out of the clone, which may not belong to root.
+sys.pycache_prefix = str(BUILD / "pycache")
+sys.dont_write_bytecode = False
+
+EXPECTED_SKIPS = (
+    r"^skips the_highest_ordinary_priority_is_second_best$",  # where root may not raise its resource limits
+    r"^formatted with black 23",  # Debian 13's formats differently
+    *([r"^skips the_right_to_lock_is_enough$"] if SANITIZED else []),  # AddressSanitizer ignores mlockall()
+)
 """Regular expressions for the reasons why a test may be skipped on a supported system. Any other skip fails."""
 
 
 def pytest_addoption(parser):
     parser.addoption("--allow-skips", action="store_true", help="do not fail tests that cannot run on this machine")
+    parser.addoption("--mix", help="run the scenarios with this mix of programs, or with all (lab/programs.py)")
+    parser.addoption("--time-limit", type=int, default=900, help="seconds after which a scenario fails; 0 for none")
 
 
-def pytest_configure():
+def pytest_configure(config):
     os.umask(0o022)
     os.environ.update(Q_BUILD=str(BUILD), Q_SRC=str(SRC), PYTHONDONTWRITEBYTECODE="1")
     if SANITIZED:
         os.environ["Q_SANITIZED"] = "1"
         os.environ.setdefault("ASAN_OPTIONS", "detect_leaks=1:strict_string_checks=1")
         os.environ.setdefault("UBSAN_OPTIONS", "print_stacktrace=1")
+    if not hasattr(config, "workerinput"):  # xdist's workers inherit the environment, and share this directory
+        os.environ["Q_SCRATCH"] = tempfile.mkdtemp(prefix="qr-")
+    config.scratch = pathlib.Path(os.environ["Q_SCRATCH"])
+
+
+def pytest_sessionfinish(session):
+    if not hasattr(session.config, "workerinput") and not session.testsfailed:
+        shutil.rmtree(session.config.scratch)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config, items):
+    """Most scenarios only wait, so many workers can run them side by side. With `--dist loadgroup`, the tests that need
+    a processor stay on a few of these workers."""
+    config.hook.pytest_deselected(items=[item for item in items if item.get_closest_marker("other_mix")])
+    items[:] = [item for item in items if not item.get_closest_marker("other_mix")]
+    busy = [item for item in items if item.get_closest_marker("busy") or not item.get_closest_marker("scenario")]
+    lanes = len(os.sched_getaffinity(0)) + 1  # these tests also wait now and then
+    for number, item in enumerate(busy):
+        item.add_marker(pytest.mark.xdist_group(f"cpu{number % lanes}"))
 
 
 def fail_unexpected_skip(report, config):

@@ -22,7 +22,7 @@ bool check_fencing(const struct facts *facts, struct finding *f)
 
 /*
  * These rules are the source of the tables in corosync-qnetd(8) and docs/howto/sbd.md. test_sbd.c compares
- * the tables with them, and `make soak-kernels` tries every row against a watchdog.
+ * the tables with them, and `make soak NAME=kernels` tries every row against a watchdog.
  */
 
 /* sbd goes on feeding the watchdog until Pacemaker's last healthy report is this old. */

@@ -22,6 +22,7 @@ sys.dont_write_bytecode = True
 import side_by_side  # noqa: E402
 from lab import isolate, runner  # noqa: E402
 from lab.cluster import Lab  # noqa: E402
+from lab.programs import Mix  # noqa: E402
 from lab.wait import now_ns, pause_ms, wait_for  # noqa: E402
 from lab.watch import quorate_ms  # noqa: E402
 
@@ -139,13 +140,14 @@ def measure_inside(index, flavour, scratch, far):
     with Lab(
         scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}",
         runner.certificates_path(scratch),
-        device_flavour=flavour,
+        Mix(flavour, arbiter=flavour, device=flavour, core=far.core),
         watcher=runner.watcher_path(scratch),
-        core_flavour=far.core,
     ) as lab:
         arbiter = lab.arbiter(flavour, quiet=True)
         arbiter.know_all()
-        cluster = lab.cluster(start=False, timeout_ms=0, totem={"hold": 30} if case is lan_partition_short_hold else {})
+        cluster = lab.cluster(
+            start=False, token_ms=1000, totem={"hold": 30} if case is lan_partition_short_hold else {}
+        )
         lines = cluster.bad_lines(far.delay_ms, (far.seed, far.seed + 1)) if far.delay_ms else {}
         cluster.start()
         cluster.wait_all()

@@ -29,7 +29,7 @@ LEFT_MS = (1900, 1500, 1000, 500)
 
 def observe(lab, arguments):
     """One row of the table."""
-    _, cluster, lines = wan(lab, delay_ms=arguments.delay_ms, seeds=(arguments.seed, arguments.seed + 1))
+    _, cluster, lines = wan(lab, token_ms=1000, delay_ms=arguments.delay_ms, seeds=(arguments.seed, arguments.seed + 1))
     split(cluster, 1, 2)
     for line in lines.values():
         line.lose(arguments.loss_percent)
@@ -74,8 +74,6 @@ def main():
         with Lab(
             scratch / "lab",
             runner.certificates_path(scratch),
-            device_flavour="ours",
-            core_flavour="upstream",
             watcher=runner.watcher_path(scratch),
         ) as lab:
             row = observe(lab, arguments)

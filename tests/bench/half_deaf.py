@@ -20,6 +20,7 @@ import ring  # noqa: E402
 import side_by_side  # noqa: E402
 from lab import isolate, runner  # noqa: E402
 from lab.cluster import Lab  # noqa: E402
+from lab.programs import ALL_OURS  # noqa: E402
 from lab.wait import now_ns, pause_ms, wait_for  # noqa: E402
 
 PAIR = ((1, 2), (2, 1))
@@ -37,7 +38,7 @@ FIGURES = (
 
 
 def measure(lab, upstream):
-    cluster = lab.cluster(nodes=3, device=False, real_time=True, cores={i: "upstream" for i in upstream})
+    cluster = lab.cluster(nodes=3, device=False, real_time=True, token_ms=1000, cores={i: "upstream" for i in upstream})
     loads = [
         node.host.start(["chrt", "-r", "1", str(ring.LOAD), "paced", "64", str(PERIOD_S), "3"], log="load")
         for node in cluster.nodes.values()
@@ -74,7 +75,10 @@ def main():
         index, run, scratch = int(arguments.inside[0]), arguments.inside[1], pathlib.Path(arguments.inside[2])
         isolate.enter()
         with Lab(
-            scratch / f"{index}-{run}", runner.certificates_path(scratch), watcher=runner.watcher_path(scratch)
+            scratch / f"{index}-{run}",
+            runner.certificates_path(scratch),
+            ALL_OURS,
+            watcher=runner.watcher_path(scratch),
         ) as lab:
             print("measured", *measure(lab, list(CASES.values())[index]))
         return 0

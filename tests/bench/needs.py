@@ -5,7 +5,6 @@
 Set Q_BUILD to the build directory, after `make bench-build`. Takes a minute and a half.
 """
 import json
-import os
 import pathlib
 import subprocess
 import tempfile

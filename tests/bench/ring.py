@@ -26,6 +26,7 @@ sys.dont_write_bytecode = True
 import side_by_side  # noqa: E402
 from lab import isolate, runner  # noqa: E402
 from lab.cluster import Lab  # noqa: E402
+from lab.programs import ALL_OURS  # noqa: E402
 from lab.wait import now_ns, pause_ms, wait_for  # noqa: E402
 
 RUN_TIMEOUT_S = 120
@@ -43,7 +44,9 @@ def start(lab, nodes, transport, crypto, netmtu=None):
         totem = {"crypto_cipher": "none", "crypto_hash": "none"}
     if netmtu:
         totem["netmtu"] = netmtu
-    cluster = lab.cluster(start=False, device=False, real_time=True, nodes=nodes, transport=transport, totem=totem)
+    cluster = lab.cluster(
+        start=False, device=False, real_time=True, token_ms=1000, nodes=nodes, transport=transport, totem=totem
+    )
     for node in cluster.nodes.values():
         key = node.host.path("etc", "authkey")
         key.write_bytes(b"quorate benchmark key " * 12)
@@ -178,7 +181,7 @@ def measure_inside(index, flavour, scratch):
     with Lab(
         scratch / f"{index}-{flavour}-{os.getpid()}-{time.monotonic_ns()}",
         runner.certificates_path(scratch),
-        core_flavour=flavour,
+        ALL_OURS._replace(core=flavour),
         watcher=runner.watcher_path(scratch),
     ) as lab:
         print("measured %.3f" % list(CASES.values())[index][0](lab))

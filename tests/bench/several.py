@@ -23,7 +23,8 @@ sys.dont_write_bytecode = True
 # pylint: disable=wrong-import-position
 import side_by_side  # noqa: E402
 from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab, program  # noqa: E402
+from lab.cluster import Lab  # noqa: E402
+from lab.programs import ALL_OURS, program  # noqa: E402
 from lab.group import Group  # noqa: E402
 from lab.wait import check, now_ns, pause_ms, wait_for  # noqa: E402
 from lab.watch import quorate_ms  # noqa: E402
@@ -94,7 +95,7 @@ CROWD = (
 
 def measure_fault(group, fault, flavour):
     """(time in which no node was quorate, time in which both were)"""
-    cluster = group.start().cluster(flavour, **({"host": group.host_list} if flavour == "ours" else {}))
+    cluster = group.start().cluster(flavour, token_ms=1000, **({"host": group.host_list} if flavour == "ours" else {}))
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     arbiter = group.serving()
@@ -186,6 +187,7 @@ def measure_inside(arguments):
     with Lab(
         scratch / f"{os.getpid()}-{time.monotonic_ns()}",
         runner.certificates_path(scratch),
+        ALL_OURS,
         watcher=runner.watcher_path(scratch),
     ) as lab:
         group = Group(lab, data_dir="/var/lib/etcd" if arguments.disk else "/run/etcd")

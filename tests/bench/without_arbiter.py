@@ -10,7 +10,6 @@ import argparse
 import dataclasses
 import os
 import pathlib
-import pickle
 import shutil
 import signal
 import sys
@@ -22,20 +21,16 @@ sys.dont_write_bytecode = True
 
 # pylint: disable=wrong-import-position
 from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
 from lab.outages import FOR_GOOD, ROWS  # noqa: E402
-from run import PLAIN, Cast, Running  # noqa: E402
+from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, Mix  # noqa: E402
+from lab.wait import Failure  # noqa: E402
 
-CASTS = {
-    "upstream": Cast(arbiter="upstream", device="upstream", core="upstream"),
-    "ours": Cast(arbiter="ours", device="ours", core="upstream"),
-    "ours with our core": Cast(arbiter="ours", device="ours", core="ours"),
-}
+CASTS = {"upstream": ALL_UPSTREAM, "ours": QUICK_START, "ours with our core": ALL_OURS}
 LONGEST = ("for_good", "long_silence", "election", "pause")
 """These rows start first, so that the run does not end waiting for them."""
 START_INTERVAL_S = 0.7
 """Starting a cluster is the only step that needs much processor time."""
-_RESULT = "result.pickle"
+_CASE_S = 600
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,37 +38,34 @@ class Column:
     """Whose daemons run, and which build of ours."""
 
     title: str
-    cast: Cast
+    cast: Mix
     build: str
 
 
-class Measurement(Running):
-    """One case of a row for one column, in a child process. The child prints the timeline and leaves the result in a file."""
+class Measurement:
+    """One case of a row for one column, in a sandbox of its own. It leaves its timeline in a file."""
 
     def __init__(self, number, row, case, column, scratch):
         self.row, self.case, self.column = row, case, column
-        super().__init__(f"{number}-{row.name}", column.cast, 1, scratch, None)
+        mix = column.cast._replace(device=row.device or column.cast.device)
+        self.lab = runner.make_lab(scratch, f"{number}-{row.name}", mix)
+        self.job = isolate.Job(self._run, _CASE_S)
 
-    def play(self, scratch, arguments):
+    def _run(self):
         os.environ["Q_BUILD"] = self.column.build
-        isolate.enter()
-        with Lab(
-            self.scratch,
-            runner.certificates_path(scratch),
-            device_flavour=self.row.device or self.cast.device,
-            core_flavour=self.cast.core,
-            watcher=runner.watcher_path(scratch),
-        ) as lab:
-            lab.flavour = self.cast.arbiter
+        with self.lab as lab:
             try:
-                (self.scratch / _RESULT).write_bytes(pickle.dumps(self.row.play(lab, *self.case)))
+                return self.row.play(lab, *self.case)
             finally:
-                print(lab.report())
-        return 0
+                (lab.scratch / "timeline").write_text(lab.report(), encoding="utf-8")
 
     def result(self):
-        """None if the case could not be played."""
-        return pickle.loads((self.scratch / _RESULT).read_bytes()) if self.good else None
+        """None if the case has failed."""
+        try:
+            return self.job.result()
+        except Failure as failure:
+            print(failure, file=sys.stderr)
+            return None
 
 
 def parse_arguments():
@@ -111,16 +103,17 @@ def measure(rows, columns, scratch, jobs):
         while waiting or active:
             if waiting and len(active) < jobs:
                 active.append(Measurement(len(waiting), *waiting.pop(0), scratch))
-            for one in [one for one in active if one.over()]:
+            for one in [one for one in active if one.job.is_over()]:
                 active.remove(one)
-                results.setdefault((one.row.name, one.column), []).append(one.result())
-                print(f"{one.work} {one.case}, {one.column.title}: {cell(one.row, [one.result()])}", file=sys.stderr)
-                if not one.good:
-                    print(one.output(), file=sys.stderr)
+                result = one.result()
+                results.setdefault((one.row.name, one.column), []).append(result)
+                print(
+                    f"{one.lab.scratch.name} {one.case}, {one.column.title}: {cell(one.row, [result])}", file=sys.stderr
+                )
             time.sleep(START_INTERVAL_S)
     finally:
         for one in active:
-            one.kill()
+            one.job.kill()
     return results
 
 
@@ -168,11 +161,7 @@ def main():
         signal.signal(number, lambda number, _: sys.exit(128 + number))
     scratch = runner.make_scratch()
     try:
-        preparing = Running("prepare", PLAIN, 1, scratch, argparse.Namespace(timeline=False))
-        preparing.wait()
-        if not preparing.good:
-            print(f"Cannot prepare the lab: {preparing.output()}", file=sys.stderr)
-            return 1
+        isolate.call(lambda: runner.prepare(scratch), _CASE_S)
         results = measure(rows, columns, scratch, arguments.jobs)
         print_table(rows, columns, results)
         return 1 if any(None in some for some in results.values()) else 0

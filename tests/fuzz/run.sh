@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 # Runs the fuzz targets: tests/fuzz/run.sh MINUTES [TARGET...], one after the other, each for that many minutes of CPU
 # time (at the lowest priority, so that on a busy machine this may take much longer).
-# Q_BUILD is a build made with --enable-fuzzing (default: build-fuzz). `make soak-fuzz` calls this.
+# Q_BUILD is a build made with --enable-fuzzing (default: build-fuzz). `make soak NAME=fuzz` calls this.
 #
 # A target works in $Q_BUILD/fuzz/TARGET: corpus/ grows from run to run; findings/ keeps what crashed. With
 # MINIMISE=1 what the run adds to coverage is put, minimised, into tests/fuzz/corpus/TARGET.hex, for `make check`.

@@ -24,6 +24,7 @@ sys.dont_write_bytecode = True
 # pylint: disable=wrong-import-position
 from lab import isolate, runner  # noqa: E402
 from lab.cluster import Lab  # noqa: E402
+from lab.programs import Mix  # noqa: E402
 from lab.wait import Failure, call_while_waiting, now_ns  # noqa: E402
 from lab.watch import quorate_ms  # noqa: E402
 
@@ -188,7 +189,7 @@ class Play:
         call_while_waiting(self.narrator.tell)
         self.narrator.head()
         self.arbiter = lab.arbiter(flavour, ["-s", "req"])
-        self.cluster = lab.cluster(timeout_ms=0)
+        self.cluster = lab.cluster(token_ms=1000)
         self.narrator.tell()
         self.show("arbiter", "corosync-qnetd-tool -s", self.arbiter.tool("-s").out)
 
@@ -323,7 +324,12 @@ def inside(scratch, arbiter, device, core):
     screen.line(PICTURE.format(arbiter=OWNER[arbiter], device=OWNER[device], core=CORE[core]))
     screen.line(f"Making certificates with {'our' if arbiter == 'ours' else 'the upstream'} tools ...")
     runner.prepare(scratch, arbiter)
-    with Lab(scratch / "lab", runner.certificates_path(scratch), device, runner.watcher_path(scratch), core) as lab:
+    with Lab(
+        scratch / "lab",
+        runner.certificates_path(scratch),
+        Mix("demo", arbiter, device, core),
+        runner.watcher_path(scratch),
+    ) as lab:
         try:
             perform(lab, screen, arbiter)
         except Failure as failure:

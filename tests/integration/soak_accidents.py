@@ -7,9 +7,9 @@ and waits for the cluster to heal. All casts play the same seed at the same time
 """
 
 import argparse
+import functools
 import itertools
 import os
-import pickle
 import random
 import shutil
 import signal
@@ -20,17 +20,13 @@ sys.dont_write_bytecode = True
 
 # pylint: disable=wrong-import-position
 from lab import isolate, runner  # noqa: E402
-from lab.cluster import Lab  # noqa: E402
-from run import PLAIN, Cast, Running, say  # noqa: E402
+from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, UPSTREAM_DEVICE  # noqa: E402
+from lab.wait import Failure  # noqa: E402
 from soak import accounting, plan, play  # noqa: E402
 
-CASTS = {
-    "upstream": Cast(arbiter="upstream", device="upstream", core="upstream"),
-    "ours": Cast(arbiter="ours", device="ours", core="ours"),
-    "our-core": Cast(arbiter="ours", device="upstream", core="ours"),
-    "our-device": Cast(arbiter="ours", device="ours", core="upstream"),
-}
-_RECORD = "record.pickle"
+CASTS = {"upstream": ALL_UPSTREAM, "ours": ALL_OURS, "our-core": UPSTREAM_DEVICE, "our-device": QUICK_START}
+_ROUND_S = 600
+say = functools.partial(print, flush=True)
 
 
 def parse_arguments():
@@ -71,35 +67,27 @@ def findings(record):
     )
 
 
-class Round(Running):
-    """One seed with one cast, in a child process. The child prints the timeline and leaves the record in a file."""
+class Round:
+    """One seed with one cast, in a sandbox of its own. It leaves its timeline in a file."""
 
-    def __init__(self, seed, cast_name, run, scratch, arguments):
+    def __init__(self, seed, cast_name, scratch):
         self.seed = seed
         self.cast_name = cast_name
-        super().__init__(f"{seed}-{cast_name}", CASTS[cast_name], run, scratch, arguments)
+        self.lab = runner.make_lab(scratch, f"{seed}-{cast_name}", CASTS[cast_name])
+        self.timeline = self.lab.scratch / "timeline"
+        self.job = isolate.Job(self._run, _ROUND_S)
 
-    def play(self, scratch, arguments):
-        isolate.enter()
-        with Lab(
-            self.scratch,
-            runner.certificates_path(scratch),
-            device_flavour=self.cast.device,
-            core_flavour=self.cast.core,
-            watcher=runner.watcher_path(scratch),
-            witness=runner.witness_path(scratch),
-        ) as lab:
-            record = play.play(lab, plan.draw(self.seed), self.cast.arbiter)
-            for at_ns, text in findings(record):
-                lab.timeline.add(at_ns, text)
-            print(lab.report())
-        (self.scratch / _RECORD).write_bytes(pickle.dumps(record))
-        return 0 if accounting.passes(record) else 1
-
-    def record(self):
-        """None if the lab itself failed."""
-        path = self.scratch / _RECORD
-        return pickle.loads(path.read_bytes()) if path.exists() else None
+    def _run(self):
+        with self.lab as lab:
+            try:
+                record = play.play(lab, plan.draw(self.seed), lab.arbiter_flavour)
+                for at_ns, text in findings(record):
+                    lab.timeline.add(at_ns, text)
+                for host in lab.hosts:
+                    host.check_no_crash()
+                return record
+            finally:
+                self.timeline.write_text(lab.report(), encoding="utf-8")
 
 
 def play_all(seeds, cast_names, scratch, arguments):
@@ -108,26 +96,27 @@ def play_all(seeds, cast_names, scratch, arguments):
     try:
         while True:
             if len({one.seed for one in active}) < arguments.jobs and (seed := next(seeds, None)) is not None:
-                active += [Round(seed, name, 1, scratch, arguments) for name in cast_names]
+                active += [Round(seed, name, scratch) for name in cast_names]
             if not active:
                 return
-            for one in [one for one in active if one.over()]:
+            for one in [one for one in active if one.job.is_over()]:
                 active.remove(one)
-                if why := one.void:
-                    say(f"# seed {one.seed}, {one.cast_name} failed, but {why}; playing it again")
-                    shutil.rmtree(one.scratch)
-                    active.append(Round(one.seed, one.cast_name, one.run + 1, scratch, arguments))
-                else:
-                    yield one
+                yield one
             time.sleep(0.2)
     finally:
         for one in active:
-            one.kill()
+            one.job.kill()
 
 
 def report(one, row, owed, arguments):
-    """Add a round to its cast's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its timeline."""
-    record, found = one.record(), accounting.Row()
+    """Add a round to its cast's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its timeline.
+    Returns whether it has passed."""
+    record, problem, found = None, "", accounting.Row()
+    try:
+        record = one.job.result()
+    except Failure as failure:
+        problem = str(failure)
+    good = bool(record) and accounting.passes(record)
     if record:
         row.add(record)
         found.add(record)
@@ -141,20 +130,21 @@ def report(one, row, owed, arguments):
         "not healed": found.not_healed,
     }
     say(
-        f"{'ok' if one.good else 'not ok'} - seed {one.seed}, {one.cast_name} # {one.seconds:.0f} s"
+        f"{'ok' if good else 'not ok'} - seed {one.seed}, {one.cast_name} # {one.job.seconds:.0f} s"
         + "".join(f", {round(value, 1):g} {what}" for what, value in figures.items() if value)
     )
-    if not one.good:
+    if not good:
         for line in [
             *str(plan.draw(one.seed)).splitlines(),
-            *one.output().splitlines(),
-            f"logs: {one.scratch}",
+            *problem.splitlines(),
+            *(one.timeline.read_text(encoding="utf-8").splitlines() if one.timeline.exists() else ()),
+            f"logs: {one.lab.scratch}",
             f"replay: sudo Q_BUILD={os.environ['Q_BUILD']} {sys.argv[0]} --rounds {one.seed} --cast {one.cast_name}",
         ]:
             say(f"# {line}")
     elif not arguments.keep:
-        shutil.rmtree(one.scratch)
-        one.output_path.unlink()
+        shutil.rmtree(one.lab.scratch)
+    return good
 
 
 def print_table(rows):
@@ -196,11 +186,7 @@ def compare_with_upstream(owed):
 
 def soak(scratch, arguments):
     """Returns how many rounds and comparisons passed, and how many failed."""
-    preparing = Running("prepare", PLAIN, 1, scratch, argparse.Namespace(timeline=False))
-    preparing.wait()
-    if not preparing.good:
-        say(f"Cannot prepare the lab: {preparing.output()}")
-        return 0, 1
+    isolate.call(lambda: runner.prepare(scratch), _ROUND_S)
     end = time.monotonic() + 60 * arguments.minutes
     seeds = (
         dict.fromkeys(arguments.rounds)
@@ -212,9 +198,9 @@ def soak(scratch, arguments):
     passed = failed = 0
     try:
         for one in play_all(iter(seeds), rows, scratch, arguments):
-            report(one, rows[one.cast_name], owed[one.cast_name], arguments)
-            passed += one.good and one.cast_name != "upstream"
-            failed += not one.good
+            good = report(one, rows[one.cast_name], owed[one.cast_name], arguments)
+            passed += good and one.cast_name != "upstream"
+            failed += not good
     except KeyboardInterrupt:
         say("Interrupted; this counts as a failure. The table shows the rounds that had finished.")
         failed += 1

@@ -3,7 +3,9 @@
 uses no retired word."""
 import fnmatch
 import glob
+import importlib
 import os
+import pkgutil
 import re
 
 import pytest
@@ -13,9 +15,10 @@ from lint import tree
 pytestmark = pytest.mark.quick
 
 LINK = re.compile(r"\]\(([^)\s]+)\)")
-TARGET = re.compile(r"\bmake ((?:[a-z][a-z-]*)(?: |`|$))", re.MULTILINE)
-# Targets that automake provides.
-STANDARD = {"install", "uninstall", "install-core-tools", "dist", "distcheck", "all", "clean"}
+# The targets of a make command, and the name of a soak.
+MAKE = re.compile(r"\bmake(?: -C \S+)?((?: [a-z][a-z0-9-]*(?![\w/=.-]))+)(?: NAME=([a-z0-9-]+))?")
+# Targets that GNUmakefile passes on to automake's Makefile.
+AUTOMAKE = {"install", "uninstall", "dist", "distcheck", "install-core-tools", "check-build", "bench-build"}
 COLUMNS_MAX = 100
 TOUR = "docs/design/architecture.md"
 METRICS = "quorate/logic/metrics.c"
@@ -92,7 +95,7 @@ def check_width(path, text):
 
 def check_words(path, text):
     """Names of options and JSON values are interfaces, and keep their words."""
-    prose = re.sub(r"`[^`\n]+`|\\?\"\w+\\?\"|vote_lease=packaged|^\.Cm .*", "", text, flags=re.MULTILINE)
+    prose = re.sub(r"`[^`\n]+`|\\?\"\w+\\?\"|^\.Cm .*", "", text, flags=re.MULTILINE)
     return [
         '%s: write "%s", not "%s"' % (path, better, found[0])
         for found in re.finditer(r"\b(?:%s)\b" % "|".join(RETIRED), prose, re.IGNORECASE)
@@ -119,15 +122,16 @@ def check_metrics(text, source):
     ]
 
 
-def check_targets(path, text, targets):
-    """Only in code: prose uses the word in other ways."""
-    code = re.findall(r"```.*?```|`[^`\n]+`", text, re.DOTALL)
-    return [
-        "%s: there is no target for make %s" % (path, name.strip(" `"))
-        for block in code
-        for name in TARGET.findall(block)
-        if name.strip(" `") not in targets
-    ]
+def check_targets(path, text, targets, soaks):
+    """Only in code: prose uses the word in other ways. Outside Markdown, code is what stands between backticks."""
+    code = r"(?s:```.*?```)|`[^`\n]+`|^    .*" if path.endswith(".md") else r"`[^`\n]+`"
+    findings = []
+    for block in re.findall(code, text, re.MULTILINE):
+        for names, soak in MAKE.findall(block):
+            findings += ["%s: there is no target for make %s" % (path, name) for name in set(names.split()) - targets]
+            if soak and soak not in soaks:
+                findings.append("%s: there is no soak %s" % (path, soak))
+    return findings
 
 
 def check_tests(path, text):
@@ -144,15 +148,15 @@ def check_tests(path, text):
 
 
 def scenario_names():
-    """Most families of scenarios get their names from loops, so only the registry knows them all."""
-    import scenarios  # not during collection: it takes a second
-
-    return list(scenarios.load())
+    """Most families of scenarios get their names from loops, so their modules have to be imported."""
+    package = importlib.import_module("scenarios")
+    modules = [importlib.import_module(found.name) for found in pkgutil.walk_packages(package.__path__, "scenarios.")]
+    return [name for module in modules for name, value in vars(module).items() if getattr(value, "__test__", False)]
 
 
 def check_scenarios(path, text, names):
     """Names in code in a table of faults or promises, and names device_... and hostile_... in docs/, with or without wildcards."""
-    table = "".join(re.findall(r"\| (?:fault|promise) \|.*", text, re.DOTALL))
+    table = "".join(re.findall(r"\| (?:fault|promise) \|.*?(?:\n\n|\Z)", text, re.DOTALL))
     named = re.findall(r"`([a-z0-9_]*[*a-z0-9_]*_[*a-z0-9_]*)`", table)
     if path.startswith("docs/"):
         named += re.findall(r"`((?:device|hostile)_[a-z0-9_]*\*?)`", text)
@@ -181,8 +185,13 @@ def check_tour(text, sources):
 
 
 def make_targets():
-    rules = re.findall(r"^([a-z][a-z -]*):", tree.read("GNUmakefile"), re.MULTILINE)
-    return STANDARD | set(" ".join(rules).split())
+    """The rules soak-X are not among them: they are run as `make soak NAME=X`."""
+    rules = re.findall(r"^([a-z][a-z0-9 -]*):(?!=)", tree.read("GNUmakefile"), re.MULTILINE)
+    return AUTOMAKE | {"soak"} | set(" ".join(rules).split())
+
+
+def soak_names():
+    return set(re.findall(r"^soak-([a-z0-9-]+):", tree.read("tests/soaks.mk"), re.MULTILINE))
 
 
 def program_text():
@@ -195,7 +204,8 @@ def test_links_are_not_broken():
 
 
 def test_make_targets_exist():
-    tree.assert_clean(tree.files(".md"), check_targets, make_targets())
+    paths = [path for path in tree.files(".md", ".py", ".sh", ".c", ".h") if not path.startswith("tests/lint/")]
+    tree.assert_clean(paths, check_targets, make_targets(), soak_names())
 
 
 def test_unit_tests_and_traces_exist():
@@ -244,7 +254,10 @@ WRONG = {
     "a retired word": lambda: check_words("a.md", "The packaged arbiter"),
     "an invented message": lambda: check_messages("## By message\n| `out of coffee` | |", program_text()),
     "a metric that is not documented": lambda: check_metrics("", tree.read(METRICS)),
-    "a missing target": lambda: check_targets("a.md", "`make coffee`", make_targets()),
+    "a missing target": lambda: check_targets("a.md", "`make coffee`", make_targets(), soak_names()),
+    "a second target": lambda: check_targets("a.md", "    make check coffee", make_targets(), soak_names()),
+    "the rule of a soak": lambda: check_targets("a.py", "`make soak-sim`", make_targets(), soak_names()),
+    "a missing soak": lambda: check_targets("a.md", "`make soak NAME=coffee`", make_targets(), soak_names()),
 }
 
 

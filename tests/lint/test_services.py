@@ -85,6 +85,7 @@ def unit_text(name):
 def test_units(tmp_path):
     names = sorted(path.name for path in BUILD.glob("init/*.service"))
     assert {*SANDBOXED, DEVICE, CORE} <= set(names)
+    write(tmp_path, "[Service]\nExecStart=/bin/true\n", "corosync.service")  # which the device's unit requires
     findings = []
     for name in names:
         path = write(tmp_path, unit_text(name), name)

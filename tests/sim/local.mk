@@ -19,8 +19,7 @@ $(PATCHED_COPIES): .patched/%: % tests/sim/mutations/apply.py $(MUTATION_PATCHES
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && $(PYTHON3) $(srcdir)/tests/sim/mutations/apply.py $(srcdir) $* > $@.tmp && mv $@.tmp $@
 CLEANFILES += libmutable_logic.a $(PATCHED_COPIES) $(PATCHED_COPIES:.c=.mutable.o)
 
-SIM_BINARIES += tests/sim/qsim
-SIM_TESTS += tests/sim/cluster/check.sh
+SIM_TESTS += tests/sim/qsim
 
 tests_sim_qsim_SOURCES = \
 	tests/sim/cluster/arbiter_host.c \
@@ -62,8 +61,7 @@ tests_sim_qsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_qsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
 # The ring alone: core/totem under an adversarial network (ring/ringsim.c says how to use it).
-SIM_BINARIES += tests/sim/ringsim
-SIM_TESTS += tests/sim/ring/check.sh
+SIM_TESTS += tests/sim/ringsim
 tests_sim_ringsim_SOURCES = \
 	tests/sim/ring/check.c \
 	tests/sim/ring/repair.c \
@@ -73,10 +71,7 @@ tests_sim_ringsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_ringsim_LDADD = libmutable_logic.a $(PURE_LIBS)
 
 # Clusters that shrink or grow, partitioned at every step.
-if HAVE_CMOCKA
-SIM_BINARIES += tests/sim/shrinksim
-SIM_TESTS += tests/sim/shrink/check.sh
-endif
+SIM_TESTS += tests/sim/shrinksim
 tests_sim_shrinksim_SOURCES = \
 	tests/sim/shrink/shrinksim.c \
 	tests/unit/core/support/votequorum_cluster.c
@@ -84,10 +79,7 @@ tests_sim_shrinksim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_shrinksim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 # Whole cores on a network that fails while a ring forms.
-if HAVE_CMOCKA
-SIM_BINARIES += tests/sim/pathsim
-SIM_TESTS += tests/sim/path/check.sh
-endif
+SIM_TESTS += tests/sim/pathsim
 tests_sim_pathsim_SOURCES = tests/sim/path/pathsim.c $(STACK_CLUSTER)
 tests_sim_pathsim_CPPFLAGS = $(AM_CPPFLAGS) -DQUORATE_MUTATIONS
 tests_sim_pathsim_LDADD = libmutable_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

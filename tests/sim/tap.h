@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The simulator's part of make check, in TAP: fixed seeds, canonical decisions, determinism, mutations. */
+/* The simulator's part of CI, in TAP: fixed seeds, canonical decisions, determinism, mutations. */
 #ifndef QUORATE_TESTS_SIM_TAP_H
 #define QUORATE_TESTS_SIM_TAP_H
 

@@ -9,7 +9,7 @@
     device/<cluster>/nssdb    database of a node of that cluster (`CLUSTERS`)
     probe/<who>.pem           certificate and key for the probes of hostile scenarios (`PROBES`)
 `install_arbiter(host, directory)` and `install_device(host, directory, cluster)` copy them to where the daemons look.
-Keys are slow to make, so runs share one directory (`run.py` makes it before the first scenario starts).
+Keys are slow to make, so runs share one directory (it is made before the first scenario starts).
 """
 
 import contextlib
@@ -31,6 +31,8 @@ PROBES = {
 
 _NOISE = "/etc/corosync/noise.txt"
 """The file from which certutil gets randomness for keys; only the upstream tools leave one behind."""
+_DATABASE = "/etc/corosync/qnetd/nssdb"
+_CERTUTIL = f"certutil -d {_DATABASE} -f {_DATABASE}/pwdfile.txt"
 
 
 class Tools(typing.NamedTuple):
@@ -75,54 +77,19 @@ def _make_cluster(target, tools, arbiter, node, cluster):
     shutil.copytree(nssdb, target / "nssdb")
 
 
+def _run(arbiter, command, *arguments):
+    """Run a tool of /usr/bin, given with its first arguments in one string, and return its output."""
+    return arbiter.run([*f"/usr/bin/{command}".split(), *arguments], ok=True).out
+
+
 def _export_pem(arbiter, target):
     target.mkdir()
-    _export(
-        arbiter,
-        "QNetd Cert",
-        {target / "cert.pem": ["-clcerts", "-nokeys"], target / "key.pem": ["-nocerts", "-nodes"]},
-    )
+    _run(arbiter, f"pk12util -d {_DATABASE} -o /etc/corosync/out.p12 -C NONE", "-n", "QNetd Cert", "-W", "", "-K", "")
+    for name, options in (("cert.pem", "-clcerts -nokeys"), ("key.pem", "-nocerts -nodes")):
+        text = _run(arbiter, f"openssl pkcs12 -in /etc/corosync/out.p12 -passin pass: -nomacver {options}")
+        (target / name).write_text(text, encoding="ascii")
     exported = arbiter.path("etc", "qnetd", "nssdb", "qnetd-cacert.crt").read_text()
     (target / "ca.pem").write_text(exported[exported.index("-----BEGIN") :], encoding="ascii")
-
-
-def _export(arbiter, nickname, targets):
-    """Write a certificate and its key, each target as `openssl pkcs12` does with these options."""
-    password = [] if nickname == "QNetd Cert" else ["-k", "/etc/corosync/qnetd/nssdb/pwdfile.txt"]
-    arbiter.run(
-        [
-            "/usr/bin/pk12util",
-            "-o",
-            "/etc/corosync/out.p12",
-            "-n",
-            nickname,
-            "-W",
-            "",
-            *(password or ["-K", ""]),
-            "-d",
-            "/etc/corosync/qnetd/nssdb",
-            "-C",
-            "NONE",
-        ],
-        ok=True,
-    )  # each use of the password costs 600,000 hashes
-    for path, options in targets.items():
-        path.write_text(
-            arbiter.run(
-                [
-                    "/usr/bin/openssl",
-                    "pkcs12",
-                    "-in",
-                    "/etc/corosync/out.p12",
-                    "-passin",
-                    "pass:",
-                    "-nomacver",
-                    *options,
-                ],
-                ok=True,
-            ).out,
-            encoding="ascii",
-        )
 
 
 def _set_password(arbiter):
@@ -131,76 +98,28 @@ def _set_password(arbiter):
     nssdb.joinpath("password.txt").write_text("Correct-Horse-7\n", encoding="ascii")
     # For the empty password certutil expects an empty line here, not an empty file.
     nssdb.joinpath("no-password.txt").write_text("\n", encoding="ascii")
-    arbiter.run(
-        [
-            "/usr/bin/certutil",
-            "-W",
-            "-d",
-            "/etc/corosync/qnetd/nssdb",
-            "-f",
-            "/etc/corosync/qnetd/nssdb/no-password.txt",
-            "-@",
-            "/etc/corosync/qnetd/nssdb/password.txt",
-        ],
-        ok=True,
-    )
+    _run(arbiter, f"certutil -W -d {_DATABASE} -f {_DATABASE}/no-password.txt -@ {_DATABASE}/password.txt")
 
 
 def _renew(arbiter):
     """Replace the server certificate with a new one of the same CA, valid for a year."""
-    database = ["-d", "/etc/corosync/qnetd/nssdb", "-f", "/etc/corosync/qnetd/nssdb/pwdfile.txt"]
-    arbiter.run(["/usr/bin/certutil", "-F", *database, "-n", "QNetd Cert"], ok=True)
-    arbiter.run(
-        [
-            "/usr/bin/certutil",
-            "-S",
-            *database,
-            "-z",
-            _NOISE,
-            "-n",
-            "QNetd Cert",
-            "-s",
-            "CN=Qnetd Server",
-            "-c",
-            "QNet CA",
-            "-t",
-            "u,u,u",
-            "-m",
-            "500",
-            "-v",
-            "12",
-        ],
-        ok=True,
-    )
+    _run(arbiter, f"{_CERTUTIL} -F", "-n", "QNetd Cert")
+    names = ["-n", "QNetd Cert", "-s", "CN=Qnetd Server", "-c", "QNet CA"]
+    _run(arbiter, f"{_CERTUTIL} -S -z {_NOISE} -t u,u,u -m 500 -v 12", *names)
 
 
 def _make_probes(arbiter, directory):
-    database = ["-d", "/etc/corosync/qnetd/nssdb", "-f", "/etc/corosync/qnetd/nssdb/pwdfile.txt"]
-    make = ["/usr/bin/certutil", "-S", *database, "-z", _NOISE, "-k", "ec", "-q", "nistp256"]
-    arbiter.run([*make, "-n", "Foreign CA", "-s", "CN=QNet CA", "-x", "-t", "C,C,C", "-m", "900", "-v", "12"], ok=True)
+    """OpenSSL makes the keys, because exporting one from the database takes seconds."""
+    names = ["-n", "Foreign CA", "-s", "CN=QNet CA"]
+    _run(arbiter, f"{_CERTUTIL} -S -z {_NOISE} -k ec -q nistp256 -x -t C,C,C -m 900 -v 12", *names)
     (directory / "probe").mkdir()
     for number, (who, (subject, start, months)) in enumerate(PROBES.items(), 901):
-        arbiter.run(
-            [
-                *make,
-                "-n",
-                who,
-                "-s",
-                subject,
-                "-c",
-                "Foreign CA" if who == "foreign" else "QNet CA",
-                "-t",
-                "u,u,u",
-                "-m",
-                str(number),
-                "-w",
-                str(start),
-                "-v",
-                str(months),
-            ],
-            ok=True,
-        )
-        _export(arbiter, who, {directory / "probe" / f"{who}.pem": ["-clcerts", "-nodes"]})
+        files = "-keyout /etc/corosync/probe.key -out /etc/corosync/probe.csr"
+        _run(arbiter, f"openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /{subject} {files}")
+        sign = f"{_CERTUTIL} -C -a -i /etc/corosync/probe.csr -m {number} -w {start} -v {months}"
+        certificate = _run(arbiter, sign, "-c", "Foreign CA" if who == "foreign" else "QNet CA")
+        key = arbiter.path("etc", "probe.key").read_text(encoding="ascii")
+        (directory / "probe" / f"{who}.pem").write_text(certificate + key, encoding="ascii")
 
 
 def install_arbiter(host, directory, which="qnetd"):

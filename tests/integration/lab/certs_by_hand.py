@@ -12,7 +12,7 @@ import re
 import shutil
 
 from . import runner
-from .cluster import program
+from .programs import program
 from .wait import Failure, check
 
 ARBITER_DB = "/etc/corosync/qnetd/nssdb"

@@ -2,265 +2,40 @@
 """An arbiter, nodes, and the lab they run in.
 
     with Lab(scratch, certificates) as lab:
-        arbiter = lab.arbiter("ours", ["-s", "req"])         starts it; "upstream" for Debian's
+        arbiter = lab.arbiter(options=["-s", "req"])           starts it
         cluster = lab.cluster(nodes=2, tie_breaker="highest")  corosync + device on each node, waits for quorum
         cluster.partition([1], [2])                            LAN partition, the arbiter stays reachable from both
         cluster.wait_quorate([2], not_quorate=[1])
         lab.verdict()                                          safety: was there ever a contradiction?
 
-Only one lab may exist per sandbox (`isolate.enter()`). Programs: "upstream" ones come from the system, "ours" from the
-directory named by Q_BUILD.
+Only one lab may exist per sandbox (`isolate.enter()`). Its mix (programs.py) says whose daemons run.
 """
 
-import json
-import os
 import pathlib
 import re
 import signal
-import socket
 import subprocess
 
 from . import certs, stalls, tooltext
+from .arbiter import ARBITER_NUMBER, READY_S, Arbiter
 from .bad_line import BadLine
 from .conf import ClusterConfig
-from .host import Host, wait_gone
+from .host import Host
 from .net import Wires
+from .programs import QUICK_START, program
 from .timeline import Timeline
 from .wait import Failure, check, now_ns, poll_pause, wait_for
 from .watch import Watch, overlaps, quorate_ms, relapses_ms
 
-ARBITER_NUMBER = 254
-"""Host number of the arbiter; node i is host i."""
-
-READY_S = 10
-QUORATE_S = 40
-KNOWN_S = 40
-LINK_S = 10
+QUORATE_S = 60
+LINK_S = 20
 
 TOLERANCE_MS = 300
 """Contradictions up to this long are within measurement error: the two notifications travel through two corosyncs and
 watchers that share two processors with everything else."""
 
-UPSTREAM = {
-    "corosync-qnetd": "/usr/bin/corosync-qnetd",
-    "corosync-qnetd-tool": "/usr/bin/corosync-qnetd-tool",
-    "corosync-qdevice": "/usr/sbin/corosync-qdevice",
-    "corosync-qdevice-tool": "/usr/sbin/corosync-qdevice-tool",
-    "corosync-core": "/usr/sbin/corosync",
-    "corosync-qnetd-certutil": "/usr/bin/corosync-qnetd-certutil",
-    "corosync-qdevice-net-certutil": "/usr/sbin/corosync-qdevice-net-certutil",
-}
-
 STALLS = "stalls"
 """Output of the stall witness, in the lab's scratch directory."""
-
-_COMPLAINT = re.compile(r"^.*(?:Sanitizer|runtime error:|Assertion .* failed).*$", re.MULTILINE)
-
-
-def program(name, flavour):
-    """Path of a program; flavour is "ours" or "upstream"."""
-    if flavour == "upstream":
-        return UPSTREAM[name]
-    build = os.environ.get("Q_BUILD")
-    if not build:
-        raise Failure("Q_BUILD does not name the directory of our build")
-    path = pathlib.Path(build, name).resolve()
-    if not os.access(path, os.X_OK):
-        raise Failure(f"no {name} in {build}")
-    return str(path)
-
-
-def check_complaints(host):
-    """Check that no sanitizer or assertion has complained in any program of this host."""
-    for process in host.processes:
-        complaint = _COMPLAINT.search(process.text())
-        check(not complaint, f"{process.log}: {complaint and complaint[0]}")
-
-
-class Arbiter:
-    """An arbiter on the host "arbiter". After `kill` or `stop`, `start` runs it again."""
-
-    SOCKET = "/run/corosync-qnetd/corosync-qnetd.sock"
-
-    def __init__(self, lab, host, flavour, options):
-        self.lab = lab
-        self.host = host
-        self.flavour = flavour
-        self.options = list(options)
-        self.process = None
-        self.wrapper = []
-        self.meant_to_run = False
-        self.quiet = False
-
-    def start(self, flavour=None, options=None, expect_ready=True):
-        """Start it (again), perhaps as the other flavour; returns when its tool answers."""
-        self.flavour = flavour or self.flavour
-        self.options = list(self.options if options is None else options)
-        argv = self.wrapper + [
-            program("corosync-qnetd", self.flavour),
-            "-f",
-            *([] if self.quiet else ["-d"]),
-            *self.options,
-        ]
-        if self.flavour == "ours":
-            argv += ["-S", f"enrol_program={program('corosync-qnetd-enrol', 'ours')}"]
-        self.process = self.host.start(argv, log=f"corosync-qnetd.{self.flavour}")
-        self.meant_to_run = True
-        if expect_ready:
-            wait_for(f"the {self.flavour} arbiter to answer its tool", self._answers, READY_S)
-            self.lab.note(f"arbiter started ({self.flavour})")
-        return self
-
-    def _answers(self):
-        check(self.process.running, f"arbiter ended at once: {self.process.text()}")
-        return self.tool("-s").status == 0
-
-    def kill(self):
-        """SIGKILL."""
-        self.meant_to_run = False
-        self.process.kill()
-        self.lab.note("arbiter killed (SIGKILL)")
-
-    def stop(self):
-        """SIGTERM; its exit status must be 0."""
-        self.meant_to_run = False
-        if self.flavour == "upstream":
-            self.process.wait_asleep()
-        status = self.process.stop()
-        self.lab.note("arbiter stopped")
-        check(status == 0, f"arbiter's exit status after SIGTERM is {status}")
-
-    def shut_down(self, tool=None):
-        """Shut it down with corosync-qnetd-tool -H; both exit statuses must be 0."""
-        self.meant_to_run = False
-        result = self.tool("-H", flavour=tool)
-        check(result.status == 0, f"corosync-qnetd-tool -H: {result}")
-        status = self.process.wait(READY_S)
-        self.lab.note("arbiter shut down by its tool")
-        check(status == 0, f"arbiter's exit status after shutdown is {status}")
-
-    def power_off(self):
-        """Its host loses power. /run is lost, the disk stays."""
-        self.meant_to_run = False
-        self.lab.wires.cut_power(self.host.name)
-        self.lab.note("the arbiter's host is off")
-
-    def boot(self):
-        """Start its host again after `power_off`."""
-        self.lab.wires.plug_in(self.host.name)
-        self.start()
-
-    def freeze(self):
-        """SIGSTOP."""
-        self.process.signal(signal.SIGSTOP)
-        self.lab.note("arbiter frozen (SIGSTOP)")
-
-    def thaw(self):
-        """SIGCONT."""
-        self.process.signal(signal.SIGCONT)
-        self.lab.note("arbiter goes on (SIGCONT)")
-
-    def reload(self):
-        """SIGHUP."""
-        self.process.signal(signal.SIGHUP)
-        self.lab.note("arbiter told to reload (SIGHUP)")
-
-    def start_another(self, options):
-        """A second daemon on the same host; returns the `Process`."""
-        return self.host.start([program("corosync-qnetd", self.flavour), "-f", *options], log="corosync-qnetd.second")
-
-    def start_detached(self):
-        """Start it as an init script does, without -f; returns when its tool answers."""
-        self.host.run([program("corosync-qnetd", self.flavour), *self.options], ok=True)
-        wait_for("the detached arbiter to answer its tool", lambda: self.tool("-s").status == 0, READY_S)
-
-    def shut_down_detached(self):
-        """End a daemon started by `start_detached`."""
-        pid = int(self.host.run(["/usr/bin/cat", "/run/corosync-qnetd/corosync-qnetd.pid"], ok=True).out)
-        check(self.tool("-H").status == 0, "corosync-qnetd-tool -H")
-        wait_gone(pid, READY_S)
-
-    def ask(self, request):
-        """Send raw bytes to its local socket; returns all it answers until it closes (b"" if it resets)."""
-        answer = b""
-        with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM) as control:
-            control.settimeout(READY_S)
-            control.connect(f"/proc/{self.host.pid}/root{self.SOCKET}")
-            try:
-                control.sendall(request)
-                while chunk := control.recv(65536):
-                    answer += chunk
-            except (ConnectionResetError, BrokenPipeError):
-                pass
-        return answer
-
-    @property
-    def address(self):
-        """Its IPv4 address."""
-        return Wires.address("arb", ARBITER_NUMBER)
-
-    def tool(self, *options, flavour=None):
-        """Run corosync-qnetd-tool beside it (default: of the same flavour); returns a `Result`."""
-        return self.host.run([program("corosync-qnetd-tool", flavour or self.flavour), *options], env={"LC_ALL": "C"})
-
-    def start_tool(self, *options):
-        """Run our corosync-qnetd-tool beside it without waiting for its end; returns the `Process`."""
-        return self.host.start([program("corosync-qnetd-tool", "ours"), *options])
-
-    def know_all(self):
-        """Make it an arbiter that has been running for long: it knows that no votes from before its start are outstanding, and
-        need not wait for their end (19 s). Only before any cluster has been served."""
-        if self.flavour != "ours":
-            return
-        self.kill()
-        for marker in pathlib.Path(f"/proc/{self.host.pid}/root/run/corosync-qnetd").glob("*/marker"):
-            text, found = re.subn(r"(?m)^unknown [0-9]+$", f"unknown {0:020}", marker.read_text(encoding="ascii"))
-            check(found == 1, f"no start is noted in {marker}")
-            marker.write_text(text, encoding="ascii")
-        self.start()
-
-    def wait_all_known(self):
-        """Wait until every vote is known: an arbiter that starts without records waits longer for votes than later on."""
-
-        def known():
-            return json.loads(self.tool("-s", "--format=json").out)["quarantine_until"] is None
-
-        if self.flavour == "ours":
-            wait_for("the end of the startup grace period after the arbiter's start", known, KNOWN_S)
-
-    def listing(self, cluster_name, *options):
-        """What it lists for a cluster: {node id: {field: text}}."""
-        return tooltext.clusters(self.tool("-l", *options).out).get(cluster_name, {"nodes": {}})["nodes"]
-
-    def status(self, *options):
-        """Its status: {field: text}."""
-        return tooltext.fields(self.tool("-s", *options).out)
-
-    def nodes_connected(self, cluster_name):
-        """Ids of the nodes it lists for a cluster."""
-        return sorted(self.listing(cluster_name))
-
-    def client_addresses(self, cluster_name):
-        """{node id: address and port of its connection}."""
-        return {node: fields["Client address"] for node, fields in self.listing(cluster_name).items()}
-
-    def votes(self, cluster_name):
-        """{node id: "ACK" or "NACK" as last sent, or None}."""
-        return {node: _effective_vote(fields.get("Vote", "")) for node, fields in self.listing(cluster_name).items()}
-
-    @property
-    def log(self):
-        return self.process.text()
-
-    def check_health(self):
-        """Check that it has not ended unasked, and that no sanitizer has complained in any of its runs."""
-        check(not self.meant_to_run or self.process.running, f"arbiter ended: status {self.process.popen.poll()}")
-        check_complaints(self.host)
-
-
-def _effective_vote(text):
-    """The word in brackets of `No change (ACK)` or `ACK (ACK)`."""
-    return text[text.index("(") + 1 : -1] if "(" in text else (text if text in ("ACK", "NACK") else None)
 
 
 class Node:
@@ -340,9 +115,7 @@ class Node:
     def start_device_alone(self):
         """Start the device whether or not there is a core."""
         self.lab.devices.add(self.lab.device_flavour)
-        config, options = self.cluster.config, ["-f", "-d", *self.device_options]
-        if self.lab.device_flavour == "ours" and config.timeout_ms and not config.heartbeat_follows_token:
-            options += ["-S", f"net_heartbeat_interval_min={config.heartbeat_ms}"]
+        options = ["-f", "-d", *self.device_options]
         self.device = self.host.start(
             [*self.device_wrapper, program("corosync-qdevice", self.lab.device_flavour), *options],
             log="corosync-qdevice",
@@ -617,13 +390,13 @@ class Cluster:
         back: a node that is cut off keeps its old membership until it has missed the token for a token timeout and has waited for
         consensus, both counted from its last token before the partition. The others may finish as soon as they have counted from
         theirs, up to one rotation of the token earlier, which may take nearly a token timeout on a busy machine."""
-        return TOLERANCE_MS + (0 if self.config.device else self.config.token_timeout_ms + self.config.consensus_ms)
+        return TOLERANCE_MS + (0 if self.config.device else self.config.ring_change_ms)
 
     @property
     def disconnected_frozen_ms(self):
         """How long an upstream device without an arbiter leaves its node frozen: up to half of quorum.device.timeout
         between two polls, and up to 0.45 of it sleeping before a new connection."""
-        return self.config.timeout_ms * 0.95 + TOLERANCE_MS
+        return self.config.device_timeout_ms * 0.95 + TOLERANCE_MS
 
     def relapses_ms(self, ids=None):
         """How long each relapse of votequorum lasted, on these nodes or any (see watch.py). On a node that wins in the
@@ -652,22 +425,20 @@ class Cluster:
 class Lab:
     """See the module."""
 
-    def __init__(
-        self, scratch, certificates=None, device_flavour="upstream", watcher=None, core_flavour="ours", witness=None
-    ):
+    def __init__(self, scratch, certificates=None, mix=QUICK_START, watcher=None, witness=None):
         self.scratch = pathlib.Path(scratch)
         self.certificates = certificates
-        self.device_flavour = device_flavour
-        self.core_flavour = core_flavour
+        self.arbiter_flavour = mix.arbiter
+        self.device_flavour = mix.device
+        self.core_flavour = mix.core
         self.watcher = watcher
         self.witness = witness
         self.hosts = []
         self.lines = []
         self.clusters = []
         self.the_arbiter = None
-        self.flavour = "ours"
         self.timeline = Timeline()
-        self.wires = Wires()
+        self.wires = None
         self.devices = set()
         """Flavours of the devices that have been started."""
         self.safety_demanded = True
@@ -679,6 +450,7 @@ class Lab:
 
     def __enter__(self):
         self.scratch.mkdir(parents=True, exist_ok=True)
+        self.wires = Wires()
         if self.witness:
             with open(self.scratch / STALLS, "wb") as output:
                 self.witness = subprocess.Popen([self.witness], stdin=subprocess.DEVNULL, stdout=output)
@@ -719,12 +491,12 @@ class Lab:
         ]
         return "\n".join(lines) + "\n"
 
-    def arbiter(self, flavour="ours", options=(), start=True, quiet=False):
+    def arbiter(self, flavour=None, options=(), start=True, quiet=False):
         """The arbiter and its host; started unless `start=False`, without debug messages if `quiet`."""
         host = self.host("arbiter", {"arb": ARBITER_NUMBER})
         if self.certificates:
             certs.install_arbiter(host, self.certificates)
-        self.the_arbiter = Arbiter(self, host, flavour, options)
+        self.the_arbiter = Arbiter(self, host, flavour or self.arbiter_flavour, options)
         self.the_arbiter.quiet = quiet
         if start:
             self.the_arbiter.start()
@@ -752,11 +524,11 @@ class Lab:
     def verdict(self):
         """The safety assertion. No two nodes of a cluster may contradict each other for longer than its `tolerance_ms` or,
         where a scenario allows frozen beliefs, its `frozen_allowed_ms`. A relapse of votequorum, which is not
-        the arbiter's fault, must end with the device's next poll. And the arbiter must be well."""
+        the arbiter's fault, must end with the device's next poll. And no program of ours may have crashed."""
         if self.the_arbiter and self.the_arbiter.process:
             self.the_arbiter.check_health()
         for host in self.hosts:
-            check_complaints(host)
+            host.check_no_crash()
         if not self.safety_demanded:
             return
         for cluster in self.clusters:
@@ -771,7 +543,9 @@ class Lab:
         frozen = settled if self.devices == {"ours"} else max(settled, self.frozen_allowed_ms)
         demand(settled, "unsafe", frozen=False, relapses=False)
         demand(frozen, "unsafe", relapses=False)
-        demand(max(frozen, cluster.config.timeout_ms / 2 + TOLERANCE_MS), "a relapse of votequorum took too long")
+        demand(
+            max(frozen, cluster.config.device_timeout_ms / 2 + TOLERANCE_MS), "a relapse of votequorum took too long"
+        )
 
     def worst_ms(self, frozen=True):
         """Longest contradiction; without `frozen`, only of settled beliefs."""

@@ -8,8 +8,8 @@ from .net import Wires
 
 @dataclasses.dataclass
 class ClusterConfig:  # pylint: disable=too-many-instance-attributes
-    """What a scenario may vary. Times in milliseconds. The device's heartbeat interval H is 0.8 x `timeout_ms`; with 0, both
-    timeouts have the programs' defaults."""
+    """What a scenario may vary. Times are in milliseconds. A timeout of 0 is left out of the file, so that the programs
+    use their default."""
 
     nodes: int = 2
     algorithm: str = "ffsplit"
@@ -18,13 +18,9 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     transport: str = "knet"
     tls: str = "on"
     host: str = ""
-    timeout_ms: int = 1250
-    sync_timeout_ms: int = 12000
-    heartbeat_follows_token: bool = False
-    """By itself, our device shortens H to suit a short token. Scenarios with a long `timeout_ms` want a long lease although their
-    rings form quickly, so the lab prevents that unless this is set."""
-    token_ms: int = 1000
-    """0: the programs' default, which grows with the number of nodes."""
+    timeout_ms: int = 0
+    sync_timeout_ms: int = 0
+    token_ms: int = 0
     wait_for_all: bool = False
     keep_active_partition: bool = True
     heuristics: dict = dataclasses.field(default_factory=dict)
@@ -51,9 +47,14 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     """Added to a node id, this gives the number of the node's host, so that two clusters can share a lab."""
 
     @property
+    def device_timeout_ms(self):
+        """The quorum.device.timeout in force."""
+        return self.timeout_ms or 10000
+
+    @property
     def heartbeat_ms(self):
-        """H."""
-        return max(1000, self.timeout_ms * 8 // 10)
+        """The heartbeat interval of upstream's device."""
+        return max(1000, self.device_timeout_ms * 8 // 10)
 
     @property
     def token_timeout_ms(self):
@@ -64,6 +65,11 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
     def consensus_ms(self):
         """How long a node waits for others to agree on the members of a ring."""
         return self.totem.get("consensus", self.token_timeout_ms * 6 // 5)
+
+    @property
+    def ring_change_ms(self):
+        """The time from a failure until the nodes have formed a new ring."""
+        return self.token_timeout_ms + self.consensus_ms
 
     @property
     def device_votes(self):
@@ -89,7 +95,9 @@ class ClusterConfig:  # pylint: disable=too-many-instance-attributes
         }
         device = {"model": "net", "votes": self.device_votes}
         if self.timeout_ms:
-            device.update({"timeout": self.timeout_ms, "sync_timeout": self.sync_timeout_ms})
+            device["timeout"] = self.timeout_ms
+        if self.sync_timeout_ms:
+            device["sync_timeout"] = self.sync_timeout_ms
         device["net"] = net
         if self.heuristics:
             device["heuristics"] = self.heuristics

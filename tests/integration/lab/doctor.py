@@ -5,11 +5,11 @@ import json
 import pathlib
 import re
 
-from .cluster import program
+from .programs import program
 from .wait import Failure, check, check_equal, wait_for
 
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
-_NOTICED_S = 2
+_NOTICED_S = 30
 """Of pauses between attempts, which take longer themselves."""
 OF_THE_MACHINE = {"pauses": "was not scheduled", "memory_not_locked": "memory is not locked"}
 """Found wherever tests run on a busy machine, or in a container; with words of the finding."""

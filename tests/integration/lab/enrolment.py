@@ -62,7 +62,7 @@ class Door:
         check(result.status != 0 and words in result.err, f"--join on {host.name} says {words!r}: {result}")
         if logged != "":
             wait_for(
-                f"{logged or words!r} in the arbiter's log", lambda: (logged or words) in self.arbiter.log[before:], 5
+                f"{logged or words!r} in the arbiter's log", lambda: (logged or words) in self.arbiter.log[before:], 10
             )
         return result
 

@@ -13,7 +13,7 @@ import os
 import zlib
 
 from . import certs
-from .cluster import ARBITER_NUMBER, Arbiter
+from .arbiter import ARBITER_NUMBER, Arbiter
 from .net import Wires
 from .wait import check, wait_for
 
@@ -140,9 +140,7 @@ class Group:
     def cluster(self, device="ours", **config):
         """A settled cluster, at default times unless told otherwise."""
         self.lab.device_flavour = device
-        cluster = self.lab.cluster(
-            start=False, **{"host": "arbiters" if device == "ours" else "", "timeout_ms": 0, **config}
-        )
+        cluster = self.lab.cluster(start=False, **{"host": "arbiters" if device == "ours" else "", **config})
         self.know(cluster.config.name)
         if device == "upstream":
             self.move_address(self.arbiters[0])

@@ -11,15 +11,29 @@ Everything else, above all programs, belongs to the machine.
 import contextlib
 import os
 import pathlib
+import re
 import signal
 import subprocess
 
 from . import isolate
-from .wait import Failure, wait_for
+from .programs import is_ours
+from .wait import Failure, check, wait_for
 
 _COMMAND_TIMEOUT_S = 60
 _END_TIMEOUT_S = 60
 """A program that has not ended by then hangs; no scenario depends on this."""
+
+_COMPLAINT = re.compile(r"^.*(?:Sanitizer|runtime error:|Assertion .* failed).*$", re.MULTILINE)
+_CRASHES = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV, signal.SIGSYS)
+
+
+def _crash(argv, status, output):
+    """Describes the crash of a program of ours, or the complaint of a sanitizer or an assertion. None if all is well."""
+    if complaint := _COMPLAINT.search(output):
+        return complaint[0]
+    if status and -status in _CRASHES and is_ours(argv):
+        return f"killed by {signal.Signals(-status).name}"
+    return None
 
 
 class Process:
@@ -29,6 +43,8 @@ class Process:
         self.popen = popen
         self.name = name
         self.log = pathlib.Path(log)
+        self.may_crash = False
+        """Set by a scenario that makes it crash."""
 
     @property
     def pid(self):
@@ -122,6 +138,7 @@ class Host:
         self.hosts_file.write_text("127.0.0.1 localhost\n::1 localhost\n")
         self.pid = self._hold()
         self._log_count = {}
+        self._crashes = []
 
     def path(self, *parts):
         """A file of the host, as seen from outside: path("etc", ...) is /etc/corosync, "lib" /var/lib, "log" /var/log."""
@@ -208,11 +225,21 @@ class Host:
             )
         except subprocess.TimeoutExpired:
             raise Failure(f"{argv[0]} on {self.name} does not end within {timeout_s:g} s") from None
+        if crash := _crash(argv, done.returncode, done.stderr):
+            self._crashes.append(f"{' '.join(map(str, argv))} on {self.name}: {crash}\n{done.stderr}")
         if ok and done.returncode != 0:
             raise Failure(
                 f"{' '.join(map(str, argv))} on {self.name}: status {done.returncode}: " f"{done.stderr}{done.stdout}"
             )
         return Result(done.returncode, done.stdout, done.stderr)
+
+    def check_no_crash(self):
+        """Check that no program of ours has crashed here, and that no sanitizer or assertion has complained. That
+        includes commands whose exit status the scenario has ignored."""
+        check(not self._crashes, "\n".join(self._crashes))
+        for process in self.processes:
+            crash = _crash(process.popen.args, None if process.may_crash else process.popen.poll(), process.text())
+            check(not crash, f"{process.log}: {crash}")
 
     def signal_all(self, number):
         """Send a signal to every program on this host, and to the children that they have forked."""

@@ -21,11 +21,12 @@ import stat
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
 
 from build_info import UPSTREAM
 
-from .wait import Failure
+from .wait import check
 
 CLONE_NEWNS = 0x00020000
 CLONE_NEWUTS = 0x04000000
@@ -184,33 +185,58 @@ def enter():
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
 
 
-def call(function, timeout_s):
-    """Call `function()` in a sandbox of its own, and return its result, which must be picklable. Needs root.
+class Job:
+    """Calls `function()` in a sandbox of its own, in the background, for at most `timeout_s`. Needs root."""
 
-    An exception is raised again here, as a `Failure` that holds its traceback. So is a call that takes longer than
-    `timeout_s`. However the call ends, no process that it has started is left."""
-    with tempfile.TemporaryFile() as outcome:
+    def __init__(self, function, timeout_s):
+        self.timeout_s = timeout_s
+        self.started = time.monotonic()
+        self._outcome = tempfile.TemporaryFile()
         sys.stdout.flush()
         sys.stderr.flush()
-        pid = os.fork()
-        if pid == 0:
-            _call_inside(function, outcome)
-        pidfd = os.pidfd_open(pid)
-        try:
-            ended = select.select([pidfd], [], [], timeout_s)[0]
-        finally:
-            os.close(pidfd)
-            os.kill(pid, signal.SIGKILL)
-            _, status = os.waitpid(pid, 0)
-        if not ended:
-            raise Failure(f"took longer than {timeout_s:g} s")
-        if status != 0:
-            raise Failure(f"the sandbox ended with status {os.waitstatus_to_exitcode(status)}")
-        outcome.seek(0)
-        result, error = pickle.load(outcome)
-    if error:
-        raise Failure(error)
-    return result
+        self._pid = os.fork()
+        if self._pid == 0:
+            _call_inside(function, self._outcome)
+        self._pidfd = os.pidfd_open(self._pid)
+        self._status = None
+
+    def _has_ended(self, wait_s):
+        return bool(select.select([self._pidfd], [], [], max(0, wait_s))[0])
+
+    @property
+    def seconds(self):
+        return time.monotonic() - self.started
+
+    def is_over(self):
+        """Whether `result` would return at once."""
+        return self._has_ended(0) or self.seconds >= self.timeout_s
+
+    def kill(self):
+        """End the call, and every process that it has started."""
+        if self._status is None:
+            os.kill(self._pid, signal.SIGKILL)
+            self._status = os.waitstatus_to_exitcode(os.waitpid(self._pid, 0)[1])
+            os.close(self._pidfd)
+
+    def result(self):
+        """Wait for the function, and return its result, which must be picklable. Call this only once.
+
+        Raises `Failure` if the function has raised anything, with its traceback, or has run out of time."""
+        with self._outcome:
+            try:
+                check(self._has_ended(self.timeout_s - self.seconds), f"took longer than {self.timeout_s:g} s")
+            finally:
+                self.kill()
+            check(self._status == 0, f"the sandbox ended with status {self._status}")
+            self._outcome.seek(0)
+            result, error = pickle.load(self._outcome)
+        check(not error, error)
+        return result
+
+
+def call(function, timeout_s):
+    """Run a `Job`, and return its result."""
+    return Job(function, timeout_s).result()
 
 
 def _call_inside(function, outcome):
@@ -222,7 +248,9 @@ def _call_inside(function, outcome):
             enter()
             answer = pickle.dumps((function(), None))
         except BaseException as error:  # pylint: disable=broad-except
-            answer = pickle.dumps((None, f"{error}\n\n{traceback.format_exc()}"))
+            answer = pickle.dumps(
+                (None, f"{error}\n\n{''.join(traceback.format_tb(error.__traceback__))}{type(error).__name__}")
+            )
         outcome.write(answer)
         for file in (outcome, sys.stdout, sys.stderr):
             file.flush()

@@ -5,7 +5,7 @@ import json
 import pathlib
 import re
 
-from .cluster import program
+from .programs import program
 from .wait import Failure, check, now_ns, poll_pause, wait_for
 from .watch import quorate_ms
 
@@ -15,24 +15,23 @@ NOISE_MS = 50
 HOLD_MS = 200
 """Longest time between the end of the lease, or of the device, and the voter's NO."""
 
-DEFAULT_LEASE_MS = 2500
-"""The lease without quorum.device.timeout, at the lab's token timeout of 1 s. (With the default token it is 5.5 s.)"""
+DEFAULT_LEASE_MS = 5500
+"""The lease of two nodes with default timeouts."""
 
 
 def our_cluster(lab, arbiter="ours", wait=True, start=True, **config):
-    """A cluster whose nodes run our device, with an arbiter of that flavour; (arbiter, cluster). With default times the arbiter
+    """A cluster whose nodes run our device, with an arbiter of that flavour; (arbiter, cluster). The arbiter
     has been running for long: otherwise its startup grace period would be the longest part of every scenario."""
     lab.device_flavour = "ours"
     the_arbiter = lab.arbiter(arbiter)
-    if config.get("timeout_ms") == 0:
-        the_arbiter.know_all()
+    the_arbiter.know_all()
     return the_arbiter, lab.cluster(wait=wait, start=start, **config)
 
 
 def wan(lab, arbiter="ours", delay_ms=25, seeds=(1, 2), **config):
     """A cluster at default times, each node with its own bad line to the arbiter; settled; (arbiter, cluster, {node id:
     line}). The lines lose nothing yet; `seeds` determine which frames they will lose."""
-    the_arbiter, cluster = our_cluster(lab, arbiter, start=False, timeout_ms=0, **config)
+    the_arbiter, cluster = our_cluster(lab, arbiter, start=False, **config)
     lines = cluster.bad_lines(delay_ms, seeds)
     cluster.start()
     cluster.wait_all()

@@ -53,13 +53,13 @@ class Row:
 
 def _has_extended_lease(lab, node):
     """Whether the daemons of this lab have the feature."""
-    return lab.flavour == lab.device_flavour == "ours" and bool(without_arbiter(node))
+    return lab.arbiter_flavour == lab.device_flavour == "ours" and bool(without_arbiter(node))
 
 
 def _healthy(lab, **config):
     """A cluster that has been running for a while."""
-    lab.arbiter(lab.flavour).know_all()
-    cluster = lab.cluster(timeout_ms=0, token_ms=0, **config)
+    lab.arbiter().know_all()
+    cluster = lab.cluster(**config)
     cluster.wait_votes({1: "ACK", 2: "ACK"})
     if _has_extended_lease(lab, cluster.nodes[1]):
         wait_agreed(cluster)

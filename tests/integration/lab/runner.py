@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs one piece of work in its own sandbox, as a child process: shared by run.py and the demo.
+"""What a lab needs before it can start, in the scenarios, the demo, the soaks and the benchmarks.
 
-`prepare(scratch)` compiles the tests' own programs and makes the certificates; `Scratch` is the working directory of a run.
+`missing()` says what the machine lacks. `prepare(scratch)` compiles the lab's own programs and makes the certificates,
+in the working directory of a run.
 """
 
 import os
@@ -13,7 +14,8 @@ import tempfile
 from build_info import UPSTREAM
 
 from . import certs, isolate
-from .cluster import program
+from .cluster import Lab
+from .programs import program
 from .wait import Failure
 
 HERE = pathlib.Path(__file__).resolve().parent
@@ -121,3 +123,8 @@ def prepare(scratch, flavour="ours"):
     tools = certs.Tools(program("corosync-qnetd-certutil", flavour), program("corosync-qdevice-net-certutil", flavour))
     certs.make(certificates_path(scratch), scratch / "ca", tools)
     shutil.rmtree(scratch / "ca")
+
+
+def make_lab(scratch, name, mix):
+    """A `Lab` that uses what `prepare` has made, with its hosts' files in scratch/name."""
+    return Lab(scratch / name, certificates_path(scratch), mix, watcher_path(scratch), witness_path(scratch))

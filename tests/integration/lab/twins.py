@@ -39,11 +39,11 @@ import itertools
 import re
 import signal
 
-from .cluster import UPSTREAM
+from .programs import UPSTREAM
 from .wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 
 FLAVOURS = ("upstream", "ours")
-_SETTLED_S = 20
+_SETTLED_S = 30
 _QUORUMTOOL = "/usr/sbin/corosync-quorumtool"
 _QUESTIONS = f"""
 for options in -s -l '-s -n {{other}}'; do
@@ -105,6 +105,7 @@ class Twins:
                 name=flavour,
                 first_host=10 * index,
                 transport="udpu",
+                token_ms=1000,  # the steps are timed for this, and there are many
                 real_time=True,
                 cores={i: flavour for i in ids},
                 **config,

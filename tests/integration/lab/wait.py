@@ -4,6 +4,7 @@
 import time
 
 POLL_S = 0.02
+_SLOWEST_POLL_S = 0.25
 
 _hooks = []
 
@@ -37,21 +38,22 @@ def pause_ms(duration_ms):
 
 
 def wait_for(what, condition, deadline_s):
-    """Poll `condition` until it is true and return its value; `Failure` naming `what` after `deadline_s`.
+    """Poll `condition` until it is true, and return its value. Raises `Failure`, naming `what`, if a poll that began
+    at the deadline or later is still false.
 
-    Only the pauses between two polls count, each as POLL_S. On a busy machine pauses and polls take longer, so the deadline is
-    extended as the programs under test slow down: it measures them, not the scheduler. Polling takes at most a third of the time.
-    """
-    pauses_left = deadline_s / POLL_S
+    A condition that is slow, usually because it runs a tool, is polled less often. Otherwise a dozen waiting scenarios
+    would keep both processors busy."""
+    deadline = time.monotonic() + deadline_s
     while True:
         start = time.monotonic()
         value = condition()
         if value:
             return value
-        if pauses_left < 0:
+        if start >= deadline:
             raise Failure(f"not within {deadline_s:g} s: {what}")
-        pauses_left -= 1
-        poll_pause(max(POLL_S, 2 * (time.monotonic() - start)))
+        now = time.monotonic()
+        pause_s = min(max(POLL_S, 10 * (now - start)), _SLOWEST_POLL_S)
+        poll_pause(max(0.0, min(pause_s, deadline - now)))
 
 
 def check(truth, what):

@@ -1,105 +1,48 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""The registry of scenarios.
+"""Scenarios with real daemons.
 
-A scenario is a function that takes a `Lab` and raises an exception if it fails. Its docstring says what it shows.
-Register one with `@scenario`, or a family with `register`. Afterwards the runner calls `lab.verdict()`, so every
-scenario also checks for split brain.
+A scenario is a test that takes the fixture `lab` (../conftest.py). Its docstring says what it shows. Afterwards the
+lab's verdict checks for split brain and for crashes, so no scenario has to.
 
-By default a scenario uses our arbiter, the upstream device and our core. Those named `device_...`, `core_...` and
-`hostile_...` choose their own programs. Scenarios in the modules of EITHER_DEVICE test how a cluster uses its arbiter,
-and also run with our device. Those in EITHER_CORE test votes while rings break and form, and also run with the upstream
-core, which most users have. run.py decides when.
+Each scenario names the mixes of programs that it is meant for. It normally runs with the first one, which is the
+README's setup unless the scenario is about something else. Timeouts are the programs' defaults unless it sets others.
+tiers.py names the scenarios of `make check` and of CI.
 """
 
-import dataclasses
-import importlib
-import pathlib
+import sys
+
+import pytest
+
+from lab.programs import ALL_OURS, OUR_ARBITER, OUR_DEVICE, QUICK_START, UPSTREAM_DEVICE
+
+ANY_CORE = (QUICK_START, ALL_OURS)
+"""For scenarios about our device."""
+ANY_NODES = (QUICK_START, ALL_OURS, OUR_ARBITER, UPSTREAM_DEVICE)
+"""For scenarios that need our arbiter."""
+ANY_MIX = (*ANY_NODES, OUR_DEVICE)
+"""For scenarios that upstream's arbiter passes too."""
+OUR_CORE = (ALL_OURS,)
+"""For scenarios about our core. Many of them also put upstream's core on some nodes."""
 
 
-EITHER_DEVICE = (
-    "arbiter.restarts",
-    "arbiter.chaos",
-    "arbiter.partitions",
-    "quorate.doctor",
-    "quorate.doctor_networks",
-    "arbiter.failures",
-    "arbiter.hung",
-    "arbiter.killpoints",
-    "quorate.monitoring",
-    "arbiter.tools",
-    "arbiter.transport",
-    "quorate.vanished",
-    "quorate.events",
-    "quorate.remedies",
-    "quorate.setup",
-)
-EITHER_CORE = (
-    "arbiter.restarts",
-    "arbiter.partitions",
-    "device.partitions",
-    "device.lost",
-    "device.processes",
-    "device.stopped",
-    "quorate.doctor",
-    "quorate.doctor_networks",
-    "arbiter.failures",
-    "arbiter.hung",
-    "device.outages",
-    "quorate.events",
-    "quorate.remedies",
-    "quorate.setup",
-)
+def scenario(mixes=(QUICK_START,), soak=False):
+    """Makes a function a test, although its name does not begin with test_."""
+
+    def mark(function):
+        function.__test__ = True
+        return pytest.mark.mixes(*mixes)(pytest.mark.soak(function) if soak else function)
+
+    return mark
 
 
-@dataclasses.dataclass(frozen=True)
-class Scenario:
-    """`ours_only`: needs something the upstream arbiter does not do (because of a defect or a missing feature).
-    `either_device`, `either_core`: runs with either device, or either core.
-    `unsettled`: why it cannot pass yet, as long as that is so; it then runs only with --unsettled.
-    `soak`: takes too long for `make check-all`, and runs only with --soak."""
+def register(name, doc, function, mixes=(QUICK_START,), soak=False):
+    """Adds one scenario of a family to the module that defines `function`, under a name of its own."""
 
-    name: str
-    function: object
-    doc: str
-    ours_only: bool
-    either_device: bool
-    either_core: bool
-    unsettled: str
-    soak: bool
+    def run(lab):
+        function(lab)
 
-
-ALL = {}
-
-
-def register(name, doc, function, ours_only=False, no_device=False, unsettled="", soak=False):
-    """Add a scenario. `no_device`: no device takes part."""
-    if name in ALL:
-        raise ValueError(f"two scenarios named {name}")
-    module = function.__module__.removeprefix(__name__ + ".")
-    ALL[name] = Scenario(
-        name,
-        function,
-        " ".join(doc.split()),
-        ours_only,
-        either_device=module in EITHER_DEVICE and not no_device,
-        either_core=module in EITHER_CORE and not no_device,
-        unsettled=unsettled,
-        soak=soak,
-    )
-
-
-def scenario(ours_only=False, no_device=False, unsettled=""):
-    """Decorator: the function's name and docstring are the scenario's."""
-
-    def add(function):
-        register(function.__name__, function.__doc__, function, ours_only, no_device, unsettled)
-        return function
-
-    return add
-
-
-def load():
-    """Import all modules of this package; returns the scenarios by name."""
-    for path in sorted(pathlib.Path(__file__).parent.glob("*/*.py")):
-        importlib.import_module(f"{__name__}.{path.parent.name}.{path.stem}")
-    return ALL
+    run.__name__, run.__doc__ = name, doc
+    module = sys.modules[function.__module__]
+    if hasattr(module, name):
+        raise ValueError(f"{module.__name__} already has {name}")
+    setattr(module, name, scenario(mixes, soak)(run))

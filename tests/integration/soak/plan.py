@@ -84,7 +84,7 @@ def draw(seed):
     """The plan of this seed: one to four accidents, most of which overlap or follow each other closely."""
     rng = random.Random(seed)
     nodes, algorithm = _SHAPES[seed % len(_SHAPES)]
-    config = ClusterConfig(nodes=nodes, algorithm=algorithm, token_ms=0, timeout_ms=0, real_time=False)
+    config = ClusterConfig(nodes=nodes, algorithm=algorithm, real_time=False)
     ring_change_s = (config.token_timeout_ms + config.consensus_ms) / 1000
     accidents, bursts = [], []
     count = rng.choice((1, 2, 2, 3, 3, 4))

@@ -43,7 +43,7 @@ static void usage(FILE *out)
         "  --keep-going  do not stop at the first seed that fails\n"
         "  --canon    the canonical decisions, the arbiter killed at every point of each\n"
         "  --ride     what a fault of one of several arbiters costs the node that depends on its vote\n"
-        "  --tap      what make check runs\n"
+        "  --tap      what CI runs\n"
         "  --verbose  print the timeline of every run\n");
 }
 

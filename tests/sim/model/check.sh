@@ -5,7 +5,7 @@
 set -euo pipefail
 
 model=$(dirname "$(readlink -f "$0")")/model.pml
-command -v spin >/dev/null || { echo "Bail out! spin is not installed: sudo make soak-model"; exit 1; }
+command -v spin >/dev/null || { echo "Bail out! spin is not installed: sudo make soak NAME=model"; exit 1; }
 directory=$(mktemp -d)
 trap 'rm -rf "$directory"' EXIT
 cd "$directory"

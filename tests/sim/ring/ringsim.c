@@ -2,7 +2,7 @@
 /*
  * Random runs of the ring: `ringsim --seeds 1000`, `ringsim --seeds 47..47 --verbose` for one with its
  * timeline, `ringsim
- * --tap` for make check. Nodes send, datagrams are lost, late, duplicated and out of order, paths are cut in
+ * --tap` for CI. Nodes send, datagrams are lost, late, duplicated and out of order, paths are cut in
  * one or both directions, nodes die, leave, return and pause. Then everything heals: within the bound all
  * must be one ring again.
  */
@@ -120,7 +120,7 @@ static const struct {
     {"doomed_commit", MUTATION_doomed_commit, SCENARIO_START, 1},
 };
 
-/* Seeds that once failed; make check runs them besides the first ones. */
+/* Seeds that once failed; --tap runs them besides the first ones. */
 static const struct {
     enum scenario scenario;
     uint64_t seed;

@@ -3,7 +3,7 @@
 
 Two nodes must never be quorate apart; once everything is repaired, all must be quorate together. The seed alone determines
 the faults, but their effect also depends on the timing of real processes: a failure is replayed by its seed
-but may need several runs. More seeds: QUORATE_CHAOS_SEEDS="1 2 3" run.py --only chaos.
+but may need several runs. More seeds: QUORATE_CHAOS_SEEDS="1 2 3" pytest -k chaos.
 """
 
 import os
@@ -11,10 +11,11 @@ import random
 
 from lab.wait import pause_ms
 
-from .. import register
+from .. import ANY_NODES, register
 
 _STEPS = 14
-_PAUSES_MS = (0, 50, 200, 600, 1200, 2500)
+_PAUSES_MS = (0, 150, 600, 1800, 3600, 7500)
+"""The longest is just enough for two nodes to form new rings."""
 _SHAPES = (("ffsplit", 2), ("lms", 2), ("ffsplit", 4), ("lms", 4))
 _SEEDS = [int(seed) for seed in os.environ.get("QUORATE_CHAOS_SEEDS", "1").split()]
 
@@ -89,7 +90,7 @@ class _Chaos:
 
 def _chaos(seed, algorithm, nodes):
     def run(lab):
-        lab.arbiter(lab.flavour)
+        lab.arbiter()
         cluster = lab.cluster(nodes=nodes, algorithm=algorithm)
         # With majorities, lost arbiters and dying devices mixed, there is no bound for frozen beliefs.
         lab.frozen_allowed_ms = 60000
@@ -112,5 +113,5 @@ for _seed in _SEEDS:
             f"{_nodes} nodes, {_algorithm}: {_STEPS} random partitions, kills, restarts and pauses drawn from seed {_seed}; "
             "then everything is repaired.",
             _chaos(_seed, _algorithm, _nodes),
-            ours_only=True,
+            ANY_NODES,
         )

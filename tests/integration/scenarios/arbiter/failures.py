@@ -2,10 +2,11 @@
 """Nodes, devices and paths that fail: killed, stopped, cut off, or failing their heuristics."""
 
 from lab.cluster import TOLERANCE_MS
+from lab.programs import OUR_ARBITER, UPSTREAM_DEVICE
 from lab.wait import check, now_ns, wait_for
 from lab.watch import quorate_ms
 
-from .. import register, scenario
+from .. import ANY_MIX, ANY_NODES, register, scenario
 
 _HEALTHY = "healthy"
 _HEURISTICS = {
@@ -15,10 +16,6 @@ _HEURISTICS = {
     "sync_timeout": 1000,
     "exec_healthy": f"/usr/bin/test -e /etc/corosync/{_HEALTHY}",
 }
-
-# The lease outlasts the forming of a ring (2.2 s): a node that is cut off still has its lease when it is alone, and
-# gives up as soon as that ends. Otherwise it would be frozen for a while longer (watch.py).
-_LONG_LEASE = {"timeout_ms": 5000, "sync_timeout_ms": 20000}
 
 
 def _set_health(cluster, node_id, healthy):
@@ -44,7 +41,7 @@ def _heuristics(groups, failing, winner, **config):
     """The nodes in `failing` fail their heuristics; then the LAN is partitioned and group `winner` must win."""
 
     def run(lab):
-        lab.arbiter(lab.flavour)
+        lab.arbiter()
         cluster = lab.cluster(wait=False, start=False, heuristics=_HEURISTICS, **config)
         for i in cluster.nodes:
             _set_health(cluster, i, i not in failing)
@@ -65,19 +62,21 @@ for _algorithm in ("ffsplit", "lms"):
         f"heuristics_two_{_algorithm}",
         f"Two nodes, {_algorithm}, heuristics fail on the favourite: the other node wins.",
         _heuristics(([1], [2]), {1}, 1, algorithm=_algorithm),
+        ANY_MIX,
     )
     register(
         f"heuristics_four_{_algorithm}",
         f"Four nodes, {_algorithm}, heuristics fail on one node of the favourite partition: the other partition wins.",
         _heuristics(([1, 2], [3, 4]), {2}, 1, nodes=4, algorithm=_algorithm),
+        ANY_MIX,
     )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def heuristics_move_the_vote(lab):
     """Two nodes split: when the holder's heuristics begin to fail, the vote moves; when they pass again, it stays
     where it is (keep-active-partition)."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(wait=False, start=False, heuristics=_HEURISTICS)
     for i in cluster.nodes:
         _set_health(cluster, i, True)
@@ -97,7 +96,7 @@ def heuristics_move_the_vote(lab):
 
 def _favourite_killed(algorithm):
     def run(lab):
-        lab.arbiter(lab.flavour)
+        lab.arbiter()
         cluster = lab.cluster(algorithm=algorithm)
         start = now_ns()
         cluster.nodes[1].kill()
@@ -111,7 +110,7 @@ def _favourite_killed(algorithm):
 
 def _favourite_stopped(algorithm):
     def run(lab):
-        lab.arbiter(lab.flavour)
+        lab.arbiter()
         cluster = lab.cluster(algorithm=algorithm)
         start = now_ns()
         cluster.nodes[1].stop()
@@ -125,8 +124,8 @@ def _favourite_stopped(algorithm):
 
 def _favourite_isolated(algorithm):
     def run(lab):
-        lab.arbiter(lab.flavour)
-        cluster = lab.cluster(algorithm=algorithm, **_LONG_LEASE)
+        lab.arbiter()
+        cluster = lab.cluster(algorithm=algorithm)
         start = now_ns()
         cluster.isolate_host(1)
         cluster.wait_quorate([2], not_quorate=[1])
@@ -142,25 +141,28 @@ for _algorithm in ("ffsplit", "lms"):
         f"favourite_killed_{_algorithm}",
         f"{_algorithm}: corosync and device of the favourite are killed; the other node takes over; when they are back, both are quorate.",
         _favourite_killed(_algorithm),
+        ANY_MIX,
     )
     register(
         f"favourite_stopped_{_algorithm}",
         f"{_algorithm}: the favourite is stopped cleanly; the other node stays quorate.",
         _favourite_stopped(_algorithm),
+        ANY_MIX,
     )
     register(
         f"favourite_isolated_{_algorithm}",
         f"{_algorithm}: the favourite loses LAN and arbiter at once (as in a power failure, but it keeps running and "
         "considers itself quorate): the other takes over, but never while the first is still quorate.",
         _favourite_isolated(_algorithm),
+        ANY_MIX,
     )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def favourite_partition_isolated(lab):
     """Four nodes: the favourite partition is cut off from the other partition and from the arbiter; the other partition takes over."""
-    lab.arbiter(lab.flavour)
-    cluster = lab.cluster(nodes=4, **_LONG_LEASE)
+    lab.arbiter()
+    cluster = lab.cluster(nodes=4)
     cluster.block_arbiter(1, 2)
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([3, 4], not_quorate=[1, 2])
@@ -168,11 +170,11 @@ def favourite_partition_isolated(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def one_of_four_isolated(lab):
     """Four nodes: one is cut off from everything. The majority goes on without the arbiter; the single node gives up when its
     device notices, at most two heartbeat intervals later."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(nodes=4)
     lab.frozen_allowed_ms = 2 * cluster.config.heartbeat_ms + TOLERANCE_MS
     cluster.isolate_host(1)
@@ -181,11 +183,11 @@ def one_of_four_isolated(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def device_killed_in_split(lab):
     """Two nodes split, the holder's device is killed: corosync keeps its vote until the device's timeout, so the
     other node may get it only after that."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -197,11 +199,11 @@ def device_killed_in_split(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def device_frozen_briefly_in_split(lab):
     """Two nodes split, SIGSTOP of the holder's device for less than its lease, or its heartbeat interval: nobody notices."""
-    lab.arbiter(lab.flavour)
-    cluster = lab.cluster(**_LONG_LEASE)
+    lab.arbiter()
+    cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
@@ -213,12 +215,12 @@ def device_frozen_briefly_in_split(lab):
     cluster.wait_votes({1: "ACK", 2: "NACK"})
 
 
-@scenario()
+@scenario(ANY_MIX)
 def device_frozen_in_split(lab):
     """Two nodes split, SIGSTOP of the holder's device for more than its lease: the vote ends although the device cannot end
     it, moves, and does not come back with SIGCONT. (The upstream device's vote ends quorum.device.timeout after its last poll;
     with ours, the voter casts NO when the lease has ended.)"""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -226,7 +228,7 @@ def device_frozen_in_split(lab):
     cluster.nodes[1].freeze_device()
     cluster.wait_quorate([2], not_quorate=[1])
     lost_ms = quorate_ms(cluster.nodes[1].watch.update(), start, now_ns())
-    lab.check_took("life of a stopped device's vote", lost_ms, cluster.config.timeout_ms + TOLERANCE_MS, start)
+    lab.check_took("life of a stopped device's vote", lost_ms, cluster.config.device_timeout_ms + TOLERANCE_MS, start)
     cluster.nodes[1].thaw_device()
     cluster.wait_votes({1: "NACK", 2: "ACK"})
     cluster.hold("the device goes on", [2], 1)
@@ -234,10 +236,10 @@ def device_frozen_in_split(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def device_killed_outside_split(lab):
     """Two nodes, one device is killed: the two nodes are a majority without it; a split then goes to the other."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     cluster.nodes[1].kill_device()
     cluster.wait_listed([2])
@@ -248,10 +250,10 @@ def device_killed_outside_split(lab):
     cluster.wait_quorate([1, 2])
 
 
-@scenario()
+@scenario(ANY_MIX)
 def arbiter_unreachable_from_favourite(lab):
     """The favourite loses the arbiter silently: both stay quorate while the LAN holds; after a partition, the other wins."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
     cluster.block_arbiter(1)
@@ -263,10 +265,10 @@ def arbiter_unreachable_from_favourite(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def arbiter_refused_to_favourite(lab):
     """The same with "no route to host" instead of silence."""
-    arbiter = lab.arbiter(lab.flavour)
+    arbiter = lab.arbiter()
     cluster = lab.cluster()
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
     lab.wires.refuse("n1", [arbiter.address])
@@ -280,10 +282,10 @@ def arbiter_refused_to_favourite(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def holder_loses_arbiter_in_split(lab):
     """Two nodes split, then the holder loses the arbiter: the vote moves, but not before the holder has given up."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -295,11 +297,11 @@ def holder_loses_arbiter_in_split(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def short_arbiter_outage_in_split(lab):
     """Two nodes split, the holder's path to the arbiter is silent for less than the device's patience: nothing moves."""
-    lab.arbiter(lab.flavour)
-    cluster = lab.cluster(timeout_ms=5000)
+    lab.arbiter()
+    cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
@@ -310,13 +312,13 @@ def short_arbiter_outage_in_split(lab):
     cluster.check_quorate_since([1], start)
 
 
-@scenario(ours_only=True)
+@scenario((OUR_ARBITER, UPSTREAM_DEVICE))
 def upstream_timing_on_request(lab):
     """With -S vote_lease=upstream, for clusters with fencing, the other node need not wait until the vote of a silent node
     must have ended. (Not checked for safety, which this setting gives up.)"""
     lab.safety_demanded = False
-    arbiter = lab.arbiter(lab.flavour, ["-S", "vote_lease=upstream"])
-    cluster = lab.cluster(**_LONG_LEASE)
+    arbiter = lab.arbiter(options=["-S", "vote_lease=upstream"])
+    cluster = lab.cluster()
     cluster.isolate_host(1)
     start = now_ns()
     cluster.wait_belief(2, {2})
@@ -326,13 +328,13 @@ def upstream_timing_on_request(lab):
     check("vote_lease=upstream" in arbiter.log, "the log says which timing is in force")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def corosync_crashes_beside_holder(lab):
     """Four nodes split two and two; in the partition that holds the vote one corosync crashes. Its device shuts down cleanly, and the
     vote moves to the other partition. The node left behind casts NACK at once, but its votequorum learns of that only when
     the ring, which has just lost a member, has re-formed: until then it goes on, and the other partition has to wait.
     """
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(nodes=4)
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])

@@ -3,16 +3,13 @@
 
 from lab.wait import now_ns
 
-from .. import register, scenario
-
-# Longer than an upstream device's vote can last, so that waiting for it does not cost the healthy nodes quorum.
-_PATIENT = {"timeout_ms": 2500, "sync_timeout_ms": 20000}
+from .. import ANY_MIX, register, scenario
 
 
 def _one_hangs(algorithm, nodes, hung):
     def run(lab):
-        lab.arbiter(lab.flavour)
-        cluster = lab.cluster(algorithm=algorithm, nodes=nodes, **_PATIENT)
+        lab.arbiter()
+        cluster = lab.cluster(algorithm=algorithm, nodes=nodes)
         healthy = [i for i in cluster.nodes if i != hung]
         start = now_ns()
         cluster.nodes[hung].hang_corosync()
@@ -31,14 +28,15 @@ for _algorithm, _nodes, _hung in (("ffsplit", 2, 1), ("ffsplit", 2, 2), ("lms", 
         f"{_algorithm}, {_nodes} nodes: the core of node {_hung} hangs; the others keep quorum, and all have it again "
         "when the core continues.",
         _one_hangs(_algorithm, _nodes, _hung),
+        ANY_MIX,
     )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def hung_core_of_holder(lab):
     """Two nodes split, the holder's core hangs: the other takes over. When it continues, the former holder no longer has the vote."""
-    lab.arbiter(lab.flavour)
-    cluster = lab.cluster(**_PATIENT)
+    lab.arbiter()
+    cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.nodes[1].hang_corosync()
@@ -50,11 +48,11 @@ def hung_core_of_holder(lab):
     cluster.wait_all()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def hung_core_in_losing_partition(lab):
     """Four nodes split two and two; a core in the partition without the vote hangs: the other partition does not notice."""
-    lab.arbiter(lab.flavour)
-    cluster = lab.cluster(nodes=4, **_PATIENT)
+    lab.arbiter()
+    cluster = lab.cluster(nodes=4)
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])
     start = now_ns()

@@ -1,24 +1,25 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Kills the arbiter at every point of a decision: before the nth message or file that it writes after a partition.
 
-strace attaches to the idle arbiter, and delivers SIGKILL on entry to that system call. The heartbeat interval is long,
-so that echoes rarely interfere. Together the scenarios cover one decision, from its first reply to its last vote.
+strace attaches to the idle arbiter, and delivers SIGKILL on entry to that system call. The token timeout is short
+and the devices are upstream's, whose echoes are too rare to interfere. Together the scenarios cover one decision, from its first reply to its last vote.
 """
 
+from lab.programs import OUR_ARBITER, UPSTREAM_DEVICE
 from lab.wait import Failure, wait_for
 
 from .. import register
 
 _CALLS = "write,writev,sendto,sendmsg,rename,renameat,renameat2,fsync,fdatasync,unlink,unlinkat"
 _POINTS = range(1, 11)
-_ATTACHED_S = 5
+_ATTACHED_S = 20
 _DECISION_S = 8
 
 
 def _killed_before(number):
     def run(lab):
-        arbiter = lab.arbiter(lab.flavour, quiet=True)
-        cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=20000)
+        arbiter = lab.arbiter(quiet=True)
+        cluster = lab.cluster(token_ms=1000)
         tracer = arbiter.host.start(
             [
                 "/usr/bin/strace",
@@ -60,5 +61,5 @@ for _number in _POINTS:
         f"Two nodes are partitioned, the arbiter is killed on entry to its system call number {_number} after that, and "
         "restarted: there is no split brain, and the favourite wins.",
         _killed_before(_number),
-        ours_only=True,
+        (OUR_ARBITER, UPSTREAM_DEVICE),
     )

@@ -2,9 +2,10 @@
 """The arbiter is killed, stopped or restarted, or is swapped between ours and upstream's."""
 
 from lab.cluster import TOLERANCE_MS
+from lab.programs import OUR_ARBITER, QUICK_START
 from lab.wait import check, now_ns, pause_ms
 
-from .. import register, scenario
+from .. import ANY_MIX, ANY_NODES, register, scenario
 
 
 def _end(arbiter, how):
@@ -19,7 +20,7 @@ def _end(arbiter, how):
 
 def _outside_split(how, algorithm):
     def run(lab):
-        arbiter = lab.arbiter(lab.flavour)
+        arbiter = lab.arbiter()
         cluster = lab.cluster(algorithm=algorithm)
         start = now_ns()
         _end(arbiter, how)
@@ -35,7 +36,7 @@ def _outside_split(how, algorithm):
 
 def _in_split(how, **config):
     def run(lab):
-        arbiter = lab.arbiter(lab.flavour)
+        arbiter = lab.arbiter()
         cluster = lab.cluster(**config)
         ids = list(cluster.nodes)
         half = len(ids) // 2
@@ -61,28 +62,29 @@ for _how in ("killed", "stopped", "shut_down"):
             f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again outside a split: nobody "
             "loses quorum, and the next split is decided as usual.",
             _outside_split(_how, _algorithm),
+            ANY_MIX,
         )
         register(
             f"arbiter_{_how}_in_split_{_algorithm}",
             f"{_algorithm}: the arbiter is {_how.replace('_', ' ')} and started again during a split: the same "
             "partition is quorate again, the other never.",
             _in_split(_how, algorithm=_algorithm),
-            ours_only=True,
+            ANY_NODES,
         )
 register(
     "arbiter_killed_in_split_four",
     "Four nodes, two and two: as with two nodes.",
     _in_split("killed", nodes=4),
-    ours_only=True,
+    ANY_NODES,
 )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def restart_serves_the_old_holder_at_once(lab):
     """The holder of the vote is not the tie-breaker's choice. The arbiter is killed and restarted: it knows the holder,
     gives it the vote again without waiting for old leases to end, and does not give it to the favourite."""
-    arbiter = lab.arbiter(lab.flavour)
-    cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=20000)
+    arbiter = lab.arbiter()
+    cluster = lab.cluster()
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
     cluster.block_arbiter(1)
     cluster.wait_listed([2])
@@ -98,11 +100,11 @@ def restart_serves_the_old_holder_at_once(lab):
     cluster.check_not_quorate_since([1], start)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def restart_with_the_holder_gone(lab):
     """The arbiter is killed during a split and the holder vanishes with it. After a restart it gives the vote to the
     other partition, but only when the vanished holder must have given up."""
-    arbiter = lab.arbiter(lab.flavour)
+    arbiter = lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -112,11 +114,11 @@ def restart_with_the_holder_gone(lab):
     cluster.wait_quorate([2], not_quorate=[1])
 
 
-@scenario()
+@scenario(ANY_MIX)
 def frozen_arbiter_briefly(lab):
     """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's patience: nobody notices."""
-    arbiter = lab.arbiter(lab.flavour)
-    cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=20000)
+    arbiter = lab.arbiter()
+    cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
@@ -128,11 +130,11 @@ def frozen_arbiter_briefly(lab):
     cluster.wait_votes({1: "ACK", 2: "NACK"})
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def frozen_arbiter(lab):
     """During a split the arbiter is stopped (SIGSTOP) for longer than every lease, then continues: whatever it does then,
     there is no split brain, and the split is decided again."""
-    arbiter = lab.arbiter(lab.flavour)
+    arbiter = lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -142,12 +144,12 @@ def frozen_arbiter(lab):
     cluster.wait_one_quorate()
 
 
-@scenario()
+@scenario(ANY_MIX)
 def swapped_outside_split(lab):
     """Upstream arbiter, ours, upstream again, with a running cluster: nobody loses quorum, and each decides a split alike."""
     arbiter = lab.arbiter("upstream")
     cluster = lab.cluster()
-    for flavour in (lab.flavour, "upstream"):
+    for flavour in (lab.arbiter_flavour, "upstream"):
         start = now_ns()
         arbiter.stop()
         arbiter.start(flavour)
@@ -159,7 +161,7 @@ def swapped_outside_split(lab):
         cluster.wait_all()
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def swapped_in_split(lab):
     """The upstream arbiter is replaced by ours during a split: the same partition is quorate again, the other never."""
     arbiter = lab.arbiter("upstream")
@@ -168,7 +170,7 @@ def swapped_in_split(lab):
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
     arbiter.stop()
-    arbiter.start(lab.flavour)
+    arbiter.start(lab.arbiter_flavour)
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.check_not_quorate_since([2], start)
     cluster.heal()
@@ -178,11 +180,11 @@ def swapped_in_split(lab):
     cluster.wait_all()
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def killed_again_and_again(lab):
     """During a split the arbiter is killed ever sooner after its start, in the middle of connecting, deciding and
     recording. When it is finally left alone, it serves the partition that had the vote; the other never had it."""
-    arbiter = lab.arbiter(lab.flavour)
+    arbiter = lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -197,13 +199,13 @@ def killed_again_and_again(lab):
     cluster.check_not_quorate_since([2], start)
 
 
-@scenario(ours_only=True)
+@scenario((OUR_ARBITER, QUICK_START))
 def relapse_repaired(lab):
     """The devices cast ACK after the LAN was partitioned but before the nodes notice: the loser's votequorum then turns its
     withdrawn vote on again (docs/spec/observed.md). The arbiter sees this and repeats its NACK: the relapse ends at once, not
     at the device's next poll."""
-    arbiter = lab.arbiter(lab.flavour)
-    cluster = lab.cluster(timeout_ms=5000, token_ms=3000, sync_timeout_ms=20000, net={"connect_timeout": 1000})
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(net={"connect_timeout": 1000})
     arbiter.stop()
     cluster.partition([1], [2])
     arbiter.start()
@@ -215,11 +217,11 @@ def relapse_repaired(lab):
         check(lasted <= TOLERANCE_MS, f"votequorum relapsed for {lasted:.0f} ms")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def two_clusters_apart(lab):
     """Two clusters with different algorithms and tie-breakers use one arbiter: each is decided by its own rules, and a split
     of one does not affect the other."""
-    lab.arbiter(lab.flavour, ["-s", "req"])
+    lab.arbiter(options=["-s", "req"])
     alpha = lab.cluster(wait=False)
     beta = lab.cluster(wait=False, name="beta", first_host=10, algorithm="lms", tie_breaker="highest")
     alpha.wait_all()

@@ -33,12 +33,12 @@ def _probe(lab, arbiter, name="alpha"):
     return qnet.Probe(arbiter.address, context)
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_failover(lab):
     """One node depends on the arbiter's vote. The arbiter in charge is stopped; the next one stands still; then a host dies, with etcd's
     leader. Each time the other arbiter takes over, the node keeps its quorum, and its rival never gets it."""
     group = Group(lab).start()
-    cluster = group.cluster(timeout_ms=8000, host=group.host_list)
+    cluster = group.cluster(host=group.host_list)
     start = split(cluster, 1, 2)
     lost = now_ns()
     votes = {1: "ACK", 2: "NACK"}
@@ -63,12 +63,12 @@ def several_failover(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_rivals(lab):
     """The partitions of a cluster reach different arbiters. The second arbiter turns its node away while the first one lives. When the
     first loses etcd but not its node, the vote moves, and the two partitions never have it at once."""
     group = Group(lab, members=1).start()
-    cluster = group.cluster(timeout_ms=4000)
+    cluster = group.cluster()
     split(cluster, 1, 2)
     first = group.serving()
     second = group.other(first)
@@ -85,7 +85,7 @@ def several_rivals(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_etcd_problems(lab):
     """While etcd stands still, no answer leaves, a client cannot pile answers up, and new connections are sent on. A key of an unknown format
     stops only its cluster. After etcd has lost its data, the arbiter distrusts every cluster."""
@@ -133,7 +133,7 @@ def several_etcd_problems(lab):
     )
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_secured(lab):
     """etcd demands TLS, a client certificate and a password. Status names a wrong CA, a wrong password, and an arbiter with
     other settings. Arbiters log in again when etcd has revoked their tokens."""
@@ -211,7 +211,7 @@ def several_secured(lab):
     _probe(lab, good).join("alpha", 1).echo()
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_unauthenticated(lab):
     """Clients outside any cluster cannot pile up answers that wait for a keep-alive: sending them all at once would hold up every vote."""
     group = Group(lab, arbiters=1, members=1).start()
@@ -227,7 +227,7 @@ def several_unauthenticated(lab):
     refused.expect_closed("a request before the refusal of INIT was sent")
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_spellings(lab):
     """A certificate is good only for its own spelling of the name. Another spelling would leave a key in etcd for ever, and could be
     the name of a cluster whose nodes are connected to another arbiter."""
@@ -243,7 +243,7 @@ def several_spellings(lab):
     check_equal(keys, ["/quorate/clusters/alpha"], "the clusters in etcd")
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_priority(lab):
     """A node that depends on the vote overtakes the handshakes of nodes that can wait."""
     arbiter = Group(lab, arbiters=1, members=1).start().arbiters[0]
@@ -347,14 +347,14 @@ class _Chaos:
                 self.repair(one)
 
 
-@scenario(ours_only=True)
+@scenario()
 def several_chaos(lab):
     """Three arbiters and three members of etcd are killed, stopped, paused and cut off at random, while the partitions of two clusters
     reach different arbiters. One cluster has our devices, the other upstream ones and an address that moves. Two partitions are never
-    quorate, and after each round all recover. One short round; an hour of them in `make soak-etcd`."""
+    quorate, and after each round all recover. One short round; an hour of them in `make soak NAME=etcd`."""
     group = Group(lab, arbiters=3).start()
     ours = group.cluster(host=group.host_list)
-    upstream = group.cluster("upstream", name="beta", first_host=2, timeout_ms=2500)
+    upstream = group.cluster("upstream", name="beta", first_host=2)
     lab.frozen_allowed_ms = 60000  # upstream devices without an arbiter, as in chaos.py
     chaos = _Chaos(group, _CHAOS_SEED)
     lab.note(f"Q_CHAOS_SEED={_CHAOS_SEED}")

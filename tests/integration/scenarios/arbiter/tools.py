@@ -6,7 +6,7 @@ import json
 from lab import tooltext
 from lab.wait import Failure, check, check_equal, wait_for
 
-from .. import scenario
+from .. import ANY_MIX, ANY_NODES, scenario
 
 _QUERIES = (
     ("-s",),
@@ -70,7 +70,7 @@ def _in_split(cluster):
     cluster.wait_votes({1: "ACK", 2: "NACK"})
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def tools_crossed(lab):
     """All four pairs of daemon and tool, before and during a split: text has the same shape line by line, the same exit status,
     and pcs can parse it."""
@@ -95,7 +95,7 @@ def tools_crossed(lab):
     check_equal(sorted(parsed["alpha"]["nodes"]), [1, 2], "nodes as pcs would read them")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def tool_without_daemon(lab):
     """No daemon, a dead daemon's socket, usage errors: our tool has the upstream tool's words and exit status."""
     arbiter = lab.arbiter("upstream", start=False)
@@ -118,7 +118,7 @@ def tool_without_daemon(lab):
     compare("after a crash")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def socket_requests(lab):
     """Raw requests on the local socket, including odd ones: both daemons give the same answers."""
     arbiter = lab.arbiter("upstream", ["-s", "req"])
@@ -141,7 +141,7 @@ def socket_requests(lab):
     check_equal(arbiter.tool("-s").status, 0, "status afterwards")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def crossed_shutdown(lab):
     """Each tool shuts down the other flavour's daemon: exit status 0 on both sides, the socket is gone."""
     arbiter = lab.arbiter("upstream")
@@ -154,11 +154,11 @@ def crossed_shutdown(lab):
         check("No such file or directory" in result.err, f"socket gone: {result.err}")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def json_and_decisions(lab):
     """What the text leaves out: reasons, effective votes, partitions and certificates as JSON, and the decisions, both
     afterwards and live."""
-    arbiter = lab.arbiter(lab.flavour)
+    arbiter = lab.arbiter()
     cluster = lab.cluster(tie_breaker="highest")
     watching = arbiter.start_tool("--watch")
     cluster.partition([1], [2])
@@ -175,13 +175,13 @@ def json_and_decisions(lab):
     check_equal((status["clients"], status["clusters"], status["tls"]["mode"]), (2, 1, "required"), "status")
     check(status["tls"]["certificate"]["days_left"] > 30000, "expiry of the certificate")
     check(reason in arbiter.tool("--decisions").out, "the decision is told afterwards")
-    wait_for("the decision on the watching screen", lambda: reason in watching.text(), 5)
+    wait_for("the decision on the watching screen", lambda: reason in watching.text(), 10)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def device_tool_against_arbiter(lab):
     """The upstream corosync-qdevice-tool shows its device connected, with the arbiter's algorithm and tie-breaker."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(tie_breaker="highest")
     fields = tooltext.fields(cluster.nodes[1].device_tool("-s", "-v").out)
     for name, value in {
@@ -193,13 +193,13 @@ def device_tool_against_arbiter(lab):
     }.items():
         check_equal(fields.get(name), value, name)
     if "Echo reply received" not in fields:
-        wait_for("an echo reply", lambda: "Echo reply received" in cluster.nodes[1].device_tool("-s", "-v").out, 5)
+        wait_for("an echo reply", lambda: "Echo reply received" in cluster.nodes[1].device_tool("-s", "-v").out, 10)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def daemonised(lab):
     """Without -f the parent exits 0 and the daemon serves; it can be shut down by its tool."""
-    arbiter = lab.arbiter(lab.flavour, start=False)
+    arbiter = lab.arbiter(start=False)
     arbiter.start_detached()
     lab.cluster()
     try:

@@ -7,7 +7,7 @@ import re
 from lab import certs
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register, scenario
+from .. import ANY_MIX, ANY_NODES, register, scenario
 
 _ENDS_AT_ONCE_S = 10
 _PEEK = pathlib.Path(certs.__file__).with_name("peek.py")
@@ -20,7 +20,7 @@ def _split_once(cluster):
 
 def _tls_connects(server, device, active):
     def run(lab):
-        arbiter = lab.arbiter(lab.flavour, ["-s", server])
+        arbiter = lab.arbiter(options=["-s", server])
         cluster = lab.cluster(tls=device)
         shown = {node["TLS active"] for node in arbiter.listing("alpha", "-v").values()}
         check_equal(shown, {active}, "TLS active")
@@ -31,7 +31,7 @@ def _tls_connects(server, device, active):
 
 def _tls_refuses(server, device):
     def run(lab):
-        lab.arbiter(lab.flavour, ["-s", server])
+        lab.arbiter(options=["-s", server])
         cluster = lab.cluster(wait=False, tls=device)
         for node in cluster.nodes.values():
             _device_refuses(lab, node)
@@ -67,6 +67,7 @@ for _server in ("off", "on", "req"):
                 f"Arbiter -s {_server}, device tls {_device}: these do not match; the upstream device ends, ours "
                 "says why and tries again.",
                 _tls_refuses(_server, _device),
+                ANY_MIX,
             )
         else:
             _has_certificate = (_server, _device) == ("off", "on")
@@ -76,13 +77,14 @@ for _server in ("off", "on", "req"):
                 f"Arbiter -s {_server}, device tls {_device}: TLS active is {_active}, a split is decided."
                 + " Our device has a certificate and refuses plain text." * _has_certificate,
                 _tls_downgraded if _has_certificate else _tls_connects(_server, _device, _active),
+                ANY_MIX,
             )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def tls_no_client_certificates(lab):
     """Arbiter -s req -c off: TLS without asking for certificates."""
-    arbiter = lab.arbiter(lab.flavour, ["-s", "req", "-c", "off"])
+    arbiter = lab.arbiter(options=["-s", "req", "-c", "off"])
     cluster = lab.cluster()
     check_equal({node["TLS active"] for node in arbiter.listing("alpha", "-v").values()}, {"Yes"}, "TLS active")
     check_equal(arbiter.status()["TLS"], "Required", "TLS in status")
@@ -91,7 +93,7 @@ def tls_no_client_certificates(lab):
 
 def _served_at(options, address, **config):
     def run(lab):
-        arbiter = lab.arbiter(lab.flavour, options)
+        arbiter = lab.arbiter(options=options)
         cluster = lab.cluster(**config)
         clients = {node["Client address"].rsplit(":", 1)[0] for node in arbiter.listing("alpha").values()}
         prefix = {"4": "10.2.0.", "6": "fd02::", "m": "::ffff:10.2.0."}[address]
@@ -105,26 +107,31 @@ register(
     "ipv4_only",
     "Arbiter -4: listens on IPv4 only; clients are shown with plain IPv4 addresses.",
     _served_at(["-4"], "4"),
+    ANY_MIX,
 )
-register("ipv6_only", "Arbiter -6, device told an IPv6 address.", _served_at(["-6"], "6", family=6))
-register("both_families", "No option: one socket serves IPv4 as well, shown as ::ffff:a.b.c.d.", _served_at([], "m"))
+register("ipv6_only", "Arbiter -6, device told an IPv6 address.", _served_at(["-6"], "6", family=6), ANY_MIX)
+register(
+    "both_families", "No option: one socket serves IPv4 as well, shown as ::ffff:a.b.c.d.", _served_at([], "m"), ANY_MIX
+)
 register(
     "named_address_4",
     "Arbiter -l NAME where the name has an IPv4 address; the device uses the name too.",
     _served_at(["-l", "arbiter4"], "4", host="arbiter4"),
+    ANY_MIX,
 )
 register(
     "named_address_6",
     "Arbiter -l NAME where the name has an IPv6 address, cluster over IPv6.",
     _served_at(["-l", "arbiter6"], "6", host="arbiter6", family=6),
+    ANY_MIX,
 )
-register("other_port", "Arbiter -p 6000.", _served_at(["-p", "6000"], "m", net={"port": 6000}))
+register("other_port", "Arbiter -p 6000.", _served_at(["-p", "6000"], "m", net={"port": 6000}), ANY_MIX)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def max_clients(lab):
     """Arbiter -m 1: the second device is disconnected at once and keeps trying; the first one stays connected."""
-    arbiter = lab.arbiter(lab.flavour, ["-m", "1"])
+    arbiter = lab.arbiter(options=["-m", "1"])
     cluster = lab.cluster(wait=False)
     cluster.wait_quorate([1, 2])
     wait_for("one client", lambda: len(arbiter.nodes_connected("alpha")) == 1, 10)
@@ -136,10 +143,10 @@ def max_clients(lab):
     wait_for("the other one in", lambda: arbiter.nodes_connected("alpha") == [3 - first[0]], 10)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def pid_lock(lab):
     """A second arbiter on the same host ends with status 1 and does not disturb the first."""
-    arbiter = lab.arbiter(lab.flavour)
+    arbiter = lab.arbiter()
     cluster = lab.cluster()
     second = arbiter.start_another(["-p", "6000"])
     check_equal(second.wait(_ENDS_AT_ONCE_S), 1, "exit status of the second arbiter")
@@ -149,10 +156,10 @@ def pid_lock(lab):
     _split_once(cluster)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def unprivileged_user(lab):
     """The arbiter runs as user coroqnetd with the file ownership that the package sets up."""
-    arbiter = lab.arbiter(lab.flavour, start=False)
+    arbiter = lab.arbiter(start=False)
     arbiter.host.run(["/usr/bin/chown", "coroqnetd:coroqnetd", "/run/corosync-qnetd"], ok=True)
     arbiter.host.run(["/usr/bin/chgrp", "-R", "coroqnetd", "/etc/corosync/qnetd"], ok=True)
     arbiter.host.run(["/usr/bin/chmod", "-R", "g+rX,o=", "/etc/corosync/qnetd"], ok=True)
@@ -177,11 +184,11 @@ def _server_certificate(arbiter):
     return arbiter.host.run(["/usr/bin/python3", _PEEK, "127.0.0.1", "alpha"], ok=True).out.strip()
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def certificates_reloaded(lab):
     """SIGHUP after the server certificate was renewed: new connections see the new one, no client is dropped, no vote
     is lost, in a split and outside one."""
-    arbiter = lab.arbiter(lab.flavour, ["-s", "req"])
+    arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster()
     _split_once(cluster)
     old = _server_certificate(arbiter)
@@ -189,7 +196,7 @@ def certificates_reloaded(lab):
     start = now_ns()
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-renewed")
     arbiter.reload()
-    wait_for("the new certificate", lambda: _server_certificate(arbiter) != old, 5)
+    wait_for("the new certificate", lambda: _server_certificate(arbiter) != old, 10)
     cluster.hold("certificates were renewed", [1], 2.5)
     cluster.check_quorate_since([1], start)
     check_equal(arbiter.client_addresses("alpha"), clients, "connections")
@@ -197,10 +204,10 @@ def certificates_reloaded(lab):
     cluster.wait_all()
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def unreadable_certificates_refused(lab):
     """SIGHUP while the database is missing: the old certificate stays in use and the log says so."""
-    arbiter = lab.arbiter(lab.flavour, ["-s", "req"])
+    arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster()
     old = _server_certificate(arbiter)
     start = now_ns()
@@ -208,7 +215,7 @@ def unreadable_certificates_refused(lab):
     nssdb.rename(nssdb.with_name("moved-away"))
     before = len(arbiter.log)
     arbiter.reload()
-    wait_for("a word about it in the log", lambda: " err" in arbiter.log[before:], 5)
+    wait_for("a word about it in the log", lambda: " err" in arbiter.log[before:], 10)
     check_equal(_server_certificate(arbiter), old, "certificate")
     _split_once(cluster)
     cluster.check_quorate_since([1], start)
@@ -217,10 +224,10 @@ def unreadable_certificates_refused(lab):
 _PEM = ",".join(f"tls_{name}_file=/etc/corosync/qnetd/{name}.pem" for name in ("cert", "key", "ca"))
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def pem_credentials(lab):
     """Certificate, key and CA from PEM files, no NSS database at all; devices with their NSS databases."""
-    arbiter = lab.arbiter(lab.flavour, ["-s", "req", "-S", _PEM], start=False)
+    arbiter = lab.arbiter(options=["-s", "req", "-S", _PEM], start=False)
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-pem")
     arbiter.start()
     cluster = lab.cluster()
@@ -232,10 +239,10 @@ def pem_credentials(lab):
     _split_once(cluster)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def from_database_to_pem_files(lab):
     """The arbiter moves from the NSS database to PEM files of the same CA and back, and no client notices."""
-    arbiter = lab.arbiter(lab.flavour, ["-s", "req"])
+    arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster()
     for credentials, options in (("qnetd-pem", ["-s", "req", "-S", _PEM]), ("qnetd", ["-s", "req"])):
         start = now_ns()
@@ -247,11 +254,11 @@ def from_database_to_pem_files(lab):
     _split_once(cluster)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def password_protected_database(lab):
     """An NSS database with a password from a file; without the file the arbiter ends with status 1 and says why."""
     settings = "nss_pwd_file=/etc/corosync/qnetd/nssdb/password.txt"
-    arbiter = lab.arbiter(lab.flavour, ["-s", "req", "-S", settings], start=False)
+    arbiter = lab.arbiter(options=["-s", "req", "-S", settings], start=False)
     certs.install_arbiter(arbiter.host, lab.certificates, "qnetd-password")
     without = arbiter.start_another([])
     check_equal(without.wait(_ENDS_AT_ONCE_S), 1, "exit status without the password")

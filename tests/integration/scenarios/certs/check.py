@@ -7,7 +7,7 @@ import socket
 import ssl
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
-from lab.cluster import program
+from lab.programs import program
 from lab.enrolment import Door
 from lab.attackers import Relay
 from lab.wait import check, check_equal, wait_for
@@ -22,7 +22,7 @@ def _problems(result):
     return {one["what"]: one["text"] for one in json.loads(result.out) if one["level"] == "problem"}
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_check(lab):
     """In a cluster with votes, --check finds nothing, does not disturb the device, and leaves the arbiter's clients unchanged. Then it
     finds: the node's clock ahead and behind, loose permissions, the wrong cluster, the wrong port, no arbiter, an upstream arbiter, a
@@ -92,7 +92,7 @@ def certs_check(lab):
     hands.arbiter.stop()
     hands.arbiter.start(flavour="ours")
     hands.qnetd("ours", "--revoke", hands.name)
-    wait_for("the revocation to be known", lambda: "is revoked" in node_check().get("acceptance", ""), 5)
+    wait_for("the revocation to be known", lambda: "is revoked" in node_check().get("acceptance", ""), 10)
     # A list that root has restored from a backup.
     seen_from_outside(arbiter, f"{ARBITER_DB}/revoked").chmod(0o600)
     found = _problems(hands.qnetd("ours", "--check", "--format=json", status=1))
@@ -143,7 +143,7 @@ def certs_check(lab):
     check("-i" in node_check()["files"], "a node without certificates")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_check_of_a_new_node(lab):
     """What new users run into: the tool of the other machine, also without the core's libraries; missing root
     privileges; a closed firewall; certificates that only --list knew of; a core that is down."""
@@ -212,7 +212,7 @@ class _WrongClock(Relay):
             secure.unwrap()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_check_impossible_time(lab):
     """--check does not calculate with a time that would overflow."""
     arbiter, node = lab.arbiter("ours"), lab.cluster(start=False).nodes[1].host

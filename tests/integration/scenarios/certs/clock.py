@@ -70,17 +70,9 @@ def _arbiter_behind(*options, device):
 
 _NODE = "A node whose clock is 400 days behind joins, gets the vote, renews its certificate and passes --check, with warnings. "
 _ARBITER = "An arbiter whose clock is 400 days behind enrols nodes, gives the vote, reloads and renews, with warnings. "
-register("certs_clock_of_node_nss", _NODE + "NSS databases.", _node_behind(), ours_only=True)
-register("certs_clock_of_node_pem", _NODE + "PEM files.", _node_behind("--pem"), ours_only=True)
+register("certs_clock_of_node_nss", _NODE + "NSS databases.", _node_behind())
+register("certs_clock_of_node_pem", _NODE + "PEM files.", _node_behind("--pem"))
 register(
-    "certs_clock_of_arbiter_nss",
-    _ARBITER + "NSS databases, upstream's device.",
-    _arbiter_behind(device="upstream"),
-    ours_only=True,
+    "certs_clock_of_arbiter_nss", _ARBITER + "NSS databases, upstream's device.", _arbiter_behind(device="upstream")
 )
-register(
-    "certs_clock_of_arbiter_pem",
-    _ARBITER + "PEM files, our device.",
-    _arbiter_behind("--pem", device="ours"),
-    ours_only=True,
-)
+register("certs_clock_of_arbiter_pem", _ARBITER + "PEM files, our device.", _arbiter_behind("--pem", device="ours"))

@@ -8,7 +8,7 @@ import shutil
 import stat
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
-from lab.cluster import program
+from lab.programs import program
 from lab.wait import check, check_equal, wait_for
 
 from .. import scenario
@@ -22,7 +22,7 @@ def _refused(result, status, *words):
         check(word in result.err, f"{word!r} in {result.err!r}")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_command_lines(lab):
     """For wrong command lines, statuses, streams and words are those of the upstream scripts, run for comparison."""
     hands = Hands(lab)
@@ -67,7 +67,7 @@ def certs_command_lines(lab):
     check("-s" not in re.findall(r"\s(-\w)\b", hands.device(node, "ours").out), "an option that is not there")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_requests_refused(lab):
     """A request with CA:TRUE and the arbiter's name gives a certificate only for the cluster and for clients. Files that are not
     requests, weak keys and wrong steps are refused with a status and a message, without a path; a former certificate stays.
@@ -146,7 +146,7 @@ def certs_requests_refused(lab):
     )
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_identity_lost(lab):
     """An arbiter that has lost its register of clusters accepts a complete identity, says so, and knows it from then on; it does not
     accept another cluster's. It can still revoke what it does not know."""
@@ -195,7 +195,7 @@ def certs_identity_lost(lab):
     )
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_names(lab):
     """Names with every character that breaks the upstream script survive request, signing and packing, and reach the other node
     unchanged."""
@@ -225,7 +225,7 @@ def certs_names(lab):
         check_equal([one["name"] for one in listed], ["QNet CA", name], "names on the other node")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_lifetimes_and_list(lab):
     """--days and --server-name: the arbiter's list says who has what until when; OpenSSL's own client verifies the
     arbiter's certificate by host name and by address."""
@@ -336,7 +336,7 @@ def certs_lifetimes_and_list(lab):
     server.kill()
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_links(lab):
     """Where the arbiter's user owns the directory of the certificates, as in the RPM layout, that user adds links: root's tool neither writes
     nor changes a mode where they lead, and either does its work or says what is in the way."""
@@ -414,7 +414,7 @@ def certs_links(lab):
     check_victim("nssdb")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_links_for_reading(lab):
     """Nor does root open what such links lead to when it only reads: that may be another service's key, or a device."""
     hands = Hands(lab)
@@ -450,7 +450,7 @@ def certs_links_for_reading(lab):
     check_unopened("corosync-qnetd-certutil", "--convert", "nss")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_database_of_another_user(lab):
     """However the arbiter's user comes to control the database, root's tools work, and every process gives up
     root and root's terminal before it loads NSS's database code."""
@@ -480,7 +480,7 @@ def certs_database_of_another_user(lab):
             f"{program(name, 'ours')} {options}"
         )
         done = host.run(["/usr/bin/script", "-qec", command, "/dev/null"])
-        good = 'of="arbiter"' in done.out if options == "metrics" else done.status == 0
+        good = 'of="arbiter"' in done.out if options.endswith("metrics") else done.status == 0
         check(good, f"{layout}, {options}: {done}")
         calls = seen_from_outside(host, trace).read_text()
         readers = list(re.finditer(r"^(\d+) +openat\(.*libsoftokn", calls, re.M))
@@ -496,7 +496,7 @@ def certs_database_of_another_user(lab):
         run(host, "/bin/sh", "-c", "rm -rf /etc/corosync/qnetd")
         hands.qnetd("ours", "-i")
         run(host, "/bin/sh", "-c", f"rm -r /var/lib/corosync-qnetd && cd /etc/corosync/qnetd && {layout}")
-        check_unprivileged(layout, "quorate/quorate", "metrics")
+        check_unprivileged(layout, "quorate/quorate", "--timeout=20 metrics")
         check_unprivileged(layout, tool, "--list")
 
     tool = "corosync-qnetd-certutil"
@@ -515,7 +515,7 @@ def certs_database_of_another_user(lab):
     _refused(hands.qnetd("ours", "--renew", status=None), 1, "chmod -R g-w")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_false_key_in_archive(lab):
     """-m refuses an RSA key whose private numbers do not belong to its public ones.
     And it refuses more certificates than the store could read again."""
@@ -551,7 +551,7 @@ def certs_false_key_in_archive(lab):
     )
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_revoked_until_the_end_of_time(lab):
     """A certificate on record with the largest serial number is revoked. No later number is left, and signing says so."""
     hands = Hands(lab)

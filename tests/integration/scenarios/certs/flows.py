@@ -7,7 +7,7 @@ import stat
 import subprocess
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
-from lab.cluster import program
+from lab.programs import program
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import scenario
@@ -20,7 +20,7 @@ def _mode(host, path):
     return stat.S_IMODE(seen_from_outside(host, path).stat().st_mode)
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_ours_for_upstream_daemons(lab):
     """Certificates made with our tools on all hosts serve the upstream arbiter and the upstream device; databases, nicknames
     and trust are upstream's."""
@@ -33,7 +33,7 @@ def certs_ours_for_upstream_daemons(lab):
     check("client certificate verified" in hands.arbiter.tool("-l", "-v").out, "certificates of clients are verified")
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_upstream_tools_on_nodes(lab):
     """Our tool on the arbiter, upstream's on the nodes; our daemons."""
     hands = Hands(lab)
@@ -41,7 +41,7 @@ def certs_upstream_tools_on_nodes(lab):
     hands.start()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_upstream_tool_on_arbiter(lab):
     """The upstream tool on the arbiter, ours on the nodes; the upstream device. Then ours signs in the database that the
     upstream one made, and leaves the count of its serial numbers to it."""
@@ -55,7 +55,7 @@ def certs_upstream_tool_on_arbiter(lab):
     hands.start()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_renewal_replaces_rsa(lab):
     """--renew replaces the upstream tool's RSA key with one on P-256, which the upstream device accepts."""
     hands = Hands(lab, device="upstream")
@@ -71,7 +71,7 @@ def certs_renewal_replaces_rsa(lab):
     hands.start()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_pcs_calls(lab):
     """The calls that pcs makes, in its environment (certificates.md 6): setup, client set-up over the files of a former cluster,
     request, signing, import on all nodes, a node that is added later, and the check of deployment tools."""
@@ -134,7 +134,7 @@ exec cp "$from" "$to"
 """
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_quick_start(lab):
     """-Q sets up all hosts over ssh and scp. Interrupted half way, because the arbiter cannot sign, it says which step failed, and the
     same command, repeated, finishes. Nodes that are already set up are then refused."""
@@ -178,7 +178,7 @@ def certs_quick_start(lab):
     hands.start()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_pem_flow(lab):
     """The same flow with PEM files: our daemons find them without a setting; each node can have its own key."""
     hands = Hands(lab)
@@ -204,7 +204,7 @@ def certs_pem_flow(lab):
     hands.start()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_converted(lab):
     """Databases made by the upstream tools are converted to PEM files and serve our daemons; converted back, they serve the upstream
     device again. Serial numbers continue, and a node that depends on the vote keeps it during a conversion."""
@@ -311,7 +311,7 @@ def _foreign_certificates(directory, cluster):
         (directory / f"{name}.crt").write_text((directory / f"{name}.crt").read_text() + issuing, encoding="ascii")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def certs_issuing_ca_stays_trusted(lab):
     """A node trusts only an issuing CA, and an archive repeats that and the node's own certificate: both keep their roles."""
     hands = Hands(lab)
@@ -340,7 +340,7 @@ def certs_issuing_ca_stays_trusted(lab):
     check("Cluster Cert" in listed, f"the node has no certificate: {listed}")
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_of_a_company(lab):
     """Certificates from another CA, with an issuing one between: those that devices would not accept are refused with the name
     of the faulty field; the others serve our arbiter and the upstream device."""

@@ -24,7 +24,7 @@ def _identity(host):
     return found[0]
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_identity_upstream(lab):
     """Certificates with an identity serve the upstream arbiter and the upstream device."""
     door = Door(lab, device="upstream")
@@ -36,7 +36,7 @@ def certs_identity_upstream(lab):
     door.start_cluster()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_identity_two_of_one_name(lab):
     """Two nodes have certificates of two clusters of one name: the first to connect is served; the other node's status and the arbiter
     say what to do. With a code for the first one's cluster it gets in. Renewal keeps a certificate's identity."""

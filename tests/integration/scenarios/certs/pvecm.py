@@ -2,7 +2,7 @@
 """Proxmox' `pvecm qdevice`, command by command as in pve-cluster 8 and 9, with ssh and scp replaced by copying."""
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
-from lab.cluster import program
+from lab.programs import program
 from lab.wait import check, check_equal
 
 from .. import scenario
@@ -71,7 +71,7 @@ class _Pvecm:
         self.cluster.nodes[1].reload()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_pvecm(lab):
     """`pvecm qdevice setup` gives a running two-node cluster its third vote, with which one node stays quorate without the other; `remove`
     takes it away again, and `setup` brings it back."""

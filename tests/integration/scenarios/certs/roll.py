@@ -68,7 +68,7 @@ def _issuers(hands):
     return {node: sorted(issuers, key=lambda role: role == "authority") for node, issuers in found.items()}
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_roll_over(lab):
     """A new certificate for the arbiter, then another CA, with nodes renewing in between: no vote is lost and no
     lease ends. The second step, which would lock out a node, is refused and names it. At the end a node with a former
@@ -117,7 +117,7 @@ def certs_roll_over(lab):
     door.arbiter.check_health()
 
 
-@scenario(ours_only=True)
+@scenario()
 def certs_roll_over_upstream(lab):
     """Upstream tools and devices on the nodes: the new CA is installed by hand, then a new certificate by the upstream flow.
     At each step the devices, restarted, are accepted."""

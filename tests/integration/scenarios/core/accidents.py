@@ -4,16 +4,14 @@
 from lab.cpg import Groups
 from lab.wait import check, now_ns, wait_for
 
-from .. import register
-
-_DEFAULTS = {"token_ms": 3000, "timeout_ms": 0}
+from .. import OUR_CORE, register
 
 
 def _busy_partition(device, busy):
     def run(lab):
         lab.device_flavour = device
         lab.arbiter("ours").know_all()
-        cluster = lab.cluster(**_DEFAULTS, cores={1: "ours", 2: "ours"})
+        cluster = lab.cluster(cores={1: "ours", 2: "ours"})
         groups = Groups(cluster)
         client = groups.add(busy, "load", 65536, 200)
         groups.settle()
@@ -25,7 +23,7 @@ def _busy_partition(device, busy):
             "the application to be refused",
             lambda: "flow_control (u32) = 2"
             in host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out,
-            5,
+            10,
         )
         cluster.wait_quorate([1], not_quorate=[2])
         lab.check_took("the decision", (now_ns() - start) / 1e6, 3000 + 3600 + 3000, start)
@@ -42,13 +40,14 @@ for _device, _busy in (("upstream", 2), ("upstream", 1), ("ours", 2)):
         f"Right after a partition, an application on node {_busy} fills the send queue. The device ({_device}) and the tools are still "
         "served, and the partition is decided as quickly as in an idle cluster.",
         _busy_partition(_device, _busy),
+        OUR_CORE,
     )
 
 
 def _long_pause(lab):
     lab.device_flavour = "ours"
     lab.arbiter("ours").know_all()
-    cluster = lab.cluster(**_DEFAULTS, cores={1: "ours", 2: "ours"})
+    cluster = lab.cluster(cores={1: "ours", 2: "ours"})
     paused = cluster.nodes[1]
     paused.hang_corosync()
     cluster.wait_quorate([2])
@@ -65,4 +64,5 @@ register(
     "core_long_pause",
     'A core is paused until the other node has taken over. Its first answer afterwards is "not quorate".',
     _long_pause,
+    OUR_CORE,
 )

@@ -4,10 +4,10 @@
 import os
 import pathlib
 
-from lab.cluster import program
+from lab.programs import program
 from lab.wait import check, pause_ms, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _LAB = pathlib.Path(__file__).resolve().parents[2] / "lab"
 _KNOCK = _LAB / "knock.py"
@@ -75,7 +75,9 @@ def _buffer_limit(lab):
     node.stop_corosync()
 
 
-register("core_buffer_limit", "A user other than root gets buffers of 1 MiB, but not of 3 MiB.", _buffer_limit)
+register(
+    "core_buffer_limit", "A user other than root gets buffers of 1 MiB, but not of 3 MiB.", _buffer_limit, OUR_CORE
+)
 
 
 _SQUATTER = """import signal, socket
@@ -104,6 +106,7 @@ register(
     "core_port_taken",
     "A user takes the ring's port while the interface is down: the node returns once that process has ended.",
     _port_taken,
+    OUR_CORE,
 )
 
 
@@ -126,6 +129,7 @@ register(
     "core_shm_is_cleaned",
     "Nothing stays in /dev/shm after clients that were served or refused, or " "after the core has stopped.",
     _shm_is_cleaned,
+    OUR_CORE,
 )
 
 
@@ -171,6 +175,7 @@ register(
     "An admitted user who is not root, such as Pacemaker's group haclient, can read everything and create keys, but "
     "cannot name a file, admit anybody, cast a vote or stop a node.",
     _guest,
+    OUR_CORE,
 )
 
 
@@ -179,11 +184,13 @@ register(
     "A user without access connects 10,000 times and says nothing: root is served, the ring changes, "
     "the log stays short.",
     _crowd(10000),
+    OUR_CORE,
 )
 register(
     "core_crowd_of_an_admitted_user",
     "A user with access connects 1,100 times: there is still room for others.",
     _crowd(1100, admitted=True),
+    OUR_CORE,
 )
 
 
@@ -199,7 +206,7 @@ def _socket_mode(lab):
     node.stop_corosync()
 
 
-register("core_ignores_socket_mode", "qb_ipc_type: socket is ignored, with a warning.", _socket_mode)
+register("core_ignores_socket_mode", "qb_ipc_type: socket is ignored, with a warning.", _socket_mode, OUR_CORE)
 
 
 def _same_group(lab):
@@ -231,4 +238,5 @@ register(
     "core_same_group",
     "A user who only shares the group of an admitted user cannot replace the files of that user's connections.",
     _same_group,
+    OUR_CORE,
 )

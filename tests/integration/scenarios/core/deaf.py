@@ -4,12 +4,13 @@
 from lab.cpg import Groups
 from lab.wait import check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 
 SETTLE_S = 60
-CALM_S = 4  # a ring that does not settle changes about every 2 s
+_LONGEST_BACKOFF = 32
+"""In consensus timeouts."""
 
 
 def _start(lab, letters, transport, **options):
@@ -33,11 +34,12 @@ def _wait_calm(cluster, groups, node_id, size):
     """Waits until this node is in a ring of that size that lasts and serves its clients; returns the members."""
     node = cluster.nodes[node_id]
     first_seen_ns = {}
+    calm_ms = 1.5 * cluster.config.ring_change_ms  # a ring that does not settle changes sooner
 
     def calm():
         at_ns = first_seen_ns.setdefault(node.rings_formed(), now_ns())
         members = node.watch.update().rings[-1][1]
-        return len(members) == size and now_ns() - at_ns > CALM_S * 1e9 and sorted(members)
+        return len(members) == size and now_ns() - at_ns > calm_ms * 1e6 and sorted(members)
 
     members = wait_for(f"a lasting ring of {size} nodes", calm, SETTLE_S)
     for member in members:
@@ -50,7 +52,8 @@ def _wait_said(node, words):
 
 
 def _finish(cluster, groups):
-    cluster.wait_all(SETTLE_S)
+    # A node that the repair finds in a failing attempt backs off once more (core/totem/backoff.c).
+    cluster.wait_all(SETTLE_S + _LONGEST_BACKOFF * cluster.config.consensus_ms / 1000)
     groups.settle()
     groups.check()
 
@@ -102,6 +105,7 @@ for _letters, _transport, _pairs, _stay in (
         f"Cores {_letters} (o is ours, p upstream) over {_transport}: {', '.join(f'{a} does not hear {b}' for a, b in _pairs)}. "
         "One node goes, the ring of the others lasts and serves its clients, and all merge after the repair.",
         _half_deaf(_letters, _transport, _pairs, _stay),
+        OUR_CORE,
     )
 
 
@@ -127,6 +131,7 @@ for _cancel in ("yes", "no"):
         f"core_large_lost_briefly_{_cancel}",
         f"A switch port loses large datagrams for 5 s, with cancel_token_hold_on_retransmit: {_cancel}. The ring survives.",
         _large_lost_briefly(_cancel),
+        OUR_CORE,
     )
 
 
@@ -146,4 +151,5 @@ register(
     "core_large_lost_for_good",
     "A switch port keeps losing large datagrams: its node goes, and the others serve their clients.",
     _large_lost_for_good,
+    OUR_CORE,
 )

@@ -6,7 +6,7 @@ import signal
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 
@@ -16,7 +16,8 @@ _LARGEST = 3 << 20
 
 def _cluster(lab, letters, transport):
     cores = {i + 1: _LETTERS[letter] for i, letter in enumerate(letters)}
-    return lab.cluster(nodes=len(letters), device=False, cores=cores, transport=transport)
+    # With a short token timeout the rings change quickly, while the clients keep a processor busy.
+    return lab.cluster(nodes=len(letters), device=False, token_ms=1000, cores=cores, transport=transport)
 
 
 def _check_tool(cluster, groups):
@@ -203,6 +204,7 @@ for _letters in ("ppo", "poo"):
         f"A node with an older configuration has group members when it meets the others ({_letters}) and leaves: none of them "
         "stays behind.",
         _outdated_leaves(_letters),
+        OUR_CORE,
     )
 
 for _letters, _transport in (("oo", "knet"), ("op", "udpu"), ("po", "knet")):
@@ -211,6 +213,7 @@ for _letters, _transport in (("oo", "knet"), ("op", "udpu"), ("po", "knet")):
         f"Two cores ({_letters}) over {_transport}: processes join a group, send, leave or are killed, in the middle of "
         "each other's messages; all receive the same changes and reasons.",
         _members_come_and_go(_letters, _transport),
+        OUR_CORE,
     )
 
 for _letters in ("ooo", "opo", "pop"):
@@ -220,6 +223,7 @@ for _letters in ("ooo", "opo", "pop"):
             f"Three cores ({_letters}: o is ours, p upstream) over {_transport}: all members of a process group receive "
             "the same messages, of all sizes, in the same order, while nodes are cut off, killed and stopped.",
             _come_and_go(_letters, _transport),
+            OUR_CORE,
         )
 
 for _letters, _transport in (("opo", "knet"), ("ppo", "udpu")):
@@ -228,4 +232,5 @@ for _letters, _transport in (("opo", "knet"), ("ppo", "udpu")):
         f"Three cores ({_letters}) over {_transport}: node 2 is paused and comes back in the middle of everybody's messages, and "
         "misses only those that began before.",
         _pauses(_letters, _transport),
+        OUR_CORE,
     )

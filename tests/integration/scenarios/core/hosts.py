@@ -5,13 +5,14 @@ that look for a process name.
 
 import socket
 
-from lab.cluster import ARBITER_NUMBER, program
+from lab.arbiter import ARBITER_NUMBER
+from lab.programs import program
 from lab.doctor import findings
 from lab.net import Wires
 from lab.our_device import our_cluster, reload
 from lab.wait import check, check_equal, wait_for
 
-from .. import register, scenario
+from .. import OUR_CORE, register, scenario
 
 _CONTAINER = ["/usr/bin/unshare", "--pid", "--fork", "--kill-child", "--mount-proc"]
 """Shares the host's network and /dev/shm; without the last option, also its /proc."""
@@ -67,7 +68,7 @@ for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
         "Tools of both kinds and our device run in another PID namespace than the core, inside or "
         "outside of it. Root is served, other users are not, and the device decides a partition.",
         _pid_namespaces(_core),
-        no_device=True,
+        OUR_CORE,
     )
 
 # ---- links that this host cannot set up ----
@@ -97,7 +98,7 @@ def _stop(cluster):
         node.stop_corosync()
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_unusable_link(lab):
     """One of two links uses SCTP, which the host may lack, or its port is taken. Like upstream's core, ours runs on the other link, from
     its start and after a reload, and -t agrees. It refuses to start or reload without any link."""
@@ -157,7 +158,7 @@ for address in sys.argv[1:]:
         print(client.connect_ex((address, 5403)) == 0)"""
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_arbiter_addresses(lab):
     """With -4, -6, -l or none of them, our arbiter accepts clients on every address on which upstream's does."""
     arbiter = lab.arbiter(start=False)
@@ -185,7 +186,7 @@ def core_arbiter_addresses(lab):
 # ---- the name of the process ----
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_process_name(lab):
     """pidof, pgrep and killall find a core that was started as corosync-core under upstream's name."""
     node = lab.cluster(nodes=1, device=False, cores={1: "ours"}).nodes[1]

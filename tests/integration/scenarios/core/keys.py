@@ -3,7 +3,7 @@
 
 from lab.wait import check, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 from .twins import Follower
 
 SETTLED_S = 20
@@ -96,6 +96,7 @@ register(
     "Keys that a client sets take effect at once on our core: timers, version, transport, logging, "
     "access, a new ring, and the end of waiting while a tracker is watching.",
     _keys_take_effect,
+    OUR_CORE,
 )
 
 
@@ -134,4 +135,5 @@ for _letters in ("op", "po", "oo"):
         f"core_older_configuration_{_letters}",
         "A node whose config_version is lower than that of the cluster it joins says so " f"and leaves ({_letters}).",
         _older_leaves(_letters),
+        OUR_CORE,
     )

@@ -6,7 +6,7 @@ import re
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _COMPLETED = "[MAIN  ] Completed service synchronization, ready to provide service."
 _FAILED = [
@@ -65,7 +65,7 @@ def _check_rate_limit(log, since_ns):
 def _phrases(core):
     def run(lab):
         lab.core_flavour = core
-        cluster = lab.cluster(nodes=3, device=False, wait_for_all=True, transport="udpu", start=False)
+        cluster = lab.cluster(nodes=3, device=False, token_ms=1000, wait_for_all=True, transport="udpu", start=False)
         first, second, third = cluster.nodes.values()
         log = _Log(first)
         first.start_corosync()
@@ -139,4 +139,5 @@ for _core in ("ours", "upstream"):
         f"core_log_phrases_{_core}",
         f"A start, packet loss, a clean stop and a crash, as the core ({_core}) logs them.",
         _phrases(_core),
+        OUR_CORE,
     )

@@ -4,14 +4,14 @@ clients must say the same about both at every step (lab/twins.py says what is co
 
 from lab.twins import Twins
 
-from .. import register
+from .. import OUR_CORE, register
 
 
 def _case(name, doc, steps, **config):
     def run(lab):
         Twins(lab, device=False, **config).play(steps)
 
-    register(f"core_options_{name}", f"Side by side with the upstream core: {doc}", run)
+    register(f"core_options_{name}", f"Side by side with the upstream core: {doc}", run, OUR_CORE)
 
 
 _case(

@@ -4,10 +4,10 @@ one arbiter for both. (A device that makes masters win says so on its own line: 
 
 from lab.twins import Twins
 
-from .. import register
+from .. import OUR_CORE, register
 
-_TIMEOUT = {"timeout_ms": 4000}
-"""The arbiter then gives a dead node's vote away after 8 s. The cores wait for their devices for longer than that, 12 s (lab/conf.py)."""
+_TIMEOUT = {"timeout_ms": 4000, "sync_timeout_ms": 12000}
+"""The arbiter then gives a dead node's vote away after 8 s. The cores wait for their devices for longer than that."""
 
 
 def _case(name, doc, steps, **config):
@@ -16,7 +16,9 @@ def _case(name, doc, steps, **config):
         lab.arbiter("ours", ["-s", "off"]).know_all()
         Twins(lab, tls="off", **config).play(steps)
 
-    register(f"core_options_device_{name}", f"Side by side with the upstream core, Debian's device: {doc}", run)
+    register(
+        f"core_options_device_{name}", f"Side by side with the upstream core, Debian's device: {doc}", run, OUR_CORE
+    )
 
 
 _case(
@@ -50,9 +52,9 @@ _case(
         ("heal", "1: yes 3 3 2 A,V,NMW; 2: yes 3 2 2 NA,NV,NMW"),
     ),
     nodes=2,
-    timeout_ms=5000,
+    timeout_ms=8000,  # the frozen device must still count as alive when the ring forms
     sync_timeout_ms=2000,
-)  # the wait ends 4.2 s after the partition; the arbiter votes after 6 to 10 s
+)  # the wait ends 4.2 s after the partition; the arbiter votes after 9 to 16 s
 
 _case(
     "lms",

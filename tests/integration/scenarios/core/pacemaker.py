@@ -7,7 +7,7 @@ import re
 from lab.doctor import wait_finding
 from lab.wait import check, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 ADDRESS = "10.29.199.77"
 ONLINE_S = 90  # it waits 20 s for others before it elects
@@ -155,5 +155,5 @@ register(
     "core_pacemaker",
     "Pacemaker elects, runs a service, moves it from a dead node, stops it without quorum",
     _pacemaker,
-    no_device=True,
+    OUR_CORE,
 )

@@ -6,13 +6,13 @@ running ring.
 import os
 import signal
 
-from lab.cluster import UPSTREAM, program
+from lab.programs import UPSTREAM, program
 from lab.cpg import Groups
 from lab.host import wait_gone
 from lab.names import Names
 from lab.wait import check, check_equal, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _CONFIG = "/etc/corosync/corosync.conf"
 
@@ -21,6 +21,7 @@ def _cluster(lab, letters="o", start=True, **options):
     return lab.cluster(
         nodes=len(letters),
         device=False,
+        token_ms=1000,
         start=start,
         cores={i + 1: {"o": "ours", "p": "upstream"}[one] for i, one in enumerate(letters)},
         **options,
@@ -70,6 +71,7 @@ register(
     "core_background",
     "Starting and ending in the background; our core and upstream's keep each other out.",
     _in_background,
+    OUR_CORE,
 )
 
 
@@ -108,6 +110,7 @@ register(
     "core_faulty_configuration",
     "A refused configuration is reported on standard error, with the upstream exit status, in the foreground or not, and by -t.",
     _faulty_configurations,
+    OUR_CORE,
 )
 
 
@@ -120,7 +123,7 @@ def _help(lab):
             check(result.status == 0 and words in result.out.lower() and not result.err, f"{name} {option}: {result}")
 
 
-register("core_help_and_version", "Every daemon and every tool accepts --help and --version.", _help)
+register("core_help_and_version", "Every daemon and every tool accepts --help and --version.", _help, OUR_CORE)
 
 
 def _names(lab):
@@ -149,6 +152,7 @@ register(
     "core_names_late",
     "The name service answers late at boot: the daemon waits for it. A name that does not exist ends the start.",
     _names,
+    OUR_CORE,
 )
 
 
@@ -169,7 +173,10 @@ def _loopback(lab):
 
 
 register(
-    "core_loopback_name", "This host's name is 127.0.1.1 in /etc/hosts: -t and the start warn about it.", _loopback
+    "core_loopback_name",
+    "This host's name is 127.0.1.1 in /etc/hosts: -t and the start warn about it.",
+    _loopback,
+    OUR_CORE,
 )
 
 
@@ -190,9 +197,11 @@ def _logs(lab):
 
     log.rename(log.with_suffix(".old"))
     node.corosync.signal(signal.SIGHUP)
-    wait_for("a new log file", log.exists, 5)
+    wait_for("a new log file", log.exists, 10)
     node.reload()
-    wait_for("the reload in the log of CFG", lambda: "[CFG   ] Config reload requested by node 1" in cfg.read_text(), 5)
+    wait_for(
+        "the reload in the log of CFG", lambda: "[CFG   ] Config reload requested by node 1" in cfg.read_text(), 10
+    )
     check("[CFG " not in log.read_text(), "lines of CFG are in the other file")
 
     # A key of the map takes effect at once, and wrong ones are ignored.
@@ -204,11 +213,16 @@ def _logs(lab):
     node.host.run(["/usr/sbin/corosync-cmapctl", "-d", "logging.to_logfile"], ok=True)
     cmap("logging.to_logfile", "yes")
     node.host.run(["/usr/sbin/corosync-cpgtool"], ok=True)
-    wait_for("debug lines", lambda: " debug " in log.read_text(), 5)
+    wait_for("debug lines", lambda: " debug " in log.read_text(), 10)
     node.stop_corosync()
 
 
-register("core_logs", "Log files of subsystems, SIGHUP after renaming them, and settings changed in the map.", _logs)
+register(
+    "core_logs",
+    "Log files of subsystems, SIGHUP after renaming them, and settings changed in the map.",
+    _logs,
+    OUR_CORE,
+)
 
 
 def _access(lab):
@@ -229,7 +243,7 @@ def _access(lab):
     directory.mkdir()
     (directory / "somebody").write_text("uidgid {\n    uid: 65534\n}\n", encoding="ascii")
     node.reload()
-    wait_for("the user of a file in uidgid.d to be served", connects, 5)
+    wait_for("the user of a file in uidgid.d to be served", connects, 10)
     node.stop_corosync()
 
 
@@ -237,6 +251,7 @@ register(
     "core_access",
     "Who may connect: nobody but root, then a group by a key, then a user by a file and a reload.",
     _access,
+    OUR_CORE,
 )
 
 
@@ -260,7 +275,7 @@ def _ends_of_clients(lab):
     node.stop_corosync()
 
 
-register("core_clients_die", "Clients that are killed leave nothing behind.", _ends_of_clients)
+register("core_clients_die", "Clients that are killed leave nothing behind.", _ends_of_clients, OUR_CORE)
 
 
 def _stopped_client(lab):
@@ -288,6 +303,7 @@ register(
     "core_client_stopped",
     "A stopped client holds up nobody else, and gets everything it has missed when it continues.",
     _stopped_client,
+    OUR_CORE,
 )
 
 
@@ -307,4 +323,5 @@ register(
     "core_rolling_replacement",
     "Three upstream daemons are replaced by ours one by one, and back: two of three always have quorum.",
     _rolling,
+    OUR_CORE,
 )

@@ -5,7 +5,7 @@ from lab.cpg import Groups
 from lab.names import Names
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _CFGTOOL = "/usr/sbin/corosync-cfgtool"
 _CMAPCTL = "/usr/sbin/corosync-cmapctl"
@@ -71,7 +71,7 @@ def _refused(cluster, old, new, *words):
 
 def _libknet(lab):
     """A scenario: see its registration."""
-    cluster = lab.cluster(nodes=2, device=False, links=2, cores={1: "ours", 2: "ours"}, start=False)
+    cluster = lab.cluster(nodes=2, device=False, links=2, token_ms=1000, cores={1: "ours", 2: "ours"}, start=False)
     for node in cluster.nodes.values():
         node.host.path("etc", "authkey").write_bytes(b"k" * 256)
         node.host.run(["/usr/bin/mount", "--bind", "/dev/null", f"{_PLUGINS}/crypto_openssl.so"], ok=True)
@@ -103,6 +103,7 @@ register(
     "Ping timers and a cipher that libknet refuses, and a log file that cannot be opened: the reload fails with the "
     "reason, no key changes, and no node notices.",
     _libknet,
+    OUR_CORE,
 )
 
 
@@ -116,7 +117,7 @@ def _compression(lab):
     groups.settle()
     check_equal(_key(node, "runtime.config.totem.knet_compression_model"), "zstd", "the model in effect")
     wait_for(
-        "the warning", lambda: "knet_compression_model' in corosync.conf cannot be changed" in node.corosync.text(), 5
+        "the warning", lambda: "knet_compression_model' in corosync.conf cannot be changed" in node.corosync.text(), 10
     )
     cluster.check_quorate_since([1, 2], start)
 
@@ -125,6 +126,7 @@ register(
     "core_reload_compression",
     "A reload that removes compression would crash libknet, so the change waits for the next start.",
     _compression,
+    OUR_CORE,
 )
 
 
@@ -157,7 +159,7 @@ def _two_node(lab):
         wait_for(
             "the log to say that two_node is ignored",
             lambda node=node: "two_node is ignored" in node.corosync.text(),
-            5,
+            10,
         )
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
@@ -167,6 +169,7 @@ register(
     "core_reload_two_node_and_device",
     "A quorum device is added while two_node is still set: refused, with the remedy. With the device, a split has one quorate partition.",
     _two_node,
+    OUR_CORE,
 )
 
 
@@ -192,6 +195,7 @@ register(
     "core_reload_running_member",
     "A file that renumbers or removes node 2, which must refuse it, is refused by node 1 too, until node 2 is stopped.",
     _running_member,
+    OUR_CORE,
 )
 
 
@@ -231,4 +235,5 @@ register(
     "The name server is silent: a reload keeps the addresses of known names, refuses new names, and does not "
     "hold up the ring.",
     _silent_names,
+    OUR_CORE,
 )

@@ -6,7 +6,7 @@ import re
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, poll_pause, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 
@@ -100,6 +100,7 @@ for _letters in ("ooo", "opp", "pop", "ppo", "oop", "poo"):
             f"Three cores, {', '.join(_cores(_letters).values())}, over {_transport}: boot, partition, heal, kill -9, "
             "restart and a clean stop; every membership is reported once and in order.",
             _life(_letters, _transport),
+            OUR_CORE,
         )
 
 
@@ -119,14 +120,18 @@ def _all_at_once(letters, transport):
 
 
 register(
-    "core_five_ours_knet", "Five of our cores boot at once, die at once and boot again.", _all_at_once("ooooo", "knet")
+    "core_five_ours_knet",
+    "Five of our cores boot at once, die at once and boot again.",
+    _all_at_once("ooooo", "knet"),
+    OUR_CORE,
 )
 register(
     "core_five_mixed_knet",
     "Five cores, ours and upstream in turn, boot at once, die at once and boot again.",
     _all_at_once("opopo", "knet"),
+    OUR_CORE,
 )
-register("core_five_mixed_udpu", "The same over udpu.", _all_at_once("popop", "udpu"))
+register("core_five_mixed_udpu", "The same over udpu.", _all_at_once("popop", "udpu"), OUR_CORE)
 
 
 def _alone(lab):
@@ -147,7 +152,7 @@ def _alone(lab):
     cluster.nodes[1].stop_corosync()
 
 
-register("core_alone", "A lone core of ours serves every upstream tool and exits cleanly.", _alone)
+register("core_alone", "A lone core of ours serves every upstream tool and exits cleanly.", _alone, OUR_CORE)
 
 
 def _kill_order(lab):
@@ -161,12 +166,12 @@ def _kill_order(lab):
     cluster.wait_quorate([2], not_quorate=[1])
 
 
-register("core_killed_by_order", "Our node ends when another node tells it to, like upstream's.", _kill_order)
+register("core_killed_by_order", "Our node ends when another node tells it to, like upstream's.", _kill_order, OUR_CORE)
 
 
 def _reload(lab):
     """A reload adds a node to a mixed ring."""
-    cluster = _cluster(lab, "op", "knet", quorum={"two_node": 1})
+    cluster = _cluster(lab, "op", "knet", token_ms=1000, quorum={"two_node": 1})
     for node in cluster.nodes.values():
         path = node.host.path("etc", "corosync.conf")
         text = path.read_text(encoding="ascii").replace("token: 1000", "token: 1700")
@@ -185,7 +190,9 @@ def _reload(lab):
         poll_pause()
 
 
-register("core_reload_token", "A reload requested on an upstream node reaches ours, and the ring goes on.", _reload)
+register(
+    "core_reload_token", "A reload requested on an upstream node reaches ours, and the ring goes on.", _reload, OUR_CORE
+)
 
 
 def _take_out(cluster, gone):
@@ -239,11 +246,13 @@ register(
     "core_shrink_by_half",
     "A reload removes two of four running nodes from the node list: the other two stay quorate.",
     _shrink_by_half,
+    OUR_CORE,
 )
 register(
     "core_shrink_by_more",
     "A reload removes three of five running nodes from the node list: both parts are never quorate.",
     _shrink_by_more,
+    OUR_CORE,
 )
 
 
@@ -270,6 +279,7 @@ register(
     "core_damaged_state",
     "A node with a damaged ringid file says so, replaces the file and joins the ring.",
     _damaged_state,
+    OUR_CORE,
 )
 
 
@@ -297,4 +307,5 @@ register(
     "A core is paused until its knet links are down. When it resumes, the ring goes on without waiting "
     "for token_retransmit.",
     _paused_long_token,
+    OUR_CORE,
 )

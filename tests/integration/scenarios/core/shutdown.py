@@ -6,7 +6,7 @@ import signal
 
 from lab.wait import check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 SETTLED_S = 20
 TIMEOUT_MS = 3000
@@ -111,4 +111,5 @@ register(
     "Clients of libcfg object to a shutdown, agree, keep silent or are not asked: our core decides and "
     "answers as upstream's, and ends with status 0.",
     _votes,
+    OUR_CORE,
 )

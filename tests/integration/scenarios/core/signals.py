@@ -8,7 +8,7 @@ import signal
 from lab.our_device import processes
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import scenario
+from .. import OUR_CORE, scenario
 from ..quorate.serve import start as start_serve
 
 _HARMLESS = {signal.SIGCHLD, signal.SIGCONT, signal.SIGURG, signal.SIGWINCH}
@@ -81,7 +81,7 @@ def _check_clean_stops(lab, cluster):
         )
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_signals_upstream(lab):
     """The table of signals is true and complete for upstream's three daemons."""
     lab.safety_demanded = False
@@ -97,7 +97,7 @@ def core_signals_upstream(lab):
     _check_clean_stops(lab, cluster)
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_signals_ours(lab):
     """Our daemons, quorate serve and all their helpers survive those signals, and the cluster keeps its quorum. The core logs its state
     after SIGUSR2, which sos sends. The same signals as upstream's stop the daemons cleanly."""

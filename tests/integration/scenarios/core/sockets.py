@@ -5,11 +5,11 @@ import os
 import re
 import shutil
 
-from lab.cluster import program
+from lab.programs import program
 from lab.our_device import our_cluster
 from lab.wait import check, check_equal, wait_for
 
-from .. import register, scenario
+from .. import OUR_CORE, register, scenario
 
 _NOBODY_ID = 65534
 _NOBODY = ["/usr/bin/setpriv", f"--reuid={_NOBODY_ID}", f"--regid={_NOBODY_ID}", "--clear-groups"]
@@ -92,7 +92,7 @@ def _check_tools_refuse(node):
         check(done.status == 1 and f"uid {_NOBODY_ID}" in done.err, f"{command} accepts the impostor: {done}")
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_impostor(lab):
     """An unprivileged user runs a core while root's is down. The device, quorate and the tools refuse it, and
     root's core reports who has its sockets. Once the impostor is gone, everything works."""
@@ -113,7 +113,7 @@ def core_impostor(lab):
     node.stop()
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_socket_ipc(lab):
     """The check of the core's uid accepts an upstream core with qb_ipc_type: socket."""
     arbiter, cluster = our_cluster(lab, start=False, cores={1: "upstream"})
@@ -171,5 +171,5 @@ for _name, _core in (("ours", "ours"), ("upstream", "upstream")):
              after SIGKILL has left stale sockets. Another user cannot take the sockets if only root can write
              to their directory. If everyone can, the check of the core's uid refuses that user's core.""",
         _filesystem_sockets(_core),
-        no_device=True,
+        OUR_CORE,
     )

@@ -5,11 +5,11 @@ import os
 import re
 import shutil
 
-from lab.cluster import UPSTREAM, program
+from lab.programs import UPSTREAM, program
 from lab.our_device import our_cluster
 from lab.wait import check
 
-from .. import scenario
+from .. import OUR_CORE, scenario
 
 _COMMANDS = {
     "corosync-quorumtool": ["", "-p", "-s", "-l", "-m", "-e 3", "-v 1", "-f"],
@@ -57,7 +57,7 @@ def _differences(host, commands, prefix=()):
     return found
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_tool_errors(lab):
     """While the daemons are down, and for a user without access, our tools print exactly what upstream's print and exit with the same
     status. On a terminal they add a hint."""

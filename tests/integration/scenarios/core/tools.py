@@ -11,11 +11,11 @@ import re
 import shlex
 import signal
 
-from lab.cluster import program
+from lab.programs import program
 from lab.cpg import Groups
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 from .shutdown import Voter
 from .twins import Follower
 
@@ -290,10 +290,10 @@ def _shut_down(node, flavour):
 
 def _tools(core):
     def run(lab):
+        lab.device_flavour = "upstream"  # which holds up the synchronisation for as long as its heuristics run
         lab.arbiter()
         cluster = lab.cluster(
             start=False,
-            token_ms=3000,
             sync_timeout_ms=300000,
             cores={1: core, 2: core},
             heuristics={
@@ -380,10 +380,12 @@ for _core in ("upstream", "ours"):
         f"core_tools_end_nodes_{_core}",
         f"corosync-cfgtool -k, -H and -H --force do the same as the upstream tool over the {_core} core.",
         _ending(_core),
+        OUR_CORE,
     )
     register(
         f"core_tools_{_core}",
         f"Our tools and upstream's say the same over the {_core} core: quorate or not, with and "
         "without a device's vote, while it synchronises, and where no core runs.",
         _tools(_core),
+        OUR_CORE,
     )

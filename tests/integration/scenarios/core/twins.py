@@ -13,7 +13,7 @@ import signal
 from lab.net import Wires
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 # Keys of services and statistics that ours lacks, and of corosync 3.1.9 and 3.1.10 that upstream's may lack. Either
 # core has those of schedmiss when it was not scheduled. Ours shows nobody the key of the ring.
@@ -266,7 +266,7 @@ def _twins(transport, links, totem):
     """A scenario function."""
 
     def run(lab):
-        cluster = lab.cluster(nodes=2, device=False, transport=transport, totem=totem, start=False)
+        cluster = lab.cluster(nodes=2, device=False, token_ms=1000, transport=transport, totem=totem, start=False)
         for i in cluster.nodes if links > 1 else ():
             address = f"ring0_addr: {Wires.address('lan', i)}\n"
             _rewrite(cluster, address, f"{address}ring1_addr: {Wires.address('arb', i)}\n")
@@ -287,4 +287,5 @@ for _name, _kind in (
         f"The upstream tools say the same about our core and upstream's over {_kind[0]} with "
         f"{_kind[1]} link(s): every query, a node that dies and returns, votes, reloads, and both ways to end.",
         _twins(*_kind),
+        OUR_CORE,
     )

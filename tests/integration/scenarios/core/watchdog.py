@@ -9,11 +9,11 @@ import re
 import signal
 import socket
 
-from lab.cluster import program
+from lab.programs import program
 from lab.our_device import our_cluster, reload
 from lab.wait import check, check_equal, pause_ms, wait_for
 
-from .. import scenario
+from .. import OUR_CORE, scenario
 
 _HUNG_STORAGE = pathlib.Path(__file__).resolve().parents[2] / "lab" / "hung_storage.py"
 _UNIT_LIMIT_MS = 2000
@@ -61,7 +61,7 @@ def _loop_stopped(process):
     ptrace(_PTRACE_DETACH)
 
 
-@scenario(no_device=True)
+@scenario(OUR_CORE)
 def core_watchdog_follows_token(lab):
     """Core and device ask systemd for a limit above token + consensus, also after a reload. The core's own watchdog tolerates a hang
     that the ring tolerates, and ends a longer one."""
@@ -95,10 +95,11 @@ def core_watchdog_follows_token(lab):
         check_equal(node.corosync.wait(30), 15, "exit status of a core that hangs for good")
 
 
-@scenario(no_device=True, unsettled="" if os.path.exists("/dev/fuse") else "this machine has no /dev/fuse")
+@scenario(OUR_CORE)
 def core_hung_storage(lab):
     """The log's storage hangs during a rotation, so the core cannot finish exiting. Its clients still learn
     that it is no longer quorate, without help from systemd."""
+    check(os.path.exists("/dev/fuse"), "this machine has no /dev/fuse")
     cluster = lab.cluster(nodes=1, device=False, cores={1: "ours"}, start=False)
     node = cluster.nodes[1]
     node.corosync = node.host.start(

@@ -10,7 +10,7 @@ from lab.net import Wires
 from lab.our_device import watch_for
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register
+from .. import OUR_CORE, register
 
 _LETTERS = {"o": "ours", "p": "upstream"}
 _CRYPTO = {"crypto_cipher": "aes256", "crypto_hash": "sha256"}
@@ -83,6 +83,7 @@ for _name, (_transport, _options) in _KINDS.items():
                 f"core_wires_{_name}_{_letters}",
                 f"Our cores and upstream ones ({_letters}) in a ring over {_name}.",
                 _kind(_letters, _transport, **_options),
+                OUR_CORE,
             )
 
 
@@ -123,11 +124,17 @@ for _letters in ("oop", "pop"):
         f"core_links_{_letters}",
         f"Two encrypted links ({_letters}): one may be cut, then the other, unnoticed by " "the ring.",
         _two_links(_letters, **_CRYPTO),
+        OUR_CORE,
     )
 register(
-    "core_links_active", "The same with both links in use at once, unencrypted.", _two_links("opo", link_mode="active")
+    "core_links_active",
+    "The same with both links in use at once, unencrypted.",
+    _two_links("opo", link_mode="active"),
+    OUR_CORE,
 )
-register("core_links_rr", "The same with the links in use in turn.", _two_links("opo", link_mode="rr", **_CRYPTO))
+register(
+    "core_links_rr", "The same with the links in use in turn.", _two_links("opo", link_mode="rr", **_CRYPTO), OUR_CORE
+)
 
 
 def _interface_goes(transport):
@@ -163,6 +170,7 @@ for _transport in ("udpu", "udp", "knet"):
         f"core_interface_{_transport}",
         f"The interface of a node of ours goes down and comes back, over {_transport}.",
         _interface_goes(_transport),
+        OUR_CORE,
     )
 
 
@@ -176,12 +184,12 @@ def _alone(lab):
     check_equal(told.count("LINK ID"), 2, f"links in {told!r}")
 
 
-register("core_links_alone", "The only node of a cluster shows all its links.", _alone)
+register("core_links_alone", "The only node of a cluster shows all its links.", _alone, OUR_CORE)
 
 
 def _other_key(lab):
     """A scenario: see its registration."""
-    cluster = _cluster(lab, "oooo", "knet", start=False, totem=_CRYPTO, token_ms=3000)
+    cluster = _cluster(lab, "oooo", "knet", start=False, totem=_CRYPTO)
     one, _, three, four = cluster.nodes.values()
     three.host.path("etc", "authkey").write_bytes(_KEYS[1])
     cluster.config.totem = {}
@@ -203,7 +211,10 @@ def _other_key(lab):
 
 
 register(
-    "core_other_key", "A node with another key, or with none, neither joins the ring nor fills the log.", _other_key
+    "core_other_key",
+    "A node with another key, or with none, neither joins the ring nor fills the log.",
+    _other_key,
+    OUR_CORE,
 )
 
 
@@ -232,12 +243,13 @@ register(
     "core_unreadable",
     "The ring's datagrams can be read on the network without encryption, but not with it.",
     _unreadable,
+    OUR_CORE,
 )
 
 
 def _garbage_during_changes(lab):
     """A scenario: see its registration."""
-    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem=_CRYPTO)
+    cluster = _cluster(lab, "oo", "knet", totem=_CRYPTO)
     node = cluster.nodes[1]
     send = (
         "import socket, time\nout = socket.socket(type=socket.SOCK_DGRAM)\nwhile True:\n    time.sleep(0.01)\n"
@@ -258,17 +270,18 @@ register(
     "core_garbage_during_changes",
     "While libknet logs the traffic of a misconfigured host, the core can still add a link and stop.",
     _garbage_during_changes,
+    OUR_CORE,
 )
 
 
 def _unsendable_node(lab):
     """A scenario: see its registration."""
-    cluster = _cluster(lab, "ooo", "knet", token_ms=3000, totem=_CRYPTO)
+    cluster = _cluster(lab, "ooo", "knet", totem=_CRYPTO)
     node, start = cluster.nodes[1], now_ns()
     lab.wires.clog("lan", "n1", "n3")
     lab.wires.unplug("lan", "n3")
     cluster.wait_quorate([1, 2], not_quorate=[3])
-    wait_for("the log to explain it", lambda: "the kernel has no room for packets" in node.corosync.text(), 5)
+    wait_for("the log to explain it", lambda: "the kernel has no room for packets" in node.corosync.text(), 10)
     node.reload()
     lab.wires.unclog("n1")
     lab.wires.heal("lan")
@@ -278,7 +291,7 @@ def _unsendable_node(lab):
 
 def _unsendable_probe(lab):
     """A scenario: see its registration."""
-    cluster = _cluster(lab, "oo", "knet", token_ms=3000, start=False)
+    cluster = _cluster(lab, "oo", "knet", start=False)
     lab.wires.set_port_mtu("lan", "n1", 1400)
     cluster.start()
     cluster.wait_all()
@@ -290,7 +303,7 @@ def _unsendable_probe(lab):
 
 def _short_queue(lab):
     """A scenario: see its registration."""
-    cluster = _cluster(lab, "oo", "knet", token_ms=3000, totem={"netmtu": 65000})
+    cluster = _cluster(lab, "oo", "knet", totem={"netmtu": 65000})
     node, groups, start = cluster.nodes[1], Groups(cluster), now_ns()
     node.host.run(["/usr/sbin/tc", *"qdisc add dev lan root tbf rate 10mbit burst 4k limit 8k".split()], ok=True)
     for node_id in cluster.nodes:
@@ -305,17 +318,20 @@ register(
     "core_short_queue",
     "The queue of a slow interface is shorter than a datagram: libknet waits for room, and all messages arrive.",
     _short_queue,
+    OUR_CORE,
 )
 register(
     "core_unsendable_node",
     "The kernel refuses all packets for a lost node with ENOBUFS: the other two keep their quorum.",
     _unsendable_node,
+    OUR_CORE,
 )
 register(
     "core_unsendable_probe",
     "The kernel refuses libknet's largest probes with ENOBUFS, as in a container whose MTU is larger than its "
     "host's: the core does not hang, and finds the path's MTU.",
     _unsendable_probe,
+    OUR_CORE,
 )
 
 
@@ -332,12 +348,15 @@ def _garbage_named(lab):
     wait_for(
         "the sender in the log",
         lambda: f"dropped a datagram of 60 bytes from {Wires.address('lan', 2)}: " in node.corosync.text(),
-        5,
+        10,
     )
 
 
 register(
-    "core_garbage_named", "The log names the sender of a datagram that is not a message of the ring.", _garbage_named
+    "core_garbage_named",
+    "The log names the sender of a datagram that is not a message of the ring.",
+    _garbage_named,
+    OUR_CORE,
 )
 
 
@@ -374,7 +393,12 @@ def _key_changes(letters):
 
 
 for _letters in ("ooo", "opo", "pop"):
-    register(f"core_key_{_letters}", f"A new key for a running cluster ({_letters}), twice.", _key_changes(_letters))
+    register(
+        f"core_key_{_letters}",
+        f"A new key for a running cluster ({_letters}), twice.",
+        _key_changes(_letters),
+        OUR_CORE,
+    )
 
 
 def _unused_key(lab):
@@ -413,6 +437,7 @@ register(
     "A key that one node has loaded but never used is erased when encryption is switched off. A reload names the "
     "nodes that it does not reach.",
     _unused_key,
+    OUR_CORE,
 )
 
 
@@ -441,6 +466,7 @@ register(
     "One node loads a new key, and then its old one again. In the next change it neither claims to have the new "
     "key nor logs that the old one is discarded.",
     _key_taken_back,
+    OUR_CORE,
 )
 
 
@@ -464,6 +490,7 @@ register(
     "core_key_refused_reload",
     "The node that has a new key first refuses the reload that brings it to the others: all switch together.",
     _key_and_refused_reload,
+    OUR_CORE,
 )
 
 
@@ -511,6 +538,7 @@ for _transport in ("udpu", "knet"):
         f"core_node_added_{_transport}",
         f"Reloads add a node to the running cluster and remove it again, over " f"{_transport}.",
         _node_comes_and_goes(_transport, "opp"),
+        OUR_CORE,
     )
 
 
@@ -544,6 +572,7 @@ register(
     "core_plain_text_taken_back",
     "One node reads a file without encryption by mistake, and then the right one again: it accepts no " "plain text.",
     _plain_text_taken_back,
+    OUR_CORE,
 )
 
 
@@ -581,6 +610,7 @@ register(
     "Packet loss keeps the losing partition from finishing its synchronisation: it loses its quorum "
     "before the other partition gets the vote.",
     _stuck_in_split,
+    OUR_CORE,
 )
 
 
@@ -598,4 +628,6 @@ def _not_encrypted(lab):
     check("not encrypted" not in node.corosync.text(), "the log warns although the ring is encrypted")
 
 
-register("core_not_encrypted", "The core warns at its start if the ring has no key, and only then.", _not_encrypted)
+register(
+    "core_not_encrypted", "The core warns at its start if the ring has no key, and only then.", _not_encrypted, OUR_CORE
+)

@@ -3,7 +3,7 @@
 exits.
 """
 
-from lab.cluster import ARBITER_NUMBER
+from lab.arbiter import ARBITER_NUMBER
 from lab.names import Names
 from lab.our_device import (
     DEFAULT_LEASE_MS,
@@ -19,19 +19,18 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
-_PATIENT = {"timeout_ms": 5000}
 _NAME = "arbiter4"
 _DEAD = "10.2.0.250"
 _REFUSING = "10.2.0.2"
 """Node 2: no arbiter runs there."""
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_arbiter_restarted(lab):
     """The arbiter is killed and comes back, twice, while one node depends on its vote: quorum is never lost."""
-    arbiter, cluster = our_cluster(lab, **_PATIENT)
+    arbiter, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     for _ in range(2):
         arbiter.kill()
@@ -45,18 +44,17 @@ def device_arbiter_restarted(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_arbiter_refusing(lab):
     """The arbiter is stopped (connections are refused) while one node depends on its vote: the vote ends with the lease, and
     is back soon after the arbiter."""
     arbiter, cluster = our_cluster(lab)
     split(cluster, 1, 2)
-    lease_ms = cluster.config.heartbeat_ms * 5 // 4
     start = now_ns()
     arbiter.stop()
     wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
     lost_ms = lost_after_ms(cluster, 1, start)
-    lab.check_took("life of the vote without an arbiter", lost_ms, lease_ms + HOLD_MS + 500, start)
+    lab.check_took("life of the vote without an arbiter", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, start)
     why = status(cluster.nodes[1])["vote"]["why"]
     check("no arbiter can be reached" in why, f"the device says why it does not have the vote: {why}")
     arbiter.start()
@@ -67,7 +65,7 @@ def device_arbiter_refusing(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_no_route(lab):
     """The holder's host reports "no route" to the arbiter instead of silence: as with silence, the vote moves with the lease."""
     arbiter, cluster = our_cluster(lab)
@@ -83,11 +81,11 @@ def device_no_route(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_arbiter_by_two_networks(lab):
     """The arbiter's name has an address in each of two networks. One after the other falls silent, twice, while one node depends on
     the arbiter's vote: the device switches to the other address before the lease ends, and quorum is never lost."""
-    arbiter, cluster = our_cluster(lab, start=False, host="arbiter-twice", timeout_ms=0)
+    arbiter, cluster = our_cluster(lab, start=False, host="arbiter-twice")
     hosts = [arbiter.host, *(node.host for node in cluster.nodes.values())]
     for host, number in zip(hosts, [ARBITER_NUMBER, *cluster.nodes], strict=True):
         lab.wires.plug(host, "arb2", number)
@@ -116,13 +114,13 @@ def device_arbiter_by_two_networks(lab):
 
 def _arbiter_frozen(arbiter_flavour):
     def run(lab):
-        arbiter, cluster = our_cluster(lab, arbiter_flavour, **_PATIENT)
+        arbiter, cluster = our_cluster(lab, arbiter_flavour)
         split(cluster, 1, 2)
         start = now_ns()
         arbiter.freeze()
         wait_for("the vote to end with the lease", lambda: not cluster.quorate(), 12)
         lost_ms = lost_after_ms(cluster, 1, start)
-        lab.check_took("life of the vote", lost_ms, cluster.config.heartbeat_ms * 5 // 4 + HOLD_MS + 500, start)
+        lab.check_took("life of the vote", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, start)
         arbiter.thaw()
         cluster.wait_one_quorate()
         check_no_overlap(lab)
@@ -136,7 +134,7 @@ for _arbiter in ("ours", "upstream"):
         f"SIGSTOP of the {_arbiter} arbiter for more than the lease: nobody has the vote until it continues, after which one "
         "has. (For less: frozen_arbiter_briefly.)",
         _arbiter_frozen(_arbiter),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
@@ -147,7 +145,7 @@ def _votequorum_status(node):
 
 def _name_fails(how, words):
     def run(lab):
-        arbiter, cluster = our_cluster(lab, start=False, host=_NAME, **_PATIENT)
+        arbiter, cluster = our_cluster(lab, start=False, host=_NAME)
         node = cluster.nodes[1]
         names = Names(node.host, arbiter.address)
         cluster.start()
@@ -170,9 +168,7 @@ def _name_fails(how, words):
         arbiter.stop()
         wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
         lost_ms = lost_after_ms(cluster, 1, gone)
-        lab.check_took(
-            "life of the vote without an arbiter", lost_ms, cluster.config.heartbeat_ms * 5 // 4 + HOLD_MS + 500, gone
-        )
+        lab.check_took("life of the vote without an arbiter", lost_ms, DEFAULT_LEASE_MS + HOLD_MS + 500, gone)
         wait_for(
             "the reason in the status",
             lambda: f"No: no arbiter can be reached ({words}" in status(node)["vote"]["why"],
@@ -184,7 +180,7 @@ def _name_fails(how, words):
         watch_for(
             "the device is not heard of",
             lambda: "A,NV" not in _votequorum_status(node),
-            cluster.config.timeout_ms / 1000 + 0.5,
+            cluster.config.device_timeout_ms / 1000 + 0.5,
         )
         names.say(arbiter.address)
         lab.note("the name resolves again")
@@ -202,19 +198,19 @@ register(
     "uses the last known address and keeps the vote; without the arbiter the vote ends with the lease, votequorum gets NO in "
     "time, status says why, and all is well when the name resolves again.",
     _name_fails("silent", "the name service does not answer"),
-    ours_only=True,
+    ANY_CORE,
 )
 register(
     "device_name_unknown",
     "The same with a name server that says there is no such name.",
     _name_fails("unknown", "name cannot be resolved"),
-    ours_only=True,
+    ANY_CORE,
 )
 
 
 def _second_host(first):
     def run(lab):
-        arbiter, cluster = our_cluster(lab, host=f"{first}, {_NAME}", **_PATIENT)
+        arbiter, cluster = our_cluster(lab, host=f"{first}, {_NAME}")
         check_equal(status(cluster.nodes[1])["arbiter"]["host"], _NAME, "the host in use")
         start = split(cluster, 1, 2)
         arbiter.kill()
@@ -233,7 +229,7 @@ for _how, _first in (("silent", _DEAD), ("refusing", _REFUSING), ("unknown", "no
         f"host: a,b where the first is {_how}: the second is used, again after its restart, and the "
         "node that depends on its vote keeps quorum.",
         _second_host(_first),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
@@ -250,7 +246,7 @@ def _orderly_stop(arbiter_flavour):
         lab.check_took(
             "the rival's wait for the vote of a device that shut down cleanly",
             took_ms,
-            cluster.config.heartbeat_ms,
+            1000,
             start,
         )
         check_no_overlap(lab)
@@ -269,11 +265,11 @@ for _arbiter in ("ours", "upstream"):
         f"{_arbiter} arbiter, two nodes split: the holder's device is stopped cleanly: it casts NO, then shuts down cleanly, "
         "so the rival has the vote at once.",
         _orderly_stop(_arbiter),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_never_reached(lab):
     """There is no arbiter from the start: nodes become quorate without it if they have enough votes, and the device says why it
     has no vote; when the arbiter appears, it is used within seconds."""
@@ -292,13 +288,13 @@ def device_never_reached(lab):
     cluster.wait_all()
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_upstream_short_sync_timeout(lab):
     """Upstream devices with our arbiter: a node dies, and the other's votequorum gives up waiting for its device before the dead node's
     vote has ended. The arbiter says so in log and status, with the value to set; quorum comes back."""
     lab.device_flavour = "upstream"
     arbiter = lab.arbiter("ours")
-    cluster = lab.cluster(timeout_ms=5000, sync_timeout_ms=3000)
+    cluster = lab.cluster(token_ms=1000, timeout_ms=5000, sync_timeout_ms=3000)
     arbiter.wait_all_known()
     cluster.nodes[1].kill()
     wait_for("node 2 to lose quorum", lambda: not cluster.quorate(), 20)

@@ -3,12 +3,12 @@
 
 import re
 
-from lab.cluster import program
+from lab.programs import program
 from lab.cpg import Groups
 from lab.our_device import our_cluster, reload, split, wait_cast
 from lab.wait import check, check_equal, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
 _QUORUMTOOL = "/usr/sbin/corosync-quorumtool"
 
@@ -38,7 +38,7 @@ def _restart_in_ring_change(cluster, node, members):
 def _restarted_among_four(algorithm):
     def run(lab):
         lab.core_flavour = "upstream"
-        _, cluster = our_cluster(lab, nodes=4, algorithm=algorithm, timeout_ms=0)
+        _, cluster = our_cluster(lab, nodes=4, algorithm=algorithm)
         node = cluster.nodes[2]
         _restart_in_ring_change(cluster, node, [1, 2, 3])
         wait_for("the vote to count", lambda: _vote(node).startswith("Yes") and _flags(node).startswith("A,V"), 10)
@@ -54,16 +54,16 @@ for _algorithm in ("ffsplit", "lms"):
         "Four nodes with upstream corosync, which delivers the old device's unregistration after the new device's "
         f"registration. The vote counts again, and the node survives the next failure. Algorithm: {_algorithm}.",
         _restarted_among_four(_algorithm),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_restarted_behind_full_queue(lab):
     """The old device's last messages wait behind those of a busy application while the new device starts. Upstream corosync would
     never answer a registration that it delivers after them."""
     lab.core_flavour = "upstream"
-    _, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, real_time=False, totem={"netmtu": 1400})
+    _, cluster = our_cluster(lab, nodes=4, real_time=False, totem={"netmtu": 1400})
     lab.bad_line("lan", "n3", delay_ms=10)  # with a slow token and small frames, the queue takes seconds to drain
     node = cluster.nodes[1]
     groups = Groups(cluster)
@@ -76,7 +76,7 @@ def device_restarted_behind_full_queue(lab):
         "the queue to be full",
         lambda: "flow_control (u32) = 2"
         in node.host.run(["/usr/sbin/corosync-cmapctl", "-m", "stats", "stats.ipcs.service2."]).out,
-        5,
+        10,
     )
     client.be_quiet()
     check_equal(node.device.stop(), 0, "exit status")
@@ -87,13 +87,13 @@ def device_restarted_behind_full_queue(lab):
     lab.safety_demanded = False  # upstream's core does not read the device's polls while its queue is full
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_restarted_in_ring_change_alone(lab):
     """The same on a node that ends up alone, where upstream corosync also forgets the device's name. The device blames no
     other device, and gets the vote when the other node fails."""
     lab.core_flavour = "upstream"
     # While node 1's device is away, node 2 could get an extended lease, for which node 1 would rightly wait after the crash.
-    _, cluster = our_cluster(lab, timeout_ms=0, net={"without_arbiter": 0})
+    _, cluster = our_cluster(lab, net={"without_arbiter": 0})
     node = cluster.nodes[1]
     _restart_in_ring_change(cluster, node, [1])
     cluster.nodes[2].kill()
@@ -164,19 +164,19 @@ for _core in ("ours", "upstream"):
         "The device is unregistered behind its back (corosync-quorumtool -f): it warns and registers again. A device "
         f"with another name is refused, and told which one is in its way. Core: {_core}.",
         _unregistered(_core),
-        ours_only=True,
+        ANY_CORE,
     )
     register(
         f"device_without_votes_{_core}",
         "A reload removes the device section while the device runs: its tool stops saying that the node has the vote, "
         f"until the section is back. Core: {_core}.",
         _without_votes(_core),
-        ours_only=True,
+        ANY_CORE,
     )
     register(
         f"device_unequal_votes_{_core}",
         "Under ffsplit a node gets more than one vote. A running device logs an error, and one that starts exits; both name "
         f"the node. Core: {_core}.",
         _unequal_votes(_core),
-        ours_only=True,
+        ANY_CORE,
     )

@@ -18,14 +18,14 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
 _MIXED = {1: "upstream", 2: "ours"}
 _REFUSED = 4
 
 
 def _cluster(lab, start=True, **config):
-    arbiter, cluster = our_cluster(lab, start=False, timeout_ms=0, net={"without_arbiter": "always"}, **config)
+    arbiter, cluster = our_cluster(lab, start=False, net={"without_arbiter": "always"}, **config)
     for node in cluster.nodes.values():
         node.device_options = ["-S", "election_delay=1000"]
     if start:
@@ -146,18 +146,18 @@ for _core in ("ours", "upstream"):
         """The arbiter is gone. Each node is shut down in turn, then the one that has promised crashes: the other never loses quorum.
              The election ends when the arbiter is back.""",
         _node_leaves(_core),
-        ours_only=True,
+        ANY_CORE,
     )
     register(
         f"device_election_partition_{_core}",
         """The LAN is partitioned after an election, and only the node that has promised reaches the arbiter. It has no quorum, even
              while its device is stopped, and after a restart.""",
         _partition(_core),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_election_override(lab):
     """The elected node crashes. The other one has no quorum, even with the arbiter, until an administrator confirms that the elected
     node is off. An override that cannot be written to disk is reported as failed."""
@@ -192,7 +192,7 @@ def device_election_override(lab):
     cluster.wait_quorate([2])
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_election_after_extended_lease(lab):
     """Node 2 holds an endless extended lease when node 1 returns and is elected. Node 2 crashes, and the arbiter comes back with its
     record of that lease: node 1 keeps quorum."""
@@ -212,7 +212,7 @@ def device_election_after_extended_lease(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_election_bad_disk(lab):
     """A promise that cannot be written elects nobody. A damaged file counts as a promise until the other node releases it."""
     arbiter, cluster = _cluster(lab, cores=_MIXED)
@@ -237,7 +237,7 @@ def device_election_bad_disk(lab):
     _bring_back(cluster, 1, "free", "free")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_election_setting(lab):
     """The setting changes by reload, and the helper process and a core are restarted under the running device."""
     arbiter, cluster = _cluster(lab, start=False, cores=_MIXED)

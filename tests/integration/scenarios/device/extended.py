@@ -4,7 +4,7 @@
 import shutil
 import signal
 
-from lab.cluster import program
+from lab.programs import program
 from lab.group import Group
 from lab.our_device import (
     check_no_overlap,
@@ -20,17 +20,17 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
 _LEASE_S = 30
 """Well above the 19 s startup grace period, which would otherwise hide an arbiter that has forgotten the lease."""
 _SLACK_MS = 3000
-_ORDINARY_S = 4
-"""By then the ordinary lease has expired, at the token timeout of 1 s that these scenarios use."""
+_ORDINARY_S = 7
+"""By then the ordinary lease has expired."""
 
 
 def _cluster(lab, setting, **config):
-    arbiter, cluster = our_cluster(lab, timeout_ms=0, net={"without_arbiter": setting}, **config)
+    arbiter, cluster = our_cluster(lab, net={"without_arbiter": setting}, **config)
     wait_agreed(cluster)
     return arbiter, cluster
 
@@ -62,7 +62,7 @@ def _check_only_ordinary_lease(cluster, node):
     cluster.hold("voting works", [node.id], 2)
     check_equal(without_arbiter(node)["extended_lease"], 0, "the extended lease")
     cluster.block_arbiter(node.id)
-    cluster.wait_quorate([], not_quorate=[node.id], deadline_s=10)
+    cluster.wait_quorate([], not_quorate=[node.id], deadline_s=_ORDINARY_S + 5)
 
 
 # ---- the survivor is cut off, and the other node boots ----
@@ -130,11 +130,11 @@ for _disk, _algorithm in (
         f"{_algorithm}: the survivor is cut off from everything, the arbiter reboots {_DISKS[_disk]}, and the other node boots. The "
         "survivor keeps quorum until its extended lease ends. The other node gets the vote after that, and not before.",
         _rival(_disk, _algorithm),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_extended_several_arbiters(lab):
     """With arbiters on etcd, the survivor keeps quorum through a takeover, and while all arbiters are away. Then it is cut off and the
     arbiters boot: they know its lease from etcd, and make the other node wait."""
@@ -161,7 +161,7 @@ def device_extended_several_arbiters(lab):
 def _paused_beyond_lease(core):
     def run(lab):
         lab.core_flavour = core
-        _, cluster = _cluster(lab, 8)
+        _, cluster = _cluster(lab, 12)
         survivor = _leave_alone(cluster)
         wait_extended(survivor)
         cluster.isolate_host(2)
@@ -189,7 +189,7 @@ for _core in ("ours", "upstream"):
         f"{_core} core: the survivor's VM is paused until its extended lease has ended and the other node has the vote. When it "
         "resumes, still cut off, it gives up its quorum at once.",
         _paused_beyond_lease(_core),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
@@ -201,7 +201,7 @@ def _check_override_refused(arbiter, words, *options):
     check(result.status != 0 and words in result.err, f"--confirm-off must be refused with '{words}': {result}")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_extended_confirm_off(lab):
     """With `always`, the other node waits for a crashed survivor, also across a reboot of the arbiter, until an administrator confirms
     that the survivor is off. That is refused while the node is connected or in the ring, and without --yes or a terminal.
@@ -247,12 +247,12 @@ def _mount_read_only(host, directory):
     host.run(["/usr/bin/mount", "--mkdir", "-t", "tmpfs", "-o", "ro", "tmpfs", directory], ok=True)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_extended_unwritable(lab):
     """The arbiter's disk is read-only, and so is a node's. Log and status name each problem, and voting is not affected. Once both are
     repaired, the nodes agree on an extended lease without a restart. If the arbiter's disk fails after that, it offers none.
     """
-    arbiter, cluster = our_cluster(lab, start=False, timeout_ms=0)
+    arbiter, cluster = our_cluster(lab, start=False)
     node = cluster.nodes[2]
     _mount_read_only(arbiter.host, "/var/lib/corosync-qnetd")
     _mount_read_only(node.host, "/var/lib/corosync-qdevice")
@@ -285,7 +285,7 @@ def device_extended_unwritable(lab):
     _check_only_ordinary_lease(cluster, node)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_extended_setting(lab):
     """A bad value of without_arbiter is refused with the valid ones, in a reload and at the start. With 0 there is no extended lease."""
     valid = "it must be 0 (off), a number of seconds up to 86400, or always"
@@ -312,7 +312,7 @@ def device_extended_setting(lab):
     _check_only_ordinary_lease(cluster, _leave_alone(cluster))
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_extended_beside_upstream_device(lab):
     """One node's device is replaced by upstream's, which knows of no agreement. Status says so, and the other node gets no extended
     lease when it is left alone."""
@@ -328,7 +328,7 @@ def device_extended_beside_upstream_device(lab):
     _check_only_ordinary_lease(cluster, _leave_alone(cluster))
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_extended_upstream_arbiter(lab):
     """The arbiter is replaced by upstream's. Status says so, and the node that is left alone has only the ordinary lease."""
     arbiter, cluster = _cluster(lab, 60)

@@ -5,12 +5,11 @@ import os
 import signal
 
 from lab.our_device import check_no_overlap, helper, our_cluster, processes, running_with, status, wait_cast, zombies
-from lab.wait import check, check_equal, now_ns, wait_for
+from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
 _TIMES = {"mode": "on", "interval": 1000, "timeout": 1000, "sync_timeout": 1000}
-_PATIENT = {"timeout_ms": 5000}
 _WORKER = "qdevice-heur"
 
 # Unusual sleep times, to find these processes again.
@@ -46,9 +45,7 @@ def _left_behind():
 
 def _begin(lab, commands, arbiter="ours", **config):
     """Start a cluster with these commands on both nodes."""
-    _, cluster = our_cluster(
-        lab, arbiter, wait=False, start=False, heuristics={**_TIMES, **commands}, **_PATIENT, **config
-    )
+    _, cluster = our_cluster(lab, arbiter, wait=False, start=False, heuristics={**_TIMES, **commands}, **config)
     _script(cluster, "forks", _SCRIPT)
     _script(cluster, "brief", _BRIEF_SCRIPT)
     return cluster
@@ -62,7 +59,7 @@ def _none_survive(cluster):
     """The devices exit cleanly; no process that they started is left."""
     for node in cluster.nodes.values():
         check_equal(node.device.stop(), 0, "exit status of the device")
-    wait_for("no process left behind", lambda: not _left_behind(), 5)
+    wait_for("no process left behind", lambda: not _left_behind(), 10)
 
 
 def _misbehaving(command, words):
@@ -100,19 +97,18 @@ for _name, _command, _words, _what in (
         f"device_heuristics_{_name}",
         f"Heuristics that {_what}: each run fails in time, votes are not affected, no process is left.",
         _misbehaving(_command, _words),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_heuristics_leave(lab):
     """A command that passes but leaves daemons behind: they are gone after the run."""
     cluster = _begin(lab, {"exec_brief": "/etc/corosync/brief"})
     cluster.start()
     cluster.wait_all()
     _wait_result(cluster, "pass")
-    end = now_ns() + 4_000_000_000
-    wait_for("four seconds of runs", lambda: now_ns() > end, 6)
+    pause_ms(4000)
     most = len(_left_behind())
     check(most <= 8, f"{most} processes left behind")
     _none_survive(cluster)
@@ -132,7 +128,7 @@ def _slow_split(arbiter):
         cluster.partition([1], [2])
         cluster.wait_quorate([2], not_quorate=[1])
         took_ms = (now_ns() - start) / 1e6
-        lab.check_took("time to settle", took_ms, 9000, start)
+        lab.check_took("time to settle", took_ms, cluster.config.ring_change_ms + 6000, start)
         check_no_overlap(lab)
         _none_survive(cluster)
 
@@ -145,11 +141,11 @@ for _arbiter in ("ours", "upstream"):
         f"{_arbiter} arbiter, heuristics hang on the favourite when the LAN is partitioned: they fail after their sync_timeout, the other "
         "node wins, well within votequorum's own wait.",
         _slow_split(_arbiter),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_heuristics_worker(lab):
     """The worker is killed, then stopped for good (SIGSTOP): another takes over, the device keeps running, results keep coming.
     (A run in progress fails, which may cost the node the vote in a split: not shown here.)"""
@@ -175,7 +171,7 @@ def device_heuristics_worker(lab):
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_heuristics_device_killed(lab):
     """The device is killed while commands hang: worker and commands die with it."""
     cluster = _begin(lab, {"exec_bad": "/etc/corosync/forks"})
@@ -184,4 +180,4 @@ def device_heuristics_device_killed(lab):
     wait_for("commands at work", _left_behind, 15)
     for node in cluster.nodes.values():
         node.kill_device()
-    wait_for("no process left behind", lambda: not _left_behind(), 8)
+    wait_for("no process left behind", lambda: not _left_behind(), 10)

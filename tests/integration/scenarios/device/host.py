@@ -7,10 +7,10 @@ import signal
 from lab.our_device import helper, leases_ended, our_cluster, wait_cast
 from lab.wait import check, check_equal, pause_ms
 
-from .. import scenario
+from .. import ANY_CORE, scenario
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_stays_in_its_cgroup(lab):
     """Real-time scheduling is refused. The device says so and stays in its control group."""
     _, cluster = our_cluster(lab, start=False)
@@ -26,10 +26,10 @@ def device_stays_in_its_cgroup(lab):
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_rides_out_stalls(lab):
     """The core or the voter gets no processor for 400 ms, again and again. The device neither complains nor starts another voter."""
-    _, cluster = our_cluster(lab, timeout_ms=0, token_ms=3000)
+    _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     wait_cast(node, "yes")
     voter, before = helper(node, "qdevice-voter"), len(node.device.text())

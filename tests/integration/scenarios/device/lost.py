@@ -1,23 +1,23 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Whole nodes lost with our device: killed without a clean shutdown, partitions cut off, our device beside upstream's."""
 
-from lab.our_device import DEFAULT_LEASE_MS, HOLD_MS, check_no_overlap, lost_after_ms, our_cluster, wait_cast
+from lab.our_device import check_no_overlap, lost_after_ms, our_cluster, wait_cast
 from lab.wait import now_ns, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
 _SLACK_MS = 1500
 
 
 def _node_killed(arbiter):
     def run(lab):
-        the_arbiter, cluster = our_cluster(lab, arbiter, timeout_ms=0)
+        the_arbiter, cluster = our_cluster(lab, arbiter)
         the_arbiter.wait_all_known()
         start = now_ns()
         cluster.nodes[1].kill()
         cluster.wait_quorate([2])
         took_ms = (now_ns() - start) / 1e6
-        limit_ms = DEFAULT_LEASE_MS + HOLD_MS + _SLACK_MS
+        limit_ms = cluster.config.ring_change_ms + _SLACK_MS
         lab.check_took("time until the survivor was settled", took_ms, limit_ms, start)
         cluster.nodes[1].start()
         cluster.wait_all()
@@ -32,40 +32,40 @@ for _arbiter in ("ours", "upstream"):
         f"{_arbiter} arbiter, default times: device and core of the favourite are killed, no clean shutdown; the survivor is "
         "settled in seconds.",
         _node_killed(_arbiter),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_two_of_four_isolated(lab):
     """Four nodes, default times: the favourite partition loses the other partition and the arbiter; the other partition takes over in
     seconds, and the two never both believe in quorum."""
-    arbiter, cluster = our_cluster(lab, nodes=4, timeout_ms=0)
+    arbiter, cluster = our_cluster(lab, nodes=4)
     arbiter.wait_all_known()
     start = now_ns()
     cluster.block_arbiter(1, 2)
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([3, 4], not_quorate=[1, 2])
     took_ms = (now_ns() - start) / 1e6
-    limit_ms = DEFAULT_LEASE_MS + HOLD_MS + _SLACK_MS
+    limit_ms = cluster.config.ring_change_ms + _SLACK_MS
     lab.check_took("time to settle", took_ms, limit_ms, start)
     cluster.heal()
     cluster.wait_all()
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_killed_before_partition(lab):
     """The favourite's device is killed right before the LAN is partitioned: its voter, which outlives it, answers for the new ring
     at once, whereas the upstream device leaves the node frozen and quorate for sync_timeout."""
-    _, cluster = our_cluster(lab, timeout_ms=10000, sync_timeout_ms=30000)
+    _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
     cluster.nodes[1].kill_device()
     start = now_ns()
     cluster.partition([1], [2])
     wait_for("node 1 to lose quorum", lambda: 1 not in cluster.quorate(), 20)
     lost_ms = lost_after_ms(cluster, 1, start)
-    lab.check_took("node 1 stayed quorate", lost_ms, 2200 + _SLACK_MS, start)
+    lab.check_took("node 1 stayed quorate", lost_ms, cluster.config.ring_change_ms + _SLACK_MS, start)
     cluster.wait_quorate([2], not_quorate=[1])
     check_no_overlap(lab)
 
@@ -73,7 +73,7 @@ def device_killed_before_partition(lab):
 def _mixed(arbiter):
     def run(lab):
         lab.arbiter(arbiter)
-        cluster = lab.cluster(start=False, timeout_ms=5000)
+        cluster = lab.cluster(start=False)
         for node in cluster.nodes.values():
             node.start_corosync()
         for i, flavour in ((1, "ours"), (2, "upstream")):
@@ -99,16 +99,16 @@ for _arbiter in ("ours", "upstream"):
         f"{_arbiter} arbiter, our device on the favourite, upstream's on the other: a LAN partition, then the favourite "
         "loses everything; the two are never both quorate.",
         _mixed(_arbiter),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_corosync_crashes_default_token(lab):
     """Four nodes, default times, also for the token, split two and two; in the partition that holds the vote one corosync crashes.
     The node left behind goes on until its ring has re-formed, which takes longer than our device's lease: the other partition
     waits for it."""
-    arbiter, cluster = our_cluster(lab, nodes=4, timeout_ms=0, token_ms=3000, totem={"token_coefficient": 650})
+    arbiter, cluster = our_cluster(lab, nodes=4)
     arbiter.wait_all_known()
     cluster.partition([1, 2], [3, 4])
     cluster.wait_quorate([1, 2], not_quorate=[3, 4])

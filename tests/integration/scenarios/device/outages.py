@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """The outages of lab/outages.py, with our device and arbiter at default timeouts: none may cost more than its row allows.
 
-`make check-all` plays one short case of most rows, and `make soak-without-arbiter` plays all cases of the benchmark.
+`make check-all` runs one short case of most rows, and `make soak NAME=without-arbiter` all cases of the benchmark.
 """
 
 from lab.outages import ROWS
 from lab.wait import check, now_ns
 
-from .. import register
+from .. import ANY_CORE, register
 
 _SLACK_MS = 1000
 
@@ -26,10 +26,9 @@ _SHORT_CASES = {
 """For `make check-all`. The split's outage is a second shorter than in the benchmark, which leaves room for a busy machine."""
 
 
-def _register(name, row, case, core=None, soak=False):
+def _register(name, row, case, mixes=ANY_CORE, soak=False):
     def run(lab):
         lab.device_flavour = row.device or "ours"
-        lab.core_flavour = core or lab.core_flavour
         start = now_ns()
         result = row.play(lab, *case)
         check(not result.happened, row.mishap)
@@ -38,14 +37,14 @@ def _register(name, row, case, core=None, soak=False):
         else:
             check(not result.seconds, f"seconds without quorum: {result.seconds}")
 
-    register(f"device_outage_{name}", f"{row.title}; case {', '.join(map(str, case))}.", run, ours_only=True, soak=soak)
+    register(f"device_outage_{name}", f"{row.title}; case {', '.join(map(str, case))}.", run, mixes, soak=soak)
 
 
 for _row in ROWS:
     if _row.name in _SHORT_CASES:
         _register(_row.name, _row, _SHORT_CASES[_row.name])
     if _row.name == "pause":  # for longer than quorum.device.timeout, after which our core distrusts the device's polls
-        for _core in ("ours", "upstream"):
-            _register(f"pause_{_core}_core", _row, (12,), _core)
+        for _mix in ANY_CORE:
+            _register(f"pause_{_mix.core}_core", _row, (12,), (_mix,))
     for _case in _row.cases:
         _register("_".join(map(str, ("soak", _row.name, *_case))), _row, _case, soak=True)

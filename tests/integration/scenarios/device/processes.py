@@ -22,17 +22,15 @@ from lab.our_device import (
 )
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
-# Long enough for events within the lease to be so even on a busy machine: H = 4 s, lease 5 s.
-_PATIENT = {"timeout_ms": 5000}
 
 _VOTER = "qdevice-voter"
 _WORKER = "qdevice-heur"
 
 _BUSY_PROCESSES = 50
-_STARVED_S = int(os.environ.get("Q_STARVED_S", "10"))
-"""Several times the lease, of 2.5 s."""
+_STARVED_S = int(os.environ.get("Q_STARVED_S", "15"))
+"""Several times the lease."""
 
 # Linux divides the processors among sessions first, so the load runs in the device's. It has the lowest priority, and the device starts
 # below even that, so that scenarios beside this one are not affected. The load is nobody's child, since the device kills strange children.
@@ -45,7 +43,7 @@ _BUSY_BESIDE = f"""
 
 def _device_killed(arbiter):
     def run(lab):
-        _, cluster = our_cluster(lab, arbiter, **_PATIENT)
+        _, cluster = our_cluster(lab, arbiter)
         split(cluster, 1, 2)
         start = now_ns()
         cluster.nodes[1].kill_device()
@@ -76,14 +74,14 @@ for _arbiter in ("ours", "upstream"):
         "within a second, whereas the upstream device's vote lasts for quorum.device.timeout. Restarted, it "
         + ("gets the vote back." if _arbiter == "ours" else "finds that the other has it."),
         _device_killed(_arbiter),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_voter_killed(lab):
     """The holder's voter is killed: the device starts another, and the vote is kept."""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     split(cluster, 1, 2)
     for _ in range(2):
@@ -105,7 +103,7 @@ def device_voter_killed(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_and_voter_killed(lab):
     """Agent and voter are killed at once, which takes two SIGKILLs by pid: votequorum drops the vote after its timeout, and
     the other node gets it. (Here the vote outlives the device, docs/design/safety.md; not checked for overlap.)"""
@@ -122,15 +120,16 @@ def device_and_voter_killed(lab):
     lost_ms = lost_after_ms(cluster, 1, start)
     # The newest poll was up to half a timeout earlier.
     check(
-        cluster.config.timeout_ms / 2 - 100 < lost_ms, f"the vote lived for {lost_ms:.0f} ms only: somebody withdrew it"
+        cluster.config.device_timeout_ms / 2 - 100 < lost_ms,
+        f"the vote lived for {lost_ms:.0f} ms only: somebody withdrew it",
     )
-    lab.check_took("votequorum dropped the vote", lost_ms, cluster.config.timeout_ms + 500, start)
+    lab.check_took("votequorum dropped the vote", lost_ms, cluster.config.device_timeout_ms + 500, start)
     cluster.wait_quorate([2], not_quorate=[1])
 
 
 def _core_restarted(arbiter):
     def run(lab):
-        _, cluster = our_cluster(lab, arbiter, timeout_ms=0)
+        _, cluster = our_cluster(lab, arbiter)
         node = cluster.nodes[1]
         for _ in range(2):
             pid, start = node.device.pid, now_ns()
@@ -156,13 +155,13 @@ for _arbiter in ("ours", "upstream"):
         f"{_arbiter} arbiter: corosync is killed and restarted under the device, twice: the same process attaches again and "
         "votes, while the other node depends on the arbiter's vote.",
         _core_restarted(_arbiter),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
 def _core_hangs(algorithm, nodes):
     def run(lab):
-        _, cluster = our_cluster(lab, timeout_ms=0, algorithm=algorithm, nodes=nodes)
+        _, cluster = our_cluster(lab, algorithm=algorithm, nodes=nodes)
         node, others, start = cluster.nodes[1], [i for i in cluster.nodes if i != 1], now_ns()
         node.hang_corosync()
         cluster.wait_quorate(others)
@@ -185,14 +184,14 @@ for _algorithm, _nodes in (("ffsplit", 2), ("lms", 2), ("lms", 3)):
         f"{_algorithm}, {_nodes} nodes, default times: the favourite's core hangs (SIGSTOP); its device leaves the arbiter and "
         "stays away until the core continues; the others keep their quorum.",
         _core_hangs(_algorithm, _nodes),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_ends_beside_hung_core(lab):
     """The core hangs: its device can still be stopped cleanly."""
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     node.hang_corosync()
     wait_for("the device to notice", lambda: "corosync does not answer" in node.device.text(), 20)
@@ -200,10 +199,10 @@ def device_ends_beside_hung_core(lab):
     cluster.wait_quorate([2])
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_core_ended(lab):
     """The favourite's corosync is killed, its device keeps running: there is no vote left to wait for, and the arbiter knows it."""
-    arbiter, cluster = our_cluster(lab, timeout_ms=0)
+    arbiter, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     node.corosync.kill()
     node.watch.update().died(now_ns())
@@ -216,7 +215,7 @@ def device_core_ended(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_before_core(lab):
     """The device is started before corosync: it waits for it, answers its tool meanwhile, and then votes."""
     lab.device_flavour = "ours"
@@ -232,10 +231,10 @@ def device_before_core(lab):
     wait_cast(cluster.nodes[1], "yes")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_second_instance(lab):
     """A second device on the same node says so, ends with status 1, and does not affect the first one's vote."""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     split(cluster, 1, 2)
     start, first = now_ns(), node.device
@@ -250,11 +249,11 @@ def _policy(pid):
     return os.sched_getscheduler(pid) & ~os.SCHED_RESET_ON_FORK
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_starved(lab):
     """Fifty processes keep the processors busy beside the device of a node that depends on the arbiter's vote: the vote is
-    kept, because device and voter run in real time. `make soak-starved` does it for ten minutes."""
-    _, cluster = our_cluster(lab, start=False, timeout_ms=0)
+    kept, because device and voter run in real time. `make soak NAME=starved` does it for ten minutes."""
+    _, cluster = our_cluster(lab, start=False)
     node = cluster.nodes[1]
     node.host.run(["/usr/bin/mkfifo", "/run/go"], ok=True)
     node.device_wrapper = ["/bin/sh", "-c", _BUSY_BESIDE, "sh"]

@@ -5,11 +5,10 @@ cost the vote; invalid ones are refused and the former configuration stays."""
 from lab.our_device import check_no_overlap, our_cluster, reload, split, status, wait_cast
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
-_PATIENT = {"timeout_ms": 5000}
-_CHANGING = {**_PATIENT, "heartbeat_follows_token": True, "totem": {"consensus": 3000}}
-"""For scenarios that change the timeout. The heartbeat interval is 0.8 of it, up to 2533 ms."""
+_CHANGING = {"timeout_ms": 5000}
+"""For scenarios that change the timeout. The heartbeat interval is 0.8 of it, up to 4000 ms."""
 _PASS = "/usr/bin/test -e /etc/corosync/corosync.conf"
 
 
@@ -18,11 +17,11 @@ def _session(lab, cluster, node_id):
     return lab.the_arbiter.client_addresses(cluster.config.name).get(node_id)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_unchanged(lab):
     """Reloads that change nothing, ten in a row, and ten that only raise config_version: same connection, same vote, and
     the arbiter knows the newest version."""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     session = _session(lab, cluster, 1)
     for _ in range(10):
@@ -41,11 +40,11 @@ def device_reload_unchanged(lab):
     check("keeping the previous one" not in cluster.nodes[1].device.text(), "nothing was refused")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_tie_breaker(lab):
     """The tie-breaker changes while the nodes are split: devices introduce themselves again, the holder keeps its vote
     (keep-active-partition); healed and partitioned again, the new one decides."""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     cluster.config.tie_breaker = "highest"
     reload(cluster)
@@ -59,11 +58,11 @@ def device_reload_tie_breaker(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_tie_breaker_one_side(lab):
     """The tie-breaker changes on the holder only, as when an administrator has forgotten a node: the holder keeps its vote
     at least until its lease ends, the nodes never both have it, and the same change on the other node resolves it."""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     cluster.config.tie_breaker = "highest"
     reload(cluster, 1)
@@ -77,12 +76,12 @@ def device_reload_tie_breaker_one_side(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_heuristics(lab):
     """Heuristics are switched on, changed and switched off again by reloads: the connection stays, no vote is lost, and the
     arbiter learns every result, "undefined" too. (Undefined ranks below pass: on the node where they are on first and off last,
     the vote stays.)"""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     session = _session(lab, cluster, 1)
 
@@ -111,11 +110,11 @@ def device_reload_heuristics(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_invalid(lab):
     """Values out of range or unknown words in a reload are refused with a sentence; the device keeps running with the former
     configuration and its vote. (The upstream device ends, on every node at once.)"""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     start = split(cluster, 1, 2)
     node, good = cluster.nodes[1], cluster.config
     invalid = (
@@ -144,12 +143,12 @@ def device_reload_invalid(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_timeout(lab):
     """Reloads make quorum.device.timeout shorter and longer: the lease follows as far as the token allows, and the vote is kept."""
     _, cluster = our_cluster(lab, **_CHANGING)
     start = split(cluster, 1, 2)
-    for timeout_ms, lease_ms in ((3000, 3000), (10000, 3299)):
+    for timeout_ms, lease_ms in ((3000, 3000), (10000, 5500)):
         cluster.config.timeout_ms = timeout_ms
         reload(cluster)
         wait_for(
@@ -164,12 +163,12 @@ def device_reload_timeout(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_timeout_appears(lab):
     """quorum.device.timeout, not set before (10 s), becomes 2500: the heartbeat interval stays the same, so the device need not introduce
     itself again, but votequorum now drops a vote that is not repeated for 2.5 s. The voter repeats it in time from the start.
     """
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    _, cluster = our_cluster(lab, token_ms=1000)
     start = split(cluster, 1, 2)
     session = _session(lab, cluster, 1)
     cluster.config.timeout_ms, cluster.config.sync_timeout_ms = 2500, 30000
@@ -181,11 +180,11 @@ def device_reload_timeout_appears(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_reload_host(lab):
     """The host changes from an address to a name while the nodes are split: another host may be another arbiter, so the
     vote is withdrawn before the device introduces itself there; then one node gets it again."""
-    _, cluster = our_cluster(lab, **_PATIENT)
+    _, cluster = our_cluster(lab)
     split(cluster, 1, 2)
     cluster.config.host = "arbiter4"
     reload(cluster)
@@ -255,12 +254,12 @@ register(
     "Reloads while the LAN is partitioned and healed: rings form, synchronise and ask for votes meanwhile. The favourite never loses "
     "quorum, nobody is refused, and the device never delays a ring.",
     _last_timing,
-    ours_only=True,
+    ANY_CORE,
 )
 # With a new timeout the device introduces itself again, which costs the vote with an upstream arbiter.
 register(
     "device_reload_under_load_four",
     "The same with four nodes, two and two, the upstream arbiter, and reloads that raise config_version.",
-    _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], _PATIENT),
-    ours_only=True,
+    _under_load("upstream", ([1, 2], [3, 4]), [_version(1), _version(2)], {}),
+    ANY_CORE,
 )

@@ -5,12 +5,12 @@ import re
 import signal
 
 from lab import certs
-from lab.cluster import program
+from lab.programs import program
 from lab.doctor import wait_first
 from lab.our_device import our_cluster, reload, status, wait_attached
 from lab.wait import check, check_equal, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
 _RUN = "/run/corosync-qdevice"
 
@@ -19,7 +19,7 @@ def _run_files(node):
     return node.host.run(["/usr/bin/ls", "-A", _RUN]).out.split()
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_stopped_early(lab):
     """SIGTERM while there is no core yet, and while the device waits for the first heuristics: exit status 0, no file is left."""
     lab.device_flavour = "ours"
@@ -40,7 +40,7 @@ def device_stopped_early(lab):
     check_equal(_run_files(node), [], "files left")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_bad_configuration(lab):
     """An invalid configuration at the start: status 1 and a sentence, in the foreground and for the caller that starts it
     as a daemon; the device does not stay registered on the node."""
@@ -101,11 +101,11 @@ for _core in ("ours", "upstream"):
         "A cluster of two nodes gets its first device: started before corosync has read the section, or while two_node is 1, it ends "
         f"at once and says what to do; after that, it gets the vote. Core: {_core}.",
         _first_device(_core),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_log_messages(lab):
     """The log says correctly what is wrong with a connection: refused, or a certificate of another cluster."""
     lab.device_flavour = "ours"
@@ -143,7 +143,7 @@ def device_log_messages(lab):
     check(node.device.running, "the device goes on trying")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_daemonised(lab):
     """Without -f the parent returns 0 once the device is ready, and the caller's pipes are closed; SIGHUP reloads,
     SIGTERM ends it, its files vanish."""

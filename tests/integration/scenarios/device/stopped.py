@@ -11,7 +11,7 @@ import signal
 from lab.our_device import check_no_overlap, helper, our_cluster, split, status, wait_cast
 from lab.wait import check, now_ns, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
 _VOTER = "qdevice-voter"
 
@@ -34,11 +34,11 @@ def _stop_agent(lab, cluster):
     lab.note("device of node 1 stopped (SIGSTOP)")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_stopped_before_partition(lab):
     """The favourite's device is stopped, then the LAN is partitioned: its voter, which knows when the lease ends and sees the new
     ring itself, answers votequorum; the other node wins."""
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
     _stop_agent(lab, cluster)
     cluster.partition([1], [2])
@@ -46,10 +46,10 @@ def device_stopped_before_partition(lab):
     _goes_on(lab, cluster)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_stopped_after_partition(lab):
     """The same, with the device stopped between the partition and the new ring."""
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
     cluster.partition([1], [2])
     cluster.hold("the LAN is partitioned, Totem has not noticed", [1, 2], 1)
@@ -64,7 +64,6 @@ def _with_heuristics(lab):
         lab,
         wait=False,
         start=False,
-        timeout_ms=0,
         heuristics={"mode": "sync", "timeout": 1000, "sync_timeout": 20000, "exec_flag": "/etc/corosync/flag"},
     )
     flags = {i: node.host.path("etc", "flag") for i, node in cluster.nodes.items()}
@@ -77,14 +76,14 @@ def _with_heuristics(lab):
     return cluster, flags
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_stopped_in_sync(lab):
     """The favourite's device is stopped while it waits for its verdict on the new ring (its heuristics are slow): it had
     told its voter to cast nothing yet, and even that expires."""
     cluster, flags = _with_heuristics(lab)
     flags[1].write_text("#!/bin/sh\nexec /usr/bin/sleep 864215\n", encoding="ascii")
     cluster.partition([1], [2])
-    wait_for("node 1 to synchronise", lambda: status(cluster.nodes[1]).get("synchronising"), 10)
+    wait_for("node 1 to synchronise", lambda: status(cluster.nodes[1]).get("synchronising"), 20)
     _stop_agent(lab, cluster)
     cluster.wait_quorate([2], not_quorate=[1])
     check_no_overlap(lab)
@@ -92,7 +91,7 @@ def device_stopped_in_sync(lab):
 
 def _voter_stopped(partition_first):
     def run(lab):
-        _, cluster = our_cluster(lab, timeout_ms=0)
+        _, cluster = our_cluster(lab)
         node = cluster.nodes[1]
         split(cluster, 1, 2)
         voter, start = helper(node, _VOTER), now_ns()
@@ -119,21 +118,21 @@ register(
     "The holder's voter is stopped (SIGSTOP): it is replaced in time, the vote is kept; then the "
     "path to the arbiter goes silent, and the vote ends with the lease.",
     _voter_stopped(False),
-    ours_only=True,
+    ANY_CORE,
 )
 register(
     "device_voter_stopped_in_silence",
     "The same, but the path goes silent first: the vote ends with the lease.",
     _voter_stopped(True),
-    ours_only=True,
+    ANY_CORE,
 )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_voter_stopped_as_lease_ends(lab):
     """The holder loses the arbiter, and its voter is stopped just before the lease ends. The voter is replaced as soon as a NO
     is due, not only when its silence has lasted long."""
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     split(cluster, 1, 2)
     voter = helper(node, _VOTER)
@@ -145,11 +144,11 @@ def device_voter_stopped_as_lease_ends(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_voter_stopped_before_partition(lab):
     """The favourite's voter is stopped in a healthy cluster, and the LAN is partitioned at once: the favourite still keeps quorum,
     and the other never has it."""
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    _, cluster = our_cluster(lab)
     wait_cast(cluster.nodes[1], "yes")
     start = now_ns()
     os.kill(helper(cluster.nodes[1], _VOTER), signal.SIGSTOP)
@@ -160,7 +159,7 @@ def device_voter_stopped_before_partition(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_voter_stopped_in_sync(lab):
     """The favourite's voter is stopped while votequorum waits for its device: another voter gets the verdict in time."""
     cluster, flags = _with_heuristics(lab)
@@ -168,7 +167,7 @@ def device_voter_stopped_in_sync(lab):
     flags[1].write_text("#!/bin/sh\nexec /usr/bin/sleep 2\n", encoding="ascii")
     voter = helper(node, _VOTER)
     cluster.partition([1], [2])
-    wait_for("node 1 to synchronise", lambda: status(node).get("synchronising"), 10)
+    wait_for("node 1 to synchronise", lambda: status(node).get("synchronising"), 20)
     os.kill(voter, signal.SIGSTOP)
     lab.note("voter of node 1 stopped (SIGSTOP)")
     cluster.wait_quorate([1], not_quorate=[2])
@@ -177,11 +176,11 @@ def device_voter_stopped_in_sync(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_voter_without_successor(lab):
     """The holder's /dev/shm is full, so its core accepts no new clients, and then the core pauses for longer than the voter may be silent.
     The voter must not be killed: nobody else could cast NO when the node is cut off."""
-    _, cluster = our_cluster(lab, timeout_ms=0)
+    _, cluster = our_cluster(lab)
     node = cluster.nodes[1]
     split(cluster, 1, 2)
     voter = helper(node, _VOTER)

@@ -5,11 +5,11 @@ import json
 import re
 
 from lab import tooltext
-from lab.cluster import program
+from lab.programs import program
 from lab.our_device import our_cluster
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+from .. import ANY_CORE, scenario
 
 _QUERIES = (("-s",), ("-s", "-v"), ("-sv",))
 _OURS_ONLY = ("Echo interval", "Vote lease", "Vote lease left", "Without arbiter", "Arbiter address", "Vote")
@@ -39,7 +39,7 @@ def _wait_settled(node):
     wait_for("a device that casts a vote and has had an echo answered", settled, 10)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_tools_crossed(lab):
     """Both tools with both devices: each device gives both tools the same answer, and ours answers with all lines of
     upstream's, in its order and with its words; verbose text has additional lines."""
@@ -82,11 +82,11 @@ def device_tools_crossed(lab):
         check_equal(fields.get(name), value, name)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_tool_json(lab):
     """The JSON status says what the text says, and more: timing, lease, and in one sentence why there is, or is not, a
     vote, on both sides of a split and without an arbiter."""
-    arbiter, cluster = our_cluster(lab, timeout_ms=5000, tie_breaker="highest")
+    arbiter, cluster = our_cluster(lab, tie_breaker="highest")
     cluster.partition([1], [2])
     cluster.wait_quorate([2], not_quorate=[1])
     cluster.wait_votes({1: "NACK", 2: "ACK"})
@@ -103,8 +103,8 @@ def device_tool_json(lab):
             ("connected", True, True),
             "arbiter",
         )
-        check_equal((one["timing"]["heartbeat_ms"], one["timing"]["lease_ms"]), (4000, 5000), "timing")
-    check(0 < found[2]["vote"]["lease_left_ms"] <= 5000, "what is left of the lease")
+        check_equal((one["timing"]["heartbeat_ms"], one["timing"]["lease_ms"]), (4000, 5500), "timing")
+    check(0 < found[2]["vote"]["lease_left_ms"] <= 5500, "what is left of the lease")
     arbiter.kill()
     wait_for(
         "the grant that still holds",
@@ -114,7 +114,7 @@ def device_tool_json(lab):
     wait_for("no arbiter", lambda: "no arbiter can be reached" in _tool(cluster.nodes[2], "ours", "-s", "-v").out, 15)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_tool_exits(lab):
     """No device, a dead device's socket, usage errors: our tool has the upstream tool's exit status and words; each
     tool shuts down the other flavour's device."""

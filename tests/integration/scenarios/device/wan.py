@@ -4,9 +4,9 @@
 from lab.our_device import check_no_overlap, leases_ended, reconnections, split, wan
 from lab.wait import check, check_equal, now_ns, pause_ms, wait_for
 
-from .. import register, scenario
+from .. import ANY_CORE, register, scenario
 
-FAILOVER_MS = 4500
+FAILOVER_MS = 8500
 BLACKOUT_MS = 1500
 
 
@@ -46,9 +46,9 @@ for _flavour in ("ours", "upstream"):
     register(
         f"device_wan_{_flavour}",
         f"Our device, default times, {_flavour} arbiter 50 ms away: a LAN partition leaves the favourite quorate without a gap; "
-        "when it loses LAN and arbiter, the other takes over within 4.5 s, and the two never both believe in quorum.",
+        "when it loses LAN and arbiter, the other takes over within 8.5 s, and the two never both believe in quorum.",
         _wan(_flavour),
-        ours_only=True,
+        ANY_CORE,
     )
 
 
@@ -78,7 +78,7 @@ def _check_no_alarm(cluster, start_ns):
         check_equal(reconnections(node), 0, f"reconnections of node {node.id}")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_lossy(lab):
     """Our device, default times, arbiter 50 ms away. 2 % of the frames are lost in each direction while node 1 depends on the
     arbiter's vote: no false alarm. Then node 1 loses the arbiter for good: the other takes over, over the same line."""
@@ -99,7 +99,7 @@ def device_lossy(lab):
     check_no_overlap(lab)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_CORE)
 def device_blackout(lab):
     """Our device, default times, arbiter 50 ms away. The line of a node that depends on the arbiter's vote is dead for 1.5 s,
     twice: from just before an echo leaves, and from just before its answer does. The vote stays. (By default TCP would

@@ -10,7 +10,7 @@ import struct
 import threading
 import time
 
-from lab.cluster import program
+from lab.programs import program
 from lab.siege import Siege
 from lab.wait import check, check_equal, wait_for
 
@@ -40,7 +40,7 @@ def _tool_answers(siege, when):
     check(took_s < max(_ANSWERED_S, 10 * siege.warm_s), f"{when}: the tool waited {took_s:.1f} s")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_control_socket(lab):
     """Local clients that are silent (more than ipc_max_clients), oversized, binary, cut off, half-closed, or do not read
     the answer: the tool still gets its answers, and so do clients."""
@@ -115,7 +115,7 @@ def _answer_for_ever(listener):
             client.sendall(b"OK\n" + json.dumps(answer).encode())
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_arbiter_beside_quorate(lab):
     """Whoever has taken over the arbiter's user answers root's quorate without end, and with control characters: it ends, and shows none."""
     host = lab.host("arbiter", {"arb": 254})
@@ -152,7 +152,7 @@ def _false_arbiter(host, answer):
     path.unlink()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_arbiter_answers_too_much(lab):
     """A false arbiter's answer is huge, becomes huge when decoded, or has pages without end: the tools give up."""
     host = lab.host("arbiter", {"arb": 254})
@@ -171,7 +171,7 @@ def hostile_arbiter_answers_too_much(lab):
     check("100000" in shown, f"quorate takes any number of clusters: {shown[:300]}")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_arbiter_decides_at_length(lab):
     """quorate serve and quorate watch keep the latest decisions in memory, but not one of a megabyte."""
     host = lab.host("arbiter", {"arb": 254})
@@ -190,7 +190,7 @@ def hostile_arbiter_decides_at_length(lab):
     check(process.text().count("the-end") == 1 and "longlong" not in process.text(), "it has kept a long decision")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_arbiter_steers_no_terminal(lab):
     """Control characters in a false arbiter's decisions, keys and errors do not reach root's terminal."""
     host = lab.host("arbiter", {"arb": 254})

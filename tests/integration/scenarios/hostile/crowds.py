@@ -12,7 +12,7 @@ import socket
 import time
 
 from lab import qnet
-from lab.cluster import program
+from lab.programs import program
 from lab.our_device import watch_for
 from lab.qnet import Error, Option, Type
 from lab.siege import Siege, sanitized
@@ -28,7 +28,7 @@ _VOTERS = 10
 _PROVOKING = (Type.PREINIT_REPLY, Type.STARTTLS, Type.INIT, Type.ECHO_REQUEST, Type.NODE_LIST, 18, 0xFFFF)
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_silent_crowd(lab):
     """3200 connections that say nothing, half of a header, or half of a message, all at once, twice."""
     siege = Siege(lab)
@@ -57,7 +57,7 @@ def hostile_silent_crowd(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_socket_memory(lab):
     """An unauthenticated client sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
     siege = Siege(lab)
@@ -76,7 +76,7 @@ def hostile_socket_memory(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_members_crowd(lab):
     """A member completes handshake after handshake, and never sends INIT: the arbiter keeps as many of these connections as a cluster
     may have nodes. Another cluster's node, which has waited longer than all of them, still joins."""
@@ -90,7 +90,7 @@ def hostile_members_crowd(lab):
     siege.served("after the crowd")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_member_comes_and_goes(lab):
     """A cluster that ends and begins again with each connection does not get a new budget for the log each time."""
     siege = Siege(lab)
@@ -101,7 +101,7 @@ def hostile_member_comes_and_goes(lab):
     check(False, f"{siege.arbiter.log.count('beta')} lines about one cluster")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_init_overtakes_hangup(lab):
     """A busy arbiter finds a node's new INIT before the hang-up of its previous connection: the node is not a duplicate."""
     siege = Siege(lab)
@@ -116,7 +116,7 @@ def hostile_init_overtakes_hangup(lab):
             check_equal(node.expect(Type.INIT_REPLY).error, Error.NONE, "error in INIT_REPLY")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_member_resets(lab):
     """A line about a connection counts towards the log's budget even if that connection has just been lost."""
     start, siege = time.monotonic(), Siege(lab)
@@ -129,7 +129,7 @@ def hostile_member_resets(lab):
     check(0 < lines <= 101 + 10 * (time.monotonic() - start), f"{lines} lines about refused INITs")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_slow_crowd(lab):
     """3200 connections that send one byte per second each, of messages and of a ClientHello."""
     siege = Siege(lab)
@@ -154,7 +154,7 @@ def hostile_slow_crowd(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_slow_crowd_runs_out_of_time(lab):
     """Peers that do not introduce themselves in time are closed, however many bytes they trickle: init_timeout ends them all."""
     siege = Siege(lab, "-s", "req", "-S", "init_timeout=3000")
@@ -190,7 +190,7 @@ def _ask_and_never_read(peer, count, padding):
         return
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_deaf_members(lab):
     """Members that ask for megabytes of echoes and never read: only they are disconnected, each at a bounded cost; another member of
     the same cluster is served meanwhile."""
@@ -222,7 +222,7 @@ def hostile_deaf_members(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_clients_that_never_read(lab):
     """Peers without INIT that provoke tens of thousands of error replies and never read them."""
     siege = Siege(lab)
@@ -243,7 +243,7 @@ def hostile_clients_that_never_read(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_half_closed_and_reset(lab):
     """Thousands of connections that are half-closed or reset at every stage, including those of members."""
     siege = Siege(lab)
@@ -295,7 +295,7 @@ def _ended(peer):
     return False
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_cluster_names(lab):
     """Arbiter -s on: plain-text clients try to create thousands of clusters, with names of any bytes; each address gets only so
     many. Members of other clusters do not notice, and everything is forgotten when its time is over."""
@@ -364,9 +364,9 @@ def _start_crowded(lab):
     ]
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_rush_seen(lab):
-    """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak-rush`, needs less than a second of CPU time, including the
+    """`quorate` on an arbiter with 500 clusters, or 9000 in `make soak NAME=rush`, needs less than a second of CPU time, including the
     arbiter's. The time on the clock is only reported, because it depends on what else runs here."""
 
     def used_s():
@@ -386,13 +386,13 @@ def hostile_rush_seen(lab):
     crowd.kill()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_rush(lab):
-    """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak-rush`. The ten clusters
+    """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak NAME=rush`. The ten clusters
     keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the crowd returns from a single address: neither
     votes nor new connections from elsewhere wait for its handshakes."""
     arbiter, play = _start_crowded(lab)
-    played = arbiter.host.run([*play, "connect", f"rush={_VOTERS}", f"siege={_VOTERS}"], timeout_s=1800, ok=True)
+    played = arbiter.host.run([*play, "connect", f"rush={_VOTERS}", f"flood={_VOTERS}"], timeout_s=1800, ok=True)
     lab.note(played.out + played.err)
     first, *results = map(json.loads, played.out.splitlines())
     check_equal(first["ready"], _RUSH, "clients connected")
@@ -416,7 +416,7 @@ def hostile_rush(lab):
     )
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_no_descriptors_for_new_connections(lab):
     """The arbiter serves only members and has no descriptor left when another client comes: it sleeps until there is something to do,
     and admits the client as soon as a member has left."""
@@ -440,7 +440,7 @@ def hostile_no_descriptors_for_new_connections(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_no_descriptors_left(lab):
     """More connections than the arbiter may have descriptors: unauthenticated clients are closed, members stay, a good client gets in."""
     siege = Siege(lab, "-s", "req")

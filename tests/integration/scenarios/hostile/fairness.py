@@ -38,7 +38,7 @@ def _check_overtakes(siege, crowd, request):
         check(ahead < 0.9 * len(crowd), f"the member waited for {ahead} of {len(crowd)} others")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_fairness_new_connections(lab):
     """A member does not wait behind thousands of connections that have not joined a cluster."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -47,7 +47,7 @@ def hostile_fairness_new_connections(lab):
         _check_overtakes(siege, crowd, qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_fairness_queue(lab):
     """Queued handshakes do not wait behind the plain-text messages of thousands of unauthenticated clients."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)

@@ -15,7 +15,7 @@ from .. import scenario
 _MIB = 1 << 20
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_plain_text_where_tls_is_required(lab):
     """Arbiter -s req: every message type in plain text, before and after PREINIT, is refused with TLS_REQUIRED (or an
     error that comes first); the connection stays open and may still start TLS."""
@@ -46,7 +46,7 @@ def hostile_plain_text_where_tls_is_required(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_second_introduction(lab):
     """PREINIT, STARTTLS or INIT a second time, at any point, changes nothing for the sender or for others (P2, P3)."""
     siege = Siege(lab)
@@ -86,7 +86,7 @@ def hostile_second_introduction(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_duplicate_node_ids(lab):
     """Hundreds of connections that claim the id of a live node: refused, the first one keeps its vote."""
     siege = Siege(lab)
@@ -107,7 +107,7 @@ def hostile_duplicate_node_ids(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_truncated_messages(lab):
     """Every message type truncated after every byte, then closed: in plain text before anything else and after PREINIT,
     and inside TLS by a member."""
@@ -126,7 +126,7 @@ def hostile_truncated_messages(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_shortened_bodies(lab):
     """Every message type from a member with the body truncated at every byte and the length adjusted: an answer or
     an error to each, in order, and the connection stays open."""
@@ -141,7 +141,7 @@ def hostile_shortened_bodies(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_corrupted_bytes(lab):
     """Each byte of each message set to other values, sent by a member and followed by an echo; if the length is
     damaged, the connection is just closed."""
@@ -165,7 +165,7 @@ def hostile_corrupted_bytes(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_lengths_and_unknown_types(lab):
     """Announced lengths of up to 4 GiB, for known and unknown types, and up to megabytes of such bodies: nothing is
     kept, and the message after a skipped one is answered."""
@@ -225,7 +225,7 @@ _BAD_TLVS = (
 )
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_malformed_tlvs(lab):
     """Members whose TLVs are malformed, nested wrongly, missing or too many: an error for each message, and no vote is lost."""
     siege = Siege(lab)
@@ -252,7 +252,7 @@ def hostile_malformed_tlvs(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_node_lists(lab):
     """Huge, empty and absurd node lists, and thousands of node ids in one cluster: lists and cluster have a limit, and
     neither affects the other members or another cluster."""
@@ -297,7 +297,7 @@ def _overfill(siege):
         peer.close()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_expensive_decisions(lab):
     """A whole cluster of members whose lists have nothing in common, each as long as allowed, and keep changing:
     the arbiter decides on every change, and nobody else waits for it."""
@@ -330,7 +330,7 @@ def hostile_expensive_decisions(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_incomplete_sessions(lab):
     """Clients that have not reported yet, or that repeat INIT, do not disturb the arbiter."""
     siege = Siege(lab)

@@ -38,7 +38,7 @@ def _refused(siege, who, cluster, version):
         probe.expect_closed(f"certificate {who or 'none'} for cluster {cluster}")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_certificates(lab):
     """No certificate, one from a foreign CA of the same name, expired, for another cluster; with TLS 1.2 and 1.3; 1.1 and
     below are not supported. One that is not yet valid is accepted, with a warning about the clock."""
@@ -75,7 +75,7 @@ def hostile_certificates(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_costly_certificates(lab):
     """Certificates outside the limits are refused: with TLS 1.2, with 1.3, and at enrolment."""
     siege = Siege(lab)
@@ -114,7 +114,7 @@ def hostile_costly_certificates(lab):
     siege.served("after costly certificates")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_costly_hellos(lab):
     """A ClientHello outside the limits gets an alert; one of the size that post-quantum keys need gets an answer."""
     siege = Siege(lab)
@@ -138,7 +138,7 @@ def hostile_costly_hellos(lab):
     siege.served("after costly hellos")
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_bytes_behind_starttls(lab):
     """Plain messages after STARTTLS, in the same segment or later, alone or around a ClientHello, end the connection
     unanswered; a ClientHello in the same segment works, and so does one that comes byte by byte."""
@@ -207,7 +207,7 @@ _NOT_HELLOS = (
 )
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_not_a_handshake(lab):
     """STARTTLS is followed by anything but a ClientHello: text, alerts, thousands of empty and tiny records, hellos of
     16 MiB, hellos truncated or damaged in any byte."""
@@ -237,7 +237,7 @@ def hostile_not_a_handshake(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_damaged_records(lab):
     """A member whose TLS records are damaged on the way, truncated, or repeated: only its own connection ends."""
     siege = Siege(lab)
@@ -259,7 +259,7 @@ def hostile_damaged_records(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_handshake_flood(lab):
     """Thousands of ClientHellos, and then silence: a good client is served all the while, during the flood and
     afterwards, and the arbiter keeps only some of the handshakes."""
@@ -336,7 +336,7 @@ def _gets_in(siege, patience_s):
     return False
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_neighbour(lab):
     """Handshakes from a node's own address, always more than are served within the node's patience: the node still gets in."""
     siege = Siege(lab, "-s", "req", "-S", "max_handshakes=60")
@@ -348,7 +348,7 @@ def hostile_neighbour(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_line(lab):
     """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a crowded address has been
     queued since before they came: it is served as soon as one of them has stalled."""
@@ -364,7 +364,7 @@ def hostile_line(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_key_updates(lab):
     """Members that update their keys for ever, with and without asking for an answer, or want to renegotiate: they are
     disconnected or refused, and nobody else waits."""
@@ -397,7 +397,7 @@ def hostile_key_updates(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_key_updates_at_once(lab):
     """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as fast as they
     can: another cluster is served."""
@@ -425,7 +425,7 @@ def hostile_key_updates_at_once(lab):
     siege.unharmed()
 
 
-@scenario(ours_only=True)
+@scenario()
 def hostile_other_cluster(lab):
     """The holder of alpha's certificate tries every trick to act in cluster beta; beta's members do not notice (P3)."""
     siege = Siege(lab)

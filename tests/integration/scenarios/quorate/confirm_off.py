@@ -7,7 +7,7 @@ from lab.wait import wait_for
 from .. import scenario
 
 
-@scenario(ours_only=True)
+@scenario()
 def remedy_confirm_off(lab):
     """The last node crashes with an extended lease, and the other one starts. The doctor's command ends its wait."""
     lab.device_flavour = "ours"

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""`quorate arbiter --data DIR`, in the ordinary build and as the static executable (`make check-static`)."""
+"""`quorate arbiter --data DIR`, in the ordinary build and as the static executable (`make soak NAME=static`)."""
 
 import json
 import os
@@ -12,7 +12,8 @@ import urllib.error
 import urllib.request
 
 from lab import attackers, qnet
-from lab.cluster import ARBITER_NUMBER, Arbiter, program
+from lab.arbiter import ARBITER_NUMBER, Arbiter
+from lab.programs import program
 from lab.wait import Failure, check, check_equal, wait_for
 
 from .. import register, scenario
@@ -142,7 +143,7 @@ def _enrol_two_nodes(lab, arbiter):
         re.search(rf"quorate --data {arbiter.data} invite CLUSTER .* --port={_PORT}$", arbiter.log, re.M),
         f"how to invite: {arbiter.log}",
     )
-    cluster = lab.cluster(start=False, tls="required", net={"port": _PORT}, timeout_ms=5000)
+    cluster = lab.cluster(start=False, tls="required", net={"port": _PORT})
     # As root, which must leave files that the arbiter's user can use.
     codes = re.findall(
         r"code (\S+)$", arbiter.quorate("invite", "alpha", "n1", "n2", f"--host={arbiter.address}", user=0), re.M
@@ -229,7 +230,7 @@ def _back_up_and_restore(arbiter, cluster):
     _join(cluster.nodes[1], arbiter, code)
 
 
-@scenario(ours_only=True)
+@scenario()
 def data_dir_arbiter(lab):
     """An ordinary user runs an arbiter in one directory. It enrols two nodes and decides a split; quorate and its page show it; it
     distrusts its records after a reboot, and is backed up and restored."""
@@ -253,7 +254,7 @@ def data_dir_arbiter(lab):
         check_equal(arbiter.host.run(["/usr/bin/find", path, "-mindepth", "1"]).out, "", f"files in {path}")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def data_dir_lost_certificates(lab):
     """An arbiter that has lost its certificates makes no new CA. Root's backup brings them back, also into a new directory, and cannot
     write outside it."""
@@ -349,6 +350,5 @@ for _architecture in _ARCHITECTURES:
         "The static executable, in an otherwise empty root and as an ordinary user, enrols two nodes with "
         "upstream's device, decides a split, serves its page, stays small with ten clusters, and is backed up and restored.",
         lambda lab, architecture=_architecture: _static(architecture, lab),
-        ours_only=True,
         soak=True,
     )

@@ -6,20 +6,20 @@ import re
 import time
 
 from lab import runner
-from lab.cluster import program
+from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
 from lab.siege import sanitized
 from lab.wait import check
 
-from .. import scenario
+from .. import ANY_MIX, scenario
 
 _DAY_S = 86400
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_two_nodes(lab):
     """Two nodes and an arbiter: healthy; then a link, files, a device, the arbiter, a node and a core fail, one after the other."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = healthy_cluster(lab)
     one, two = cluster.nodes.values()
     for node in (one, two):
@@ -95,10 +95,10 @@ def _files(lab, node):
     )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_three_nodes(lab):
     """Three nodes under ffsplit on one plain network: what is found; then one is cut off, and one takes itself for 127.0.1.1."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(nodes=3)
     three = cluster.nodes[3]
     wait_names(three, ["odd_with_ffsplit", "one_link", "not_encrypted"])
@@ -117,7 +117,7 @@ def doctor_three_nodes(lab):
     wait_first(three, "loopback_address", "In /etc/hosts, give n3 the address")
 
 
-@scenario(no_device=True)
+@scenario()
 def doctor_without_device(lab):
     """Three nodes without an arbiter: one is off after a start with wait_for_all; then votes of nodes that
     are gone are expected. The remedies that it names bring quorum back."""
@@ -137,10 +137,10 @@ def doctor_without_device(lab):
     cluster.wait_quorate([1, 2], not_quorate=[3])
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_two_node_left(lab):
     """An arbiter was added to one node's corosync.conf; the other still has two_node. On the arbiter's host: the cluster that lacks a node."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(start=False, wait=False)
     one, two = cluster.nodes.values()
     conf = two.host.path("etc", "corosync.conf")

@@ -9,7 +9,7 @@ from lab.cpg import Groups
 from lab.doctor import findings, follow, healthy_cluster, wait_first, wait_gone, wait_names
 from lab.wait import check, check_equal, pause_ms, wait_for
 
-from .. import scenario
+from .. import ANY_MIX, scenario
 
 _LAN, _ARBITER_NET, _OTHER = "10.1.0.", "10.2.0.", "10.9.0."
 _KEPT_S = 30
@@ -34,26 +34,27 @@ def _set_token(cluster, finding):
     token = re.search(r"token: \d+", finding["remedy"])[0]
     for node in cluster.nodes.values():
         conf = node.host.path("etc", "corosync.conf")
-        conf.write_text(re.sub(r"token: \d+", token, conf.read_text(encoding="ascii")), encoding="ascii")
+        text = re.sub(r" *token: \d+\n", "", conf.read_text(encoding="ascii"))
+        conf.write_text(text.replace("totem {\n", f"totem {{\n    {token}\n"), encoding="ascii")
     follow(cluster.nodes[1], finding, "corosync-cfgtool")
     wait_gone(cluster.nodes[1], finding["name"])
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_slow_network(lab):
     """Nodes 120 ms apart, for whom the token timeout is short."""
-    lab.arbiter(lab.flavour)
-    cluster = lab.cluster(start=False)
+    lab.arbiter()
+    cluster = lab.cluster(start=False, token_ms=1000)
     lab.bad_line("lan", "n2", delay_ms=120)
     cluster.start()
     cluster.wait_all()
     _set_token(cluster, wait_first(cluster.nodes[1], "latency", "Set token: "))
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_lossy_network(lab):
     """A network that loses every tenth packet."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
     cluster = lab.cluster(totem={"interface": {"linknumber": 0, "knet_ping_interval": 250, "knet_ping_timeout": 5000}})
     line = lab.bad_line("lan", "n2", delay_ms=0.1)
@@ -72,10 +73,10 @@ def doctor_lossy_network(lab):
     )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_unstable_link(lab):
     """A link that keeps going down, then works in one direction only."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
     for _ in range(4):
@@ -92,10 +93,10 @@ def doctor_unstable_link(lab):
     wait_gone(one, "link_unstable")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_shared_networks(lab):
     """Both links use one interface."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(start=False, links=2)
     _move_addresses(cluster, _ARBITER_NET, _OTHER)
     for number, node in cluster.nodes.items():
@@ -105,10 +106,10 @@ def doctor_shared_networks(lab):
     wait_first(cluster.nodes[1], "shared_interface", "the same interface, lan")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_large_packets(lab):
     """The nodes' interfaces take larger packets than the network between them."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(start=False)
     lab.wires.narrow("lan", ["n1"], ["n2"])
     cluster.start()
@@ -116,10 +117,10 @@ def doctor_large_packets(lab):
     wait_first(cluster.nodes[1], "packet_size", "lan is set up for packets of 9000 bytes")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_arbiter_network(lab):
     """The only network between the nodes leads to the arbiter, too."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(start=False)
     _move_addresses(cluster, _LAN, _ARBITER_NET)
     cluster.start()
@@ -127,11 +128,11 @@ def doctor_arbiter_network(lab):
     wait_first(cluster.nodes[1], "arbiter_network", "the cluster's only network, arb")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def doctor_machines(lab):
     """Files that differ, a machine that pauses, SBD with a short watchdog, a device that is not started at boot, a clock that runs free."""
-    lab.arbiter(lab.flavour)
-    cluster = healthy_cluster(lab, token_ms=3000, totem={"config_version": 3})
+    lab.arbiter()
+    cluster = healthy_cluster(lab, totem={"config_version": 3})
     one, two = cluster.nodes.values()
     wait_names(one, [])
 
@@ -172,7 +173,7 @@ def doctor_machines(lab):
     )
 
 
-@scenario(no_device=True)
+@scenario()
 def doctor_no_arbiter(lab):
     """Two nodes without an arbiter."""
     cluster = lab.cluster(device=False, quorum={"two_node": 1})

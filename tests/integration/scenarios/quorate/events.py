@@ -5,11 +5,11 @@ import itertools
 import json
 import signal
 
-from lab.cluster import program
+from lab.programs import program
 from lab.doctor import add_hook, findings, own_etc, quorate
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+from .. import ANY_MIX, scenario
 from .serve import Serve
 
 _NOTICED_S = 20
@@ -34,10 +34,10 @@ def _found(node, name):
     return next((one for one in findings(node, [name]) if one["name"] == name), None)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def events_brief_losses(lab):
     """The last node's device is restarted four times, which costs quorum for a moment, while quorate serve is stopped (SIGSTOP)."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     one, two = cluster.nodes.values()
     own_etc(one)
@@ -89,11 +89,11 @@ def events_brief_losses(lab):
         )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def events_without_serve(lab):
     """Nothing of quorate runs while a node loses a partition. With our device the doctor knows of it afterwards; with upstream's it says
     that it does not."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     two = cluster.nodes[2]
     lab.frozen_allowed_ms = cluster.disconnected_frozen_ms
@@ -119,4 +119,4 @@ def events_without_serve(lab):
     evidence = _found(two, "quorum_losses")["evidence"]
     check("n2 lost quorum. n1 was missing." in evidence and "regained quorum after" in evidence, evidence)
     evidence = _found(two, "vote_losses")["evidence"]
-    check(("tie-breaker" if lab.flavour == "ours" else "decided against") in evidence, evidence)
+    check(("tie-breaker" if lab.arbiter_flavour == "ours" else "decided against") in evidence, evidence)

@@ -8,11 +8,12 @@ import re
 import tarfile
 import time
 
-from lab.cluster import ARBITER_NUMBER, program
+from lab.arbiter import ARBITER_NUMBER
+from lab.programs import program
 from lab.doctor import add_hook, healthy_cluster, own_etc, quorate, wait_names
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+from .. import ANY_MIX, scenario
 from .serve import Serve, start
 
 _MONITORING = pathlib.Path(__file__).resolve().parents[4] / "docs/monitoring"
@@ -115,11 +116,11 @@ def _our_dashboard():
     return [target["expr"].replace("$instance", ".*") for panel in panels for target in panel["targets"]]
 
 
-@scenario()
+@scenario(ANY_MIX)
 def metrics_and_alerts(lab):
     """promtool accepts the metrics; the dashboards of ha_cluster_exporter find theirs; our alert rules fire for a dead link, a lost
     quorum, a certificate that expires, and not before."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
     wait_names(one, [])
@@ -151,7 +152,10 @@ def metrics_and_alerts(lab):
     wait_for("the device to notice", lambda: _metrics(one)["quorate_device_connected"] == "0", _NOTICED_S)
     prometheus.scrape()
     prometheus.check(
-        [*_DASHBOARDS, *(asked for asked in _our_dashboard() if lab.flavour == "ours" or "decisions" not in asked)],
+        [
+            *_DASHBOARDS,
+            *(asked for asked in _our_dashboard() if lab.arbiter_flavour == "ours" or "decisions" not in asked),
+        ],
         [[], ["ClusterLinkDown"], [], ["CertificateExpires"], ["ClusterWithoutQuorum", "ArbiterNotReached"]],
     )
 
@@ -174,10 +178,10 @@ scrape_configs: [{{job_name: alpha, static_configs: [{{targets: {targets}}}]}}]
 """
 
 
-@scenario()
+@scenario(ANY_MIX)
 def prometheus_scrapes(lab):
     """Debian's Prometheus, with our alert rules, scrapes a node and an arbiter."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     one = lab.cluster().nodes[1]
     targets = []
     for host, number in (one.host, 1), (lab.the_arbiter.host, ARBITER_NUMBER):
@@ -204,11 +208,11 @@ def prometheus_scrapes(lab):
     check_equal(answer("up == 0"), "", "hosts that Prometheus does not reach")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def hooks_in_order(lab):
     """Each hook is run once for each event, in order, whatever another one does that never ends."""
-    lab.arbiter(lab.flavour)
-    cluster = healthy_cluster(lab, token_ms=3000)
+    lab.arbiter()
+    cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
     own_etc(one)
     for name, script in {
@@ -264,11 +268,11 @@ def _lay_links(host, target):
         host.path("log", f"quorate-report-{name}-{when}.tar.gz").symlink_to(target)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def report_without_secrets(lab):
     """The archive of quorate report has the state of node and arbiter, and no key, password or code; links in its place lead it nowhere.
     What the arbiter saw can be played against the logic that votes, and the same is decided."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     heuristics = {"mode": "on", "interval": 5000, "exec_ask": "/usr/bin/true --password Open-Sesame-9"}
     cluster = healthy_cluster(lab, links=1, heuristics=heuristics)
     with open(cluster.nodes[1].host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
@@ -303,7 +307,7 @@ def report_without_secrets(lab):
             for name, content in files.items():
                 check(piece not in content, f"{name} has a piece of {secret}: {piece}")
         check({"quorate.txt", "doctor.txt", "metrics.txt", "network.txt"} <= set(files), f"files {sorted(files)}")
-    if lab.flavour == "ours":
+    if lab.arbiter_flavour == "ours":
         trace = lab.scratch / "arbiter.trace"
         trace.write_bytes(files["arbiter.trace"])
         played = lab.the_arbiter.host.run([program("tests/trace/run_trace", "ours"), trace])

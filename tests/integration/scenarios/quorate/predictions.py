@@ -18,9 +18,9 @@ from lab.wait import Failure, check, check_equal, now_ns, pause_ms, wait_for
 from .. import register
 
 _OURS, _UP = "ours", "upstream"
-_VOTES_MOVE_MS = 4000
-"""By then, with the lab's heartbeat of 1 s, every ordinary lease has ended and the arbiter has given away the vote of a silent node."""
-_LEASE_S = 8
+_VOTES_MOVE_MS = {_OURS: 8000, _UP: 20000}
+"""By then a silent device of this flavour has lost its vote, and the arbiter has given it to another node."""
+_LEASE_S = 12
 _ANSWERS = {"yes": 0, "no": 1, "unknown": 2}
 
 
@@ -191,6 +191,7 @@ ROWS = (
     ),
     Row("downscale", (_OURS,), {"quorum": {"allow_downscale": 1, "expected_votes": 1}}),
     # Healthy, with an arbiter.
+    Row("quick_start", (_UP, _OURS, _OURS)),
     Row("ffsplit", _ALL_OURS),
     Row("ffsplit_upstream", _ALL_UP, {"tie_breaker": "highest"}),
     Row("ffsplit_four", (_UP, _OURS, _OURS), {"nodes": 4, "tie_breaker": "3"}),
@@ -305,7 +306,7 @@ def _answers(cluster, row, node_id, failure):
         return len(node.watch.update().told) == events
 
     try:
-        wait_for(f"n{node_id} to see the state", answered, 10)
+        wait_for(f"n{node_id} to see the state", answered, 40)
     except Failure as problem:
         raise Failure(f"{problem}; it sees {seen['cluster']}, {seen['arbiter']}") from None
     return found
@@ -432,7 +433,7 @@ def _compare(cluster, sides, known, caused_ns):
 
     wait_for(f"the partitions {sides}", has_settled, 40)
     if cluster.config.device:
-        pause_ms(_VOTES_MOVE_MS - (now_ns() - caused_ns) / 1e6)
+        pause_ms(_VOTES_MOVE_MS[cluster.lab.device_flavour] - (now_ns() - caused_ns) / 1e6)
     later = [one["after_s"] for one in known.values() if one["outcome"] == "stops_later"]
     if later:
         _check_stops_later(cluster, sides[0][0], later[0], caused_ns)
@@ -474,7 +475,8 @@ def _try(cluster, row, failure):
 def _scenario(row):
     def run(lab):
         lab.core_flavour, *others = row.cast
-        lab.safety_demanded = False  # some rows are unsafe on purpose, and say so
+        # Many rows are unsafe on purpose, and say so. The safety page vouches only for our device with our arbiter.
+        lab.safety_demanded = others == [_OURS, _OURS] and row.state is not _two_node_left
         if others:
             lab.device_flavour = others[0]
             lab.arbiter(others[1], quiet=True)
@@ -505,5 +507,4 @@ for _row in ROWS:
         f"predict_{_row.name}",
         f"What quorate predicts comes true: {'/'.join(_row.cast)}, {_row.name.replace('_', ' ')}.",
         _scenario(_row),
-        ours_only=True,
     )

@@ -11,11 +11,11 @@ from lab.doctor import findings, follow, own_etc, quorate, wait_finding, wait_fi
 from lab.enrolment import Door
 from lab.wait import check, check_equal, wait_for
 
-from .. import scenario
+from .. import ANY_MIX, ANY_NODES, scenario
 from .serve import Serve
 
 _YEAR_S = 365 * 86400
-_NOTICED_S = 4
+_NOTICED_S = 30
 
 
 def _edit(nodes, old, new):
@@ -45,10 +45,10 @@ def _valid_s(node):
     )
 
 
-@scenario()
+@scenario(ANY_MIX)
 def remedy_tls_off(lab):
     """TLS is off on the nodes but required by the arbiter; then the other way round; then the arbiter is stopped."""
-    arbiter = lab.arbiter(lab.flavour, ["-s", "req"])
+    arbiter = lab.arbiter(options=["-s", "req"])
     cluster = lab.cluster(tls="off", wait=False)
     one = cluster.nodes[1]
     cluster.wait_quorate([1, 2])
@@ -63,7 +63,7 @@ def remedy_tls_off(lab):
     follow(one, found, "corosync-cfgtool")
     if name == "device":
         follow(one, found, "systemctl")
-    wait_for("the connection", one.connected, _NOTICED_S * 5)
+    wait_for("the connection", one.connected, _NOTICED_S)
     wait_gone(one, name)
 
     arbiter.stop()
@@ -75,11 +75,11 @@ def remedy_tls_off(lab):
     follow(one, found, "systemctl restart", where=arbiter)
     if name == "device":
         follow(one, found, "systemctl enable")
-    wait_for("the connection", one.connected, _NOTICED_S * 5)
+    wait_for("the connection", one.connected, _NOTICED_S)
     wait_gone(one, name)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def remedy_no_certificate(lab):
     """A node has lost its certificate."""
     door = Door(lab)
@@ -103,7 +103,7 @@ def remedy_no_certificate(lab):
     wait_gone(one, "arbiter")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def remedy_certificate_expires(lab):
     """The command that renews a certificate finds the arbiter in corosync.conf, but does not choose among several."""
     door = Door(lab)
@@ -128,7 +128,7 @@ def remedy_certificate_expires(lab):
         check(result.status != 0 and error in result.err, str(result))
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def remedy_wrong_clock(lab):
     """A clock that is years ahead or behind, on a node or on the arbiter, is not answered with a new certificate."""
     arbiter = lab.arbiter()
@@ -151,10 +151,10 @@ def remedy_wrong_clock(lab):
     check("--invite" not in found["remedy"], str(found))
 
 
-@scenario()
+@scenario(ANY_MIX)
 def remedy_device_runs(lab):
     """A device that runs is not said to be stopped, whether it hangs or its socket is gone."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     one, two = cluster.nodes.values()
     two.host.run(["/usr/bin/rm", "/run/corosync-qdevice/corosync-qdevice.sock"], ok=True)
@@ -170,10 +170,10 @@ def remedy_device_runs(lab):
     wait_gone(one, "neighbour_device")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def remedy_reload(lab):
     """A changed file, a reload that is refused, a setting that no reload changes, and a node that is removed."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster(nodes=3)
     one, two, three = cluster.nodes.values()
     _edit([one, two, three], "version: 2", "version: 2\n    config_version: 7")
@@ -207,7 +207,7 @@ def remedy_reload(lab):
     wait_for(
         "both nodes to have told the arbiter",
         lambda: all(lab.the_arbiter.listing("alpha")[i].get("Configured node list") == "1, 2" for i in (1, 2)),
-        _NOTICED_S * 5,
+        _NOTICED_S,
     )
     logged = len(lab.the_arbiter.log)
     three.start()
@@ -218,10 +218,10 @@ def remedy_reload(lab):
         check("lms" not in quorate(host, "doctor").out, "lms is advised because a removed node is running")
 
 
-@scenario()
+@scenario(ANY_MIX)
 def silenced_checks(lab):
     """Advice does not count, a silenced warning does not either, and trouble always does: in the exit status, /health and metrics."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     one, two = cluster.nodes.values()
     own_etc(one)

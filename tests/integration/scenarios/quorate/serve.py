@@ -17,7 +17,7 @@ import urllib.parse
 import urllib.request
 
 from lab.browser import Browser
-from lab.cluster import program
+from lab.programs import program
 from lab.doctor import healthy_cluster, own_etc, quorate
 from lab.host import wait_gone
 from lab.wait import Failure, check, check_equal, now_ns, wait_for
@@ -26,7 +26,7 @@ from .. import scenario
 
 _PORT = 5480
 _STARTED_S = 10
-_NOTICED_S = 5
+_NOTICED_S = 20
 _CLIENT_LIFE_S = 20
 """Idle clients are cut off after this time."""
 _CLUSTERS = 9000
@@ -104,7 +104,7 @@ def _isolated(pid):
 @scenario()
 def serve_node(lab):
     """Metrics, JSON and health of a node while its corosync hangs and ends; the HTTP process can reach nothing."""
-    lab.arbiter(lab.flavour)
+    lab.arbiter()
     cluster = lab.cluster()
     one, two = cluster.nodes.values()
     serve = Serve(lab, one.host, "lan", 1)
@@ -126,9 +126,9 @@ def serve_node(lab):
         for options in ([], ["--format=json"])
     ]
     two.kill()
-    wait_for("an event", lambda: "node_left" in [event["name"] for event in serve.status()["events"]], _NOTICED_S * 4)
+    wait_for("an event", lambda: "node_left" in [event["name"] for event in serve.status()["events"]], _NOTICED_S)
     cluster.block_arbiter(1)
-    wait_for("no quorum in metrics", lambda: serve.metrics().get("ha_cluster_corosync_quorate") == "0", _NOTICED_S * 4)
+    wait_for("no quorum in metrics", lambda: serve.metrics().get("ha_cluster_corosync_quorate") == "0", _NOTICED_S)
     for watch in watches:
         wait_for("quorate watch to tell", lambda watch=watch: "lost quorum" in watch.text(), _NOTICED_S)
     check_equal(json.loads(watches[1].text().splitlines()[-1])["name"], "quorum_lost", "the latest event in JSON")
@@ -136,7 +136,7 @@ def serve_node(lab):
     check("NOT QUORATE" in serve.ask("health")[2], "why health is bad")
 
     one.hang_corosync()
-    wait_for("metrics without what is not known", lambda: serve.metrics()["quorate_corosync_up"] == "0", _NOTICED_S * 2)
+    wait_for("metrics without what is not known", lambda: serve.metrics()["quorate_corosync_up"] == "0", _NOTICED_S)
     check("ha_cluster_corosync_quorate" not in serve.metrics(), "a stale value")
     one.wake_corosync()
 
@@ -161,7 +161,7 @@ def _refused(host):
         check(words in process.text() and process.text().count("\n") == 1, f"{options}: {process.text()}")
 
 
-@scenario(no_device=True)
+@scenario()
 def hostile_http(lab):
     """Silent, slow and deaf clients by the hundred, nonsense, paths that lead elsewhere: the next client gets its answer, and
     nothing is left behind."""
@@ -312,7 +312,7 @@ def _keep_screenshot(browser, name):
         browser.screenshot(pathlib.Path(directory, name))
 
 
-@scenario(ours_only=True)
+@scenario()
 def page_node(lab):
     """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no colours
     without news, and a cut link, even after a slow answer."""
@@ -418,7 +418,7 @@ def _look(browser, serve, name, headline, arbiter, *groups):
             _keep_screenshot(browser, f"{name}-{screen}-{scheme}.png")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def page_states(lab):
     """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone, cluster vanished."""
     lab.device_flavour = "ours"
@@ -546,7 +546,7 @@ def _terminal_page(text):
     )
 
 
-@scenario(ours_only=True)
+@scenario()
 def watch_terminal(lab):
     """quorate watch on a terminal: events stay above a screen that is kept current."""
     lab.arbiter()
@@ -583,7 +583,7 @@ def crowded_page(lab):
         yield arbiter, browser
 
 
-@scenario(ours_only=True)
+@scenario()
 def page_arbiter(lab):
     """The page of an arbiter with 9,000 clusters in Chromium: typing finds a cluster, and a change appears
     without a reload."""

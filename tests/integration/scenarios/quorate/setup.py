@@ -11,11 +11,11 @@ import signal
 
 from lab import doctor, tooltext
 from lab.certs_by_hand import run
-from lab.cluster import program
+from lab.programs import program
 from lab.our_device import wait_agreed
 from lab.wait import check, check_equal, now_ns, wait_for
 
-from .. import scenario
+from .. import ANY_NODES, scenario
 
 _SYSTEMCTL = pathlib.Path(doctor.__file__).with_name("systemctl.py")
 _LINE = re.compile(r"^(\S+):  sudo quorate (join \S+)    code (\S+)$", re.M)
@@ -209,7 +209,7 @@ def _reboot(cluster, nodes):
     cluster.wait_all()
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_two_nodes(lab):
     """One command on the arbiter and one on each node give a two_node cluster its third vote. Repeating them changes nothing. Leaving
     brings the old file back. Quorum is never lost."""
@@ -242,7 +242,7 @@ def setup_two_nodes(lab):
     cluster.check_quorate_since([1], since_ns)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_three_nodes(lab):
     """An odd number of nodes gets lms, and keeps quorum while it joins and leaves."""
     arbiter, cluster, nodes = _without_arbiter(lab, nodes=3)
@@ -289,7 +289,7 @@ def _fit_algorithm(arbiter, nodes, code=None):
     check_equal(sorted(served["nodes"]), [node.id for node in nodes], "the nodes at the arbiter")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_add_and_remove_nodes(lab):
     """A cluster grows from two nodes to four and shrinks again, as in docs/howto/nodes.md. Each time `join` on every node changes the
     algorithm. The first two nodes never lose quorum."""
@@ -322,7 +322,7 @@ def setup_add_and_remove_nodes(lab):
     cluster.wait_quorate([1], not_quorate=[2])
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_shared_file(lab):
     """On Proxmox, the shared file is edited once, with config_version raised, and only when every node is ready."""
     arbiter, cluster, nodes = _without_arbiter(lab, totem={"config_version": 7})
@@ -349,7 +349,7 @@ def setup_shared_file(lab):
     cluster.check_quorate_since([1, 2], since_ns)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_refusals(lab):
     """Without confirmation, with a wrong code, or with a file that is in doubt, nothing changes. Nodes that name different arbiters
     do not meet. `leave` cancels a join that is waiting."""
@@ -386,7 +386,7 @@ def setup_refusals(lab):
         check(not list(node.host.path("etc").glob("corosync.conf.*")), "there is no backup either")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_newest_command_counts(lab):
     """A command stops an earlier one that waits on the same node, even if that one has only just moved to the background. The earlier
     command says why it has stopped."""
@@ -412,7 +412,7 @@ def setup_newest_command_counts(lab):
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_interrupted(lab):
     """n1 is killed after it has edited its file, and restarts with it; n2 has not edited its own. Repeating the command finishes."""
     arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
@@ -432,7 +432,7 @@ def setup_interrupted(lab):
     _wait_votes(nodes, 3)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_restart_before_reload(lab):
     """During `join --replace`, and during `leave`, n1 restarts between its edit and the reload, and so has the change before n2. Its
     repeated command waits until n2 has the change too."""
@@ -500,7 +500,7 @@ def _kill_command(process):
     wait_for(f"the children of {process.name} to end", is_group_empty, 120)
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_killed_between_steps(lab):
     """join and leave are killed after each change to the device's unit, and join also after the reload. Each time the whole cluster
     restarts with quorum, and repeating the command finishes the change."""
@@ -523,7 +523,7 @@ def setup_killed_between_steps(lab):
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_killed_while_editing(lab):
     """The same with a kill before and after each rename, of the backup and of corosync.conf."""
     _killed_at(
@@ -546,7 +546,7 @@ def setup_killed_while_editing(lab):
     )
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_backup_and_replace(lab):
     """Nodes return untouched to an arbiter that was restored from a backup, which has no record of any grant. Without a backup, they
     move to a new arbiter with --replace."""
@@ -611,7 +611,7 @@ def _other_archive(host):
     return "/var/log/other.tar.gz"
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def setup_replace_while_node_is_off(lab):
     """The arbiter is lost without a backup while n2 is off. n1 moves to a new one at the same address, and has quorum once n2 is
     confirmed to be off. n2 follows when it is back."""

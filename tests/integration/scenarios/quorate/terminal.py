@@ -3,7 +3,7 @@
 
 import re
 
-from lab.cluster import program
+from lab.programs import program
 from lab.doctor import quorate
 from lab.wait import check, check_equal, wait_for
 
@@ -27,7 +27,7 @@ def _watch(node, setting, words):
     return watching.text()
 
 
-@scenario(no_device=True)
+@scenario()
 def quorate_in_a_terminal(lab):
     """Colours only where they are wanted, and lines as wide as the terminal. The commands status, help and can-stop, and wrong usage."""
     cluster = lab.cluster(device=False)

@@ -8,7 +8,7 @@ from lab.group import Group
 from lab.our_device import our_cluster, wait_agreed, wait_extended
 from lab.wait import Failure, check, check_equal, wait_for
 
-from .. import scenario
+from .. import ANY_MIX, ANY_NODES, scenario
 
 _NOTICED_S = 15
 _REFUSED = 4
@@ -55,12 +55,12 @@ def _wait_written(arbiter, what, condition):
     wait_for(f"the arbiter's disk to {what}", written, _NOTICED_S)
 
 
-@scenario()
+@scenario(ANY_MIX)
 def arbiter_sees_split(lab):
     """The arbiter's host says that a cluster is split, and who has the vote; by name, if device and arbiter are ours."""
-    arbiter = lab.arbiter(lab.flavour)
+    arbiter = lab.arbiter()
     cluster = lab.cluster()
-    one, two = ("n1", "n2") if lab.flavour == lab.device_flavour == "ours" else ("node 1", "node 2")
+    one, two = ("n1", "n2") if lab.arbiter_flavour == lab.device_flavour == "ours" else ("node 1", "node 2")
     nodes = _wait_state(arbiter, "healthy")["nodes"]
     check_equal([node["name"] for node in nodes], [one, two], "names")
     check(
@@ -86,7 +86,7 @@ def arbiter_sees_split(lab):
     check_equal(quorate(arbiter).status, 1, "exit status")
 
 
-@scenario(ours_only=True)
+@scenario(ANY_NODES)
 def arbiter_misses_cluster(lab):
     """A cluster that has vanished is reported, also after a reboot of the arbiter, until it is forgotten."""
     arbiter = lab.arbiter()
@@ -127,10 +127,10 @@ def arbiter_misses_cluster(lab):
     check_equal(_served(arbiter), [], "clusters after --forget and a restart")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def arbiter_forget_keeps_lease(lab):
     """Forgetting a cluster does not end the extended lease of a node that is cut off, not even after a reboot of the arbiter."""
-    arbiter, cluster = our_cluster(lab, timeout_ms=0, net={"without_arbiter": 3600})
+    arbiter, cluster = our_cluster(lab, net={"without_arbiter": 3600})
     wait_agreed(cluster)
     cluster.nodes[1].stop()
     wait_extended(cluster.nodes[2])
@@ -144,7 +144,7 @@ def arbiter_forget_keeps_lease(lab):
     check_equal([(node["node_id"], node["extended_lease"]) for node in listed["nodes"]], [(2, 3600)], "extended leases")
 
 
-@scenario(ours_only=True, no_device=True)
+@scenario()
 def several_moved_cluster(lab):
     """A cluster that moved to another arbiter of the group has not vanished. When it does vanish, the arbiter that served it last says so."""
     group = Group(lab, members=1).start()

@@ -1,0 +1,117 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# The long tests, for GNUmakefile. `make soak NAME=X` runs the rule soak-X, and `make soak` lists the comments after ##.
+
+SOAKS := $(shell sed -n 's/^soak-\([a-z0-9-]*\):.*/\1/p' tests/soaks.mk)
+SEEDS ?= 100000
+RING_SEEDS ?= 10000
+QSIM = build/tests/sim/qsim --keep-going --jobs $(JOBS)
+ARCHITECTURE = $(shell dpkg --print-architecture)
+
+.PHONY: $(SOAKS:%=soak-%)
+ifneq ($(filter $(SOAKS),$(NAME)),)
+soak: soak-$(NAME)
+else
+soak:
+	@echo 'Usage: sudo make soak NAME=..., with one of these names:' >&2
+	@awk -F':.*## ' '/^soak-/ { printf "  %-16s %s\n", substr($$1, 6), $$2 }' tests/soaks.mk >&2
+	@exit 2
+endif
+
+# -- simulators and fuzzers ------------------------------------------------------------------------
+soak-sim: test-build ## 100,000 seeds of the whole stack (SEEDS=...): 10 minutes
+	@$(QSIM) --seeds $(SEEDS)
+
+soak-pairs: test-build ## as many of two nodes that lose their arbiter for minutes: 8 minutes
+	@$(QSIM) --pairs --seeds $(SEEDS)
+	@$(QSIM) --pairs --several --seeds $$(($(SEEDS) / 10))
+
+soak-several: test-build ## as many with several arbiters that share a store: 13 minutes
+	@$(QSIM) --several --seeds $(SEEDS)
+
+soak-ring: test-build ## 110,000 seeds of the ring alone (RING_SEEDS=...): 13 minutes
+	@echo narrow life deaf hiccup mixed-any race restart mixed start partition link | \
+	    xargs -n 1 -P $(JOBS) build/tests/sim/ringsim --seeds $(RING_SEEDS) --scenario
+	@build/tests/sim/ringsim --compare --seeds 1000
+	@echo "# with the mutation third_upstream, which must fail:"; \
+	    build/tests/sim/ringsim --compare --seeds 1000 --mutate third_upstream; test $$? = 1
+
+soak-path: test-build ## 5,000 seeds of losses while a ring synchronises: minutes
+	@seq 0 500 4500 | xargs -I FIRST -P $(JOBS) build/tests/sim/pathsim FIRST 500
+
+soak-model: ## spin searches the model of the extended lease and the election: minutes
+	@.ci/packages build model
+	@tests/sim/model/check.sh
+
+soak-fuzz: ## each fuzz target for ten minutes (MINUTES=...): 4 hours
+	@.ci/packages build sanitizers
+	+@$(SUB) build-fuzz/Makefile
+	+@$(SUB) -C build-fuzz check-build
+	@Q_SRC='$(CURDIR)' Q_BUILD='$(CURDIR)/build-fuzz' tests/fuzz/run.sh $(or $(MINUTES),10)
+
+# -- real daemons ----------------------------------------------------------------------------------
+soak-mixes: test-build ## every scenario with every mix of our programs and upstream's: 90 minutes
+	@.ci/packages test-all
+	@$(PYTEST_MANY) --mix all tests/integration/scenarios
+
+soak-sanitizers: sanitized-build ## every scenario under sanitizers: an hour
+	@.ci/packages test-all
+	@Q_BUILD=build-asan $(PYTEST_MANY) tests/integration/scenarios
+
+soak-accidents: test-build ## random accidents, beside upstream (MINUTES=, SEED=, ROUNDS="7 42"): an hour
+	@$(SCRIPT_ENV) tests/integration/soak_accidents.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
+	    $(if $(ROUNDS),--rounds $(ROUNDS))
+
+soak-without-arbiter: test-build ## two nodes through long outages of their arbiter: 8 minutes
+	@$(PYTEST) -n 24 --dist loadgroup -m soak --mix all -k device_outage_soak
+
+soak-etcd: test-build ## random faults of several arbiters and of etcd: an hour
+	@.ci/packages daemons
+	@Q_CHAOS_S=$${Q_CHAOS_S:-3600} Q_CHAOS_SEED=$${Q_CHAOS_SEED:-$$RANDOM} $(PYTEST) -rP --time-limit=0 -k several_chaos
+
+soak-starved: test-build ## a device that competes with fifty busy processes: 10 minutes
+	@Q_STARVED_S=600 $(PYTEST) --time-limit=0 -k device_starved
+
+soak-rush: test-build ## 18,000 clients that return at once, while other clusters vote: 15 minutes
+	@Q_CLIENTS=18000 $(PYTEST) -rP --time-limit=0 -k hostile_rush
+
+soak-crash: test-build ## the certificate tools, killed at every system call that writes: 30 minutes
+	@$(PYTEST) -n $(JOBS) -m soak tests/integration/test_certs_crash.py
+
+# -- whole systems ---------------------------------------------------------------------------------
+soak-systemd: test-build ## the units under a booted systemd: 10 minutes
+	@.ci/packages machine
+	@$(PYTEST) tests/vm/test_units.py
+
+# For another release, the packages are built from HEAD in a fresh tree of that release.
+soak-packages: $(if $(Q_RELEASE),,packages) ## the README, pcs, crm and upgrades under systemd (Q_RELEASE=trixie): 30 minutes
+ifneq ($(Q_RELEASE),)
+	@Q_TAKE=build/packages-$(Q_RELEASE) .ci/debian $(Q_RELEASE) sh -c 'make packages && mv build/packages build/packages-$(Q_RELEASE)'
+endif
+	@.ci/packages machine
+	@$(PYTEST) tests/vm --ignore tests/vm/test_units.py
+
+soak-kernels: test-build ## GFS2 and SBD on two emulated machines (ONLY=...): 45 minutes
+	@.ci/packages kernels
+	@.ci/packages --guest build/guest
+	@$(PYTEST) -rP tests/kernels $(if $(ONLY),-k '$(ONLY)')
+
+soak-static: static test-build ## the static files, ARM under emulation (ARCHS=...): 3 minutes each
+	@.ci/packages $(if $(filter-out $(ARCHITECTURE),$(ARCHS)),emulator)
+	@$(PYTEST) -m soak $(ARCHS:%=tests/integration/scenarios/quorate/data_dir.py::static_%)
+
+soak-image: ## the container image under Docker, in a fresh Debian 13: 10 minutes
+	@.ci/debian trixie sh -c 'make packages image ARCHS=$(ARCHITECTURE) && .ci/packages debian-test && \
+	    $(PYTEST) tests/packages/test_image.py'
+
+soak-debian: ## make check and the packages, in a fresh Debian 12 and 13: 20 minutes
+	@for release in bookworm trixie; do .ci/debian $$release make check check-packages || exit; done
+
+soak-arbiter-only: ## the arbiter alone, without the headers of Corosync and libcurl: 3 minutes
+	@.ci/debian trixie sh -ec '.ci/packages arbiter; \
+	    if pkg-config --list-all | grep -E "^(libknet|libcorosync_common|libcurl|libmicrohttpd) "; then exit 1; fi; \
+	    ./autogen.sh; ./configure -q --enable-werror --disable-core --disable-device --without-etcd; make -j$(JOBS) check'
+
+soak-arm: ## the unit tests on 64- and 32-bit ARM under emulation, and the arm64 packages: 30 minutes
+	@.ci/debian trixie sh -c '.ci/packages debian arm64 && debian/build build/packages-arm64 arm64 && \
+	    $(PYTEST) -m soak -k arm64 tests/packages/test_arm.py'
+	@.ci/debian trixie sh -c '.ci/packages armhf && $(PYTEST) -m soak -k armhf tests/packages/test_arm.py'

@@ -1,0 +1,131 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The tests must be red whenever something is wrong. Most of these plant a fault, and run pytest on it."""
+
+import fnmatch
+import os
+import re
+import shutil
+import subprocess
+import sys
+import time
+
+import pytest
+
+from build_info import SRC
+from lab import stalls
+from lab.wait import Failure, wait_for
+from scenarios import tiers
+from test_programs import check_tap
+
+_PLANTED = SRC / "tests/integration/planted.py"
+
+
+def _pytest(*arguments, wrapper=()):
+    """The exit status and output of another pytest."""
+    done = subprocess.run(
+        [*wrapper, sys.executable, "-m", "pytest", *arguments],
+        cwd=SRC,
+        stdin=subprocess.DEVNULL,
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    return done.returncode, done.stdout + done.stderr
+
+
+@pytest.fixture(autouse=True)
+def logs_of_failures(tmp_path, monkeypatch):
+    monkeypatch.setenv("TMPDIR", str(tmp_path))
+    yield
+    shutil.rmtree(tmp_path)
+
+
+@pytest.mark.ci
+def test_planted_faults_fail():
+    """Each of them once, for its own reason, and with its timeline."""
+    status, output = _pytest("-n", "2", _PLANTED)
+    assert status == pytest.ExitCode.TESTS_FAILED and " 4 failed in " in output, output
+    for words in (
+        "unsafe: nodes 1 and 2 both quorate apart",
+        "the whole machine stood still for 5000 ms",
+        "node 2 QUORATE {2}",
+        "corosync-qdevice: killed by SIGSEGV",
+        "ERROR: AddressSanitizer: planted",
+        "Could not run: planted",
+    ):
+        assert words in output
+
+
+@pytest.mark.ci
+def test_empty_selection_fails():
+    assert _pytest(_PLANTED, "-k", "no_such_scenario")[0] == pytest.ExitCode.NO_TESTS_COLLECTED
+    assert _pytest(_PLANTED, "-n", "1", "--mix", "no_such_mix", "-m", "scenario")[0] != pytest.ExitCode.OK
+
+
+@pytest.mark.ci
+def test_scenarios_fail_without_namespaces():
+    """As in a container without CAP_SYS_ADMIN."""
+    wrapper = ["setpriv", "--bounding-set=-sys_admin"] if os.geteuid() == 0 else []
+    arguments = ["tests/integration/scenarios/arbiter/transport.py", "-k", "pid_lock"]
+    status, output = _pytest(*arguments, wrapper=wrapper)
+    assert status == pytest.ExitCode.TESTS_FAILED and "namespaces" in output, output
+    assert _pytest(*arguments, "--allow-skips", wrapper=wrapper)[0] == pytest.ExitCode.OK
+
+
+@pytest.mark.ci
+def test_tiers_name_scenarios_of_every_file():
+    """A misspelt name would silently drop a scenario from CI."""
+    status, output = _pytest("--collect-only", "-q", "--mix", "all", "tests/integration/scenarios")
+    assert status == pytest.ExitCode.OK, output
+    files = {}
+    for file, name, mix in re.findall(r"^(\S+)::(\w+)(\[\w+\])$", output, re.MULTILINE):
+        files[name] = files[name + mix] = file
+    named = {name for names in tiers.TIERS.values() for name in names}
+    assert not named - set(files)
+    assert not set(files.values()) - {files[name] for name in named}
+    assert not [pattern for pattern in tiers.BUSY if not fnmatch.filter(files, pattern)]
+
+
+@pytest.mark.quick
+def test_deadline_counts_time(monkeypatch):
+    """A slow condition must not extend the deadline."""
+    clock = [0.0]
+
+    def sleep(seconds):
+        clock[0] += seconds
+
+    monkeypatch.setattr(time, "monotonic", lambda: clock[0])
+    monkeypatch.setattr(time, "sleep", sleep)
+    with pytest.raises(Failure):
+        wait_for("a slow condition", lambda: sleep(0.1), 1)
+    assert 1 <= clock[0] <= 1.21
+
+
+@pytest.mark.quick
+def test_only_stalls_during_a_measurement_count(tmp_path):
+    path = tmp_path / "stalls"
+    assert not stalls.read(path)
+    path.write_text("10 programs 70\n20 machine 80\n30 programs 90\n40 programs 100\n50 programs 1")
+    assert stalls.late_ms(stalls.read(path), 10) == 190
+
+
+@pytest.mark.quick
+@pytest.mark.parametrize(
+    "output, status, outcome",
+    [
+        pytest.param("ok 1 - a\nok 2 - b\n1..2\n", 0, None, id="passes"),
+        pytest.param("1..1\nok 1 - a\n# ok - g\n1..2\nok 1 - b\nok 2 - c\n", 0, None, id="two groups"),
+        pytest.param("1..1\nokay\nok 1 - a\n# not ok 2\nnot okay\n", 0, None, id="other words"),
+        pytest.param("1..2\nok 1 - a\nnot ok 2 # SKIP b\n", 0, pytest.skip, id="skips"),
+        pytest.param("1..2\nnot ok 1 - a\nnot ok 2 # SKIP b\n", 0, pytest.fail, id="fails"),
+        pytest.param("1..2\nok 1 - a\n", 0, pytest.fail, id="ends early"),
+        pytest.param("1..1\nok 1 - a\n", 23, pytest.fail, id="leaks"),
+        pytest.param("", 0, pytest.fail, id="says nothing"),
+    ],
+)
+def test_result_of_a_program(output, status, outcome):
+    try:
+        found = check_tap(output, status)
+    except (pytest.skip.Exception, pytest.fail.Exception) as exception:
+        found = type(exception)
+    assert found == (outcome and outcome.Exception)
