@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Runs what .ci/run leaves out. Checked with actionlint, but not yet run on GitHub.
+name: Nightly
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  nightly:
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - make check-all
+          - make test-build distcheck
+          - make soak NAME=mixes
+          - make soak NAME=sanitizers
+          - make soak NAME=accidents MINUTES=20
+          - make soak NAME=sim
+          - make soak NAME=static ARCHS=amd64
+          - make soak NAME=image
+          - make soak NAME=debian
+          - make soak NAME=arbiter-only
+    uses: ./.github/workflows/debian.yml
+    with:
+      command: ${{ matrix.command }}
+      minutes: 180
