@@ -82,8 +82,10 @@ void voting_on_agent_gone(struct voting *voting)
 
 bool voting_next_poll(const struct voting *voting, uint64_t now_ms, struct voting_poll *poll)
 {
-    return wants(voting, now_ms, poll) &&
-           (voting->poll_now || is_update(voting, poll) || now_ms >= voting->poll_at_ms);
+    if (!wants(voting, now_ms, poll))
+        return false;
+    poll->wakes_ring = !poll->yes && !wire_ring_id_equal(voting->accepted_ring, poll->ring_id);
+    return voting->poll_now || is_update(voting, poll) || now_ms >= voting->poll_at_ms;
 }
 
 void voting_on_polled(struct voting *voting, const struct voting_poll *poll, enum voting_result result,

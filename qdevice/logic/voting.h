@@ -87,6 +87,12 @@ struct voting {
 struct voting_poll {
     bool yes;
     struct wire_ring_id ring_id;
+    /*
+     * The first NO for this ring. If it repeats the previous vote, votequorum sends no message, and an idle
+     * ring finishes its synchronisation only after totem.hold. Until then clients see the old ring's
+     * "quorate". So once the poll is accepted, make the core send something (docs/spec/observed.md).
+     */
+    bool wakes_ring;
 };
 
 void voting_init(struct voting *voting);

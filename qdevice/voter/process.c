@@ -114,6 +114,9 @@ static enum voting_result cast(struct process *process, const struct voting_poll
     process->report.cast = poll->yes ? AGENT_CAST_YES : AGENT_CAST_NO;
     process->report.polled_wall_ms = (uint64_t)clock_wall_ms();
     if (result == CS_OK) {
+        /* Renaming the device to its own name changes nothing, but is broadcast. */
+        if (poll->wakes_ring)
+            (void)votequorum_qdevice_update(process->handle, process->device_name, process->device_name);
         process->report.has_no_votes = poll->yes && has_no_votes(process);
         return VOTING_ACCEPTED;
     }

@@ -227,6 +227,27 @@ static void an_orphan_without_a_registration_has_nothing_to_withdraw(void **stat
     assert_int_equal(voting_deadline_ms(&voting, now_ms), VOTING_NEVER);
 }
 
+static bool wakes_ring(enum voting_result result)
+{
+    struct voting_poll poll;
+
+    now_ms = voting_deadline_ms(&voting, now_ms);
+    assert_true(voting_next_poll(&voting, now_ms, &poll));
+    voting_on_polled(&voting, &poll, result, now_ms);
+    return poll.wakes_ring;
+}
+
+static void the_first_accepted_no_wakes_each_ring(void **state)
+{
+    (void)state;
+    assert_string_equal(tell(AGENT_CAST_YES, 8, true, VOTING_ACCEPTED), "YES 8");
+    assert_false(wakes_ring(VOTING_ACCEPTED)); /* the lease ends, and a changed vote is broadcast anyway */
+    voting_on_ring(&voting, (struct wire_ring_id){1, 12});
+    assert_true(wakes_ring(VOTING_TRY_AGAIN));
+    assert_true(wakes_ring(VOTING_ACCEPTED));
+    assert_false(wakes_ring(VOTING_ACCEPTED));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -244,6 +265,7 @@ int main(void)
         cmocka_unit_test_setup(nothing_after_no_goes_on_with_no, setup),
         cmocka_unit_test_setup(a_refused_vote_is_repeated_until_the_device_is_registered, setup),
         cmocka_unit_test_setup(an_orphan_without_a_registration_has_nothing_to_withdraw, setup),
+        cmocka_unit_test_setup(the_first_accepted_no_wakes_each_ring, setup),
     };
 
     return cmocka_run_group_tests_name("voting", tests, NULL, NULL);

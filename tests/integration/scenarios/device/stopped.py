@@ -8,8 +8,8 @@ block the other nodes nor cause split brain.
 import os
 import signal
 
-from lab.our_device import check_no_overlap, helper, our_cluster, split, status, wait_cast
-from lab.wait import check, now_ns, wait_for
+from lab.our_device import check_no_overlap, helper, lost_after_ms, our_cluster, split, status, wait_cast
+from lab.wait import check, now_ns, pause_ms, wait_for
 
 from .. import ANY_CORE, register, scenario
 
@@ -193,3 +193,24 @@ def device_voter_without_successor(lab):
     cluster.wait_quorate([2], not_quorate=[1])
     check_no_overlap(lab)
     check(helper(node, _VOTER) == voter, "the voter was replaced")
+
+
+@scenario(ANY_CORE)
+def device_late_no_wakes_the_ring(lab):
+    """A device that already casts NO answers a new ring only after the ring has become idle, as it may on a busy machine.
+    The node loses quorum at once, and not when corosync has held the token for totem.hold (561 ms)."""
+    _, cluster = our_cluster(lab)
+    node = cluster.nodes[1]
+    cluster.block_arbiter(1, 2)
+    wait_cast(node, "no")
+    pids = [node.device.pid, helper(node, _VOTER)]
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    cluster.partition([1], [2])
+    wait_for("the new ring", lambda: set(node.watch.update().rings[-1][1]) == {1}, 30)
+    pause_ms(50)
+    start = now_ns()
+    for pid in reversed(pids):
+        os.kill(pid, signal.SIGCONT)
+    cluster.wait_quorate([], not_quorate=[1, 2])
+    lab.check_took("losing quorum", lost_after_ms(cluster, 1, start), 300, start)
