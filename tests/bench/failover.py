@@ -220,7 +220,7 @@ def main():
             RUN_TIMEOUT_S,
         )
 
-    results = side_by_side.play(CASES, arguments, measure_one)
+    results = side_by_side.run(CASES, arguments, measure_one)
     if results is None:
         return 1
     table(results, arguments.runs)

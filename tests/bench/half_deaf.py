@@ -86,7 +86,7 @@ def main():
     def measure_one(index, _flavour, scratch, run):
         return side_by_side.measure([__file__, "--inside", str(index), str(run), str(scratch)], TIMEOUT_S)
 
-    results = side_by_side.play(CASES, arguments, measure_one)
+    results = side_by_side.run(CASES, arguments, measure_one)
     if not results:
         return 1
     print("| figure |", " | ".join(list(CASES)[index] for index, _ in results), "|")

@@ -53,7 +53,7 @@ def main():
     def measure_one(_index, _flavour, scratch, run):
         return side_by_side.measure([__file__, "--inside", str(run), str(scratch)], TIMEOUT_S)
 
-    results = side_by_side.play(["filter"], arguments, measure_one)
+    results = side_by_side.run(["filter"], arguments, measure_one)
     if not results:
         return 1
     medians, longest = zip(*results[0, "ours"])

@@ -237,7 +237,7 @@ def main():
     def measure_one(index, flavour, scratch, _run):
         return side_by_side.measure([__file__, "--inside", str(index), flavour, str(scratch)], RUN_TIMEOUT_S)
 
-    results = side_by_side.play(CASES, arguments, measure_one, (*side_by_side.FLAVOURS, *arguments.build))
+    results = side_by_side.run(CASES, arguments, measure_one, (*side_by_side.FLAVOURS, *arguments.build))
     if results is None:
         return 1
     table(results, arguments.runs, arguments.only, arguments.build)

@@ -114,7 +114,7 @@ def measure_fault(group, fault, flavour):
 
 
 def measure_crowd(group, count, split, key):
-    """The figures of CROWD. One process plays all nodes; with RSA keys it would be slower than the arbiter."""
+    """The figures of CROWD. One process simulates all nodes; with RSA keys it would be slower than the arbiter."""
     first, second = group.arbiters
     files = group.lab.scratch / "bench"
     files.mkdir()
@@ -130,7 +130,7 @@ def measure_crowd(group, count, split, key):
         arbiter.options += ["-S", "dpd_enabled=off"]  # the load generator sends few echoes
     group.start()
 
-    def play(arbiter, *phases):
+    def start_load(arbiter, *phases):
         load = arbiter.host.start(
             [
                 *arbiter.wrapper,
@@ -161,14 +161,14 @@ def measure_crowd(group, count, split, key):
     before = second.process.cpu_s(), etcd_s()
     pause_ms(10000)
     idle = 10 * (second.process.cpu_s() - before[0]), 10 * (etcd_s() - before[1])
-    load = play(first, f"takeover={split}", "echo=100", "echo=100")
+    load = start_load(first, f"takeover={split}", "echo=100", "echo=100")
     pause_ms(22000)  # the startup grace period for new clusters
     first.kill()
     load.kill()
     os.sched_setscheduler(second.process.pid, os.SCHED_RR, os.sched_param(1))  # as if it had a host of its own
     pause_ms(750)  # the first devices turn
     before = etcd_s()
-    arrival = json.loads(play(second, f"takeover={split}", "echo=1").text())
+    arrival = json.loads(start_load(second, f"takeover={split}", "echo=1").text())
     check(arrival["ready"] == 2 * count, "all are served")
     return (
         arrival["kept"],
@@ -243,7 +243,7 @@ def main():
 
     if arguments.crowd:
         arguments.flavour = "ours"
-    results = side_by_side.play(["crowd"] if arguments.crowd else CASES, arguments, measure_one)
+    results = side_by_side.run(["crowd"] if arguments.crowd else CASES, arguments, measure_one)
     if not results:
         return 1
     if arguments.crowd:

@@ -40,7 +40,7 @@ def _prepare(scratch):
     runner.prepare(scratch)
 
 
-def play(cases, arguments, measure_one, flavours=FLAVOURS):
+def run(cases, arguments, measure_one, flavours=FLAVOURS):
     """
     Each of the cases whose name contains `arguments.only`, `arguments.runs` times, for each flavour (or `arguments.flavour`):
     `measure_one(index, flavour, scratch, run)` returns its numbers or None. Returns {(index, flavour): [numbers]}; None if the

@@ -25,7 +25,7 @@ from lab.outages import FOR_GOOD, ROWS  # noqa: E402
 from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, Mix  # noqa: E402
 from lab.wait import Failure  # noqa: E402
 
-CASTS = {"upstream": ALL_UPSTREAM, "ours": QUICK_START, "ours with our core": ALL_OURS}
+MIXES = {"upstream": ALL_UPSTREAM, "ours": QUICK_START, "ours with our core": ALL_OURS}
 LONGEST = ("for_good", "long_silence", "election", "pause")
 """These rows start first, so that the run does not end waiting for them."""
 START_INTERVAL_S = 0.7
@@ -38,7 +38,7 @@ class Column:
     """Whose daemons run, and which build of ours."""
 
     title: str
-    cast: Mix
+    mix: Mix
     build: str
 
 
@@ -47,7 +47,7 @@ class Measurement:
 
     def __init__(self, number, row, case, column, scratch):
         self.row, self.case, self.column = row, case, column
-        mix = column.cast._replace(device=row.device or column.cast.device)
+        mix = column.mix._replace(device=row.device or column.mix.device)
         self.lab = runner.make_lab(scratch, f"{number}-{row.name}", mix)
         self.job = isolate.Job(self._run, _CASE_S)
 
@@ -55,7 +55,7 @@ class Measurement:
         os.environ["Q_BUILD"] = self.column.build
         with self.lab as lab:
             try:
-                return self.row.play(lab, *self.case)
+                return self.row.run(lab, *self.case)
             finally:
                 (lab.scratch / "timeline").write_text(lab.report(), encoding="utf-8")
 
@@ -77,7 +77,7 @@ def parse_arguments():
         metavar="ROW",
         help="only this row; may be repeated: %(choices)s",
     )
-    parser.add_argument("--column", action="append", choices=CASTS, help="only this column; may be repeated")
+    parser.add_argument("--column", action="append", choices=MIXES, help="only this column; may be repeated")
     parser.add_argument(
         "--build",
         action="append",
@@ -155,8 +155,8 @@ def main():
         print(f"without_arbiter.py needs {lacking}", file=sys.stderr)
         return 1
     rows = [row for row in ROWS if not arguments.only or row.name in arguments.only]
-    columns = [Column(title, CASTS[title], os.environ["Q_BUILD"]) for title in dict.fromkeys(arguments.column or CASTS)]
-    columns += [Column(build, CASTS["ours"], build) for build in arguments.build]
+    columns = [Column(title, MIXES[title], os.environ["Q_BUILD"]) for title in dict.fromkeys(arguments.column or MIXES)]
+    columns += [Column(build, MIXES["ours"], build) for build in arguments.build]
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
     scratch = runner.make_scratch()

@@ -78,7 +78,7 @@ class LogReader:
         self.path = None
         self.position = 0
 
-    def news(self, process):
+    def new_text(self, process):
         """New complete lines of the process, which may be another one than at the last look, or None."""
         if process is None:
             return ""
@@ -125,18 +125,18 @@ class Narrator:
 
     def tell(self):
         """Everything new, oldest first."""
-        news = [
+        updates = [
             (at, 0, text, "event", None)
             for at, text in self.lab.timeline.entries[self.told_entries :]
             if not text.startswith("quorate:")
         ]
         self.told_entries = len(self.lab.timeline.entries)
-        news += [(self.last_look_ns, *rest, "why", None) for rest in self._said()]
+        updates += [(self.last_look_ns, *rest, "why", None) for rest in self._said()]
         for cluster in self.lab.clusters:
             for watch in cluster.watches():
                 told = self.told_beliefs.get(watch.node_id, 1)
                 for belief in watch.beliefs[told:]:
-                    news.append(
+                    updates.append(
                         (
                             belief.since_ns,
                             3,
@@ -147,7 +147,7 @@ class Narrator:
                     )
                 self.told_beliefs[watch.node_id] = len(watch.beliefs)
         self.last_look_ns = now_ns()
-        for at, _, text, style, state in sorted(news, key=lambda item: item[:2]):
+        for at, _, text, style, state in sorted(updates, key=lambda item: item[:2]):
             if state:
                 self.state[state[0]] = state[1]
             self.row(at, text, style)
@@ -156,11 +156,11 @@ class Narrator:
         """(order, text) of what arbiter and devices logged some time since the last look; it must be shown before
         its consequences."""
         arbiter = self.lab.the_arbiter
-        for match in _SAID.finditer(self.arbiter_log.news(arbiter.process if arbiter else None)):
+        for match in _SAID.finditer(self.arbiter_log.new_text(arbiter.process if arbiter else None)):
             yield 1, "arbiter: " + (f"{match[1]}: " if match[1] else "") + match[2]
         for cluster in self.lab.clusters:
             for node in cluster.nodes.values():
-                for match in _DEVICE_SAID.finditer(self.device_logs[node.id].news(node.device)):
+                for match in _DEVICE_SAID.finditer(self.device_logs[node.id].new_text(node.device)):
                     yield 2, f"device of node {node.id}: {match[1]}"
 
 
@@ -179,7 +179,7 @@ def _belief_text(node_id, belief):
     return f"node {node_id} has no quorum" + (": it sees only itself" if alone else "")
 
 
-class Play:
+class Demo:
     """The acts, and what is shown between them."""
 
     def __init__(self, lab, screen, flavour):
@@ -301,12 +301,12 @@ class Play:
 
 def perform(lab, screen, flavour):
     """All acts, and the result."""
-    play = Play(lab, screen, flavour)
-    play.link_down()
-    play.arbiter_restarted()
-    play.link_repaired()
-    play.favourite_lost()
-    play.end()
+    demo = Demo(lab, screen, flavour)
+    demo.link_down()
+    demo.arbiter_restarted()
+    demo.link_repaired()
+    demo.favourite_lost()
+    demo.end()
     screen.line()
     if flavour == "ours":
         lab.verdict()
@@ -341,13 +341,7 @@ def inside(scratch, arbiter, device, core):
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     for program in ("arbiter", "device", "core"):
-        parser.add_argument(
-            "--" + program,
-            choices=OWNER,
-            default="ours",
-            help=f"whose {program} (default ours)",
-            type=lambda name: "upstream" if name == "packaged" else name,
-        )  # its former name
+        parser.add_argument("--" + program, choices=OWNER, default="ours", help=f"whose {program} (default ours)")
     parser.add_argument("--inside", metavar="SCRATCH", help=argparse.SUPPRESS)
     arguments = parser.parse_args()
     os.environ.setdefault("Q_BUILD", str(HERE.parent.parent / "build"))

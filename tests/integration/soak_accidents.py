@@ -1,9 +1,9 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: BSD-3-Clause
-"""Plays seeded random accidents on real daemons, upstream's and ours, and compares them. Needs root and Q_BUILD.
+"""Runs seeded random accidents on real daemons, upstream's and ours, and compares them. Needs root and Q_BUILD.
 
 Each round starts a fresh cluster with default timeouts and a CPG application on every node, causes a few accidents, repairs them,
-and waits for the cluster to heal. All casts play the same seed at the same time, each in its own sandbox. README.md explains the table.
+and waits for the cluster to heal. All mixes run the same seed at the same time, each in its own sandbox. README.md explains the table.
 """
 
 import argparse
@@ -22,9 +22,9 @@ sys.dont_write_bytecode = True
 from lab import isolate, runner  # noqa: E402
 from lab.programs import ALL_OURS, ALL_UPSTREAM, QUICK_START, UPSTREAM_DEVICE  # noqa: E402
 from lab.wait import Failure  # noqa: E402
-from soak import accounting, plan, play  # noqa: E402
+from soak import accounting, plan, rounds  # noqa: E402
 
-CASTS = {"upstream": ALL_UPSTREAM, "ours": ALL_OURS, "our-core": UPSTREAM_DEVICE, "our-device": QUICK_START}
+MIXES = {mix.name: mix for mix in (ALL_UPSTREAM, QUICK_START, ALL_OURS, UPSTREAM_DEVICE)}
 _ROUND_S = 600
 say = functools.partial(print, flush=True)
 
@@ -35,10 +35,10 @@ def parse_arguments():
     parser.add_argument(
         "--seed", type=int, default=random.randrange(10**6), help="seed of the first round (default: random)"
     )
-    parser.add_argument("--rounds", type=int, nargs="+", metavar="SEED", help="play exactly these seeds instead")
-    parser.add_argument("--cast", choices=CASTS, action="append", help="only this cast; may be repeated")
+    parser.add_argument("--rounds", type=int, nargs="+", metavar="SEED", help="run exactly these seeds instead")
+    parser.add_argument("--mix", choices=MIXES, action="append", help="only this mix; may be repeated")
     parser.add_argument("--jobs", type=int, default=2, help="seeds at a time (default %(default)s)")
-    parser.add_argument("--plan", action="store_true", help="print the accidents of --rounds, and play nothing")
+    parser.add_argument("--plan", action="store_true", help="print the accidents of --rounds, and run nothing")
     parser.add_argument("--keep", action="store_true", help="keep the logs of all rounds, each with its timeline")
     arguments = parser.parse_args()
     if arguments.plan and not arguments.rounds:
@@ -68,19 +68,19 @@ def findings(record):
 
 
 class Round:
-    """One seed with one cast, in a sandbox of its own. It leaves its timeline in a file."""
+    """One seed with one mix, in a sandbox of its own. It leaves its timeline in a file."""
 
-    def __init__(self, seed, cast_name, scratch):
+    def __init__(self, seed, mix_name, scratch):
         self.seed = seed
-        self.cast_name = cast_name
-        self.lab = runner.make_lab(scratch, f"{seed}-{cast_name}", CASTS[cast_name])
+        self.mix_name = mix_name
+        self.lab = runner.make_lab(scratch, f"{seed}-{mix_name}", MIXES[mix_name])
         self.timeline = self.lab.scratch / "timeline"
         self.job = isolate.Job(self._run, _ROUND_S)
 
     def _run(self):
         with self.lab as lab:
             try:
-                record = play.play(lab, plan.draw(self.seed), lab.arbiter_flavour)
+                record = rounds.run(lab, plan.draw(self.seed), lab.arbiter_flavour)
                 for at_ns, text in findings(record):
                     lab.timeline.add(at_ns, text)
                 for host in lab.hosts:
@@ -90,13 +90,13 @@ class Round:
                 self.timeline.write_text(lab.report(), encoding="utf-8")
 
 
-def play_all(seeds, cast_names, scratch, arguments):
-    """Yields each `Round` when it is over. The casts of a seed start together."""
+def run_all(seeds, mix_names, scratch, arguments):
+    """Yields each `Round` when it is over. The mixes of a seed start together."""
     active = []
     try:
         while True:
             if len({one.seed for one in active}) < arguments.jobs and (seed := next(seeds, None)) is not None:
-                active += [Round(seed, name, scratch) for name in cast_names]
+                active += [Round(seed, name, scratch) for name in mix_names]
             if not active:
                 return
             for one in [one for one in active if one.job.is_over()]:
@@ -109,7 +109,7 @@ def play_all(seeds, cast_names, scratch, arguments):
 
 
 def report(one, row, owed, arguments):
-    """Add a round to its cast's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its timeline.
+    """Add a round to its mix's `row` and `owed` ({seed: seconds}) and print a line; for a failed round also its timeline.
     Returns whether it has passed."""
     record, problem, found = None, "", accounting.Row()
     try:
@@ -130,7 +130,7 @@ def report(one, row, owed, arguments):
         "not healed": found.not_healed,
     }
     say(
-        f"{'ok' if good else 'not ok'} - seed {one.seed}, {one.cast_name} # {one.job.seconds:.0f} s"
+        f"{'ok' if good else 'not ok'} - seed {one.seed}, {one.mix_name} # {one.job.seconds:.0f} s"
         + "".join(f", {round(value, 1):g} {what}" for what, value in figures.items() if value)
     )
     if not good:
@@ -139,7 +139,7 @@ def report(one, row, owed, arguments):
             *problem.splitlines(),
             *(one.timeline.read_text(encoding="utf-8").splitlines() if one.timeline.exists() else ()),
             f"logs: {one.lab.scratch}",
-            f"replay: sudo Q_BUILD={os.environ['Q_BUILD']} {sys.argv[0]} --rounds {one.seed} --cast {one.cast_name}",
+            f"replay: sudo Q_BUILD={os.environ['Q_BUILD']} {sys.argv[0]} --rounds {one.seed} --mix {one.mix_name}",
         ]:
             say(f"# {line}")
     elif not arguments.keep:
@@ -148,10 +148,8 @@ def report(one, row, owed, arguments):
 
 
 def print_table(rows):
-    line = "{:<12}{:>13}{:>13}{:>13}{:>12}{:>9}{:>12}{:>8}".format
-    say(
-        "\n" + line("cast", "split brain", "named cases", "owed quorum", "lease wait", "exited", "not healed", "rounds")
-    )
+    line = "{:<16}{:>13}{:>13}{:>13}{:>12}{:>9}{:>12}{:>8}".format
+    say("\n" + line("mix", "split brain", "named cases", "owed quorum", "lease wait", "exited", "not healed", "rounds"))
     for name, row in rows.items():
         say(
             line(
@@ -172,10 +170,10 @@ def print_table(rows):
 
 
 def compare_with_upstream(owed):
-    """Check that no cast with our device owes more quorum than upstream. Prints a line for each, and returns the outcomes."""
+    """Check that no mix with our device owes more quorum than upstream. Prints a line for each, and returns the outcomes."""
     outcomes = []
-    for name in [name for name in owed if CASTS[name].device == "ours" and owed.get("upstream")]:
-        good, seeds = accounting.compare_owed(owed[name], owed["upstream"])
+    for name in [name for name in owed if MIXES[name].device == "ours" and owed.get(ALL_UPSTREAM.name)]:
+        good, seeds = accounting.compare_owed(owed[name], owed[ALL_UPSTREAM.name])
         say(
             f"{'ok' if good else 'not ok'} - {name} owes no more quorum than upstream"
             + (f" # it owes more in these seeds: {' '.join(map(str, seeds))}" if seeds else "")
@@ -193,13 +191,13 @@ def soak(scratch, arguments):
         if arguments.rounds
         else itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(arguments.seed))
     )
-    rows = {name: accounting.Row() for name in arguments.cast or CASTS}
+    rows = {name: accounting.Row() for name in arguments.mix or MIXES}
     owed = {name: {} for name in rows}
     passed = failed = 0
     try:
-        for one in play_all(iter(seeds), rows, scratch, arguments):
-            good = report(one, rows[one.cast_name], owed[one.cast_name], arguments)
-            passed += good and one.cast_name != "upstream"
+        for one in run_all(iter(seeds), rows, scratch, arguments):
+            good = report(one, rows[one.mix_name], owed[one.mix_name], arguments)
+            passed += good and one.mix_name != ALL_UPSTREAM.name
             failed += not good
     except KeyboardInterrupt:
         say("Interrupted; this counts as a failure. The table shows the rounds that had finished.")

@@ -161,7 +161,7 @@ class Relay(_Listener):
                     (arbiter if ready is client else client).sendall(data)
 
 
-def play_again(arbiter, data):
+def replay(arbiter, data):
     """Send recorded bytes on a new connection; returns all that comes back."""
     received = b""
     with socket.create_connection((arbiter, PORT), TIMEOUT_S) as plain, contextlib.suppress(OSError):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Outages of a two-node cluster and its arbiter, at default timeouts and with certificates.
 
-Each `Row` of `ROWS` plays one kind of outage in a fresh lab and measures what it costs. tests/bench/without_arbiter.py prints
+Each `Row` of `ROWS` causes one kind of outage in a fresh lab and measures what it costs. tests/bench/without_arbiter.py prints
 the results for upstream's daemons and ours; scenarios/device/outages.py checks ours. So the rows must work with any daemons,
 including builds of ours that have no extended lease.
 
@@ -36,12 +36,12 @@ class Result:
 
 @dataclasses.dataclass(frozen=True)
 class Row:
-    """`play(lab, *case)` returns a `Result` for each of `cases`. Ours must stay within `wanted_s`, and avoid the `mishap`.
+    """`run(lab, *case)` returns a `Result` for each of `cases`. Ours must stay within `wanted_s`, and avoid the `mishap`.
     `device` is the flavour of the devices, if the row determines it."""
 
     name: str
     title: str
-    play: object
+    run: object
     cases: list
     wanted_s: float = 0
     mishap: str = ""

@@ -3,7 +3,7 @@
 and after each of them the upstream tools and clients must say the same about both.
 
     twins = Twins(lab, nodes=2, quorum={"two_node": 1})
-    twins.play((("boot 1", "1: no 2 1 1"), ("boot 2", "1,2: yes 2 2 1"), ("partition 1 | 2", "1,2: yes 2 1 1")))
+    twins.run((("boot 1", "1: no 2 1 1"), ("boot 2", "1,2: yes 2 2 1"), ("partition 1 | 2", "1,2: yes 2 1 1")))
 
 A step is an event, and what `corosync-quorumtool -s` must then say about the live nodes: quorate, expected votes, total
 votes, quorum, and perhaps the state of their quorum device (the column "Qdevice" of its own line). The test waits until both clusters
@@ -118,8 +118,8 @@ class Twins:
         self.marks = {(flavour, i): 0 for flavour in FLAVOURS for i in ids}
         self.last = {(flavour, i): {} for flavour in FLAVOURS for i in ids}
 
-    def play(self, steps):
-        """Play one step after the other."""
+    def run(self, steps):
+        """Run one step after the other."""
         for number, (act, wanted) in enumerate(steps):
             self.lab.note(f"step {number}: {act}")
             verb, rest = re.fullmatch(r"(?s)([a-z-]+) ?(.*)", act).groups()
@@ -305,27 +305,27 @@ class Twins:
     def _told(self, flavour, i):
         """What clients of this node were told since the previous step: {kind: [words]}."""
         told = self.clusters[flavour].nodes[i].watch.update().told
-        news = told[self.marks[flavour, i] :]
+        updates = told[self.marks[flavour, i] :]
         self.marks[flavour, i] = len(told)
         if i in self.booted:
-            last = dict(news)
+            last = dict(updates)
             self.last[flavour, i] = {kind: _plain(last[kind]) for kind in ("ring", "quorum") if kind in last}
             return self.last[flavour, i]
         if len(self.booted) > 1:
-            last = {kind: _plain(values) for kind, values in news}
+            last = {kind: _plain(values) for kind, values in updates}
             self.last[flavour, i].update((kind, words) for kind, words in last.items() if kind != "expected")
             return last
-        expected = [_plain(values) for kind, values in news if kind == "expected"]
+        expected = [_plain(values) for kind, values in updates if kind == "expected"]
         return {
             "expected": (sorted(set(expected)), expected[-1:]),
-            "others": self._without_repetitions(flavour, i, news),
+            "others": self._without_repetitions(flavour, i, updates),
         }
 
-    def _without_repetitions(self, flavour, i, news):
+    def _without_repetitions(self, flavour, i, updates):
         """Everything except expected votes; without rings that equal the previous one, and what is then repeated."""
         told = []
         last = self.last[flavour, i]
-        for kind, values in news:
+        for kind, values in updates:
             words = _plain(values)
             if kind == "expected" or last.get(kind) == words:
                 continue

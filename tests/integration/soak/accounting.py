@@ -39,7 +39,7 @@ _EXTENDED_DELAY = 10 * SECOND
 """The survivor gets its extended lease when the arbiter has not heard the other node for this long."""
 _ECHO_INTERVAL = SECOND // 2
 _COMPARISON_MARGIN_S = 1
-"""The casts of a seed do not have their timers in the same phase."""
+"""The mixes of a seed do not have their timers in the same phase."""
 
 
 @dataclasses.dataclass
@@ -427,7 +427,7 @@ def owed(record):
 
 @dataclasses.dataclass
 class Row:
-    """A line of the table: the sum of a cast's rounds."""
+    """A line of the table: the sum of a mix's rounds."""
 
     split_brain_s: float = 0
     named_s: dict = dataclasses.field(default_factory=lambda: dict.fromkeys(NAMED_CASES, 0))
@@ -468,7 +468,7 @@ def passes(record):
 
 
 def compare_owed(ours, upstream):
-    """Both are {seed: seconds of owed quorum}; only the seeds that both have played count. Returns whether ours owes no more in
+    """Both are {seed: seconds of owed quorum}; only the seeds that both have run count. Returns whether ours owes no more in
     total, and the seeds in which it owes more."""
     excess = {seed: ours[seed] - upstream[seed] for seed in sorted(ours.keys() & upstream.keys())}
     return sum(excess.values()) <= _COMPARISON_MARGIN_S, [

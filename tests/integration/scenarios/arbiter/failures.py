@@ -299,7 +299,7 @@ def holder_loses_arbiter_in_split(lab):
 
 @scenario(ANY_MIX)
 def short_arbiter_outage_in_split(lab):
-    """Two nodes split, the holder's path to the arbiter is silent for less than the device's patience: nothing moves."""
+    """Two nodes split, the holder's path to the arbiter is silent for less than the device's timeout: nothing moves."""
     lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])

@@ -116,7 +116,7 @@ def restart_with_the_holder_gone(lab):
 
 @scenario(ANY_MIX)
 def frozen_arbiter_briefly(lab):
-    """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's patience: nobody notices."""
+    """The arbiter is stopped (SIGSTOP) during a split for less than the lease, or the device's timeout: nobody notices."""
     arbiter = lab.arbiter()
     cluster = lab.cluster()
     cluster.partition([1], [2])

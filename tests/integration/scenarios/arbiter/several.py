@@ -94,16 +94,16 @@ def several_etcd_problems(lab):
     lab.wires.attach("arb", 200)
     group.know("alpha")
     member.ctl("put", "/quorate/arbiters/stray", "key")
-    patient, greedy = (_probe(lab, arbiter).join("alpha", node, heartbeat_ms=60000) for node in (1, 2))
+    modest, greedy = (_probe(lab, arbiter).join("alpha", node, heartbeat_ms=60000) for node in (1, 2))
     member.process.signal(signal.SIGSTOP)
     wait_for("the problem in its status", lambda: arbiter.view()["trouble"], 10)
-    patient.send(qnet.echo(1), qnet.echo(2))
+    modest.send(qnet.echo(1), qnet.echo(2))
     greedy.send(*map(qnet.echo, range(33)))
     greedy.expect_closed("33 echoes without etcd")
     _probe(lab, arbiter).expect_closed("a new connection without etcd")
     member.process.signal(signal.SIGCONT)
     check_equal(
-        [patient.expect(qnet.Type.ECHO_REPLY).number(qnet.Option.SEQ) for _ in range(2)], [1, 2], "answers that waited"
+        [modest.expect(qnet.Type.ECHO_REPLY).number(qnet.Option.SEQ) for _ in range(2)], [1, 2], "answers that waited"
     )
 
     member.ctl("put", "/quorate/clusters/beta", "written by a later version of the arbiter")
@@ -111,11 +111,11 @@ def several_etcd_problems(lab):
     beta.secure("beta")
     beta.send(qnet.init(1))
     wait_for("the key to be named", lambda: "unknown format: beta" in (arbiter.view()["trouble"] or ""), 10)
-    patient.echo()
+    modest.echo()
     check("before this start are not known" not in arbiter.tool("-s", "-v").out, "a cluster on record is trusted")
 
     member.ctl("del", "--prefix", "/quorate/")
-    patient.expect_closed("after etcd lost its data")
+    modest.expect_closed("after etcd lost its data")
     beta.expect_closed("after etcd lost its data")
     group.wait_complete()
     with _probe(lab, arbiter).join("alpha", 1):

@@ -244,7 +244,7 @@ def certs_join_man_in_the_middle(lab):
         check(len(relay.noted) > 1000, "the relay has noted the bytes")
         before = [path.read_bytes() for path in _invitations(door)]
         for _ in range(3):
-            back = attackers.play_again(door.arbiter.address, relay.noted)
+            back = attackers.replay(door.arbiter.address, relay.noted)
             check(back[:1] in (b"", b"\x16", b"\x15"), f"what comes back of a replay: {back[:40]!r}")
         check_equal([path.read_bytes() for path in _invitations(door)], before, "invitations after the replay")
     check("refused: TLS failed" in door.arbiter.log, "the replay is logged")

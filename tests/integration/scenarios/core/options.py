@@ -9,7 +9,7 @@ from .. import OUR_CORE, register
 
 def _case(name, doc, steps, **config):
     def run(lab):
-        Twins(lab, device=False, **config).play(steps)
+        Twins(lab, device=False, **config).run(steps)
 
     register(f"core_options_{name}", f"Side by side with the upstream core: {doc}", run, OUR_CORE)
 

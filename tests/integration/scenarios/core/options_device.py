@@ -14,7 +14,7 @@ def _case(name, doc, steps, **config):
     def run(lab):
         lab.device_flavour = "upstream"
         lab.arbiter("ours", ["-s", "off"]).know_all()
-        Twins(lab, tls="off", **config).play(steps)
+        Twins(lab, tls="off", **config).run(steps)
 
     register(
         f"core_options_device_{name}", f"Side by side with the upstream core, Debian's device: {doc}", run, OUR_CORE

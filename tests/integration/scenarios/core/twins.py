@@ -177,7 +177,7 @@ def _rewrite(cluster, old, new):
 
 
 def _act(cluster, flavour):
-    """Play the events with one of the two; returns {what: output}."""
+    """Run the events with one of the two; returns {what: output}."""
     said = {}
     one, two = cluster.nodes[1], cluster.nodes[2]
     for node in cluster.nodes.values():
@@ -272,7 +272,7 @@ def _twins(transport, links, totem):
             _rewrite(cluster, address, f"{address}ring1_addr: {Wires.address('arb', i)}\n")
         upstream = _act(cluster, "upstream")
         ours = _act(cluster, "ours")
-        check_equal(_differences(upstream, ours), "", "the upstream core and ours in the same play")
+        check_equal(_differences(upstream, ours), "", "the upstream core and ours in the same scenario")
 
     return run
 

@@ -30,7 +30,7 @@ def _register(name, row, case, mixes=ANY_CORE, soak=False):
     def run(lab):
         lab.device_flavour = row.device or "ours"
         start = now_ns()
-        result = row.play(lab, *case)
+        result = row.run(lab, *case)
         check(not result.happened, row.mishap)
         if row.wanted_s:
             lab.check_took(row.title, result.seconds * 1000, row.wanted_s * 1000 + _SLACK_MS, start)

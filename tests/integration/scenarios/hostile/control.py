@@ -11,7 +11,7 @@ import threading
 import time
 
 from lab.programs import program
-from lab.siege import Siege
+from lab.flood import FloodTarget
 from lab.wait import check, check_equal, wait_for
 
 from .. import scenario
@@ -19,9 +19,9 @@ from .. import scenario
 _ANSWERED_S = 2.0
 
 
-def _connect(siege):
+def _connect(target):
     control = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-    control.connect(f"/proc/{siege.arbiter.host.pid}/root{siege.arbiter.SOCKET}")
+    control.connect(f"/proc/{target.arbiter.host.pid}/root{target.arbiter.SOCKET}")
     control.settimeout(5)
     return control
 
@@ -33,18 +33,18 @@ def _send(control, data):
         pass
 
 
-def _tool_answers(siege, when):
+def _tool_answers(target, when):
     start = time.monotonic()
-    check_equal(siege.arbiter.tool("-s").status, 0, f"exit status of the tool {when}")
+    check_equal(target.arbiter.tool("-s").status, 0, f"exit status of the tool {when}")
     took_s = time.monotonic() - start
-    check(took_s < max(_ANSWERED_S, 10 * siege.warm_s), f"{when}: the tool waited {took_s:.1f} s")
+    check(took_s < max(_ANSWERED_S, 10 * target.warm_s), f"{when}: the tool waited {took_s:.1f} s")
 
 
 @scenario()
 def hostile_control_socket(lab):
     """Local clients that are silent (more than ipc_max_clients), oversized, binary, cut off, half-closed, or do not read
     the answer: the tool still gets its answers, and so do clients."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     chance = random.Random(1)
     garbage = [
         b"\0" * 100,
@@ -64,15 +64,15 @@ def hostile_control_socket(lab):
     ]
 
     def attack():
-        silent = [_connect(siege) for _ in range(40)]
-        _tool_answers(siege, "with 40 silent local clients")
-        siege.served("with 40 silent local clients")
-        siege.idle()
+        silent = [_connect(target) for _ in range(40)]
+        _tool_answers(target, "with 40 silent local clients")
+        target.served("with 40 silent local clients")
+        target.idle()
         for control in silent:
             control.close()
         for data in garbage:
             for end in ("close", "half", "reset", "answer"):
-                control = _connect(siege)
+                control = _connect(target)
                 _send(control, data)
                 if end == "half":
                     control.shutdown(socket.SHUT_WR)
@@ -84,20 +84,20 @@ def hostile_control_socket(lab):
                     except ConnectionResetError:
                         pass
                 control.close()
-            _tool_answers(siege, f"after {data[:20]!r}")
+            _tool_answers(target, f"after {data[:20]!r}")
         for _ in range(500):
-            with _connect(siege) as control:
+            with _connect(target) as control:
                 _send(control, b"status verbose\nlist verbose\n")
-        deaf = [_connect(siege) for _ in range(9)]
+        deaf = [_connect(target) for _ in range(9)]
         for control in deaf:
             _send(control, b"list verbose\n")
-        _tool_answers(siege, "with deaf local clients")
-        siege.served("with deaf local clients")
+        _tool_answers(target, "with deaf local clients")
+        target.served("with deaf local clients")
         for control in deaf:
             control.close()
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 def _answer_for_ever(listener):

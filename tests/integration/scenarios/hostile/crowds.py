@@ -15,7 +15,7 @@ from lab import qnet
 from lab.programs import program
 from lab.our_device import watch_for
 from lab.qnet import Error, Option, Type
-from lab.siege import Siege, sanitized
+from lab.flood import FloodTarget, sanitized
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import scenario
@@ -31,7 +31,7 @@ _PROVOKING = (Type.PREINIT_REPLY, Type.STARTTLS, Type.INIT, Type.ECHO_REQUEST, T
 @scenario()
 def hostile_silent_crowd(lab):
     """3200 connections that say nothing, half of a header, or half of a message, all at once, twice."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     begins = (
         b"",
         b"\0",
@@ -49,96 +49,96 @@ def hostile_silent_crowd(lab):
         probe.send_raw(begins[number % len(begins)])
 
     def attack():
-        with siege.crowd(_CROWD, begin):
-            siege.served("with 3200 silent peers")
-            siege.idle()
+        with target.crowd(_CROWD, begin):
+            target.served("with 3200 silent peers")
+            target.idle()
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 @scenario()
 def hostile_socket_memory(lab):
     """An unauthenticated client sends requests and never reads the answers: its socket holds little of the arbiter's kernel memory."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     with socket.socket() as unauthenticated:
         unauthenticated.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
-        unauthenticated.connect((siege.address, 5403))
+        unauthenticated.connect((target.address, 5403))
         unauthenticated.settimeout(1)
         with contextlib.suppress(TimeoutError):
             for _ in range(1000):
                 unauthenticated.sendall(qnet.message(Type.ECHO_REQUEST) * 4000)
-        sockets = siege.arbiter.host.run(["/usr/bin/ss", "-tmn"], ok=True).out
+        sockets = target.arbiter.host.run(["/usr/bin/ss", "-tmn"], ok=True).out
         most = max(
             int(received) + int(unsent) for received, unsent in re.findall(r"skmem:\(r(\d+),.*?,w(\d+),", sockets)
         )
         check(most < 100000, f"a socket holds {most} bytes")
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_members_crowd(lab):
     """A member completes handshake after handshake, and never sends INIT: the arbiter keeps as many of these connections as a cluster
     may have nodes. Another cluster's node, which has waited longer than all of them, still joins."""
-    siege = Siege(lab)
-    with siege.probe("beta") as other, contextlib.ExitStack() as crowd:
+    target = FloodTarget(lab)
+    with target.probe("beta") as other, contextlib.ExitStack() as crowd:
         other.secure("beta")
         for _ in range(300):
-            crowd.enter_context(siege.probe("alpha")).secure("alpha")
-        wait_for("at most 128 of them", lambda: siege.open_files() <= siege.files + 1 + 128, 10)
+            crowd.enter_context(target.probe("alpha")).secure("alpha")
+        wait_for("at most 128 of them", lambda: target.open_files() <= target.files + 1 + 128, 10)
         check_equal(other.init(1).error, qnet.Error.NONE, "error in the other cluster's INIT_REPLY")
-    siege.served("after the crowd")
+    target.served("after the crowd")
 
 
 @scenario()
 def hostile_member_comes_and_goes(lab):
     """A cluster that ends and begins again with each connection does not get a new budget for the log each time."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     for _ in range(2000):
-        siege.member(1, "beta").close()
-        if "lines were suppressed" in siege.arbiter.log:
+        target.member(1, "beta").close()
+        if "lines were suppressed" in target.arbiter.log:
             return
-    check(False, f"{siege.arbiter.log.count('beta')} lines about one cluster")
+    check(False, f"{target.arbiter.log.count('beta')} lines about one cluster")
 
 
 @scenario()
 def hostile_init_overtakes_hangup(lab):
     """A busy arbiter finds a node's new INIT before the hang-up of its previous connection: the node is not a duplicate."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     for _ in range(10):
-        previous = siege.member(1, "beta")
-        with siege.probe("beta") as node:
+        previous = target.member(1, "beta")
+        with target.probe("beta") as node:
             node.secure("beta")
-            siege.arbiter.freeze()
+            target.arbiter.freeze()
             node.send(qnet.init(1))
             previous.close()
-            siege.arbiter.thaw()
+            target.arbiter.thaw()
             check_equal(node.expect(Type.INIT_REPLY).error, Error.NONE, "error in INIT_REPLY")
 
 
 @scenario()
 def hostile_member_resets(lab):
     """A line about a connection counts towards the log's budget even if that connection has just been lost."""
-    start, siege = time.monotonic(), Siege(lab)
+    start, target = time.monotonic(), FloodTarget(lab)
     for _ in range(400):
-        probe = siege.probe("alpha")
+        probe = target.probe("alpha")
         probe.secure("alpha")
         probe.send(qnet.message(Type.INIT, qnet.u32(Option.SEQ, 1)) * 40)
         probe.reset()
-    lines = siege.arbiter.log.count("INIT of")
+    lines = target.arbiter.log.count("INIT of")
     check(0 < lines <= 101 + 10 * (time.monotonic() - start), f"{lines} lines about refused INITs")
 
 
 @scenario()
 def hostile_slow_crowd(lab):
     """3200 connections that send one byte per second each, of messages and of a ClientHello."""
-    siege = Siege(lab)
-    with siege.probe("alpha") as probe:
+    target = FloodTarget(lab)
+    with target.probe("alpha") as probe:
         hello = probe.client_hello()
     slow = (qnet.preinit("alpha"), qnet.preinit("alpha") + qnet.starttls() + hello)
 
     def attack():
-        with siege.crowd(_CROWD, lambda probe: None) as peers:
+        with target.crowd(_CROWD, lambda probe: None) as peers:
             start = time.monotonic()
             for second in range(4):
                 for index, peer in enumerate(peers):
@@ -146,22 +146,22 @@ def hostile_slow_crowd(lab):
                     # The second half of the crowd is in the middle of its ClientHello.
                     at = second + (0 if index % 2 == 0 else len(slow[0]) + 14 + 9)
                     peer.send_raw(text[: at + 1] if second == 0 else text[at : at + 1])
-                siege.served(f"with 3200 slow peers, byte {second + 1}")
+                target.served(f"with 3200 slow peers, byte {second + 1}")
                 while time.monotonic() < start + second + 1:
                     time.sleep(0.02)
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 @scenario()
 def hostile_slow_crowd_runs_out_of_time(lab):
     """Peers that do not introduce themselves in time are closed, however many bytes they trickle: init_timeout ends them all."""
-    siege = Siege(lab, "-s", "req", "-S", "init_timeout=3000")
+    target = FloodTarget(lab, "-s", "req", "-S", "init_timeout=3000")
     text = qnet.preinit("alpha") + qnet.preinit("alpha") * 100
-    with siege.probe("alpha") as probe:
+    with target.probe("alpha") as probe:
         hello = qnet.preinit("alpha") + qnet.starttls() + probe.client_hello()
-    with siege.crowd(100, lambda probe: None) as peers:
+    with target.crowd(100, lambda probe: None) as peers:
         start = time.monotonic()
         at = 0
 
@@ -170,11 +170,11 @@ def hostile_slow_crowd_runs_out_of_time(lab):
             for index, peer in enumerate(peers):
                 peer.send_raw((text if index % 2 else hello)[at : at + 1])
             at += 1
-            return siege.open_files() <= siege.files
+            return target.open_files() <= target.files
 
-        wait_for("all of them to be closed", ended, 3 + siege.warm_s + 7)
+        wait_for("all of them to be closed", ended, 3 + target.warm_s + 7)
         check(time.monotonic() - start > 2.5, "they were closed too early")
-    siege.unharmed()
+    target.unharmed()
 
 
 def _ask_and_never_read(peer, count, padding):
@@ -194,11 +194,11 @@ def _ask_and_never_read(peer, count, padding):
 def hostile_deaf_members(lab):
     """Members that ask for megabytes of echoes and never read: only they are disconnected, each at a bounded cost; another member of
     the same cluster is served meanwhile."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
 
     def attack():
-        with siege.member(1) as good:
-            peers = [siege.probe("alpha") for _ in range(_DEAF)]
+        with target.member(1) as good:
+            peers = [target.probe("alpha") for _ in range(_DEAF)]
             for node_id, peer in enumerate(peers, 2):
                 peer.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
                 peer.join("alpha", node_id)
@@ -206,29 +206,29 @@ def hostile_deaf_members(lab):
                 _ask_and_never_read(peer, 20000 if index % 2 else 150, 0 if index % 2 else 30000)
                 if index % 10 == 0:
                     good.echo()
-                    siege.served(f"with {index + 1} deaf members")
+                    target.served(f"with {index + 1} deaf members")
             good.echo()
-            siege.idle()
-            siege.served("with deaf members")
-            resident_kib = siege.arbiter.process.rss_kib()
+            target.idle()
+            target.served("with deaf members")
+            resident_kib = target.arbiter.process.rss_kib()
             check(
-                resident_kib < siege.rss_kib + _DEAF * 1200 + 300000 * sanitized(),
-                f"{_DEAF} deaf members cost {resident_kib - siege.rss_kib} KiB",
+                resident_kib < target.rss_kib + _DEAF * 1200 + 300000 * sanitized(),
+                f"{_DEAF} deaf members cost {resident_kib - target.rss_kib} KiB",
             )
             for peer in peers:
                 peer.close()
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 @scenario()
 def hostile_clients_that_never_read(lab):
     """Peers without INIT that provoke tens of thousands of error replies and never read them."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
 
     def attack():
-        with siege.crowd(_DEAF, lambda probe: probe.socket.settimeout(0.2)) as peers:
+        with target.crowd(_DEAF, lambda probe: probe.socket.settimeout(0.2)) as peers:
             for index, peer in enumerate(peers):
                 data = qnet.message(_PROVOKING[index % len(_PROVOKING)], qnet.u32(Option.SEQ, 1)) * 1000
                 try:
@@ -236,17 +236,17 @@ def hostile_clients_that_never_read(lab):
                         peer.socket.sendall(data)
                 except OSError:
                     continue
-            siege.served("with deaf unauthenticated clients")
-            siege.idle()
+            target.served("with deaf unauthenticated clients")
+            target.idle()
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 @scenario()
 def hostile_half_closed_and_reset(lab):
     """Thousands of connections that are half-closed or reset at every stage, including those of members."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     stages = (
         b"",
         qnet.preinit("alpha"),
@@ -258,21 +258,21 @@ def hostile_half_closed_and_reset(lab):
 
     def attack():
         for i in range(1200):
-            peer = siege.probe()
+            peer = target.probe()
             peer.send_raw(stages[i % len(stages)])
             peer.reset()
         half = []
         for i in range(1200):
-            peer = siege.probe()
+            peer = target.probe()
             peer.send_raw(stages[i % len(stages)])
             peer.socket.shutdown(socket.SHUT_WR)
             half.append(peer)
-        siege.served("with half-closed peers")
-        wait_for("half-closed peers to be closed", lambda: siege.open_files() <= siege.files, 10)
+        target.served("with half-closed peers")
+        wait_for("half-closed peers to be closed", lambda: target.open_files() <= target.files, 10)
         for peer in half:
             peer.close()
         for i in range(40):
-            peer = siege.member(1 + i % 20)
+            peer = target.member(1 + i % 20)
             if i % 3 == 0:
                 peer.send(qnet.lists([1, 2]))
             if i % 2:
@@ -281,10 +281,10 @@ def hostile_half_closed_and_reset(lab):
                 peer.socket.shutdown(socket.SHUT_WR)
                 wait_for("the arbiter to close a half-closed member", lambda one=peer: _ended(one), 10)
                 peer.close()
-        siege.served("after half-closed and reset members")
+        target.served("after half-closed and reset members")
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 def _ended(peer):
@@ -299,17 +299,17 @@ def _ended(peer):
 def hostile_cluster_names(lab):
     """Arbiter -s on: plain-text clients try to create thousands of clusters, with names of any bytes; each address gets only so
     many. Members of other clusters do not notice, and everything is forgotten when its time is over."""
-    siege = Siege(lab, "-s", "on", "-S", "lease_margin=0")
-    with siege.probe() as other:
+    target = FloodTarget(lab, "-s", "on", "-S", "lease_margin=0")
+    with target.probe() as other:
         other.join("gamma", 1)
 
         def attack():
-            with siege.probe() as probe:
+            with target.probe() as probe:
                 probe.send(qnet.preinit("x" * 300))
                 probe.expect_closed("a name no certificate can have")
             founders = []
             for i in range(_CLUSTERS_OF_ONE_ADDRESS - 1):
-                founders.append(siege.probe())
+                founders.append(target.probe())
                 founders[-1].send(
                     qnet.preinit(f"c{i}" if i % 20 else f"\0/../{i}\n" + "x" * 200),
                     qnet.init(1, heartbeat_ms=4000),
@@ -320,24 +320,24 @@ def hostile_cluster_names(lab):
                 if i % 50 == 0:
                     other.echo()
             for i in range(50):
-                with siege.probe() as probe:
+                with target.probe() as probe:
                     probe.send(qnet.preinit(f"d{i}"), qnet.init(1, heartbeat_ms=1000))
                     probe.expect(Type.PREINIT_REPLY)
                     probe.expect_closed("one cluster too many")
-            siege.probe("alpha").join("alpha", 1).close()
+            target.probe("alpha").join("alpha", 1).close()
             other.echo()
-            siege.served("with hundreds of clusters")
+            target.served("with hundreds of clusters")
             for founder in founders:
                 founder.close()
-            wait_for("the clusters to be forgotten", lambda: siege.arbiter.status()["Connected clusters"] == "1", 20)
+            wait_for("the clusters to be forgotten", lambda: target.arbiter.status()["Connected clusters"] == "1", 20)
 
-        siege.rounds(attack, 2)
+        target.rounds(attack, 2)
         other.echo()
-    siege.unharmed()
+    target.unharmed()
 
 
 def _start_crowded(lab):
-    """Start an arbiter for the crowd; returns it, and the command that plays the crowd, except for what it plays."""
+    """Start an arbiter for the crowd; returns it, and the command that simulates the crowd, without its phases."""
     arbiter = lab.arbiter("ours", start=False, quiet=True)
     files = "/etc/corosync/bench"
     arbiter.host.path("etc", "bench").mkdir()
@@ -346,8 +346,8 @@ def _start_crowded(lab):
     certificates = f"tls_cert_file={files}/server.pem,tls_key_file={files}/server-key.pem,tls_ca_file={files}/ca.pem"
     # Nothing may depend on the clock: neither the arbiter's timeouts, nor TCP's retransmission of a SYN that found the backlog full.
     arbiter.host.run(["/bin/sh", "-c", f"echo {2 * _RUSH} >/proc/sys/net/core/somaxconn"], ok=True)
-    patience = f"init_timeout=3600000,dpd_enabled=off,listen_backlog={2 * _RUSH}"
-    arbiter.start(options=["-S", f"{patience},{certificates}"])
+    timeouts = f"init_timeout=3600000,dpd_enabled=off,listen_backlog={2 * _RUSH}"
+    arbiter.start(options=["-S", f"{timeouts},{certificates}"])
     return arbiter, [
         *arbiter.wrapper,
         program("tests/bench/bench-load", "ours"),
@@ -373,8 +373,8 @@ def hostile_rush_seen(lab):
         children = resource.getrusage(resource.RUSAGE_CHILDREN)
         return children.ru_utime + children.ru_stime + arbiter.process.cpu_s()
 
-    arbiter, play = _start_crowded(lab)
-    crowd = arbiter.host.start([*play, "-e", 600, "connect", "echo=50"])
+    arbiter, command = _start_crowded(lab)
+    crowd = arbiter.host.start([*command, "-e", 600, "connect", "echo=50"])
     wait_for("the crowd", lambda: "\n" in crowd.text(), 600)
     for words in ([], ["metrics"]):
         start_ns, before_s = now_ns(), used_s()
@@ -391,10 +391,10 @@ def hostile_rush(lab):
     """All clients except ten clusters lose their connections and return at once: 1000, or 18,000 in `make soak NAME=rush`. The ten clusters
     keep voting: no vote waits for more than a few of the crowd, nor for a second. Then the crowd returns from a single address: neither
     votes nor new connections from elsewhere wait for its handshakes."""
-    arbiter, play = _start_crowded(lab)
-    played = arbiter.host.run([*play, "connect", f"rush={_VOTERS}", f"flood={_VOTERS}"], timeout_s=1800, ok=True)
-    lab.note(played.out + played.err)
-    first, *results = map(json.loads, played.out.splitlines())
+    arbiter, command = _start_crowded(lab)
+    done = arbiter.host.run([*command, "connect", f"rush={_VOTERS}", f"flood={_VOTERS}"], timeout_s=1800, ok=True)
+    lab.note(done.out + done.err)
+    first, *results = map(json.loads, done.out.splitlines())
     check_equal(first["ready"], _RUSH, "clients connected")
     for crowd, voters in (results[:2], results[2:]):
         check_equal(crowd["ready"], _RUSH, f"clients that got their vote: {crowd}")
@@ -408,7 +408,7 @@ def hostile_rush(lab):
                 voters[f"{what}_cpu_max_ms"] <= limit_ms,
                 f"{what}: the arbiter worked at most {limit_ms:.0f} ms before it: {voters}",
             )
-    check_equal(voters["returned"], voters["tried"], "new connections served in the siege")
+    check_equal(voters["returned"], voters["tried"], "new connections served during the flood")
     # The first one arrives behind the whole crowd. Handshakes are most of the crowd's cost, and it must not wait for those.
     check(
         voters["first_return_cpu_max_ms"] <= 1000 * crowd["cpu_s"] / 3,
@@ -420,16 +420,16 @@ def hostile_rush(lab):
 def hostile_no_descriptors_for_new_connections(lab):
     """The arbiter serves only members and has no descriptor left when another client comes: it sleeps until there is something to do,
     and admits the client as soon as a member has left."""
-    siege = Siege(lab, "-s", "req")
-    process = siege.arbiter.process
-    with siege.member(1), siege.member(2) as second:
+    target = FloodTarget(lab, "-s", "req")
+    process = target.arbiter.process
+    with target.member(1), target.member(2) as second:
         used = {int(fd) for fd in os.listdir(f"/proc/{process.pid}/fd")}
         next_free = min(set(range(len(used) + 1)) - used)
         former = resource.prlimit(process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(process.pid, resource.RLIMIT_NOFILE, (next_free, former[1]))
-        with siege.probe("beta") as new_client:
+        with target.probe("beta") as new_client:
             new_client.send(qnet.preinit("beta"))
-            wait_for("a word about it in the log", lambda: "Clients are refused" in siege.arbiter.log, 10)
+            wait_for("a word about it in the log", lambda: "Clients are refused" in target.arbiter.log, 10)
             woken = process.times_woken()
             watch_for(
                 "the arbiter wakes up for a client that it cannot serve", lambda: process.times_woken() - woken > 50, 2
@@ -437,26 +437,26 @@ def hostile_no_descriptors_for_new_connections(lab):
             second.close()
             new_client.expect(Type.PREINIT_REPLY)
         resource.prlimit(process.pid, resource.RLIMIT_NOFILE, former)
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_no_descriptors_left(lab):
     """More connections than the arbiter may have descriptors: unauthenticated clients are closed, members stay, a good client gets in."""
-    siege = Siege(lab, "-s", "req")
-    siege.arbiter.stop()
-    siege.arbiter.wrapper = ["/usr/bin/prlimit", "--nofile=600:600"]
-    siege.arbiter.start()
-    siege.settle()
-    with siege.member(1) as member:
+    target = FloodTarget(lab, "-s", "req")
+    target.arbiter.stop()
+    target.arbiter.wrapper = ["/usr/bin/prlimit", "--nofile=600:600"]
+    target.arbiter.start()
+    target.settle()
+    with target.member(1) as member:
         member.send(qnet.lists([1]))
         member.wait_vote(qnet.ACK)
-        with siege.crowd(1500, lambda probe: None):
-            siege.served("with more unauthenticated clients than descriptors")
+        with target.crowd(1500, lambda probe: None):
+            target.served("with more unauthenticated clients than descriptors")
             member.echo()
-            siege.idle()
-            check_equal(siege.arbiter.votes("alpha"), {1: "ACK"}, "votes")
-            with siege.probe("alpha") as probe:
+            target.idle()
+            check_equal(target.arbiter.votes("alpha"), {1: "ACK"}, "votes")
+            with target.probe("alpha") as probe:
                 probe.secure("alpha")
                 check_equal(probe.init(1).error, Error.DUPLICATE_NODE_ID, "the member is still there")
-    siege.unharmed()
+    target.unharmed()

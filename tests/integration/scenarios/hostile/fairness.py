@@ -7,7 +7,7 @@ import struct
 
 from lab import qnet
 from lab.qnet import Type
-from lab.siege import Siege
+from lab.flood import FloodTarget
 from lab.wait import check
 
 from .. import scenario
@@ -20,19 +20,19 @@ def _answered_at(probe):
     return struct.unpack("ll", probe.socket.recvmsg(1, 64, socket.MSG_PEEK)[1][0][2])
 
 
-def _check_overtakes(siege, crowd, request):
+def _check_overtakes(target, crowd, request):
     """The crowd's requests are already waiting when a member of another cluster sends its echo."""
     for probe in crowd:
         probe.socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
-    with siege.member(1, "beta") as victim:
+    with target.member(1, "beta") as victim:
         victim.socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
         victim.echo()
-        siege.arbiter.process.wait_asleep()
-        siege.arbiter.freeze()
+        target.arbiter.process.wait_asleep()
+        target.arbiter.freeze()
         for probe in crowd:
             probe.send(request)
         victim.send(qnet.echo())
-        siege.arbiter.thaw()
+        target.arbiter.thaw()
         answered = _answered_at(victim)
         ahead = sum(_answered_at(probe) < answered for probe in crowd)
         check(ahead < 0.9 * len(crowd), f"the member waited for {ahead} of {len(crowd)} others")
@@ -42,31 +42,31 @@ def _check_overtakes(siege, crowd, request):
 def hostile_fairness_new_connections(lab):
     """A member does not wait behind thousands of connections that have not joined a cluster."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    siege = Siege(lab)
-    with siege.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
-        _check_overtakes(siege, crowd, qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
+    target = FloodTarget(lab)
+    with target.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
+        _check_overtakes(target, crowd, qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
 
 
 @scenario()
 def hostile_fairness_queue(lab):
     """Queued handshakes do not wait behind the plain-text messages of thousands of unauthenticated clients."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    siege = Siege(lab)
-    with siege.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
-        queued = [siege.probe("beta") for _ in range(5)]
+    target = FloodTarget(lab)
+    with target.crowd(3000, lambda probe: probe.introduce("alpha")) as crowd:
+        queued = [target.probe("beta") for _ in range(5)]
         for probe in queued:
             probe.send(qnet.preinit("beta", can_wait=True))
             probe.expect(Type.PREINIT_REPLY)
             probe.send(qnet.starttls())
         for probe in crowd + queued:
             probe.socket.setsockopt(socket.SOL_SOCKET, _SO_TIMESTAMPNS, 1)
-        siege.arbiter.process.wait_asleep()
-        siege.arbiter.freeze()
+        target.arbiter.process.wait_asleep()
+        target.arbiter.freeze()
         for probe in crowd:
             probe.send(qnet.message(Type.ECHO_REQUEST, qnet.tlv(1000, b"") * 1000))
         for probe in queued:
             probe.send_raw(probe.client_hello())
-        siege.arbiter.thaw()
+        target.arbiter.thaw()
         answered = max(map(_answered_at, queued))
         ahead = sum(_answered_at(probe) < answered for probe in crowd)
         check(ahead < 0.9 * len(crowd), f"the queue waited for {ahead} of {len(crowd)} others")

@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Peers that break the protocol: wrong order, wrong lengths, damaged bytes, excessive lists. Each may harm only
-itself; a good client is served all the while, and afterwards the arbiter is as before (lab/siege.py)."""
+itself; a good client is served all the while, and afterwards the arbiter is as before (lab/target.py)."""
 
 import random
 import struct
 
 from lab import qnet
 from lab.qnet import Error, Option, Type
-from lab.siege import Siege, sanitized
+from lab.flood import FloodTarget, sanitized
 from lab.wait import check, check_equal
 
 from .. import scenario
@@ -19,18 +19,18 @@ _MIB = 1 << 20
 def hostile_plain_text_where_tls_is_required(lab):
     """Arbiter -s req: every message type in plain text, before and after PREINIT, is refused with TLS_REQUIRED (or an
     error that comes first); the connection stays open and may still start TLS."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     for introduced in (False, True):
         for kind, data in qnet.every_request().items():
             if kind in (Type.PREINIT, Type.STARTTLS):
                 continue
-            with siege.probe() as probe:
+            with target.probe() as probe:
                 if introduced:
                     probe.introduce("alpha")
                 probe.send(data)
                 probe.expect_error(Error.TLS_REQUIRED)
     for kind in Type:
-        with siege.probe() as probe:
+        with target.probe() as probe:
             probe.introduce("alpha")
             probe.send(qnet.message(kind, qnet.u32(Option.SEQ, 5)) * 3)
             if kind == Type.STARTTLS:
@@ -38,23 +38,23 @@ def hostile_plain_text_where_tls_is_required(lab):
                 continue
             for _ in range(3):
                 check_equal(probe.receive().type, Type.SERVER_ERROR, f"answer to {kind.name}")
-    with siege.probe("alpha") as probe:
+    with target.probe("alpha") as probe:
         probe.send(qnet.init(1))
         probe.expect_error(Error.TLS_REQUIRED)
         probe.join("alpha", 1).echo()
-    check_equal(siege.arbiter.nodes_connected("alpha"), [], "nodes after the attack")
-    siege.unharmed()
+    check_equal(target.arbiter.nodes_connected("alpha"), [], "nodes after the attack")
+    target.unharmed()
 
 
 @scenario()
 def hostile_second_introduction(lab):
     """PREINIT, STARTTLS or INIT a second time, at any point, changes nothing for the sender or for others (P2, P3)."""
-    siege = Siege(lab)
-    with siege.member(2) as other, siege.member(1) as member:
+    target = FloodTarget(lab)
+    with target.member(2) as other, target.member(1) as member:
         other.send(qnet.lists([1, 2]))
         member.send(qnet.lists([1, 2]))
         other.wait_vote(qnet.ACK)
-        before = siege.arbiter.listing("alpha", "-v")
+        before = target.arbiter.listing("alpha", "-v")
         for data, error in (
             (qnet.preinit("beta"), Error.UNEXPECTED),
             (qnet.preinit("alpha"), Error.UNEXPECTED),
@@ -70,10 +70,10 @@ def hostile_second_introduction(lab):
         check_equal(member.receive_until(Type.NODE_LIST_REPLY).number(Option.SEQ), 40, "list after that")
         member.echo()
         other.echo()
-        check_equal(siege.arbiter.listing("alpha", "-v"), before, "what the arbiter knows")
-        siege.served("with such a member")
+        check_equal(target.arbiter.listing("alpha", "-v"), before, "what the arbiter knows")
+        target.served("with such a member")
     for stage in ("introduced", "secured"):
-        with siege.probe("alpha") as probe:
+        with target.probe("alpha") as probe:
             probe.introduce("alpha") if stage == "introduced" else probe.secure("alpha")
             probe.send(qnet.preinit("beta"))
             probe.expect_error(Error.UNEXPECTED)
@@ -81,106 +81,106 @@ def hostile_second_introduction(lab):
                 probe.send(qnet.starttls())
                 probe.expect_error(Error.UNEXPECTED)
                 check_equal(probe.init(5).error, Error.NONE, "INIT after the refused ones")
-                check_equal(siege.arbiter.nodes_connected("alpha"), [5], "nodes of the cluster of the first PREINIT")
-                check_equal(siege.arbiter.nodes_connected("beta"), [], "nodes of the cluster of the second PREINIT")
-    siege.unharmed()
+                check_equal(target.arbiter.nodes_connected("alpha"), [5], "nodes of the cluster of the first PREINIT")
+                check_equal(target.arbiter.nodes_connected("beta"), [], "nodes of the cluster of the second PREINIT")
+    target.unharmed()
 
 
 @scenario()
 def hostile_duplicate_node_ids(lab):
     """Hundreds of connections that claim the id of a live node: refused, the first one keeps its vote."""
-    siege = Siege(lab)
-    with siege.member(1) as member:
+    target = FloodTarget(lab)
+    with target.member(1) as member:
         member.send(qnet.lists([1]))
         member.wait_vote(qnet.ACK)
-        before = siege.arbiter.listing("alpha")
+        before = target.arbiter.listing("alpha")
         for i in range(200):
-            with siege.probe("alpha") as probe:
+            with target.probe("alpha") as probe:
                 probe.secure("alpha")
                 check_equal(probe.init(1).error, Error.DUPLICATE_NODE_ID, "INIT of a duplicate")
                 probe.send(qnet.lists([1]))
                 probe.expect_error(Error.INIT_REQUIRED)
                 if i == 100:
-                    siege.served("with duplicates")
+                    target.served("with duplicates")
         member.echo()
-        check_equal(siege.arbiter.listing("alpha"), before, "what the arbiter knows")
-    siege.unharmed()
+        check_equal(target.arbiter.listing("alpha"), before, "what the arbiter knows")
+    target.unharmed()
 
 
 @scenario()
 def hostile_truncated_messages(lab):
     """Every message type truncated after every byte, then closed: in plain text before anything else and after PREINIT,
     and inside TLS by a member."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     for data in qnet.every_request().values():
         for size in range(1, len(data)):
-            with siege.probe() as probe:
+            with target.probe() as probe:
                 probe.send(data[:size])
-        siege.served("after truncated messages")
+        target.served("after truncated messages")
     for kind, data in qnet.every_request().items():
         for size in range(1, len(data), 1 if len(data) < 40 else 7):
-            with siege.probe("alpha") as probe:
+            with target.probe("alpha") as probe:
                 probe.join("alpha", 1 if kind != Type.INIT else 3)
                 probe.send(data[:size])
-    check_equal(siege.arbiter.nodes_connected("alpha"), [], "nodes after the attack")
-    siege.unharmed()
+    check_equal(target.arbiter.nodes_connected("alpha"), [], "nodes after the attack")
+    target.unharmed()
 
 
 @scenario()
 def hostile_shortened_bodies(lab):
     """Every message type from a member with the body truncated at every byte and the length adjusted: an answer or
     an error to each, in order, and the connection stays open."""
-    siege = Siege(lab)
-    with siege.member(1) as member, siege.member(2) as other:
+    target = FloodTarget(lab)
+    with target.member(1) as member, target.member(2) as other:
         for data in qnet.every_request().values():
             for size in range(len(data) - qnet.HEADER_SIZE):
                 member.send(data[:2], struct.pack(">I", size), data[qnet.HEADER_SIZE : qnet.HEADER_SIZE + size])
             member.echo()
         other.echo()
-        siege.served("after shortened bodies")
-    siege.unharmed()
+        target.served("after shortened bodies")
+    target.unharmed()
 
 
 @scenario()
 def hostile_corrupted_bytes(lab):
     """Each byte of each message set to other values, sent by a member and followed by an echo; if the length is
     damaged, the connection is just closed."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     chance = random.Random(1)
     node_id = 10
-    member = siege.member(node_id)
+    member = target.member(node_id)
     for data in qnet.every_request(node_id=10).values():
         for at in range(len(data)):
             for value in {0, 0xFF, data[at] ^ 1, data[at] ^ 0x80, chance.randrange(256)} - {data[at]}:
                 member.send(data[:at] + bytes([value]) + data[at + 1 :])
                 if 2 <= at < qnet.HEADER_SIZE:
                     member.close()
-                    member = siege.probe("alpha")
+                    member = target.probe("alpha")
                     member.secure("alpha")
                     member.init(node_id)
             if not 2 <= at < qnet.HEADER_SIZE:
                 member.echo()
-    siege.served("during corruption")
+    target.served("during corruption")
     member.close()
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_lengths_and_unknown_types(lab):
     """Announced lengths of up to 4 GiB, for known and unknown types, and up to megabytes of such bodies: nothing is
     kept, and the message after a skipped one is answered."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     zeros = bytes(65536)
     for kind in (*Type, 18, 99, 0xFFFF):
         for size in (0x7FFFFFFF, 0xFFFFFFFF, 0xFFFFFFFA, 32763):
-            with siege.probe() as probe:
+            with target.probe() as probe:
                 probe.send_raw(struct.pack(">HI", kind, size) + zeros[:1000])
-    with siege.crowd(50, lambda probe: probe.send_raw(struct.pack(">HI", 10, 0xFFFFFFFF))) as peers:
+    with target.crowd(50, lambda probe: probe.send_raw(struct.pack(">HI", 10, 0xFFFFFFFF))) as peers:
         for _ in range(16):
             for peer in peers:
                 peer.send_raw(zeros)
-        siege.served("while 50 peers send endless messages")
-    with siege.probe() as probe:
+        target.served("while 50 peers send endless messages")
+    with target.probe() as probe:
         for kind, size, error in (
             (99, 0, Error.UNSUPPORTED_MESSAGE),
             (99, 16 * _MIB, Error.UNSUPPORTED_MESSAGE),
@@ -191,13 +191,13 @@ def hostile_lengths_and_unknown_types(lab):
             probe.send_raw(struct.pack(">HI", kind, size) + bytes(size))
             probe.expect_error(error)
         probe.introduce("alpha")
-    with siege.member(1) as member:
+    with target.member(1) as member:
         for kind in (18, 99, 0xFFFF):
             member.send(struct.pack(">HI", kind, _MIB) + bytes(_MIB))
             check_equal(member.receive_until(Type.SERVER_ERROR).error, Error.UNSUPPORTED_MESSAGE, "error")
         member.send(struct.pack(">HI", Type.ECHO_REQUEST, 0xFFFFFFFF) + bytes(_MIB))
-        siege.served("while a member sends an endless message")
-    siege.unharmed()
+        target.served("while a member sends an endless message")
+    target.unharmed()
 
 
 _BAD_TLVS = (
@@ -228,12 +228,12 @@ _BAD_TLVS = (
 @scenario()
 def hostile_malformed_tlvs(lab):
     """Members whose TLVs are malformed, nested wrongly, missing or too many: an error for each message, and no vote is lost."""
-    siege = Siege(lab)
-    with siege.member(1) as member, siege.member(2) as other:
+    target = FloodTarget(lab)
+    with target.member(1) as member, target.member(2) as other:
         for peer in (member, other):
             peer.send(qnet.lists([1, 2]))
             peer.wait_vote(qnet.ACK)
-        before = siege.arbiter.votes("alpha")
+        before = target.arbiter.votes("alpha")
         requests = [kind for kind in qnet.every_request() if kind not in (Type.PREINIT, Type.STARTTLS, Type.INIT)]
         for kind in requests:
             for bad in _BAD_TLVS:
@@ -247,17 +247,17 @@ def hostile_malformed_tlvs(lab):
             member.send(qnet.message(kind, qnet.u32(Option.SEQ, 1) * 3000))
             member.echo()
         other.echo()
-        check_equal(siege.arbiter.votes("alpha"), before, "votes")
-        siege.served("after malformed TLVs")
-    siege.unharmed()
+        check_equal(target.arbiter.votes("alpha"), before, "votes")
+        target.served("after malformed TLVs")
+    target.unharmed()
 
 
 @scenario()
 def hostile_node_lists(lab):
     """Huge, empty and absurd node lists, and thousands of node ids in one cluster: lists and cluster have a limit, and
     neither affects the other members or another cluster."""
-    siege = Siege(lab)
-    with siege.member(1) as good, siege.member(2) as evil:
+    target = FloodTarget(lab)
+    with target.member(1) as good, target.member(2) as evil:
         for peer in (good, evil):
             peer.send(qnet.lists([1, 2]))
             peer.wait_vote(qnet.ACK)
@@ -269,19 +269,19 @@ def hostile_node_lists(lab):
                     evil.send(qnet.node_list(kind, ids, ring=(1, 1)))
             evil.echo()
         good.echo()
-        siege.served("during absurd lists")
+        target.served("during absurd lists")
     # A lone member, so that it gets what it asks for: as many ids as are allowed, again and again.
-    with siege.member(1) as member:
+    with target.member(1) as member:
         for i in range(50):
             member.send(qnet.lists(range(1, 129), ring=(1, 10 + i)))
             member.echo()
-    siege.rounds(lambda: _overfill(siege), 2)
-    siege.unharmed()
+    target.rounds(lambda: _overfill(target), 2)
+    target.unharmed()
 
 
-def _overfill(siege):
+def _overfill(target):
     """More nodes in one cluster than it may have."""
-    peers = [siege.probe("alpha") for _ in range(136)]
+    peers = [target.probe("alpha") for _ in range(136)]
     refused = 0
     for node_id, peer in enumerate(peers, 1):
         peer.secure("alpha")
@@ -292,7 +292,7 @@ def _overfill(siege):
         except qnet.Closed:
             refused += 1
     check_equal(refused, 8, "nodes beyond max_nodes_per_cluster")
-    siege.served("with a cluster that is full")
+    target.served("with a cluster that is full")
     for peer in peers:
         peer.close()
 
@@ -301,43 +301,43 @@ def _overfill(siege):
 def hostile_expensive_decisions(lab):
     """A whole cluster of members whose lists have nothing in common, each as long as allowed, and keep changing:
     the arbiter decides on every change, and nobody else waits for it."""
-    siege = Siege(lab, growth_kib=4096)  # the reports of 128 nodes
-    victim = siege.member(1, "beta")
+    target = FloodTarget(lab, growth_kib=4096)  # the reports of 128 nodes
+    victim = target.member(1, "beta")
     members = []
     for node_id in range(1, 129):
-        members.append(siege.probe("alpha").join("alpha", node_id, algorithm=qnet.LMS, heartbeat_ms=120000))
+        members.append(target.probe("alpha").join("alpha", node_id, algorithm=qnet.LMS, heartbeat_ms=120000))
         members[-1].send(qnet.lists([node_id] + [1000 * node_id + i for i in range(1, 128)], ring=(node_id, 1)))
         members[-1].send(qnet.node_list(qnet.MEMBERSHIP, [node_id, 1000 * node_id], ring=(node_id, 2)))
-    siege.served("with lists that have nothing in common")
+    target.served("with lists that have nothing in common")
     changes = [
         qnet.message(Type.HEURISTICS_CHANGE, qnet.u32(Option.SEQ, 9), qnet.u8(Option.HEURISTICS, 1 + i % 2))
         for i in range(100)
     ]
     for member in members:
         member.send(*changes)
-    before_s = siege.arbiter.process.cpu_s()
+    before_s = target.arbiter.process.cpu_s()
     victim.echo()
-    worked_s = siege.arbiter.process.cpu_s() - before_s
+    worked_s = target.arbiter.process.cpu_s() - before_s
     check(
         worked_s < (2.5 if sanitized() else 0.5),
         f"the arbiter worked for {worked_s:.2f} s before it answered a member of another cluster",
     )
-    log_size = len(siege.arbiter.log)
+    log_size = len(target.arbiter.log)
     check(log_size < 1000000, f"{log_size} bytes of log")
     for member in [victim, *members]:
         member.close()
-    siege.idle()
-    siege.unharmed()
+    target.idle()
+    target.unharmed()
 
 
 @scenario()
 def hostile_incomplete_sessions(lab):
     """Clients that have not reported yet, or that repeat INIT, do not disturb the arbiter."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     for tie_breaker in ((1, 0), (2, 0), (3, 1)):
         for leaver_has_lists in (False, True):
-            with siege.member(1, tie_breaker=tie_breaker) as stays:
-                with siege.member(2, tie_breaker=tie_breaker) as leaves:
+            with target.member(1, tie_breaker=tie_breaker) as stays:
+                with target.member(2, tie_breaker=tie_breaker) as leaves:
                     if leaver_has_lists:
                         leaves.send(qnet.lists([1, 2]))
                     leaves.echo()
@@ -345,11 +345,11 @@ def hostile_incomplete_sessions(lab):
                 stays.echo()
     for first in range(4):
         for second in range(4):
-            with siege.member(1, algorithm=first) as member:
+            with target.member(1, algorithm=first) as member:
                 check_equal(member.init(1, algorithm=second).error, Error.DUPLICATE_NODE_ID, "second INIT")
                 member.send(qnet.lists([1, 2]))
                 member.send(
                     qnet.message(Type.HEURISTICS_CHANGE, qnet.u32(Option.SEQ, 9), qnet.u8(Option.HEURISTICS, 1))
                 )
                 member.echo()
-    siege.unharmed()
+    target.unharmed()

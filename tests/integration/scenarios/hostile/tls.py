@@ -13,7 +13,7 @@ import time
 
 from lab import attackers, costly, libssl, qnet
 from lab.qnet import Error, Option, Type
-from lab.siege import GOOD_NUMBER, Siege
+from lab.flood import GOOD_NUMBER, FloodTarget
 from lab.wait import Failure, check, check_equal, wait_for
 
 from .. import scenario
@@ -26,9 +26,9 @@ _KEY_UPDATES = 400000
 """Far more than fit into the buffers of two sockets: if all can be sent, the other side is reading them."""
 
 
-def _refused(siege, who, cluster, version):
+def _refused(target, who, cluster, version):
     """Check that this certificate is not accepted: the connection ends without a message."""
-    with siege.probe(who, version) as probe:
+    with target.probe(who, version) as probe:
         probe.introduce(cluster)
         probe.send_raw(qnet.starttls() + probe.client_hello())
         with contextlib.suppress(qnet.Closed):
@@ -42,19 +42,19 @@ def _refused(siege, who, cluster, version):
 def hostile_certificates(lab):
     """No certificate, one from a foreign CA of the same name, expired, for another cluster; with TLS 1.2 and 1.3; 1.1 and
     below are not supported. One that is not yet valid is accepted, with a warning about the clock."""
-    siege = Siege(lab)
-    with siege.member(1) as member:
+    target = FloodTarget(lab)
+    with target.member(1) as member:
         member.send(qnet.lists([1]))
         member.wait_vote(qnet.ACK)
-        before = siege.arbiter.listing("alpha")
+        before = target.arbiter.listing("alpha")
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
             for who in ("", "foreign", "expired", "beta"):
                 for _ in range(20):
-                    _refused(siege, who, "alpha", version)
-                siege.served(f"with certificate {who or 'none'}")
-            siege.probe("alpha", version).join("alpha", 2).close()
-            siege.probe("not-yet-valid", version).join("alpha", 3).close()
-        with siege.probe("alpha") as probe:
+                    _refused(target, who, "alpha", version)
+                target.served(f"with certificate {who or 'none'}")
+            target.probe("alpha", version).join("alpha", 2).close()
+            target.probe("not-yet-valid", version).join("alpha", 3).close()
+        with target.probe("alpha") as probe:
             probe.introduce("alpha")
             hello = bytearray(probe.client_hello())
             hello[1:3] = hello[9:11] = b"\3\2"
@@ -68,17 +68,17 @@ def hostile_certificates(lab):
             else:
                 raise Failure("TLS 1.1 was accepted")
         for words in ("certificate has expired", "clock is behind", "peer did not return a certificate"):
-            check(words in siege.arbiter.log, f"the log says: {words}")
+            check(words in target.arbiter.log, f"the log says: {words}")
         member.echo()
-        listing = siege.arbiter.listing("alpha")
+        listing = target.arbiter.listing("alpha")
         check_equal({key: listing.get(key) for key in before}, before, "what the arbiter knows of the member")
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_costly_certificates(lab):
     """Certificates outside the limits are refused: with TLS 1.2, with 1.3, and at enrolment."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     for words, certificates in (
         ("explicit parameters", [costly.own_curve()] * 10),
         ("relative name", [costly.relative_points()]),
@@ -87,12 +87,12 @@ def hostile_costly_certificates(lab):
         ("too many name attributes", [costly.long_name()]),
         ("cannot be decoded", [b"x", costly.own_curve()]),
     ):
-        with siege.probe("", ssl.TLSVersion.TLSv1_2) as probe:
+        with target.probe("", ssl.TLSVersion.TLSv1_2) as probe:
             probe.introduce("alpha")
             probe.send_raw(qnet.starttls() + probe.client_hello() + costly.records(certificates))
             with contextlib.suppress(ConnectionResetError):
                 probe.socket.makefile("rb").read()
-        wait_for(f"the log to say: {words}", lambda words=words: words in siege.arbiter.log, 10)
+        wait_for(f"the log to say: {words}", lambda words=words: words in target.arbiter.log, 10)
 
     # TLS 1.3 encrypts the message, so OpenSSL has to send it: behind a good certificate.
     good = lab.certificates / "probe" / "alpha.pem"
@@ -104,20 +104,20 @@ def hostile_costly_certificates(lab):
             file=chain,
             flush=True,
         )
-        siege.contexts["costly", None] = attackers.trusting_context(chain.name)
-        _refused(siege, "costly", "alpha", None)
+        target.contexts["costly", None] = attackers.trusting_context(chain.name)
+        _refused(target, "costly", "alpha", None)
         check(
-            "granted" in attackers.say(siege.address, b"", certificate=good),
+            "granted" in attackers.say(target.address, b"", certificate=good),
             "enrolment does not accept the good certificate",
         )
-        check_equal(attackers.say(siege.address, b"", certificate=chain.name), "", "the answer of enrolment")
-    siege.served("after costly certificates")
+        check_equal(attackers.say(target.address, b"", certificate=chain.name), "", "the answer of enrolment")
+    target.served("after costly certificates")
 
 
 @scenario()
 def hostile_costly_hellos(lab):
     """A ClientHello outside the limits gets an alert; one of the size that post-quantum keys need gets an answer."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     x25519, ffdhe8192, unknown = (29, b"\x09" + bytes(31)), (260, bytes(1023) + b"\4"), (0x7778, b"x")
     for words, hello in (
         ("", costly.hello([0x7778, 29], [(0x7778, bytes(4500)), x25519])),
@@ -126,7 +126,7 @@ def hostile_costly_hellos(lab):
         ("ClientHello is too long", costly.hello([0x7778, 29], [(0x7778, bytes(6200)), x25519])),
         ("finite-field", costly.hello([0x7778, 260, 23], [unknown, ffdhe8192])),
     ):
-        with siege.probe() as probe:
+        with target.probe() as probe:
             probe.introduce("alpha")
             probe.send_raw(qnet.starttls() + hello)
             check_equal(
@@ -134,18 +134,18 @@ def hostile_costly_hellos(lab):
                 b"\x15" if words else b"\x16",
                 f"the type of the answer ({words or 'a good hello'})",
             )
-        wait_for(f"the log to say: {words}", lambda words=words: words in siege.arbiter.log, 10)
-    siege.served("after costly hellos")
+        wait_for(f"the log to say: {words}", lambda words=words: words in target.arbiter.log, 10)
+    target.served("after costly hellos")
 
 
 @scenario()
 def hostile_bytes_behind_starttls(lab):
     """Plain messages after STARTTLS, in the same segment or later, alone or around a ClientHello, end the connection
     unanswered; a ClientHello in the same segment works, and so does one that comes byte by byte."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     for kind, data in qnet.every_request().items():
         for begin in (qnet.preinit("alpha") + qnet.starttls(), None):
-            with siege.probe() as probe:
+            with target.probe() as probe:
                 if begin is None:
                     probe.introduce("alpha")
                     probe.send(qnet.starttls())
@@ -155,22 +155,22 @@ def hostile_bytes_behind_starttls(lab):
                     probe.expect(Type.PREINIT_REPLY)
                 probe.expect_closed(f"{kind.name} behind STARTTLS")
     for before, after in ((qnet.init(1), b""), (b"", qnet.init(1)), (b"\0", b""), (b"", b"\0" * 40)):
-        with siege.probe("alpha") as probe:
+        with target.probe("alpha") as probe:
             probe.introduce("alpha")
             probe.send_raw(qnet.starttls() + before + probe.client_hello() + after)
             with contextlib.suppress(qnet.Closed):
                 probe.handshake()
                 probe.send(qnet.init(1))
             probe.expect_closed("a ClientHello among plain text")
-    siege.served("after plain text after STARTTLS")
-    with siege.probe("alpha") as probe:
+    target.served("after plain text after STARTTLS")
+    with target.probe("alpha") as probe:
         probe.send_raw(qnet.preinit("alpha") + qnet.starttls() + probe.client_hello())
         size = len(qnet.message(Type.PREINIT_REPLY, qnet.u32(0, 1), qnet.u8(2, 2), qnet.u8(3, 1)))
         check_equal(probe.socket.recv(size, socket.MSG_WAITALL)[1], Type.PREINIT_REPLY, "answer in plain text")
         probe.handshake()
         probe.send(qnet.init(1), qnet.lists([1]))
         probe.wait_vote(qnet.ACK)
-    with siege.probe("alpha") as probe:
+    with target.probe("alpha") as probe:
         probe.introduce("alpha")
         for byte in qnet.starttls() + probe.client_hello():
             probe.send_raw(bytes([byte]))
@@ -179,7 +179,7 @@ def hostile_bytes_behind_starttls(lab):
         for byte in probe.seal(qnet.lists([1]) + qnet.echo()):
             probe.send_raw(bytes([byte]))
         probe.receive_until(Type.ECHO_REPLY)
-    siege.unharmed()
+    target.unharmed()
 
 
 def _record(kind, data, version=0x0301):
@@ -211,10 +211,10 @@ _NOT_HELLOS = (
 def hostile_not_a_handshake(lab):
     """STARTTLS is followed by anything but a ClientHello: text, alerts, thousands of empty and tiny records, hellos of
     16 MiB, hellos truncated or damaged in any byte."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
 
     def garbage(data):
-        with siege.probe() as probe:
+        with target.probe() as probe:
             probe.introduce("alpha")
             probe.send_raw(qnet.starttls() + data)
 
@@ -222,49 +222,49 @@ def hostile_not_a_handshake(lab):
         for data in _NOT_HELLOS:
             for _ in range(5):
                 garbage(data)
-            siege.served(f"after {data[:8]!r}... instead of a ClientHello")
-        with siege.crowd(50, lambda probe: probe.send_raw(qnet.preinit("alpha") + qnet.starttls() + _NOT_HELLOS[-2])):
-            siege.served("while 50 peers send endless hellos")
+            target.served(f"after {data[:8]!r}... instead of a ClientHello")
+        with target.crowd(50, lambda probe: probe.send_raw(qnet.preinit("alpha") + qnet.starttls() + _NOT_HELLOS[-2])):
+            target.served("while 50 peers send endless hellos")
 
     attack()
-    with siege.probe("alpha") as probe:
+    with target.probe("alpha") as probe:
         hello = probe.client_hello()
     for at in range(len(hello)):
         garbage(hello[:at])
         garbage(hello[:at] + bytes([hello[at] ^ 0xFF]) + hello[at + 1 :])
-    siege.settle()
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.settle()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 @scenario()
 def hostile_damaged_records(lab):
     """A member whose TLS records are damaged on the way, truncated, or repeated: only its own connection ends."""
-    siege = Siege(lab)
-    with siege.member(1) as other:
+    target = FloodTarget(lab)
+    with target.member(1) as other:
         for at in range(0, 60, 3):
-            with siege.member(2) as member:
+            with target.member(2) as member:
                 record = bytearray(member.seal(qnet.echo()))
                 record[at % len(record)] ^= 0x10
                 member.send_raw(bytes(record) + member.seal(qnet.echo()) * 2 + bytes(66000))
                 member.expect_closed("a damaged record")
-            with siege.member(2) as member:
+            with target.member(2) as member:
                 member.send_raw(member.seal(qnet.echo())[: at % 30])
-        with siege.member(2) as member:
+        with target.member(2) as member:
             record = member.seal(qnet.echo())
             member.send_raw(record * 2)
             member.receive_until(Type.ECHO_REPLY)
             member.expect_closed("a record played again")
         other.echo()
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_handshake_flood(lab):
     """Thousands of ClientHellos, and then silence: a good client is served all the while, during the flood and
     afterwards, and the arbiter keeps only some of the handshakes."""
-    siege = Siege(lab)
-    with siege.probe("alpha") as probe:
+    target = FloodTarget(lab)
+    with target.probe("alpha") as probe:
         begin = qnet.preinit("alpha") + qnet.starttls() + probe.client_hello()
 
     def attack():
@@ -275,27 +275,27 @@ def hostile_handshake_flood(lab):
             count += 1
             probe.send_raw(begin)
             if count % 600 == 0:
-                siege.served(f"after {count} ClientHellos")
+                target.served(f"after {count} ClientHellos")
 
-        with siege.crowd(_HANDSHAKES, hello):
-            siege.served("with the whole flood waiting")
-            siege.idle()
-            siege.served("with all of them silent")
+        with target.crowd(_HANDSHAKES, hello):
+            target.served("with the whole flood waiting")
+            target.idle()
+            target.served("with all of them silent")
             wait_for(
-                "stalled handshakes to make room", lambda: siege.open_files() - siege.files <= _HANDSHAKES_KEPT, 40
+                "stalled handshakes to make room", lambda: target.open_files() - target.files <= _HANDSHAKES_KEPT, 40
             )
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 class _Neighbours:
     """Connections that send a ClientHello and then nothing; each that is closed is replaced at once."""
 
-    def __init__(self, siege, count, source=""):
-        self.siege = siege
+    def __init__(self, target, count, source=""):
+        self.target = target
         self.source = source
-        with siege.probe("alpha") as probe:
+        with target.probe("alpha") as probe:
             self.begin = qnet.preinit("alpha") + qnet.starttls() + probe.client_hello()
         self.poll = select.poll()
         self.peers = {}
@@ -305,7 +305,7 @@ class _Neighbours:
         self.thread = threading.Thread(target=self._run, daemon=True)
 
     def _add(self):
-        peer = qnet.Probe(self.siege.address, source=self.source)
+        peer = qnet.Probe(self.target.address, source=self.source)
         peer.send_raw(self.begin)
         self.peers[peer.socket.fileno()] = peer
         self.poll.register(peer.socket, select.POLLRDHUP)
@@ -328,9 +328,9 @@ class _Neighbours:
             peer.close()
 
 
-def _gets_in(siege, patience_s):
+def _gets_in(target, timeout_s):
     """Whether a client with the attacker's address is served before it gives up."""
-    with contextlib.suppress(Failure), qnet.Probe(siege.address, siege.context("beta"), timeout_s=patience_s) as probe:
+    with contextlib.suppress(Failure), qnet.Probe(target.address, target.context("beta"), timeout_s=timeout_s) as probe:
         probe.join("beta", 1)
         return True
     return False
@@ -338,41 +338,41 @@ def _gets_in(siege, patience_s):
 
 @scenario()
 def hostile_neighbour(lab):
-    """Handshakes from a node's own address, always more than are served within the node's patience: the node still gets in."""
-    siege = Siege(lab, "-s", "req", "-S", "max_handshakes=60")
-    with _Neighbours(siege, 400):
-        siege.served("while the flood comes from another address")
+    """Handshakes from a node's own address, always more than are served within the node's timeout: the node still gets in."""
+    target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=60")
+    with _Neighbours(target, 400):
+        target.served("while the flood comes from another address")
         check(
-            any(_gets_in(siege, patience_s=3) for _ in range(5)), "a node that shares the flood's address is not served"
+            any(_gets_in(target, timeout_s=3) for _ in range(5)), "a node that shares the flood's address is not served"
         )
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_line(lab):
     """More than half of the room for handshakes is always taken by silent ones from elsewhere, and a client from a crowded address has been
     queued since before they came: it is served as soon as one of them has stalled."""
-    siege = Siege(lab, "-s", "req", "-S", "max_handshakes=20")
-    with siege.crowd(20, lambda probe: None), siege.probe("alpha") as waiting:
+    target = FloodTarget(lab, "-s", "req", "-S", "max_handshakes=20")
+    with target.crowd(20, lambda probe: None), target.probe("alpha") as waiting:
         waiting.introduce("alpha")
         waiting.send(qnet.starttls())
-        with _Neighbours(siege, 14, lab.wires.address("arb", GOOD_NUMBER)):
+        with _Neighbours(target, 14, lab.wires.address("arb", GOOD_NUMBER)):
             time.sleep(0.5)
             waiting.send_raw(waiting.client_hello())
             waiting.handshake()
             check_equal(waiting.init(1).error, Error.NONE, "INIT after waiting in the queue")
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_key_updates(lab):
     """Members that update their keys for ever, with and without asking for an answer, or want to renegotiate: they are
     disconnected or refused, and nobody else waits."""
-    siege = Siege(lab)
+    target = FloodTarget(lab)
     certificate = lab.certificates / "probe" / "alpha.pem"
 
-    def flood(renegotiates, act):
-        with siege.probe() as probe:
+    def repeat(renegotiates, act):
+        with target.probe() as probe:
             probe.introduce("alpha")
             probe.send(qnet.starttls())
             peer = libssl.Peer(probe.socket, certificate, renegotiates)
@@ -380,28 +380,28 @@ def hostile_key_updates(lab):
             done = 0
             while done < _KEY_UPDATES and act(peer):
                 done += 1
-            siege.served("during key updates")
+            target.served("during key updates")
             peer.close()
             return done
 
     def attack():
         for answer in (False, True):
-            done = flood(False, lambda peer, answer=answer: peer.update_keys(answer))
+            done = repeat(False, lambda peer, answer=answer: peer.update_keys(answer))
             check(done < _KEY_UPDATES, f"{_KEY_UPDATES} key updates in a row were taken")
         for _ in range(20):
-            check_equal(flood(True, lambda peer: peer.renegotiate()), 0, "renegotiations")
+            check_equal(repeat(True, lambda peer: peer.renegotiate()), 0, "renegotiations")
         # With messages between them they are legal, and must cost no more than messages.
-        flood(False, lambda peer: peer.update_keys(False) and peer.write(qnet.echo()) and False)
+        repeat(False, lambda peer: peer.update_keys(False) and peer.write(qnet.echo()) and False)
 
-    siege.rounds(attack, 2)
-    siege.unharmed()
+    target.rounds(attack, 2)
+    target.unharmed()
 
 
 @scenario()
 def hostile_key_updates_at_once(lab):
     """Members who have prepared tens of thousands of key updates, with a byte of a message now and then, send them as fast as they
     can: another cluster is served."""
-    siege = Siege(
+    target = FloodTarget(
         lab, "-s", "req", "-S", "init_timeout=3600000"
     )  # on a busy machine the preparation takes over a minute
 
@@ -414,27 +414,27 @@ def hostile_key_updates_at_once(lab):
             check((number % 30 > 0 or peer.write(b"\xff")) and peer.update_keys(), "libssl does not update its keys")
         return peer.held_back()
 
-    with siege.crowd(10, lambda probe: None) as probes:
+    with target.crowd(10, lambda probe: None) as probes:
         threads = [threading.Thread(target=probe.send_raw, args=(prepare(probe),)) for probe in probes]
         for thread in threads:
             thread.start()
         time.sleep(0.1)
-        siege.served("while they send")
+        target.served("while they send")
         for thread in threads:
             thread.join()
-    siege.unharmed()
+    target.unharmed()
 
 
 @scenario()
 def hostile_other_cluster(lab):
     """The holder of alpha's certificate tries every trick to act in cluster beta; beta's members do not notice (P3)."""
-    siege = Siege(lab)
-    context = siege.context("alpha")
-    with siege.member(1, "beta") as victim, siege.member(2, "beta") as second:
+    target = FloodTarget(lab)
+    context = target.context("alpha")
+    with target.member(1, "beta") as victim, target.member(2, "beta") as second:
         for member in (victim, second):
             member.send(qnet.lists([1, 2]))
             member.wait_vote(qnet.ACK)
-        before = siege.arbiter.listing("beta")
+        before = target.arbiter.listing("beta")
         # The other name from the start, and names that look like one or the other.
         for name in (
             "beta",
@@ -452,13 +452,13 @@ def hostile_other_cluster(lab):
             "CN=alpha",
             "a" * 300,
         ):
-            with siege.probe("alpha") as probe:
+            with target.probe("alpha") as probe:
                 with contextlib.suppress(qnet.Closed):
                     probe.secure(name)
                     probe.send(qnet.init(1), qnet.lists([1]))
                 probe.expect_closed(f"PREINIT for {name!r} with alpha's certificate")
         # One name for the certificate, another for INIT, at every point where PREINIT can be sent.
-        with siege.probe("alpha") as probe:
+        with target.probe("alpha") as probe:
             probe.introduce("alpha")
             probe.send(qnet.preinit("beta"))
             probe.expect_error(Error.UNEXPECTED)
@@ -475,14 +475,14 @@ def hostile_other_cluster(lab):
             for seq in range(1, 20):
                 probe.send(qnet.message(Type.VOTE_INFO_REPLY, qnet.u32(Option.SEQ, seq)))
             probe.echo()
-            check_equal(siege.arbiter.nodes_connected("alpha"), [1], "nodes of alpha")
+            check_equal(target.arbiter.nodes_connected("alpha"), [1], "nodes of alpha")
         # A TLS session of alpha's, resumed for beta.
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
-            context = siege.context("alpha", version)
-            with siege.probe("alpha", version) as probe:
+            context = target.context("alpha", version)
+            with target.probe("alpha", version) as probe:
                 probe.join("alpha", 1).echo()
                 session = probe.tls.session
-            with siege.probe("alpha", version) as probe:
+            with target.probe("alpha", version) as probe:
                 probe.introduce("beta")
                 probe.tls = context.wrap_bio(probe.incoming, probe.outgoing, session=session)
                 probe.send_raw(qnet.starttls())
@@ -492,5 +492,5 @@ def hostile_other_cluster(lab):
                 probe.expect_closed("a session of alpha's used for beta")
         for member in (victim, second):
             member.echo()
-        check_equal(siege.arbiter.listing("beta"), before, "what the arbiter knows of beta")
-    siege.unharmed()
+        check_equal(target.arbiter.listing("beta"), before, "what the arbiter knows of beta")
+    target.unharmed()

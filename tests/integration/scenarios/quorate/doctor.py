@@ -8,7 +8,7 @@ import time
 from lab import runner
 from lab.programs import program
 from lab.doctor import OF_THE_MACHINE, follow, healthy_cluster, quorate, wait_first, wait_gone, wait_names
-from lab.siege import sanitized
+from lab.flood import sanitized
 from lab.wait import check
 
 from .. import ANY_MIX, scenario

@@ -310,8 +310,8 @@ def report_without_secrets(lab):
     if lab.arbiter_flavour == "ours":
         trace = lab.scratch / "arbiter.trace"
         trace.write_bytes(files["arbiter.trace"])
-        played = lab.the_arbiter.host.run([program("tests/trace/run_trace", "ours"), trace])
+        replayed = lab.the_arbiter.host.run([program("tests/trace/run_trace", "ours"), trace])
         check(
-            played.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(encoding="utf-8"),
-            f"{played} of {trace.read_text(encoding='utf-8')}",
+            replayed.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(encoding="utf-8"),
+            f"{replayed} of {trace.read_text(encoding='utf-8')}",
         )

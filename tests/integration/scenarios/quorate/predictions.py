@@ -26,12 +26,12 @@ _ANSWERS = {"yes": 0, "no": 1, "unknown": 2}
 
 @dataclasses.dataclass
 class Row:
-    """`cast`: whose core, device and arbiter; without the last two there is no device. `state` takes a healthy cluster to the state in
+    """`mix`: whose core, device and arbiter; without the last two there is no device. `state` takes a healthy cluster to the state in
     question. `members` and `voters` (who has the arbiter's vote) say how that looks; the default is all nodes, and all members.
     `unknown`: patterns of "ASKED NODE: FAILURE" for which that is the right answer. `options`: for the devices."""
 
     name: str
-    cast: tuple
+    mix: tuple
     config: dict = dataclasses.field(default_factory=dict)
     state: object = None
     members: tuple | None = None
@@ -120,7 +120,7 @@ def _removed_and_on(cluster):
     cluster.wait_listed([1, 2, 3])
     if cluster.lab.device_flavour == _OURS:
         wait_for(
-            "the news of n3",
+            "the devices to report n3",
             lambda: all("node 3 does not" in cluster.nodes[i].device_tool("-s").out for i in (1, 2)),
             10,
         )
@@ -354,12 +354,12 @@ def _gets_vote(node, row):
     (docs/spec/defects.md U12). The device has to ask again. Upstream's arbiter can also crash when nodes come and go while they
     connect; it is then restarted."""
     config, arbiter = node.cluster.config, node.lab.the_arbiter
-    if row.cast[2] == _UP and not arbiter.process.running:
+    if row.mix[2] == _UP and not arbiter.process.running:
         node.lab.note(f"upstream's arbiter has exited with status {arbiter.process.popen.returncode}")
         arbiter.start()
     if "(cast vote)" in node.device_tool("-s", "-v").out:
         return True
-    if row.cast[2] == _UP and config.algorithm != "ffsplit" and arbiter.votes(config.name).get(node.id) == "NACK":
+    if row.mix[2] == _UP and config.algorithm != "ffsplit" and arbiter.votes(config.name).get(node.id) == "NACK":
         node.lab.note(f"upstream's arbiter refuses n{node.id} in a whole ring: restarting its device")
         node.device.stop()
         node.start_device_alone()
@@ -474,7 +474,7 @@ def _try(cluster, row, failure):
 
 def _scenario(row):
     def run(lab):
-        lab.core_flavour, *others = row.cast
+        lab.core_flavour, *others = row.mix
         # Many rows are unsafe on purpose, and say so. The safety page vouches only for our device with our arbiter.
         lab.safety_demanded = others == [_OURS, _OURS] and row.state is not _two_node_left
         if others:
@@ -505,6 +505,6 @@ def _scenario(row):
 for _row in ROWS:
     register(
         f"predict_{_row.name}",
-        f"What quorate predicts comes true: {'/'.join(_row.cast)}, {_row.name.replace('_', ' ')}.",
+        f"What quorate predicts comes true: {'/'.join(_row.mix)}, {_row.name.replace('_', ' ')}.",
         _scenario(_row),
     )

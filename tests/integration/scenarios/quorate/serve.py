@@ -315,7 +315,7 @@ def _keep_screenshot(browser, name):
 @scenario()
 def page_node(lab):
     """The page of a host that is both node and arbiter, in Chromium: nothing from elsewhere, no errors, by keyboard, no colours
-    without news, and a cut link, even after a slow answer."""
+    without updates, and a cut link, even after a slow answer."""
     lab.arbiter()
     cluster = healthy_cluster(lab)
     one = cluster.nodes[1]
@@ -336,7 +336,10 @@ def page_node(lab):
         for pid in both:
             os.kill(pid, signal.SIGSTOP)
         browser.wait_text("quorate serve does not answer")
-        check(browser.value(colour) != green and browser.value("document.title").startswith("?"), "old news looks fine")
+        check(
+            browser.value(colour) != green and browser.value("document.title").startswith("?"),
+            "an old status looks fine",
+        )
         _keep_screenshot(browser, "node-stale-desktop-light.png")
         for pid in reversed(both):
             os.kill(pid, signal.SIGCONT)

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Checks that an arbiter keeps serving good clients while it is under attack.
 
-    siege = Siege(lab)                       starts our arbiter and warms it up
-    with siege.probe("alpha") as probe: ...  a peer with the certificate of that name
-    siege.served("with 3000 silent peers")   a good client gets INIT_REPLY and an echo within a second
-        siege.unharmed()                         served, nothing left open, not grown, idle, alive; at the end also a clean exit
+    target = FloodTarget(lab)                 starts our arbiter and warms it up
+    with target.probe("alpha") as probe: ...  a peer with the certificate of that name
+    target.served("with 3000 silent peers")   a good client gets INIT_REPLY and an echo within a second
+    target.unharmed()                         served, nothing left open, not grown, idle, alive; finally a clean exit
 
 Good clients use their own address.
 
@@ -37,15 +37,15 @@ def sanitized():
     return bool(os.environ.get("Q_SANITIZED"))
 
 
-class Siege:
+class FloodTarget:
     """See the module."""
 
     def __init__(self, lab, *options, growth_kib=GROWTH_KIB):
         self.lab = lab
         self.growth_kib = growth_kib
         # Members that stand by send no heartbeats, and on a busy machine an attack can take any time.
-        patience = ["-S", "dpd_interval_coefficient=1000"]
-        self.arbiter = lab.arbiter("ours", [*patience, *(options or ["-s", "req"])], quiet=True)
+        timeouts = ["-S", "dpd_interval_coefficient=1000"]
+        self.arbiter = lab.arbiter("ours", [*timeouts, *(options or ["-s", "req"])], quiet=True)
         self.address = self.arbiter.address
         lab.wires.attach("arb", ATTACKER_NUMBER)
         lab.wires.attach("arb", GOOD_NUMBER)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Plays a plan in a lab and records what was really done, and when.
+"""Runs a plan in a lab and records what was really done, and when.
 
 Accidents overlap, so nothing here may block for long. Each accident is a generator that yields whenever it has to wait, and
 `_Round.step` resumes them all in turn. The same step does the work of systemd: it starts each daemon that should be running.
@@ -337,8 +337,8 @@ class _Round:
         return ""
 
 
-def play(lab, plan, arbiter):
-    """Start a cluster, play the plan's accidents, and wait for the cluster to heal. Returns the `Record`."""
+def run(lab, plan, arbiter):
+    """Start a cluster, run the plan's accidents, and wait for the cluster to heal. Returns the `Record`."""
     lab.note(
         f"seed {plan.seed}; in the daemons' logs it is {time.strftime('%H:%M:%S')}.{time.time_ns() // 10**6 % 1000:03}"
     )
