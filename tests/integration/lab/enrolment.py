@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Enrols nodes as an administrator would, and checks that bad attempts are refused.
 
-    door = Door(lab)                        an arbiter with certificates, running, and nodes without any
-    code = door.invite()[0]                 corosync-qnetd-certutil --invite
-    door.join(host, code)                   corosync-qdevice-net-certutil --join on that host
-    door.refused(host, code, "expired")     the same, and it must fail with these words, on the node and in the arbiter's log
-    door.start_cluster()                    cores and devices, until all have votes
+    enrolment = Enrolment(lab)                a running arbiter with certificates, and nodes without any
+    code = enrolment.invite()[0]              corosync-qnetd-certutil --invite
+    enrolment.join(host, code)                corosync-qdevice-net-certutil --join on that host
+    enrolment.refused(host, code, "expired")  the same, but it must fail, and node and arbiter must say these words
+    enrolment.start_cluster()                 cores and devices, until all have votes
 """
 
 import re
@@ -16,7 +16,7 @@ from .wait import check, check_equal, wait_for
 CODE = re.compile(r"^[0-9A-Z]{5}(-[0-9A-Z]{5}){3}$", re.M)
 
 
-class Door:
+class Enrolment:
     """See the module."""
 
     def __init__(self, lab, device="ours", options=(), start=True, **config):

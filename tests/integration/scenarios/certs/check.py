@@ -8,7 +8,7 @@ import ssl
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
 from lab.programs import program
-from lab.enrolment import Door
+from lab.enrolment import Enrolment
 from lab.attackers import Relay
 from lab.wait import check, check_equal, wait_for
 
@@ -147,8 +147,8 @@ def certs_check(lab):
 def certs_check_of_a_new_node(lab):
     """What new users run into: the tool of the other machine, also without the core's libraries; missing root
     privileges; a closed firewall; certificates that only --list knew of; a core that is down."""
-    door = Door(lab)
-    arbiter, node = door.arbiter.host, door.nodes[0]
+    enrolment = Enrolment(lab)
+    arbiter, node = enrolment.arbiter.host, enrolment.nodes[0]
     tool = program("corosync-qdevice-net-certutil", "ours")
 
     result = arbiter.run(
@@ -165,7 +165,9 @@ def certs_check_of_a_new_node(lab):
         f"on an arbiter: {result}",
     )
 
-    unreached = node.start([tool, "--join", door.invite()[0], "--host", door.arbiter.address, "--port", "5999"])
+    unreached = node.start(
+        [tool, "--join", enrolment.invite()[0], "--host", enrolment.arbiter.address, "--port", "5999"]
+    )
     wait_for(
         "advice about a port that does not answer",
         lambda: "5999/tcp must be open in the arbiter's firewall" in unreached.text(),
@@ -174,9 +176,9 @@ def certs_check_of_a_new_node(lab):
     check(unreached.running, f"--join has given up: {unreached.text()}")
     unreached.stop()
 
-    door.join(node, door.invite(nodes=["n1"])[0])
+    enrolment.join(node, enrolment.invite(nodes=["n1"])[0])
     check(
-        "1 certificates were issued" in door.hands.qnetd("ours", "--check").out,
+        "1 certificates were issued" in enrolment.hands.qnetd("ours", "--check").out,
         "a certificate that --list has not shown yet",
     )
     elsewhere = run(node, program("corosync-qnetd-certutil", "ours"), "--check", status=1).out

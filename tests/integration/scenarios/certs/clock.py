@@ -2,7 +2,7 @@
 """A host's clock is earlier than its certificates, as after a boot without a battery. It must warn, and keep its vote."""
 
 from lab import runner
-from lab.enrolment import Door
+from lab.enrolment import Enrolment
 from lab.our_device import wait_cast
 from lab.wait import check, wait_for
 
@@ -24,23 +24,25 @@ def _with_clock_behind(lab):
 
 def _node_behind(*options):
     def run(lab):
-        door = Door(lab, options=options)
-        cluster, address = door.hands.cluster, door.arbiter.address
+        enrolment = Enrolment(lab, options=options)
+        cluster, address = enrolment.hands.cluster, enrolment.arbiter.address
         node = cluster.nodes[1]
-        joined = door.hands.device_at(node.host, _BEHIND_S, "--join", door.invite()[0], "--host", address, *options)
+        joined = enrolment.hands.device_at(
+            node.host, _BEHIND_S, "--join", enrolment.invite()[0], "--host", address, *options
+        )
         check(_WARNING in joined.err, f"--join names the clock: {joined}")
-        door.join(door.nodes[1], door.invite()[0], *options)
+        enrolment.join(enrolment.nodes[1], enrolment.invite()[0], *options)
         node.device_wrapper = _with_clock_behind(lab)
-        door.start_cluster()
+        enrolment.start_cluster()
         wait_cast(node, "yes")
         check(_WARNING in node.device.text(), "the device names the clock")
-        check(_WARNING not in cluster.nodes[2].device.text() + door.arbiter.log, "a correct clock is blamed")
+        check(_WARNING not in cluster.nodes[2].device.text() + enrolment.arbiter.log, "a correct clock is blamed")
 
-        door.hands.device_at(node.host, _BEHIND_S, "--renew", "--host", address)
+        enrolment.hands.device_at(node.host, _BEHIND_S, "--renew", "--host", address)
         wait_for(
             "the device to take the renewed certificate", lambda: "Reload: new connections" in node.device.text(), 10
         )
-        checked = door.hands.device_at(node.host, _BEHIND_S, "--check").out
+        checked = enrolment.hands.device_at(node.host, _BEHIND_S, "--check").out
         check("400 days behind the arbiter's" in checked and _WARNING in checked, f"--check names the clock: {checked}")
 
     return run
@@ -48,13 +50,13 @@ def _node_behind(*options):
 
 def _arbiter_behind(*options, device):
     def run(lab):
-        door = Door(lab, device=device, options=options, start=False)
-        arbiter = door.arbiter
+        enrolment = Enrolment(lab, device=device, options=options, start=False)
+        arbiter = enrolment.arbiter
         arbiter.wrapper = _with_clock_behind(lab)
         arbiter.start()
-        for host in door.nodes:
-            door.join(host, door.invite()[0], *options)
-        door.start_cluster()
+        for host in enrolment.nodes:
+            enrolment.join(host, enrolment.invite()[0], *options)
+        enrolment.start_cluster()
         check(
             _WARNING in arbiter.log and "renew it" not in arbiter.log,
             "the log names the clock, and asks for no renewal",
@@ -62,8 +64,8 @@ def _arbiter_behind(*options, device):
         check(_WARNING in arbiter.tool("-s", "--format=json").out, "the status names the clock")
         arbiter.reload()
         wait_for("the reload", lambda: "Reload: new connections" in arbiter.log, 10)
-        door.hands.device(door.nodes[0], "ours", "--renew", "--host", arbiter.address)
-        door.hands.device(door.nodes[0], "ours", "--check")
+        enrolment.hands.device(enrolment.nodes[0], "ours", "--renew", "--host", arbiter.address)
+        enrolment.hands.device(enrolment.nodes[0], "ours", "--check")
 
     return run
 

@@ -5,7 +5,7 @@ import json
 import re
 
 from lab.certs_by_hand import NODE_DB, run
-from lab.enrolment import CODE, Door
+from lab.enrolment import CODE, Enrolment
 from lab.wait import check, check_equal, wait_for
 
 from .. import scenario
@@ -27,62 +27,63 @@ def _identity(host):
 @scenario()
 def certs_identity_upstream(lab):
     """Certificates with an identity serve the upstream arbiter and the upstream device."""
-    door = Door(lab, device="upstream")
-    for host, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
-        door.join(host, code)
-    check_equal(_identity(door.nodes[0]), _identity(door.nodes[1]), "one cluster, one identity")
-    door.arbiter.stop()
-    door.arbiter.start("upstream")
-    door.start_cluster()
+    enrolment = Enrolment(lab, device="upstream")
+    for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
+        enrolment.join(host, code)
+    check_equal(_identity(enrolment.nodes[0]), _identity(enrolment.nodes[1]), "one cluster, one identity")
+    enrolment.arbiter.stop()
+    enrolment.arbiter.start("upstream")
+    enrolment.start_cluster()
 
 
 @scenario()
 def certs_identity_two_of_one_name(lab):
     """Two nodes have certificates of two clusters of one name: the first to connect is served; the other node's status and the arbiter
     say what to do. With a code for the first one's cluster it gets in. Renewal keeps a certificate's identity."""
-    door = Door(lab)
-    hosts, cluster = door.nodes, door.hands.cluster
-    door.join(hosts[0], door.invite(nodes=["n1"])[0])
-    code = CODE.search(door.hands.qnetd("ours", "--invite", door.name, "--another", "--node", "n2").out)[0]
-    door.join(hosts[1], code)
+    enrolment = Enrolment(lab)
+    hosts, cluster = enrolment.nodes, enrolment.hands.cluster
+    enrolment.join(hosts[0], enrolment.invite(nodes=["n1"])[0])
+    code = CODE.search(enrolment.hands.qnetd("ours", "--invite", enrolment.name, "--another", "--node", "n2").out)[0]
+    enrolment.join(hosts[1], code)
     identities = [_identity(host) for host in hosts]
     check(identities[0] != identities[1], f"two identities: {identities}")
-    ambiguous = door.hands.qnetd("ours", "--invite", door.name, status=1)
+    ambiguous = enrolment.hands.qnetd("ours", "--invite", enrolment.name, status=1)
     check(all(identity in ambiguous.err for identity in identities), f"which there are: {ambiguous}")
     check(
-        "--identity" in door.hands.qnetd("ours", "--revoke", door.name, status=1).err, "nobody is thrown out by a guess"
+        "--identity" in enrolment.hands.qnetd("ours", "--revoke", enrolment.name, status=1).err,
+        "nobody is thrown out by a guess",
     )
 
     cluster.start()
-    wait_for("one of them to be served", lambda: len(door.arbiter.nodes_connected(door.name)) == 1, 60)
-    served = door.arbiter.nodes_connected(door.name)[0] - 1
+    wait_for("one of them to be served", lambda: len(enrolment.arbiter.nodes_connected(enrolment.name)) == 1, 60)
+    served = enrolment.arbiter.nodes_connected(enrolment.name)[0] - 1
     refused = cluster.nodes[2 - served]
-    wait_for("the other to be refused", lambda: "these are two clusters of one name" in door.arbiter.log, 30)
+    wait_for("the other to be refused", lambda: "these are two clusters of one name" in enrolment.arbiter.log, 30)
     wait_for(
         "its device to say why",
         lambda: "rename one of them (totem.cluster_name)" in refused.device_tool("-s", "-v").out,
         30,
     )
-    shown = json.loads(door.arbiter.tool("-l", "--format=json").out)["clusters"][0]
+    shown = json.loads(enrolment.arbiter.tool("-l", "--format=json").out)["clusters"][0]
     check_equal(shown["identity"], identities[served], "the identity that is served")
 
     before = identities[served]
-    code = CODE.search(door.hands.qnetd("ours", "--invite", door.name, "--identity", before[:8]).out)[0]
-    door.join(hosts[1 - served], code, "--replace")
+    code = CODE.search(enrolment.hands.qnetd("ours", "--invite", enrolment.name, "--identity", before[:8]).out)[0]
+    enrolment.join(hosts[1 - served], code, "--replace")
     cluster.wait_all()
-    door.hands.device(hosts[served], "ours", "--renew", "--host", door.arbiter.address)
+    enrolment.hands.device(hosts[served], "ours", "--renew", "--host", enrolment.arbiter.address)
     check_equal([_identity(host) for host in hosts], [before, before], "identities in the end")
     other = identities[1 - served]
-    said = door.hands.qnetd("ours", "--revoke", door.name, "--identity", other[:6]).out
+    said = enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--identity", other[:6]).out
     check("(1 on record)" in said, f"the other cluster's only certificate: {said}")
     listed = [
         (one["role"], one.get("node"), one["state"], one["identity"])
-        for one in json.loads(door.hands.qnetd("ours", "--list", "--format=json").out)
+        for one in json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)
     ]
     for row in (("cluster", f"n{2 - served}", "revoked", other), ("cluster", f"n{served + 1}", "valid", before)):
         check(row in listed, f"{row} in the list: {listed}")
     check_equal(
         sorted(one[2] for one in listed if one[0] == "invitation"), ["used"] * 3, f"what became of the codes: {listed}"
     )
-    wait_for("the list in force", lambda: "revocations in force" in door.arbiter.log, 10)
-    check_equal(door.arbiter.nodes_connected(door.name), [1, 2], "nodes of the cluster that was not revoked")
+    wait_for("the list in force", lambda: "revocations in force" in enrolment.arbiter.log, 10)
+    check_equal(enrolment.arbiter.nodes_connected(enrolment.name), [1, 2], "nodes of the cluster that was not revoked")

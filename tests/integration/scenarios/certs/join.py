@@ -11,7 +11,7 @@ import time
 from lab import attackers, certs, costly
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, run, seen_from_outside
 from lab.programs import program
-from lab.enrolment import Door
+from lab.enrolment import Enrolment
 from lab.our_device import leases_ended, processes
 from lab.qnet import PORT
 from lab.attackers import Flood, Middle, Relay, attach, forge, guess, say
@@ -22,120 +22,122 @@ from .. import scenario
 INVITATIONS = "corosync-qnetd/invitations"
 
 
-def _invitations(door):
-    return sorted(door.arbiter.host.path("lib", INVITATIONS).glob("*.invitation"))
+def _invitations(enrolment):
+    return sorted(enrolment.arbiter.host.path("lib", INVITATIONS).glob("*.invitation"))
 
 
-def _invitation(door, code):
-    return next(path for path in _invitations(door) if json.loads(path.read_text())["code"] == code)
+def _invitation(enrolment, code):
+    return next(path for path in _invitations(enrolment) if json.loads(path.read_text())["code"] == code)
 
 
 @scenario()
 def certs_join_from_nothing(lab):
     """From empty hosts to a cluster with votes: -i and --invite on the arbiter, --join on each node, no files copied. Each
     node has its own key."""
-    door = Door(lab)
-    codes = door.invite(nodes=["n1", "n2"])
-    for host, code in zip(door.nodes, codes):
-        door.join(host, code)
-    keys = {door.fingerprint(host) for host in door.nodes}
+    enrolment = Enrolment(lab)
+    codes = enrolment.invite(nodes=["n1", "n2"])
+    for host, code in zip(enrolment.nodes, codes):
+        enrolment.join(host, code)
+    keys = {enrolment.fingerprint(host) for host in enrolment.nodes}
     check(len(keys) == 2, f"each node has a key of its own: {keys}")
     # These tell pcs and Red Hat's role that a node has its certificate.
-    for host in door.nodes:
+    for host in enrolment.nodes:
         check_equal(
-            door.hands.nicknames(host, NODE_DB), {"QNet CA": "CT,c,c", "Cluster Cert": "u,u,u"}, "nicknames and trust"
+            enrolment.hands.nicknames(host, NODE_DB),
+            {"QNet CA": "CT,c,c", "Cluster Cert": "u,u,u"},
+            "nicknames and trust",
         )
         shown = run(host, "/usr/bin/certutil", "-d", NODE_DB, "-L", "-n", "Cluster Cert").out
-        check(f'Subject: "CN={door.name}"' in shown, f"the subject is the cluster alone: {shown}")
-    door.start_cluster()
+        check(f'Subject: "CN={enrolment.name}"' in shown, f"the subject is the cluster alone: {shown}")
+    enrolment.start_cluster()
 
 
 @scenario()
 def certs_join_pem(lab):
     """The same with PEM files on all hosts, codes in lower case without hyphens, and no step of the upstream flow on the arbiter."""
-    door = Door(lab, options=["--pem"])
-    for host in door.nodes:
-        door.join(host, door.invite()[0].replace("-", "").lower(), "--pem")
-    door.start_cluster()
+    enrolment = Enrolment(lab, options=["--pem"])
+    for host in enrolment.nodes:
+        enrolment.join(host, enrolment.invite()[0].replace("-", "").lower(), "--pem")
+    enrolment.start_cluster()
 
 
 @scenario()
 def certs_join_as_upstream_user(lab):
     """The arbiter runs as Debian's user, who can read the database of the upstream layout but write nothing in it; so does the
     program that it starts. A node joins, renews, is revoked."""
-    door = Door(lab, start=False)
-    arbiter = door.arbiter
+    enrolment = Enrolment(lab, start=False)
+    arbiter = enrolment.arbiter
     user = run(arbiter.host, "/usr/bin/id", "-u", "coroqnetd").out.strip()
     run(arbiter.host, "/usr/bin/chown", f"{user}:{user}", "/run/corosync-qnetd")
     arbiter.wrapper = ["/usr/bin/setpriv", "--reuid=coroqnetd", "--regid=coroqnetd", "--init-groups"]
     arbiter.start()
-    host, other = door.nodes
+    host, other = enrolment.nodes
     database = {path: path.stat().st_mtime_ns for path in arbiter.host.path("etc", "qnetd", "nssdb").rglob("*")}
-    code, second = door.invite(nodes=["n1", "n2"])
+    code, second = enrolment.invite(nodes=["n1", "n2"])
     changed = [
         path.name
         for path in arbiter.host.path("etc", "qnetd", "nssdb").rglob("*")
         if path.is_file() and path.stat().st_mtime_ns != database.get(path)
     ]
     check_equal(changed, [], "files of the database that --invite has changed")
-    door.join(host, code)
-    door.hands.device(host, "ours", "--renew", "--host", arbiter.address)
-    owners = {path.stat().st_uid for path in _invitations(door)}
+    enrolment.join(host, code)
+    enrolment.hands.device(host, "ours", "--renew", "--host", arbiter.address)
+    owners = {path.stat().st_uid for path in _invitations(enrolment)}
     check_equal(owners, {int(user)}, "owners of invitations")
-    check_equal({path.stat().st_mode & 0o777 for path in _invitations(door)}, {0o600}, "modes of invitations")
-    door.hands.qnetd("ours", "--revoke", door.name, "--node", "n1")
+    check_equal({path.stat().st_mode & 0o777 for path in _invitations(enrolment)}, {0o600}, "modes of invitations")
+    enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n1")
     wait_for("the list in force", lambda: "revocations in force: 1" in arbiter.log, 10)
     check(
-        "is revoked" in door.hands.device(host, "ours", "--renew", "--host", arbiter.address, status=None).err,
+        "is revoked" in enrolment.hands.device(host, "ours", "--renew", "--host", arbiter.address, status=None).err,
         "no renewal",
     )
-    door.join(other, second)
+    enrolment.join(other, second)
 
 
 @scenario()
 def certs_join_refused(lab):
     """A code that is mistyped, withdrawn, expired, used, or for another cluster is refused with the right reason, on the node
     and in the arbiter's log, and leaves nothing behind."""
-    door = Door(lab)
-    first, second = door.nodes
-    used, withdrawn, other = door.invite()[0], door.invite()[0], door.invite("elsewhere")[0]
-    short = door.invite(expires="1s")[0]
+    enrolment = Enrolment(lab)
+    first, second = enrolment.nodes
+    used, withdrawn, other = enrolment.invite()[0], enrolment.invite()[0], enrolment.invite("elsewhere")[0]
+    short = enrolment.invite(expires="1s")[0]
     made = time.monotonic()
 
     mistyped = used[:20] + ("A" if used[20] != "A" else "B") + used[21:]
-    door.refused(first, mistyped, "mistyped: compare it", logged="")
-    door.refused(first, used[:-1], "19 characters instead of 20", logged="")
-    os.unlink(_invitation(door, withdrawn))
-    door.refused(first, withdrawn, "does not know the code", logged="no invitation has this code")
-    door.refused(first, other, f'the code is for cluster "elsewhere", the node is in cluster "{door.name}"')
+    enrolment.refused(first, mistyped, "mistyped: compare it", logged="")
+    enrolment.refused(first, used[:-1], "19 characters instead of 20", logged="")
+    os.unlink(_invitation(enrolment, withdrawn))
+    enrolment.refused(first, withdrawn, "does not know the code", logged="no invitation has this code")
+    enrolment.refused(first, other, f'the code is for cluster "elsewhere", the node is in cluster "{enrolment.name}"')
     pause_ms(1000 * (made + 1.1 - time.monotonic()))
-    door.refused(first, short, "the code expired")
+    enrolment.refused(first, short, "the code expired")
     check_equal(list(seen_from_outside(first, "/etc/corosync/qdevice/net").iterdir()), [], "what a refused node keeps")
 
-    door.join(first, used)
-    door.refused(second, used, "the code was used")
-    door.refused(first, used, "the code was used")
+    enrolment.join(first, used)
+    enrolment.refused(second, used, "the code was used")
+    enrolment.refused(first, used, "the code was used")
     check(not seen_from_outside(second, NODE_DB).exists(), "a refused node has no database")
-    check_equal(len(_invitations(door)), 3, "invitations left: used, other, expired")
+    check_equal(len(_invitations(enrolment)), 3, "invitations left: used, other, expired")
 
 
 @scenario()
 def certs_join_interrupted(lab):
     """A node's disk fails after the arbiter has issued its certificate: the same code with the same key gets the same
     certificate again; another node does not. Then the arbiter adds it to its record."""
-    door = Door(lab)
-    first, second = door.nodes
-    code = door.invite()[0]
+    enrolment = Enrolment(lab)
+    first, second = enrolment.nodes
+    code = enrolment.invite()[0]
     in_the_way = seen_from_outside(first, NODE_DB)
     in_the_way.write_text("in the way")
-    check(door.try_join(first, code).status != 0, "it cannot be installed")
-    wait_for("the grant in the arbiter's log", lambda: "was issued a certificate" in door.arbiter.log, 10)
+    check(enrolment.try_join(first, code).status != 0, "it cannot be installed")
+    wait_for("the grant in the arbiter's log", lambda: "was issued a certificate" in enrolment.arbiter.log, 10)
     in_the_way.unlink()
-    door.refused(second, code, "the code was used")
-    door.join(first, code)
+    enrolment.refused(second, code, "the code was used")
+    enrolment.join(first, code)
     check_equal(list(seen_from_outside(first, "/etc/corosync/qdevice/net").glob("*.key")), [], "keys left behind")
-    door.invite()
-    listed = json.loads(door.hands.qnetd("ours", "--list", "--format=json").out)
+    enrolment.invite()
+    listed = json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)
     check_equal(
         [one["node"] for one in listed if one["role"] == "cluster"], ["n1"], "the only certificate, in the record"
     )
@@ -146,21 +148,21 @@ def certs_join_without_code(lab):
     """Without a code nobody gets anything, and every attempt is logged: guessed codes, a known invitation with another code, a request
     without a code, with a certificate that the arbiter has not issued, too long, damaged. Good nodes get in meanwhile.
     """
-    door = Door(lab)
+    enrolment = Enrolment(lab)
     here = attach(lab, 240)
-    codes = door.invite(nodes=["n1", "n2"])
-    files = [path.read_bytes() for path in _invitations(door)]
+    codes = enrolment.invite(nodes=["n1", "n2"])
+    files = [path.read_bytes() for path in _invitations(enrolment)]
     for words, answer in (
-        ("no invitation has this code", guess(door.arbiter.address, "0123456789abcdef", codes[0])),
-        ("TLS failed", guess(door.arbiter.address, _invitation(door, codes[0]).name.split(".")[0], codes[1])),
+        ("no invitation has this code", guess(enrolment.arbiter.address, "0123456789abcdef", codes[0])),
+        ("TLS failed", guess(enrolment.arbiter.address, _invitation(enrolment, codes[0]).name.split(".")[0], codes[1])),
     ):
         check(
             "BEGIN CERTIFICATE-----\nMII" not in answer.split("Server certificate")[0] and "granted" not in answer,
             f"a guess: {answer}",
         )
-        wait_for(f"{words!r} in the log", lambda words=words: words in door.arbiter.log, 10)
+        wait_for(f"{words!r} in the log", lambda words=words: words in enrolment.arbiter.log, 10)
     request = run(
-        door.nodes[0],
+        enrolment.nodes[0],
         "/usr/bin/openssl",
         "req",
         "-new",
@@ -170,7 +172,7 @@ def certs_join_without_code(lab):
         "-keyout",
         "/dev/null",
         "-subj",
-        f"/CN={door.name}",
+        f"/CN={enrolment.name}",
     ).out.encode()
     # Each from its own address: the address of an unauthenticated client is not served again for some seconds.
     for number, (data, certificate, words) in enumerate(
@@ -182,17 +184,17 @@ def certs_join_without_code(lab):
         ),
         230,
     ):
-        answer = say(door.arbiter.address, data, attach(lab, number), certificate)
+        answer = say(enrolment.arbiter.address, data, attach(lab, number), certificate)
         check(
             re.match(r"\d+ refused ", answer) and words in answer and "BEGIN" not in answer,
             f"answer to {data[:20]!r}: {answer!r}",
         )
-    check_equal(say(door.arbiter.address, b"x" * 100000, here), "", "answer to a message without end")
-    check_equal([path.read_bytes() for path in _invitations(door)], files, "invitations after all this")
-    for host, code in zip(door.nodes, codes):
-        door.join(host, code)
-    door.arbiter.stop()
-    door.arbiter.check_health()
+    check_equal(say(enrolment.arbiter.address, b"x" * 100000, here), "", "answer to a message without end")
+    check_equal([path.read_bytes() for path in _invitations(enrolment)], files, "invitations after all this")
+    for host, code in zip(enrolment.nodes, codes):
+        enrolment.join(host, code)
+    enrolment.arbiter.stop()
+    enrolment.arbiter.check_health()
 
 
 @scenario()
@@ -209,15 +211,15 @@ def certs_join_member_asks_without_end(lab):
 def certs_join_after_flood(lab):
     """Two unauthenticated clients use both places of an address, and leave. Three seconds later the next one from there is served, although nobody
     has connected meanwhile."""
-    door = Door(lab)
-    arbiter, here = door.arbiter.address, attach(lab, 240)
+    enrolment = Enrolment(lab)
+    arbiter, here = enrolment.arbiter.address, attach(lab, 240)
     attackers_there = [socket.create_connection((arbiter, PORT), 10, (here, 0)) for _ in range(2)]
     for one in attackers_there:
         one.sendall(b"\x16")
     check_equal(say(arbiter, b"", here), "", "answer while both places are taken")
     for one in attackers_there:
         one.close()
-    wait_for("the arbiter to notice", lambda: door.arbiter.log.count("the peer closed the connection") == 2, 20)
+    wait_for("the arbiter to notice", lambda: enrolment.arbiter.log.count("the peer closed the connection") == 2, 20)
     # The penalty begins when the processes that served them have ended; the one that started them stays.
     wait_for(
         "the processes of the unauthenticated clients to end",
@@ -232,23 +234,23 @@ def certs_join_after_flood(lab):
 def certs_join_man_in_the_middle(lab):
     """A man in the middle who ends TLS himself learns nothing, and the node says why it stops; one who
     passes the bytes on and replays them gets nothing; the code is still good."""
-    door = Door(lab)
-    first, second = door.nodes
-    code, another = door.invite(nodes=["n1", "n2"])
-    with Middle(lab, door.arbiter.address, forge(lab.scratch)) as middle:
-        door.refused(first, code, "does not know the code", where=middle.address, logged="")
-        door.refused(first, code, "Nothing was sent", where=middle.address, logged="")
+    enrolment = Enrolment(lab)
+    first, second = enrolment.nodes
+    code, another = enrolment.invite(nodes=["n1", "n2"])
+    with Middle(lab, enrolment.arbiter.address, forge(lab.scratch)) as middle:
+        enrolment.refused(first, code, "does not know the code", where=middle.address, logged="")
+        enrolment.refused(first, code, "Nothing was sent", where=middle.address, logged="")
         check_equal((middle.handshakes, middle.heard), (0, b""), "what the man in the middle got")
-    with Relay(lab, door.arbiter.address) as relay:
-        door.join(first, code, where=relay.address)
+    with Relay(lab, enrolment.arbiter.address) as relay:
+        enrolment.join(first, code, where=relay.address)
         check(len(relay.noted) > 1000, "the relay has noted the bytes")
-        before = [path.read_bytes() for path in _invitations(door)]
+        before = [path.read_bytes() for path in _invitations(enrolment)]
         for _ in range(3):
-            back = attackers.replay(door.arbiter.address, relay.noted)
+            back = attackers.replay(enrolment.arbiter.address, relay.noted)
             check(back[:1] in (b"", b"\x16", b"\x15"), f"what comes back of a replay: {back[:40]!r}")
-        check_equal([path.read_bytes() for path in _invitations(door)], before, "invitations after the replay")
-    check("refused: TLS failed" in door.arbiter.log, "the replay is logged")
-    door.join(second, another)
+        check_equal([path.read_bytes() for path in _invitations(enrolment)], before, "invitations after the replay")
+    check("refused: TLS failed" in enrolment.arbiter.log, "the replay is logged")
+    enrolment.join(second, another)
 
 
 @scenario()
@@ -256,47 +258,47 @@ def certs_join_renewed_and_revoked(lab):
     """With a running cluster: a node renews its certificate; it is revoked and disconnected within a second, can neither come back nor
     renew nor join with an older code that names no node, and joins again with a new code; its device loads the new certificate unasked. The
     other node does not notice. Then the whole cluster is revoked."""
-    door = Door(lab)
-    for host, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
-        door.join(host, code)
-    door.start_cluster()
-    first, start = door.nodes[0], now_ns()
+    enrolment = Enrolment(lab)
+    for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
+        enrolment.join(host, code)
+    enrolment.start_cluster()
+    first, start = enrolment.nodes[0], now_ns()
 
     def renew(status):
-        return door.hands.device(first, "ours", "--renew", "--host", door.arbiter.address, status=status)
+        return enrolment.hands.device(first, "ours", "--renew", "--host", enrolment.arbiter.address, status=status)
 
     def connected():
-        return door.arbiter.nodes_connected(door.name)
+        return enrolment.arbiter.nodes_connected(enrolment.name)
 
-    before = door.fingerprint(first)
+    before = enrolment.fingerprint(first)
     renew(0)
-    check(door.fingerprint(first) != before, "another certificate")
+    check(enrolment.fingerprint(first) != before, "another certificate")
     check_equal(
-        door.hands.qnetd("ours", "--list").out.split("\nCodes\n")[0].count("n1"), 2, "certificates of n1 on record"
+        enrolment.hands.qnetd("ours", "--list").out.split("\nCodes\n")[0].count("n1"), 2, "certificates of n1 on record"
     )
     check_equal(connected(), [1, 2], "nodes that stay connected")
-    check_equal(leases_ended(door.hands.cluster.nodes[1]), 0, "leases of n1 that ended during its renewal")
+    check_equal(leases_ended(enrolment.hands.cluster.nodes[1]), 0, "leases of n1 that ended during its renewal")
 
-    older, elsewhere = door.invite()[0], door.invite("elsewhere")[0]
+    older, elsewhere = enrolment.invite()[0], enrolment.invite("elsewhere")[0]
     revoked = time.monotonic()
-    said = door.hands.qnetd("ours", "--revoke", door.name, "--node", "n1")
+    said = enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n1")
     check("were withdrawn (1)" in said.err, f"what became of the older code: {said}")
     wait_for("n1 to be gone", lambda: connected() == [2], 1 + time.monotonic() - revoked)
-    wait_for("the reason in the log", lambda: door.arbiter.log.count("its certificate has been revoked") >= 2, 20)
+    wait_for("the reason in the log", lambda: enrolment.arbiter.log.count("its certificate has been revoked") >= 2, 20)
     check("is revoked" in renew(None).err, "a revoked node does not renew")
-    door.refused(first, older, "does not know the code", logged="no invitation has this code")
-    check(_invitation(door, elsewhere), "another cluster's code is still there")
-    door.join(first, door.invite(nodes=["n1"])[0])
+    enrolment.refused(first, older, "does not know the code", logged="no invitation has this code")
+    check(_invitation(enrolment, elsewhere), "another cluster's code is still there")
+    enrolment.join(first, enrolment.invite(nodes=["n1"])[0])
     wait_for("n1 to be back", lambda: connected() == [1, 2], 20)
-    door.hands.cluster.check_quorate_since([1, 2], start)
-    check_equal(leases_ended(door.hands.cluster.nodes[2]), 0, "leases of n2 that ended meanwhile")
+    enrolment.hands.cluster.check_quorate_since([1, 2], start)
+    check_equal(leases_ended(enrolment.hands.cluster.nodes[2]), 0, "leases of n2 that ended meanwhile")
 
-    door.hands.qnetd("ours", "--revoke", door.name)
+    enrolment.hands.qnetd("ours", "--revoke", enrolment.name)
     wait_for("both to be gone", lambda: connected() == [], 10)
-    listed = seen_from_outside(door.arbiter.host, f"{ARBITER_DB}/revoked").read_text().splitlines()[1:-1]
+    listed = seen_from_outside(enrolment.arbiter.host, f"{ARBITER_DB}/revoked").read_text().splitlines()[1:-1]
     check(len(listed) == 1 and listed[0].startswith("until "), f"one entry for all: {listed}")
-    door.arbiter.stop()
-    door.arbiter.start()
+    enrolment.arbiter.stop()
+    enrolment.arbiter.start()
     check_equal(connected(), [], "nodes that come back after a restart")
 
 
@@ -304,9 +306,9 @@ def certs_join_renewed_and_revoked(lab):
 def certs_renewal_with_explicit_curve(lab):
     """A member asks to renew its certificate for a key that spells out its curve. No program of ours would read that certificate, not
     even the arbiter in its own records, so the arbiter refuses. The node can still renew with a new key."""
-    door = Door(lab)
-    host = door.nodes[0]
-    door.join(host, door.invite(nodes=["n1"])[0])
+    enrolment = Enrolment(lab)
+    host = enrolment.nodes[0]
+    enrolment.join(host, enrolment.invite(nodes=["n1"])[0])
     run(
         host,
         "/usr/bin/openssl",
@@ -320,19 +322,19 @@ def certs_renewal_with_explicit_curve(lab):
         "-out",
         "/etc/corosync/qdevice/net/enrol-renewal.key",
     )
-    result = door.hands.device(host, "ours", "--renew", "--host", door.arbiter.address, status=None)
+    result = enrolment.hands.device(host, "ours", "--renew", "--host", enrolment.arbiter.address, status=None)
     check(
         result.status != 0 and "The arbiter refuses" in result.err and "named curve" in result.err, f"--renew: {result}"
     )
-    door.hands.device(host, "ours", "--renew", "--host", door.arbiter.address)
+    enrolment.hands.device(host, "ours", "--renew", "--host", enrolment.arbiter.address)
 
 
 @scenario()
 def certs_costly_ca(lab):
     """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to --join and --renew take the same
     way as this file."""
-    door = Door(lab)
-    host = door.nodes[0]
+    enrolment = Enrolment(lab)
+    host = enrolment.nodes[0]
     for words, certificate in (
         ("relative name", costly.relative_points()),
         ("explicit parameters", costly.own_curve()),
@@ -344,7 +346,7 @@ def certs_costly_ca(lab):
         check(not seen_from_outside(host, NODE_DB).exists(), "a database was made")
 
     # The upstream tools do not refuse it, so the daemons do.
-    arbiter = door.arbiter
+    arbiter = enrolment.arbiter
     arbiter.host.path("etc", "costly.crt").write_text(
         ssl.DER_cert_to_PEM_cert(costly.relative_points()), encoding="ascii"
     )
@@ -373,29 +375,29 @@ def certs_costly_ca(lab):
 def certs_arbiter_made_anew(lab):
     """The certificates of a running arbiter are replaced, as after a theft. Codes of the former CA no longer work,
     its certificates are listed as dropped; a node that joins again is on record, and can be revoked within a second."""
-    door = Door(lab)
-    first = door.invite(nodes=["n1", "n2"])[0]
-    door.join(door.nodes[0], first)
-    before = len(door.arbiter.log)
-    run(door.arbiter.host, "/usr/bin/rm", "-r", "/etc/corosync/qnetd/nssdb")
-    door.hands.qnetd("ours", "-i")
+    enrolment = Enrolment(lab)
+    first = enrolment.invite(nodes=["n1", "n2"])[0]
+    enrolment.join(enrolment.nodes[0], first)
+    before = len(enrolment.arbiter.log)
+    run(enrolment.arbiter.host, "/usr/bin/rm", "-r", "/etc/corosync/qnetd/nssdb")
+    enrolment.hands.qnetd("ours", "-i")
     wait_for(
         "the arbiter to load them",
-        lambda: "new connections use the credentials just loaded" in door.arbiter.log[before:],
+        lambda: "new connections use the credentials just loaded" in enrolment.arbiter.log[before:],
         20,
     )
-    check_equal(len(_invitations(door)), 1, "codes of the former CA, but for the used one")
-    for host, code in zip(door.nodes, door.invite(nodes=["n2", "n1"])):
-        door.join(host, code, "--replace")
-    door.start_cluster()
-    listed = json.loads(door.hands.qnetd("ours", "--list", "--format=json").out)
+    check_equal(len(_invitations(enrolment)), 1, "codes of the former CA, but for the used one")
+    for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n2", "n1"])):
+        enrolment.join(host, code, "--replace")
+    enrolment.start_cluster()
+    listed = json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)
     check_equal(
         sorted((one["role"], one["node"]) for one in listed if one["role"] in ("cluster", "dropped")),
         [("cluster", "n1"), ("cluster", "n2"), ("dropped", "n1")],
         "certificates on record",
     )
-    door.hands.qnetd("ours", "--revoke", door.name, "--node", "n2")
-    wait_for("the node to be gone", lambda: door.arbiter.nodes_connected(door.name) == [2], 10)
+    enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n2")
+    wait_for("the node to be gone", lambda: enrolment.arbiter.nodes_connected(enrolment.name) == [2], 10)
 
 
 @scenario()
@@ -413,22 +415,24 @@ def certs_arbiter_takes_new_files(lab):
 def certs_join_flood(lab):
     """A flood of unfinished enrolments from eight addresses: the voting cluster does not notice, the arbiter itself stays idle,
     and a good node gets in."""
-    door = Door(lab)
-    for host, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
-        door.join(host, code)
-    door.start_cluster()
-    cluster = door.hands.cluster
+    enrolment = Enrolment(lab)
+    for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
+        enrolment.join(host, code)
+    enrolment.start_cluster()
+    cluster = enrolment.hands.cluster
     guest = lab.host("guest", {"arb": 77})
     guest.path("etc", "qdevice", "net").mkdir(parents=True)
-    code = door.invite("guests")[0]
+    code = enrolment.invite("guests")[0]
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     start = now_ns()
-    with Flood(lab, door.arbiter.address) as flood:
+    with Flood(lab, enrolment.arbiter.address) as flood:
         wait_for("the flood", lambda: flood.count > 600, 20)
-        wait_for("the flood to be refused", lambda: "connections refused: too many" in door.arbiter.log, 20)
-        door.join(guest, code)
+        wait_for("the flood to be refused", lambda: "connections refused: too many" in enrolment.arbiter.log, 20)
+        enrolment.join(guest, code)
     cluster.check_quorate_since([1], start)
     check_equal([leases_ended(node) for node in cluster.nodes.values()], [0, 0], "leases that ended in the flood")
-    wait_for("descriptors to be given back", lambda: len(os.listdir(f"/proc/{door.arbiter.process.pid}/fd")) < 40, 15)
-    door.arbiter.check_health()
+    wait_for(
+        "descriptors to be given back", lambda: len(os.listdir(f"/proc/{enrolment.arbiter.process.pid}/fd")) < 40, 15
+    )
+    enrolment.arbiter.check_health()

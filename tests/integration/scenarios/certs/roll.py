@@ -5,7 +5,7 @@ ends")."""
 import json
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
-from lab.enrolment import Door
+from lab.enrolment import Enrolment
 from lab.our_device import leases_ended
 from lab.wait import check, check_equal, now_ns, wait_for
 
@@ -73,48 +73,50 @@ def certs_roll_over(lab):
     """A new certificate for the arbiter, then another CA, with nodes renewing in between: no vote is lost and no
     lease ends. The second step, which would lock out a node, is refused and names it. At the end a node with a former
     certificate is refused, and the log says why; the others come back after a restart."""
-    door = Door(lab)
-    arbiter, (first, second) = _Arbiter(door.hands), door.nodes
+    enrolment = Enrolment(lab)
+    arbiter, (first, second) = _Arbiter(enrolment.hands), enrolment.nodes
     guest = lab.host("guest", {"arb": 77})
     guest.path("etc", "qdevice", "net").mkdir(parents=True)
-    for host, code in zip((first, second), door.invite(nodes=["n1", "n2"])):
-        door.join(host, code)
-    door.join(guest, door.invite("guests", nodes=["g1"])[0])
-    door.start_cluster()
-    cluster, start = door.hands.cluster, now_ns()
+    for host, code in zip((first, second), enrolment.invite(nodes=["n1", "n2"])):
+        enrolment.join(host, code)
+    enrolment.join(guest, enrolment.invite("guests", nodes=["g1"])[0])
+    enrolment.start_cluster()
+    cluster, start = enrolment.hands.cluster, now_ns()
 
     arbiter.done("--renew")
-    unused = door.invite(nodes=["n2"])[0]
+    unused = enrolment.invite(nodes=["n2"])[0]
     arbiter.done("--roll-over", "begin")
     arbiter.refused("--renew", words=["--roll-over finish"])
-    door.hands.device(first, "ours", "--renew", "--host", door.arbiter.address)
+    enrolment.hands.device(first, "ours", "--renew", "--host", enrolment.arbiter.address)
     arbiter.refused("--roll-over", "finish", words=["n2", "g1", "would be locked out"], not_words=["n1"])
     check(
-        "2 certificates are still from the old CA" in door.hands.qnetd("ours", "--check").out,
+        "2 certificates are still from the old CA" in enrolment.hands.qnetd("ours", "--check").out,
         "--check reports the change",
     )
-    door.join(second, unused)  # an older code is as good as --renew
+    enrolment.join(second, unused)  # an older code is as good as --renew
     arbiter.trust_by_hand(guest)
     arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])
     check_equal(
-        _issuers(door.hands),
+        _issuers(enrolment.hands),
         {"n1": ["former", "authority"], "n2": ["former", "authority"], "g1": ["former"]},
         "who has signed the nodes' certificates",
     )
     arbiter.done("--roll-over", "finish", "--force")
     check_equal(
-        _issuers(door.hands), {"n1": [None, "authority"], "n2": [None, "authority"], "g1": [None]}, "in the end"
+        _issuers(enrolment.hands), {"n1": [None, "authority"], "n2": [None, "authority"], "g1": [None]}, "in the end"
     )
     cluster.check_quorate_since([1, 2], start)
     check_equal([leases_ended(node) for node in cluster.nodes.values()], [0, 0], "leases that ended meanwhile")
 
-    refused = door.hands.device(guest, "ours", "--check", "--host", door.arbiter.address, "-n", "guests", status=1)
+    refused = enrolment.hands.device(
+        guest, "ours", "--check", "--host", enrolment.arbiter.address, "-n", "guests", status=1
+    )
     check("problem" in refused.out, str(refused))
-    wait_for("the reason in the arbiter's log", lambda: "not issued by a trusted CA" in door.arbiter.log, 20)
-    door.arbiter.stop()
-    door.arbiter.start()
-    wait_for("both nodes to be back", lambda: door.arbiter.nodes_connected(door.name) == [1, 2], 40)
-    door.arbiter.check_health()
+    wait_for("the reason in the arbiter's log", lambda: "not issued by a trusted CA" in enrolment.arbiter.log, 20)
+    enrolment.arbiter.stop()
+    enrolment.arbiter.start()
+    wait_for("both nodes to be back", lambda: enrolment.arbiter.nodes_connected(enrolment.name) == [1, 2], 40)
+    enrolment.arbiter.check_health()
 
 
 @scenario()

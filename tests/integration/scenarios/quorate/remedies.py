@@ -8,7 +8,7 @@ import time
 
 from lab import certs, runner
 from lab.doctor import findings, follow, own_etc, quorate, wait_finding, wait_first, wait_gone
-from lab.enrolment import Door
+from lab.enrolment import Enrolment
 from lab.wait import check, check_equal, wait_for
 
 from .. import ANY_MIX, ANY_NODES, scenario
@@ -82,11 +82,11 @@ def remedy_tls_off(lab):
 @scenario(ANY_NODES)
 def remedy_no_certificate(lab):
     """A node has lost its certificate."""
-    door = Door(lab)
-    for node, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
-        door.join(node, code)
-    door.start_cluster()
-    one = door.hands.cluster.nodes[1]
+    enrolment = Enrolment(lab)
+    for node, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
+        enrolment.join(node, code)
+    enrolment.start_cluster()
+    one = enrolment.hands.cluster.nodes[1]
     one.device.stop()
     shutil.rmtree(one.host.path("etc", "qdevice", "net"))
     one.start_device()
@@ -97,34 +97,34 @@ def remedy_no_certificate(lab):
             lambda: "has no usable certificate" in json.loads(quorate(one, "--format=json").out)["findings"][0]["what"],
             _NOTICED_S,
         )
-    printed = follow(one, found, "corosync-qnetd-certutil", where=door.arbiter)
+    printed = follow(one, found, "corosync-qnetd-certutil", where=enrolment.arbiter)
     check("corosync-qdevice-net-certutil --join" in printed.err, str(printed))
-    door.join(one.host, printed.out.strip())
+    enrolment.join(one.host, printed.out.strip())
     wait_gone(one, "arbiter")
 
 
 @scenario(ANY_NODES)
 def remedy_certificate_expires(lab):
     """The command that renews a certificate finds the arbiter in corosync.conf, but does not choose among several."""
-    door = Door(lab)
-    for node, code in zip(door.nodes, door.invite(nodes=["n1", "n2"])):
-        door.join(node, code)
-    door.start_cluster()
-    one = door.hands.cluster.nodes[1]
-    before = door.fingerprint(one.host)
+    enrolment = Enrolment(lab)
+    for node, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
+        enrolment.join(node, code)
+    enrolment.start_cluster()
+    one = enrolment.hands.cluster.nodes[1]
+    before = enrolment.fingerprint(one.host)
     found = wait_finding(one, "certificate_ends", env=_shifted(lab, _valid_s(one) - 9 * 86400))
     follow(one, found, "corosync-qdevice-net-certutil")
-    check(door.fingerprint(one.host) != before, "the node has a new certificate")
+    check(enrolment.fingerprint(one.host) != before, "the node has a new certificate")
 
     for host, port, error in (
-        (door.arbiter.address, "5499", "port 5499"),
-        (door.arbiter.address, "none", "--port"),
-        (f"{door.arbiter.address}, other", "5403", "several arbiters"),
+        (enrolment.arbiter.address, "5499", "port 5499"),
+        (enrolment.arbiter.address, "none", "--port"),
+        (f"{enrolment.arbiter.address}, other", "5403", "several arbiters"),
     ):
         one.host.path("etc", "corosync.conf").write_text(
             f"quorum {{\ndevice {{\nnet {{\nhost: {host}\nport: {port}\n}}\n}}\n}}\n"
         )
-        result = door.hands.device(one.host, "ours", "--renew", status=None)
+        result = enrolment.hands.device(one.host, "ours", "--renew", status=None)
         check(result.status != 0 and error in result.err, str(result))
 
 
