@@ -56,7 +56,9 @@ def doctor_lossy_network(lab):
     """A network that loses every tenth packet."""
     lab.arbiter()
     # With the default timeout, two lost pings in a row take the link down, and the doctor then names that first.
-    cluster = lab.cluster(totem={"interface": {"linknumber": 0, "knet_ping_interval": 250, "knet_ping_timeout": 5000}})
+    pings = {"linknumber": 0, "knet_ping_interval": 250, "knet_ping_timeout": 5000}
+    # Each lost token stops the ring for a quarter of the token timeout.
+    cluster = lab.cluster(token_ms=1000, totem={"interface": pings})
     line = lab.bad_line("lan", "n2", delay_ms=0.1)
     line.lose(10)
     groups = Groups(cluster)
