@@ -158,14 +158,14 @@ def doctor_machines(lab):
     defaults.joinpath("sbd").write_text("SBD_WATCHDOG_TIMEOUT=5\n", encoding="ascii")
     two.host.run(["/usr/bin/mount", "--bind", defaults, "/etc/default"], ok=True)
     two.host.run(["/usr/bin/touch", "/run/sbd.pid"], ok=True)
-    wait_first(two, "sbd_watchdog", "SBD_WATCHDOG_TIMEOUT=13")
-    defaults.joinpath("sbd").write_text("SBD_WATCHDOG_TIMEOUT=13\n", encoding="ascii")
+    wait_first(two, "sbd_watchdog", "SBD_WATCHDOG_TIMEOUT=31")
+    defaults.joinpath("sbd").write_text("SBD_WATCHDOG_TIMEOUT=31\n", encoding="ascii")
     cib = two.host.path("lib", "pacemaker", "cib", "cib.xml")
     cib.parent.mkdir(parents=True)
-    for value in ("26s", "-1", "26000ms"):
+    for value in ("62s", "-1", "62000ms"):
         cib.write_text(f'<nvpair id="a" name="stonith-watchdog-timeout" value="{value}"/>\n', encoding="ascii")
-        wait_first(two, "sbd_fence_wait", "It waits 26 s for that reset, and should wait 32 s.")
-    cib.write_text('<nvpair id="a" name="stonith-watchdog-timeout" value="32"/>\n', encoding="ascii")
+        wait_first(two, "sbd_fence_wait", "It waits 62 s for that reset, and should wait 68 s.")
+    cib.write_text('<nvpair id="a" name="stonith-watchdog-timeout" value="68"/>\n', encoding="ascii")
     check("sbd_fence_wait" not in [found["name"] for found in findings(two)], "the advised value is accepted")
 
     one.host.run(["/usr/bin/mkdir", "-p", "/run/systemd/system"], ok=True)
