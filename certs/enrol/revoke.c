@@ -83,8 +83,8 @@ static enum q_err add_entry(const struct revoke_params *params, const struct rev
     return err;
 }
 
-static enum q_err revoke(const struct revoke_params *params, struct arbiter_stores *stores,
-                         const STACK_OF(X509) * issued, size_t *count, struct q_failure *why)
+static enum q_err add_revocation(const struct revoke_params *params, struct arbiter_stores *stores,
+                                 const STACK_OF(X509) * issued, size_t *count, struct q_failure *why)
 {
     struct revocation revocation = {.until_ms = INT64_MAX};
     int64_t until_ms;
@@ -122,7 +122,7 @@ enum q_err revoke_certificates(const struct revoke_params *params, size_t *count
     if (err == Q_OK)
         err = certs_ca_issued(stores.ca, &issued, NULL, why);
     if (err == Q_OK)
-        err = revoke(params, &stores, issued, count, why);
+        err = add_revocation(params, &stores, issued, count, why);
     sk_X509_pop_free(issued, X509_free);
     arbiter_stores_close(&stores);
     return err;
