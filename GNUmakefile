@@ -130,8 +130,10 @@ build-fuzz/Makefile: configure
 	@mkdir -p build-fuzz && cd build-fuzz && \
 	    ../configure -q CC=clang CFLAGS='-O1 -g' $(CONFIGURE_FLAGS) --enable-sanitizers --enable-fuzzing
 
+# With -Og, gcc knows less about the ranges of values, and warns of truncations that cannot happen.
 build-coverage/Makefile: configure
-	@mkdir -p build-coverage && cd build-coverage && ../configure -q CC=gcc $(CONFIGURE_FLAGS) --enable-coverage
+	@mkdir -p build-coverage && cd build-coverage && \
+	    ../configure -q CC=gcc $(CONFIGURE_FLAGS) --enable-coverage --disable-werror
 
 # The tree is formatted with Debian 12's clang-format 14 and black 23. Later versions differ in details.
 format:
