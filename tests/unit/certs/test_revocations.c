@@ -9,8 +9,8 @@
 #include "tests/unit/support/unit.h"
 
 /* `identity` 0: of any. */
-static void revoke(struct revocations *list, int64_t until_ms, const char *cluster, const char *node,
-                   uint8_t identity)
+static void add_revocation(struct revocations *list, int64_t until_ms, const char *cluster, const char *node,
+                           uint8_t identity)
 {
     struct revocation one = {.until_ms = until_ms, .narrow = identity != 0};
 
@@ -53,7 +53,7 @@ static void all_that_a_cluster_had(void **state)
     struct revocations list = {0};
 
     (void)state;
-    revoke(&list, 110, "alpha", "", 0);
+    add_revocation(&list, 110, "alpha", "", 0);
     assert_true(is_revoked(&list, 1, "alpha", "n1", 0));
     assert_true(is_revoked(&list, 110, "ALPHA", "", 1));    /* the arbiter ignores case */
     assert_false(is_revoked(&list, 111, "alpha", "n1", 0)); /* made since: the cluster has joined again */
@@ -67,8 +67,8 @@ static void all_that_a_node_or_one_of_two_clusters_had(void **state)
     struct revocations list = {0};
 
     (void)state;
-    revoke(&list, 110, "alpha", "n 1", 0);
-    revoke(&list, 120, "alpha", "", 1);
+    add_revocation(&list, 110, "alpha", "n 1", 0);
+    add_revocation(&list, 120, "alpha", "", 1);
     assert_true(is_revoked(&list, 110, "alpha", "n 1", 2));
     assert_false(is_revoked(&list, 110, "alpha", "N 1", 2));
     assert_false(is_revoked(&list, 111, "alpha", "n 1", 2));
@@ -84,19 +84,19 @@ static void the_list_does_not_grow_by_what_it_covers(void **state)
     struct revocations list = {0};
 
     (void)state;
-    revoke(&list, 110, "alpha", "n1", 0);
-    revoke(&list, 109, "alpha", "n1", 0);
-    revoke(&list, 110, "alpha", "n1", 1);
+    add_revocation(&list, 110, "alpha", "n1", 0);
+    add_revocation(&list, 109, "alpha", "n1", 0);
+    add_revocation(&list, 110, "alpha", "n1", 1);
     assert_int_equal(list.count, 1);
-    revoke(&list, 111, "alpha", "n1", 0);
+    add_revocation(&list, 111, "alpha", "n1", 0);
     assert_int_equal(list.count, 1);
-    revoke(&list, 111, "alpha", "n2", 0);
-    revoke(&list, 112, "alpha", "", 1);
-    revoke(&list, 7, "beta", "", 0);
+    add_revocation(&list, 111, "alpha", "n2", 0);
+    add_revocation(&list, 112, "alpha", "", 1);
+    add_revocation(&list, 7, "beta", "", 0);
     assert_int_equal(list.count, 4);
-    revoke(&list, 111, "Alpha", "", 0); /* all but the newest of one identity */
+    add_revocation(&list, 111, "Alpha", "", 0); /* all but the newest of one identity */
     assert_int_equal(list.count, 3);
-    revoke(&list, 112, "alpha", "", 0);
+    add_revocation(&list, 112, "alpha", "", 0);
     assert_int_equal(list.count, 2);
     assert_there_and_back(&list);
     revocations_fini(&list);
@@ -109,8 +109,8 @@ static void what_is_made_after_a_revocation_is_good(void **state)
 
     (void)state;
     assert_int_equal(revocations_next_ms(&list, 100), 100);
-    revoke(&list, 110, "alpha", "", 0);
-    revoke(&list, 105, "beta", "", 0);
+    add_revocation(&list, 110, "alpha", "", 0);
+    add_revocation(&list, 105, "beta", "", 0);
     for (int64_t now_s = 90; now_s < 130; now_s++) {
         assert_true(revocations_next_ms(&list, now_s) >= now_s);
         assert_false(is_revoked(&list, revocations_next_ms(&list, now_s), "alpha", "n1", 0));
