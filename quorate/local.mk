@@ -45,6 +45,7 @@ quorate_on_nodes = \
 	quorate/gather/history.c \
 	quorate/setup/cluster.c \
 	quorate/setup/conf_file.c \
+	quorate/setup/enrol.c \
 	quorate/setup/job.c \
 	quorate/setup/node.c
 quorate_anywhere = \
@@ -61,7 +62,9 @@ quorate_anywhere = \
 	quorate/programs.c \
 	quorate/serve.c \
 	quorate/silence.c \
+	quorate/setup/confirm.c \
 	quorate/setup/invite.c \
+	quorate/setup/unit.c \
 	quorate/watch.c
 # quorate runs these, from the same directory.
 bin_SCRIPTS += quorate/quorate-backup quorate/quorate-report

@@ -1,8 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/programs.h"
 
+#include <fcntl.h>
 #include <limits.h>
+#include <spawn.h>
+#include <stdint.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/os/options.h"
@@ -36,3 +41,20 @@ const char *programs_find(enum program which)
     return paths[which].installed;
 }
 #endif
+
+int programs_run(const char *const *argv, enum program_output output)
+{
+    int last_closed = output == PROGRAM_SILENT ? STDERR_FILENO : STDOUT_FILENO, error = 0, status;
+    posix_spawn_file_actions_t actions;
+    pid_t pid;
+
+    posix_spawn_file_actions_init(&actions);
+    for (int fd = STDIN_FILENO; fd <= last_closed && error == 0; fd++)
+        error = posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
+    if (error == 0)
+        error = posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    if (error != 0 && output == PROGRAM_SHOW_ERRORS)
+        fprintf(stderr, "Cannot run %s: %s.\n", argv[0], strerror(error));
+    return error == 0 && waitpid(pid, &status, 0) == pid && WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}

@@ -17,4 +17,12 @@ enum program { PROGRAM_ARBITER, PROGRAM_ENROL, PROGRAM_HTTP };
 /* The path to execute, which may not exist. It lives as long as the process. */
 const char *programs_find(enum program which);
 
+enum program_output { PROGRAM_SILENT, PROGRAM_SHOW_ERRORS };
+
+/*
+ * Runs a command from $PATH, without standard input or output, and waits for it. `argv` ends with NULL.
+ * Returns its exit status, or -1 if it could not be started or was killed.
+ */
+int programs_run(const char *const *argv, enum program_output output);
+
 #endif

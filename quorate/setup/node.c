@@ -4,11 +4,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "certs/enrol/join.h"
-#include "certs/tools/probe.h"
 #include "quorate/gather/gather.h"
 #include "quorate/setup/cluster.h"
 #include "quorate/setup/conf_file.h"
+#include "quorate/setup/enrol.h"
 #include "quorate/setup/setup.h"
 
 /* ---- before anything is changed ---- */
@@ -56,18 +55,6 @@ static enum q_err explain_refusal(const char *path, const struct conf_request *r
     return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
 }
 
-static enum q_err ask(struct q_failure *why)
-{
-    char answer[16];
-
-    if (isatty(STDIN_FILENO) != 1)
-        return q_fail(why, Q_ERR_INVALID, "Nothing was changed. Without a terminal, confirm with --yes.");
-    fputs("Continue? [y/N] ", stderr);
-    if (fgets(answer, sizeof(answer), stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y'))
-        return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
-    return Q_OK;
-}
-
 /* Shows the change to corosync.conf, and has it confirmed. */
 static enum q_err propose(const struct setup_options *options, const struct conf_request *request,
                           const struct facts *facts, struct q_failure *why)
@@ -87,45 +74,10 @@ static enum q_err propose(const struct setup_options *options, const struct conf
         print_buffer(stdout, &edit.changes);
         printf("\nThen corosync reloads it, and corosync-qdevice is %s. Services keep running.\n",
                request->host != NULL ? "enabled and started" : "stopped and disabled");
-        err = options->yes || options->dry_run ? Q_OK : ask(why);
+        err = options->dry_run ? Q_OK : setup_confirm(options, false, why);
     }
     conf_edit_fini(&edit);
     return err;
-}
-
-/* ---- the certificate ---- */
-
-/* Asks for a code unless the arbiter already accepts this node. */
-static enum q_err enrol(const struct facts *facts, struct cluster_change *change, struct q_failure *why)
-{
-    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    const char *cluster = facts->core.running.value[CONF_CLUSTER_NAME];
-    char code[JOIN_TYPED_SIZE], certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
-    struct certs_place place;
-    const struct probe_params probe = {
-        .place = &place, .cluster_name = cluster, .host = change->request.host, .port = change->request.port};
-    const struct join_params params = {
-        .place = &place,
-        .code = code,
-        .host = change->request.host,
-        .port = change->request.port,
-        .cluster = cluster,
-        .node = own != NULL && certs_node_name_problem(own->name) == NULL ? own->name : NULL,
-        .replace = change->request.replace};
-    struct probe_result result = {.step = PROBE_HANDSHAKE};
-    enum q_err err;
-
-    certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    if (facts->certificate.known && probe_arbiter(&probe, &result, why) == Q_OK)
-        return Q_OK;
-    if (result.step < PROBE_HANDSHAKE) /* a new certificate would not help */
-        return Q_ERR_IO;
-    if (!join_read_code(code))
-        return q_fail(why, Q_ERR_INVALID, "This node needs a code from quorate invite, on standard input.");
-    err = join_cluster(&params, certified, why);
-    explicit_bzero(code, sizeof(code));
-    change->has_new_certificate = true;
-    return err == Q_OK ? probe_arbiter(&probe, &result, why) : err;
 }
 
 /* ---- the commands ---- */
@@ -144,8 +96,11 @@ static enum q_err change_node(const struct setup_options *options, const char *h
     setvbuf(stdout, NULL, _IOLBF, 0); /* other programs write in between */
     if (err == Q_OK)
         err = propose(options, &change.request, facts, why);
-    if (err == Q_OK && !options->dry_run && host != NULL)
-        err = enrol(facts, &change, why);
+    if (err == Q_OK && !options->dry_run && host != NULL) {
+        const struct enrol_request request = {host, change.request.port, options->replace, NULL};
+
+        err = enrol_node(facts, &request, &change.has_new_certificate, why);
+    }
     gather_free(facts);
     return err == Q_OK && !options->dry_run ? cluster_change(&change, why) : err;
 }

@@ -12,9 +12,15 @@
 struct setup_options {
     const char *host; /* invite: how nodes reach this arbiter; NULL: guess */
     uint32_t port;    /* 0: the default */
-    bool yes, dry_run, replace, wait;
+    bool yes, force, dry_run, replace, wait;
     uint32_t timeout_ms; /* for an answer from a daemon */
 };
+
+/*
+ * Asks "Continue?", unless --yes or --force answers for the user. A change is risky if the caller has warned
+ * that it is unsafe, or that the cluster will survive less; then --yes is not enough. Q_ERR_INVALID: stop.
+ */
+enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why);
 
 /* All of them block. With anything but Q_OK, `why` says what is wrong. */
 enum q_err setup_invite(const struct setup_options *options, const char *cluster, const char *const *nodes,
