@@ -6,7 +6,7 @@ scenarios has at least one entry here; tests/test_harness.py checks that, and th
 """
 
 _CHECK = """
-    setup_two_nodes setup_backup_and_replace doctor_two_nodes certs_join_from_nothing
+    setup_two_nodes backup_and_restore doctor_two_nodes certs_join_from_nothing
     two_ffsplit_lowest two_lms_highest[all_ours] four_ffsplit_lowest arbiter_killed_in_split_ffsplit
     swapped_in_split[our_arbiter] device_isolated_ours_ffsplit device_core_hung_ffsplit_2 core_life_opp_udpu
     hostile_truncated_messages

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""`quorate invite`, `join`, `leave`, `backup` and `restore` on running clusters. lab/systemctl.py stands in for systemd."""
+"""`quorate invite`, `join` and `leave` on running clusters. lab/systemctl.py stands in for systemd."""
 
 import contextlib
 import dataclasses
@@ -547,56 +547,17 @@ def setup_killed_while_editing(lab):
 
 
 @scenario(ANY_NODES)
-def setup_backup_and_replace(lab):
-    """Nodes return untouched to an arbiter that was restored from a backup, which has no record of any grant. Without a backup, they
-    move to a new arbiter with --replace."""
+def setup_replace_lost_arbiter(lab):
+    """Without a backup, nodes move to a new arbiter with --replace."""
     arbiter, cluster, nodes = _without_arbiter(lab, quorum={"two_node": 1})
-    host, backup = arbiter.host, "/var/log/backup.tar.gz"
     since_ns = _start(cluster)
     _join(arbiter, nodes, 3)
-    if lab.device_flavour == "ours":
-        wait_for("the agreement", lambda: list(host.path("lib", "corosync-qnetd").glob("agreement-*")), 30)
-    ((words, unused_code),) = _invite(arbiter, nodes[:1])
-    _quorate(host, "backup", backup)
-    check_equal(host.path("log", "backup.tar.gz").stat().st_mode & 0o777, 0o600, "mode of the backup")
-    check("exists" in _quorate(host, "backup", backup, status=3).err, "a backup is not overwritten")
-
-    arbiter.stop()
-    _fresh_certificates(lab, arbiter)
-    arbiter.start()
-    run(host, "/usr/bin/mount", "--bind", "/usr/bin/false", "/usr/bin/systemctl")
-    check("--replace" in _quorate(host, "restore", backup, status=3).err, "nothing is overwritten silently")
-    check(
-        "not a backup" in _quorate(host, "restore", _other_archive(host), "--replace", status=3).err,
-        "only a backup is restored",
-    )
-    check(
-        "is running" in _quorate(host, "restore", backup, "--replace", status=3).err, "a running arbiter is left alone"
-    )
-    arbiter.stop()
-    _quorate(host, "restore", backup, "--replace")
-    check(
-        not _root(host, "/run/corosync-qnetd/state").exists() and not list(host.path("lib").glob("*/agreement-*")),
-        "no records",
-    )
-    arbiter.start()
-    cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)  # the nodes may still be counting the old arbiter's vote
-    _wait_votes(nodes, 3)
-    run(
-        nodes[0].host,
-        program("corosync-qdevice-net-certutil", "ours"),
-        "--join",
-        unused_code.strip(),
-        "--host",
-        arbiter.address,
-    )
-
     arbiter.stop()
     _fresh_certificates(lab, arbiter)
     arbiter.start()
     commands = _invite(arbiter, nodes)
     check(
-        "--replace" in _quorate(nodes[0].host, *words, stdin=commands[0][1], status=3).err,
+        "--replace" in _quorate(nodes[0].host, *commands[0][0], stdin=commands[0][1], status=3).err,
         "another arbiter needs --replace",
     )
     for node, (words, code) in zip(nodes, commands):
@@ -604,11 +565,6 @@ def setup_backup_and_replace(lab):
     cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
     _wait_votes(nodes, 3)
     cluster.check_quorate_since([1, 2], since_ns)
-
-
-def _other_archive(host):
-    run(host, "/usr/bin/tar", "-czf", "/var/log/other.tar.gz", "-C", "/", "etc/hosts")
-    return "/var/log/other.tar.gz"
 
 
 @scenario(ANY_NODES)

@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`quorate backup` and `restore` on an arbiter that serves a cluster."""
+
+from lab.certs_by_hand import run
+from lab.programs import program
+from lab.wait import check, check_equal, now_ns, wait_for
+
+from .. import ANY_NODES, scenario
+
+_BACKUP = "/var/log/arbiter.backup"
+
+
+def _quorate(host, *words, status=0):
+    """Returns all of its output, as one line."""
+    result = host.run([program("quorate/quorate", "ours"), *words], timeout_s=180)
+    check_equal(result.status, status, f"status of quorate {' '.join(words)}: {result}")
+    return " ".join((result.out + result.err).split())
+
+
+def _reinstall(arbiter):
+    arbiter.stop()
+    run(
+        arbiter.host,
+        "/usr/bin/rm",
+        "-rf",
+        "/etc/corosync/qnetd",
+        "/var/lib/corosync-qnetd",
+        "/run/corosync-qnetd/state",
+    )
+    run(arbiter.host, program("corosync-qnetd-certutil", "ours"), "-i")
+
+
+@scenario(ANY_NODES)
+def backup_and_restore(lab):
+    """Nodes return untouched to an arbiter that was restored from a backup, which has no record of any grant."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(tls="required")
+    host, since_ns = arbiter.host, now_ns()
+    if lab.device_flavour == "ours":
+        wait_for("the agreement", lambda: list(host.path("lib", "corosync-qnetd").glob("agreement-*")), 30)
+    _quorate(host, "backup", _BACKUP)
+    check_equal(host.path("log", "arbiter.backup").stat().st_mode & 0o777, 0o600, "mode of the backup")
+    check("exists" in _quorate(host, "backup", _BACKUP, status=3), "a backup is not overwritten")
+
+    _reinstall(arbiter)
+    arbiter.start()
+    run(host, "/usr/bin/mount", "--bind", "/usr/bin/false", "/usr/bin/systemctl")
+    check("--replace" in _quorate(host, "restore", _BACKUP, status=3), "nothing is overwritten silently")
+    restore = ("restore", _BACKUP, "--replace", "--yes")
+    check("is running" in _quorate(host, *restore, status=3), "an arbiter without a unit is left alone")
+    arbiter.stop()
+    _quorate(host, *restore)
+    check_equal(list(host.path("lib").glob("*/agreement-*")), [], "agreements")
+    arbiter.start()
+    check("not known for certain" in arbiter.log, f"the restored arbiter is careful: {arbiter.log}")
+    cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
+    cluster.check_quorate_since([1, 2], since_ns)
