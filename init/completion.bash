@@ -4,23 +4,26 @@
 # shellcheck shell=bash
 
 _quorate_words() {
-    local program=$1 word=$2 previous=$3
+    local program=$1 word=$2 previous=$3 commands='' command='' typed
+
+    if [[ ${program##*/} == quorate ]]; then
+        commands=$("$program" --help | sed -n 's/^  \([a-z][a-z-]*\).*/\1/p')
+        for typed in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+            command=$(grep -xF -e "$typed" <<<"$commands") && break
+        done
+    fi
 
     # Bash splits "--format=json" at the equals sign.
     if [[ $previous == --format || $previous == = && ${COMP_WORDS[COMP_CWORD - 2]} == --format ]]; then
         echo text json
+    elif [[ $word == -* && -n $commands ]]; then
+        "$program" help "${command:-status}" | grep -o -e '^  --[a-z-]*'
+        [[ -n $command ]] || echo --version
     elif [[ $word == -* ]]; then
         "$program" --help | grep -o -e '--[a-z][a-z-]*' | sort -u
-    elif [[ ${program##*/} != quorate ]]; then
-        return
     elif [[ $previous == can-stop ]]; then
         sed -n 's/^[[:space:]]*name:[[:space:]]*//p' /etc/corosync/corosync.conf
-    else
-        local commands typed
-        commands=$("$program" --help | sed -n 's/^  \([a-z][a-z-]*\).*/\1/p')
-        for typed in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
-            grep -qxF -e "$typed" <<<"$commands" && return
-        done
+    elif [[ -z $command || $previous == help ]]; then
         echo "$commands"
     fi
 }

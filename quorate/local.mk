@@ -50,6 +50,7 @@ quorate_on_nodes = \
 	quorate/setup/node.c
 quorate_anywhere = \
 	certs/tools/probe.c \
+	quorate/command.c \
 	quorate/data/backup.c \
 	quorate/data/data.c \
 	quorate/gather/arbiter.c \

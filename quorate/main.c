@@ -12,6 +12,7 @@
 #include "common/os/arbiter_paths.h"
 #include "common/os/options.h"
 #include "common/os/terminal.h"
+#include "quorate/command.h"
 #include "quorate/data/data.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
@@ -28,63 +29,10 @@
 #define DEFAULT_TIMEOUT_MS 2000 /* until a daemon is reported as hung */
 #define EXIT_NOT_DONE 3         /* 0 to 2 depend on the findings */
 
-static const char help[] =
-    "usage: " PROGRAM " [status | doctor | metrics | watch] [--format=text|json] [--timeout=SECONDS]\n"
-    "       " PROGRAM " can-stop [NODE] [--format=text|json] [--timeout=SECONDS]\n"
-    "       " PROGRAM " serve [--listen=ADDRESS:PORT] [--public] [--user=NAME] [--timeout=SECONDS]\n"
-    "       " PROGRAM " silence CHECK | unsilence CHECK\n"
-    "       " PROGRAM " join HOST [--port=PORT] [--replace] [--yes] [--dry-run] [--wait]\n"
-    "       " PROGRAM " leave [--yes] [--dry-run] [--wait]\n"
-    "       " PROGRAM " arbiter --data=DIR [--port=PORT] [-- OPTION...]\n"
-    "       " PROGRAM " invite CLUSTER NODE... [--host=HOST] [--port=PORT]\n"
-    "       " PROGRAM " backup FILE | restore FILE [--replace]\n"
-    "       " PROGRAM " report | help\n"
-    "\n"
-    "Shows whether this node's cluster is quorate, and why, and what happens if one part fails.\n"
-    "\n"
-    "  status                  the state, its cause, and what happens next (default)\n"
-    "  can-stop [NODE]         whether this node, or NODE, can be shut down now\n"
-    "  doctor                  problems, recent losses of quorum, and what to do\n"
-    "  silence CHECK           stop counting this advice or warning on this host\n"
-    "  unsilence CHECK         count it again\n"
-    "  metrics                 the state for Prometheus\n"
-    "  watch                   live status and events, until Ctrl-C\n"
-    "  serve                   the same as a live page, metrics and JSON over HTTP\n"
-    "  report                  write a support archive, without keys or passwords\n"
-    "  help                    this text\n"
-    "\n"
-    "On each node:\n"
-    "  join HOST               add the arbiter at HOST to the running cluster\n"
-    "  leave                   remove the arbiter from the running cluster\n"
-    "\n"
-    "On the arbiter:\n"
-    "  arbiter                 run an arbiter, as any user; OPTIONs are for corosync-qnetd\n"
-    "  invite CLUSTER NODE...  print the join command and a code for each node\n"
-    "  backup FILE             save its keys, certificates and settings\n"
-    "  restore FILE            bring them back\n"
-    "\n"
-    "      --data=DIR          use the arbiter whose files are in DIR (default: $" ARBITER_DATA_VARIABLE ")\n"
-    "      --format=text|json  json: for programs, see quorate(8)\n"
-    "      --timeout=SECONDS   how long to wait for a daemon's answer (default: 2)\n"
-    "      --listen=ADDRESS:PORT\n"
-    "                          where serve listens (default: " SERVE_LISTEN ")\n"
-    "      --public            serve: allow access from other hosts\n"
-    "      --user=NAME         serve: the user of its HTTP process (default: " SERVE_USER ")\n"
-    "      --host=HOST         invite: the name or address at which nodes reach the arbiter\n"
-    "      --port=PORT         arbiter, invite, join: the arbiter's port (default: 5403)\n"
-    "      --replace           join: switch arbiters; restore: overwrite the certificates\n"
-    "      --yes               join, leave: do not ask before changing corosync.conf\n"
-    "      --dry-run           join, leave: only show the change\n"
-    "      --wait              join, leave: wait for the other nodes in the foreground\n"
-    "  -h, --help              this text\n"
-    "      --version           the version\n"
-    "\n"
-    "Exit status: 0 all is well, 1 warnings, 2 trouble, 3 wrong usage or internal error.\n"
-    "For can-stop: 0 yes, 1 no, 2 unknown, 3 as above.\n";
-
 struct call {
     uint32_t timeout_ms;
-    bool json;
+    bool json, help;
+    const char *data;         /* the data directory, or NULL */
     const char *const *words; /* the command and its arguments, then NULL */
     int argument_count;
     struct setup_options setup;
@@ -111,6 +59,26 @@ static int print(struct q_buf *out, int status)
 
     q_buf_fini(out);
     return written ? status : EXIT_NOT_DONE;
+}
+
+typedef void put_function(const struct facts *facts, const struct findings *findings, bool colour,
+                          struct q_buf *out);
+
+static int show(const struct call *call, enum gather_depth depth, put_function *put_text)
+{
+    const struct facts *facts = ask(call, depth);
+    put_function *put = call->json ? json_put : put_text;
+    static struct findings findings;
+    struct q_buf out;
+
+    if (facts == NULL)
+        return EXIT_NOT_DONE;
+    findings_find(facts, &findings);
+    q_buf_init(&out);
+    words_set_columns(terminal_columns());
+    put(facts, &findings, terminal_has_colour(), &out);
+    gather_free(facts);
+    return print(&out, findings_exit_status(&findings));
 }
 
 /* ---- commands ---- */
@@ -157,12 +125,6 @@ static int run_can_stop(const struct call *call)
     return print(&out, (int)advice.answer);
 }
 
-static int run_help(const struct call *call)
-{
-    (void)call;
-    return fputs(help, stdout) >= 0 && fflush(stdout) == 0 ? 0 : EXIT_NOT_DONE;
-}
-
 static void put_doctor(const struct facts *facts, const struct findings *findings, bool colour,
                        struct q_buf *out)
 {
@@ -171,6 +133,21 @@ static void put_doctor(const struct facts *facts, const struct findings *finding
     screen_summary(facts, summary, sizeof(summary));
     words_wrap(out, "", summary);
     findings_put_all(facts, findings, colour, out);
+}
+
+static int run_status(const struct call *call)
+{
+    return show(call, GATHER_HOST, screen_put);
+}
+
+static int run_doctor(const struct call *call)
+{
+    return show(call, GATHER_THOROUGH, put_doctor);
+}
+
+static int run_metrics(const struct call *call)
+{
+    return show(call, GATHER_HOST, metrics_put);
 }
 
 static int run_silence(const struct call *call)
@@ -192,9 +169,6 @@ static int run_serve(const struct call *call)
 {
     return serve_run(&call->serve, call->timeout_ms);
 }
-
-typedef void put_function(const struct facts *facts, const struct findings *findings, bool colour,
-                          struct q_buf *out);
 
 static int conclude(enum q_err err, const struct q_failure *why)
 {
@@ -222,7 +196,7 @@ static int run_arbiter(const struct call *call)
                         &why);
     if (call->words[1] != NULL && call->words[1][0] != '-')
         return conclude(q_fail(&why, Q_ERR_INVALID,
-                               "Unexpected argument \"%s\". Run " PROGRAM " help for the usage.",
+                               "Unexpected argument \"%s\". Run " PROGRAM " help arbiter for the usage.",
                                call->words[1]),
                         &why);
     return conclude(data_run_arbiter(call->setup.port, call->words + 1, &why), &why);
@@ -282,79 +256,142 @@ static int run_restore(const struct call *call)
 {
     struct q_failure why;
 
+    if (call->setup.dry_run)
+        return conclude(q_fail(&why, Q_ERR_INVALID, "This kind of backup cannot be restored as a dry run."),
+                        &why);
     if (arbiter_data_dir() == NULL)
         return run_script("-backup", "restore", call->words[1], call->setup.replace ? "--replace" : NULL);
     return conclude(data_restore(call->words[1], call->setup.replace, &why), &why);
 }
 
-static const struct command {
-    const char *name;
-    enum gather_depth depth;
-    put_function *put;
-    int (*run)(const struct call *call); /* instead of printing once */
-    int arguments_min, arguments_max;
-    bool has_dry_run;
-    bool creates_data; /* the data directory may be new */
-    bool keeps_root;   /* main does not become the owner of the data directory */
-} commands[] = {
-    {"status", GATHER_HOST, .put = screen_put},
-    {"can-stop", .run = run_can_stop, .arguments_max = 1},
-    {"doctor", GATHER_THOROUGH, .put = put_doctor},
-    {"silence", .run = run_silence, .arguments_max = 1},
-    {"unsilence", .run = run_unsilence, .arguments_max = 1},
-    {"metrics", GATHER_HOST, .put = metrics_put},
-    {"watch", .run = run_watch},
-    {"serve", .run = run_serve},
-    {"arbiter", .run = run_arbiter, .arguments_max = INT_MAX - 1, .creates_data = true},
-    {"invite", .run = run_invite, .arguments_min = 2, .arguments_max = 1 + FACTS_NODES_MAX},
-    {"join", .run = run_join, .arguments_min = 1, .arguments_max = 1, .has_dry_run = true},
-    {"leave", .run = run_leave, .has_dry_run = true},
-    {"backup", .run = run_backup, .arguments_min = 1, .arguments_max = 1, .keeps_root = true},
-    {"restore", .run = run_restore, .arguments_min = 1, .arguments_max = 1, .creates_data = true,
+/* ---- the command line ---- */
+
+static int run_help(const struct call *call);
+
+/* clang-format off */
+#define DATA    {"--data=DIR", "the arbiter's data directory (default: $" ARBITER_DATA_VARIABLE ")"}
+#define FORMAT  {"--format=text|json", "json is for programs; see quorate(8)"}
+#define PORT    {"--port=PORT", "the arbiter's port (default: 5403)"}
+#define WAIT    {"--wait", "wait for the other nodes in the foreground"}
+#define CONFIRM {"--dry-run", "only show what would change"}, \
+                {"--yes", "do not ask for confirmation"}, \
+                {"--force", "like --yes, and go ahead despite a warning"}
+#define EXIT_BY_FINDINGS "Exit status: 0 all is well, 1 warnings, 2 trouble, 3 wrong usage or error."
+
+static const struct command commands[] = {
+    {"status", "", "the state, its cause, and what happens next (default)", run_status, 0, 0,
+     .heading = "On any host:",
+     .options = {FORMAT, DATA},
+     .notes = EXIT_BY_FINDINGS},
+    {"doctor", "", "problems, recent losses of quorum, and what to do", run_doctor, 0, 0,
+     .options = {FORMAT, DATA},
+     .notes = EXIT_BY_FINDINGS},
+    {"silence", "CHECK", "stop counting this advice or warning on this host", run_silence, 0, 1,
+     .options = {DATA}},
+    {"unsilence", "CHECK", "count a silenced check again", run_unsilence, 0, 1,
+     .options = {DATA}},
+    {"metrics", "", "the state for Prometheus", run_metrics, 0, 0,
+     .options = {DATA},
+     .notes = EXIT_BY_FINDINGS},
+    {"watch", "", "live status and events, until Ctrl-C", run_watch, 0, 0,
+     .options = {FORMAT, DATA}},
+    {"serve", "", "a live page, metrics and JSON over HTTP", run_serve, 0, 0,
+     .options = {{"--listen=ADDRESS:PORT", "where to listen (default: " SERVE_LISTEN ")"},
+                 {"--public", "allow access from other hosts"},
+                 {"--user=NAME", "the user of the HTTP process (default: " SERVE_USER ")"},
+                 DATA}},
+    {"report", "", "write a support archive, without keys or passwords", run_report, 0, 0,
+     .notes = "The archive goes into the current directory."},
+    {"help", "[COMMAND]", "list the commands, or the options of one", run_help, 0, 1,
+     .notes = "The manual page is quorate(8)."},
+
+    {"can-stop", "[NODE]", "whether this node, or NODE, can be shut down now", run_can_stop, 0, 1,
+     .heading = "On a node:",
+     .options = {FORMAT},
+     .notes = "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},
+    {"join", "HOST", "add the arbiter at HOST to the running cluster", run_join, 1, 1,
+     .options = {PORT, {"--replace", "move from another arbiter"}, CONFIRM, WAIT},
+     .notes = "Run it on every node. It reads the code of quorate invite from standard input."},
+    {"leave", "", "remove the arbiter from the running cluster", run_leave, 0, 0,
+     .options = {CONFIRM, WAIT},
+     .notes = "Run it on every node."},
+
+    {"arbiter", "[-- ARG...]", "run an arbiter in a data directory, as any user", run_arbiter, 0, INT_MAX,
+     .heading = "On the arbiter:",
+     .options = {DATA, PORT},
+     .notes = "Each ARG is passed to corosync-qnetd.",
+     .creates_data = true},
+    {"invite", "CLUSTER NODE...", "print the join command and a code for each node", run_invite,
+     2, 1 + FACTS_NODES_MAX,
+     .options = {{"--host=HOST", "the name or address at which nodes reach the arbiter"}, PORT, DATA}},
+    {"backup", "FILE", "save the arbiter's keys, certificates and settings", run_backup, 1, 1,
+     .options = {DATA},
      .keeps_root = true},
-    {"report", .run = run_report},
-    {"help", .run = run_help},
+    {"restore", "FILE", "restore the arbiter from a backup", run_restore, 1, 1,
+     .options = {{"--replace", "overwrite this host's certificates"}, CONFIRM, DATA},
+     .creates_data = true, .keeps_root = true},
+    {0},
 };
+/* clang-format on */
 
-/* NULL after an error message. */
-static const struct command *find_command(int count, char **words)
+/* `name` NULL: list the commands. */
+static int print_help(const char *name)
 {
-    const char *name = count > 0 ? words[0] : "status";
+    struct q_failure why;
+    const struct command *command = name != NULL ? command_find(commands, name, &why) : NULL;
 
-    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
-        int allowed = 1 + commands[i].arguments_max;
-
-        if (strcmp(commands[i].name, name) != 0)
-            continue;
-        if (count > 0 && count <= commands[i].arguments_min) {
-            fprintf(stderr, PROGRAM ": %s needs more arguments. Run " PROGRAM " help for the usage.\n", name);
-            return NULL;
-        }
-        if (count <= allowed)
-            return &commands[i];
-        fprintf(stderr, PROGRAM ": Unexpected argument \"%s\". Run " PROGRAM " help for the usage.\n",
-                words[allowed]);
-        return NULL;
-    }
-    fprintf(stderr, PROGRAM ": There is no command \"%s\". Run " PROGRAM " help to list them.\n", name);
-    return NULL;
+    if (name == NULL)
+        command_print_list(commands);
+    else if (command != NULL)
+        command_print_help(command);
+    else
+        return conclude(Q_ERR_NOT_FOUND, &why);
+    return conclude(Q_OK, &why);
 }
 
-static int run(const struct command *command, const struct call *call)
+static int run_help(const struct call *call)
 {
-    const struct facts *facts = ask(call, command->depth);
-    put_function *put = call->json ? json_put : command->put;
-    static struct findings findings;
-    struct q_buf out;
+    return print_help(call->words[1]);
+}
 
-    if (facts == NULL)
-        return EXIT_NOT_DONE;
-    findings_find(facts, &findings);
-    q_buf_init(&out);
-    words_set_columns(terminal_columns());
-    put(facts, &findings, terminal_has_colour(), &out);
-    gather_free(facts);
-    return print(&out, findings_exit_status(&findings));
+/*
+ * Options may come before the command, so those of all commands are parsed first, and checked afterwards.
+ * NULL: `why` says what is wrong.
+ */
+static const struct command *parse(int argc, char **argv, struct call *call, struct q_failure *why)
+{
+    static const struct option_program program = {PROGRAM, .usage_status = EXIT_NOT_DONE};
+    struct option_row rows[] = {
+        {'h', "help", .flag = &call->help},
+        {0, "data", .text = &call->data, .min = 1, .expected = "is not a directory"},
+        {0, "format", .json = &call->json},
+        {0, "timeout", OPTION_SECONDS(&call->timeout_ms)},
+        {0, "listen", .text = &call->serve.listen},
+        {0, "public", .flag = &call->serve.is_public},
+        {0, "user", .text = &call->serve.user},
+        {0, "host", .text = &call->setup.host},
+        {0, "port", .number32 = &call->setup.port, .min = 1, .max = UINT16_MAX,
+         .expected = "is not a port (1 to 65535)"},
+        {0, "replace", .flag = &call->setup.replace},
+        {0, "yes", .flag = &call->setup.yes},
+        {0, "force", .flag = &call->setup.force},
+        {0, "dry-run", .flag = &call->setup.dry_run},
+        {0, "wait", .flag = &call->setup.wait},
+        {0},
+    };
+    int counts[sizeof(rows) / sizeof(rows[0])] = {0};
+    const struct command *command;
+
+    for (size_t i = 0; rows[i].name != NULL; i++)
+        rows[i].count = &counts[i];
+    options_read(&program, rows, argc, argv);
+    call->words = (const char *const *)argv + optind;
+    call->argument_count = optind < argc ? argc - optind - 1 : 0;
+    call->setup.timeout_ms = call->timeout_ms;
+    command = command_find(commands, optind < argc ? argv[optind] : "status", why);
+    if (command == NULL || call->help || command->run == run_help)
+        return command;
+    return command_check(command, rows, call->words + 1, call->argument_count, why) == Q_OK ? command : NULL;
 }
 
 static enum q_err use_data(const struct command *command, const char *directory, struct q_failure *why)
@@ -363,8 +400,8 @@ static enum q_err use_data(const struct command *command, const char *directory,
 
     if (directory == NULL || directory[0] == '\0' || command->run == run_help)
         return Q_OK;
-    if (command->run == run_join || command->run == run_leave || command->run == run_report)
-        return q_fail(why, Q_ERR_INVALID, "%s does not work with --data or " ARBITER_DATA_VARIABLE ".",
+    if (!command_has_option(command, "data"))
+        return q_fail(why, Q_ERR_INVALID, "%s does not work while " ARBITER_DATA_VARIABLE " is set.",
                       command->name);
     err = data_select(directory, command->creates_data, why);
     return err != Q_OK || command->keeps_root ? err : data_become_owner(why);
@@ -372,41 +409,15 @@ static enum q_err use_data(const struct command *command, const char *directory,
 
 int main(int argc, char **argv)
 {
-    static const struct option_program program = {PROGRAM, help, .usage_status = EXIT_NOT_DONE};
-    const char *data = getenv(ARBITER_DATA_VARIABLE);
-    const struct command *command;
-    struct q_failure why;
     struct call call = {.timeout_ms = DEFAULT_TIMEOUT_MS,
+                        .data = getenv(ARBITER_DATA_VARIABLE),
                         .serve = {.listen = SERVE_LISTEN, .user = SERVE_USER}};
-    const struct option_row rows[] = {
-        {0, "data", .text = &data, .min = 1, .expected = "is not a directory"},
-        {0, "format", .json = &call.json},
-        {0, "timeout", OPTION_SECONDS(&call.timeout_ms)},
-        {0, "listen", .text = &call.serve.listen},
-        {0, "public", .flag = &call.serve.is_public},
-        {0, "user", .text = &call.serve.user},
-        {0, "host", .text = &call.setup.host},
-        {0, "port", .number32 = &call.setup.port, .min = 1, .max = UINT16_MAX,
-         .expected = "is not a port (1 to 65535)"},
-        {0, "replace", .flag = &call.setup.replace},
-        {0, "yes", .flag = &call.setup.yes},
-        {0, "dry-run", .flag = &call.setup.dry_run},
-        {0, "wait", .flag = &call.setup.wait},
-        {0},
-    };
+    struct q_failure why;
+    const struct command *command = parse(argc, argv, &call, &why);
 
-    options_read(&program, rows, argc, argv);
-    command = find_command(argc - optind, argv + optind);
-    if (command == NULL)
-        return EXIT_NOT_DONE;
-    if (call.setup.dry_run && !command->has_dry_run) {
-        fprintf(stderr, PROGRAM ": Only join and leave have --dry-run.\n");
-        return EXIT_NOT_DONE;
-    }
-    if (use_data(command, data, &why) != Q_OK)
+    if (command != NULL && call.help)
+        return print_help(call.words[0]);
+    if (command == NULL || use_data(command, call.data, &why) != Q_OK)
         return conclude(Q_ERR_INVALID, &why);
-    call.words = (const char *const *)argv + optind;
-    call.argument_count = argc - optind - 1;
-    call.setup.timeout_ms = call.timeout_ms;
-    return command->run != NULL ? command->run(&call) : run(command, &call);
+    return command->run(&call);
 }

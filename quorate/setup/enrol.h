@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gets this node a certificate that an arbiter accepts. */
+/*
+ * Gets this node a certificate that an arbiter accepts, in exchange for a code from `quorate invite`
+ * (docs/design/enrolment.md). It does not change corosync.conf, and starts nothing.
+ */
 #ifndef QUORATE_QUORATE_SETUP_ENROL_H
 #define QUORATE_QUORATE_SETUP_ENROL_H
 

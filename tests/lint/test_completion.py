@@ -50,8 +50,7 @@ def offered(name, *words):
 
 
 def test_all_commands_are_offered():
-    table = re.search(r"\} commands\[\] = \{(.*?)\n\};", tree.read("quorate/main.c"), re.DOTALL)[1]
-    assert offered("quorate", "") == set(re.findall(r'\{"([a-z-]+)"', table))
+    assert offered("quorate", "") == set(tree.quorate_commands())
 
 
 @pytest.mark.parametrize(
@@ -59,6 +58,8 @@ def test_all_commands_are_offered():
     [
         pytest.param(["--public", "doc"], {"doctor"}, id="a command that was begun"),
         pytest.param(["doctor", ""], set(), id="no second command"),
+        pytest.param(["help", "doc"], {"doctor"}, id="a command after help"),
+        pytest.param(["serve", "--p"], {"--public"}, id="only the command's own options"),
         pytest.param(["--format", "="], {"text", "json"}, id="the formats"),
         pytest.param(["--format", "=", "j"], {"json"}, id="a format that was begun"),
     ],
@@ -72,4 +73,6 @@ def test_options_are_those_of_the_manual_page(program):
     page = re.sub(r".* of Xr .*", "", tree.read("docs/man/%s.8" % program))
     lines = [line for line in page.splitlines() if re.search(r"[ .]Fl ", line)]
     options = {"-" + name for line in lines for name in re.findall(r" (-[a-z][a-z-]+)", line)}
-    assert offered(program, "--") - WHAT_IF == options - WHAT_IF
+    commands = tree.quorate_commands() if program == "quorate" else []
+    found = offered(program, "--").union(*(offered(program, command, "--") for command in commands))
+    assert found - WHAT_IF == options - WHAT_IF

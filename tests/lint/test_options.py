@@ -34,7 +34,11 @@ PROGRAMS = {
     "corosync-quorumtool": (("core/tools/quorumtool.c",) + CORE_TOOL, ["--help"]),
     "corosync-qnetd-certutil": (("certs/tools/qnetd_main.c",) + CERTS, ["--help"]),
     "corosync-qdevice-net-certutil": (("certs/tools/device_main.c",) + CERTS, ["--help"]),
-    "quorate": (("quorate/main.c", "common/os/options.c"), ["--help"]),
+    "quorate": (
+        ("quorate/main.c", "common/os/options.c"),
+        ["--help"],
+        *(["help", command] for command in tree.quorate_commands()),
+    ),
 }
 
 
@@ -147,6 +151,27 @@ def test_each_setting_is_in_the_page(program):
 
 def test_options_in_documents_exist():
     tree.assert_clean(tree.files(".md"), check_document, accepted())
+
+
+def quorate(*words):
+    return subprocess.run([BUILD / "quorate/quorate", *words], capture_output=True, text=True, check=False)
+
+
+def options_of(command):
+    """{name: whether it takes a value}"""
+    return dict(re.findall(r"^  (--[a-z-]+)(=?)", quorate("help", command).stdout, re.MULTILINE))
+
+
+@pytest.mark.parametrize("command", [command for command in tree.quorate_commands() if command != "help"])
+def test_command_of_quorate_has_its_own_help_and_options(command):
+    assert f"usage: quorate {command} " in quorate(command, "--help").stdout
+    own = options_of(command)
+    every = {name: value for other in tree.quorate_commands() for name, value in options_of(other).items()}
+    for name in every.keys() - own.keys():
+        value = "=json" if name == "--format" else "=1" if every[name] else ""
+        # The surplus arguments keep the command from running on this host if the option is accepted.
+        refused = quorate(name + value, command, *["x"] * 1000)
+        assert refused.returncode == 3 and f"{command} has no option {name}." in refused.stderr
 
 
 TABLE = 'struct option_row own[] = {\n    {\'x\', "extra", .flag = 1},\n    {KEY, "more"},\n};\n'

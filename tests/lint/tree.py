@@ -7,6 +7,7 @@ Run as a program, this prints the source files, one per line. `make dist` packs 
 import fnmatch
 import functools
 import os
+import re
 import shutil
 import subprocess
 
@@ -80,3 +81,7 @@ def assert_clean(paths, check, *arguments):
 
 if __name__ == "__main__":
     print("\n".join(files()))
+
+
+def quorate_commands():
+    return re.findall(r'^    \{"([a-z-]+)"', read("quorate/main.c"), re.MULTILINE)
