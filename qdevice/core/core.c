@@ -69,8 +69,13 @@ static const char *const prefixes_read[] = {"quorum.",
                                             "logging.",
                                             "runtime.votequorum.this_node_id",
                                             "runtime.config.totem."};
-static const char *const prefixes_tracked[] = {"quorum.", "totem.config_version", "nodelist.", "logging.",
-                                               "runtime.config.totem."};
+/*
+ * Never track all of "quorum.": upstream corosync crashes if anyone tracks quorum.cancel_wait_for_all when it
+ * is set (docs/spec/observed.md, "Writes to cmap that crash corosync").
+ */
+static const char *const prefixes_tracked[] = {
+    "quorum.device.", "quorum.wait_for_all",  "totem.config_version", "nodelist.",
+    "logging.",       "runtime.config.totem."};
 
 #define REREAD_MS 200
 #define NS_PER_MS UINT64_C(1000000)

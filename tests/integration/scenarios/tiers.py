@@ -34,6 +34,7 @@ _CI = """
     device_heuristics_hang device_rides_out_stalls device_node_killed_ours device_mixed_upstream
     device_outage_reboot device_outage_failover device_holder_loses_ours device_core_restarted_ours
     device_late_no_wakes_the_ring device_killed_upstream device_reload_tie_breaker device_first_ours device_voter_stopped device_tool_json device_wan_ours
+    device_beside_every_write
 
     hostile_silent_crowd hostile_socket_memory hostile_init_overtakes_hangup hostile_no_descriptors_for_new_connections
     hostile_fairness_queue hostile_fairness_new_connections hostile_costly_hellos hostile_costly_certificates
