@@ -130,8 +130,12 @@ static bool daemon_has_user(void)
 static enum q_err withdraw_codes(struct q_failure *why)
 {
     struct certs_directory directory;
-    enum q_err err = invitations_open(&directory, why);
+    enum q_err err;
 
+    /* In a container, only /etc/corosync may be writable. */
+    if (access(INVITATIONS_DIR, F_OK) != 0)
+        return Q_OK;
+    err = invitations_open(&directory, why);
     /* The database's user is the arbiter's. Codes that this user cannot read cannot be redeemed either. */
     if (err == Q_ERR_ACCESS && certs_dropped_root)
         return Q_OK;
@@ -160,7 +164,7 @@ static int initialize(struct qnetd_certutil *call)
     add_host_name(call);
     if (!certs_place_exists(&place))
         puts("Creating new key and cert db\nCreating new CA");
-    (void)invitations_make_parent(NULL); /* withdraw_codes reports a failure */
+    (void)invitations_make_parent(NULL); /* the arbiter can do without it */
     err = certs_ca_create(&place, &params, &why);
     if (err == Q_OK)
         err = withdraw_codes(&why);

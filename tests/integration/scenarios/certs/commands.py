@@ -23,6 +23,32 @@ def _refused(result, status, *words):
 
 
 @scenario()
+def certs_in_a_container(lab):
+    """A user without a name, who can write only /etc/corosync, creates the CA, signs, and runs the arbiter."""
+    hands = Hands(lab)
+    host, node, ca = hands.arbiter.host, hands.nodes[0], "/etc/corosync/ca.crt"
+    as_user = ["/usr/bin/setpriv", "--reuid=4711", "--regid=4711", "--clear-groups"]
+    tool = [*as_user, program("corosync-qnetd-certutil", "ours")]
+    run(host, "/usr/bin/chown", "4711", "/etc/corosync")
+    for state in (
+        "rm -rf /var/lib/corosync-qnetd",
+        "mkdir -m 755 /var/lib/corosync-qnetd",
+        "chmod 700 /var/lib/corosync-qnetd",
+        "mount -t tmpfs -o ro none /var/lib",
+    ):
+        run(host, "/usr/bin/sh", "-ec", f"rm -r /etc/corosync/qnetd; {state}")
+        check_equal(run(host, *tool, "-i").err, "", f"complaints after {state}")
+    hands.carry(host, f"{ARBITER_DB}/qnetd-cacert.crt", node, ca)
+    hands.device(node, "ours", "-i", "-c", ca)
+    hands.carry(node, stored(hands.device(node, "ours", "-r", "-n", hands.name)), host, "/etc/corosync/request")
+    run(host, "/usr/bin/chown", "4711", "/etc/corosync/request")
+    stored(run(host, *tool, "-s", "-c", "/etc/corosync/request", "-n", hands.name))
+    run(host, "/usr/bin/chown", "4711", "/run/corosync-qnetd")
+    hands.arbiter.wrapper = as_user
+    hands.arbiter.start()
+
+
+@scenario()
 def certs_command_lines(lab):
     """For wrong command lines, statuses, streams and words are those of the upstream scripts, run for comparison."""
     hands = Hands(lab)
