@@ -24,6 +24,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/base/text.h"
 #include "quorate/http/server.h"
 
 #define FAILED 3 /* exit status */
@@ -63,10 +64,13 @@ static int open_listener(const struct options *options)
     struct addrinfo *found = NULL;
     char host[64], what[128];
     int fd = -1, on = 1, unsent = UNSENT_MAX;
+    uint64_t port;
 
     snprintf(what, sizeof(what), "Cannot listen on %s", options->listen);
     if (colon == NULL)
         return fail(what, "this is not ADDRESS:PORT");
+    if (!text_parse_number(colon + 1, 1, UINT16_MAX, &port)) /* getaddrinfo() would wrap it around */
+        return fail(what, "the port must be a number from 1 to 65535");
     snprintf(host, sizeof(host), "%.*s", (int)(colon - options->listen) - 2 * in_brackets,
              options->listen + in_brackets);
     if (getaddrinfo(host, colon + 1, &numeric, &found) != 0)

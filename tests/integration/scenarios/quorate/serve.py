@@ -119,6 +119,7 @@ def serve_node(lab):
         text,
     )
     check_equal(serve.ask("health")[0], 200, "health of a cluster that is well")
+    check_equal(serve.ask("", Cookie="a=" + "b" * 8000)[0], 200, "the page, with other programs' cookies")
     wait_for("the cluster in JSON", lambda: serve.status()["cluster"]["name"] == cluster.config.name, _NOTICED_S)
 
     watches = [
@@ -152,6 +153,7 @@ def _refused(host):
         (["--listen=0.0.0.0:1"], "--public"),
         (["--listen=localhost:1"], "not an IP address"),
         (["--listen=1"], "ADDRESS:PORT"),
+        *(([f"--listen=127.0.0.1:{port}"], "1 to 65535") for port in (70000, 65536, 0, "", 2**32 + 80)),
         (["--user=nobody-at-all"], "systemd-sysusers"),
         (["--user=root"], "must not run as root"),
         ([f"--listen=10.1.0.1:{_PORT}", "--public"], "Address already in use"),
@@ -221,7 +223,7 @@ def hostile_http(lab):
     with socket.create_connection(serve.address, _CLIENT_LIFE_S / 2) as client, contextlib.suppress(
         ConnectionResetError
     ):
-        client.sendall(b"GET / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;" + b"e" * 9000)
+        client.sendall(b"GET / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n1;" + b"e" * 36000)
         check(client.recv(100) == b"", "a chunked request should end the connection")
     for path in (
         "../etc/passwd",
