@@ -103,6 +103,25 @@ static int32_t read_duration_s(const char *attributes)
     return unit[0] == 'm' ? number * 60 : unit[0] == 's' || unit[0] == '\0' ? number : 0;
 }
 
+/* As for systemd and the shell, the last assignment counts. 0: there is none. */
+static uint32_t read_sbd_watchdog_s(void)
+{
+    FILE *file = fopen("/etc/default/sbd", "re");
+    uint32_t seconds = 0;
+    char line[LINE_SIZE], value[16];
+
+    if (file == NULL)
+        file = fopen("/etc/sysconfig/sbd", "re");
+    if (file == NULL)
+        return 0;
+    while (fgets(line, sizeof(line), file) != NULL) {
+        if (sscanf(line, " SBD_WATCHDOG_TIMEOUT = %15s", value) == 1)
+            seconds = (uint32_t)strtoul(value + strspn(value, "\"'"), NULL, 10);
+    }
+    fclose(file);
+    return seconds;
+}
+
 /* What relies on the cluster, and what everything relies on. */
 static void gather_neighbours(struct facts *facts)
 {
@@ -114,9 +133,8 @@ static void gather_neighbours(struct facts *facts)
         strstr(line, "value=\"false\"") != NULL;
     if (find_line(Q_STATEDIR "/pacemaker/cib/cib.xml", "name=\"stonith-watchdog-timeout\"", line))
         facts->fence_wait_s = read_duration_s(line);
-    if (access(Q_RUNDIR "/sbd.pid", F_OK) == 0 &&
-        find_line("/etc/default/sbd", "SBD_WATCHDOG_TIMEOUT=", line))
-        facts->sbd_watchdog_s = (uint32_t)strtoul(line + strspn(line, "\"'"), NULL, 10);
+    if (access(Q_RUNDIR "/sbd.pid", F_OK) == 0)
+        facts->sbd_watchdog_s = read_sbd_watchdog_s();
     facts->clock_is_free = access("/run/systemd/system", F_OK) == 0 && adjtimex(&clock) == TIME_ERROR &&
                            (clock.status & STA_UNSYNC) != 0;
 }

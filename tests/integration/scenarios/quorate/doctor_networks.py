@@ -155,7 +155,10 @@ def doctor_machines(lab):
 
     defaults = two.host.path("etc", "default")
     defaults.mkdir()
-    defaults.joinpath("sbd").write_text("SBD_WATCHDOG_TIMEOUT=5\n", encoding="ascii")
+    defaults.joinpath("sbd").write_text(
+        'SBD_WATCHDOG_TIMEOUT=60\n SBD_WATCHDOG_TIMEOUT="5"\n #SBD_WATCHDOG_TIMEOUT=70\nOLD_SBD_WATCHDOG_TIMEOUT=80\n',
+        encoding="ascii",
+    )
     two.host.run(["/usr/bin/mount", "--bind", defaults, "/etc/default"], ok=True)
     two.host.run(["/usr/bin/touch", "/run/sbd.pid"], ok=True)
     wait_first(two, "sbd_watchdog", "SBD_WATCHDOG_TIMEOUT=31")
