@@ -20,6 +20,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/metrics.c \
 	quorate/logic/openmetrics.c \
 	quorate/logic/outlook.c \
+	quorate/logic/redact.c \
 	quorate/logic/rollout.c \
 	quorate/logic/screen.c \
 	quorate/logic/served.c \
@@ -43,6 +44,7 @@ quorate_quorate_SOURCES = $(quorate_anywhere) $(quorate_on_nodes)
 quorate_on_nodes = \
 	quorate/gather/core.c \
 	quorate/gather/history.c \
+	quorate/report.c \
 	quorate/setup/cluster.c \
 	quorate/setup/conf_file.c \
 	quorate/setup/enrol.c \

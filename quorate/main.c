@@ -20,6 +20,7 @@
 #include "quorate/logic/metrics.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/words.h"
+#include "quorate/report.h"
 #include "quorate/serve.h"
 #include "quorate/setup/setup.h"
 #include "quorate/silence.h"
@@ -239,8 +240,10 @@ static int run_script(const char *suffix, const char *first, const char *second,
 
 static int run_report(const struct call *call)
 {
+    struct q_failure why;
+
     (void)call;
-    return run_script("-report", NULL, NULL, NULL);
+    return conclude(report_run(&why), &why);
 }
 
 static int run_backup(const struct call *call)

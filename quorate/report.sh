@@ -1,14 +1,15 @@
 #!/bin/sh
 # SPDX-License-Identifier: BSD-3-Clause
+# Usage: quorate-report REDACTED-CONFIGURATION LOG-FILE   (report.c runs it; either may be empty)
 # Implements `quorate report`, which packs this host's status and logs into an archive for support.
 #
 # All sources are read in parallel, with a time limit, so a daemon that hangs delays nothing. The archive must contain
-# no secrets: from files that may have some, only harmless lines are copied, and private keys, certificate databases and
+# no secrets: logs are filtered, and corosync.conf itself, private keys, certificate databases and
 # the configuration keys in cmap are never read.
 set -u
 umask 077
 
-[ $# -eq 0 ] || { echo "usage: quorate report: writes an archive into this directory" >&2; exit 3; }
+[ $# -eq 2 ] || { echo "usage: quorate report: writes an archive into this directory" >&2; exit 3; }
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
 export LC_ALL=C.UTF-8
 name=quorate-report-$(uname -n)-$(date +%Y%m%d-%H%M%S)
@@ -43,24 +44,29 @@ take qnetd-decisions.txt corosync-qnetd-tool --decisions
 take arbiter.trace corosync-qnetd-tool --history
 
 take system.txt sh -c 'cat /etc/os-release; uname -a; uptime; free -m'
-take packages.txt dpkg -l 'corosync*' 'libknet*' 'pacemaker*' sbd
+take packages.txt dpkg -l 'quorate*' 'corosync*' 'libknet*' 'libqb*' 'pacemaker*' sbd
 take network.txt sh -c 'ip -s address; ip route; ip -6 route; ss -uan; ss -tan "sport = :5403 or dport = :5403"'
 take clock.txt timedatectl
 take journal.txt journalctl --no-pager --quiet --since=-3days --lines=50000 --output=short-iso-precise -u corosync -u corosync-core \
     -u corosync-qdevice -u corosync-qnetd -u pacemaker -u sbd
 
-# The key of the ring can be in the file itself, and arguments of the administrator's commands can be passwords; so can be what was
-# commented out.
-conf=/etc/corosync/corosync.conf
-if [ -r $conf ]; then
-    sed -E -e '/^[[:space:]]*#/d' -e 's/^([[:space:]]*key[[:space:]]*:).*/\1 (left out)/' \
-        -e 's/^([[:space:]]*exec_[^:]*:[[:space:]]*[^[:space:]]+).*/\1 (arguments left out)/' $conf >"$directory/$name/corosync.conf"
-    log=$(sed -nE 's/^[[:space:]]*logfile[[:space:]]*:[[:space:]]*//p' $conf | tail -n 1)
-    [ ! -f "$log" ] || take corosync.log tail -c 5000000 "$log"
-fi
+printf %s "$1" >"$directory/$name/corosync.conf"
+[ ! -f "$2" ] || take corosync.log tail -n 50000 "$2"
 wait
+
+# Logs also have secrets that are no longer in corosync.conf, so they are recognised by their context. In this order: the output of a
+# heuristics command; a quoted line of corosync.conf; the commands in the log of upstream's device; parameters of Pacemaker's agents;
+# a password in a URL.
+for file in journal.txt corosync.log crm_mon.txt; do
+    [ ! -f "$directory/$name/$file" ] || LC_ALL=C sed -i -E \
+        -e 's/(Heuristics failed: exec_[^:]*:).*/\1 (left out)/' \
+        -e 's/(totem\.key\b|heuristics\.exec_\w*|Can.t store key).*/\1 (left out)/' \
+        -e 's/(exec-list-add|Can.t execute command).*/\1 (left out)/' \
+        -e 's/(passw|secret)(\w*).*/\1\2 (left out)/I' \
+        -e 's|://[^ ]*@|://(left out)@|g' "$directory/$name/$file" || exit 3
+done
 
 find "$directory/$name" -empty -delete
 # Others may write into this directory, too: whatever has the archive's name there is replaced, not written to.
 tar -C "$directory" -czf "$directory/$name.tar.gz" "$name" && mv -T "$directory/$name.tar.gz" "$name.tar.gz" || exit 3
-echo "$name.tar.gz: send it to whoever helps you. It has no keys and no passwords, but names, addresses and logs."
+echo "$name.tar.gz: send it to whoever helps you. Keys and known forms of passwords are left out; names, addresses and logs are not."

@@ -3,6 +3,7 @@
 #include "common/os/clock.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/events.h"
+#include "quorate/report.h"
 #include "quorate/setup/setup.h"
 
 void gather_core(struct facts *facts)
@@ -26,6 +27,11 @@ static enum q_err refuse(struct q_failure *why)
 {
     return q_fail(why, Q_ERR_INVALID,
                   "The static build is only for the arbiter. On a node, install the packages.");
+}
+
+enum q_err report_run(struct q_failure *why)
+{
+    return q_fail(why, Q_ERR_INVALID, "In the static build, report is not available.");
 }
 
 enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why)

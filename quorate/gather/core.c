@@ -58,6 +58,20 @@ static void text(cmap_handle_t cmap, const char *key, char shown[FACTS_TEXT_SIZE
     printable_disarm(shown, strlen(shown), false);
 }
 
+/* If a key's colon is missing, the "name" that corosync quotes includes the value, which may be a secret. */
+static void read_reload_error(cmap_handle_t cmap, char error[FACTS_TEXT_SIZE])
+{
+    static const char before_name[] = "Can't store key ";
+    char *name;
+
+    text(cmap, "config.reload_error_message", error);
+    name = strstr(error, before_name);
+    if (name != NULL) {
+        name += strlen(before_name);
+        name[strcspn(name, " =")] = '\0';
+    }
+}
+
 /* ---- nodes ---- */
 
 /* The node of that id, made if it is new, in its place by id; NULL: there is no room. */
@@ -366,7 +380,7 @@ void gather_core(struct facts *facts)
     core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier", &found);
     core->reload_refused = number(cmap, "config.reload_status", &found) != CS_OK && found;
     if (core->reload_refused)
-        text(cmap, "config.reload_error_message", core->reload_error);
+        read_reload_error(cmap, core->reload_error);
     read_nodes(cmap, core);
     if (corosync.has_votequorum)
         read_votes(corosync.votequorum, core);

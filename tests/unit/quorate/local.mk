@@ -7,6 +7,9 @@ tests_unit_quorate_test_quorate_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA
 UNIT_TESTS += tests/unit/quorate/test_serve
 tests_unit_quorate_test_serve_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/quorate/test_redact
+tests_unit_quorate_test_redact_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/quorate/test_events
 tests_unit_quorate_test_events_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 

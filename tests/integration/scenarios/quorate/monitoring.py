@@ -13,7 +13,7 @@ from lab.programs import program
 from lab.doctor import add_hook, healthy_cluster, own_etc, quorate, wait_names
 from lab.wait import check, check_equal, wait_for
 
-from .. import ANY_MIX, scenario
+from .. import ANY_MIX, OUR_CORE, scenario
 from .serve import Serve, start
 
 _MONITORING = pathlib.Path(__file__).resolve().parents[4] / "docs/monitoring"
@@ -315,3 +315,46 @@ def report_without_secrets(lab):
             replayed.status == 0 and "decided ffsplit: 1 against 1" in trace.read_text(encoding="utf-8"),
             f"{replayed} of {trace.read_text(encoding='utf-8')}",
         )
+
+
+def _report_of(node):
+    """{name: text} of the files in a new archive, none of which may have the password."""
+    env = {"PATH": f"{os.environ['Q_BUILD']}/quorate:/usr/sbin:/usr/bin"}
+    done = node.host.run(["/usr/bin/sh", "-c", "cd /var/log && quorate report"], env=env, ok=True)
+    with tarfile.open(node.host.path("log", done.out.split(":")[0])) as archive:
+        files = {
+            pathlib.Path(member.name).name: archive.extractfile(member).read().decode(errors="replace")
+            for member in archive
+            if member.isfile()
+        }
+    check_equal([name for name, text in files.items() if "Sesame" in text], [], "files that have the password")
+    return files
+
+
+@scenario(OUR_CORE)
+def report_of_untidy_files(lab):
+    """Secrets stay out of the archive if they are dotted keys, if either device has logged them, and if the file is
+    broken and the core quotes it."""
+    lab.arbiter()
+    cluster = lab.cluster(start=False, heuristics={"mode": "on", "exec_a": "/usr/bin/ls /Sesame"})
+    for node, flavour in zip(cluster.nodes.values(), ("ours", "upstream")):
+        lab.device_flavour = flavour
+        node.start()
+    nodes = list(cluster.nodes.values())
+    wait_for("the password in both logs", lambda: all("Sesame" in node.device.text() for node in nodes), 30)
+    log, conf = nodes[0].host.path("log", "all"), nodes[0].host.path("etc", "corosync.conf")
+    agents = b"fence_a: passwd=\xff Sesame\nfence_b: https://me:Sesame@host/\n"
+    log.write_bytes("".join(node.device.text() for node in nodes).encode() + agents)
+    text = conf.read_text(encoding="ascii") + "logging.logfile: /var/log/all\n"
+
+    conf.write_text(text + "totem.key: Sesame\nquorum.device.heuristics.exec_b: /bin/b Sesame\n", encoding="ascii")
+    files = _report_of(nodes[0])
+    check("cluster_name: alpha" in files["corosync.conf"], files["corosync.conf"])
+    check("exec_a exited with status 2" in files["corosync.log"], files["corosync.log"])
+    check("quorate" in files["packages.txt"], files["packages.txt"])
+
+    conf.write_text(text + "exec_b /bin/b Sesame:1\n", encoding="ascii")
+    nodes[0].reload(ok=False)
+    wait_for("the password in the core's log", lambda: "Sesame" in nodes[0].corosync.text(), 10)
+    log.write_text(nodes[0].corosync.text(), encoding="utf-8")
+    check("Left out, because of an error" in _report_of(nodes[0])["corosync.conf"], "the broken file is left out")

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/report.h"
+
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "certs/logic/conf_value.h"
+#include "certs/store/directory.h"
+#include "quorate/logic/redact.h"
+
+#define SCRIPT_SUFFIX "-report"
+
+/* The script is beside this program. */
+static enum q_err run_script(const char *conf, const char *log_file, struct q_failure *why)
+{
+    char path[PATH_MAX];
+    ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - sizeof(SCRIPT_SUFFIX));
+
+    if (size > 0) {
+        memcpy(path + size, SCRIPT_SUFFIX, sizeof(SCRIPT_SUFFIX));
+        execl(path, path, conf, log_file, NULL);
+    }
+    return q_fail(why, Q_ERR_IO, "Cannot run quorate" SCRIPT_SUFFIX ": %s", strerror(errno));
+}
+
+enum q_err report_run(struct q_failure *why)
+{
+    char log_file[CONF_VALUE_SIZE] = "", *text;
+    struct q_buf conf = {0};
+    enum q_err err;
+    size_t size;
+
+    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, why) == Q_OK) {
+        redact_conf(text, size, &conf);
+        (void)conf_value(text, size, "logging.logfile", log_file);
+        free(text);
+    }
+    q_buf_append_u8(&conf, 0);
+    err = conf.failed ? certs_fail_memory(why) : run_script((const char *)q_buf_bytes(&conf), log_file, why);
+    q_buf_fini(&conf);
+    return err;
+}

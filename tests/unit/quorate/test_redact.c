@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What quorate report keeps of corosync.conf. */
+#include <string.h>
+
+#include "common/base/array.h"
+#include "quorate/logic/redact.h"
+#include "tests/unit/support/unit.h"
+
+#define LONG "SesameSesameSesameSesameSesameSesameSesameSesameSesameSesameSesame"
+
+/* Valid until the next call. */
+static const char *redacted(const char *text)
+{
+    static struct q_buf out;
+
+    q_buf_consume(&out, out.size);
+    redact_conf(text, strlen(text), &out);
+    q_buf_append_u8(&out, 0);
+    return (const char *)q_buf_bytes(&out);
+}
+
+static void test_no_spelling_leaks(void **state)
+{
+    static const char *const texts[] = {
+        "totem {\nkey: Sesame\n}\n",
+        "totem.key: /Sesame\n",
+        "totem: {\r\n\tKey : Sesame\r\n}\r\n",
+        "totem {\n}\nkey: Sesame\n",
+        "totem.kye: " LONG LONG "\n",
+        "totem.key:\nSesame\n",
+        "totem.key: Sesame{\n}\n",
+        "totem { key: Sesame }\n",
+        "totem.key {\na {\n}\nb: Sesame\n}\n",
+        "totem.version: 2 # was Sesame\n",
+        "totem.version:2\rtotem.key:Sesame\r",
+        "  # key: Sesame\n",
+        "quorum.device {\nheuristics.exec_a: /bin/a Sesame\n}\n",
+        "quorum.device.heuristics.exec_a.b: /bin/a\tSesame\n",
+        "quorum.device.heuristics.exec_a: PASSWORD=Sesame /bin/a\n",
+        "quorum.device.heuristics.exe_a: /bin/a Sesame\n",
+        "quorum.device.heuristics.exec_a /bin/a Sesame:Sesame\n",
+        "quorum.device.heuristics.exec_a: /bin/a \\\n -u me:Sesame\n",
+        "fence.password: Sesame\n",
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(texts); i++) {
+        if (strstr(redacted(texts[i]), "Sesame") != NULL)
+            fail_msg("The secret is still in: %s", redacted(texts[i]));
+    }
+}
+
+static void test_the_rest_stays(void **state)
+{
+    const char *plain = "key {\n}\ntotem {\n    keyfile: /etc/a\n    token: 3000\n}\na.ring0_addr: fd00::1\n";
+
+    (void)state;
+    assert_string_equal(redacted(plain), plain);
+    assert_string_equal(redacted("a.exec_b: /bin/c d\n"), "a.exec_b: /bin/c (arguments left out)\n");
+}
+
+static void test_an_error_hides_everything(void **state)
+{
+    (void)state;
+    assert_string_equal(redacted("a: b\n}\nc: d\n"),
+                        "# Left out, because of an error in line 2: Unexpected closing brace\n");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_no_spelling_leaks),
+        cmocka_unit_test(test_the_rest_stays),
+        cmocka_unit_test(test_an_error_hides_everything),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
