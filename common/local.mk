@@ -45,6 +45,7 @@ libshell_a_SOURCES = \
 	common/log/writer.c \
 	common/os/arbiter_paths.c \
 	common/os/clock.c \
+	common/os/data_dir.c \
 	common/os/event_log.c \
 	common/os/file.c \
 	common/os/file_writer.c \

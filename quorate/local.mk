@@ -21,6 +21,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/openmetrics.c \
 	quorate/logic/outlook.c \
 	quorate/logic/redact.c \
+	quorate/logic/restore_plan.c \
 	quorate/logic/rollout.c \
 	quorate/logic/screen.c \
 	quorate/logic/served.c \
@@ -52,9 +53,13 @@ quorate_on_nodes = \
 	quorate/setup/node.c
 quorate_anywhere = \
 	certs/tools/probe.c \
+	quorate/child.c \
 	quorate/command.c \
+	quorate/data/areas.c \
 	quorate/data/backup.c \
 	quorate/data/data.c \
+	quorate/data/restore.c \
+	quorate/data/swap.c \
 	quorate/gather/arbiter.c \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \
@@ -69,12 +74,9 @@ quorate_anywhere = \
 	quorate/setup/invite.c \
 	quorate/setup/unit.c \
 	quorate/watch.c
-# quorate runs these, from the same directory.
-bin_SCRIPTS += quorate/quorate-backup quorate/quorate-report
-CLEANFILES += quorate/quorate-backup quorate/quorate-report
-quorate/quorate-backup: quorate/setup/backup.sh Makefile
-	$(AM_V_GEN)$(MKDIR_P) $(@D) && sed -e 's|[@]sysconfdir@|$(sysconfdir)|g' -e 's|[@]localstatedir@|$(localstatedir)|' \
-	    -e 's|[@]runstatedir@|$(runstatedir)|' $< >$@ && chmod 755 $@
+# quorate runs this, from the same directory.
+bin_SCRIPTS += quorate/quorate-report
+CLEANFILES += quorate/quorate-report
 quorate/quorate-report: quorate/report.sh
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && cp $(srcdir)/quorate/report.sh $@ && chmod 755 $@
 quorate_quorate_LDADD = libquorate_logic.a $(CERTS_LIBS) $(COROSYNC_LIBS)

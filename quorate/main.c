@@ -13,7 +13,9 @@
 #include "common/os/options.h"
 #include "common/os/terminal.h"
 #include "quorate/command.h"
+#include "quorate/data/backup.h"
 #include "quorate/data/data.h"
+#include "quorate/data/restore.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
 #include "quorate/logic/findings.h"
@@ -217,27 +219,6 @@ static int run_leave(const struct call *call)
     return conclude(setup_leave(&call->setup, &why), &why);
 }
 
-/* A shell script beside this program, whose name ends with `suffix`. */
-static int run_script(const char *suffix, const char *first, const char *second, const char *third)
-{
-#ifdef Q_STATIC
-    (void)second;
-    (void)third;
-    fprintf(stderr, PROGRAM ": In the static build, %s %s.\n", first != NULL ? first : suffix + 1,
-            first != NULL ? "needs --data" : "is not available");
-#else
-    char path[PATH_MAX];
-    ssize_t size = readlink("/proc/self/exe", path, sizeof(path) - strlen(suffix) - 1);
-
-    if (size > 0) {
-        memcpy(path + size, suffix, strlen(suffix) + 1);
-        execl(path, path, first, second, third, NULL);
-    }
-    fprintf(stderr, PROGRAM ": Cannot run " PROGRAM "%s: %s\n", suffix, strerror(errno));
-#endif
-    return EXIT_NOT_DONE;
-}
-
 static int run_report(const struct call *call)
 {
     struct q_failure why;
@@ -250,21 +231,14 @@ static int run_backup(const struct call *call)
 {
     struct q_failure why;
 
-    if (arbiter_data_dir() == NULL)
-        return run_script("-backup", "backup", call->words[1], NULL);
-    return conclude(data_backup(call->words[1], &why), &why);
+    return conclude(backup_run(call->words[1], &why), &why);
 }
 
 static int run_restore(const struct call *call)
 {
     struct q_failure why;
 
-    if (call->setup.dry_run)
-        return conclude(q_fail(&why, Q_ERR_INVALID, "This kind of backup cannot be restored as a dry run."),
-                        &why);
-    if (arbiter_data_dir() == NULL)
-        return run_script("-backup", "restore", call->words[1], call->setup.replace ? "--replace" : NULL);
-    return conclude(data_restore(call->words[1], call->setup.replace, &why), &why);
+    return conclude(restore_run(&call->setup, call->words[1], &why), &why);
 }
 
 /* ---- the command line ---- */

@@ -74,8 +74,8 @@ soak-starved: test-build ## a device that competes with fifty busy processes: 10
 soak-rush: test-build ## 18,000 clients that return at once, while other clusters vote: 15 minutes
 	@Q_CLIENTS=18000 $(PYTEST) -rP --time-limit=0 -k hostile_rush
 
-soak-crash: test-build ## the certificate tools, killed at every system call that writes: 30 minutes
-	@$(PYTEST) -n $(JOBS) -m soak tests/integration/test_certs_crash.py
+soak-crash: test-build ## the certificate tools and restore, killed at every system call that writes: 40 minutes
+	@$(PYTEST) -n $(JOBS) -m soak tests/integration/test_certs_crash.py tests/integration/test_backup.py
 
 # -- whole systems ---------------------------------------------------------------------------------
 soak-systemd: test-build ## the units under a booted systemd: 10 minutes

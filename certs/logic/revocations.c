@@ -57,16 +57,23 @@ static bool includes(const struct revocation *a, const struct revocation *b)
            certs_name_same(a->cluster, b->cluster);
 }
 
+bool revocations_include(const struct revocations *revocations, const struct revocation *revocation)
+{
+    for (size_t i = 0; i < revocations->count; i++) {
+        if (includes(&revocations->items[i], revocation))
+            return true;
+    }
+    return false;
+}
+
 enum q_err revocations_add(struct revocations *revocations, const struct revocation *revocation)
 {
     struct revocation *grown;
     size_t kept = 0;
 
     assert(revocation->until_ms > 0 && revocation->cluster[0] != '\0');
-    for (size_t i = 0; i < revocations->count; i++) {
-        if (includes(&revocations->items[i], revocation))
-            return Q_OK;
-    }
+    if (revocations_include(revocations, revocation))
+        return Q_OK;
     for (size_t i = 0; i < revocations->count; i++) {
         if (!includes(revocation, &revocations->items[i]))
             revocations->items[kept++] = revocations->items[i];

@@ -36,6 +36,9 @@ struct revocations {
 
 void revocations_fini(struct revocations *revocations);
 
+/* Whether an entry of the list covers every certificate that this one covers. */
+bool revocations_include(const struct revocations *revocations, const struct revocation *revocation);
+
 /* Q_OK without a change if it is covered already. Q_ERR_LIMIT, Q_ERR_NO_MEMORY. Drops entries that the new
  * one covers. */
 enum q_err revocations_add(struct revocations *revocations, const struct revocation *revocation);

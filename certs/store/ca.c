@@ -205,6 +205,11 @@ bool certs_ca_can_sign(const struct certs_ca *ca)
     return ca->store.material.ca_key != NULL;
 }
 
+const EVP_PKEY *certs_ca_key(const struct certs_ca *ca)
+{
+    return ca->store.material.ca_key;
+}
+
 X509 *certs_ca_certificate(const struct certs_ca *ca)
 {
     return ca_signing(&ca->store.material);

@@ -50,6 +50,10 @@ enum q_err certs_ca_create(const struct certs_place *place, const struct certs_c
 enum q_err certs_ca_import(const struct certs_place *place, const struct certs_identity *server,
                            struct q_failure *why);
 
+/* Writes a backup's keys and certificates (borrowed) to a place without a store. `ca_key` may be NULL. */
+enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_identity *server,
+                            EVP_PKEY *ca_key, struct q_failure *why);
+
 /* Everything of one store, in the other form too; the target must not exist yet (certs_place_exists). */
 enum q_err certs_ca_convert(const struct certs_place *source, const struct certs_place *target,
                             struct q_failure *why);
@@ -63,6 +67,9 @@ void certs_ca_close(struct certs_ca *ca);
 
 /* Whether it has a CA of its own, with its key. */
 bool certs_ca_can_sign(const struct certs_ca *ca);
+
+/* That key, for a backup, or NULL; lives until closed. */
+const EVP_PKEY *certs_ca_key(const struct certs_ca *ca);
 
 /* The certificate of the CA that signs; lives until closed. */
 X509 *certs_ca_certificate(const struct certs_ca *ca);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Creates an arbiter's store by importing from an external CA, or by converting between NSS and PEM. */
+/* Creates an arbiter's store from an external CA, from a backup, or by converting between NSS and PEM. */
 #include <stdlib.h>
 
 #include "certs/store/ca_internal.h"
@@ -25,6 +25,17 @@ enum q_err certs_ca_import(const struct certs_place *place, const struct certs_i
                      place->dir);
     if (err == Q_OK)
         err = store_save(&store, &material, why);
+    return store_close(&store, err);
+}
+
+enum q_err certs_ca_restore(const struct certs_place *place, const struct certs_identity *server,
+                            EVP_PKEY *ca_key, struct q_failure *why)
+{
+    struct certs_store store;
+    enum q_err err = store_open(&store, place, &ca_owner, CERTS_CREATE, why);
+
+    if (err == Q_OK)
+        err = store_save(&store, &(struct store_material){*server, ca_key}, why);
     return store_close(&store, err);
 }
 

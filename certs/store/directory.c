@@ -264,6 +264,17 @@ enum q_err certs_directory_open(struct certs_directory *directory, const char *p
     return err;
 }
 
+enum q_err certs_directory_lock(struct certs_directory *directory, const char *parent, struct q_failure *why)
+{
+    enum q_err err;
+
+    *directory = (struct certs_directory){.path = parent, .fd = -1, .stage = -1, .lock = -1};
+    err = prepare_change(directory, parent, CERTS_CHANGE, NULL, why);
+    if (err != Q_OK)
+        certs_directory_close(directory);
+    return err;
+}
+
 void certs_directory_close(struct certs_directory *directory)
 {
     if (directory->stage >= 0)

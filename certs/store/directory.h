@@ -63,6 +63,9 @@ enum certs_access {
 enum q_err certs_directory_open(struct certs_directory *directory, const char *path, enum certs_access access,
                                 const char *reader_group, struct q_failure *why);
 
+/* Takes only the writers' lock, for all directories in `parent`. Q_ERR_NOT_FOUND, Q_ERR_BUSY. */
+enum q_err certs_directory_lock(struct certs_directory *directory, const char *parent, struct q_failure *why);
+
 /* Tests lower it. */
 extern unsigned certs_directory_lock_timeout_ms;
 

@@ -24,6 +24,7 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/identity.h"
 #include "common/base/text.h"
+#include "common/os/data_dir.h"
 #include "common/os/clock.h"
 
 #define PORT_DEFAULT 5403
@@ -495,6 +496,17 @@ static void take_identity(void *call, const char *argument)
     ((struct qnetd_certutil *)call)->identity = argument;
 }
 
+/* Only the operations that create a store may start a data directory. */
+static void check_data_dir(int operation)
+{
+    bool creates = operation == 'i' || operation == COMMON_IMPORT;
+    struct q_failure why;
+
+    if (operation != 0 && operation != 'h' &&
+        (creates ? data_dir_claim(&why) : data_dir_check(false, &why)) != Q_OK)
+        exit(tool_fail(&why, TOOL_FAILED));
+}
+
 int main(int argc, char **argv)
 {
     static struct qnetd_certutil call = {.common = {.port = PORT_DEFAULT}};
@@ -519,6 +531,7 @@ int main(int argc, char **argv)
     };
 
     tool_init(&call.common, rows, argc, argv);
+    check_data_dir(call.common.operation);
     certs_place_choose(call.common.pem, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &call.place);
     switch (call.common.operation) {
     case 'i':

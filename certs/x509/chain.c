@@ -125,8 +125,7 @@ static enum q_err verify(const struct certs_identity *identity, int purpose, str
 
     if (err != Q_ERR_EXPIRED || verify_with(identity, purpose, X509_V_FLAG_NO_CHECK_TIME, &other) == Q_OK)
         return err;
-    *why = other;
-    return Q_ERR_INVALID;
+    return q_fail(why, Q_ERR_INVALID, "%s", other.text);
 }
 
 /* Devices ignore the case of the arbiter's name; the arbiter does not ignore that of a cluster's. */

@@ -118,6 +118,17 @@ enum q_err pid_lock_take(struct pid_lock *lock, const char *path, struct q_failu
     return Q_OK;
 }
 
+bool pid_lock_is_held(const char *path)
+{
+    struct flock request = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    bool is_held = fd >= 0 && fcntl(fd, F_GETLK, &request) == 0 && request.l_type != F_UNLCK;
+
+    if (fd >= 0)
+        close(fd);
+    return is_held;
+}
+
 void pid_lock_remove(struct pid_lock *lock, struct pid_lock_trace *directory)
 {
     struct stat status;

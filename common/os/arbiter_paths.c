@@ -17,6 +17,7 @@ static const struct {
     [ARBITER_PATH_RUN] = {Q_RUNDIR "/corosync-qnetd", "run"},
     [ARBITER_PATH_LOCK] = {Q_RUNDIR "/corosync-qnetd/corosync-qnetd.pid", "run/corosync-qnetd.pid"},
     [ARBITER_PATH_SOCKET] = {Q_RUNDIR "/corosync-qnetd/corosync-qnetd.sock", "run/corosync-qnetd.sock"},
+    [ARBITER_PATH_MARKER] = {NULL, "quorate-data"},
 };
 
 const char *arbiter_data_dir(void)

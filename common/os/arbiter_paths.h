@@ -20,6 +20,7 @@ enum arbiter_path {
     ARBITER_PATH_RUN, /* what counts only until the next reboot */
     ARBITER_PATH_LOCK,
     ARBITER_PATH_SOCKET,
+    ARBITER_PATH_MARKER, /* of a data directory (data_dir.h); NULL without one */
     ARBITER_PATH_COUNT
 };
 

@@ -1,14 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Backup and restore of a data directory. They need no other program, because a container has none; for the
- * system's directories there is quorate/setup/backup.sh. A backup is one JSON object:
- *
- *     {"quorate_backup": 1, "files": {"certificates/pem/ca.pem": "HEXADECIMAL BYTES", ...}}
- *
- * It has no record of grants or agreements, and a restore deletes those in the directory. An old record could
- * hide a lease that was granted later. Without any, the arbiter waits for every lease that may exist.
- */
-#include <dirent.h>
+#include "quorate/data/backup.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <fnmatch.h>
@@ -19,327 +11,365 @@
 #include <time.h>
 #include <unistd.h>
 
-#include <jansson.h>
-#include <openssl/crypto.h>
-
-#include "certs/enrol/invite.h"
-#include "common/daemon/pid_lock.h"
-#include "common/os/arbiter_paths.h"
+#include "certs/store/ca.h"
+#include "certs/x509/chain.h"
+#include "certs/x509/decode.h"
+#include "certs/x509/encode.h"
+#include "common/control/json.h"
 #include "common/os/file.h"
+#include "quorate/child.h"
 #include "quorate/data/data.h"
 
 #define FORMAT_KEY "quorate_backup"
 #define FORMAT_VERSION 1
-#define FILE_SIZE_MAX ((size_t)64 << 20)
-/* A store exists only while this file does. A restore removes it first and writes it last. */
-#define CA_FILE "certificates/pem/" CERTS_PEM_CA
 
-/* Whether a backup has the file with this path, relative to the data directory. */
-static bool belongs_in_backup(const char *name)
+void backup_fini(struct backup *backup)
 {
-    static const char *const left_out[] = {"lib/agreement-*", "*.new", "*/" CERTS_STAGE "/*", "*/../*"};
-
-    for (size_t i = 0; i < sizeof(left_out) / sizeof(left_out[0]); i++) {
-        if (fnmatch(left_out[i], name, 0) == 0)
-            return false;
-    }
-    return fnmatch("certificates/*", name, 0) == 0 || fnmatch("lib/*", name, 0) == 0;
+    json_decref(backup->json);
+    revocations_fini(&backup->revoked);
+    certs_identity_fini(&backup->server);
+    EVP_PKEY_free(backup->ca_key);
+    *backup = (struct backup){0};
 }
 
-/* Returns false with errno. */
-typedef bool visitor(const char *path, bool is_directory, void *context);
+/* ---- decoding ---- */
 
-/*
- * Visits what is below this directory, if it exists; a subdirectory comes after its contents. Links below it
- * are not followed. A running arbiter may remove a file at any time, so ENOENT is not an error.
- *
- * This does not use fts(3), which finds nothing on 32-bit ARM with glibc 2.36 and a 64-bit time_t.
- */
-static enum q_err walk(const char *directory, visitor *visit, void *context, const char *failure,
-                       struct q_failure *why)
+json_t *backup_files(const struct backup *backup, enum area_id id)
 {
-    struct dirent **entries;
-    int count = scandir(directory, &entries, NULL, alphasort);
-    enum q_err err = Q_OK;
-
-    if (count < 0)
-        return errno == ENOENT ? Q_OK : certs_fail_errno(why, failure, directory);
-    for (int i = 0; i < count && err == Q_OK; i++) {
-        const char *name = entries[i]->d_name;
-        char path[CERTS_PATH_SIZE];
-        struct stat status;
-        bool is_directory;
-
-        if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
-            continue;
-        is_directory = lstat(certs_path(directory, name, path), &status) == 0 && S_ISDIR(status.st_mode);
-        if (is_directory)
-            err = walk(path, visit, context, failure, why);
-        if (err == Q_OK && !visit(path, is_directory, context) && errno != ENOENT)
-            err = certs_fail_errno(why, failure, path);
-    }
-    while (count > 0)
-        free(entries[--count]);
-    free(entries);
-    return err;
+    return json_object_get(json_object_get(backup->json, "files"), area_get(id)->section);
 }
 
-/* ---- backup ---- */
-
-static bool add_file(const char *path, bool is_directory, void *files)
+bool backup_decode_file(const json_t *file, struct q_buf *bytes)
 {
-    const char *name = path + strlen(arbiter_data_dir()) + 1;
-    struct q_buf bytes = {0};
-    char *text = NULL;
-    bool added = false;
-    int fd;
+    size_t size = json_string_length(file) / 2;
+    uint8_t *room = q_buf_reserve(bytes, size + 1);
 
-    if (is_directory || !belongs_in_backup(name))
-        return true;
-    fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd >= 0 && file_read(fd, FILE_SIZE_MAX, &bytes) && (text = calloc(bytes.size + 1, 2)) != NULL) {
-        errno = EILSEQ; /* if JSON cannot hold the name */
-        added = OPENSSL_buf2hexstr_ex(text, 2 * bytes.size + 2, NULL, q_buf_bytes(&bytes), bytes.size,
-                                      '\0') == 1 &&
-                json_object_set_new(files, name, json_string(text)) == 0;
-    }
-    free(text);
-    q_buf_fini(&bytes);
-    return added;
-}
-
-static enum q_err write_backup(int fd, const char *file, struct q_failure *why)
-{
-    json_t *files = json_object();
-    json_t *backup = json_pack("{s:i, s:o}", FORMAT_KEY, FORMAT_VERSION, "files", files);
-    enum q_err err = backup != NULL ? Q_OK : certs_fail_memory(why);
-
-    if (err == Q_OK)
-        err = walk(arbiter_path(ARBITER_PATH_CERTIFICATES), add_file, files, "Cannot read", why);
-    if (err == Q_OK)
-        err = walk(arbiter_path(ARBITER_PATH_DURABLE), add_file, files, "Cannot read", why);
-    /* A pipe cannot be flushed. */
-    if (err == Q_OK && (json_dumpfd(backup, fd, JSON_INDENT(1)) != 0 || (fsync(fd) != 0 && errno != EINVAL)))
-        err = certs_fail_errno(why, "Cannot write", file);
-    json_decref(backup);
-    return err;
-}
-
-static enum q_err create(const char *file, int *fd, struct q_failure *why)
-{
-    *fd = open(file, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (*fd < 0 && errno == EEXIST)
-        return q_fail(why, Q_ERR_BUSY, "%s exists. Choose another name.", file);
-    return *fd >= 0 ? Q_OK : certs_fail_errno(why, "Cannot create", file);
-}
-
-/* Holds the locks of the certificate tools meanwhile. Opening the stores also shows that they are sound. */
-static enum q_err write_consistent_backup(int fd, const char *file, struct q_failure *why)
-{
-    const struct certs_place place = {CERTS_PEM, CERTS_ARBITER_PEM};
-    struct arbiter_stores stores;
-    enum q_err err = data_become_owner(why);
-
-    if (err != Q_OK)
-        return err;
-    err = arbiter_stores_open(&place, &stores, why);
-    if (err == Q_OK)
-        err = write_backup(fd, file, why);
-    arbiter_stores_close(&stores);
-    return err;
-}
-
-enum q_err data_backup(const char *file, struct q_failure *why)
-{
-    enum q_err err;
-    int fd;
-
-    if (strcmp(file, "-") == 0)
-        return write_consistent_backup(STDOUT_FILENO, "the backup", why);
-    err = create(file, &fd, why);
-    if (err != Q_OK)
-        return err;
-    err = write_consistent_backup(fd, file, why);
-    close(fd);
-    if (err == Q_OK)
-        printf("%s has the arbiter's keys and certificates. Keep it secret, on another machine.\n", file);
-    else
-        unlink(file);
-    return err;
-}
-
-/* ---- restore ---- */
-
-static bool is_hexadecimal(const char *text)
-{
-    return text != NULL && strlen(text) % 2 == 0 && text[strspn(text, "0123456789ABCDEF")] == '\0';
-}
-
-/* The object of files, which the caller owns; NULL: this is not a backup. */
-static json_t *read_backup(FILE *stream)
-{
-    json_t *backup = json_loadf(stream, 0, NULL), *files = json_object_get(backup, "files"), *text;
-    bool is_valid = json_integer_value(json_object_get(backup, FORMAT_KEY)) == FORMAT_VERSION &&
-                    json_object_get(files, CA_FILE) != NULL;
-    const char *name;
-
-    json_object_foreach(files, name, text)
-    {
-        is_valid = is_valid && belongs_in_backup(name) && is_hexadecimal(json_string_value(text));
-    }
-    files = is_valid ? json_incref(files) : NULL;
-    json_decref(backup);
-    return files;
-}
-
-static bool note_file(const char *path, bool is_directory, void *found)
-{
-    (void)path;
-    *(bool *)found |= !is_directory;
+    if (!json_is_string(file) || room == NULL ||
+        OPENSSL_hexstr2buf_ex(room, size + 1, NULL, json_string_value(file), '\0') != 1)
+        return false;
+    q_buf_commit(bytes, size);
     return true;
 }
 
-/* Keeps what the restore is going to replace, even if it is damaged. */
-static enum q_err save_previous(bool replace, struct q_failure *why)
+static enum q_err decode_files(struct backup *backup, enum area_id id, struct q_failure *why)
 {
-    char name[64], path[CERTS_PATH_SIZE];
-    bool has_certificates = false;
-    enum q_err err =
-        walk(arbiter_path(ARBITER_PATH_CERTIFICATES), note_file, &has_certificates, "Cannot read", why);
-    int fd;
+    const char *name;
+    json_t *file;
 
-    if (err != Q_OK || !has_certificates)
-        return err;
-    if (!replace)
-        return q_fail(
-            why, Q_ERR_BUSY,
-            "%s already has an arbiter's certificates. To replace them, add --replace. Nothing was changed.",
-            arbiter_data_dir());
-    snprintf(name, sizeof(name), "before-restore-%lld-XXXXXX", (long long)time(NULL));
-    certs_path(arbiter_data_dir(), name, path);
-    fd = mkostemp(path, O_CLOEXEC);
-    if (fd < 0)
-        return certs_fail_errno(why, "Cannot create", path);
-    err = write_backup(fd, path, why);
-    close(fd);
-    if (err == Q_OK)
-        printf("The previous state is in %s.\n", path);
-    return err;
-}
+    if (!json_is_object(backup_files(backup, id)))
+        return q_fail(why, Q_ERR_INVALID, "The section \"%s\" is missing.", area_get(id)->section);
+    json_object_foreach(backup_files(backup, id), name, file)
+    {
+        struct q_buf bytes = {0};
+        bool is_valid = strchr(name, '/') == NULL && fnmatch(area_get(id)->copied, name, FNM_EXTMATCH) == 0 &&
+                        backup_decode_file(file, &bytes);
 
-static bool remove_entry(const char *path, bool is_directory, void *context)
-{
-    (void)is_directory;
-    (void)context;
-    return remove(path) == 0;
-}
-
-static enum q_err remove_previous(struct q_failure *why)
-{
-    char path[CERTS_PATH_SIZE];
-    enum q_err err = Q_OK;
-
-    if (unlink(certs_path(arbiter_data_dir(), CA_FILE, path)) != 0 && errno != ENOENT)
-        err = certs_fail_errno(why, "Cannot remove", path);
-    if (err == Q_OK)
-        err = walk(certs_path(arbiter_path(ARBITER_PATH_RUN), "state", path), remove_entry, NULL,
-                   "Cannot remove", why);
-    if (err == Q_OK)
-        err = walk(arbiter_path(ARBITER_PATH_DURABLE), remove_entry, NULL, "Cannot remove", why);
-    if (err == Q_OK)
-        err = walk(arbiter_path(ARBITER_PATH_CERTIFICATES), remove_entry, NULL, "Cannot remove", why);
-    return err;
-}
-
-static enum q_err restore_file(int directory, const char *name, const char *text, struct q_failure *why)
-{
-    size_t size = strlen(text) / 2;
-    unsigned char *bytes = malloc(size + 1);
-    char path[CERTS_PATH_SIZE];
-    enum q_err err = Q_OK;
-
-    for (const char *slash = name; (slash = strchr(slash + 1, '/')) != NULL;) {
-        snprintf(path, sizeof(path), "%.*s", (int)(slash - name), name);
-        (void)mkdirat(directory, path, 0700); /* writing the file reports a failure */
+        if (is_valid && strcmp(name, CERTS_REVOKED) == 0)
+            is_valid = revocations_decode(q_buf_bytes(&bytes), bytes.size, &backup->revoked) == Q_OK;
+        q_buf_fini(&bytes);
+        if (!is_valid)
+            return q_fail(why, Q_ERR_INVALID, "The arbiter's file \"%s\" is damaged.", name);
     }
-    snprintf(path, sizeof(path), "%s.new", name);
-    if (bytes == NULL || OPENSSL_hexstr2buf_ex(bytes, size + 1, NULL, text, '\0') != 1 ||
-        !file_replace(directory, name, path, bytes, size))
-        err = certs_fail_errno(why, "The restore is incomplete; repeat it. Cannot write",
-                               certs_path(arbiter_data_dir(), name, path));
+    return Q_OK;
+}
+
+static enum q_err decode_records(struct backup *backup, struct q_failure *why)
+{
+    enum q_err err = Q_OK;
+
+    restore_find_options(q_json_string(backup->json, "options"), backup->options);
+    for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
+        if (area_is_used(id, CERTS_PEM)) /* the other form has the same sections */
+            err = decode_files(backup, id, why);
+    }
+    return err;
+}
+
+/* Comparing the public parts would miss damage to the private part, so this makes a signature. */
+static bool is_key_of(EVP_PKEY *key, const X509 *cert)
+{
+    X509 *copy = X509_dup(cert);
+    bool fits =
+        copy != NULL && X509_sign(copy, key, NULL) > 0 && X509_verify(copy, X509_get0_pubkey(cert)) == 1;
+
+    X509_free(copy);
+    return fits;
+}
+
+/* Expired certificates pass, because the CA's key can renew them. */
+static enum q_err decode_keys(struct backup *backup, struct q_failure *why)
+{
+    const json_t *keys = json_object_get(backup->json, "keys");
+    const char *trusted = q_json_string(keys, "trusted"), *own = q_json_string(keys, "server");
+    const char *ca_key = q_json_string(keys, "ca_key");
+    struct certs_identity *server = &backup->server;
+    enum q_err err = certs_decode_certificates("The CA", trusted, strlen(trusted), &server->ca_certs, why);
+
+    if (err == Q_OK)
+        err = certs_decode_certificates("The arbiter's certificate", own, strlen(own), &server->intermediates,
+                                        why);
+    if (err == Q_OK)
+        err = certs_decode_key("The arbiter's key", own, strlen(own), &server->key, why);
+    if (err == Q_OK && ca_key[0] != '\0')
+        err = certs_decode_key("The CA's key", ca_key, strlen(ca_key), &backup->ca_key, why);
+    if (err != Q_OK)
+        return err;
+    server->cert = sk_X509_shift(server->intermediates);
+    if (!is_key_of(server->key, server->cert) ||
+        (backup->ca_key != NULL && !is_key_of(backup->ca_key, sk_X509_value(server->ca_certs, 0))))
+        return q_fail(why, Q_ERR_INVALID, "A private key does not match its certificate.");
+    if (backup->ca_key == NULL && json_object_size(backup_files(backup, AREA_PEM_ISSUED)) > 0)
+        return q_fail(why, Q_ERR_INVALID, "The CA has issued certificates, but its private key is missing.");
+    err = chain_check_server(server, why);
+    return err == Q_ERR_EXPIRED ? Q_OK : err;
+}
+
+static enum q_err decode(struct backup *backup, struct q_failure *why)
+{
+    json_int_t version = json_integer_value(json_object_get(backup->json, FORMAT_KEY));
+    enum q_err err;
+
+    if (version > FORMAT_VERSION)
+        return q_fail(why, Q_ERR_INVALID, "It needs a newer version of quorate.");
+    if (version != FORMAT_VERSION)
+        return q_fail(why, Q_ERR_INVALID, "It is incomplete, or was not written by quorate backup.");
+    err = decode_records(backup, why);
+    return err == Q_OK ? decode_keys(backup, why) : err;
+}
+
+enum q_err backup_check_options(const struct backup *backup, struct q_failure *why)
+{
+    if (strstr(backup->options, "_dir=") == NULL && strstr(backup->options, "_file=") == NULL)
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID,
+                  "The arbiter's options (%s) name files in other places, which this command does not cover.",
+                  backup->options);
+}
+
+/* ---- reading the arbiter ---- */
+
+static json_t *parse(const struct q_buf *text)
+{
+    return json_loadb((const char *)q_buf_bytes(text), text->size, 0, NULL);
+}
+
+static enum q_err add_file(const struct certs_directory *directory, const char *name, void *files,
+                           struct q_failure *why)
+{
+    char *bytes, *text;
+    size_t size;
+    enum q_err err = certs_directory_read(directory, name, &bytes, &size, why);
+
+    if (err != Q_OK) /* a running arbiter may forget a cluster at any time */
+        return err == Q_ERR_NOT_FOUND ? Q_OK : err;
+    text = calloc(size + 1, 2);
+    if (text == NULL || OPENSSL_buf2hexstr_ex(text, 2 * size + 2, NULL, (uint8_t *)bytes, size, '\0') != 1 ||
+        json_object_set_new(files, name, json_string(text)) != 0)
+        err =
+            q_fail(why, Q_ERR_INVALID, "Cannot encode %s/%s. Its name must be UTF-8.", directory->path, name);
+    free(text);
     free(bytes);
     return err;
 }
 
-static enum q_err flush(int directory, struct q_failure *why)
+static enum q_err add_options(const struct certs_directory *directory, const char *name, void *json,
+                              struct q_failure *why)
 {
-    return syncfs(directory) == 0 ? Q_OK : certs_fail_errno(why, "Cannot flush", arbiter_data_dir());
+    char *text;
+    size_t size;
+    enum q_err err = certs_directory_read(directory, name, &text, &size, why);
+
+    if (err == Q_OK && json_object_set_new(json, "options", json_string(text)) != 0)
+        err = q_fail(why, Q_ERR_INVALID, "%s/%s is not UTF-8 text.", directory->path, name);
+    free(text);
+    return err;
 }
 
-static enum q_err restore_files(json_t *files, struct q_failure *why)
+static enum q_err take_records(struct backup *backup, enum certs_form form, struct q_failure *why)
 {
-    int directory = open(arbiter_data_dir(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    enum q_err err = Q_OK;
-    const char *name;
-    json_t *text;
+    char host[HOST_NAME_MAX + 1] = "";
+    json_t *files = json_object();
+    enum q_err err;
 
-    if (directory < 0)
-        return certs_fail_errno(why, "Cannot open", arbiter_data_dir());
-    json_object_foreach(files, name, text)
-    {
-        if (err == Q_OK && strcmp(name, CA_FILE) != 0)
-            err = restore_file(directory, name, json_string_value(text), why);
+    (void)gethostname(host, sizeof(host) - 1);
+    /* In a data directory, PEM is not the administrator's choice. */
+    backup->json =
+        json_pack("{s:i, s:s, s:I, s:b, s:s, s:o}", FORMAT_KEY, FORMAT_VERSION, "host", host, "time",
+                  (json_int_t)time(NULL), "wants_pem", form == CERTS_PEM && arbiter_data_dir() == NULL,
+                  "options", RESTORE_OPTIONS_VARIABLE "=\"\"\n", "files", files);
+    if (backup->json == NULL)
+        return certs_fail_memory(why);
+    err = area_visit(area_get(AREA_OPTIONS)->path, AREA_OPTIONS_FILE, add_options, backup->json, why);
+    for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
+        const struct area *area = area_get(id);
+
+        if (!area_is_used(id, form))
+            continue;
+        json_object_set_new(files, area->section, json_object());
+        err = area_visit(area->path, area->copied, add_file, backup_files(backup, id), why);
     }
-    if (err == Q_OK)
-        err = flush(directory, why);
-    if (err == Q_OK)
-        err = restore_file(directory, CA_FILE, json_string_value(json_object_get(files, CA_FILE)), why);
-    if (err == Q_OK)
-        err = flush(directory, why);
-    close(directory);
-    return err;
+    return err == Q_OK ? decode_records(backup, why) : err;
 }
 
-/* Takes the arbiter's own lock, so that no arbiter runs or starts meanwhile. */
-static enum q_err restore_while_locked(json_t *files, bool replace, struct q_failure *why)
+static enum q_err encode_keys(const struct certs_identity *own, const EVP_PKEY *key, struct q_buf *out,
+                              struct q_failure *why)
 {
-    struct pid_lock lock;
-    enum q_err err = pid_lock_take(&lock, arbiter_path(ARBITER_PATH_LOCK), why);
+    struct q_buf trusted = {0}, ca_key = {0}, server = {0};
+    enum q_err err;
 
-    if (err == Q_ERR_BUSY)
-        return q_fail(why, err,
-                      "The arbiter is running. Stop it, then run this command again. Nothing was changed.");
+    if (own->cert == NULL || own->key == NULL)
+        return q_fail(why, Q_ERR_INVALID, "The arbiter's own certificate or its key is missing.");
+    err = certs_encode_pem_list(own->ca_certs, &trusted, why);
+    if (err == Q_OK && key != NULL)
+        err = certs_encode_pem_key(key, &ca_key, why);
     if (err == Q_OK)
-        err = save_previous(replace, why);
+        err = certs_encode_pem(own->cert, &server, why);
     if (err == Q_OK)
-        err = remove_previous(why);
+        err = certs_encode_pem_list(own->intermediates, &server, why);
     if (err == Q_OK)
-        err = restore_files(files, why);
-    pid_lock_release(&lock);
+        err = certs_encode_pem_key(own->key, &server, why);
+    q_json_write(json_pack("{s:s%, s:s%, s:s%}", "trusted", q_buf_bytes(&trusted), trusted.size, "ca_key",
+                           q_buf_bytes(&ca_key), ca_key.size, "server", q_buf_bytes(&server), server.size),
+                 0, out);
+    q_buf_fini(&trusted);
+    certs_buf_clean(&ca_key);
+    certs_buf_clean(&server);
     return err;
 }
 
-enum q_err data_restore(const char *file, bool replace, struct q_failure *why)
+static enum q_err read_keys(const void *place, struct q_buf *out, struct q_failure *why)
+{
+    struct certs_ca *ca;
+    enum q_err err = certs_ca_open(place, CERTS_READ, &ca, why);
+
+    if (err == Q_ERR_NOT_FOUND)
+        return q_fail(why, err, "There is no arbiter's CA in %s.", arbiter_path(ARBITER_PATH_CERTIFICATES));
+    if (err == Q_OK)
+        err = encode_keys(certs_ca_identity(ca), certs_ca_key(ca), out, why);
+    certs_ca_close(ca);
+    return err;
+}
+
+enum q_err backup_take(struct backup *backup, struct q_failure *why)
+{
+    struct certs_place place;
+    struct q_buf keys = {0};
+    enum q_err err;
+
+    certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &place);
+    /* A store that has lost its CA may still have revocations. */
+    if (!certs_place_exists(&place) && access(CERTS_ARBITER_PEM, F_OK) == 0)
+        place = (struct certs_place){CERTS_PEM, CERTS_ARBITER_PEM};
+    backup->form = place.form;
+    err = take_records(backup, place.form, why);
+    if (err == Q_OK)
+        err = child_call(read_keys, &place, &keys, why);
+    if (err == Q_OK) {
+        json_object_set_new(backup->json, "keys", parse(&keys));
+        err = decode_keys(backup, why);
+    }
+    certs_buf_clean(&keys);
+    return err;
+}
+
+/* ---- the file ---- */
+
+enum q_err backup_load(const char *file, struct backup *backup, struct q_failure *why)
 {
     FILE *stream = strcmp(file, "-") == 0 ? stdin : fopen(file, "re");
-    json_t *files;
-    enum q_err err;
+    const char *name = stream == stdin ? "The input" : file;
+    struct q_failure reason;
 
     if (stream == NULL)
         return certs_fail_errno(why, "Cannot open", file);
-    files = read_backup(stream);
+    backup->json = json_loadf(stream, 0, NULL);
+    if (stream != stdin)
+        fclose(stream);
+    if (decode(backup, &reason) != Q_OK)
+        return q_fail(why, Q_ERR_INVALID, "%s is not a backup that can be restored. %s", name, reason.text);
+    return Q_OK;
+}
+
+/* A pipe cannot be synced. */
+static enum q_err write_to(const struct backup *backup, FILE *stream, const char *name, struct q_failure *why)
+{
+    if (json_dumpf(backup->json, stream, JSON_INDENT(1)) != 0 || fputc('\n', stream) == EOF ||
+        fflush(stream) != 0 || (fsync(fileno(stream)) != 0 && errno != EINVAL))
+        return certs_fail_errno(why, "Cannot write", name);
+    return Q_OK;
+}
+
+enum q_err backup_save(const struct backup *backup, const char *file, struct q_failure *why)
+{
+    char partial[CERTS_PATH_SIZE];
+    struct backup copy = {0};
+    struct stat st;
+    enum q_err err;
+    FILE *stream;
+    int fd;
+
+    if (lstat(file, &st) == 0)
+        return q_fail(why, Q_ERR_BUSY, "%s exists. Choose another name.", file);
+    snprintf(partial, sizeof(partial), "%s.partial-XXXXXX", file);
+    fd = mkostemp(partial, O_CLOEXEC);
+    if (fd < 0 || (stream = fdopen(fd, "w")) == NULL)
+        return certs_fail_errno(why, "Cannot create", file);
+    err = write_to(backup, stream, file, why);
+    if (err == Q_OK)
+        err = backup_load(partial, &copy, why);
+    if (err == Q_OK && !json_equal(copy.json, backup->json))
+        err = q_fail(why, Q_ERR_IO, "%s did not read back as it was written. Check the disk.", file);
+    if (err == Q_OK && (rename(partial, file) != 0 || fsync(fd) != 0))
+        err = certs_fail_errno(why, "Cannot write", file);
+    if (err != Q_OK)
+        unlink(partial);
     fclose(stream);
-    if (files == NULL)
-        return q_fail(why, Q_ERR_INVALID, "%s is not a backup of a data directory. Nothing was changed.",
-                      strcmp(file, "-") == 0 ? "The input" : file);
-    umask(077);
-    err = data_become_owner(why);
-    if (err == Q_OK)
-        err = data_make_subdirectories(why);
-    if (err == Q_OK)
-        err = restore_while_locked(files, replace, why);
-    json_decref(files);
-    if (err == Q_OK)
-        puts("The arbiter is restored. Start it; nodes reconnect once it has its old name or address.");
+    backup_fini(&copy);
     return err;
+}
+
+/* ---- the command ---- */
+
+/* In a child, because the owner of a data directory may not be allowed to write root's file. */
+static enum q_err take_as_owner(const void *context, struct q_buf *out, struct q_failure *why)
+{
+    struct backup backup = {0};
+    enum q_err err = data_become_owner(why);
+
+    (void)context;
+    if (err == Q_OK)
+        err = areas_lock(why);
+    if (err == Q_OK)
+        err = backup_take(&backup, why);
+    if (backup_check_options(&backup, why) != Q_OK) /* which may also explain why there is no CA */
+        err = Q_ERR_INVALID;
+    if (err == Q_OK)
+        q_json_write(json_incref(backup.json), 0, out);
+    backup_fini(&backup);
+    return err;
+}
+
+enum q_err backup_run(const char *file, struct q_failure *why)
+{
+    bool is_stdout = strcmp(file, "-") == 0;
+    struct backup backup = {0};
+    struct q_buf text = {0};
+    struct q_failure reason;
+    enum q_err err = child_call(take_as_owner, NULL, &text, &reason);
+
+    if (err == Q_OK) {
+        backup.json = parse(&text);
+        err = decode(&backup, &reason);
+    }
+    if (err == Q_OK)
+        err = is_stdout ? write_to(&backup, stdout, "the backup", &reason)
+                        : backup_save(&backup, file, &reason);
+    if (err == Q_OK && backup.ca_key == NULL)
+        fputs("The CA's private key is not on this arbiter, so it is not in the backup.\n", stderr);
+    if (err == Q_OK && !is_stdout)
+        printf("%s has the arbiter's keys, certificates and settings. Keep it secret, on another machine.\n",
+               file);
+    certs_buf_clean(&text);
+    backup_fini(&backup);
+    return err == Q_OK ? Q_OK : q_fail(why, err, "No backup was made. %s", reason.text);
 }

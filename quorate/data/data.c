@@ -7,6 +7,7 @@
 #include "quorate/data/data.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,37 +16,40 @@
 #include <unistd.h>
 
 #include "certs/store/ca.h"
+#include "common/daemon/pid_lock.h"
 #include "common/os/arbiter_paths.h"
+#include "common/os/data_dir.h"
+#include "common/os/file.h"
 #include "common/os/options.h"
+#include "quorate/data/areas.h"
+#include "quorate/logic/restore_plan.h"
 #include "quorate/programs.h"
 
 #define NO_GROUP 65534
 
 enum q_err data_select(const char *directory, bool may_be_new, struct q_failure *why)
 {
-    const char *certificates, *durable;
+    char current[PATH_MAX];
 
-    if (may_be_new && mkdir(directory, 0700) != 0 && errno != EEXIST)
-        return q_fail(why, Q_ERR_IO, "Cannot create %s: %s.", directory, strerror(errno));
+    if (directory[0] != '/' && getcwd(current, sizeof(current)) != NULL)
+        directory = options_keep("%s/%s", current, directory);
     if (setenv(ARBITER_DATA_VARIABLE, directory, 1) != 0)
         return certs_fail_memory(why);
-    certificates = arbiter_path(ARBITER_PATH_CERTIFICATES);
-    durable = arbiter_path(ARBITER_PATH_DURABLE);
-    if (may_be_new || access(certificates, F_OK) == 0 || access(durable, F_OK) == 0)
-        return Q_OK;
-    if (errno == EACCES)
-        return q_fail(why, Q_ERR_ACCESS, "Cannot read %s. Run this command as its owner, or with sudo.",
-                      directory);
-    return q_fail(why, Q_ERR_NOT_FOUND,
-                  "There is no arbiter in %s. To create one, run quorate arbiter --data %s.", directory,
-                  directory);
+    return data_dir_check(may_be_new, why);
+}
+
+enum q_err data_check_stopped(struct q_failure *why)
+{
+    if (pid_lock_is_held(arbiter_path(ARBITER_PATH_LOCK)))
+        return q_fail(why, Q_ERR_BUSY, "The arbiter is running. Stop it, then run this command again.");
+    return Q_OK;
 }
 
 enum q_err data_become_owner(struct q_failure *why)
 {
     struct stat st;
 
-    if (geteuid() != 0)
+    if (geteuid() != 0 || arbiter_data_dir() == NULL || access(arbiter_data_dir(), F_OK) != 0)
         return Q_OK;
     if (stat(arbiter_data_dir(), &st) == 0 &&
         (st.st_uid == 0 || (setgroups(0, NULL) == 0 && setgid(st.st_gid != 0 ? st.st_gid : NO_GROUP) == 0 &&
@@ -66,7 +70,7 @@ static enum q_err make_subdirectory(enum arbiter_path which, struct q_failure *w
     return q_fail(why, Q_ERR_IO, "Cannot create %s: %s.", arbiter_path(which), strerror(errno));
 }
 
-enum q_err data_make_subdirectories(struct q_failure *why)
+static enum q_err make_subdirectories(struct q_failure *why)
 {
     enum q_err err = make_subdirectory(ARBITER_PATH_DURABLE, why);
 
@@ -101,6 +105,22 @@ static enum q_err ensure_ca(struct q_failure *why)
     if (err == Q_OK)
         fprintf(stderr, "Created a new CA in %s.\n", place.dir);
     return err;
+}
+
+/* Only backups read this file, so the arbiter starts without it too. */
+static void note_options(uint32_t port, const char *const *options)
+{
+    const char *directory = area_get(AREA_OPTIONS)->path;
+    const char *path = options_keep("%s/" AREA_OPTIONS_FILE, directory);
+    const char *text = port != 0 ? options_keep("-p %u", (unsigned)port) : "";
+
+    for (; *options != NULL; options++)
+        text = options_keep("%s%s%s", text, text[0] != '\0' ? " " : "", *options);
+    text = options_keep(RESTORE_OPTIONS_VARIABLE "=\"%s\"\n", text);
+    (void)mkdir(directory, 0700);
+    if (!file_replace(AT_FDCWD, path, options_keep("%s.new", path), text, strlen(text)))
+        fprintf(stderr, "Cannot write %s: %s. Backups will not have the present options.\n", path,
+                strerror(errno));
 }
 
 static void print_how_to_invite(uint32_t port)
@@ -145,11 +165,15 @@ enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_
         return q_fail(why, Q_ERR_NOT_FOUND, "Cannot run %s: %s. " PROGRAMS_ARBITER_HINT, enrol,
                       strerror(errno));
     umask(077);
-    err = ensure_ca(why);
+    err = data_dir_claim(why);
     if (err == Q_OK)
-        err = data_make_subdirectories(why);
+        err = ensure_ca(why);
+    if (err == Q_OK)
+        err = make_subdirectories(why);
     if (err != Q_OK)
         return err;
+    if (data_check_stopped(NULL) == Q_OK)
+        note_options(port, options);
     print_how_to_invite(port);
     return execute(enrol, port, options, why);
 }

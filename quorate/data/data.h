@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * An arbiter with all its files in one directory: `quorate arbiter`, and backup and restore for it.
- * common/os/arbiter_paths.h has the layout. All functions block; with anything but Q_OK, `why` says what is
- * wrong.
+ * An arbiter with all its files in one directory, which `quorate arbiter` runs. common/os/arbiter_paths.h has
+ * the layout. All functions block; with anything but Q_OK, `why` says what is wrong.
  */
 #ifndef QUORATE_QUORATE_DATA_DATA_H
 #define QUORATE_QUORATE_DATA_DATA_H
@@ -14,27 +13,23 @@
 
 /*
  * Makes this the data directory of the process and its children. Call it before any other use of the
- * arbiter's paths. Without `may_be_new`, the directory must already hold an arbiter.
+ * arbiter's paths. Without `may_be_new`, the directory must already hold an arbiter. Creates nothing.
  */
 enum q_err data_select(const char *directory, bool may_be_new, struct q_failure *why);
 
 /*
  * Root becomes the directory's owner for good. So the arbiter can read whatever is written there, and the
- * owner cannot redirect root with a link. Does nothing for other users.
+ * owner cannot redirect root with a link. Does nothing for other users, or without a data directory.
  */
 enum q_err data_become_owner(struct q_failure *why);
 
-/* Creates the missing subdirectories. */
-enum q_err data_make_subdirectories(struct q_failure *why);
+/* Q_ERR_BUSY if an arbiter is running on these files. */
+enum q_err data_check_stopped(struct q_failure *why);
 
 /*
  * Creates the CA if the directory is new, and replaces this process with the arbiter. Returns only on
  * failure. `port` 0: the default. `options` are for corosync-qnetd, and end with NULL.
  */
 enum q_err data_run_arbiter(uint32_t port, const char *const *options, struct q_failure *why);
-
-/* The file "-" is standard output or input. Both open the file first, and then become the owner. */
-enum q_err data_backup(const char *file, struct q_failure *why);
-enum q_err data_restore(const char *file, bool replace, struct q_failure *why);
 
 #endif

@@ -2,6 +2,7 @@
 #include "quorate/setup/unit.h"
 
 #include <stddef.h>
+#include <unistd.h>
 
 #include "quorate/programs.h"
 
@@ -10,6 +11,12 @@ enum q_err unit_control(const char *verb, const char *unit, struct q_failure *wh
     if (programs_run((const char *[]){"systemctl", verb, unit, NULL}, PROGRAM_SHOW_ERRORS) != 0)
         return q_fail(why, Q_ERR_IO, "\"systemctl %s %s\" has failed.", verb, unit);
     return Q_OK;
+}
+
+bool unit_exists(const char *unit)
+{
+    return access("/run/systemd/system", F_OK) == 0 &&
+           programs_run((const char *[]){"systemctl", "cat", unit, NULL}, PROGRAM_SILENT) == 0;
 }
 
 bool unit_is_enabled(const char *unit)

@@ -122,7 +122,7 @@ def install(readme, machines):
     leave(readme, nodes)
     with_shared_file(readme, nodes)
     join(readme, nodes, ["none", "none"])
-    arbiter.must("quorate backup /tmp/arbiter.tar.gz && quorate restore /tmp/arbiter.tar.gz --replace")
+    arbiter.must("quorate backup /tmp/arbiter.backup && quorate restore /tmp/arbiter.backup --replace --yes")
     wait_three_votes(nodes, "with a restored arbiter")
     check(
         service_history(nodes) == before,

@@ -3,7 +3,7 @@
 """Replaces systemctl on a lab's host, where no systemd runs: mount it over /usr/bin/systemctl.
 
 Supports what pcs uses, with the machine's own unit files and those in /run/systemd/system: start, stop, restart, kill, enable, disable, is-active,
-is-enabled, list-unit-files. In a unit it evaluates ExecStart, ExecStop, EnvironmentFile, Type=notify (start returns when the daemon says
+is-enabled, cat, list-unit-files. In a unit it evaluates ExecStart, ExecStop, EnvironmentFile, Type=notify (start returns when the daemon says
 that it is ready), User, RuntimeDirectory and Requires, the last both ways. Enabled and running units are recorded under /run/units.
 """
 
@@ -70,7 +70,7 @@ class Unit:
             path = pathlib.Path(name.removeprefix("-"))
             if not path.exists():
                 continue
-            for line in path.read_text().splitlines():
+            for line in path.read_text().replace("\\\n", "").splitlines():
                 if line.strip() and not line.startswith("#"):
                     key, _, value = line.partition("=")
                     values[key] = " ".join(shlex.split(value))
@@ -171,6 +171,8 @@ def main(verb, *names):
             unit.start()
         elif verb == "stop":
             unit.stop()
+        elif verb == "cat":
+            print("\n".join(f"{key}={value}" for key, values in unit.options.items() for value in values))
         elif verb == "kill":
             if unit.pid():
                 os.kill(unit.pid(), signal.SIGTERM)

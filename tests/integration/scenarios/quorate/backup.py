@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """`quorate backup` and `restore` on an arbiter that serves a cluster."""
 
+import pathlib
+
+from lab import isolate
 from lab.certs_by_hand import run
 from lab.programs import program
 from lab.wait import check, check_equal, now_ns, wait_for
@@ -55,3 +58,36 @@ def backup_and_restore(lab):
     check("not known for certain" in arbiter.log, f"the restored arbiter is careful: {arbiter.log}")
     cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
     cluster.check_quorate_since([1, 2], since_ns)
+
+
+@scenario()
+def restore_under_running_cluster(lab):
+    """A restore restarts the unit of an arbiter whose cluster is healthy. With --yes alone, it neither cuts off a
+    cluster nor takes the vote from a node that depends on it."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster(tls="required")
+    host, since_ns = arbiter.host, now_ns()
+    arbiter.stop()
+    unit = pathlib.Path(f"/proc/{host.pid}/root/run/systemd/system/corosync-qnetd.service")
+    unit.parent.mkdir(parents=True, exist_ok=True)
+    unit.write_text(f"[Service]\nExecStart={program('corosync-qnetd', 'ours')} -f\n", encoding="ascii")
+    run(host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
+    run(
+        host, "/usr/bin/mount", "--bind", pathlib.Path(isolate.__file__).with_name("systemctl.py"), "/usr/bin/systemctl"
+    )
+    _quorate(host, "backup", _BACKUP)
+    for verb in ("be started", "be restarted"):
+        check(verb in _quorate(host, "restore", _BACKUP, "--replace", "--yes"), f"the arbiter will {verb}")
+        cluster.wait_votes({1: "ACK", 2: "ACK"}, 60)
+
+    host.run([program("corosync-qnetd-certutil", "ours"), "-i"], env={"QUORATE_DATA": "/var/lib/other"}, ok=True)
+    _quorate(host, "--data=/var/lib/other", "backup", "/var/log/other")
+    refusal = _quorate(host, "restore", "/var/log/other", "--replace", "--yes", status=3)
+    check("alpha is connected, and will be cut off" in refusal, refusal)
+
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+    cluster.wait_votes({1: "ACK", 2: "NACK"})
+    refusal = _quorate(host, "restore", _BACKUP, "--replace", "--yes", status=3)
+    check("can lose quorum" in refusal and "--force" in refusal, refusal)
+    cluster.check_quorate_since([1], since_ns)

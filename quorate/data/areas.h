@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The directories that hold an arbiter's files, and the names in them that are the arbiter's. Backup and
+ * restore touch no other file. Each directory may be a link or a mount point.
+ */
+#ifndef QUORATE_QUORATE_DATA_AREAS_H
+#define QUORATE_QUORATE_DATA_AREAS_H
+
+#include "certs/store/directory.h"
+
+/* Parents come before their subdirectories. */
+enum area_id {
+    AREA_PEM,
+    AREA_PEM_ISSUED,
+    AREA_NSS,
+    AREA_NSS_ISSUED,
+    AREA_DURABLE,
+    AREA_INVITATIONS,
+    AREA_OPTIONS,
+    AREA_COUNT
+};
+
+#define AREA_OPTIONS_FILE "corosync-qnetd"
+
+/* The patterns are for fnmatch(3) with FNM_EXTMATCH; "" matches no file. */
+struct area {
+    const char *path;
+    const char *section;   /* of a backup; the same for both forms of store */
+    const char *copied;    /* the files that a backup has byte for byte */
+    const char *converted; /* the files whose contents a backup has in another form */
+};
+
+const struct area *area_get(enum area_id id);
+
+/* AREA_PEM or AREA_NSS. */
+enum area_id area_of_store(enum certs_form form);
+
+/* False for the areas of the other form. */
+bool area_is_used(enum area_id id, enum certs_form form);
+
+typedef enum q_err area_visitor(const struct certs_directory *directory, const char *name, void *context,
+                                struct q_failure *why);
+
+/* Visits the matching names in a directory, which may be missing. Stops at the first failure. */
+enum q_err area_visit(const char *path, const char *pattern, area_visitor *visit, void *context,
+                      struct q_failure *why);
+
+/*
+ * Keeps out the certificate tools, enrolment, and other backups and restores until the process exits. It
+ * locks the directories that exist, so call it again after creating them.
+ */
+enum q_err areas_lock(struct q_failure *why);
+
+#endif

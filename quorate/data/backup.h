@@ -1,0 +1,61 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * An arbiter's backup. It is one JSON object, and names neither paths nor owners, so it fits any layout. The
+ * keys are PEM text even if they came from an NSS database, which the static executable could not open.
+ *
+ *     {"quorate_backup": 1, "host": "arbiter", "time": 1798761600, "wants_pem": false,
+ *      "options": "the text of /etc/default/corosync-qnetd",
+ *      "files": {"SECTION": {"NAME": "HEXADECIMAL BYTES", ...}, ...},      (see areas.h)
+ *      "keys": {"trusted": "the CAs", "ca_key": "may be empty", "server": "certificates and key"}}
+ *
+ * A backup has no record of grants or agreements, and a restore deletes those on the host. An old record
+ * could hide a lease that was granted later, and an empty one would claim that no node holds the vote.
+ * Without any, the arbiter waits for every lease that may exist.
+ */
+#ifndef QUORATE_QUORATE_DATA_BACKUP_H
+#define QUORATE_QUORATE_DATA_BACKUP_H
+
+#include <jansson.h>
+
+#include "certs/logic/revocations.h"
+#include "quorate/data/areas.h"
+#include "quorate/logic/restore_plan.h"
+
+/* Zero it first, and call backup_fini() after a failure too. */
+struct backup {
+    json_t *json;
+    enum certs_form form; /* of the store that backup_take() has read */
+    /* Decoded from the JSON: */
+    char options[RESTORE_OPTIONS_SIZE];
+    struct revocations revoked;
+    struct certs_identity server;
+    EVP_PKEY *ca_key; /* NULL: the CA is external */
+};
+
+void backup_fini(struct backup *backup);
+
+/*
+ * Reads this host's arbiter; call areas_lock() first. If the keys are missing or damaged, this fails, but
+ * the options and files have been read.
+ */
+enum q_err backup_take(struct backup *backup, struct q_failure *why);
+
+/* Reads a file, or standard input for "-", and checks that an arbiter could work with its contents. */
+enum q_err backup_load(const char *file, struct backup *backup, struct q_failure *why);
+
+/* Writes a new file, which gets its name only when it has been read back. */
+enum q_err backup_save(const struct backup *backup, const char *file, struct q_failure *why);
+
+/* The object with the files of this area; borrowed, and NULL if there is none. */
+json_t *backup_files(const struct backup *backup, enum area_id id);
+
+/* Appends the bytes of a member of that object. False: it is damaged, or there is no memory. */
+bool backup_decode_file(const json_t *file, struct q_buf *bytes);
+
+/* Q_ERR_INVALID if the options move the arbiter's files to where backup and restore do not look. */
+enum q_err backup_check_options(const struct backup *backup, struct q_failure *why);
+
+/* `quorate backup`. The file "-" is standard output. */
+enum q_err backup_run(const char *file, struct q_failure *why);
+
+#endif

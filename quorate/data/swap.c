@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/data/swap.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "certs/enrol/invitations.h"
+#include "common/control/json.h"
+#include "common/os/file.h"
+#include "common/os/options.h"
+#include "quorate/child.h"
+#include "quorate/data/data.h"
+
+#define STAGE ".quorate-restore"
+#define ANY_FILE "!(.|..)"
+#define PUBLIC_DIRECTORY 0755
+
+/* A rename; without `from`, a new directory; without either, a sync of all areas. */
+struct swap_step {
+    struct swap_step *previous;
+    const char *from, *to;
+};
+
+/* The result lives as long as the process. */
+static const char *join(const char *directory, const char *name)
+{
+    return options_keep("%s/%s", directory, name);
+}
+
+static const char *stage_of(enum area_id id)
+{
+    return join(area_get(id)->path, STAGE);
+}
+
+static bool gets_files(const struct swap *swap, enum area_id id)
+{
+    return id == AREA_OPTIONS ? swap->has_options : area_is_used(id, swap->form);
+}
+
+bool swap_was_interrupted(void)
+{
+    return access(stage_of(AREA_PEM), F_OK) == 0 || access(stage_of(AREA_NSS), F_OK) == 0;
+}
+
+/* ---- steps that can be undone ---- */
+
+/* Some file systems cannot sync a directory. */
+static enum q_err sync_path(const char *path, struct q_failure *why)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    bool is_synced = fd >= 0 ? fsync(fd) == 0 || errno == EINVAL : errno == ENOENT;
+    enum q_err err = is_synced ? Q_OK : certs_fail_errno(why, "Cannot write", path);
+
+    if (fd >= 0)
+        close(fd);
+    return err;
+}
+
+static enum q_err sync_areas(struct q_failure *why)
+{
+    enum q_err err = sync_path(arbiter_path(ARBITER_PATH_CERTIFICATES), why);
+
+    for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++)
+        err = sync_path(area_get(id)->path, why);
+    return err;
+}
+
+/* Call it before the step, so that no step is ever taken without a record. */
+static enum q_err record(struct swap *swap, const char *from, const char *to, struct q_failure *why)
+{
+    struct swap_step *step = malloc(sizeof(*step));
+
+    if (step == NULL)
+        return certs_fail_memory(why);
+    *step = (struct swap_step){swap->last, from, to};
+    swap->last = step;
+    return Q_OK;
+}
+
+static void forget_last(struct swap *swap)
+{
+    struct swap_step *step = swap->last;
+
+    swap->last = step->previous;
+    free(step);
+}
+
+/* Keeps the order of the steps before and after it, even if the power fails. */
+static enum q_err barrier(struct swap *swap, struct q_failure *why)
+{
+    enum q_err err = record(swap, NULL, NULL, why);
+
+    return err == Q_OK ? sync_areas(why) : err;
+}
+
+struct move {
+    struct swap *swap;
+    const char *target;
+};
+
+static enum q_err move_file(const struct certs_directory *directory, const char *name, void *context,
+                            struct q_failure *why)
+{
+    const struct move *move = context;
+    const char *from = join(directory->path, name), *to = join(move->target, name);
+    enum q_err err = record(move->swap, from, to, why);
+
+    if (err != Q_OK || rename(from, to) == 0)
+        return err;
+    err = certs_fail_errno(why, "Cannot move", from);
+    forget_last(move->swap);
+    return err;
+}
+
+/* Like the certificate tools, root passes on the parent's owner, and lets the daemon's group read. */
+static bool set_access(const char *path, const char *parent, mode_t mode)
+{
+    const struct group *group;
+    struct stat st;
+
+    if (chmod(path, mode) != 0 || stat(parent, &st) != 0)
+        return false;
+    if (geteuid() != 0 || arbiter_data_dir() != NULL || (mode & S_IROTH) != 0)
+        return true;
+    group = st.st_gid == 0 && (mode & S_IWGRP) == 0 ? getgrnam(INVITATIONS_USER) : NULL;
+    return lchown(path, st.st_uid, group != NULL ? group->gr_gid : st.st_gid) == 0;
+}
+
+/* The directory gets its name last, because an existing directory is never changed. */
+static enum q_err make_directory(struct swap *swap, const char *path, mode_t mode, struct q_failure *why)
+{
+    const char *early = options_keep("%s" STAGE, path);
+    enum q_err err;
+
+    if (access(path, F_OK) == 0)
+        return Q_OK;
+    err = record(swap, NULL, path, why);
+    if (err == Q_OK && ((mkdir(early, 0700) != 0 && errno != EEXIST) ||
+                        !set_access(early, join(early, ".."), mode) || rename(early, path) != 0)) {
+        err = certs_fail_errno(why, "Cannot create", path);
+        (void)rmdir(early);
+    }
+    return err;
+}
+
+/* ---- deleting ---- */
+
+static enum q_err delete_file(const struct certs_directory *directory, const char *name, void *context,
+                              struct q_failure *why)
+{
+    (void)context;
+    if (unlinkat(directory->fd, name, 0) != 0)
+        return certs_fail_errno(why, "Cannot remove", join(directory->path, name));
+    return Q_OK;
+}
+
+/* Only for directories that a swap has made. */
+static enum q_err delete_directory(const char *path, struct q_failure *why)
+{
+    enum q_err err = area_visit(path, ANY_FILE, delete_file, NULL, why);
+
+    if (err == Q_OK && access(path, F_OK) == 0 && rmdir(path) != 0)
+        err = certs_fail_errno(why, "Cannot remove", path);
+    return err;
+}
+
+static enum q_err delete_stages(struct q_failure *why)
+{
+    enum q_err err = Q_OK;
+
+    for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
+        err = delete_directory(join(stage_of(id), CERTS_STAGE), why);
+        if (err == Q_OK)
+            err = delete_directory(stage_of(id), why);
+    }
+    return err;
+}
+
+/* The marker goes first, because it says that the records are complete (qnetd/state/state_dir.h). */
+static enum q_err delete_grants(struct q_failure *why)
+{
+    const char *state = join(arbiter_path(ARBITER_PATH_RUN), "state");
+    enum q_err err = area_visit(state, "marker", delete_file, NULL, why);
+
+    if (err == Q_OK)
+        err = area_visit(state, "cluster-*.grants", delete_file, NULL, why);
+    if (err == Q_OK)
+        err = area_visit(area_get(AREA_DURABLE)->path, "agreement-*.grants", delete_file, NULL, why);
+    return err;
+}
+
+/* ---- stage ---- */
+
+static enum q_err stage_file(enum area_id id, const char *name, const void *bytes, size_t size,
+                             struct q_failure *why)
+{
+    const char *path = join(stage_of(id), name);
+
+    if (!file_write(AT_FDCWD, path, bytes, size) ||
+        !set_access(path, area_get(id)->path, id == AREA_OPTIONS ? CERTS_MODE_PUBLIC : CERTS_MODE_SHARED))
+        return certs_fail_errno(why, "Cannot write", path);
+    return sync_path(path, why);
+}
+
+static enum q_err stage_area(struct swap *swap, enum area_id id, struct q_failure *why)
+{
+    const char *name, *options = q_json_string(swap->backup->json, "options");
+    enum q_err err =
+        make_directory(swap, area_get(id)->path, id == AREA_OPTIONS ? PUBLIC_DIRECTORY : CERTS_MODE_DIR, why);
+    struct stat st;
+    json_t *file;
+
+    /* With the same permissions, whoever may write the store may also write its stage. */
+    if (err == Q_OK)
+        err = make_directory(swap, stage_of(id),
+                             stat(area_get(id)->path, &st) == 0 ? st.st_mode & 0770 : 0700, why);
+    if (err == Q_OK && id == AREA_OPTIONS)
+        err = stage_file(id, AREA_OPTIONS_FILE, options, strlen(options), why);
+    json_object_foreach(backup_files(swap->backup, id), name, file)
+    {
+        struct q_buf bytes = {0};
+
+        if (err == Q_OK && !backup_decode_file(file, &bytes))
+            err = certs_fail_memory(why);
+        if (err == Q_OK)
+            err = stage_file(id, name, q_buf_bytes(&bytes), bytes.size, why);
+        q_buf_fini(&bytes);
+    }
+    return err;
+}
+
+static enum q_err stage_keys(const void *context, struct q_buf *out, struct q_failure *why)
+{
+    const struct swap *swap = context;
+    const struct certs_place place = {swap->form, stage_of(area_of_store(swap->form))};
+
+    (void)out;
+    return certs_ca_restore(&place, &swap->backup->server, swap->backup->ca_key, why);
+}
+
+/* The durable directory comes first, because it keeps `quorate arbiter` from creating a new CA. */
+static enum q_err make_parents(struct swap *swap, struct q_failure *why)
+{
+    enum q_err err = invitations_make_parent(why);
+
+    if (err == Q_OK && arbiter_data_dir() == NULL)
+        err = make_directory(swap, Q_CONFDIR, PUBLIC_DIRECTORY, why);
+    if (err == Q_OK)
+        err = make_directory(swap, arbiter_path(ARBITER_PATH_CERTIFICATES),
+                             arbiter_data_dir() == NULL ? PUBLIC_DIRECTORY : 0700, why);
+    return err;
+}
+
+enum q_err swap_stage(struct swap *swap, struct q_failure *why)
+{
+    enum q_err err = make_parents(swap, why);
+    struct q_buf nothing = {0};
+
+    if (err == Q_OK)
+        err = areas_lock(why);
+    if (err == Q_OK)
+        err = delete_stages(why);
+    for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
+        if (gets_files(swap, id))
+            err = stage_area(swap, id, why);
+        if (err == Q_OK && (id != AREA_OPTIONS || swap->has_options) && access(area_get(id)->path, F_OK) == 0)
+            err = make_directory(swap, join(area_get(id)->path, swap->old_name), 0700, why);
+    }
+    if (err == Q_OK)
+        err = child_call(stage_keys, swap, &nothing, why);
+    q_buf_fini(&nothing);
+    return err;
+}
+
+/* ---- commit ---- */
+
+static enum q_err move_out(struct swap *swap, enum area_id id, const char *pattern, struct q_failure *why)
+{
+    const char *path = area_get(id)->path;
+
+    return area_visit(path, pattern, move_file, &(struct move){swap, join(path, swap->old_name)}, why);
+}
+
+static enum q_err move_in(struct swap *swap, enum area_id id, const char *pattern, struct q_failure *why)
+{
+    return area_visit(stage_of(id), pattern, move_file, &(struct move){swap, area_get(id)->path}, why);
+}
+
+/*
+ * The store in use goes last, or the arbiter would fall back on an unused one. An arbiter takes its lock
+ * before it opens the store. So if none is running afterwards, none can start until the new store exists.
+ */
+static enum q_err disable_stores(struct swap *swap, struct q_failure *why)
+{
+    enum q_err err = move_out(swap, AREA_PEM, CERTS_PEM_CA, why);
+
+    if (err == Q_OK)
+        err = move_out(swap, AREA_NSS, "cert8.db", why);
+    if (err == Q_OK)
+        err = move_out(swap, AREA_NSS, "cert9.db", why);
+    if (err == Q_OK)
+        err = barrier(swap, why);
+    return err == Q_OK ? data_check_stopped(why) : err;
+}
+
+enum q_err swap_commit(struct swap *swap, struct q_failure *why)
+{
+    enum q_err err = disable_stores(swap, why);
+
+    for (enum area_id id = 0; id < AREA_COUNT && err == Q_OK; id++) {
+        if (id == AREA_OPTIONS && !swap->has_options)
+            continue;
+        err =
+            move_out(swap, id, options_keep("@(%s|%s)", area_get(id)->copied, area_get(id)->converted), why);
+        if (err == Q_OK)
+            err = move_in(swap, id, "!(.|..|" CERTS_STAGE "|" CERTS_PEM_CA "|cert9.db)", why);
+    }
+    if (err == Q_OK)
+        err = delete_grants(why);
+    if (err == Q_OK)
+        err = barrier(swap, why);
+    if (err == Q_OK)
+        err = move_in(swap, area_of_store(swap->form), "@(" CERTS_PEM_CA "|cert9.db)", why);
+    return err == Q_OK ? sync_areas(why) : err;
+}
+
+/* ---- the end ---- */
+
+/* It stops at the first failure, so that a store never reappears without all of its files. */
+enum q_err swap_undo(struct swap *swap, struct q_failure *why)
+{
+    enum q_err err = Q_OK;
+
+    for (const struct swap_step *step = swap->last; step != NULL && err == Q_OK; step = step->previous) {
+        if (step->to == NULL)
+            (void)sync_areas(NULL);
+        else if (step->from != NULL && rename(step->to, step->from) != 0)
+            err = certs_fail_errno(why, "Cannot move", step->to);
+    }
+    if (err == Q_OK && swap->last != NULL)
+        (void)delete_stages(NULL);
+    for (; swap->last != NULL; forget_last(swap)) {
+        if (err == Q_OK && swap->last->from == NULL && swap->last->to != NULL)
+            (void)rmdir(swap->last->to);
+    }
+    (void)sync_areas(NULL);
+    return err;
+}
+
+void swap_finish(struct swap *swap, const struct backup *saved)
+{
+    for (enum area_id id = 0; id < AREA_COUNT; id++) {
+        const char *old = join(area_get(id)->path, swap->old_name);
+
+        if (saved != NULL && area_is_used(id, saved->form) && id != area_of_store(saved->form))
+            (void)delete_directory(old, NULL);
+        if (access(old, F_OK) == 0 && rmdir(old) != 0)
+            printf("Replaced files are kept in %s.\n", old);
+    }
+    (void)delete_stages(NULL);
+    while (swap->last != NULL)
+        forget_last(swap);
+}

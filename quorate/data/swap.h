@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Replaces the arbiter's files with those of a backup, so that the change can be undone.
+ *
+ * The new files are first written to a subdirectory of the directory that they are meant for. The commit
+ * then only renames: the old files into another subdirectory, and the new ones into place. Undoing it needs
+ * no disk space, and brings back owners and modes too.
+ *
+ * A store exists only while its list of CAs does (certs_place_exists), and the arbiter does not start without
+ * a store. That file leaves first and arrives last. So whenever the process is killed, the arbiter finds all
+ * of the old state, or all of the new state, or does not start until the restore is repeated.
+ */
+#ifndef QUORATE_QUORATE_DATA_SWAP_H
+#define QUORATE_QUORATE_DATA_SWAP_H
+
+#include "quorate/data/backup.h"
+
+struct swap_step;
+
+/* The caller sets the first four fields, and zeroes the rest. */
+struct swap {
+    const struct backup *backup;
+    enum certs_form form; /* of the new store */
+    bool has_options;     /* false: the file of options stays */
+    char old_name[64];    /* of the subdirectories for the old files; it must be new */
+
+    struct swap_step *last; /* of those that have been taken */
+};
+
+/* Whether an earlier swap was neither finished nor undone. */
+bool swap_was_interrupted(void);
+
+/* Does not disturb a running arbiter. */
+enum q_err swap_stage(struct swap *swap, struct q_failure *why);
+
+/* Also deletes the records of grants, for good. Q_ERR_BUSY: an arbiter is running. */
+enum q_err swap_commit(struct swap *swap, struct q_failure *why);
+
+/* End a swap with one of these two. The first one also works after a failure of any step. */
+enum q_err swap_undo(struct swap *swap, struct q_failure *why);
+
+/*
+ * Deletes the old files that are in `saved` (NULL: none are), and prints where the others are. It never
+ * deletes a store, which may hold keys that a backup does not know.
+ */
+void swap_finish(struct swap *swap, const struct backup *saved);
+
+#endif

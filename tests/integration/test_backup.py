@@ -1,0 +1,397 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`quorate backup` and `restore` on one host, in each layout. scenarios/quorate/backup.py has those with a cluster.
+
+strace kills the commands at their system calls, or makes the calls fail, as in test_certs_crash.py.
+"""
+
+import collections
+import functools
+import json
+import os
+import pathlib
+import re
+import subprocess
+
+import pytest
+
+from build_info import BUILD, SANITIZED
+from lab import isolate, runner
+
+Path = pathlib.Path
+BIN, WORK, DATA = Path("/run/build"), Path("/run/work"), Path("/var/lib/home/data")
+OPTIONS = Path("/etc/default/corosync-qnetd")
+ROOTS = ("/etc/corosync", "/etc/default", "/var/lib")
+BACKUP = WORK / "a-14:30.backup"
+UNIT = "corosync-qnetd"
+PRELOAD = {}
+"""For each library of the lab, what to put before a command."""
+CALLS = "rename renameat renameat2 mkdir mkdirat rmdir unlinkat chmod fchmodat lchown fchownat write fsync".split()
+
+
+def run(*argv, status=0, **options):
+    """Returns the exit status if `status` is None, or else all output as one line."""
+    done = subprocess.run(
+        list(map(str, argv)), input="", capture_output=True, text=True, check=False, timeout=300, **options
+    )
+    assert status in (None, done.returncode), str(done)
+    return done.returncode if status is None else " ".join((done.stdout + done.stderr).split())
+
+
+@pytest.fixture(scope="module", autouse=True)
+def libraries(tmp_path_factory):
+    for name in ("quick-keys", "clock-shift"):
+        library = tmp_path_factory.mktemp(name) / "library.so"
+        runner.compile_c(f"{name}.c", library, "-shared", "-fPIC")
+        PRELOAD[name] = ["env", f"LD_PRELOAD={library}", "ASAN_OPTIONS=verify_asan_link_order=0"]
+
+
+def sandboxed(test):
+    """Runs the test on a host without an arbiter or systemd."""
+
+    def inside(arguments):
+        for path in (*ROOTS, "/run"):
+            isolate.mount("tmpfs", path, "tmpfs", 0, "mode=755")
+        BIN.mkdir()
+        WORK.mkdir()
+        isolate.mount(BUILD, BIN, None, isolate.MS_BIND)
+        os.chdir(WORK)
+        run("ip", "link", "set", "lo", "up")
+        test(**arguments)
+
+    @functools.wraps(test)
+    def outside(**arguments):
+        if lacking := runner.missing():
+            pytest.skip("needs " + lacking)
+        isolate.call(lambda: inside(arguments), 3600)
+
+    return outside
+
+
+def wipe():
+    run("find", *ROOTS, "-mindepth", "1", "-delete")
+
+
+def tree():
+    """Every file and directory, with its owner, mode and contents."""
+    paths = (path for root in ROOTS for path in Path(root).rglob("*"))
+    return {
+        path: (path.lstat().st_uid, path.lstat().st_gid, path.lstat().st_mode, path.is_file() and path.read_bytes())
+        for path in paths
+    }
+
+
+def plant(*paths):
+    for path in paths:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("not ours")
+
+
+class Layout:
+    """The package with "nss" or "pem"; "owned", which is NSS that belongs to the daemon's user; or "data"."""
+
+    def __init__(self, name):
+        self.name = name
+        is_data = name == "data"
+        self.environment = {**os.environ, **({"QUORATE_DATA": str(DATA)} if is_data else {})}
+        self.certificates = DATA / "certificates" if is_data else Path("/etc/corosync/qnetd")
+        self.store = self.certificates / ("pem" if name in ("pem", "data") else "nssdb")
+        self.durable = DATA / "lib" if is_data else Path("/var/lib/corosync-qnetd")
+
+    def quorate(self, *words, status=0, wrapper=()):
+        return run(*wrapper, BIN / "quorate/quorate", *words, status=status, env=self.environment)
+
+    def certutil(self, *words, status=0, wrapper=()):
+        return run(*wrapper, BIN / "corosync-qnetd-certutil", *words, status=status, env=self.environment)
+
+    def restore(self, *words, **options):
+        return self.quorate("restore", BACKUP.name, *words, **options)
+
+    def install(self, rsa=False):
+        DATA.parent.mkdir(exist_ok=True)
+        self.certutil("-i", *(["--pem"] if self.name == "pem" else []), wrapper=[] if rsa else PRELOAD["quick-keys"])
+        if self.name in ("owned", "data"):
+            run("chown", "-R", "coroqnetd:", DATA if self.name == "data" else self.certificates)
+        return self
+
+    def use(self, cluster):
+        """Leaves an issued certificate, a revocation and a cluster's identity."""
+        run(
+            *"openssl req -new -newkey ec -pkeyopt group:P-256 -nodes -keyout key -out request -subj".split(),
+            f"/CN={cluster}",
+        )
+        self.certutil("-s", "-c", WORK / "request", "-n", cluster)
+        self.certutil("--revoke", cluster)
+        invitations = self.durable / "invitations"
+        (invitations / f"{cluster.encode().hex():0<32}.cluster").write_text(cluster + "\n")
+        return self
+
+    def listed(self):
+        return re.sub(r"\d+ days left", "", self.certutil("--list"))
+
+    def contents(self):
+        """What a backup would have; None if there is no store, so that the arbiter cannot start."""
+        if not any((self.certificates / name).exists() for name in ("nssdb/cert9.db", "pem/ca.pem")):
+            return None
+        backup = json.loads(self.quorate("backup", "-"))
+        backup["files"]["store"].pop("serial.txt", None)
+        return {key: backup[key] for key in ("files", "keys", "options")}
+
+
+def lost_arbiter(options="-m 77"):
+    """Leaves an empty host, and a backup. Returns its contents."""
+    source = Layout("nss").install().use("alpha")
+    OPTIONS.write_text(f'# Ours\nCOROSYNC_QNETD_OPTIONS="{options}"\n')
+    source.quorate("backup", BACKUP)
+    contents = source.contents()
+    wipe()
+    DATA.parent.mkdir()
+    return contents
+
+
+def add_unit():
+    Path("/run/systemd/system").mkdir(parents=True)
+    Path(f"/run/systemd/system/{UNIT}.service").write_text(
+        f"[Service]\nType=notify\nUser=coroqnetd\nRuntimeDirectory={UNIT}\nEnvironmentFile=-{OPTIONS}\n"
+        f"ExecStart={BIN}/{UNIT} -f $COROSYNC_QNETD_OPTIONS\n"
+    )
+    isolate.mount("tmpfs", "/lib/systemd/system", "tmpfs")
+    isolate.mount(Path(isolate.__file__).with_name("systemctl.py"), "/usr/bin/systemctl", None, isolate.MS_BIND)
+
+
+def unit_state():
+    return [run("systemctl", verb, UNIT, status=None) == 0 for verb in ("is-active", "is-enabled")]
+
+
+@sandboxed
+def test_moves_between_all_layouts():
+    """In the middle of a CA rollover, so that there are two CAs."""
+    layout = Layout("nss").install(rsa=True).use("alpha")
+    layout.certutil("--roll-over", "begin")
+    OPTIONS.write_text('#COROSYNC_QNETD_OPTIONS="-S state_dir=/x"\nCOROSYNC_QNETD_OPTIONS="-m 77 \\\n-p 5404"\n')
+    contents, listed = layout.contents(), layout.listed()
+    assert "alpha" in listed and "revoked" in listed
+    add_unit()
+    for name in ("data", "owned", "pem", "data", "pem", "nss"):
+        BACKUP.unlink(missing_ok=True)
+        layout.quorate("backup", BACKUP)
+        run("systemctl", "stop", UNIT)
+        run("systemctl", "disable", UNIT)
+        wipe()
+        layout = Layout(name).install()
+        assert "-m 77 -p 5404" in layout.restore("--replace", "--yes")
+        assert (layout.contents(), layout.listed()) == (contents, listed), name
+        assert unit_state() == [name != "data"] * 2
+        assert (layout.certificates / "nssdb/cert9.db").exists() == (name == "owned"), "a choice of PEM is kept"
+    layout.use("beta")
+
+
+@pytest.mark.parametrize("foreign", ["lib/python/site.py", "certificates/pem/ca.pem", "run/state/marker", ".profile"])
+@sandboxed
+def test_other_directories_are_left_alone(foreign):
+    layout = Layout("data").install()
+    layout.quorate("backup", BACKUP)
+    wipe()
+    plant(DATA / foreign)
+    before = tree()
+    for words in (["restore", BACKUP, "--replace", "--yes"], ["arbiter"], ["backup", "-"], ["silence", "clock"]):
+        assert "is not empty" in layout.quorate(*words, status=3)
+    assert "is not empty" in layout.certutil("-i", status=1)
+    assert tree() == before
+
+
+@sandboxed
+def test_new_volume_is_accepted():
+    contents, layout = lost_arbiter(), Layout("data")
+    layout.restore("--dry-run")
+    layout.restore(status=3)
+    assert not DATA.exists()
+    (DATA / "lost+found").mkdir(parents=True)
+    (DATA / "run").mkdir()
+    layout.restore("--yes")
+    assert layout.contents() == contents
+
+
+@pytest.mark.parametrize("linked", ["certificates", "store", "durable"])
+@sandboxed
+def test_linked_directory(linked):
+    layout = Layout("nss").install().use("alpha")
+    listed, link = layout.listed(), getattr(layout, linked)
+    run("mv", link, "/var/lib/elsewhere")
+    link.symlink_to("/var/lib/elsewhere")
+    layout.quorate("backup", BACKUP)
+    run("find", "/var/lib/elsewhere", "-mindepth", "1", "-delete")
+    layout.restore("--replace", "--yes")
+    assert link.is_symlink() and layout.listed() == listed
+    assert list(layout.durable.glob("invitations/*.cluster"))
+
+
+@pytest.mark.parametrize(
+    "name, damage",
+    [
+        ("nss", "rm -r ../*"),
+        ("nss", "rm key4.db"),
+        ("nss", ": >cert9.db"),
+        ("nss", "echo x >revoked"),
+        ("pem", "rm ca.key"),
+        ("data", "rm server.pem"),
+        ("data", ": >ca.pem"),
+    ],
+)
+@sandboxed
+def test_damaged_arbiter_has_no_backup_but_can_be_restored(name, damage):
+    layout = Layout(name).install().use("alpha")
+    layout.quorate("backup", BACKUP)
+    listed = layout.listed()
+    run("sh", "-c", damage, cwd=layout.store)
+    remains = {entry[-1] for entry in tree().values()}
+    assert "No backup was made" in layout.quorate("backup", "second", status=3)
+    assert not list(WORK.glob("second*"))
+    layout.restore("--replace", "--yes")
+    assert layout.listed() == listed
+    assert remains <= {entry[-1] for entry in tree().values()}, "what could not be saved is kept"
+
+
+@sandboxed
+def test_damaged_backup_is_refused():
+    lost_arbiter()
+    layout = Layout("nss").install()
+    before, text, other = tree(), BACKUP.read_text(), layout.contents()["keys"]
+    good = json.loads(text)
+    changes = [{"keys": {**good["keys"], key: value}} for key in other for value in ("", other[key])]
+    changes += [
+        {"files": {**good["files"], section: {name: "00"}}}
+        for section, name in (("store", "revoked"), ("invitations", "../x.cluster"), ("clusters", "agreement-a.grants"))
+    ]
+    changes += [{"files": {}}, {"quorate_backup": 2}]
+    for damaged in ("", text[:-9], *(json.dumps({**good, **change}) for change in changes)):
+        BACKUP.write_text(damaged)
+        assert "not a backup" in layout.restore("--replace", "--force", status=3)
+    assert tree() == before
+
+
+@pytest.mark.parametrize("warning", ["revocation of cluster beta", "another CA", "rollover", "expired", "etcd"])
+@sandboxed
+def test_risk_needs_force(warning):
+    """The restore can then be taken back."""
+    layout = Layout("pem").install()
+    if warning == "expired":
+        wipe()
+        layout.certutil("-i", "--pem", "--days", "1", wrapper=[*PRELOAD["clock-shift"], "CLOCK_SHIFT_S=-604800"])
+    layout.quorate("backup", BACKUP)
+    if warning == "another CA":
+        wipe()
+        layout.install().use("beta")
+    elif warning == "rollover":
+        layout.certutil("--roll-over", "begin")
+    elif warning == "etcd":
+        OPTIONS.write_text("COROSYNC_QNETD_OPTIONS='-S etcd=http://10.0.0.1:2379'\n")
+    elif warning != "expired":
+        layout.use("beta")
+    before, contents = tree(), layout.contents()
+    assert re.search(f"Warning: .*{warning}.*--force", layout.restore("--replace", "--yes", status=3))
+    assert warning in layout.restore("--replace", "--dry-run")
+    assert tree() == before
+    saved = re.search(r"To go back, restore (\S+)\.", layout.restore("--replace", "--force"))[1]
+    layout.quorate("restore", saved, "--replace", "--force")
+    assert layout.contents() == contents
+
+
+@sandboxed
+def test_arbiter_that_does_not_start_is_undone():
+    lost_arbiter("-l 192.0.2.1")
+    layout = Layout("nss").install()
+    layout.durable.mkdir(exist_ok=True)
+    add_unit()
+    run("systemctl", "start", UNIT)
+    before = tree()
+    assert re.search("does not start.*previous state is back", layout.restore("--replace", "--yes", status=3))
+    assert tree() == before and unit_state() == [True, False]
+
+
+@pytest.mark.parametrize("verb", ["stop", "start", "enable"])
+@sandboxed
+def test_faults_of_systemctl(verb):
+    new, layout = lost_arbiter(), Layout("nss").install().use("beta")
+    add_unit()
+    run("systemctl", "start", UNIT)
+    before = tree()
+
+    def restore_with(fault, status):
+        (WORK / "systemctl").write_text(
+            f'#!/bin/sh\n[ $1 != {verb} ] || {{ rm $0; {fault}; }}\nexec /usr/bin/systemctl "$@"\n'
+        )
+        (WORK / "systemctl").chmod(0o755)
+        layout.restore("--replace", "--force", status=status, wrapper=["env", f"PATH={WORK}:/usr/bin"])
+
+    restore_with("exit 1", 3)
+    assert tree() == before and unit_state() == [True, False]
+    restore_with("kill -KILL $PPID; exit", -9)
+    restore_with("kill -HUP $PPID", 0)
+    assert layout.contents() == new and unit_state() == [True, True]
+
+
+def injections(command, fault, everything):
+    """Runs `command(wrapper)` once to count its calls. Returns a wrapper for each call, or for every seventh."""
+    command(["strace", "-f", "-qq", "-o", "trace", "-e", "trace=" + ",".join("?" + call for call in CALLS)])
+    # strace counts for each process separately.
+    counts = collections.Counter(re.findall(r"^(\d+)\s+(\w+)\(", Path("trace").read_text("latin-1"), re.M))
+    points = sorted({(call, number + 1) for (_, call), count in counts.items() for number in range(count)})
+    return [
+        ["strace", "-f", "-qq", "-o", "/dev/null", "-e", f"trace={call}", "-e", f"inject={call}:{fault % number}"]
+        for call, number in points[:: 1 if everything else 7]
+    ]
+
+
+FAULTS = {"kill": "signal=KILL:when=%d", "error": "error=EIO:when=%d", "lasting_error": "error=EIO:when=%d+"}
+needs_strace = pytest.mark.skipif(SANITIZED, reason="needs a build without sanitizers")
+
+
+@needs_strace
+@pytest.mark.parametrize("everything", [False, pytest.param(True, marks=pytest.mark.soak)], ids=["sample", "all"])
+@pytest.mark.parametrize("fault", FAULTS)
+@pytest.mark.parametrize("name", ["nss", "data", "empty"])
+@sandboxed
+def test_faults_of_restore(name, fault, everything):
+    new, layout = lost_arbiter(), Layout(name)
+    words, agreement = ["--yes"], layout.durable / "agreement-beta.grants"
+    if name != "empty":
+        words = ["--replace", "--force"]
+        layout.install().use("beta")
+        places = (layout.certificates, layout.store, layout.store / "issued", layout.durable, layout.durable / "sub")
+        plant(agreement, *(place / "foreign" for place in (*places, OPTIONS.parent)))
+    old, before = layout.contents(), tree()
+    before.pop(agreement, None)
+    foreign = {path: entry for path, entry in before.items() if path.name == "foreign"}
+    run("tar", "-cPf", "before.tar", *ROOTS)
+    wrappers = injections(lambda wrapper: layout.restore(*words, wrapper=wrapper), FAULTS[fault], everything)
+    access = {path: entry[:3] for path, entry in tree().items() if "before-restore" not in str(path)}
+    outcomes = collections.Counter()
+    for wrapper in wrappers:
+        wipe()
+        run("tar", "-xpPf", "before.tar")
+        status, point = layout.restore(*words, status=None, wrapper=wrapper), wrapper[-1]
+        found = layout.contents()
+        outcomes["new" if found == new else "old" if found == old else "no store"] += 1
+        if found != new:
+            assert status != 0 and found in (old, None), point
+            assert fault != "error" or before.items() <= tree().items(), f"{point} is undone"
+            layout.restore(*words)
+            assert layout.contents() == new, point
+        after = tree()
+        assert foreign.items() <= after.items() and agreement not in after, point
+        assert access == {path: after[path][:3] for path in access}, point
+    print(dict(outcomes))
+    assert outcomes["old"] > 0
+
+
+@needs_strace
+@pytest.mark.parametrize("fault", [*FAULTS.values(), "retval=1:when=%d"], ids=[*FAULTS, "lost_write"])
+@sandboxed
+def test_faults_of_backup(fault):
+    layout = Layout("pem").install().use("alpha")
+    before = tree()
+    for wrapper in injections(lambda wrapper: layout.quorate("backup", BACKUP, wrapper=wrapper), fault, True):
+        BACKUP.unlink(missing_ok=True)
+        if layout.quorate("backup", BACKUP, status=None, wrapper=wrapper) == 0 or BACKUP.exists():
+            layout.restore("--replace", "--dry-run")
+    assert tree() == before
