@@ -77,6 +77,8 @@ void server_actions_note_member(struct server_actions *actions, struct connectio
                                       .is_verified = member->tls_cert_verified};
     if (certificate != NULL) {
         arrival.certificate_expires_s = certificate->not_after;
+        arrival.certified = certificate->node;
+        arrival.identity = certificate->cluster;
         if (arrival.name == NULL)
             arrival.name = certificate->node;
     }

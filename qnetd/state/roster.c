@@ -82,6 +82,7 @@ static void remove_node(struct roster_node **place)
 
     *place = node->next;
     free(node->name);
+    free(node->certified);
     free(node);
 }
 
@@ -348,6 +349,9 @@ struct roster_node *roster_join(struct roster *roster, const struct roster_arriv
     keep(roster, cluster, arrival->is_verified);
     node->connections++;
     node->certificate_expires_s = arrival->certificate_expires_s;
+    free(node->certified);
+    node->certified = arrival->certified != NULL ? strdup(arrival->certified) : NULL;
+    node->identity = arrival->identity;
     set_name(node, arrival->name);
     set_address(node, arrival->peer);
     return node;

@@ -37,6 +37,10 @@ struct roster_node {
     int64_t certificate_expires_s;     /* 0: it has shown none */
     char *name;                        /* printable; NULL: not known */
     char address[ROSTER_ADDRESS_SIZE]; /* without the port; "": never connected */
+
+    /* From the certificate that it has shown since the arbiter's start. */
+    char *certified; /* its name there; NULL: none */
+    struct cluster_identity identity;
 };
 
 struct roster_cluster {
@@ -77,6 +81,8 @@ struct roster_arrival {
     const char *peer; /* address and port */
     bool is_verified;
     int64_t certificate_expires_s;
+    const char *certified; /* may be NULL */
+    struct cluster_identity identity;
 };
 
 void roster_init(struct roster *roster, struct durable_dir *durable, bool is_shared);

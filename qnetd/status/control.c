@@ -99,6 +99,16 @@ static void on_overview(void *context, const struct control_request *request, st
     status_overview_json(source, filter.offset, filter.limit, &reply->body);
 }
 
+static void on_roster(void *context, const struct control_request *request, struct control_reply *reply)
+{
+    struct wire_bytes name = read_filter(request).cluster_name;
+
+    if (name.data != NULL)
+        status_roster_json(context, name, &reply->body);
+    else
+        reply->error = "A cluster is required";
+}
+
 static void on_decisions(void *context, const struct control_request *request, struct control_reply *reply)
 {
     const struct status_source *source = status_now(context);
@@ -152,7 +162,7 @@ static void on_forget(void *context, const struct control_request *request, stru
         reply->error =
             "This arbiter does not remember a cluster of that name. Run quorate to see its clusters";
     else if (cluster->connections > 0)
-        reply->error = "Nodes of that cluster are connected. Remove the quorum device from the cluster first";
+        reply->error = "Nodes of that cluster are connected. Run quorate leave on its nodes first";
     if (reply->error != NULL)
         return;
     /* The name is printable, or the cluster would not have been remembered. */
@@ -176,6 +186,7 @@ enum q_err control_open(qb_loop_t *loop, struct status_source *source, struct co
         {"status", on_status, "Can't get QNetd status"},
         {"list", on_list, "Can't get QNetd cluster list"},
         {"overview", on_overview, "Cannot get the clusters"},
+        {"roster", on_roster, "Cannot get the nodes"},
         {"decisions", on_decisions, "Can't get QNetd decisions"},
         {"history", on_history, "Cannot get the history"},
         {"confirm-off", on_confirm_off, "Cannot end the vote"},

@@ -134,7 +134,7 @@ void status_json(const struct status_source *source, struct q_buf *out)
 {
     const struct settings *settings = source->settings;
     json_t *root, *warnings = json_array();
-    char text[STATUS_WARNING_SIZE];
+    char text[STATUS_WARNING_SIZE], path[CERTS_PATH_SIZE];
     struct status_warnings found;
 
     status_warnings(source, &found);
@@ -147,6 +147,10 @@ void status_json(const struct status_source *source, struct q_buf *out)
                        "clients", number(arbiter_client_count(source->arbiter)), "clusters",
                        number(arbiter_cluster_count(source->arbiter)), "tls", tls_value(source), "vote_lease",
                        settings->logic.strict ? "strict" : "upstream", "limits", limits_value(settings)));
+    if (source->identity != NULL)
+        root = with(root, json_pack("{s:o, s:o}", "certificate_directory",
+                                    text_value(identity_place(settings, path).dir), "enrol_program",
+                                    text_or_null(settings->enrolment ? settings->enrol_program : NULL)));
     if (source->group != NULL)
         root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
     if (source->state != NULL)
@@ -436,6 +440,34 @@ void status_overview_json(const struct status_source *source, uint64_t offset, u
         entry = TAILQ_NEXT(entry, all);
     }
     write_page(source, clusters, entry != NULL, index, out);
+}
+
+static json_t *identity_value(const struct cluster_identity *identity)
+{
+    char text[CLUSTER_IDENTITY_TEXT_SIZE];
+
+    cluster_identity_text(identity, text);
+    return text_or_null(text);
+}
+
+void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name, struct q_buf *out)
+{
+    const struct roster_cluster *entry = roster_find(source->roster, cluster_name);
+    const struct cluster *cluster = arbiter_find_cluster(source->arbiter, cluster_name);
+    json_t *nodes = json_array();
+
+    for (const struct roster_node *node = entry != NULL ? entry->nodes : NULL; node != NULL;
+         node = node->next)
+        q_json_append(
+            &nodes,
+            json_pack("{s:o, s:s, s:b, s:o, s:o}", "name",
+                      node->name != NULL ? text_value(node->name) : json_sprintf("node %" PRIu32, node->id),
+                      "address", node->address, "connected", node->connections > 0, "certified",
+                      text_or_null(node->certified), "identity", identity_value(&node->identity)));
+    q_json_write(json_pack("{s:o, s:o}", "identity",
+                           cluster != NULL ? identity_value(&cluster->identity) : json_null(), "nodes",
+                           nodes),
+                 JSON_COMPACT, out);
 }
 
 /* ---- decisions ----------------------------------------------------------------------------------------- */

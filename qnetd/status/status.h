@@ -56,6 +56,9 @@ void status_list_json(const struct status_source *source, struct wire_bytes clus
 /* The same for the roster: a summary of each cluster, including those that have vanished. */
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,
                           struct q_buf *out);
+/* One cluster of the roster, with the name and identity in each node's certificate. No nodes: unknown. */
+void status_roster_json(const struct status_source *source, struct wire_bytes cluster_name,
+                        struct q_buf *out);
 void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,
                            struct q_buf *out);
 

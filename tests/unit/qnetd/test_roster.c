@@ -91,7 +91,8 @@ static struct roster_node *arrive(const char *cluster, uint32_t id, bool is_veri
 {
     struct roster_node *node =
         roster_join(&roster, &(struct roster_arrival){bytes_of(cluster), id, id == 1 ? "n1" : NULL,
-                                                      "::ffff:10.0.0.1:4711", is_verified, 2000});
+                                                      "::ffff:10.0.0.1:4711", is_verified,
+                                                      .certificate_expires_s = 2000});
 
     roster_configure(&roster, driver.arbiter, node->cluster);
     finish_writes();

@@ -232,7 +232,7 @@ static void json_tells_votes_and_reasons(void **state)
 
 static void the_overview_lists_nodes(void **state)
 {
-    struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 2, "n2", "10.0.0.2:1", true, 0};
+    struct roster_arrival arrival = {{(const uint8_t *)"C", 1}, 2, "n2", "10.0.0.2:1", .is_verified = true};
     json_t *root, *cluster, *nodes;
     struct roster roster;
     struct q_buf buf;
