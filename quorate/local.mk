@@ -48,6 +48,7 @@ quorate_on_nodes = \
 	quorate/report.c \
 	quorate/setup/cluster.c \
 	quorate/setup/conf_file.c \
+	quorate/setup/describe.c \
 	quorate/setup/enrol.c \
 	quorate/setup/job.c \
 	quorate/setup/node.c
@@ -70,8 +71,10 @@ quorate_anywhere = \
 	quorate/programs.c \
 	quorate/serve.c \
 	quorate/silence.c \
+	quorate/setup/arbiter.c \
 	quorate/setup/confirm.c \
 	quorate/setup/invite.c \
+	quorate/setup/revoke.c \
 	quorate/setup/unit.c \
 	quorate/watch.c
 # quorate runs this, from the same directory.

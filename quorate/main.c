@@ -24,6 +24,8 @@
 #include "quorate/logic/words.h"
 #include "quorate/report.h"
 #include "quorate/serve.h"
+#include "quorate/setup/arbiter.h"
+#include "quorate/setup/enrol.h"
 #include "quorate/setup/setup.h"
 #include "quorate/silence.h"
 #include "quorate/watch.h"
@@ -40,6 +42,7 @@ struct call {
     int argument_count;
     struct setup_options setup;
     struct serve_options serve;
+    struct enrol_options enrol;
 };
 
 /* ---- input and output ---- */
@@ -185,9 +188,35 @@ static int run_invite(const struct call *call)
 {
     struct q_failure why;
 
-    return conclude(
-        setup_invite(&call->setup, call->words[1], call->words + 2, (size_t)call->argument_count - 1, &why),
-        &why);
+    return conclude(setup_invite(&call->setup, &call->enrol, call->words + 1, &why), &why);
+}
+
+static int run_revoke(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(setup_revoke(&call->setup, &call->enrol, call->words + 1, &why), &why);
+}
+
+static int run_forget(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(setup_forget(&call->setup, call->words[1], &why), &why);
+}
+
+static int run_log(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(setup_log(&call->setup, call->words[1], call->json, &why), &why);
+}
+
+static int run_enrol(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(setup_enrol(&call->setup, &call->enrol, call->words[1], &why), &why);
 }
 
 static int run_arbiter(const struct call *call)
@@ -286,6 +315,14 @@ static const struct command commands[] = {
      .heading = "On a node:",
      .options = {FORMAT},
      .notes = "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},
+    {"enrol", "HOST", "only get a certificate from the arbiter at HOST", run_enrol, 1, 1,
+     .options = {{"--port=PORT", "the arbiter's port (default: as configured, or 5403)"},
+                 {"--cluster=NAME", "default: from corosync.conf, or from the code"},
+                 {"--node=NAME", "default: from corosync.conf, or the host name"},
+                 {"--pem", "store PEM files instead of an NSS database"},
+                 {"--replace", "overwrite the certificates of another arbiter"},
+                 {"--force", "do so even while this node is connected to it"}},
+     .notes = "It reads the code of quorate invite from standard input. corosync need not run."},
     {"join", "HOST", "add the arbiter at HOST to the running cluster", run_join, 1, 1,
      .options = {PORT, {"--replace", "move from another arbiter"}, CONFIRM, WAIT},
      .notes = "Run it on every node. It reads the code of quorate invite from standard input."},
@@ -299,8 +336,21 @@ static const struct command commands[] = {
      .notes = "Each ARG is passed to corosync-qnetd.",
      .creates_data = true},
     {"invite", "CLUSTER NODE...", "print the join command and a code for each node", run_invite,
-     2, 1 + FACTS_NODES_MAX,
-     .options = {{"--host=HOST", "the name or address at which nodes reach the arbiter"}, PORT, DATA}},
+     1, 1 + FACTS_NODES_MAX,
+     .options = {{"--host=HOST", "the name or address at which nodes reach the arbiter"},
+                 {"--port=PORT", "the port at which they reach it (default: its own)"},
+                 {"--expires=TIME", "such as 30m, 2h or 7d (default: 1h)"},
+                 {"--identity=ID", "the nodes belong to the cluster with this identity"},
+                 {"--another", "they are a new cluster that takes over the name"},
+                 {"--force", "print codes even if the arbiter cannot enrol now"},
+                 DATA},
+     .notes = "Use the names in corosync.conf. Without a NODE, it prints one code for any node."},
+    {"revoke", "CLUSTER [NODE]", "lock out a cluster, or one of its nodes", run_revoke, 1, 2,
+     .options = {{"--identity=ID|none|all", "select among clusters with the same name"}, CONFIRM, DATA}},
+    {"forget", "CLUSTER", "stop reporting that this cluster has vanished", run_forget, 1, 1,
+     .options = {DATA}},
+    {"log", "[CLUSTER]", "the arbiter's recent decisions, and their reasons", run_log, 0, 1,
+     .options = {FORMAT, DATA}},
     {"backup", "FILE", "save the arbiter's keys, certificates and settings", run_backup, 1, 1,
      .options = {DATA},
      .keeps_root = true},
@@ -346,6 +396,12 @@ static const struct command *parse(int argc, char **argv, struct call *call, str
         {0, "listen", .text = &call->serve.listen},
         {0, "public", .flag = &call->serve.is_public},
         {0, "user", .text = &call->serve.user},
+        {0, "identity", .text = &call->enrol.identity},
+        {0, "another", .flag = &call->enrol.another},
+        {0, "expires", .text = &call->enrol.expires},
+        {0, "cluster", .text = &call->enrol.cluster},
+        {0, "node", .text = &call->enrol.node},
+        {0, "pem", .flag = &call->enrol.pem},
         {0, "host", .text = &call->setup.host},
         {0, "port", .number32 = &call->setup.port, .min = 1, .max = UINT16_MAX,
          .expected = "is not a port (1 to 65535)"},

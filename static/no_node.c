@@ -4,6 +4,7 @@
 #include "quorate/gather/gather.h"
 #include "quorate/logic/events.h"
 #include "quorate/report.h"
+#include "quorate/setup/enrol.h"
 #include "quorate/setup/setup.h"
 
 void gather_core(struct facts *facts)
@@ -32,6 +33,15 @@ static enum q_err refuse(struct q_failure *why)
 enum q_err report_run(struct q_failure *why)
 {
     return q_fail(why, Q_ERR_INVALID, "In the static build, report is not available.");
+}
+
+enum q_err setup_enrol(const struct setup_options *options, const struct enrol_options *enrol,
+                       const char *host, struct q_failure *why)
+{
+    (void)options;
+    (void)enrol;
+    (void)host;
+    return refuse(why);
 }
 
 enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why)

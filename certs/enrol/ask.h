@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The node's side of the enrolment protocol (docs/design/enrolment.md), for --join, --renew and --check. It
+ * The node's side of the enrolment protocol (docs/design/enrolment.md), also for renewals. It
  * connects to the arbiter and parses the answer. Each step blocks, with a timeout.
  */
 #ifndef QUORATE_CERTS_ENROL_ASK_H

@@ -14,6 +14,7 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "common/base/printable.h"
+#include "common/control/json.h"
 
 #define ENDING ".invitation"
 #define FILE_SIZE (CODE_ID_SIZE + sizeof(ENDING))
@@ -71,11 +72,12 @@ static enum q_err encode(const struct invitation *one, struct q_buf *pem, char *
         return err;
     q_buf_append_u8(pem, 0);
     cluster_identity_text(&one->identity, identity);
-    json =
-        json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:s, s:s}", "code", one->code, "cluster", one->cluster,
-                  "identity", identity, "node", one->node, "created", (json_int_t)one->created_ms, "expires",
-                  (json_int_t)one->expires_s, "used", (json_int_t)one->used_s, "used_from", one->used_from,
-                  "certificate", (const char *)q_buf_bytes(pem));
+    json = json_pack("{s:s, s:s, s:s, s:s, s:I, s:I, s:I, s:s, s:s, s:b, s:s, s:s}", "code", one->code,
+                     "cluster", one->cluster, "identity", identity, "node", one->node, "created",
+                     (json_int_t)one->created_ms, "expires", (json_int_t)one->expires_s, "used",
+                     (json_int_t)one->used_s, "used_from", one->used_from, "certificate",
+                     (const char *)q_buf_bytes(pem), "vouched", one->is_vouched, "ring_addresses",
+                     one->ring.addresses, "ring_key", one->ring.key);
     *text = json == NULL ? NULL : json_dumps(json, JSON_INDENT(2));
     json_decref(json);
     return *text == NULL ? certs_fail_memory(why) : Q_OK;
@@ -117,6 +119,9 @@ static bool decode(const json_t *json, struct invitation *out)
         (node[0] != '\0' && certs_node_name_problem(node) != NULL))
         return false;
     (void)cluster_identity_parse(identity, strlen(identity), &out->identity);
+    (void)copy(out->ring.addresses, sizeof(out->ring.addresses), q_json_string(json, "ring_addresses"));
+    (void)copy(out->ring.key, sizeof(out->ring.key), q_json_string(json, "ring_key"));
+    out->is_vouched = json_is_true(json_object_get(json, "vouched"));
     out->created_ms = created;
     out->expires_s = expires;
     out->used_s = used;

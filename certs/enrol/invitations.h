@@ -5,8 +5,7 @@
  *   - one per invitation, which later also holds the certificate that was issued for it;
  *   - one per node with its last renewal, until a command run by root records that certificate;
  *   - one per invited cluster, with its identity.
- * corosync-qnetd-certutil creates invitations, and the enrolment program redeems them. Both lock the
- * directory.
+ * `quorate invite` creates invitations, and the enrolment program redeems them. Both lock the directory.
  */
 #ifndef QUORATE_CERTS_ENROL_INVITATIONS_H
 #define QUORATE_CERTS_ENROL_INVITATIONS_H
@@ -16,6 +15,7 @@
 #include <openssl/x509.h>
 
 #include "certs/enrol/code.h"
+#include "certs/logic/claim.h"
 #include "certs/logic/revocations.h"
 #include "certs/store/ca.h"
 
@@ -34,7 +34,9 @@ struct invitation {
     /* since 1970, after all revocations of that time (certs_ca_now_ms) */
     int64_t created_ms;
     int64_t expires_s;       /* the first second in which it is not accepted */
-    int64_t used_s;          /* 0: it was not; else the next two are set */
+    bool is_vouched;         /* the administrator has named the identity */
+    int64_t used_s;          /* 0: it was not; else the next three are set */
+    struct claim_ring ring;  /* as the node described it */
     char used_from[64];      /* address and port */
     X509 *certificate;       /* owned */
     struct invitation *next; /* in a list */

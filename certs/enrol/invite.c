@@ -11,8 +11,12 @@
 
 #include "certs/enrol/identities.h"
 #include "certs/enrol/invitations.h"
+#include "certs/store/revoked.h"
 
-/* Invitations are kept this long after their end, so that an expired code is told from an unknown one. */
+/*
+ * Unused invitations are kept this long after their end, so that an expired code is told from an unknown one.
+ * Used ones stay, because they describe the cluster that has the name (holders.h).
+ */
 #define REMEMBERED_S ((int64_t)30 * 86400)
 
 enum q_err invite_parse_time(const char *text, int64_t *seconds)
@@ -50,7 +54,8 @@ static enum q_err settle(struct arbiter_stores *stores, struct q_failure *why)
     for (const struct invitation *one = all; err == Q_OK && one != NULL; one = one->next) {
         if (one->certificate != NULL)
             err = certs_ca_record(stores->ca, one->certificate, why);
-        if (err == Q_OK && (one->code[0] == '\0' || one->expires_s < now_s - REMEMBERED_S))
+        if (err == Q_OK &&
+            (one->code[0] == '\0' || (one->used_s == 0 && one->expires_s < now_s - REMEMBERED_S)))
             err = invitation_remove(directory, one, why);
     }
     invitations_free(all);
@@ -101,7 +106,7 @@ enum q_err invite_withdraw(struct certs_directory *directory, const struct revoc
         fprintf(stderr,
                 "Note: the node \"%s\" could have joined again with a code that names no node, so all such "
                 "codes of the cluster \"%s\" were withdrawn (%u). If other nodes need a code, run: "
-                "corosync-qnetd-certutil --invite %s\n",
+                "quorate invite %s\n",
                 node, revocation->cluster, unnamed, revocation->cluster);
     return err;
 }
@@ -122,7 +127,7 @@ static enum q_err check_spelling(const struct invite_params *params, const struc
             err =
                 q_fail(why, Q_ERR_INVALID,
                        "There are codes for the cluster \"%s\", whose name differs from \"%s\" only in case. "
-                       "Use that spelling, or withdraw them first: corosync-qnetd-certutil --revoke %s",
+                       "Use that spelling, or withdraw them first: quorate revoke %s",
                        one->cluster, params->cluster, one->cluster);
     }
     invitations_free(all);
@@ -139,28 +144,74 @@ static enum q_err draw_identity(struct cluster_identity *identity, struct q_fail
     return Q_OK;
 }
 
-/* The identity of the requested cluster; a new one is on disk before any certificate has it. */
+/* The certificates of the requested name that are not revoked. */
+struct name_use {
+    bool is_used;
+    bool has_several;                 /* identities */
+    struct cluster_identity identity; /* one of them */
+};
+
+static enum q_err find_use(const struct invite_params *params, const STACK_OF(X509) * issued,
+                           struct name_use *use, struct q_failure *why)
+{
+    struct revocations revoked;
+    struct tls_peer_names *names;
+    enum q_err err = revoked_read(params->place->dir, &revoked, why);
+
+    for (int i = 0; i < sk_X509_num(issued); i++) {
+        if (tls_peer_names_new(sk_X509_value(issued, i), &names, NULL) != Q_OK)
+            continue;
+        if (names->count == 1 && strcmp(names->names[0], params->cluster) == 0 &&
+            revoked_when(&revoked, names) == 0) {
+            use->is_used = true;
+            use->has_several |= cluster_identity_conflict(&use->identity, &names->cluster);
+            if (cluster_identity_is_set(&names->cluster))
+                use->identity = names->cluster;
+        }
+        tls_peer_names_free(names);
+    }
+    revocations_fini(&revoked);
+    return err;
+}
+
+/*
+ * The identity of the requested cluster; a new one is on disk before any certificate has it. Identities that
+ * are revoked, or were never used, do not make the name ambiguous.
+ */
 static enum q_err choose_identity(struct arbiter_stores *stores, const struct invite_params *params,
                                   struct cluster_identity *identity, struct q_failure *why)
 {
+    const char *wanted = params->identity;
+    char in_use[CLUSTER_IDENTITY_TEXT_SIZE];
     struct identities identities = {0};
+    struct name_use use = {0};
     STACK_OF(X509) * issued;
     bool known = false;
     enum q_err err = certs_ca_issued(stores->ca, &issued, NULL, why);
 
     if (err == Q_OK)
         err = identities_read(&stores->invitations, issued, &identities, why);
+    if (err == Q_OK)
+        err = find_use(params, issued, &use, why);
     sk_X509_pop_free(issued, X509_free);
+    if (wanted == NULL && use.is_used)
+        fprintf(stderr, "Note: this arbiter already knows a cluster named \"%s\".\n%s\n", params->cluster,
+                params->another
+                    ? "It serves one of them at a time: while one is connected, the other gets no vote."
+                    : "These codes work only for that cluster. A different one needs another name.");
+    cluster_identity_text(&use.identity, in_use);
+    if (wanted == NULL && in_use[0] != '\0' && !use.has_several)
+        wanted = in_use;
     if (err == Q_OK)
         err = params->another
                   ? Q_ERR_NOT_FOUND
-                  : identities_choose(&identities, params->cluster, params->identity, identity, &known, why);
+                  : identities_choose(&identities, params->cluster, wanted, identity, &known, why);
     identities_fini(&identities);
     if (err == Q_OK && !known)
         fprintf(stderr,
                 "Note: this arbiter did not know a cluster \"%s\" with the identity %s, and accepts it "
                 "because you gave it in full. If the nodes' certificates have a different identity, withdraw "
-                "this code: corosync-qnetd-certutil --revoke %s --identity %s\n",
+                "this code: quorate revoke %s --identity %s\n",
                 params->cluster, params->identity, params->cluster, params->identity);
     if (err == Q_ERR_NOT_FOUND)
         err = draw_identity(identity, why);
@@ -186,12 +237,17 @@ static enum q_err invite_one(const struct invite_params *params, struct certs_di
 
 enum q_err invite_nodes(const struct invite_params *params, struct q_failure *why)
 {
-    struct invitation one = {.expires_s = time(NULL) + params->valid_s};
+    struct invitation one = {.expires_s = time(NULL) + params->valid_s,
+                             .is_vouched = params->identity != NULL};
     struct arbiter_stores stores;
     enum q_err err = arbiter_stores_open(params->place, &stores, why);
 
     assert(params->valid_s >= 1 && params->valid_s <= INVITE_VALID_MAX_S);
     snprintf(one.cluster, sizeof(one.cluster), "%s", params->cluster);
+    if (err == Q_OK && !certs_ca_can_sign(stores.ca))
+        err = q_fail(why, Q_ERR_INVALID,
+                     "The arbiter cannot enrol nodes, because its certificate comes from an external CA. Get "
+                     "the nodes' certificates from that CA.");
     if (err == Q_OK)
         err = certs_ca_check_case(stores.ca, params->cluster, why);
     if (err == Q_OK)

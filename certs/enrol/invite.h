@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Implements corosync-qnetd-certutil --invite: generates a code for each node, and stores an invitation for
+ * Implements `quorate invite`: generates a code for each node, and stores an invitation for
  * the enrolment program.
  */
 #ifndef QUORATE_CERTS_ENROL_INVITE_H
@@ -15,7 +15,6 @@
 #include "certs/logic/revocations.h"
 #include "certs/store/ca.h"
 
-#define INVITE_NODES_MAX 64
 #define INVITE_VALID_DEFAULT_S 3600
 #define INVITE_VALID_MAX_S ((int64_t)30 * 86400)
 
@@ -46,7 +45,7 @@ struct arbiter_stores {
 
 /*
  * Opens both for change: no node gets a certificate meanwhile. Those that nodes have got before are on record
- * then, and invitations that ended long ago are gone. To be closed, also after a failure.
+ * then, and unused invitations that ended long ago are gone. To be closed, also after a failure.
  */
 enum q_err arbiter_stores_open(const struct certs_place *place, struct arbiter_stores *stores,
                                struct q_failure *why);

@@ -11,6 +11,7 @@
 #include "certs/store/node_store.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
+#include "common/control/json.h"
 #include "common/tls/expiry.h"
 #include "common/tls/peer_names.h"
 
@@ -66,6 +67,16 @@ static void remove_key(struct joining *j)
 
 /* ---- asking -------------------------------------------------------------------------------------------- */
 
+/* One line of JSON, which read_claim() in serve.c reads. */
+static void write_claim(const struct claim *claim, struct q_buf *out)
+{
+    q_json_write(json_pack("{s:s, s:s, s:s, s:s, s:s, s:b, s:b}", "names", claim->names, "other_names",
+                           claim->other_names, "host_name", claim->host_name, "ring_addresses",
+                           claim->ring.addresses, "ring_key", claim->ring.key, "has_device",
+                           claim->has_device, "is_served", claim->is_served),
+                 JSON_COMPACT, out);
+}
+
 static enum q_err ask(struct joining *j, struct ask_answer *answer)
 {
     const struct join_params *params = j->params;
@@ -76,6 +87,8 @@ static enum q_err ask(struct joining *j, struct ask_answer *answer)
     struct q_buf pem = {0};
     enum q_err err = certs_request_new(j->key, j->cluster, params->node, &request, j->why);
 
+    if (params->claim != NULL)
+        write_claim(params->claim, &pem);
     if (err == Q_OK)
         err = certs_encode_request(request, true, &pem, j->why);
     if (err == Q_OK)
@@ -111,27 +124,12 @@ static enum q_err refused(struct joining *j, const struct ask_answer *answer)
     remove_key(j);
     if (j->present.cert != NULL)
         certs_name_field(X509_get_subject_name(j->present.cert), NID_commonName, own, sizeof(own));
-    if (j->params->code == NULL || own[0] == '\0')
+    if (j->params->code == NULL || own[0] == '\0' || strstr(answer->reason, "code was used") == NULL)
         return q_fail(j->why, Q_ERR_ACCESS, "The arbiter refuses: %s%s", answer->reason, ended ? "" : ".");
     return q_fail(j->why, Q_ERR_ACCESS,
                   "The arbiter refuses: %s%s This node already has a certificate for cluster \"%s\". If you "
                   "used this code here before, nothing is wrong; --check confirms that.",
                   answer->reason, ended ? "" : ".", own);
-}
-
-/* Codes are easily mixed up. */
-static void note_other_name(const struct join_params *params, const X509 *cert)
-{
-    struct tls_peer_names *names;
-
-    if (params->code == NULL || params->node == NULL || tls_peer_names_new(cert, &names, NULL) != Q_OK)
-        return;
-    if (names->node[0] != '\0' && strcmp(names->node, params->node) != 0)
-        printf(
-            "The code was made for node \"%s\", and the arbiter now knows this node, \"%s\", by that name. "
-            "If it was another node's code, join again with this node's own.\n",
-            names->node, params->node);
-    tls_peer_names_free(names);
 }
 
 static void warn_of_clock(const X509 *cert)
@@ -168,7 +166,6 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
     }
     if (err == Q_OK) {
         remove_key(j);
-        note_other_name(j->params, identity.cert);
         warn_of_clock(identity.cert);
     }
     X509_free(identity.cert);
@@ -186,22 +183,15 @@ static enum q_err read_store(struct joining *j)
     if (err == Q_ERR_NOT_FOUND && params->code != NULL)
         err = Q_OK;
     if (err == Q_OK && params->code == NULL && !complete)
-        err = q_fail(j->why, Q_ERR_NOT_FOUND,
-                     "There is no certificate to renew in %s. Join with a code first (--join).",
-                     params->place->dir);
+        err =
+            q_fail(j->why, Q_ERR_NOT_FOUND,
+                   "There is no certificate to renew in %s. Get one with quorate enrol.", params->place->dir);
     if (params->code != NULL && params->cluster[0] != '\0')
         snprintf(j->cluster, sizeof(j->cluster), "%s", params->cluster);
     else if (err == Q_OK && complete && !params->replace)
         certs_name_field(X509_get_subject_name(j->present.cert), NID_commonName, j->cluster,
                          sizeof(j->cluster));
     return err;
-}
-
-bool join_read_code(char text[JOIN_TYPED_SIZE])
-{
-    if (isatty(STDIN_FILENO))
-        fputs("Code: ", stderr);
-    return fgets(text, JOIN_TYPED_SIZE, stdin) != NULL;
 }
 
 enum q_err join_cluster(const struct join_params *params, char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1],

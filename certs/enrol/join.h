@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Implements corosync-qdevice-net-certutil --join and --renew: generates a key, has the arbiter certify it,
+ * Implements a node's enrolment and renewal: generates a key, has the arbiter certify it,
  * and installs the result. An interrupted run can be repeated, and then reuses the same key. These functions
  * block.
  */
@@ -11,31 +11,26 @@
 #include <stdint.h>
 
 #include "certs/failure.h"
+#include "certs/logic/claim.h"
 #include "certs/logic/name.h"
 #include "certs/store/place.h"
 
 #define JOIN_PORT_DEFAULT 5403
-#define JOIN_TYPED_SIZE 256
 
 struct join_params {
     const struct certs_place *place;
     const char *code; /* as typed; NULL: renew the certificate that the node has */
     const char *host; /* name or address of the arbiter */
     uint16_t port;
-    const char *cluster; /* the one that this node is in; "": as the code says */
-    const char *node;    /* what the node calls itself; NULL: nothing */
-    bool replace;        /* another arbiter's or cluster's certificates that the node has already */
+    const char *cluster;       /* the one that this node is in; "": as the code says */
+    const char *node;          /* what the node calls itself; NULL: nothing */
+    const struct claim *claim; /* NULL for a renewal */
+    bool replace;              /* another arbiter's or cluster's certificates that the node has already */
 };
 
 /* Says each step on standard output. `cluster` gets the name in the certificate. Q_ERR_ACCESS: the arbiter
  * refuses. */
 enum q_err join_cluster(const struct join_params *params, char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1],
                         struct q_failure *why);
-
-/*
- * Reads a code from standard input, with a prompt on a terminal; every user can see a program's arguments.
- * False: there is no line.
- */
-bool join_read_code(char text[JOIN_TYPED_SIZE]);
 
 #endif

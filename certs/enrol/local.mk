@@ -2,14 +2,17 @@
 # Enrolment without ssh (docs/design/enrolment.md): corosync-qnetd-enrol, and the code that it shares with the tools.
 
 libcerts_logic_a_SOURCES += \
+	certs/logic/claim.c \
 	certs/logic/revocations.c
 
 libcerts_a_SOURCES += \
 	certs/enrol/ask.c \
 	certs/enrol/identities.c \
 	certs/enrol/code.c \
+	certs/enrol/daemon.c \
 	certs/enrol/exchange.c \
 	certs/enrol/handover.c \
+	certs/enrol/holders.c \
 	certs/enrol/invitations.c \
 	certs/enrol/invite.c \
 	certs/enrol/join.c \

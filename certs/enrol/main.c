@@ -161,15 +161,13 @@ static void run(struct serve_setting *setting)
 int main(int argc, char **argv)
 {
     struct enrol_options call = {.log = {.ident = PROGRAM}};
+    struct serve_setting setting = {.invitations = INVITATIONS_DIR};
     const struct option_row rows[] = {
-        {'f', .flag = &call.log.foreground},
-        {'d', .count = &call.log.debug_count},
-        {'n', .text = &call.database},
-        {'p', .text = &call.files},
-        {0},
+        {'f', .flag = &call.log.foreground}, {'d', .count = &call.log.debug_count},
+        {'n', .text = &call.database},       {'p', .text = &call.files},
+        {'s', .text = &setting.socket},      {0},
     };
     struct q_failure why;
-    struct serve_setting setting = {.invitations = INVITATIONS_DIR};
 
     if (options_parse(rows, argc, argv, &why) != Q_OK || optind != argc ||
         (call.database == NULL) == (call.files == NULL) || !is_socket(CHANNEL)) {

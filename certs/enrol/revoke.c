@@ -9,6 +9,17 @@
 #include "certs/logic/serial.h"
 #include "certs/store/revoked.h"
 
+enum q_err revoke_check_identity(const char *text, struct q_failure *why)
+{
+    if (strcmp(text, IDENTITY_NONE) == 0 || strcmp(text, IDENTITY_ALL) == 0 ||
+        (strlen(text) >= 4 && strspn(text, "0123456789abcdef-") == strlen(text)))
+        return Q_OK;
+    return q_fail(why, Q_ERR_INVALID,
+                  "\"%s\" is not an identity: give at least four of its digits, as corosync-qnetd-certutil "
+                  "--list shows them.",
+                  text);
+}
+
 /* Which of several clusters of that name is meant. A guess could disconnect the wrong one. */
 static enum q_err choose_identity(const struct revoke_params *params, const struct certs_directory *directory,
                                   const STACK_OF(X509) * issued, struct revocation *revocation,
@@ -98,7 +109,7 @@ static enum q_err add_revocation(const struct revoke_params *params, struct arbi
         return err;
     *count = count_covered(&revocation, issued, &until_ms);
     err = invite_withdraw(&stores->invitations, &revocation, why);
-    if (err == Q_OK && params->node != NULL && *count == 0)
+    if (err == Q_OK && params->node != NULL && !params->is_known && *count == 0)
         return q_fail(
             why, Q_ERR_NOT_FOUND,
             "No certificate names the node \"%s\" of the cluster \"%s\" (see --list). Certificates of the "

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Implements corosync-qnetd-certutil --revoke: adds an entry to the list of revocations, and withdraws unused
+ * Revokes certificates: adds an entry to the list of revocations, and withdraws unused
  * codes.
  */
 #ifndef QUORATE_CERTS_ENROL_REVOKE_H
 #define QUORATE_CERTS_ENROL_REVOKE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "certs/failure.h"
@@ -21,7 +22,11 @@ struct revoke_params {
     const char *node;    /* checked: certs_node_name_problem; NULL: the whole cluster */
     /* of several of that name: how its identity begins, IDENTITY_ALL or IDENTITY_NONE; NULL: the only one */
     const char *identity;
+    bool is_known; /* the caller has checked the node's name; the node may have only a code */
 };
+
+/* Whether the text has the form of `identity` above. Q_ERR_INVALID. */
+enum q_err revoke_check_identity(const char *text, struct q_failure *why);
 
 /*
  * Revokes all certificates of a cluster, or of a node of it, and withdraws invitations that have not been

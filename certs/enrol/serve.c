@@ -11,12 +11,14 @@
 #include <openssl/err.h>
 
 #include "certs/enrol/exchange.h"
+#include "certs/enrol/holders.h"
 #include "certs/enrol/invitations.h"
 #include "certs/store/revoked.h"
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
 #include "common/base/text.h"
+#include "common/control/json.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/tls/peer_names.h"
@@ -32,6 +34,7 @@ struct enrol_session {
     const struct serve_setting *setting;
     struct certs_ca *ca;
     struct exchange exchange;
+    struct claim claim;
     struct q_failure why;
     char who[WHO_SIZE]; /* cluster "alpha", node "n1" */
     X509 *cert;         /* the answer */
@@ -71,15 +74,19 @@ static bool find_code(void *context, const char *id, char code[CODE_SIZE])
     return found;
 }
 
-/* The code may be older than a revocation. */
-static enum q_err check_not_revoked(struct enrol_session *v, const struct invitation *one)
+/* The code may be older than a revocation, and its cluster's name may belong to another cluster. */
+static enum q_err check_records(struct enrol_session *v, const struct certs_directory *directory,
+                                const struct invitation *one)
 {
     const struct revocation_subject subject = invitation_subject(one);
     struct revocations revoked;
+    const struct holders_sources sources = {v->ca, &revoked, directory, v->setting->socket};
     enum q_err err = revoked_read(v->setting->place.dir, &revoked, &v->why);
 
     if (err == Q_OK && revocations_when(&revoked, &subject) != 0)
         err = refuse_revoked(v, "the certificate that belongs to this code");
+    if (err == Q_OK && one->certificate == NULL)
+        err = holders_check(&sources, one, &v->claim, &v->why);
     revocations_fini(&revoked);
     return err;
 }
@@ -112,7 +119,14 @@ static enum q_err find_invitation(struct enrol_session *v, const struct certs_di
     if (now_s >= one->expires_s)
         return REFUSE(v, "the code expired %" PRId64 " minutes ago: create a new one on the arbiter",
                       (now_s - one->expires_s) / 60);
-    return check_not_revoked(v, one);
+    if (one->certificate == NULL && strcmp(node, one->node) != 0 && !claim_is_node(&v->claim, one->node))
+        return REFUSE(v,
+                      "the code is for node \"%s\", but this node is \"%s\". The code is still valid. Enter "
+                      "this node's own code, or get one with quorate invite %s %s",
+                      one->node, node, one->cluster, node);
+    one->ring = v->claim.ring;
+    snprintf(one->used_from, sizeof(one->used_from), "%s", v->setting->peer);
+    return check_records(v, directory, one);
 }
 
 /* ---- with a certificate -------------------------------------------------------------------------------- */
@@ -160,6 +174,7 @@ static enum q_err find_renewal(struct enrol_session *v, struct invitation *one)
     enum q_err err = check_certificate(v, &names);
 
     *one = (struct invitation){.created_ms = clock_wall_ms(), .expires_s = time(NULL)};
+    snprintf(one->used_from, sizeof(one->used_from), "%s", v->setting->peer);
     if (err == Q_OK && (names->count != 1 || certs_name_problem(names->names[0]) != NULL))
         err = REFUSE(v, "the node's certificate does not belong to a cluster");
     if (err == Q_OK) {
@@ -195,7 +210,6 @@ static enum q_err certify(struct enrol_session *v, struct certs_directory *direc
 
     if (err == Q_OK && one.certificate == NULL) {
         one.used_s = time(NULL);
-        snprintf(one.used_from, sizeof(one.used_from), "%s", v->setting->peer);
         err = certs_ca_issue(v->ca, &order, &one.certificate, &v->why);
         if (err == Q_OK)
             err = invitation_write(directory, &one, &v->why);
@@ -208,12 +222,33 @@ static enum q_err certify(struct enrol_session *v, struct certs_directory *direc
     return err;
 }
 
+/* Returns the size of the line of JSON in front of the request; a renewal has none. */
+static size_t read_claim(const struct q_buf *text, struct claim *claim)
+{
+    const char *start = (const char *)q_buf_bytes(text), *end = memchr(start, '\n', text->size);
+    json_t *json = end != NULL ? json_loadb(start, (size_t)(end - start), 0, NULL) : NULL;
+
+    if (json == NULL)
+        return 0;
+    snprintf(claim->names, CLAIM_LIST_SIZE, "%s", q_json_string(json, "names"));
+    snprintf(claim->other_names, CLAIM_LIST_SIZE, "%s", q_json_string(json, "other_names"));
+    snprintf(claim->host_name, CLAIM_LIST_SIZE, "%s", q_json_string(json, "host_name"));
+    snprintf(claim->ring.addresses, CLAIM_LIST_SIZE, "%s", q_json_string(json, "ring_addresses"));
+    snprintf(claim->ring.key, CLAIM_KEY_SIZE, "%s", q_json_string(json, "ring_key"));
+    claim->has_device = json_is_true(json_object_get(json, "has_device"));
+    claim->is_served = json_is_true(json_object_get(json, "is_served"));
+    json_decref(json);
+    return (size_t)(end + 1 - start);
+}
+
 static enum q_err grant(struct enrol_session *v, const struct q_buf *text)
 {
     struct certs_directory directory;
     X509_REQ *request = NULL;
     EVP_PKEY *key = NULL;
-    enum q_err err = certs_decode_request("the message", q_buf_bytes(text), text->size, &request, &v->why);
+    size_t skip = v->exchange.by_code ? read_claim(text, &v->claim) : 0;
+    enum q_err err =
+        certs_decode_request("the message", q_buf_bytes(text) + skip, text->size - skip, &request, &v->why);
 
     if (err == Q_OK)
         err = certs_request_key(request, &key, &v->why);

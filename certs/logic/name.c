@@ -52,3 +52,16 @@ bool certs_name_same(const char *a, const char *b)
 {
     return strcasecmp(a, b) == 0;
 }
+
+enum certs_match certs_node_match(const char *a, const char *b)
+{
+    const char *shorter = strlen(a) < strlen(b) ? a : b, *longer = shorter == a ? b : a;
+    size_t length = strlen(shorter);
+    bool is_address = longer[strspn(longer, "0123456789.")] == '\0';
+
+    if (length == 0 || strncasecmp(shorter, longer, length) != 0)
+        return CERTS_MATCH_NONE;
+    if (longer[length] == '\0')
+        return CERTS_MATCH_FULL;
+    return longer[length] == '.' && !is_address ? CERTS_MATCH_SHORT : CERTS_MATCH_NONE;
+}

@@ -39,4 +39,13 @@ bool certs_name_same(const char *a, const char *b);
  * NULL if it is good. */
 const char *certs_node_name_problem(const char *name);
 
+enum certs_match {
+    CERTS_MATCH_NONE,
+    CERTS_MATCH_SHORT, /* one name is the other without its domain */
+    CERTS_MATCH_FULL
+};
+
+/* Compares the names or addresses of two nodes, ignoring case. */
+enum certs_match certs_node_match(const char *a, const char *b);
+
 #endif

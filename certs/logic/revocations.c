@@ -27,7 +27,7 @@ bool revocation_covers(const struct revocation *one, const struct revocation_sub
 {
     return subject->made_ms <= one->until_ms && certs_name_same(one->cluster, subject->cluster) &&
            (!one->narrow || cluster_identity_equal(&one->identity, &subject->identity)) &&
-           (one->node[0] == '\0' || strcmp(one->node, subject->node) == 0);
+           (one->node[0] == '\0' || certs_name_same(one->node, subject->node));
 }
 
 int64_t revocations_when(const struct revocations *revocations, const struct revocation_subject *subject)

@@ -12,7 +12,7 @@ static const struct store_owner node_owner = {
     .file = CERTS_PEM_NODE,
     .missing =
         "Certificate database doesn't exists. Use corosync-qdevice-net-certutil -i to create it, or, with a "
-        "code from the arbiter, --join",
+        "code from the arbiter, quorate enrol",
     .trust = 'C'};
 
 enum q_err certs_node_exists(const struct certs_place *place, struct q_failure *why)

@@ -25,7 +25,7 @@
 #define REQUEST_FILE "qdevice-net-node.crq"
 #define PKCS12_FILE "qdevice-net-node.p12"
 
-enum { OPTION_JOIN = COMMON_END, OPTION_RENEW };
+enum { OPTION_RENEW = COMMON_END };
 
 /* certs/tools/quick-start.sh */
 extern const char quick_start_script[];
@@ -36,25 +36,17 @@ struct node_certutil {
     const char *file;
     const char *name;
     const char *ssh, *scp;
-    const char *code;
     const char *host;
-    const char *node;
-    bool replace;
 };
 
 static void usage(const char *program)
 {
     printf("Usage: %s [-i|-m|-M|-r|-Q] [-c certificate] [-n cluster_name]\n"
            "\n"
-           "Manages this node's certificate for the arbiter.\n"
+           "Manages this node's certificate for the arbiter. To get one, run quorate enrol.\n"
            "\n"
-           "  --join CODE --host ARBITER  enrol with a code from the arbiter; if CODE\n"
-           "                              is \"-\", read it from standard input\n"
-           "    --port PORT                 default: 5403\n"
-           "    -n CLUSTER                  default: from corosync.conf or the code\n"
-           "    --node NAME                 default: the host name\n"
-           "    --replace                   replace another arbiter's certificates\n"
            "  --renew [--host ARBITER]    get a new certificate and key\n"
+           "    --port PORT                 default: from corosync.conf, or 5403\n"
            "  --check                     diagnose problems, and test the connection;\n"
            "                              accepts --host, --port and -n\n"
            "  --list                      list the certificates and their expiry dates\n"
@@ -222,16 +214,7 @@ static int import_packed(const struct node_certutil *call)
     return err == Q_OK ? TOOL_OK : tool_fail(&why, TOOL_FAILED);
 }
 
-/* --- --join and --renew ----------------------------------------------------------------------------- */
-
-static const char *own_name(const struct node_certutil *call, char name[256])
-{
-    if (call->node != NULL)
-        return call->node;
-    if (gethostname(name, 255) != 0 || certs_node_name_problem(name) != NULL)
-        return NULL;
-    return name;
-}
+/* --- --renew --------------------------------------------------------------------------------------- */
 
 /*
  * Without --host, a renewal goes to the arbiter in corosync.conf. Returns NULL, or a message that says why
@@ -245,7 +228,7 @@ static const char *use_configured_arbiter(const struct node_certutil *call, char
 
     read_setting("quorum.device.net.host", host);
     read_setting("quorum.device.net.port", port_text);
-    if (call->common.operation != OPTION_RENEW || host[0] == '\0')
+    if (host[0] == '\0')
         return "Name the arbiter with --host.";
     if (strpbrk(host, ", \t") != NULL)
         return "corosync.conf lists several arbiters. Name the one that invited this node with --host.";
@@ -256,44 +239,23 @@ static const char *use_configured_arbiter(const struct node_certutil *call, char
     return NULL;
 }
 
-static int enrol(const struct node_certutil *call)
+static int renew(const struct node_certutil *call)
 {
-    char typed[JOIN_TYPED_SIZE], host_name[256] = "", configured[CONF_VALUE_SIZE],
-                                 cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "";
+    char arbiter[CONF_VALUE_SIZE], cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "";
     struct join_params params = {.place = &call->place,
-                                 .code = call->common.operation == OPTION_JOIN ? call->code : NULL,
                                  .host = call->host,
                                  .port =
                                      call->common.port != 0 ? (uint16_t)call->common.port : JOIN_PORT_DEFAULT,
-                                 .cluster = call->name,
-                                 .node = own_name(call, host_name),
-                                 .replace = call->replace};
-    char arbiter[CONF_VALUE_SIZE];
+                                 .cluster = ""};
     const char *problem = call->host == NULL ? use_configured_arbiter(call, arbiter, &params) : NULL;
     struct q_failure why;
     enum q_err err;
 
     if (problem != NULL)
         return tool_fail_text(TOOL_ARGUMENT, "%s", problem);
-    if (call->name != NULL && !tool_check_name(call->name))
-        return TOOL_ARGUMENT;
-    if (call->node != NULL && certs_node_name_problem(call->node) != NULL)
-        return tool_fail_text(TOOL_ARGUMENT, "The node name %s.", certs_node_name_problem(call->node));
-    if (params.code != NULL && strcmp(params.code, "-") == 0) {
-        if (!join_read_code(typed))
-            return tool_fail_text(TOOL_ARGUMENT, "There is no code on standard input.");
-        params.code = typed;
-    }
-    read_setting("totem.cluster_name", configured);
-    if (params.cluster == NULL)
-        params.cluster = configured;
     err = join_cluster(&params, cluster, &why);
-    explicit_bzero(typed, sizeof(typed));
     if (err == Q_OK)
         printf("This node has its certificate for cluster \"%s\", in %s\n", cluster, call->place.dir);
-    if (err == Q_OK && params.code != NULL)
-        printf("In corosync.conf, set \"tls: required\" in quorum.device.net: then nobody can pose as the "
-               "arbiter without TLS.\n");
     return err == Q_OK ? TOOL_OK : tool_fail(&why, err == Q_ERR_ACCESS ? TOOL_CONTENT : TOOL_FAILED);
 }
 
@@ -404,11 +366,8 @@ int main(int argc, char **argv)
         {'n', .text = &call.name},
         {'S', .text = &call.ssh},
         {'C', .text = &call.scp},
-        {OPTION_JOIN, "join", .select = &call.common.operation, .text = &call.code},
         {OPTION_RENEW, "renew", .select = &call.common.operation},
         {0, "host", .text = &call.host},
-        {0, "node", .text = &call.node},
-        {0, "replace", .flag = &call.replace},
         {0},
     };
 
@@ -423,9 +382,8 @@ int main(int argc, char **argv)
         return accept_certificate(&call);
     case 'm':
         return import_packed(&call);
-    case OPTION_JOIN:
     case OPTION_RENEW:
-        return enrol(&call);
+        return renew(&call);
     case COMMON_IMPORT:
         return import_foreign(&call);
     case COMMON_CONVERT:

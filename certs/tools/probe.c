@@ -170,7 +170,7 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
         return q_fail(
             p->why, err,
             "%s. If the arbiter's certificates have been recreated, this node needs its new CA: begin "
-            "again with -i, or --join.",
+            "again with -i, or run quorate enrol --replace.",
             tls_channel_error(&p->stream.channel));
     snprintf(p->result->tls_version, sizeof(p->result->tls_version), "%s",
              tls_channel_version(&p->stream.channel));

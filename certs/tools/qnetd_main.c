@@ -25,13 +25,12 @@
 #include "certs/x509/identity.h"
 #include "common/base/text.h"
 #include "common/os/data_dir.h"
-#include "common/os/clock.h"
 
 #define PORT_DEFAULT 5403
 #define SERVER_NAMES_MAX 16
 #define SERVER_NAME_SIZE 300
 
-enum { OPTION_INVITE = COMMON_END, OPTION_REVOKE, OPTION_RENEW, OPTION_ROLL_OVER };
+enum { OPTION_REVOKE = COMMON_END, OPTION_RENEW, OPTION_ROLL_OVER };
 
 struct qnetd_certutil {
     struct certutil_options common;
@@ -42,11 +41,8 @@ struct qnetd_certutil {
     char server_names[SERVER_NAMES_MAX][SERVER_NAME_SIZE];
     const char *alternatives[SERVER_NAMES_MAX + 1];
     size_t alternative_count;
-    const char *nodes[INVITE_NODES_MAX];
-    size_t node_count;
-    int64_t valid_s; /* an invitation */
+    const char *node;
     const char *identity;
-    bool another;
     const char *step; /* of --roll-over */
     bool force;
 };
@@ -55,17 +51,12 @@ static void usage(const char *program)
 {
     printf("Usage: %s [-i|-s] [-c certificate] [-G] [-n cluster_name] [--pem]\n"
            "\n"
-           "Manages the arbiter's CA and certificates.\n"
+           "Manages the arbiter's CA and certificates. To add a node, run quorate invite.\n"
            "\n"
            "  -i                      create the CA and the arbiter's certificate\n"
            "    --server-name NAME      add a host name or address; may be repeated\n"
            "    --days N                validity (default: 100 years)\n"
            "  -s -c FILE -n CLUSTER   sign the request in FILE; accepts --days\n"
-           "  --invite CLUSTER        create a code with which a node enrols\n"
-           "    --node NAME             for this node; may be repeated\n"
-           "    --expires TIME          such as 30m, 2h or 7d (default: 1h)\n"
-           "    --another               for a second cluster with the same name\n"
-           "    --identity ID           select among clusters with the same name\n"
            "  --revoke CLUSTER        revoke its certificates and unused codes\n"
            "    --node NAME             only those of this node\n"
            "    --identity ID|none|all  select among clusters with the same name\n"
@@ -201,8 +192,7 @@ static enum q_err note_other_key(const struct certs_ca *ca, const char *cluster,
         fprintf(stderr,
                 "Note: the cluster \"%s\" already has a certificate for another key, which stays valid until "
                 "it is revoked. If this is another cluster of the same name, the arbiter cannot tell their "
-                "nodes apart: give one of them another name (totem.cluster_name), or have its nodes join "
-                "with codes of --invite --another.\n",
+                "nodes apart: give one of them another name (totem.cluster_name).\n",
                 cluster);
     return err;
 }
@@ -259,49 +249,6 @@ static int sign_request(const struct qnetd_certutil *call)
     X509_REQ_free(request);
     free(bytes);
     return status;
-}
-
-/* --- --invite -------------------------------------------------------------------------------------- */
-
-/* Only the codes go to standard output. */
-static void show_invitation(void *context, const struct invitation *one)
-{
-    char until[CLOCK_TEXT_SIZE];
-
-    (void)context;
-    clock_text_s((time_t)one->expires_s, until);
-    if (one->node[0] == '\0')
-        fprintf(stderr, "Code for one node of cluster \"%s\", valid once until %s:\n", one->cluster, until);
-    else
-        fprintf(stderr, "Code for node \"%s\" of cluster \"%s\", valid once until %s:\n", one->node,
-                one->cluster, until);
-    printf("%s\n", one->code);
-}
-
-static int invite(const struct qnetd_certutil *call)
-{
-    const struct invite_params params = {.place = &call->place,
-                                         .cluster = call->name,
-                                         .nodes = call->nodes,
-                                         .node_count = call->node_count,
-                                         .identity = call->identity,
-                                         .another = call->another,
-                                         .show = show_invitation,
-                                         .valid_s =
-                                             call->valid_s != 0 ? call->valid_s : INVITE_VALID_DEFAULT_S};
-    struct q_failure why;
-
-    if (!tool_check_name(call->name))
-        return TOOL_ARGUMENT;
-    if (call->another && call->identity != NULL)
-        return tool_fail_text(
-            TOOL_ARGUMENT,
-            "--another creates a cluster and --identity selects an existing one: use only one of them.");
-    if (invite_nodes(&params, &why) != Q_OK)
-        return tool_fail(&why, TOOL_FAILED);
-    fprintf(stderr, "On the node, as root: corosync-qdevice-net-certutil --join - --host THIS_ARBITER "
-                    "(it asks for the code)\n");
-    return TOOL_OK;
 }
 
 /* --- Whole stores ------------------------------------------------------------------------------------ */
@@ -400,17 +347,13 @@ static int list(const struct qnetd_certutil *call)
 
 static int revoke_all(const struct qnetd_certutil *call)
 {
-    const struct revoke_params params = {.place = &call->place,
-                                         .cluster = call->name,
-                                         .node = call->node_count > 0 ? call->nodes[0] : NULL,
-                                         .identity = call->identity};
+    const struct revoke_params params = {
+        .place = &call->place, .cluster = call->name, .node = call->node, .identity = call->identity};
     struct q_failure why;
     size_t count;
 
     if (!tool_check_name(call->name))
         return TOOL_ARGUMENT;
-    if (call->node_count > 1)
-        return tool_fail_text(TOOL_ARGUMENT, "Only one node can be revoked at a time.");
     if (revoke_certificates(&params, &count, &why) != Q_OK)
         return tool_fail(&why, TOOL_FAILED);
     if (params.node != NULL)
@@ -472,27 +415,17 @@ static void take_node(void *context, const char *argument)
 
     if (problem != NULL)
         exit(tool_fail_text(TOOL_ARGUMENT, "The node name %s.", problem));
-    if (call->node_count == INVITE_NODES_MAX)
-        exit(
-            tool_fail_text(TOOL_ARGUMENT, "No more than %d nodes can be invited at once.", INVITE_NODES_MAX));
-    call->nodes[call->node_count++] = argument;
+    if (call->node != NULL)
+        exit(tool_fail_text(TOOL_ARGUMENT, "Only one node can be revoked at a time."));
+    call->node = argument;
 }
 
-static void take_expiry(void *call, const char *argument)
-{
-    if (invite_parse_time(argument, &((struct qnetd_certutil *)call)->valid_s) != Q_OK)
-        exit(tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a time from 1s to 30d (such as 90s, 30m, 2h or 7d)",
-                            argument));
-}
-
-/* As --list shows it, or its first digits; --revoke also takes "none" and "all". */
 static void take_identity(void *call, const char *argument)
 {
-    if (strcmp(argument, IDENTITY_NONE) != 0 && strcmp(argument, IDENTITY_ALL) != 0 &&
-        (strlen(argument) < 4 || strspn(argument, "0123456789abcdef-") != strlen(argument)))
-        exit(tool_fail_text(
-            TOOL_ARGUMENT,
-            "\"%s\" is not an identity: give at least four of its digits, as --list shows them.", argument));
+    struct q_failure why;
+
+    if (revoke_check_identity(argument, &why) != Q_OK)
+        exit(tool_fail(&why, TOOL_ARGUMENT));
     ((struct qnetd_certutil *)call)->identity = argument;
 }
 
@@ -518,12 +451,9 @@ int main(int argc, char **argv)
         {'n', .text = &call.name},
         {0, "days", .take = take_days, .context = &call},
         {0, "server-name", .take = take_server_name, .context = &call},
-        {OPTION_INVITE, "invite", .select = &call.common.operation, .text = &call.name},
         {OPTION_REVOKE, "revoke", .select = &call.common.operation, .text = &call.name},
         {0, "node", .take = take_node, .context = &call},
-        {0, "expires", .take = take_expiry, .context = &call},
         {0, "identity", .take = take_identity, .context = &call},
-        {0, "another", .flag = &call.another},
         {OPTION_RENEW, "renew", .select = &call.common.operation},
         {OPTION_ROLL_OVER, "roll-over", .select = &call.common.operation, .text = &call.step},
         {0, "force", .flag = &call.force},
@@ -538,8 +468,6 @@ int main(int argc, char **argv)
         return initialize(&call);
     case 's':
         return sign_request(&call);
-    case OPTION_INVITE:
-        return invite(&call);
     case OPTION_REVOKE:
         return revoke_all(&call);
     case OPTION_RENEW:

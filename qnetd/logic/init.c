@@ -147,8 +147,8 @@ static void note_taken(struct arbiter *a, struct session *session, const struct 
     emit_session_note(a, LOG_WARNING, session,
                       "cluster \"%s\" is being served with the identity %.8s, the client's certificate has "
                       "%.8s: these are two clusters of one name. Rename one (totem.cluster_name) and enrol "
-                      "its nodes again. If they are the same cluster, run corosync-qnetd-certutil --invite "
-                      "NAME --identity %.8s here, and --join --replace on that node",
+                      "its nodes again. If they are the same cluster, run quorate invite "
+                      "NAME --identity %.8s here, and quorate enrol on that node",
                       cluster->label, served, shown, served);
 }
 

@@ -76,6 +76,8 @@ static int spawn(const struct settings *settings, int channel)
         argv[count++] = "-d";
     argv[count++] = place.form == CERTS_PEM ? "-p" : "-n";
     argv[count++] = place.dir;
+    argv[count++] = "-s";
+    argv[count++] = settings->daemon.local_socket_file;
     argv[count] = NULL;
     snprintf(journal, sizeof(journal), "JOURNAL_STREAM=%s", stream == NULL ? "" : stream);
     snprintf(data, sizeof(data), ARBITER_DATA_VARIABLE "=%s",

@@ -65,7 +65,7 @@ bool check_clusters_vanished(const struct facts *facts, struct finding *f)
             count);
     SAY(f->remedy,
         "Check that the nodes are switched on, and run quorate doctor on one of them. If a cluster no longer "
-        "uses this arbiter, run corosync-qnetd-tool -c %s --forget.",
+        "uses this arbiter, run quorate forget %s.",
         count == 1 && is_plain_word(name) ? name : "NAME");
     return true;
 }
@@ -78,7 +78,7 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "In %" PRIu32 " cluster%s, no connected node has this arbiter's vote.", count,
         words_plural(count));
-    SAY(f->remedy, "corosync-qnetd-tool --decisions shows why. Then run quorate doctor on one of the nodes.");
+    SAY(f->remedy, "Run quorate log to see why. Then run quorate doctor on one of the nodes.");
     return true;
 }
 

@@ -20,6 +20,18 @@ static bool has_expired(const struct facts *facts)
     return uses_certificate(facts) && facts->now >= facts->certificate.not_after;
 }
 
+static void say_how_to_enrol(const struct facts *facts, struct finding *f)
+{
+    char host[FACTS_TEXT_SIZE];
+
+    facts_arbiter_host(facts, host);
+    SAY(f->remedy,
+        "Run quorate invite %s on the arbiter's host, then run quorate enrol %s on this node. With "
+        "upstream's "
+        "arbiter, follow corosync-qdevice-net-certutil(8).",
+        facts->core.running.value[CONF_CLUSTER_NAME], host);
+}
+
 /* A clock that is ahead looks just like an expired certificate, so the administrator is shown the date. */
 bool check_certificate_ended(const struct facts *facts, struct finding *f)
 {
@@ -37,11 +49,9 @@ bool check_certificate_ended(const struct facts *facts, struct finding *f)
     SAY(f->evidence, facts->device.connected
                          ? "The node is still connected to the arbiter, but cannot connect again."
                          : "The node is not connected to the arbiter.");
-    SAY(f->remedy,
-        "If that date is wrong, set the clock; the certificate is not the problem. Otherwise run "
-        "corosync-qdevice-net-certutil --renew. If the arbiter refuses that, run "
-        "corosync-qnetd-certutil --invite %s on its host, and then here the command that it prints.",
-        facts->core.running.value[CONF_CLUSTER_NAME]);
+    SAY(f->remedy, "If that date is wrong, set the clock; the certificate is not the problem. Otherwise run "
+                   "corosync-qdevice-net-certutil --renew. If the arbiter refuses that, enrol again. ");
+    say_how_to_enrol(facts, f);
     return true;
 }
 
@@ -67,14 +77,6 @@ bool check_certificate_ends(const struct facts *facts, struct finding *f)
 static bool device_is_ours(const struct facts *facts)
 {
     return facts->device.why[0] != '\0';
-}
-
-static void say_how_to_enrol(const struct facts *facts, struct finding *f)
-{
-    SAY(f->remedy,
-        "Run corosync-qnetd-certutil --invite %s on the arbiter's host, then run the command that it prints "
-        "on this node. With the upstream programs, follow corosync-qdevice-net-certutil(8).",
-        facts->core.running.value[CONF_CLUSTER_NAME]);
 }
 
 /* The cause is the first sentence, and decides the remedy. */

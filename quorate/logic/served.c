@@ -187,3 +187,49 @@ void served_title(const struct arbiter_facts *arbiter, char *text, size_t size)
         words_add(text, size, "%" PRIu32 " clusters %s", arbiter->in_state[worst->state],
                   predicates[worst->state][1]);
 }
+
+static bool is_digit(char c)
+{
+    return c >= '0' && c <= '9';
+}
+
+/* The length of `word` if the text starts with it and a digit follows; otherwise 0. */
+static size_t before_number(const char *text, const char *word)
+{
+    return strncmp(text, word, strlen(word)) == 0 && is_digit(text[strlen(word)]) ? strlen(word) : 0;
+}
+
+/* Appends the name for the ID at `at`, and returns what follows the ID. */
+static const char *name_node(const struct cluster_facts *cluster, const char *at, char *text, size_t size)
+{
+    uint32_t id = 0, i = 0;
+
+    for (; is_digit(*at); at++)
+        id = id * 10 + (uint32_t)(*at - '0');
+    while (i < cluster->node_count && cluster->nodes[i].id != id)
+        i++;
+    if (i < cluster->node_count)
+        words_add(text, size, "%s", cluster->nodes[i].name);
+    else
+        words_add(text, size, "node %u", (unsigned)id);
+    return at;
+}
+
+void served_name_nodes(const struct cluster_facts *cluster, const char *decision, char *text, size_t size)
+{
+    for (const char *at = decision; *at != '\0';) {
+        size_t kept = before_number(at, "vote to ") + before_number(at, "members ");
+        size_t skip = kept + before_number(at, "node ") + before_number(at, "nodes ");
+
+        if (skip == 0) {
+            words_add(text, size, "%c", *at++);
+            continue;
+        }
+        words_add(text, size, "%.*s", (int)kept, at);
+        at = name_node(cluster, at + skip, text, size);
+        while ((skip = before_number(at, ",") + before_number(at, " | ")) > 0) {
+            words_add(text, size, "%s", *at == ',' ? ", " : " | ");
+            at = name_node(cluster, at + skip, text, size);
+        }
+    }
+}

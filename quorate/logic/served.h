@@ -21,6 +21,9 @@ const struct served_node *served_last_heard(const struct cluster_facts *cluster)
 /* One cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size);
 
+/* A decision of the arbiter, with names in place of "node 1" and "nodes 2,3". */
+void served_name_nodes(const struct cluster_facts *cluster, const char *decision, char *text, size_t size);
+
 /* The first few clusters in this state, and how many more there are. */
 void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,
                          size_t size);

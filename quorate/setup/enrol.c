@@ -1,45 +1,137 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/setup/enrol.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "certs/enrol/join.h"
 #include "certs/tools/probe.h"
+#include "quorate/gather/gather.h"
+#include "quorate/setup/describe.h"
+
+#define TYPED_SIZE 256
+
+static enum q_err probe(const struct join_params *params, struct probe_result *result, struct q_failure *why)
+{
+    const struct probe_params probe = {
+        .place = params->place, .cluster_name = params->cluster, .host = params->host, .port = params->port};
+
+    return probe_arbiter(&probe, result, why);
+}
+
+/*
+ * The code comes from standard input, because every user can see a program's arguments. `is_accepted`: the
+ * arbiter accepts the certificate that the node has now.
+ */
+static enum q_err redeem_code(const struct facts *facts, struct join_params params, bool is_accepted,
+                              char cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1], struct q_failure *why)
+{
+    char code[TYPED_SIZE], name[FACTS_TEXT_SIZE];
+    struct claim claim;
+    enum q_err err;
+
+    describe_node(facts, params.host, params.port, &claim, name);
+    /* A cluster that is being renamed has its vote under the old name. */
+    if (strcmp(params.cluster, describe_config(facts)->value[CONF_CLUSTER_NAME]) != 0)
+        claim.has_device = claim.is_served = false;
+    claim.is_served |= is_accepted;
+    if (params.node == NULL && certs_node_name_problem(name) == NULL)
+        params.node = name;
+    if (isatty(STDIN_FILENO))
+        fputs("Code: ", stderr);
+    if (fgets(code, sizeof(code), stdin) == NULL)
+        return q_fail(why, Q_ERR_INVALID, "This node needs a code from quorate invite, on standard input.");
+    params.code = code;
+    params.claim = &claim;
+    err = join_cluster(&params, cluster, why);
+    explicit_bzero(code, sizeof(code));
+    return err;
+}
 
 enum q_err enrol_node(const struct facts *facts, const struct enrol_request *request, bool *is_new,
                       struct q_failure *why)
 {
-    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
-    const char *cluster = facts->core.running.value[CONF_CLUSTER_NAME];
-    char code[JOIN_TYPED_SIZE], certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
+    char certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
     struct certs_place place;
-    const struct probe_params probe = {
-        .place = &place, .cluster_name = cluster, .host = request->host, .port = request->port};
-    const struct join_params params = {
-        .place = &place,
-        .code = code,
-        .host = request->host,
-        .port = request->port,
-        .cluster = cluster,
-        .node = own != NULL && certs_node_name_problem(own->name) == NULL ? own->name : NULL,
-        .replace = request->replace || request->staging != NULL};
+    const struct join_params params = {.place = &place,
+                                       .host = request->host,
+                                       .port = request->port,
+                                       .cluster = facts->core.running.value[CONF_CLUSTER_NAME],
+                                       .replace = request->replace || request->staging != NULL};
     struct probe_result result = {.step = PROBE_HANDSHAKE};
     enum q_err err;
 
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    *is_new = !facts->certificate.known || probe_arbiter(&probe, &result, why) != Q_OK;
+    *is_new = !facts->certificate.known || probe(&params, &result, why) != Q_OK;
     if (!*is_new)
         return Q_OK;
     if (request->staging != NULL) {
         place = *request->staging;
-        if (certs_place_exists(&place) && probe_arbiter(&probe, &result, why) == Q_OK)
+        if (certs_place_exists(&place) && probe(&params, &result, why) == Q_OK)
             return Q_OK;
     }
     if (result.step < PROBE_HANDSHAKE) /* a new certificate would not help */
         return Q_ERR_IO;
-    if (!join_read_code(code))
-        return q_fail(why, Q_ERR_INVALID, "This node needs a code from quorate invite, on standard input.");
-    err = join_cluster(&params, certified, why);
-    explicit_bzero(code, sizeof(code));
-    return err == Q_OK ? probe_arbiter(&probe, &result, why) : err;
+    err = redeem_code(facts, params, false, certified, why);
+    return err == Q_OK ? probe(&params, &result, why) : err;
+}
+
+/* The device loads a new certificate at once, and its present arbiter may not accept that. */
+static enum q_err confirm_replacement(const struct setup_options *options, const struct facts *facts,
+                                      const struct join_params *params, struct q_failure *why)
+{
+    bool moves = params->replace && describe_arbiter_port(facts, params->host) != params->port;
+    bool renames = strcmp(params->cluster, describe_config(facts)->value[CONF_CLUSTER_NAME]) != 0;
+
+    if (!facts->device.connected || (!moves && !renames))
+        return Q_OK;
+    printf("Warning: this node uses the arbiter at %s. With a certificate for another arbiter or\n"
+           "cluster, it loses that vote when it next connects. To change arbiters, use quorate join "
+           "--replace.\n",
+           facts->device.arbiter);
+    return setup_confirm(options, true, why);
+}
+
+enum q_err setup_enrol(const struct setup_options *options, const struct enrol_options *enrol,
+                       const char *host, struct q_failure *why)
+{
+    char certified[CERTS_CLUSTER_NAME_LENGTH_MAX + 1];
+    struct certs_place place;
+    struct join_params params = {
+        .place = &place, .host = host, .node = enrol->node, .replace = options->replace};
+    struct probe_result result;
+    const struct facts *facts;
+    enum q_err err;
+
+    if (enrol->cluster != NULL && certs_name_problem(enrol->cluster) != NULL)
+        return q_fail(why, Q_ERR_INVALID, "The cluster name %s.", certs_name_problem(enrol->cluster));
+    if (enrol->node != NULL && certs_node_name_problem(enrol->node) != NULL)
+        return q_fail(why, Q_ERR_INVALID, "The node name %s.", certs_node_name_problem(enrol->node));
+    if (access(CERTS_NODE_PARENT, W_OK) != 0 && errno == EACCES)
+        return q_fail(why, Q_ERR_ACCESS, "Run this command with sudo.");
+    facts = gather(options->timeout_ms, GATHER_NODE);
+    if (facts == NULL)
+        return q_fail(why, Q_ERR_IO, "Cannot start the processes that ask corosync.");
+    setvbuf(stdout, NULL, _IOLBF, 0);
+    umask(077);
+    certs_place_choose(enrol->pem, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
+    params.cluster =
+        enrol->cluster != NULL ? enrol->cluster : describe_config(facts)->value[CONF_CLUSTER_NAME];
+    params.port = options->port != 0 ? (uint16_t)options->port : describe_arbiter_port(facts, host);
+    if (params.port == 0)
+        params.port = JOIN_PORT_DEFAULT;
+    err = confirm_replacement(options, facts, &params, why);
+    if (err == Q_OK) {
+        bool is_accepted =
+            facts->certificate.known && params.cluster[0] != '\0' && probe(&params, &result, why) == Q_OK;
+
+        err = redeem_code(facts, params, is_accepted, certified, why);
+    }
+    if (err == Q_OK)
+        printf("This node has its certificate for cluster \"%s\", in %s.\n", certified, place.dir);
+    gather_free(facts);
+    return err;
 }

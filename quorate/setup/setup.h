@@ -23,8 +23,6 @@ struct setup_options {
 enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why);
 
 /* All of them block. With anything but Q_OK, `why` says what is wrong. */
-enum q_err setup_invite(const struct setup_options *options, const char *cluster, const char *const *nodes,
-                        size_t node_count, struct q_failure *why);
 enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why);
 enum q_err setup_leave(const struct setup_options *options, struct q_failure *why);
 

@@ -4,7 +4,7 @@
 After each kill, no file may have loose permissions, an existing database must be complete, and repeating the command
 must succeed. strace counts the calls of an undisturbed run, and then kills the tool just before the Nth call of each
 kind. All calls with a visible effect are tried. Of the writes to files that are not visible yet, only one of each kind
-is tried, except in the tests marked soak. For --join and --renew, the arbiter keeps running.
+is tried, except in the tests marked soak. For enrol and --renew, the arbiter keeps running.
 """
 
 import contextlib
@@ -25,6 +25,7 @@ from lab import isolate, runner
 
 QNETD = str(BUILD / "corosync-qnetd-certutil")
 DEVICE = str(BUILD / "corosync-qdevice-net-certutil")
+QUORATE = str(BUILD / "quorate/quorate")
 DAEMON, ENROL = str(BUILD / "corosync-qnetd"), str(BUILD / "corosync-qnetd-enrol")
 PLACE = pathlib.Path("/etc/corosync")
 STATE = pathlib.Path("/var/lib/corosync-qnetd")
@@ -38,14 +39,14 @@ STEPS = (
     "-i on a node",
     "-r",
     "-s",
-    "--invite",
+    "invite",
     "--revoke",
     "-M",
     "-m, replacing another",
     "-M --pem, replacing another",
-    "--join",
+    "enrol",
     "--renew",
-    "--join --pem",
+    "enrol --pem",
     "--renew of the arbiter",
     "--roll-over begin",
     "--renew --pem, of two CAs",
@@ -101,6 +102,12 @@ class Step:
     calls: dict = None
     asks: bool = False
     """Whether the command needs a running arbiter."""
+    code: str = ""
+
+    @property
+    def strace(self):
+        """The children of quorate only gather facts, and it survives their death."""
+        return ["strace"] if self.argv[0] == QUORATE else ["strace", "-f"]
 
 
 CA = frozenset({"QNet CA", "QNetd Cert"})
@@ -109,10 +116,10 @@ TRUST = frozenset({"QNet CA"})
 CLUSTER = frozenset({"QNet CA", "Cluster Cert"})
 
 
-def quiet(argv, **options):
+def quiet(argv, code="", **options):
     return subprocess.run(
         [str(word) for word in argv],
-        stdin=subprocess.DEVNULL,
+        input=code,
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
@@ -282,8 +289,7 @@ def try_point(step, call, number):
         restore(step.before)
     killed = quiet(
         [
-            "strace",
-            "-f",
+            *step.strace,
             "-qq",
             "-o",
             "/dev/null",
@@ -292,7 +298,8 @@ def try_point(step, call, number):
             "-e",
             f"inject={call}:signal=KILL:when={number}",
             *step.argv,
-        ]
+        ],
+        step.code,
     )
     if killed.returncode not in (137, -9):
         return f"ended with status {killed.returncode} instead of being killed: {killed.stdout}"
@@ -302,11 +309,11 @@ def try_point(step, call, number):
     wrong = check_whole(step, False)
     if wrong:
         return "after the kill: " + wrong
-    again = quiet(step.argv)
+    again = quiet(step.argv, step.code)
     complete = again.returncode == 1 and step.argv[1] == "-i" and "already exists" in again.stdout
     # Killed when only the message was missing.
     complete = complete or (
-        again.returncode == 3 and step.argv[1] == "--join" and "already has a certificate" in again.stdout
+        again.returncode == 3 and step.argv[1] == "enrol" and "already has a certificate" in again.stdout
     )
     if again.returncode != 0 and not complete:
         return f"the next run ends with status {again.returncode}: {again.stdout}"
@@ -344,8 +351,7 @@ def prepare(states):
         trace = states / "trace"
         done = quiet(
             [
-                "strace",
-                "-f",
+                *one.strace,
                 "--seccomp-bpf",
                 "-qq",
                 "-o",
@@ -353,7 +359,8 @@ def prepare(states):
                 "-e",
                 "trace=" + ",".join(VISIBLE + HIDDEN),
                 *one.argv,
-            ]
+            ],
+            one.code,
         )
         assert done.returncode == 0, f"{name}: {done.stdout}"
         names = re.findall(r"^\d+\s+(\w+)\(", trace.read_text(errors="replace"), re.M)
@@ -371,7 +378,7 @@ def prepare(states):
     step("-i on a node", [DEVICE, "-i", "-c", ARBITER / "qnetd-cacert.crt"], NODE, TRUST)
     step("-r", [DEVICE, "-r", "-n", "c"], NODE, TRUST)
     step("-s", [QNETD, "-s", "-c", NODE / "qdevice-net-node.crq", "-n", "c"], ARBITER, CA)
-    step("--invite", [QNETD, "--invite", "c", "--node", "n1", "--node", "n2"], ARBITER, CA)
+    step("invite", [QUORATE, "invite", "--force", "c", "n1", "n2"], ARBITER, CA)
     step("--revoke", [QNETD, "--revoke", "c"], ARBITER, CA)
     step("-M", [DEVICE, "-M", "-c", ARBITER / "cluster-c.crt"], NODE, CLUSTER)
     # Another node, whose certificate is replaced.
@@ -389,18 +396,19 @@ def prepare(states):
     step("-M --pem, replacing another", [DEVICE, "-M", "--pem", "-c", PLACE / "qnetd/signed"], NODE_PEM, frozenset())
     shutil.rmtree(PLACE / "qdevice")
     (PLACE / "qdevice/net").mkdir(parents=True)
-    codes = must([QNETD, "--invite", "c", "--node", "n1", "--node", "n2"]).split()
+    codes = must([QUORATE, "invite", "--force", "c", "n1", "n2"]).split()
     codes = [word for word in codes if re.fullmatch(r"[0-9A-Z]{5}(-[0-9A-Z]{5}){3}", word)]
     with Arbiter(states):
-        step("--join", [DEVICE, "--join", codes[0], "--host", "127.0.0.1"], NODE, CLUSTER, asks=True)
+        step("enrol", [QUORATE, "enrol", "127.0.0.1", "--node=n1"], NODE, CLUSTER, asks=True, code=codes[0])
         step("--renew", [DEVICE, "--renew", "--host", "127.0.0.1"], NODE, CLUSTER, asks=True)
         shutil.rmtree(PLACE / "qdevice")
         (PLACE / "qdevice/net").mkdir(parents=True)
         step(
-            "--join --pem",
-            [DEVICE, "--join", codes[1], "--host", "127.0.0.1", "--pem"],
+            "enrol --pem",
+            [QUORATE, "enrol", "127.0.0.1", "--node=n2", "--pem"],
             NODE_PEM,
             frozenset(),
+            code=codes[1],
             asks=True,
         )
     step("--renew of the arbiter", [QNETD, "--renew"], ARBITER, CA, former=CA)

@@ -90,7 +90,7 @@ def node(arbiter, network):
     install("./build/packages/quorate-{core,device,monitor}_*.deb")
     configure_node("mycluster", DEVICE)
     (code,) = re.findall(r"^n1:.* code (.*)", must(page("invite")), re.M)
-    must(f"echo '{code}' | corosync-qdevice-net-certutil --join - --host 127.0.0.1", network)
+    must(f"echo '{code}' | quorate enrol 127.0.0.1 --node=n1", network)
     must("corosync; corosync-qdevice", network)
     yield
     run("killall corosync-qdevice corosync")

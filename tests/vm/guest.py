@@ -366,12 +366,12 @@ def arbiter():
         note(directory + " " + output(f"stat -c '%U:%G %a' {directory}"))
     reloads("corosync-qnetd")
     quiet("corosync-qnetd", journal)
-    code = re.search(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", output("corosync-qnetd-certutil --invite trial"))
+    code = re.search(r"\b(?:[0-9A-Z]{5}-)+[0-9A-Z]{5}\b", output("quorate invite trial"))
     if not check(code, "an invitation is made"):
-        note(output("corosync-qnetd-certutil --invite trial"))
+        note(output("quorate invite trial"))
         return
     configure(device=True)
-    does(f"corosync-qdevice-net-certutil --join {code.group(0)} --host 127.0.0.1 -n trial", "the node joins with it")
+    does(f"echo {code.group(0)} | quorate enrol 127.0.0.1", "the node joins with it")
     quiet("corosync-qnetd", journal)
     note(journal.text("corosync-qnetd"))
 

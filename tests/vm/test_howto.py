@@ -69,7 +69,7 @@ def add_and_remove(arbiter, nodes):
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+LMS", "Node ID 3:")
     first.must(page["sh", "pcs-remove"])
     join(nodes[:2], page["sh", "join"], ["none"] * 2, 3)
-    arbiter.must(page["sh", "revoke"])
+    arbiter.must(page["sh", "revoke"].replace("sudo quorate", "sudo quorate --yes"))
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+Fifty-Fifty", "Node ID 1:", "Node ID 2:")
 
 

@@ -154,7 +154,7 @@ def look(readme, machines):
     follow(second, readme["sh", "break"])
     wait_shows(second, readme["sh", "status"], readme["text", "split"])
     holds("n1 keeps quorum", lambda: quorate(first), lambda: first.run("corosync-quorumtool -s")[1])
-    arbiter.says(readme["sh", "decisions"], "node 1 gets the vote, node 2 does not")
+    arbiter.says(readme["sh", "decisions"], "n1 gets the vote, n2 does not")
     follow(second, readme["sh", "repair"])
     wait_three_votes((first, second), "when the network is repaired")
     second.wait_says(readme["sh", "can-stop"], "^Yes")

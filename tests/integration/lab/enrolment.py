@@ -2,8 +2,8 @@
 """Enrols nodes as an administrator would, and checks that bad attempts are refused.
 
     enrolment = Enrolment(lab)                a running arbiter with certificates, and nodes without any
-    code = enrolment.invite()[0]              corosync-qnetd-certutil --invite
-    enrolment.join(host, code)                corosync-qdevice-net-certutil --join on that host
+    code = enrolment.invite()[0]              quorate invite
+    enrolment.join(host, code)                quorate enrol on that host
     enrolment.refused(host, code, "expired")  the same, but it must fail, and node and arbiter must say these words
     enrolment.start_cluster()                 cores and devices, until all have votes
 """
@@ -11,9 +11,18 @@
 import re
 
 from .certs_by_hand import NODE_DB, Hands, run
+from .programs import program
 from .wait import check, check_equal, wait_for
 
-CODE = re.compile(r"^[0-9A-Z]{5}(-[0-9A-Z]{5}){3}$", re.M)
+CODE = re.compile(r"\b[0-9A-Z]{5}(?:-[0-9A-Z]{5}){3}$", re.M)
+
+
+def quorate(host, *words, code=None, status=0, wrapper=()):
+    """Run quorate, perhaps with a code on standard input; the exit status must be this one (None: any)."""
+    argv = [*wrapper, program("quorate/quorate", "ours"), "--timeout=20", *words]
+    result = host.run(argv, stdin=code and code + "\n", timeout_s=180)
+    check(status in (None, result.status), f"status {status} of quorate {words} on {host.name}: {result}")
+    return result
 
 
 class Enrolment:
@@ -29,37 +38,28 @@ class Enrolment:
         if start:
             self.arbiter.start()
 
-    def invite(self, cluster=None, nodes=(), expires=None):
+    def invite(self, cluster=None, nodes=(), options=()):
         """The codes, one per node named, else one."""
-        result = self.hands.qnetd(
-            "ours",
-            "--invite",
-            cluster or self.name,
-            *[word for node in nodes for word in ("--node", node)],
-            *(["--expires", expires] if expires else []),
-        )
-        codes = [match[0] for match in CODE.finditer(result.out)]
+        result = quorate(self.arbiter.host, "invite", cluster or self.name, *nodes, *options)
+        codes = CODE.findall(result.out)
         check_equal(len(codes), max(1, len(nodes)), f"number of codes in {result}")
-        check_equal(result.out.split(), codes, "nothing but codes on standard output")
         return codes
 
     def try_join(self, host, code, *options, where=None):
-        """Run --join; returns the `Result`."""
-        return self.hands.device(
-            host, "ours", "--join", code, "--host", where or self.arbiter.address, *options, status=None
-        )
+        """Run quorate enrol; returns the `Result`."""
+        return quorate(host, "enrol", where or self.arbiter.address, *options, code=code, status=None)
 
     def join(self, host, code, *options, where=None):
-        """Run --join, which must succeed."""
+        """Run quorate enrol, which must succeed."""
         result = self.try_join(host, code, *options, where=where)
-        check_equal(result.status, 0, f"status of --join on {host.name}: {result}")
+        check_equal(result.status, 0, f"status of quorate enrol on {host.name}: {result}")
         return result
 
     def refused(self, host, code, words, *options, logged=None, where=None):
-        """Run --join, which must fail with these words; `logged` must then be in the arbiter's log (default: the words)."""
+        """Run quorate enrol, which must fail with these words; `logged` must then be in the arbiter's log (default: the words)."""
         before = len(self.arbiter.log)
         result = self.try_join(host, code, *options, where=where)
-        check(result.status != 0 and words in result.err, f"--join on {host.name} says {words!r}: {result}")
+        check(result.status != 0 and words in result.err, f"quorate enrol on {host.name} says {words!r}: {result}")
         if logged != "":
             wait_for(
                 f"{logged or words!r} in the arbiter's log", lambda: (logged or words) in self.arbiter.log[before:], 10

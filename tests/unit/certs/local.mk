@@ -25,3 +25,7 @@ tests_unit_certs_test_enrol_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/certs/test_revocations
 tests_unit_certs_test_revocations_LDADD = libcerts_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/certs/test_claim
+tests_unit_certs_test_claim_SOURCES = tests/unit/certs/test_claim.c
+tests_unit_certs_test_claim_LDADD = libcerts_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

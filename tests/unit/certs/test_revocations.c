@@ -70,7 +70,7 @@ static void all_that_a_node_or_one_of_two_clusters_had(void **state)
     add_revocation(&list, 110, "alpha", "n 1", 0);
     add_revocation(&list, 120, "alpha", "", 1);
     assert_true(is_revoked(&list, 110, "alpha", "n 1", 2));
-    assert_false(is_revoked(&list, 110, "alpha", "N 1", 2));
+    assert_true(is_revoked(&list, 110, "alpha", "N 1", 2));
     assert_false(is_revoked(&list, 111, "alpha", "n 1", 2));
     assert_true(is_revoked(&list, 120, "alpha", "n2", 1));
     assert_false(is_revoked(&list, 120, "alpha", "n2", 2));

@@ -127,9 +127,8 @@ static void of_two_clusters_of_one_name_the_first_is_served(void **state)
     assert_non_null(
         strstr(d.notes, "served with the identity 11111111, the client's certificate has 22222222"));
     assert_non_null(strstr(d.notes, "totem.cluster_name"));
-    assert_non_null(strstr(
-        d.notes,
-        "If they are the same cluster, run corosync-qnetd-certutil --invite NAME --identity 11111111 here"));
+    assert_non_null(
+        strstr(d.notes, "If they are the same cluster, run quorate invite NAME --identity 11111111 here"));
     assert_null(strstr(d.notes, "refused"));
     /* An upstream device would exit for good on an error number that it does not know. */
     assert_string_equal(join_as(3, 2, B, false), "3<" TAKEN_UPSTREAM);

@@ -143,18 +143,18 @@ static void each_obstacle_has_its_remedy(void **state)
     static const struct {
         const char *why, *right, *wrong;
     } rows[] = {
-        {"No: no arbiter can be reached (it does not answer)", "firewall", "--invite"},
+        {"No: no arbiter can be reached (it does not answer)", "firewall", "quorate invite"},
         {"No: no arbiter can be reached (There is no certificate database (cert9.db or cert8.db) in /x.)",
-         "--invite alpha", "port"},
+         "quorate invite alpha", "port"},
         {"No: no arbiter can be reached (it requires TLS, but quorum.device.net.tls is off: set that to on)",
          "tls: on", "port"},
         {"No: no arbiter can be reached (it offers no TLS, but this node has a certificate)", "-s off",
          "port"},
         {"No: the arbiter refuses this node (the peer refused with alert \"certificate expired\")", "clock",
-         "--invite"},
+         "quorate invite"},
         {"No: no arbiter can be reached (TLS handshake failed: the peer's certificate: certificate has "
          "expired)",
-         "clock", "--invite"},
+         "clock", "quorate invite"},
         {"No: no arbiter can be reached (other nodes use a different algorithm)", "same algorithm", "port"},
         {"", "quorate doctor", "port"},
     };

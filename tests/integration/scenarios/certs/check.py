@@ -166,14 +166,23 @@ def certs_check_of_a_new_node(lab):
     )
 
     unreached = node.start(
-        [tool, "--join", enrolment.invite()[0], "--host", enrolment.arbiter.address, "--port", "5999"]
+        [
+            "/bin/bash",
+            "-c",
+            f'exec "$@" <<<{enrolment.invite()[0]}',
+            "-",
+            program("quorate/quorate", "ours"),
+            "enrol",
+            enrolment.arbiter.address,
+            "--port=5999",
+        ]
     )
     wait_for(
         "advice about a port that does not answer",
         lambda: "5999/tcp must be open in the arbiter's firewall" in unreached.text(),
         60,
     )
-    check(unreached.running, f"--join has given up: {unreached.text()}")
+    check(unreached.running, f"enrol has given up: {unreached.text()}")
     unreached.stop()
 
     enrolment.join(node, enrolment.invite(nodes=["n1"])[0])

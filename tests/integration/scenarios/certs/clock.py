@@ -2,7 +2,7 @@
 """A host's clock is earlier than its certificates, as after a boot without a battery. It must warn, and keep its vote."""
 
 from lab import runner
-from lab.enrolment import Enrolment
+from lab.enrolment import Enrolment, quorate
 from lab.our_device import wait_cast
 from lab.wait import check, wait_for
 
@@ -27,10 +27,10 @@ def _node_behind(*options):
         enrolment = Enrolment(lab, options=options)
         cluster, address = enrolment.hands.cluster, enrolment.arbiter.address
         node = cluster.nodes[1]
-        joined = enrolment.hands.device_at(
-            node.host, _BEHIND_S, "--join", enrolment.invite()[0], "--host", address, *options
+        joined = quorate(
+            node.host, "enrol", address, *options, code=enrolment.invite()[0], wrapper=_with_clock_behind(lab)
         )
-        check(_WARNING in joined.err, f"--join names the clock: {joined}")
+        check(_WARNING in joined.err, f"enrol names the clock: {joined}")
         enrolment.join(enrolment.nodes[1], enrolment.invite()[0], *options)
         node.device_wrapper = _with_clock_behind(lab)
         enrolment.start_cluster()

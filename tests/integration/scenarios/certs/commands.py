@@ -8,6 +8,7 @@ import shutil
 import stat
 
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
+from lab.enrolment import quorate
 from lab.programs import program
 from lab.wait import check, check_equal, wait_for
 
@@ -148,11 +149,20 @@ def certs_requests_refused(lab):
         _refused(result, 1 if name == "ALPHA" else 2, "cluster")
     check_equal(seen_from_outside(arbiter, signed).read_bytes(), before, "the certificate there was")
     # Codes, too: the node would learn of it when it is too late.
-    _refused(hands.qnetd("ours", "--invite", "ALPHA", status=None), 1, 'a certificate for the cluster "alpha"')
-    hands.qnetd("ours", "--invite", "beta")
-    _refused(hands.qnetd("ours", "--invite", "Beta", status=None), 1, 'codes for the cluster "beta"', "--revoke beta")
+    _refused(
+        quorate(hands.arbiter.host, "invite", "--force", "ALPHA", status=None),
+        3,
+        'a certificate for the cluster "alpha"',
+    )
+    quorate(hands.arbiter.host, "invite", "--force", "beta")
+    _refused(
+        quorate(hands.arbiter.host, "invite", "--force", "Beta", status=None),
+        3,
+        'codes for the cluster "beta"',
+        "quorate revoke beta",
+    )
     hands.qnetd("ours", "--revoke", "beta")
-    hands.qnetd("ours", "--invite", "Beta")
+    quorate(hands.arbiter.host, "invite", "--force", "Beta")
 
     ca = f"{ARBITER_DB}/qnetd-cacert.crt"
     for path in (ca, signed):
@@ -187,22 +197,27 @@ def certs_identity_lost(lab):
         }
 
     hands.qnetd("ours", "-i")
-    hands.qnetd("ours", "--invite", "alpha")
+    quorate(hands.arbiter.host, "invite", "--force", "alpha")
     identity = identities().pop()
     hands.qnetd("ours", "--revoke", "alpha")
     next(register.glob("*.cluster")).unlink()
-    _refused(hands.qnetd("ours", "--invite", "alpha", "--identity", identity[:8], status=None), 1, "give it in full")
-    said = hands.qnetd("ours", "--invite", "alpha", "--identity", identity)
+    _refused(
+        quorate(hands.arbiter.host, "invite", "--force", "alpha", "--identity", identity[:8], status=None),
+        3,
+        "give it in full",
+    )
+    said = quorate(hands.arbiter.host, "invite", "--force", "alpha", "--identity", identity)
     check(
-        "accepts it because you gave it in full" in said.err and f"--revoke alpha --identity {identity}" in said.err,
+        "accepts it because you gave it in full" in said.err
+        and f"quorate revoke alpha --identity {identity}" in said.err,
         f"the note: {said}",
     )
-    said = hands.qnetd("ours", "--invite", "alpha", "--identity", identity[:8])
+    said = quorate(hands.arbiter.host, "invite", "--force", "alpha", "--identity", identity[:8])
     check("in full" not in said.err, f"known afterwards: {said}")
     check_equal(identities(), {identity}, "identities of alpha")
     _refused(
-        hands.qnetd("ours", "--invite", "beta", "--identity", identity, status=None),
-        1,
+        quorate(hands.arbiter.host, "invite", "--force", "beta", "--identity", identity, status=None),
+        3,
         'belongs to the cluster "alpha"',
     )
     _refused(
@@ -528,7 +543,9 @@ def certs_database_of_another_user(lab):
     tool = "corosync-qnetd-certutil"
     for layout in ("chmod -R g+w nssdb", "chown -R coroqnetd: nssdb", "chown -R coroqnetd: ."):
         prepare(layout)
-        for options in ("--invite alpha", "-s -c /etc/corosync/request -n beta", "--revoke beta", "--renew"):
+        for options in ("invite --force alpha", "revoke --force alpha"):
+            check_unprivileged(layout, "quorate/quorate", options)
+        for options in ("-s -c /etc/corosync/request -n beta", "--revoke beta", "--renew"):
             check_unprivileged(layout, tool, options)
     check_unprivileged("the RPM layout", tool, "--convert pem")
     run(host, "/bin/sh", "-c", "rm -r /etc/corosync/qnetd/* /var/lib/corosync-qnetd")

@@ -5,7 +5,7 @@ import json
 import re
 
 from lab.certs_by_hand import NODE_DB, run
-from lab.enrolment import CODE, Enrolment
+from lab.enrolment import Enrolment, quorate
 from lab.wait import check, check_equal, wait_for
 
 from .. import scenario
@@ -43,11 +43,13 @@ def certs_identity_two_of_one_name(lab):
     enrolment = Enrolment(lab)
     hosts, cluster = enrolment.nodes, enrolment.hands.cluster
     enrolment.join(hosts[0], enrolment.invite(nodes=["n1"])[0])
-    code = CODE.search(enrolment.hands.qnetd("ours", "--invite", enrolment.name, "--another", "--node", "n2").out)[0]
-    enrolment.join(hosts[1], code)
+    # With its corosync.conf, n2 would be recognised as the peer of n1, and refused.
+    hosts[1].path("etc", "corosync.conf").unlink()
+    enrolment.join(hosts[1], enrolment.invite(nodes=["n2"], options=["--another"])[0])
+    cluster.write_config(cluster.nodes[2])
     identities = [_identity(host) for host in hosts]
     check(identities[0] != identities[1], f"two identities: {identities}")
-    ambiguous = enrolment.hands.qnetd("ours", "--invite", enrolment.name, status=1)
+    ambiguous = quorate(enrolment.arbiter.host, "invite", enrolment.name, status=3)
     check(all(identity in ambiguous.err for identity in identities), f"which there are: {ambiguous}")
     check(
         "--identity" in enrolment.hands.qnetd("ours", "--revoke", enrolment.name, status=1).err,
@@ -68,7 +70,7 @@ def certs_identity_two_of_one_name(lab):
     check_equal(shown["identity"], identities[served], "the identity that is served")
 
     before = identities[served]
-    code = CODE.search(enrolment.hands.qnetd("ours", "--invite", enrolment.name, "--identity", before[:8]).out)[0]
+    code = enrolment.invite(options=["--identity", before[:8]])[0]
     enrolment.join(hosts[1 - served], code, "--replace")
     cluster.wait_all()
     enrolment.hands.device(hosts[served], "ours", "--renew", "--host", enrolment.arbiter.address)

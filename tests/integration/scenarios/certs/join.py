@@ -32,7 +32,7 @@ def _invitation(enrolment, code):
 
 @scenario()
 def certs_join_from_nothing(lab):
-    """From empty hosts to a cluster with votes: -i and --invite on the arbiter, --join on each node, no files copied. Each
+    """From empty hosts to a cluster with votes: -i and invite on the arbiter, enrol on each node, no files copied. Each
     node has its own key."""
     enrolment = Enrolment(lab)
     codes = enrolment.invite(nodes=["n1", "n2"])
@@ -79,7 +79,7 @@ def certs_join_as_upstream_user(lab):
         for path in arbiter.host.path("etc", "qnetd", "nssdb").rglob("*")
         if path.is_file() and path.stat().st_mtime_ns != database.get(path)
     ]
-    check_equal(changed, [], "files of the database that --invite has changed")
+    check_equal(changed, [], "files of the database that invite has changed")
     enrolment.join(host, code)
     enrolment.hands.device(host, "ours", "--renew", "--host", arbiter.address)
     owners = {path.stat().st_uid for path in _invitations(enrolment)}
@@ -101,7 +101,7 @@ def certs_join_refused(lab):
     enrolment = Enrolment(lab)
     first, second = enrolment.nodes
     used, withdrawn, other = enrolment.invite()[0], enrolment.invite()[0], enrolment.invite("elsewhere")[0]
-    short = enrolment.invite(expires="1s")[0]
+    short = enrolment.invite(options=["--expires=1s"])[0]
     made = time.monotonic()
 
     mistyped = used[:20] + ("A" if used[20] != "A" else "B") + used[21:]
@@ -331,7 +331,7 @@ def certs_renewal_with_explicit_curve(lab):
 
 @scenario()
 def certs_costly_ca(lab):
-    """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to --join and --renew take the same
+    """A CA certificate outside the limits of common/tls/vetting.h is not installed. The answers to enrol and --renew take the same
     way as this file."""
     enrolment = Enrolment(lab)
     host = enrolment.nodes[0]
@@ -387,7 +387,7 @@ def certs_arbiter_made_anew(lab):
         20,
     )
     check_equal(len(_invitations(enrolment)), 1, "codes of the former CA, but for the used one")
-    for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n2", "n1"])):
+    for host, code in zip(enrolment.nodes, enrolment.invite(nodes=["n1", "n2"])):
         enrolment.join(host, code, "--replace")
     enrolment.start_cluster()
     listed = json.loads(enrolment.hands.qnetd("ours", "--list", "--format=json").out)
@@ -396,7 +396,7 @@ def certs_arbiter_made_anew(lab):
         [("cluster", "n1"), ("cluster", "n2"), ("dropped", "n1")],
         "certificates on record",
     )
-    enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n2")
+    enrolment.hands.qnetd("ours", "--revoke", enrolment.name, "--node", "n1")
     wait_for("the node to be gone", lambda: enrolment.arbiter.nodes_connected(enrolment.name) == [2], 10)
 
 

@@ -79,7 +79,7 @@ def certs_roll_over(lab):
     guest.path("etc", "qdevice", "net").mkdir(parents=True)
     for host, code in zip((first, second), enrolment.invite(nodes=["n1", "n2"])):
         enrolment.join(host, code)
-    enrolment.join(guest, enrolment.invite("guests", nodes=["g1"])[0])
+    enrolment.join(guest, enrolment.invite("guests", nodes=["g1"])[0], "--node=g1")
     enrolment.start_cluster()
     cluster, start = enrolment.hands.cluster, now_ns()
 

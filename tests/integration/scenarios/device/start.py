@@ -138,7 +138,7 @@ def device_log_messages(lab):
         lambda: "(the certificate is for another cluster)" in arbiter.tool("-s").out,
         10,
     )
-    wait_first(node, "arbiter", "corosync-qnetd-certutil --invite alpha")
+    wait_first(node, "arbiter", "quorate invite alpha")
     cluster.hold("one device is refused", [1, 2], 1)
     check(node.device.running, "the device goes on trying")
 

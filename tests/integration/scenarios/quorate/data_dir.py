@@ -158,7 +158,8 @@ def _enrol_two_nodes(lab, arbiter):
 
 def _join(node, arbiter, code):
     node.host.run(
-        [program("corosync-qdevice-net-certutil", "ours"), "--join", code, "--host", arbiter.address, "--port", _PORT],
+        [program("quorate/quorate", "ours"), "--timeout=20", "enrol", arbiter.address, "--port", _PORT],
+        stdin=code + "\n",
         timeout_s=_START_S,
         ok=True,
     )

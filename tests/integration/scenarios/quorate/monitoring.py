@@ -277,7 +277,7 @@ def report_without_secrets(lab):
     cluster = healthy_cluster(lab, links=1, heuristics=heuristics)
     with open(cluster.nodes[1].host.path("etc", "corosync.conf"), "a", encoding="ascii") as file:
         file.write("# key: Open-Sesame-7\n  #exec_former: /usr/bin/true --password Open-Sesame-8\n")
-    invited = lab.the_arbiter.host.run([program("corosync-qnetd-certutil", "ours"), "--invite", "beta", "--node", "x"])
+    invited = quorate(lab.the_arbiter, "invite", "--force", "beta", "x")
     codes = re.findall(r"\b[A-Za-z0-9]{4,}(?:-[A-Za-z0-9]{4,})+\b", invited.out)
     check(codes, f"a code in {invited}")
     cluster.partition([1], [2])

@@ -97,9 +97,9 @@ def remedy_no_certificate(lab):
             lambda: "has no usable certificate" in json.loads(quorate(one, "--format=json").out)["findings"][0]["what"],
             _NOTICED_S,
         )
-    printed = follow(one, found, "corosync-qnetd-certutil", where=enrolment.arbiter)
-    check("corosync-qdevice-net-certutil --join" in printed.err, str(printed))
-    enrolment.join(one.host, printed.out.strip())
+    printed = follow(one, found, "quorate invite", where=enrolment.arbiter)
+    check(f"run quorate enrol {enrolment.arbiter.address} on this node" in found["remedy"], str(found))
+    enrolment.join(one.host, printed.out.split()[-1])
     wait_gone(one, "arbiter")
 
 
@@ -148,7 +148,7 @@ def remedy_wrong_clock(lab):
     arbiter.wrapper = ["/usr/bin/env", *(f"{key}={value}" for key, value in _shifted(lab, valid_s + 86400).items())]
     arbiter.start()
     found = wait_finding(one, "arbiter", "One of the two clocks is wrong")
-    check("--invite" not in found["remedy"], str(found))
+    check("invite" not in found["remedy"], str(found))
 
 
 @scenario(ANY_MIX)

@@ -165,14 +165,7 @@ def _enrol(arbiter, nodes):
     """Give the nodes their certificates. Returns the words of the join command, which then needs no code."""
     commands = _invite(arbiter, nodes)
     for node, (_, code) in zip(nodes, commands):
-        run(
-            node.host,
-            program("corosync-qdevice-net-certutil", "ours"),
-            "--join",
-            code.strip(),
-            "--host",
-            arbiter.address,
-        )
+        _quorate(node.host, "enrol", arbiter.address, stdin=code)
     return commands[0][0]
 
 

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Asks the arbiter that runs on this host, over its control socket. Enrolment and the commands that manage
+ * certificates use it to learn where the arbiter listens, and which nodes are connected. Blocks.
+ */
+#ifndef QUORATE_CERTS_ENROL_DAEMON_H
+#define QUORATE_CERTS_ENROL_DAEMON_H
+
+#include "common/base/err.h"
+#include "common/control/json.h"
+
+struct daemon_request {
+    const char *socket; /* NULL: the usual one */
+    const char *words;
+    const char *cluster; /* may be NULL */
+    uint64_t timeout_ms;
+};
+
+/*
+ * Call control_answer_fini afterwards. Q_ERR_CLOSED: the arbiter does not run. Q_ERR_ACCESS: this user may
+ * not ask. Q_ERR_AGAIN: it does not answer. Q_ERR_INVALID: it refuses.
+ */
+enum q_err daemon_ask(const struct daemon_request *request, struct control_answer *answer,
+                      struct q_failure *why);
+
+/* The caller owns *out, which is NULL after an error. Q_ERR_INVALID: the arbiter is upstream's. */
+enum q_err daemon_ask_json(const struct daemon_request *request, json_t **out, struct q_failure *why);
+
+#endif

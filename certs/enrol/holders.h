@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Keeps a second cluster from enrolling under a name that is in use. It collects the certificates, used
+ * invitations and connected devices of that name; certs/logic/claim.h decides. Blocks.
+ */
+#ifndef QUORATE_CERTS_ENROL_HOLDERS_H
+#define QUORATE_CERTS_ENROL_HOLDERS_H
+
+#include "certs/enrol/invitations.h"
+
+struct holders_sources {
+    const struct certs_ca *ca;
+    const struct revocations *revoked;
+    const struct certs_directory *invitations;
+    const char *socket; /* the arbiter's control socket; NULL: do not ask it */
+};
+
+/* `invitation` already has its node, ring and used_from. Q_ERR_ACCESS: refused; `why` names the ways out. */
+enum q_err holders_check(const struct holders_sources *sources, const struct invitation *invitation,
+                         const struct claim *claim, struct q_failure *why);
+
+#endif

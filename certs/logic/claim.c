@@ -1,0 +1,183 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Corosync gives a cluster no unique ID. Two clusters that were set up from the same instructions have the
+ * same name, node names and node IDs, and on a direct link even the same addresses. So once a name is in use,
+ * a node needs evidence that it belongs to that cluster, and is refused in case of doubt. A wrong refusal
+ * costs the administrator one more command, whereas a wrong admission costs a cluster its failover.
+ */
+#include "certs/logic/claim.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "certs/logic/name.h"
+
+/* ---- lists ---- */
+
+/* Copies the first item, and moves *list past it. False: there is none. */
+static bool next_item(const char **list, char item[CLAIM_LIST_SIZE])
+{
+    const char *end = strchr(*list, '/');
+
+    if (end == NULL)
+        return false;
+    snprintf(item, CLAIM_LIST_SIZE, "%.*s", (int)(end - *list), *list);
+    *list = end + 1;
+    return true;
+}
+
+static enum certs_match best_match(const char *list, const char *name)
+{
+    enum certs_match best = CERTS_MATCH_NONE;
+
+    for (char item[CLAIM_LIST_SIZE]; next_item(&list, item);)
+        if (certs_node_match(item, name) > best)
+            best = certs_node_match(item, name);
+    return best;
+}
+
+static bool has_item(const char *list, const char *item)
+{
+    return best_match(list, item) == CERTS_MATCH_FULL;
+}
+
+bool claim_lists_overlap(const char *list, const char *other)
+{
+    for (char item[CLAIM_LIST_SIZE]; next_item(&list, item);)
+        if (has_item(other, item))
+            return true;
+    return false;
+}
+
+void claim_list_add(char list[CLAIM_LIST_SIZE], const char *item)
+{
+    size_t used = strlen(list);
+
+    if (certs_node_name_problem(item) == NULL && !has_item(list, item) &&
+        used + strlen(item) + 1 < CLAIM_LIST_SIZE)
+        snprintf(list + used, CLAIM_LIST_SIZE - used, "%s/", item);
+}
+
+/* ---- which node ---- */
+
+/* The host name counts last, because it may be another node's name in corosync.conf. */
+bool claim_is_node(const struct claim *claim, const char *name)
+{
+    enum certs_match own = best_match(claim->names, name), other = best_match(claim->other_names, name);
+
+    if (own == CERTS_MATCH_NONE && other == CERTS_MATCH_NONE)
+        return best_match(claim->host_name, name) != CERTS_MATCH_NONE;
+    return own > other;
+}
+
+/* ---- which cluster ---- */
+
+struct inquiry {
+    const struct claim_record *wanted;
+    const struct claim_holders *holders;
+    bool is_new_node;      /* no node of this name has enrolled */
+    bool trusts_addresses; /* those that the arbiter sees */
+};
+
+static bool is_same_node(const struct claim_record *a, const struct claim_record *b)
+{
+    return certs_node_match(a->node, b->node) != CERTS_MATCH_NONE;
+}
+
+static bool can_compare(const struct claim_record *a, const struct claim_record *b)
+{
+    return a->ring->addresses[0] != '\0' && b->ring->addresses[0] != '\0';
+}
+
+static bool is_same_host(const struct inquiry *q, const struct claim_record *record)
+{
+    return q->trusts_addresses && strcmp(record->from, q->wanted->from) == 0;
+}
+
+/*
+ * One common address is enough, because nodes come and go. The key tells apart clusters with the same private
+ * addresses. It can be replaced, though, so a host that has enrolled before needs no matching key. Without
+ * keys, such a twin shows only by repeating a node's name from another host.
+ */
+static bool is_same_ring(const struct inquiry *q, const struct claim_record *record)
+{
+    const struct claim_ring *ring = q->wanted->ring;
+
+    if (!claim_lists_overlap(ring->addresses, record->ring->addresses))
+        return false;
+    if (is_same_host(q, record))
+        return true;
+    return strcmp(ring->key, record->ring->key) == 0 &&
+           (ring->key[0] != '\0' || q->is_new_node || record->invited_ms == q->wanted->invited_ms);
+}
+
+/* For a node that enrols before it has a corosync.conf, while its cluster is being set up. */
+static bool is_same_setup(const struct inquiry *q, const struct claim_record *record)
+{
+    return record->invited_ms == q->wanted->invited_ms || is_same_host(q, record) ||
+           (q->is_new_node && q->holders->seen_at[0] == '\0');
+}
+
+/* Upstream's procedure leaves no records. Then only the addresses of the cluster's devices are known. */
+static bool fits_code(const struct inquiry *q)
+{
+    const struct claim_holders *holders = q->holders;
+    bool has_compared = false;
+
+    for (size_t i = 0; i < holders->record_count; i++) {
+        const struct claim_record *record = &holders->records[i];
+
+        if (!cluster_identity_equal(&record->identity, &q->wanted->identity))
+            continue;
+        if (can_compare(record, q->wanted) ? is_same_ring(q, record) : is_same_setup(q, record))
+            return true;
+        has_compared |= can_compare(record, q->wanted);
+    }
+    return !has_compared && q->trusts_addresses &&
+           (has_item(holders->seen_at, q->wanted->from) ||
+            claim_lists_overlap(holders->seen_at, q->wanted->ring->addresses));
+}
+
+/* A node of the same ring with another identity than the code; NULL: none. */
+static const struct claim_record *find_other_identity(const struct inquiry *q)
+{
+    const struct claim_record *peer = NULL;
+    bool is_same = false;
+
+    for (size_t i = 0; i < q->holders->record_count; i++) {
+        const struct claim_record *record = &q->holders->records[i];
+
+        if (cluster_identity_equal(&record->identity, &q->wanted->identity) ||
+            !claim_lists_overlap(record->ring->addresses, q->wanted->ring->addresses))
+            continue;
+        is_same |= is_same_ring(q, record);
+        if (!is_same_node(record, q->wanted)) /* the node's own certificate is about to be replaced */
+            peer = record;
+    }
+    return is_same ? peer : NULL;
+}
+
+enum claim_verdict claim_judge(const struct claim *claim, const struct claim_record *wanted, bool is_vouched,
+                               const struct claim_holders *holders, struct cluster_identity *identity)
+{
+    /* If devices are connected, and this node's cluster has none, an equal address only shows NAT. */
+    struct inquiry q = {wanted, holders, .is_new_node = true,
+                        .trusts_addresses = claim->has_device || !holders->is_connected};
+    const struct claim_record *peer;
+
+    for (size_t i = 0; i < holders->record_count; i++)
+        q.is_new_node &= !is_same_node(&holders->records[i], wanted);
+    peer = find_other_identity(&q);
+    *identity = wanted->identity;
+    if (holders->is_connected && cluster_identity_conflict(&holders->served, &wanted->identity)) {
+        *identity = holders->served;
+        return peer != NULL ? CLAIM_OTHER_IDENTITY : CLAIM_NAME_TAKEN;
+    }
+    if (peer != NULL && !(is_vouched && fits_code(&q))) {
+        *identity = peer->identity;
+        return CLAIM_OTHER_IDENTITY;
+    }
+    if (!holders->has_certificates && !holders->is_connected)
+        return CLAIM_FITS;
+    return is_vouched || claim->is_served || fits_code(&q) ? CLAIM_FITS : CLAIM_NAME_TAKEN;
+}

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/setup/describe.h"
+
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/sha.h>
+
+#include "certs/enrol/join.h"
+#include "certs/logic/conf_value.h"
+#include "certs/store/directory.h"
+#include "common/base/conf_reader.h"
+#include "common/base/text.h"
+
+/* ---- addresses ---- */
+
+/* Loopback addresses are left out, because they are the same on all hosts. */
+static void add_address(char list[CLAIM_LIST_SIZE], const struct sockaddr *address)
+{
+    socklen_t size = address->sa_family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
+    char text[NI_MAXHOST];
+
+    if (getnameinfo(address, size, text, sizeof(text), NULL, 0, NI_NUMERICHOST) == 0 &&
+        strncmp(text, "127.", 4) != 0 && strcmp(text, "::1") != 0)
+        claim_list_add(list, text);
+}
+
+static void add_resolved(char list[CLAIM_LIST_SIZE], const char *host)
+{
+    struct addrinfo *found;
+
+    if (host[0] == '\0' ||
+        getaddrinfo(host, NULL, &(struct addrinfo){.ai_socktype = SOCK_DGRAM}, &found) != 0)
+        return;
+    for (const struct addrinfo *one = found; one != NULL; one = one->ai_next)
+        add_address(list, one->ai_addr);
+    freeaddrinfo(found);
+}
+
+static bool is_local(const char *host)
+{
+    char addresses[CLAIM_LIST_SIZE] = "";
+    struct ifaddrs *all;
+    bool found = false;
+
+    if (getifaddrs(&all) != 0)
+        return false;
+    add_resolved(addresses, host);
+    for (const struct ifaddrs *one = all; one != NULL && !found; one = one->ifa_next) {
+        char own[CLAIM_LIST_SIZE] = "";
+
+        if (one->ifa_addr != NULL)
+            add_address(own, one->ifa_addr);
+        found = claim_lists_overlap(own, addresses);
+    }
+    freeifaddrs(all);
+    return found;
+}
+
+/* ---- the nodes ---- */
+
+static void add_node(const struct node_facts *node, bool is_own, struct claim *claim)
+{
+    char *names = is_own ? claim->names : claim->other_names;
+
+    claim_list_add(names, node->name);
+    for (int link = 0; link < FACTS_LINKS_MAX; link++) {
+        claim_list_add(names, node->links[link].address);
+        add_resolved(claim->ring.addresses, node->links[link].address);
+    }
+}
+
+/* Reads up to the end of the next node section. False: there is none. */
+static bool read_node(struct conf_reader *reader, struct node_facts *node)
+{
+    bool is_inside = false;
+    unsigned link;
+
+    *node = (struct node_facts){0};
+    for (enum conf_event event; (event = conf_reader_next(reader)) != CONF_EVENT_END_OF_TEXT;) {
+        if (event == CONF_EVENT_SECTION)
+            is_inside = strcmp(reader->name, "node") == 0;
+        if (event == CONF_EVENT_END && is_inside)
+            return true;
+        if (event != CONF_EVENT_KEY || !is_inside)
+            continue;
+        if (strcmp(reader->name, "name") == 0)
+            snprintf(node->name, FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, reader->value);
+        else if (sscanf(reader->name, "ring%1u_addr", &link) == 1 && link < FACTS_LINKS_MAX)
+            snprintf(node->links[link].address, FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, reader->value);
+    }
+    return false;
+}
+
+/* This node is the one with a local address or, while its network is not up, with the host's name. */
+static void add_nodes_of_file(const char *text, size_t size, struct claim *claim, char name[FACTS_TEXT_SIZE])
+{
+    struct conf_reader reader;
+    struct node_facts node;
+    int own = -1, best = CERTS_MATCH_NONE;
+
+    conf_reader_init(&reader, text, size);
+    for (int i = 0; read_node(&reader, &node); i++) {
+        const char *address = node.links[0].address;
+        int score = (int)certs_node_match(node.name[0] != '\0' ? node.name : address, name) +
+                    (is_local(address) ? CERTS_MATCH_FULL + 1 : 0);
+
+        if (score > best) {
+            best = score;
+            own = i;
+        }
+    }
+    conf_reader_init(&reader, text, size);
+    for (int i = 0; read_node(&reader, &node); i++) {
+        add_node(&node, i == own, claim);
+        if (i == own)
+            memcpy(name, node.name[0] != '\0' ? node.name : node.links[0].address, FACTS_TEXT_SIZE);
+    }
+}
+
+static void add_running_nodes(const struct core_facts *core, struct claim *claim, char name[FACTS_TEXT_SIZE])
+{
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        add_node(node, node->id == core->own_id, claim);
+        if (node->id == core->own_id)
+            memcpy(name, node->name, FACTS_TEXT_SIZE);
+        claim->is_served |= claim->has_device && node->has_device_vote;
+    }
+}
+
+/* ---- the ring's key ---- */
+
+static void digest(const char *key, size_t size, char text[CLAIM_KEY_SIZE])
+{
+    unsigned char bytes[SHA256_DIGEST_LENGTH] = {0};
+
+    SHA256((const unsigned char *)key, size, bytes);
+    for (size_t i = 0; i < CLAIM_KEY_SIZE / 2; i++)
+        snprintf(text + 2 * i, 3, "%02x", bytes[i]);
+}
+
+/* A key that the ring does not use may differ between its nodes. */
+static void add_key(const struct config_file_facts *file, const char *text, size_t size, struct claim *claim)
+{
+    const char *hash = file->value[CONF_HASH], *path = file->value[CONF_KEYFILE];
+    char value[CONF_VALUE_SIZE], *key;
+    size_t key_size;
+
+    if (hash[0] != '\0' ? strcmp(hash, "none") == 0 : strcmp(file->value[CONF_SECAUTH], "on") != 0)
+        return;
+    if (path[0] == '\0' && conf_value(text, size, "totem.key", value)) {
+        digest(value, strlen(value), claim->ring.key);
+    } else if (certs_file_read(path[0] != '\0' ? path : Q_CONFDIR "/authkey", &key, &key_size, NULL) ==
+               Q_OK) {
+        digest(key, key_size, claim->ring.key);
+        explicit_bzero(key, key_size);
+        free(key);
+    }
+}
+
+/* ---- all of it ---- */
+
+const struct config_file_facts *describe_config(const struct facts *facts)
+{
+    return facts->core.state == SOURCE_ANSWERS ? &facts->core.running : &facts->file;
+}
+
+uint16_t describe_arbiter_port(const struct facts *facts, const char *host)
+{
+    const struct config_file_facts *config = describe_config(facts);
+    char hosts[FACTS_TEXT_SIZE], *rest = hosts, configured[CLAIM_LIST_SIZE] = "", given[CLAIM_LIST_SIZE] = "";
+    uint64_t port = JOIN_PORT_DEFAULT;
+
+    memcpy(hosts, config->value[CONF_DEVICE_HOST], sizeof(hosts));
+    for (const char *one; (one = strsep(&rest, ", \t")) != NULL;) {
+        claim_list_add(configured, one);
+        add_resolved(configured, one);
+    }
+    claim_list_add(given, host);
+    add_resolved(given, host);
+    (void)text_parse_number(config->value[CONF_DEVICE_PORT], 1, UINT16_MAX, &port);
+    return facts_device_is_configured(facts) && claim_lists_overlap(configured, given) ? (uint16_t)port : 0;
+}
+
+void describe_node(const struct facts *facts, const char *host, uint16_t port, struct claim *claim,
+                   char name[FACTS_TEXT_SIZE])
+{
+    char *text;
+    size_t size;
+
+    *claim = (struct claim){.has_device = describe_arbiter_port(facts, host) == port};
+    memcpy(name, facts->host, FACTS_TEXT_SIZE);
+    claim_list_add(claim->host_name, facts->host);
+    if (facts->core.state == SOURCE_ANSWERS)
+        add_running_nodes(&facts->core, claim, name);
+    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, NULL) != Q_OK)
+        return;
+    if (facts->core.state != SOURCE_ANSWERS)
+        add_nodes_of_file(text, size, claim, name);
+    add_key(&facts->file, text, size, claim);
+    free(text);
+}
