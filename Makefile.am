@@ -66,9 +66,7 @@ include certs/x509/local.mk
 include certs/store/local.mk
 include certs/tools/local.mk
 include certs/enrol/local.mk
-if BUILD_QUORATE
 include quorate/local.mk
-endif
 if STATIC
 include static/local.mk
 endif

@@ -88,15 +88,11 @@ PKG_CHECK_MODULES([LIBQB], [libqb >= 2.0])
 PKG_CHECK_MODULES([OPENSSL], [openssl >= 3.0])
 AS_IF([test "$enable_static_arbiter" = no], [PKG_CHECK_MODULES([NSS], [nss >= 3.60])])
 PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
-# The command quorate is built with either of a node's daemons, and into the static executable.
-enable_quorate=$enable_static_arbiter
+PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71])
 AS_IF([test "$enable_core" != no || test "$enable_device" != no],
-    [enable_quorate=yes
-     q_hint="Install the missing headers, or build only the arbiter with --disable-core --disable-device."
+    [q_hint="Install the missing headers, or build only the arbiter with --disable-core --disable-device."
      PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common], [],
         [AC_MSG_ERROR([$COROSYNC_PKG_ERRORS. $q_hint])])])
-AS_IF([test "$enable_quorate" = yes],
-    [PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71], [], [AC_MSG_ERROR([$MICROHTTPD_PKG_ERRORS. $q_hint])])])
 AS_IF([test "$with_etcd" != no],
     [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [],
         [AC_MSG_ERROR([$CURL_PKG_ERRORS. Install libcurl's headers, or configure with --without-etcd.])])])
@@ -109,7 +105,7 @@ AS_IF([test "$enable_core" != no],
      CFLAGS=$q_save_CFLAGS])
 AM_CONDITIONAL([BUILD_CORE], [test "$enable_core" != no])
 AM_CONDITIONAL([BUILD_DEVICE], [test "$enable_device" != no])
-AM_CONDITIONAL([BUILD_QUORATE], [test "$enable_quorate" != no])
+AM_CONDITIONAL([BUILD_NODE], [test "$enable_core" != no || test "$enable_device" != no])
 AM_CONDITIONAL([WITH_ETCD], [test "$with_etcd" != no])
 AM_CONDITIONAL([BUILD_EVERYTHING], [test "$enable_core" != no && test "$enable_device" != no && test "$with_etcd" != no])
 PKG_CHECK_MODULES([CMOCKA], [cmocka >= 1.1.5], [have_cmocka=yes],
@@ -229,7 +225,6 @@ AC_MSG_NOTICE([
     arbiter           yes (etcd: $with_etcd)
     device            $enable_device
     core              $enable_core
-    quorate           $enable_quorate
     compiler          $CC $CFLAGS
     warnings          errors: $enable_werror
     sanitizers        $enable_sanitizers

@@ -8,6 +8,4 @@ endif
 if BUILD_CORE
 man_MANS += docs/man/corosync-core.8 docs/man/corosync.conf.5
 endif
-if BUILD_QUORATE
 man_MANS += docs/man/quorate.8
-endif

@@ -11,11 +11,9 @@ endif
 if BUILD_CORE
 SERVICES += corosync-core
 endif
-if BUILD_QUORATE
 SERVICES += quorate
 USERS += quorate
 COMPLETED += quorate
-endif
 
 UNITS = $(SERVICES:%=init/%.service)
 noinst_DATA = $(UNITS)

@@ -40,12 +40,16 @@ libquorate_logic_a_SOURCES += \
 
 # Its directory has the name that it is installed by, so it is built there.
 bin_PROGRAMS += quorate/quorate
-quorate_quorate_SOURCES = $(quorate_anywhere) $(quorate_on_nodes)
-# These need Corosync's libraries. The static executable has static/no_node.c instead.
+quorate_quorate_SOURCES = $(quorate_anywhere) quorate/report.c
+if BUILD_NODE
+quorate_quorate_SOURCES += $(quorate_on_nodes)
+else
+quorate_quorate_SOURCES += quorate/no_node.c
+endif
+# These need Corosync's libraries.
 quorate_on_nodes = \
 	quorate/gather/core.c \
 	quorate/gather/history.c \
-	quorate/report.c \
 	quorate/setup/cluster.c \
 	quorate/setup/conf_file.c \
 	quorate/setup/describe.c \

@@ -5,7 +5,7 @@
 noinst_PROGRAMS += static/quorate
 static_quorate_SOURCES = \
 	static/main.c \
-	static/no_node.c \
+	quorate/no_node.c \
 	$(corosync_qnetd_SOURCES) \
 	$(corosync_qnetd_certutil_SOURCES) \
 	$(corosync_qnetd_enrol_SOURCES) \

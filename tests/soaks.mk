@@ -108,7 +108,7 @@ soak-debian: ## make check and the packages, in a fresh Debian 12 and 13: 20 min
 
 soak-arbiter-only: ## the arbiter alone, without the headers of Corosync and libcurl: 3 minutes
 	@.ci/debian trixie sh -ec '.ci/packages arbiter; \
-	    if pkg-config --list-all | grep -E "^(libknet|libcorosync_common|libcurl|libmicrohttpd) "; then exit 1; fi; \
+	    if pkg-config --list-all | grep -E "^(libknet|libcorosync_common|libcurl) "; then exit 1; fi; \
 	    ./autogen.sh; ./configure -q --enable-werror --disable-core --disable-device --without-etcd; make -j$(JOBS) check'
 
 soak-arm: ## the unit tests on 64- and 32-bit ARM under emulation, and the arm64 packages: 30 minutes

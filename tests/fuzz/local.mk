@@ -117,7 +117,6 @@ tests_fuzz_fuzz_quorum_ipc_LDADD = libcore_logic.a $(PURE_LIBS)
 tests_fuzz_fuzz_quorum_ipc_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
 endif
 
-if BUILD_QUORATE
 FUZZERS += tests/fuzz/fuzz_conf_edit
 tests_fuzz_fuzz_conf_edit_SOURCES = tests/fuzz/fuzz_conf_edit.c $(fuzz_main)
 tests_fuzz_fuzz_conf_edit_LDADD = libquorate_logic.a $(PURE_LIBS)
@@ -127,4 +126,3 @@ FUZZERS += tests/fuzz/fuzz_http
 tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c $(fuzz_main)
 tests_fuzz_fuzz_http_LDADD = $(HTTP_LIBS)
 tests_fuzz_fuzz_http_LDFLAGS = $(AM_LDFLAGS) $(FUZZ_LDFLAGS)
-endif

@@ -17,6 +17,4 @@ if BUILD_CORE
 include tests/unit/core/local.mk
 endif
 include tests/unit/certs/local.mk
-if BUILD_QUORATE
 include tests/unit/quorate/local.mk
-endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The static executable is for arbiters. This replaces the parts of quorate that talk to corosync. */
+/* In a build for arbiters only, this replaces the parts of quorate that talk to corosync. */
 #include "common/os/clock.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/events.h"
@@ -26,14 +26,15 @@ void gather_history(struct facts *facts)
 
 static enum q_err refuse(struct q_failure *why)
 {
-    return q_fail(why, Q_ERR_INVALID,
-                  "The static build is only for the arbiter. On a node, install the packages.");
+    return q_fail(why, Q_ERR_INVALID, "This build is only for the arbiter. On a node, install the packages.");
 }
 
+#ifdef Q_STATIC
 enum q_err report_run(struct q_failure *why)
 {
     return q_fail(why, Q_ERR_INVALID, "In the static build, report is not available.");
 }
+#endif
 
 enum q_err setup_enrol(const struct setup_options *options, const struct enrol_options *enrol,
                        const char *host, struct q_failure *why)
