@@ -363,7 +363,7 @@ def prepare(states):
             one.code,
         )
         assert done.returncode == 0, f"{name}: {done.stdout}"
-        names = re.findall(r"^\d+\s+(\w+)\(", trace.read_text(errors="replace"), re.M)
+        names = re.findall(r"^(?:\d+\s+)?(\w+)\(", trace.read_text(errors="replace"), re.M)
         one.calls = {call: names.count(call) for call in set(names)}
         steps.append(one)
 
@@ -396,6 +396,7 @@ def prepare(states):
     step("-M --pem, replacing another", [DEVICE, "-M", "--pem", "-c", PLACE / "qnetd/signed"], NODE_PEM, frozenset())
     shutil.rmtree(PLACE / "qdevice")
     (PLACE / "qdevice/net").mkdir(parents=True)
+    must([QNETD, "--revoke", "c"])  # or the certificates above would keep the name reserved
     codes = must([QUORATE, "invite", "--force", "c", "n1", "n2"]).split()
     codes = [word for word in codes if re.fullmatch(r"[0-9A-Z]{5}(-[0-9A-Z]{5}){3}", word)]
     with Arbiter(states):
