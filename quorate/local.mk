@@ -5,6 +5,7 @@ noinst_LIBRARIES += libquorate_logic.a
 
 libquorate_logic_a_SOURCES = \
 	quorate/logic/checks_arbiter.c \
+	quorate/logic/checks_certificates.c \
 	quorate/logic/checks_device.c \
 	quorate/logic/checks_history.c \
 	quorate/logic/checks_host.c \
@@ -69,6 +70,7 @@ quorate_anywhere = \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \
 	quorate/gather/network.c \
+	quorate/gather/stores.c \
 	quorate/hooks.c \
 	quorate/json.c \
 	quorate/main.c \

@@ -92,7 +92,8 @@ enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_si
         if (err != Q_OK)
             return err;
         err = exchange_open(&x, side, fd, request->size > 0 ? REQUEST_TIMEOUT_MS : QUESTION_TIMEOUT_MS);
-        if (err != Q_ERR_CLOSED || clock_monotonic_ms() >= until_ms)
+        /* Upstream's arbiter always closes the connection, so a mere question is not repeated. */
+        if (err != Q_ERR_CLOSED || request->size == 0 || clock_monotonic_ms() >= until_ms)
             break;
         exchange_close(&x);
         poll(NULL, 0, OVERLOAD_PAUSE_MS);
@@ -102,8 +103,6 @@ enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_si
     if (err != Q_OK) {
         ask_answer_fini(answer);
         err = explain(host, port, err, &x, why);
-    } else if (x.peer != NULL && X509_up_ref(x.peer) == 1) {
-        answer->arbiter = x.peer;
     }
     exchange_close(&x);
     return err;
@@ -112,7 +111,5 @@ enum q_err ask_arbiter(const char *host, uint16_t port, const struct exchange_si
 void ask_answer_fini(struct ask_answer *answer)
 {
     sk_X509_pop_free(answer->certificates, X509_free);
-    X509_free(answer->arbiter);
     answer->certificates = NULL;
-    answer->arbiter = NULL;
 }

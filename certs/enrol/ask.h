@@ -21,8 +21,6 @@ struct ask_answer {
     char reason[1024]; /* of a refusal: a sentence without its end */
     /* the node's own, then the CAs to trust; free them. Empty unless a request was granted */
     STACK_OF(X509) * certificates;
-    /* the certificate that the arbiter has shown; free it. NULL: it proved itself by the code */
-    X509 *arbiter;
     /* since 1970: when we asked (0: we did not), the arbiter's clock, when the answer had come */
     int64_t before_ms, arbiter_ms, after_ms;
 };

@@ -128,7 +128,7 @@ static enum q_err refused(struct joining *j, const struct ask_answer *answer)
         return q_fail(j->why, Q_ERR_ACCESS, "The arbiter refuses: %s%s", answer->reason, ended ? "" : ".");
     return q_fail(j->why, Q_ERR_ACCESS,
                   "The arbiter refuses: %s%s This node already has a certificate for cluster \"%s\". If you "
-                  "used this code here before, nothing is wrong; --check confirms that.",
+                  "used this code here before, nothing is wrong; quorate doctor confirms that.",
                   answer->reason, ended ? "" : ".", own);
 }
 

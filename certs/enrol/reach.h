@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A TCP connection from a node to its arbiter, for tools: tries each address of the name, with a timeout.
- * Blocks; used by enrolment and by --check.
+ * Blocks; used by enrolment and by quorate doctor.
  */
 #ifndef QUORATE_CERTS_ENROL_REACH_H
 #define QUORATE_CERTS_ENROL_REACH_H

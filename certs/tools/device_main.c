@@ -12,7 +12,6 @@
 #include "certs/logic/name.h"
 #include "certs/store/directory.h"
 #include "certs/store/node_store.h"
-#include "certs/tools/check.h"
 #include "certs/tools/listing.h"
 #include "certs/tools/tool.h"
 #include "certs/tools/transfer.h"
@@ -36,6 +35,7 @@ struct node_certutil {
     const char *file;
     const char *name;
     const char *ssh, *scp;
+    uint64_t port; /* 0: not given */
     const char *host;
 };
 
@@ -47,8 +47,6 @@ static void usage(const char *program)
            "\n"
            "  --renew [--host ARBITER]    get a new certificate and key\n"
            "    --port PORT                 default: from corosync.conf, or 5403\n"
-           "  --check                     diagnose problems, and test the connection;\n"
-           "                              accepts --host, --port and -n\n"
            "  --list                      list the certificates and their expiry dates\n"
            "  --import -n CLUSTER --cert FILE --key FILE --ca FILE\n"
            "                              install a certificate from an external CA\n"
@@ -65,7 +63,7 @@ static void usage(const char *program)
            "    -S COMMAND, -C COMMAND      use these instead of ssh and scp\n"
            "\n"
            "  --pem                       use PEM files instead of the NSS database\n"
-           "  --format=text|json          output of --check and --list\n"
+           "  --format=text|json          output of --list\n"
            "  -h, --help                  print this text\n"
            "  --version                   print the version\n"
            "\n"
@@ -232,7 +230,7 @@ static const char *use_configured_arbiter(const struct node_certutil *call, char
         return "Name the arbiter with --host.";
     if (strpbrk(host, ", \t") != NULL)
         return "corosync.conf lists several arbiters. Name the one that invited this node with --host.";
-    if (call->common.port == 0 && port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port))
+    if (call->port == 0 && port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port))
         return "quorum.device.net.port in corosync.conf is not valid. Correct it, or use --port.";
     params->host = host;
     params->port = (uint16_t)port;
@@ -244,8 +242,7 @@ static int renew(const struct node_certutil *call)
     char arbiter[CONF_VALUE_SIZE], cluster[CERTS_CLUSTER_NAME_LENGTH_MAX + 1] = "";
     struct join_params params = {.place = &call->place,
                                  .host = call->host,
-                                 .port =
-                                     call->common.port != 0 ? (uint16_t)call->common.port : JOIN_PORT_DEFAULT,
+                                 .port = call->port != 0 ? (uint16_t)call->port : JOIN_PORT_DEFAULT,
                                  .cluster = ""};
     const char *problem = call->host == NULL ? use_configured_arbiter(call, arbiter, &params) : NULL;
     struct q_failure why;
@@ -321,19 +318,6 @@ static int list(const struct node_certutil *call)
     return listing_end(&listing) ? TOOL_OK : TOOL_FAILED;
 }
 
-static int run_checks(const struct node_certutil *call)
-{
-    const struct check_node_params params = {.host = call->host,
-                                             .port = (uint16_t)call->common.port,
-                                             .cluster_name = call->name,
-                                             .conf_path = Q_CONFDIR "/corosync.conf"};
-    struct check check;
-
-    check_begin(&check, call->common.json);
-    check_node(&check, &call->place, &params);
-    return check_end(&check);
-}
-
 /* The hosts follow the options, the arbiter first. */
 static int quick_start(const struct node_certutil *call, int argc, char **argv)
 {
@@ -353,6 +337,12 @@ static int quick_start(const struct node_certutil *call, int argc, char **argv)
 
 /* --- Command line ---------------------------------------------------------------------------------- */
 
+static void take_port(void *port, const char *argument)
+{
+    if (!text_parse_number(argument, 1, 65535, port))
+        exit(tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a port (1 to 65535)", argument));
+}
+
 int main(int argc, char **argv)
 {
     struct node_certutil call = {.ssh = "ssh", .scp = "scp"};
@@ -367,6 +357,7 @@ int main(int argc, char **argv)
         {'S', .text = &call.ssh},
         {'C', .text = &call.scp},
         {OPTION_RENEW, "renew", .select = &call.common.operation},
+        {0, "port", .take = take_port, .context = &call.port},
         {0, "host", .text = &call.host},
         {0},
     };
@@ -390,8 +381,6 @@ int main(int argc, char **argv)
         return convert(&call);
     case COMMON_LIST:
         return list(&call);
-    case COMMON_CHECK:
-        return run_checks(&call);
     case 'Q':
         return tool_check_name(call.name) ? quick_start(&call, argc, argv) : TOOL_ARGUMENT;
     default:

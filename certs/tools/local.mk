@@ -3,21 +3,17 @@
 
 # What the two share.
 certs_tool = \
-	certs/tools/check.c \
-	certs/tools/check_unit.c \
 	certs/tools/listing.c \
 	certs/tools/tool.c \
 	certs/tools/transfer.c
 
 bin_PROGRAMS += corosync-qnetd-certutil
-corosync_qnetd_certutil_SOURCES = certs/tools/qnetd_main.c certs/tools/check_arbiter.c certs/tools/roll_tool.c $(certs_tool)
+corosync_qnetd_certutil_SOURCES = certs/tools/qnetd_main.c certs/tools/roll_tool.c $(certs_tool)
 corosync_qnetd_certutil_LDADD = $(CERTS_LIBS)
 
 if BUILD_DEVICE
 sbin_PROGRAMS += corosync-qdevice-net-certutil
 corosync_qdevice_net_certutil_SOURCES = \
-	certs/tools/check_device_section.c \
-	certs/tools/check_node.c \
 	certs/tools/device_main.c \
 	certs/tools/probe.c \
 	$(certs_tool)

@@ -172,8 +172,6 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
             "%s. If the arbiter's certificates have been recreated, this node needs its new CA: begin "
             "again with -i, or run quorate enrol --replace.",
             tls_channel_error(&p->stream.channel));
-    snprintf(p->result->tls_version, sizeof(p->result->tls_version), "%s",
-             tls_channel_version(&p->stream.channel));
     if (tls_channel_peer(&p->stream.channel) != NULL)
         p->result->arbiter_not_after = tls_channel_peer(&p->stream.channel)->not_after;
     return Q_OK;

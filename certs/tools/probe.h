@@ -24,7 +24,6 @@ enum probe_step {
 
 struct probe_result {
     enum probe_step step; /* the last one tried; with Q_OK PROBE_ACCEPTED, unless without TLS */
-    char tls_version[16];
     time_t arbiter_not_after;
 };
 

@@ -16,7 +16,6 @@
 #include "certs/store/ca.h"
 #include "certs/store/revoked.h"
 #include "certs/store/roll_over.h"
-#include "certs/tools/check.h"
 #include "certs/tools/listing.h"
 #include "certs/tools/roll_tool.h"
 #include "certs/tools/tool.h"
@@ -26,7 +25,6 @@
 #include "common/base/text.h"
 #include "common/os/data_dir.h"
 
-#define PORT_DEFAULT 5403
 #define SERVER_NAMES_MAX 16
 #define SERVER_NAME_SIZE 300
 
@@ -65,15 +63,13 @@ static void usage(const char *program)
            "  --roll-over begin       add a new CA; then renew each node\n"
            "  --roll-over finish      stop accepting the old CA\n"
            "    --force                 even if that locks nodes out\n"
-           "  --check                 diagnose problems and suggest fixes\n"
-           "    --port PORT             the daemon's port (default: 5403)\n"
            "  --list                  list certificates, codes and expiry dates\n"
            "  --import --cert FILE --key FILE --ca FILE\n"
            "                          install a certificate from an external CA\n"
            "  --convert pem|nss       copy the certificates to the other format\n"
            "\n"
            "  --pem                   use PEM files instead of the NSS database\n"
-           "  --format=text|json      output of --check and --list\n"
+           "  --format=text|json      output of --list\n"
            "  -G                      ignored; files are never group writable\n"
            "  -h, --help              print this text\n"
            "  --version               print the version\n"
@@ -368,7 +364,7 @@ static int revoke_all(const struct qnetd_certutil *call)
     return TOOL_OK;
 }
 
-/* --- --renew, --roll-over and --check ---------------------------------------------------------------- */
+/* --- --renew and --roll-over ------------------------------------------------------------------------- */
 
 static int roll_over(const struct qnetd_certutil *call)
 {
@@ -378,15 +374,6 @@ static int roll_over(const struct qnetd_certutil *call)
     const char *step = call->common.operation == OPTION_RENEW ? NULL : call->step;
 
     return roll_run(&call->place, &params, step, call->force);
-}
-
-static int run_checks(const struct qnetd_certutil *call)
-{
-    struct check check;
-
-    check_begin(&check, call->common.json);
-    check_arbiter_store(&check, &call->place, (uint16_t)call->common.port);
-    return check_end(&check);
 }
 
 /* --- Command line ---------------------------------------------------------------------------------- */
@@ -442,7 +429,7 @@ static void check_data_dir(int operation)
 
 int main(int argc, char **argv)
 {
-    static struct qnetd_certutil call = {.common = {.port = PORT_DEFAULT}};
+    static struct qnetd_certutil call;
     const struct option_row rows[] = {
         {'i', .select = &call.common.operation},
         {'s', .select = &call.common.operation},
@@ -479,8 +466,6 @@ int main(int argc, char **argv)
         return convert(&call);
     case COMMON_LIST:
         return list(&call);
-    case COMMON_CHECK:
-        return run_checks(&call);
     default:
         usage(argv[0]);
         /* Front ends run it without arguments to see whether it exists; a command that lacks only the

@@ -49,9 +49,8 @@ static bool same_node(const X509 *a, const X509 *b)
            ASN1_OCTET_STRING_cmp(X509_EXTENSION_get_data(of_a), X509_EXTENSION_get_data(of_b)) == 0;
 }
 
-/* Returns how many have no certificate of the CA that signs, and names them on `to`, unless that is
- * NULL. */
-static size_t tell_waiting(const struct record *record, FILE *to)
+/* Returns how many have no certificate of the CA that signs, and names them on standard error. */
+static size_t tell_waiting(const struct record *record)
 {
     size_t count = 0;
 
@@ -65,16 +64,15 @@ static size_t tell_waiting(const struct record *record, FILE *to)
         if (renewed || tls_peer_names_new(cert, &names, NULL) != Q_OK)
             continue;
         count++;
-        if (to != NULL)
-            fprintf(to, "%-24s %s\n", names->count > 0 ? names->names[0] : "-",
-                    names->node[0] != '\0' ? names->node : "(all nodes that share this certificate)");
+        fprintf(stderr, "%-24s %s\n", names->count > 0 ? names->names[0] : "-",
+                names->node[0] != '\0' ? names->node : "(all nodes that share this certificate)");
         tls_peer_names_free(names);
     }
     return count;
 }
 
-static enum q_err count_waiting(const struct certs_ca *ca, const struct certs_place *place, FILE *to,
-                                size_t *count, struct q_failure *why)
+static enum q_err count_waiting(const struct certs_ca *ca, const struct certs_place *place, size_t *count,
+                                struct q_failure *why)
 {
     struct record record = {.ca = ca, .current = sk_X509_new_null(), .former = sk_X509_new_null()};
     STACK_OF(X509) *issued = NULL;
@@ -87,27 +85,11 @@ static enum q_err count_waiting(const struct certs_ca *ca, const struct certs_pl
     for (int i = 0; i < sk_X509_num(issued); i++)
         sort_one(&record, sk_X509_value(issued, i));
     sk_X509_pop_free(issued, X509_free);
-    *count = err == Q_OK ? tell_waiting(&record, to) : 0;
+    *count = err == Q_OK ? tell_waiting(&record) : 0;
     revocations_fini(&record.revoked);
     sk_X509_pop_free(record.current, X509_free);
     sk_X509_pop_free(record.former, X509_free);
     return err;
-}
-
-void roll_check(struct check *check, const struct certs_ca *ca, const struct certs_place *place)
-{
-    struct q_failure why;
-    size_t count;
-
-    if (!roll_over_has_begun(ca))
-        return;
-    if (count_waiting(ca, place, NULL, &count, &why) != Q_OK)
-        check_find(check, CHECK_PROBLEM, "authority", "%s", why.text);
-    else
-        check_find(check, CHECK_WARNING, "authority",
-                   "a rollover is in progress, and %zu certificates are still from the old CA. --roll-over "
-                   "finish lists them.",
-                   count);
 }
 
 /* ---- steps --------------------------------------------------------------------------------------------- */
@@ -117,7 +99,7 @@ static enum q_err check_ready(const struct certs_ca *ca, const struct certs_plac
                               struct q_failure *why)
 {
     size_t count = 0;
-    enum q_err err = roll_over_has_begun(ca) ? count_waiting(ca, place, stderr, &count, why) : Q_OK;
+    enum q_err err = roll_over_has_begun(ca) ? count_waiting(ca, place, &count, why) : Q_OK;
 
     if (err == Q_OK && count > 0 && !force)
         err = q_fail(why, Q_ERR_BUSY,

@@ -9,14 +9,10 @@
 #include <stdbool.h>
 
 #include "certs/store/ca.h"
-#include "certs/tools/check.h"
 
 /* `step`: the argument of --roll-over; NULL: --renew. `force`: even if nodes are locked out. Returns the exit
  * status. */
 int roll_run(const struct certs_place *place, const struct certs_ca_params *params, const char *step,
              bool force);
-
-/* A finding if a CA rollover is under way. */
-void roll_check(struct check *check, const struct certs_ca *ca, const struct certs_place *place);
 
 #endif

@@ -11,13 +11,6 @@
 
 #include "certs/logic/name.h"
 #include "certs/store/directory.h"
-#include "common/base/text.h"
-
-static void take_port(void *port, const char *argument)
-{
-    if (!text_parse_number(argument, 1, 65535, port))
-        exit(tool_fail_text(TOOL_ARGUMENT, "\"%s\" is not a port (1 to 65535)", argument));
-}
 
 void tool_init(struct certutil_options *call, const struct option_row *own, int argc, char **argv)
 {
@@ -27,11 +20,9 @@ void tool_init(struct certutil_options *call, const struct option_row *own, int 
         {'h', "help", .select = &call->operation},
         {0, "pem", .flag = &call->pem},
         {COMMON_LIST, "list", .select = &call->operation},
-        {COMMON_CHECK, "check", .select = &call->operation},
         {COMMON_IMPORT, "import", .select = &call->operation},
         {COMMON_CONVERT, "convert", .select = &call->operation, .text = &call->form},
         {0, "format", .json = &call->json},
-        {0, "port", .take = take_port, .context = &call->port},
         {0, "cert", .text = &call->files.cert},
         {0, "key", .text = &call->files.key},
         {0, "ca", .text = &call->files.ca},

@@ -31,13 +31,12 @@ struct transfer_files {
 };
 
 /* Operations of both tools that have no letter. Each tool's own begin at COMMON_END. */
-enum { COMMON_LIST = OPTION_LONG, COMMON_CHECK, COMMON_IMPORT, COMMON_CONVERT, COMMON_END };
+enum { COMMON_LIST = OPTION_LONG, COMMON_IMPORT, COMMON_CONVERT, COMMON_END };
 
 struct certutil_options {
     int operation; /* key of the option that selects it; 0: none */
     bool pem;
     bool json;
-    uint64_t port;    /* 0: not given */
     const char *form; /* to convert to */
     struct transfer_files files;
 };

@@ -327,14 +327,14 @@ void link_on_secured(struct agent *a)
 }
 
 /*
- * An arbiter sends an unauthenticated client a TLS alert at most; corosync-qdevice-net-certutil --check uses
+ * An arbiter sends an unauthenticated client a TLS alert at most; quorate doctor uses
  * the certificate to find out more.
  */
 static void note_refusal(struct agent *a, const char *text)
 {
     char words[AGENT_TEXT_SIZE];
 
-    snprintf(words, sizeof(words), "corosync-qdevice-net-certutil --check shows why; %s", text);
+    snprintf(words, sizeof(words), "quorate doctor shows why; %s", text);
     note_problem(a, "it refuses this node: %s", words);
     remember_problem(a, words);
     a->refused = true;
@@ -355,7 +355,7 @@ void link_on_disconnected(struct agent *a, const char *text)
     else if (a->link == AGENT_INIT && a->secured)
         note_refusal(a, text);
     else if (a->link == AGENT_SECURING)
-        note_problem(a, "%s; corosync-qdevice-net-certutil --check shows why", text);
+        note_problem(a, "%s; quorate doctor shows why", text);
     else
         note_problem(a, "%s", text);
     resume_or_fail(a);

@@ -57,7 +57,7 @@ const char *status_refusals(const struct status_source *source, char text[STATUS
         return NULL;
     snprintf(text, STATUS_WARNING_SIZE,
              "%u%s client%s refused in the last %d minutes because of their certificates, most recently %s "
-             "(%s): on that node, corosync-qdevice-net-certutil --check shows what to do",
+             "(%s): on that node, quorate doctor shows what to do",
              count, count == REFUSALS_MAX ? " or more" : "", count == 1 ? " was" : "s were",
              REFUSALS_KEPT_MS / 60000, newest->host, newest->why);
     return text;

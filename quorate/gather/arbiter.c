@@ -347,6 +347,18 @@ static void note_last_seen(struct cluster_facts *cluster, int64_t now_s)
         strftime(cluster->last_seen, sizeof(cluster->last_seen), "%Y-%m-%d %H:%M", &day);
 }
 
+static int64_t read_expiry(const json_t *status)
+{
+    const json_t *certificate = json_object_get(json_object_get(status, "tls"), "certificate");
+    struct tm end = {0};
+    long offset_s;
+
+    if (strptime(q_json_string(certificate, "not_after"), "%Y-%m-%dT%H:%M:%S%z", &end) == NULL)
+        return 0;
+    offset_s = end.tm_gmtoff; /* which timegm() ignores, and clears */
+    return timegm(&end) - offset_s;
+}
+
 void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
@@ -360,6 +372,7 @@ void gather_arbiter(struct facts *facts)
                          access(certs_path(CERTS_ARBITER_PEM, CERTS_PEM_SERVER, path), F_OK) == 0;
     if (status != NULL) {
         arbiter->is_ours = true;
+        arbiter->not_after = read_expiry(status);
         arbiter->decisions = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));
         json_array_foreach(json_object_get(status, "warnings"), index, warning)
         {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gathers facts from files: corosync.conf, keys, the node's certificate, and corosync's scheduling policy. */
+/* Gathers facts from files: corosync.conf, keys, units, and corosync's scheduling policy. */
 #include <glob.h>
 #include <sched.h>
 #include <stdio.h>
@@ -7,18 +7,15 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/timex.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "certs/logic/conf_value.h"
-#include "certs/store/ca.h"
 #include "certs/store/directory.h"
-#include "certs/tools/probe.h"
 #include "quorate/gather/gather.h"
 #include "quorate/silence.h"
 
 #define LINE_SIZE 1024
-#define CHILD_LIFE_S 30
+#define WANTED "/etc/systemd/system/*.wants/"
 
 _Static_assert(CONF_VALUE_SIZE >= FACTS_TEXT_SIZE, "a value is cut off, if at all");
 
@@ -140,12 +137,12 @@ static void gather_neighbours(struct facts *facts)
 }
 
 /* Without systemd nothing is known. */
-static void gather_unit(struct unit_facts *unit)
+static void gather_unit(const char *links, struct unit_facts *unit)
 {
     glob_t found = {0};
 
     unit->known = access("/run/systemd/system", F_OK) == 0;
-    unit->starts_at_boot = glob("/etc/systemd/system/*.wants/corosync-qdevice.service", 0, NULL, &found) == 0;
+    unit->starts_at_boot = glob(links, 0, NULL, &found) == 0;
     globfree(&found);
 }
 
@@ -160,75 +157,9 @@ void gather_files(struct facts *facts)
     gather_configuration(&facts->file);
     facts->key_is_public =
         stat(key_file[0] != '\0' ? key_file : Q_CONFDIR "/authkey", &st) == 0 && (st.st_mode & S_IROTH) != 0;
-    gather_unit(&facts->device_unit);
+    gather_unit(WANTED "corosync-qdevice.service", &facts->device_unit);
+    gather_unit(WANTED "corosync-qnetd.service", &facts->arbiter.unit);
     gather_process(facts);
     facts->device_has_process = device_has_process();
     gather_neighbours(facts);
-}
-
-static void gather_node_certificate(struct facts *facts)
-{
-    struct tls_credentials *credentials = NULL;
-    struct q_failure why;
-    struct certs_place place;
-
-    certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
-    if (probe_credentials(&place, &credentials, &why) != Q_OK)
-        return;
-    facts->certificate.not_before = tls_credentials_facts(credentials)->own.not_before;
-    facts->certificate.not_after = tls_credentials_facts(credentials)->own.not_after;
-    facts->certificate.known = true;
-    tls_credentials_unref(credentials);
-}
-
-/* Writes the expiry time of the arbiter's certificate to standard output, if there is a certificate. */
-static _Noreturn void write_arbiter_expiry(void)
-{
-    struct certs_ca *ca;
-    struct certs_place place;
-    struct tm end;
-
-    certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &place);
-    if (certs_ca_open(&place, CERTS_READ, &ca, NULL) == Q_OK) {
-        const X509 *cert = certs_ca_identity(ca)->cert;
-
-        if (cert != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1)
-            (void)!write(STDOUT_FILENO, &(int64_t){timegm(&end)}, sizeof(int64_t));
-    }
-    _exit(0);
-}
-
-/*
- * Opening the store may turn the process into the arbiter's user, who must get neither root's descriptors
- * nor the memory that holds the facts. So a child opens it.
- */
-static void gather_arbiter_certificate(struct facts *facts)
-{
-    int64_t not_after;
-    int ends[2];
-    pid_t child;
-
-    if (pipe(ends) != 0)
-        return;
-    child = fork();
-    if (child == 0) {
-        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-            dup2(ends[1], fd);
-        closefrom(STDERR_FILENO + 1);
-        alarm(CHILD_LIFE_S); /* in case it hangs and outlives its parent */
-        write_arbiter_expiry();
-    }
-    close(ends[1]);
-    if (read(ends[0], &not_after, sizeof(not_after)) == (ssize_t)sizeof(not_after))
-        facts->arbiter_certificate = (struct certificate_facts){.known = true, .not_after = not_after};
-    close(ends[0]);
-    if (child > 0)
-        waitpid(child, NULL, 0);
-}
-
-void gather_certificate(struct facts *facts)
-{
-    if (gather_wants_node())
-        gather_node_certificate(facts);
-    gather_arbiter_certificate(facts);
 }

@@ -15,11 +15,15 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "certs/enrol/ask.h"
 #include "certs/enrol/reach.h"
+#include "certs/store/node_store.h"
 #include "certs/tools/probe.h"
 #include "common/base/text.h"
 #include "common/control/client.h"
 #include "common/os/clock.h"
+#include "common/os/options.h"
+#include "quorate/child.h"
 #include "quorate/logic/words.h"
 
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
@@ -58,23 +62,65 @@ static void gather_device(struct facts *facts)
 
 /* ---- the way to the arbiter ---- */
 
+/* Our arbiter tells its time, and why it refuses a certificate. The answer's pointers are useless. */
+static enum q_err ask_opinion(const void *context, struct q_buf *out, struct q_failure *why)
+{
+    const struct probe_params *params = context;
+    struct certs_identity identity;
+    const struct exchange_side side = {.own = &identity, .any_time = true};
+    struct ask_answer answer;
+    enum q_err err = certs_node_load(params->place, &identity, why);
+
+    if (err == Q_OK)
+        err = ask_arbiter(params->host, params->port, &side, &(struct q_buf){0}, &answer, why);
+    if (err == Q_OK)
+        q_buf_append(out, &answer, sizeof(answer));
+    return err;
+}
+
+static void note_opinion(const struct probe_params *params, struct facts *facts)
+{
+    struct ask_answer answer;
+    struct q_buf out = {0};
+
+    if (child_call(ask_opinion, params, &out, NULL) == Q_OK && out.size == sizeof(answer)) {
+        int64_t ahead_s;
+
+        memcpy(&answer, q_buf_bytes(&out), sizeof(answer));
+        ahead_s = (answer.arbiter_ms - answer.after_ms) / 1000;
+        if (llabs(ahead_s) > llabs(facts->probed.ahead_s))
+            facts->probed.ahead_s = ahead_s;
+        if (answer.outcome == ASK_REFUSED) {
+            facts->probe.has_passed = false;
+            facts->probe.is_refused = true;
+            words_add(facts->probe.why, sizeof(facts->probe.why), "%sThe arbiter says: %.512s.",
+                      facts->probe.why[0] != '\0' ? " " : "", answer.reason);
+        }
+    }
+    q_buf_fini(&out);
+}
+
 static void gather_probe(struct facts *facts)
 {
-    const struct config_file_facts *conf = &facts->core.running;
-    char host[FACTS_TEXT_SIZE];
+    const struct config_file_facts *conf = facts_conf(facts);
+    const char *host = options_keep("%s", facts->probe.host); /* a child does not inherit the facts */
+    const char *port_text = conf->value[CONF_DEVICE_PORT];
     struct certs_place place;
-    struct probe_params params = {
-        .place = &place, .cluster_name = conf->value[CONF_CLUSTER_NAME], .host = host, .port = PORT_DEFAULT};
+    struct probe_params params = {.place = &place,
+                                  .cluster_name = conf->value[CONF_CLUSTER_NAME],
+                                  .host = host,
+                                  .without_tls = facts_tls_is_off(facts)};
     struct probe_result result;
     struct q_failure why;
     enum q_err err;
-    unsigned port;
-    bool uses_tls;
+    uint64_t port = PORT_DEFAULT;
 
-    facts_arbiter_host(facts, host);
-    params.without_tls = text_parse_bool(conf->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
-    if (sscanf(conf->value[CONF_DEVICE_PORT], "%u", &port) == 1)
-        params.port = (uint16_t)port;
+    if (port_text[0] != '\0' && !text_parse_number(port_text, 1, UINT16_MAX, &port)) {
+        words_add(facts->probe.why, sizeof(facts->probe.why), "\"%s\" is not a port (1 to 65535).",
+                  port_text);
+        return;
+    }
+    params.port = (uint16_t)port;
     snprintf(facts->probe.why, sizeof(facts->probe.why),
              "%s, port %u, does not answer at all: a firewall or the network drops what is sent there.", host,
              (unsigned)params.port);
@@ -88,19 +134,18 @@ static void gather_probe(struct facts *facts)
                               (result.step == PROBE_HANDSHAKE && err != Q_OK && err != Q_ERR_AGAIN);
     facts->probe.why[0] = '\0';
     words_add(facts->probe.why, sizeof(facts->probe.why), "%s", why.text);
-}
-
-static bool is_worth_a_probe(const struct facts *facts)
-{
-    return facts->core.running.value[CONF_DEVICE_HOST][0] != '\0' && !facts->device.connected &&
-           (facts->device.state == SOURCE_ANSWERS || facts->device.state == SOURCE_ABSENT);
+    if (result.arbiter_not_after != 0 &&
+        (facts->probed.not_after == 0 || result.arbiter_not_after < facts->probed.not_after))
+        facts->probed.not_after = result.arbiter_not_after;
+    if (result.step >= PROBE_HANDSHAKE)
+        note_opinion(&params, facts);
 }
 
 /* ---- all at once ---- */
 
 #define GATHERERS_MAX 3
 
-/* In memory that only the children of fork_sharing share: others may run as another user (files.c). */
+/* In memory that only the children of fork_sharing share: others may run as another user (stores.c). */
 static struct facts *share_facts(void)
 {
     void *memory =
@@ -258,6 +303,47 @@ static void listen_again(struct facts *facts)
 
 /* ---- all ---- */
 
+/* Each host gets its own process and time, so that one that is silent does not hide the others. */
+static bool probe_hosts(struct facts *facts)
+{
+    char hosts[FACTS_TEXT_SIZE], *rest = hosts, *failures = facts->probed.failures;
+    struct probe_facts first = {0};
+    struct workers workers;
+
+    if (geteuid() != 0 && !facts->certificate.known)
+        return true;
+    memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
+    for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
+        facts->probe = (struct probe_facts){0};
+        words_add(facts->probe.host, sizeof(facts->probe.host), "%s", host);
+        if (!start(&workers, (gatherer *const[]){gather_probe}, 1, facts))
+            return false;
+        /* While the device is connected, a busy machine is the likelier cause of silence. */
+        finish(&workers, clock_monotonic_ms() + PROBE_MS + (facts->device.connected ? facts->timeout_ms : 0));
+        if (facts->probe.why[0] != '\0')
+            words_add(failures, FACTS_WHY_SIZE, "%s%s: %s", failures[0] != '\0' ? " " : "", host,
+                      facts->probe.why);
+        if (first.host[0] == '\0')
+            first = facts->probe;
+    }
+    facts->probe = first;
+    return true;
+}
+
+static bool look_closer(struct facts *facts)
+{
+    uint64_t end_ms = clock_monotonic_ms() + MAX(PROBE_MS, facts->timeout_ms);
+    struct workers workers;
+    bool started;
+
+    if (!start(&workers, (gatherer *const[]){gather_route, gather_stores}, 2, facts))
+        return false;
+    started = probe_hosts(facts);
+    listen_again(facts);
+    finish(&workers, end_ms);
+    return started;
+}
+
 const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
 {
     static gatherer *const gatherers[] = {gather_device, gather_files, gather_certificate};
@@ -295,12 +381,8 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
         certificate = facts->certificate;
         arbiter_certificate = facts->arbiter_certificate;
     }
-    if (started && depth == GATHER_THOROUGH) {
-        started = start(&workers, (gatherer *const[]){gather_route, gather_probe},
-                        is_worth_a_probe(facts) ? 2 : 1, facts);
-        listen_again(facts);
-        finish(&workers, clock_monotonic_ms() + PROBE_MS);
-    }
+    if (started && depth == GATHER_THOROUGH)
+        started = look_closer(facts);
     if (!started) {
         gather_free(facts);
         return NULL;

@@ -15,7 +15,7 @@
 enum gather_depth {
     GATHER_NODE,    /* not the clusters of the arbiter on this host */
     GATHER_HOST,    /* everything from daemons and files */
-    GATHER_THOROUGH /* also try to reach the arbiter if the device does not: up to PROBE_MS more */
+    GATHER_THOROUGH /* also examine the certificates, and connect to each arbiter: some seconds more */
 };
 
 /*
@@ -44,6 +44,7 @@ static inline bool gather_wants_node(void)
 void gather_core(struct facts *facts);
 void gather_files(struct facts *facts);
 void gather_certificate(struct facts *facts);
+void gather_stores(struct facts *facts); /* after the core, the files and the arbiter */
 void gather_route(struct facts *facts);
 void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */

@@ -35,8 +35,13 @@ check_function check_two_node_with_device, check_core, check_quorum, check_missi
 /* checks_device.c */
 check_function check_certificate_ended, check_certificate_ends, check_device, check_device_boot,
     check_arbiter, check_neighbours;
+void say_how_to_enrol(const struct facts *facts, struct finding *f);
+/* checks_certificates.c */
+check_function check_node_store, check_arbiter_store, check_arbiter_access, check_private_keys,
+    check_arbiter_expiry, check_rollover, check_other_certificate, check_tls_off, check_test_connection,
+    check_clock_offset;
 /* checks_arbiter.c */
-check_function check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
+check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
     check_clusters_split, check_clusters_partly, check_arbiter_warnings, check_arbiter_etcd,
     check_arbiter_group;
 /* checks_network.c */

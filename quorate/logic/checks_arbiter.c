@@ -35,6 +35,17 @@ bool check_arbiter_daemon(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_arbiter_boot(const struct facts *facts, struct finding *f)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    if (arbiter->state != SOURCE_ANSWERS || !arbiter->unit.known || arbiter->unit.starts_at_boot)
+        return false;
+    SAY(f->what, "corosync-qnetd runs, but is not started at boot.");
+    SAY(f->remedy, "Run systemctl enable corosync-qnetd.");
+    return true;
+}
+
 /* Describes the clusters in this state as the evidence, and returns how many there are. */
 static uint32_t find_clusters(const struct facts *facts, enum cluster_state state, struct finding *f)
 {
@@ -140,7 +151,6 @@ bool check_arbiter_warnings(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "The arbiter on this host reports warnings.");
     SAY(f->evidence, "%s", facts->arbiter.warnings);
-    SAY(f->remedy, "corosync-qnetd-certutil --check shows what to do about certificates, corosync-qnetd(8) "
-                   "about settings.");
+    SAY(f->remedy, "quorate doctor also examines the certificates. For settings, see corosync-qnetd(8).");
     return true;
 }

@@ -20,7 +20,7 @@ static bool has_expired(const struct facts *facts)
     return uses_certificate(facts) && facts->now >= facts->certificate.not_after;
 }
 
-static void say_how_to_enrol(const struct facts *facts, struct finding *f)
+void say_how_to_enrol(const struct facts *facts, struct finding *f)
 {
     char host[FACTS_TEXT_SIZE];
 
@@ -29,7 +29,7 @@ static void say_how_to_enrol(const struct facts *facts, struct finding *f)
         "Run quorate invite %s on the arbiter's host, then run quorate enrol %s on this node. With "
         "upstream's "
         "arbiter, follow corosync-qdevice-net-certutil(8).",
-        facts->core.running.value[CONF_CLUSTER_NAME], host);
+        facts_conf(facts)->value[CONF_CLUSTER_NAME], host);
 }
 
 /* A clock that is ahead looks just like an expired certificate, so the administrator is shown the date. */
@@ -118,7 +118,7 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
             "By this machine's clock, which says that today is %s, the certificate of the arbiter "
             "or of its CA has expired.",
             facts->today);
-        SAY(f->remedy, "If that date is wrong, set the clock. Otherwise run corosync-qnetd-certutil --check "
+        SAY(f->remedy, "If that date is wrong, set the clock. Otherwise run quorate doctor "
                        "on the arbiter's host, which says what to renew.");
         break;
     case OBSTACLE_EXPIRED_THERE:

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/text.h"
 #include "common/wire/protocol_text.h"
 
 const char *const conf_key_names[CONF_KEY_COUNT] = {
@@ -37,11 +38,21 @@ bool facts_is_node(const struct facts *facts)
     return facts->file.known || facts->core.state == SOURCE_ANSWERS || facts->core.state == SOURCE_DENIED;
 }
 
+const struct config_file_facts *facts_conf(const struct facts *facts)
+{
+    return facts->core.running.known ? &facts->core.running : &facts->file;
+}
+
 bool facts_device_is_configured(const struct facts *facts)
 {
-    const struct config_file_facts *conf = facts->core.running.known ? &facts->core.running : &facts->file;
+    return facts_conf(facts)->value[CONF_DEVICE_MODEL][0] != '\0';
+}
 
-    return conf->value[CONF_DEVICE_MODEL][0] != '\0';
+bool facts_tls_is_off(const struct facts *facts)
+{
+    bool uses_tls;
+
+    return text_parse_bool(facts_conf(facts)->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
 }
 
 /* The words are those of certs/tools/probe.c, common/tls and qdevice/logic. The first match counts. */
@@ -94,7 +105,7 @@ enum obstacle facts_obstacle(const struct facts *facts)
 
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])
 {
-    const char *hosts = facts->core.running.value[CONF_DEVICE_HOST];
+    const char *hosts = facts_conf(facts)->value[CONF_DEVICE_HOST];
 
     snprintf(host, FACTS_TEXT_SIZE, "%.*s", (int)strcspn(hosts, ", "), hosts);
 }

@@ -163,11 +163,32 @@ struct unit_facts {
     bool starts_at_boot;
 };
 
-/* An attempt to reach the arbiter as a device would, made when the device does not reach it. */
+/* An attempt to reach the arbiter as a device would. Only the doctor makes it. */
 struct probe_facts {
+    char host[FACTS_TEXT_SIZE];
     bool has_passed; /* nothing was wrong */
     bool is_refused; /* the arbiter answers, but does not accept this node, or this node does not trust it */
     char why[FACTS_WHY_SIZE]; /* what went wrong, and what to do; "": nothing */
+};
+
+/* The worst results of those attempts, over all hosts of the arbiter. */
+struct probed_facts {
+    char failures[FACTS_WHY_SIZE];
+    int64_t not_after; /* of an arbiter's certificate */
+    int64_t ahead_s;   /* an arbiter's clock minus this node's; upstream's arbiter does not say */
+};
+
+struct store_contents {
+    char problem[FACTS_WHY_SIZE];    /* any but an expiry */
+    int64_t not_after, ca_not_after; /* of its own certificate, and of the CA that expires first */
+    bool is_in_rollover;
+};
+
+/* The certificate store of this node, or of the arbiter on this host. Only the doctor examines it. */
+struct store_facts {
+    char directory[FACTS_TEXT_SIZE];
+    char exposed[FACTS_WHY_SIZE]; /* keys that are open to all users: each path follows a space */
+    struct store_contents contents;
 };
 
 /* A certificate: the node's for the arbiter, or that of the arbiter on this host. */
@@ -218,8 +239,13 @@ struct cluster_facts {
 /* The arbiter on this host, if there is one. */
 struct arbiter_facts {
     enum source state;
-    bool is_set_up;    /* there are an arbiter's certificates */
-    bool has_data_dir; /* it is run by `quorate arbiter`, not by its systemd unit */
+    bool is_set_up;                  /* there are an arbiter's certificates */
+    bool has_data_dir;               /* it is run by `quorate arbiter`, not by its systemd unit */
+    bool lacks_user;                 /* that of its unit */
+    char unreadable[FACTS_WHY_SIZE]; /* by that user: each path follows a space */
+    int64_t not_after;               /* of the certificate that it uses */
+    struct unit_facts unit;
+    struct store_facts store;
     char warnings[FACTS_WHY_SIZE];
     char etcd_problem[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
     char group_warning[FACTS_WHY_SIZE]; /* and what is wrong with the others */
@@ -241,7 +267,9 @@ struct facts {
     struct core_facts core;
     struct device_facts device;
     struct unit_facts device_unit;
-    struct probe_facts probe;
+    struct probe_facts probe; /* of the first host */
+    struct probed_facts probed;
+    struct store_facts store;
     struct certificate_facts certificate;
     struct certificate_facts arbiter_certificate;
     struct arbiter_facts arbiter;
@@ -285,9 +313,10 @@ uint32_t facts_vote_lasts_s(const struct device_facts *device);
 /* Whether this host is a node of a cluster, or is meant to be one. */
 bool facts_is_node(const struct facts *facts);
 
-/* Whether corosync is to have a device, by the running configuration, or by the file if corosync does not
- * run. */
+/* The running configuration, or the file if corosync does not run. The next two go by it. */
+const struct config_file_facts *facts_conf(const struct facts *facts);
 bool facts_device_is_configured(const struct facts *facts);
+bool facts_tls_is_off(const struct facts *facts);
 
 /* What keeps a device that is not connected from its arbiter: by a probe, or by the words of our device. */
 enum obstacle {
@@ -304,7 +333,7 @@ enum obstacle {
 };
 enum obstacle facts_obstacle(const struct facts *facts);
 
-/* Name or address of the arbiter that the running corosync knows; "": none. */
+/* Name or address of the first arbiter in facts_conf(); "": none. */
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);
 
 /* The other node of a two-node cluster, if it is a member; otherwise NULL. */

@@ -12,7 +12,7 @@
 
 extern const char *const severity_names[]; /* for programs: "warning" */
 
-#define FINDINGS_MAX 56
+#define FINDINGS_MAX 72
 
 struct findings {
     unsigned count;

@@ -40,9 +40,11 @@ def install(make_machines, on_nodes="", pcsd=False):
 def check_device(arbiter, nodes):
     """The certificates are in order, and the device decides a split."""
     wait_three_votes(nodes, "after the set-up")
-    arbiter.must("corosync-qnetd-certutil --check")
+    for machine in (arbiter, *nodes):
+        machine.must("quorate doctor --format=json >/tmp/found; grep -q findings /tmp/found")
+        machine.must("""! grep -E '"(\\w+_store|\\w+_boot|arbiter_access|private_keys|test_connection)"' /tmp/found""")
     for node in nodes:
-        node.must("corosync-qdevice-net-certutil --check; systemctl is-enabled corosync-qdevice")
+        node.must("systemctl is-enabled corosync-qdevice")
     isolate(nodes, True)
     for node, answer in zip(nodes, ("Yes", "No")):
         node.wait_says("corosync-quorumtool -s", r"Nodes: +1$", f"Quorate: +{answer}")

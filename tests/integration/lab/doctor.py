@@ -5,6 +5,7 @@ import json
 import pathlib
 import re
 
+from . import runner
 from .programs import program
 from .wait import Failure, check, check_equal, wait_for
 
@@ -40,6 +41,15 @@ def add_hook(node, name, script):
 def quorate(node, *words, env=None):
     """Run it on the host of a node or an arbiter; it waits for a busy machine as long as it takes."""
     return node.host.run([program("quorate/quorate", "ours"), "--timeout=20", *words], env=env)
+
+
+def shifted(lab, seconds):
+    """The environment of a command whose clock is ahead by so much."""
+    return {
+        "LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)),
+        "ASAN_OPTIONS": "verify_asan_link_order=0",
+        "CLOCK_SHIFT_S": str(seconds),
+    }
 
 
 def findings(node, wanted=(), **options):
@@ -121,6 +131,23 @@ def wait_finding(node, name, words="", **options):
         return wait_for(f"the doctor to find {name}: {words}", found, _NOTICED_S)
     except Failure as failure:
         raise Failure(f"{failure}; it says {seen}") from None
+
+
+def wait_certificates_fine(node):
+    """Wait until the doctor finds nothing wrong with certificates, or with the connection to the arbiter."""
+    names = {
+        "arbiter",
+        "test_connection",
+        "node_store",
+        "arbiter_store",
+        "arbiter_access",
+        "arbiter_expiry",
+        "private_keys",
+        "other_certificate",
+    }
+    wait_for(
+        f"the doctor to find none of {names}", lambda: not names & {one["name"] for one in findings(node)}, _NOTICED_S
+    )
 
 
 def wait_gone(node, name):

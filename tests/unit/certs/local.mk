@@ -15,10 +15,6 @@ UNIT_TESTS += tests/unit/certs/test_certs_store
 tests_unit_certs_test_certs_store_SOURCES = tests/unit/certs/test_certs_store.c tests/unit/support/certs.c
 tests_unit_certs_test_certs_store_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
 
-UNIT_TESTS += tests/unit/certs/test_check_unit
-tests_unit_certs_test_check_unit_SOURCES = tests/unit/certs/test_check_unit.c certs/tools/check.c certs/tools/check_unit.c
-tests_unit_certs_test_check_unit_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)
-
 UNIT_TESTS += tests/unit/certs/test_enrol
 tests_unit_certs_test_enrol_SOURCES = tests/unit/certs/test_enrol.c tests/unit/support/certs.c
 tests_unit_certs_test_enrol_LDADD = $(CERTS_LIBS) $(CMOCKA_LIBS)

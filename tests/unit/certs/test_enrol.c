@@ -208,7 +208,6 @@ static void a_code_makes_one_certificate(void **state)
     assert_refused(join(w, code, w->key, "beta", &answer), &answer, "the node is in cluster \"beta\"");
     good(join(w, code, w->key, "", &answer));
     assert_int_equal(answer.outcome, ASK_GRANTED);
-    assert_null(answer.arbiter); /* the code is enough */
     assert_int_equal(sk_X509_num(answer.certificates), 2);
     good(tls_peer_names_new(sk_X509_value(answer.certificates, 0), &names, &why));
     assert_string_equal(names->names[0], "alpha");
@@ -278,7 +277,7 @@ static void what_is_revoked_is_not_granted(void **state)
     free(revoked);
 }
 
-/* --check continues if clocks differ, but not with an arbiter whose CA merely has the same name. */
+/* quorate doctor continues if clocks differ, but not with an arbiter whose CA merely has the same name. */
 static void nobody_poses_as_an_arbiter_whose_ca_has_ended(void **state)
 {
     const struct world *w = *state;
@@ -335,7 +334,6 @@ static void a_renewed_certificate_lives_no_longer_than_the_one_before(void **sta
     good(ask(w, &side, NULL, "", &answer));
     assert_int_equal(answer.outcome, ASK_GRANTED);
     assert_in_range(answer.arbiter_ms, answer.before_ms, answer.after_ms);
-    assert_true(certs_same(answer.arbiter, certs_ca_identity(w->ca)->cert));
     ask_answer_fini(&answer);
     X509_free(own.cert);
 }

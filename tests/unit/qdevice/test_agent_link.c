@@ -420,9 +420,7 @@ static void an_arbiter_that_refuses_the_node_is_not_called_unreachable(void **st
     agent_driver_preinit_reply(&d, WIRE_TLS_REQUIRED);
     agent_driver_event(&d, AGENT_EV_SECURED);
     agent_driver_event(&d, AGENT_EV_DISCONNECTED);
-    assert_ptr_equal(
-        strstr(why(), "No: the arbiter refuses this node (corosync-qdevice-net-certutil --check shows why; "),
-        why());
+    assert_ptr_equal(strstr(why(), "No: the arbiter refuses this node (quorate doctor shows why; "), why());
     assert_int_equal(why()[strlen(why()) - 1], ')');
     while (strstr(d.output, "CONNECT 0") == NULL) {
         agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);

@@ -243,6 +243,33 @@ static void certificate_ends(void)
     facts.certificate.not_after = NOW + 9 * DAY_S;
 }
 
+static void arbiter_not_at_boot(void)
+{
+    facts.arbiter.state = SOURCE_ANSWERS;
+    facts.arbiter.unit.known = true;
+}
+
+static void arbiter_without_user(void)
+{
+    facts.arbiter.lacks_user = true;
+}
+
+static void ca_expires(void)
+{
+    facts.store.contents.ca_not_after = NOW + 9 * DAY_S;
+}
+
+static void arbiter_certificate_expired(void)
+{
+    facts.arbiter.store.contents.not_after = NOW - 1;
+}
+
+static void tls_is_off(void)
+{
+    strcpy(facts.file.value[CONF_DEVICE_TLS], "off");
+    facts.core.running = facts.file;
+}
+
 static void neighbour_without_device(void)
 {
     facts.core.nodes[1].has_device = false;
@@ -424,6 +451,11 @@ static const struct problem {
     {device_says_refused, "arbiter", SEVERITY_PROBLEM, "quorate invite alpha"},
     {certificate_ended, "certificate_ended", SEVERITY_PROBLEM, "3 days ago"},
     {certificate_ends, "certificate_ends", SEVERITY_WARNING, "in 9 days"},
+    {arbiter_not_at_boot, "arbiter_boot", SEVERITY_WARNING, "systemctl enable corosync-qnetd"},
+    {arbiter_without_user, "arbiter_access", SEVERITY_WARNING, "systemd-sysusers"},
+    {ca_expires, "arbiter_expiry", SEVERITY_WARNING, "--roll-over begin"},
+    {arbiter_certificate_expired, "arbiter_expiry", SEVERITY_WARNING, "has expired"},
+    {tls_is_off, "tls_off", SEVERITY_ADVICE, "tls: on"},
     {neighbour_without_device, "neighbour_device", SEVERITY_WARNING, "casts no vote on n2"},
     {link_left_out, "link_down", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) could not be set up"},
     {link_down, "link_down", SEVERITY_WARNING, "Link 1 to n2 (10.0.0.9) is down"},

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """A host's clock is earlier than its certificates, as after a boot without a battery. It must warn, and keep its vote."""
 
-from lab import runner
+from lab import doctor, runner
 from lab.enrolment import Enrolment, quorate
 from lab.our_device import wait_cast
 from lab.wait import check, wait_for
@@ -42,8 +42,8 @@ def _node_behind(*options):
         wait_for(
             "the device to take the renewed certificate", lambda: "Reload: new connections" in node.device.text(), 10
         )
-        checked = enrolment.hands.device_at(node.host, _BEHIND_S, "--check").out
-        check("400 days behind the arbiter's" in checked and _WARNING in checked, f"--check names the clock: {checked}")
+        for name, words in (("clock_offset", "400 days behind the arbiter's"), ("clock_behind", _WARNING)):
+            doctor.wait_finding(node, name, words, env=doctor.shifted(lab, _BEHIND_S))
 
     return run
 
@@ -65,12 +65,12 @@ def _arbiter_behind(*options, device):
         arbiter.reload()
         wait_for("the reload", lambda: "Reload: new connections" in arbiter.log, 10)
         enrolment.hands.device(enrolment.nodes[0], "ours", "--renew", "--host", arbiter.address)
-        enrolment.hands.device(enrolment.nodes[0], "ours", "--check")
+        doctor.wait_certificates_fine(enrolment.hands.cluster.nodes[1])
 
     return run
 
 
-_NODE = "A node whose clock is 400 days behind joins, gets the vote, renews its certificate and passes --check, with warnings. "
+_NODE = "A node whose clock is 400 days behind joins, gets the vote and renews its certificate, with warnings. "
 _ARBITER = "An arbiter whose clock is 400 days behind enrols nodes, gives the vote, reloads and renews, with warnings. "
 register("certs_clock_of_node_nss", _NODE + "NSS databases.", _node_behind())
 register("certs_clock_of_node_pem", _NODE + "PEM files.", _node_behind("--pem"))

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Proxmox' `pvecm qdevice`, command by command as in pve-cluster 8 and 9, with ssh and scp replaced by copying."""
 
+from lab import doctor
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside
 from lab.programs import program
 from lab.wait import check, check_equal
@@ -87,11 +88,8 @@ def certs_pvecm(lab):
     pvecm = _Pvecm(hands)
     pvecm.setup()
     cluster.wait_all()
-    for node in hands.nodes:
-        check(
-            "problem" not in run(node, program("corosync-qdevice-net-certutil", "ours"), "--check").out,
-            "--check finds nothing",
-        )
+    for node in cluster.nodes.values():
+        doctor.wait_certificates_fine(node)
     cluster.partition([1], [2])
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.heal()

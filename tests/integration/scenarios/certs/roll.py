@@ -3,7 +3,9 @@
 ends")."""
 
 import json
+import types
 
+from lab import doctor
 from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.enrolment import Enrolment
 from lab.our_device import leases_ended
@@ -89,10 +91,7 @@ def certs_roll_over(lab):
     arbiter.refused("--renew", words=["--roll-over finish"])
     enrolment.hands.device(first, "ours", "--renew", "--host", enrolment.arbiter.address)
     arbiter.refused("--roll-over", "finish", words=["n2", "g1", "would be locked out"], not_words=["n1"])
-    check(
-        "2 certificates are still from the old CA" in enrolment.hands.qnetd("ours", "--check").out,
-        "--check reports the change",
-    )
+    doctor.wait_finding(enrolment.arbiter, "rollover", "--roll-over finish")
     enrolment.join(second, unused)  # an older code is as good as --renew
     arbiter.trust_by_hand(guest)
     arbiter.refused("--roll-over", "finish", words=["g1"], not_words=["n1", "n2"])
@@ -108,10 +107,9 @@ def certs_roll_over(lab):
     cluster.check_quorate_since([1, 2], start)
     check_equal([leases_ended(node) for node in cluster.nodes.values()], [0, 0], "leases that ended meanwhile")
 
-    refused = enrolment.hands.device(
-        guest, "ours", "--check", "--host", enrolment.arbiter.address, "-n", "guests", status=1
-    )
-    check("problem" in refused.out, str(refused))
+    conf = first.path("etc", "corosync.conf").read_text()
+    guest.path("etc", "corosync.conf").write_text(conf.replace(enrolment.name, "guests"))
+    doctor.wait_finding(types.SimpleNamespace(host=guest), "test_connection", "certificate")
     wait_for("the reason in the arbiter's log", lambda: "not issued by a trusted CA" in enrolment.arbiter.log, 20)
     enrolment.arbiter.stop()
     enrolment.arbiter.start()

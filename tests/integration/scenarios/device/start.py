@@ -121,13 +121,13 @@ def device_log_messages(lab):
     node.start_device()
     wait_for(
         "the arbiter's objection in the log",
-        lambda: "it refuses this node: corosync-qdevice-net-certutil --check shows why" in node.device.text(),
+        lambda: "it refuses this node: quorate doctor shows why" in node.device.text(),
         10,
     )
     wait_for(
         "it in the status, which says so without being asked for more",
         lambda: re.search(
-            r"^Vote:\t+No: the arbiter refuses this node \(corosync-qdevice-net-certutil --check shows why",
+            r"^Vote:\t+No: the arbiter refuses this node \(quorate doctor shows why",
             node.device_tool("-s").out,
             re.M,
         ),

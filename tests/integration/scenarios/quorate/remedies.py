@@ -6,8 +6,8 @@ import re
 import shutil
 import time
 
-from lab import certs, runner
-from lab.doctor import findings, follow, own_etc, quorate, wait_finding, wait_first, wait_gone
+from lab import certs
+from lab.doctor import findings, follow, own_etc, quorate, shifted, wait_finding, wait_first, wait_gone
 from lab.enrolment import Enrolment
 from lab.wait import check, check_equal, wait_for
 
@@ -28,14 +28,6 @@ def _edit(nodes, old, new):
 
 def _names(node, **options):
     return [one["name"] for one in findings(node, **options)]
-
-
-def _shifted(lab, seconds):
-    return {
-        "LD_PRELOAD": str(runner.clock_shift_path(lab.scratch.parent)),
-        "ASAN_OPTIONS": "verify_asan_link_order=0",
-        "CLOCK_SHIFT_S": str(seconds),
-    }
 
 
 def _valid_s(node):
@@ -112,7 +104,7 @@ def remedy_certificate_expires(lab):
     enrolment.start_cluster()
     one = enrolment.hands.cluster.nodes[1]
     before = enrolment.fingerprint(one.host)
-    found = wait_finding(one, "certificate_ends", env=_shifted(lab, _valid_s(one) - 9 * 86400))
+    found = wait_finding(one, "certificate_ends", env=shifted(lab, _valid_s(one) - 9 * 86400))
     follow(one, found, "corosync-qdevice-net-certutil")
     check(enrolment.fingerprint(one.host) != before, "the node has a new certificate")
 
@@ -136,7 +128,7 @@ def remedy_wrong_clock(lab):
     one = cluster.nodes[1]
     cluster.block_arbiter(2)
     for shift_s, name in ((120 * _YEAR_S, "certificate_ended"), (-2 * _YEAR_S, "clock_behind")):
-        found = wait_finding(one, name, env=_shifted(lab, shift_s))
+        found = wait_finding(one, name, env=shifted(lab, shift_s))
         check(
             "clock" in found["what"] and re.match("(If that date is wrong, s|S)et the clock", found["remedy"]),
             str(found),
@@ -145,7 +137,7 @@ def remedy_wrong_clock(lab):
 
     valid_s = _valid_s(one)
     arbiter.stop()
-    arbiter.wrapper = ["/usr/bin/env", *(f"{key}={value}" for key, value in _shifted(lab, valid_s + 86400).items())]
+    arbiter.wrapper = ["/usr/bin/env", *(f"{key}={value}" for key, value in shifted(lab, valid_s + 86400).items())]
     arbiter.start()
     found = wait_finding(one, "arbiter", "One of the two clocks is wrong")
     check("invite" not in found["remedy"], str(found))

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Gathers facts from the certificate stores: this node's, and that of the arbiter on this host. */
+#include <pwd.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "certs/enrol/invitations.h"
+#include "certs/store/node_store.h"
+#include "certs/store/revoked.h"
+#include "certs/store/roll_over.h"
+#include "certs/tools/probe.h"
+#include "certs/x509/chain.h"
+#include "common/base/array.h"
+#include "common/base/printable.h"
+#include "quorate/child.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/words.h"
+
+#define CHILD_LIFE_S 30
+
+/* A child process answers it, because opening a store may give up root. */
+struct question {
+    struct certs_place place;
+    const char *cluster; /* NULL: it is the arbiter's store */
+    bool is_thorough;
+};
+
+static void note_dates(const struct certs_identity *identity, struct store_contents *contents)
+{
+    if (identity->cert != NULL)
+        contents->not_after = tls_time(X509_get0_notAfter(identity->cert));
+    for (int i = 0; i < sk_X509_num(identity->ca_certs); i++) {
+        int64_t end = tls_time(X509_get0_notAfter(sk_X509_value(identity->ca_certs, i)));
+
+        if (i == 0 || end < contents->ca_not_after)
+            contents->ca_not_after = end;
+    }
+}
+
+static enum q_err read_node(const struct question *question, struct store_contents *contents,
+                            struct q_failure *why)
+{
+    struct certs_identity identity;
+    enum q_err err = certs_node_load(&question->place, &identity, why);
+
+    if (err != Q_OK)
+        return err;
+    note_dates(&identity, contents);
+    if (sk_X509_num(identity.ca_certs) < 1 || identity.cert == NULL || identity.key == NULL)
+        err = q_fail(why, Q_ERR_INVALID, "The CA, the certificate or its key is missing.");
+    if (err == Q_OK)
+        err = chain_check_name(identity.cert, question->cluster, why);
+    if (err == Q_OK)
+        err = chain_check_client(&identity, why);
+    certs_identity_fini(&identity);
+    return err;
+}
+
+static enum q_err examine_arbiter(const struct certs_ca *ca, const char *dir, struct q_failure *why)
+{
+    STACK_OF(X509) *issued = NULL;
+    struct revocations revoked;
+    size_t unreadable = 0;
+    enum q_err err = revoked_read(dir, &revoked, why);
+
+    if (err == Q_OK)
+        err = certs_ca_issued(ca, &issued, &unreadable, why);
+    revocations_fini(&revoked);
+    sk_X509_pop_free(issued, X509_free);
+    if (err != Q_OK)
+        return err;
+    if (unreadable > 0)
+        return q_fail(why, Q_ERR_INVALID, "%zu of the issued certificates cannot be read.", unreadable);
+    if (certs_ca_identity(ca)->cert == NULL)
+        return q_fail(why, Q_ERR_INVALID,
+                      "The arbiter has no certificate of its own; corosync-qnetd-certutil -i creates one.");
+    return chain_check_server(certs_ca_identity(ca), why);
+}
+
+static enum q_err read_arbiter(const struct question *question, struct store_contents *contents,
+                               struct q_failure *why)
+{
+    struct certs_ca *ca;
+    enum q_err err = certs_ca_open(&question->place, CERTS_READ, &ca, why);
+
+    if (err != Q_OK)
+        return err;
+    note_dates(certs_ca_identity(ca), contents);
+    contents->is_in_rollover = roll_over_has_begun(ca);
+    if (question->is_thorough)
+        err = examine_arbiter(ca, question->place.dir, why);
+    certs_ca_close(ca);
+    return err;
+}
+
+static enum q_err answer(const void *context, struct q_buf *out, struct q_failure *why)
+{
+    const struct question *question = context;
+    struct store_contents contents = {0};
+    enum q_err err;
+
+    alarm(CHILD_LIFE_S); /* in case it hangs and outlives its parent */
+    err = (question->cluster != NULL ? read_node : read_arbiter)(question, &contents, why);
+    if (err != Q_OK && err != Q_ERR_EXPIRED) /* the dates say that */
+        words_add(contents.problem, sizeof(contents.problem), "%s", why->text);
+    q_buf_append(out, &contents, sizeof(contents));
+    return Q_OK;
+}
+
+static void read_contents(const struct question *question, struct store_contents *contents)
+{
+    struct q_buf out = {0};
+
+    if (child_call(answer, question, &out, NULL) == Q_OK && out.size == sizeof(*contents))
+        memcpy(contents, q_buf_bytes(&out), out.size);
+    contents->problem[sizeof(contents->problem) - 1] = '\0';
+    printable_disarm(contents->problem, strlen(contents->problem), false);
+    q_buf_fini(&out);
+}
+
+static void examine(const struct question *question, struct store_facts *store)
+{
+    static const char *const secrets[] = {"",
+                                          "key4.db",
+                                          "key3.db",
+                                          "qdevice-net-node.p12",
+                                          CERTS_PEM_NODE,
+                                          CERTS_PEM_PENDING_KEY,
+                                          CERTS_PEM_SERVER,
+                                          CERTS_PEM_CA_KEY};
+    char path[CERTS_PATH_SIZE];
+    struct stat st;
+
+    words_add(store->directory, sizeof(store->directory), "%s", question->place.dir);
+    for (size_t i = 0; i < ARRAY_COUNT(secrets); i++) {
+        if (stat(certs_path(question->place.dir, secrets[i], path), &st) == 0 &&
+            (st.st_mode & (S_ISDIR(st.st_mode) ? S_IWOTH : S_IROTH | S_IWOTH)) != 0)
+            words_add(store->exposed, sizeof(store->exposed), " %s", path);
+    }
+    read_contents(question, &store->contents);
+}
+
+/* A running arbiter owns its socket. A stopped one will be started by its unit. */
+static void find_unreadable(const char *dir, struct arbiter_facts *arbiter)
+{
+    static const char *const needed[] = {"",           "key4.db",    "cert9.db", CERTS_PEM_SERVER,
+                                         CERTS_PEM_CA, CERTS_REVOKED};
+    const struct passwd *user = getpwnam(INVITATIONS_USER);
+    char path[CERTS_PATH_SIZE];
+    struct stat st;
+
+    if (arbiter->state == SOURCE_ABSENT
+            ? !arbiter->unit.known
+            : user == NULL || stat(arbiter_path(ARBITER_PATH_SOCKET), &st) != 0 || st.st_uid != user->pw_uid)
+        return;
+    arbiter->lacks_user = user == NULL;
+    for (size_t i = 0; user != NULL && i < ARRAY_COUNT(needed); i++) {
+        mode_t bit = i == 0 ? S_IXUSR : S_IRUSR;
+
+        if (stat(certs_path(dir, needed[i], path), &st) == 0 &&
+            (st.st_mode & (st.st_uid == user->pw_uid   ? bit
+                           : st.st_gid == user->pw_gid ? bit >> 3
+                                                       : bit >> 6)) == 0)
+            words_add(arbiter->unreadable, sizeof(arbiter->unreadable), " %s", path);
+    }
+}
+
+void gather_stores(struct facts *facts)
+{
+    const struct config_file_facts conf = *facts_conf(facts); /* a child does not inherit the facts */
+    struct question node = {.cluster = conf.value[CONF_CLUSTER_NAME]}, arbiter = {.is_thorough = true};
+    bool is_stopped_arbiter = !facts_is_node(facts) && facts->arbiter.state == SOURCE_ABSENT &&
+                              access(arbiter_path(ARBITER_PATH_CERTIFICATES), F_OK) == 0;
+
+    if (geteuid() != 0 && !facts->arbiter.has_data_dir)
+        return;
+    certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &node.place);
+    certs_place_choose(facts->arbiter.has_data_dir, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
+    if (facts_device_is_configured(facts) && !facts_tls_is_off(facts))
+        examine(&node, &facts->store);
+    if (facts->arbiter.is_set_up || is_stopped_arbiter) {
+        examine(&arbiter, &facts->arbiter.store);
+        find_unreadable(arbiter.place.dir, &facts->arbiter);
+    }
+}
+
+static void gather_node_certificate(struct facts *facts)
+{
+    struct tls_credentials *credentials = NULL;
+    struct q_failure why;
+    struct certs_place place;
+
+    certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
+    if (probe_credentials(&place, &credentials, &why) != Q_OK)
+        return;
+    facts->certificate.not_before = tls_credentials_facts(credentials)->own.not_before;
+    facts->certificate.not_after = tls_credentials_facts(credentials)->own.not_after;
+    facts->certificate.known = true;
+    tls_credentials_unref(credentials);
+}
+
+void gather_certificate(struct facts *facts)
+{
+    struct store_contents contents = {0};
+    struct question arbiter = {0};
+
+    if (gather_wants_node())
+        gather_node_certificate(facts);
+    certs_place_choose(false, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
+    read_contents(&arbiter, &contents);
+    if (contents.not_after != 0)
+        facts->arbiter_certificate =
+            (struct certificate_facts){.known = true, .not_after = contents.not_after};
+}
