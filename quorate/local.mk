@@ -21,6 +21,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/metrics.c \
 	quorate/logic/openmetrics.c \
 	quorate/logic/outlook.c \
+	quorate/logic/plan.c \
 	quorate/logic/redact.c \
 	quorate/logic/restore_plan.c \
 	quorate/logic/rollout.c \
@@ -51,12 +52,13 @@ endif
 quorate_on_nodes = \
 	quorate/gather/core.c \
 	quorate/gather/history.c \
+	quorate/setup/change.c \
 	quorate/setup/cluster.c \
 	quorate/setup/conf_file.c \
 	quorate/setup/describe.c \
 	quorate/setup/enrol.c \
-	quorate/setup/job.c \
-	quorate/setup/node.c
+	quorate/setup/node.c \
+	quorate/setup/peers.c
 quorate_anywhere = \
 	certs/tools/probe.c \
 	quorate/child.c \
@@ -72,6 +74,7 @@ quorate_anywhere = \
 	quorate/gather/network.c \
 	quorate/gather/stores.c \
 	quorate/hooks.c \
+	quorate/job.c \
 	quorate/json.c \
 	quorate/main.c \
 	quorate/programs.c \

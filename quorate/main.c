@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* The main program of quorate: it parses the command line, and runs the command. */
 #include <errno.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -89,23 +88,6 @@ static int show(const struct call *call, enum gather_depth depth, put_function *
 
 /* ---- commands ---- */
 
-/* A name takes precedence over an ID. NULL: there is no such node. */
-static const struct node_facts *find_node(const struct core_facts *core, const char *word)
-{
-    const struct node_facts *found = NULL;
-
-    for (uint32_t i = 0; i < core->node_count; i++) {
-        char id[16];
-
-        snprintf(id, sizeof(id), "%" PRIu32, core->nodes[i].id);
-        if (strcmp(word, core->nodes[i].name) == 0)
-            return &core->nodes[i];
-        if (strcmp(word, id) == 0)
-            found = &core->nodes[i];
-    }
-    return found;
-}
-
 static int run_can_stop(const struct call *call)
 {
     const struct facts *facts = ask(call, GATHER_NODE);
@@ -115,7 +97,7 @@ static int run_can_stop(const struct call *call)
 
     if (facts == NULL)
         return EXIT_NOT_DONE;
-    node = call->words[1] != NULL ? find_node(&facts->core, call->words[1])
+    node = call->words[1] != NULL ? facts_find_node(&facts->core, call->words[1])
                                   : facts_node(&facts->core, facts->core.own_id);
     if (node == NULL && call->words[1] != NULL && facts->core.state == SOURCE_ANSWERS) {
         fprintf(stderr, PROGRAM ": This cluster has no node \"%s\". Run " PROGRAM " to list its nodes.\n",
@@ -234,18 +216,40 @@ static int run_arbiter(const struct call *call)
     return conclude(data_run_arbiter(call->setup.port, call->words + 1, &why), &why);
 }
 
+static int conclude_change(enum q_err err, const struct q_failure *why)
+{
+    if (err != Q_ERR_AGAIN)
+        return conclude(err, why);
+    puts(why->text);
+    return SETUP_EXIT_WAITING;
+}
+
 static int run_join(const struct call *call)
 {
     struct q_failure why;
 
-    return conclude(setup_join(&call->setup, call->words[1], &why), &why);
+    return conclude_change(setup_join(&call->setup, call->words[1], &why), &why);
 }
 
 static int run_leave(const struct call *call)
 {
     struct q_failure why;
 
-    return conclude(setup_leave(&call->setup, &why), &why);
+    return conclude_change(setup_leave(&call->setup, &why), &why);
+}
+
+static int run_set(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude_change(setup_set(&call->setup, call->words[1], call->words[2], &why), &why);
+}
+
+static int run_cancel(const struct call *call)
+{
+    struct q_failure why;
+
+    return conclude(setup_cancel(&call->setup, &why), &why);
 }
 
 static int run_report(const struct call *call)
@@ -282,6 +286,7 @@ static int run_help(const struct call *call);
 #define CONFIRM {"--dry-run", "only show what would change"}, \
                 {"--yes", "do not ask for confirmation"}, \
                 {"--force", "like --yes, and go ahead despite a warning"}
+#define ON_EVERY_NODE "Run it on every node. Exit status: 0 done, 3 failed, 4 waiting."
 #define EXIT_BY_FINDINGS "Exit status: 0 all is well, 1 warnings, 2 trouble, 3 wrong usage or error."
 
 static const struct command commands[] = {
@@ -325,10 +330,18 @@ static const struct command commands[] = {
      .notes = "It reads the code of quorate invite from standard input. corosync need not run."},
     {"join", "HOST", "add the arbiter at HOST to the running cluster", run_join, 1, 1,
      .options = {PORT, {"--replace", "move from another arbiter"}, CONFIRM, WAIT},
-     .notes = "Run it on every node. It reads the code of quorate invite from standard input."},
+     .notes = "It reads the code of quorate invite from standard input.\n" ON_EVERY_NODE},
     {"leave", "", "remove the arbiter from the running cluster", run_leave, 0, 0,
+     .options = {{"--two-node", "set two_node instead, which needs fencing"}, CONFIRM, WAIT},
+     .notes = ON_EVERY_NODE},
+    {"set", "SETTING VALUE", "change how the cluster uses the arbiter", run_set, 2, 2,
      .options = {CONFIRM, WAIT},
-     .notes = "Run it on every node."},
+     .notes = "Settings and their values:\n"
+              "    algorithm        ffsplit or lms\n"
+              "    tie_breaker      a node, lowest or highest\n"
+              "    without_arbiter  a number of seconds, or always\n\n" ON_EVERY_NODE},
+    {"cancel", "", "call off a join, leave or set that waits here", run_cancel, 0, 0,
+     .options = {{"--force", "forget an unfinished change that you have repaired by hand"}}},
 
     {"arbiter", "[-- ARG...]", "run an arbiter in a data directory, as any user", run_arbiter, 0, INT_MAX,
      .heading = "On the arbiter:",
@@ -409,6 +422,7 @@ static const struct command *parse(int argc, char **argv, struct call *call, str
         {0, "yes", .flag = &call->setup.yes},
         {0, "force", .flag = &call->setup.force},
         {0, "dry-run", .flag = &call->setup.dry_run},
+        {0, "two-node", .flag = &call->setup.two_node},
         {0, "wait", .flag = &call->setup.wait},
         {0},
     };

@@ -57,3 +57,18 @@ enum q_err setup_leave(const struct setup_options *options, struct q_failure *wh
     (void)options;
     return refuse(why);
 }
+
+enum q_err setup_set(const struct setup_options *options, const char *key, const char *word,
+                     struct q_failure *why)
+{
+    (void)options;
+    (void)key;
+    (void)word;
+    return refuse(why);
+}
+
+enum q_err setup_cancel(const struct setup_options *options, struct q_failure *why)
+{
+    (void)options;
+    return refuse(why);
+}

@@ -74,6 +74,9 @@ soak-starved: test-build ## a device that competes with fifty busy processes: 10
 soak-rush: test-build ## 18,000 clients that return at once, while other clusters vote: 15 minutes
 	@Q_CLIENTS=18000 $(PYTEST) -rP --time-limit=0 -k hostile_rush
 
+soak-setup: test-build ## join and leave with a fault at every step, on the imitation of Proxmox: 5 minutes
+	@$(PYTEST) -n 4 -m soak tests/integration/scenarios/quorate/setup_faults.py
+
 soak-crash: test-build ## the certificate tools and restore, killed at every system call that writes: 40 minutes
 	@$(PYTEST) -n $(JOBS) -m soak tests/integration/test_certs_crash.py tests/integration/test_backup.py
 

@@ -12,27 +12,33 @@
 #include "certs/logic/conf_value.h"
 #include "certs/store/directory.h"
 #include "quorate/gather/gather.h"
+#include "quorate/job.h"
 #include "quorate/silence.h"
 
 #define LINE_SIZE 1024
-#define WANTED "/etc/systemd/system/*.wants/"
 
 _Static_assert(CONF_VALUE_SIZE >= FACTS_TEXT_SIZE, "a value is cut off, if at all");
 
-static void gather_configuration(struct config_file_facts *file)
+void gather_conf_values(const char *text, size_t size, struct config_file_facts *file)
 {
-    char value[CONF_VALUE_SIZE], *text = NULL;
-    struct q_failure why;
-    size_t size;
+    char value[CONF_VALUE_SIZE];
 
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, &why) != Q_OK)
-        return;
     for (int key = 0; key < CONF_KEY_COUNT; key++) {
         if (conf_value(text, size, conf_key_names[key], value))
             snprintf(file->value[key], FACTS_TEXT_SIZE, "%.*s", FACTS_TEXT_SIZE - 1, value);
     }
-    free(text);
     file->known = true;
+}
+
+static void gather_configuration(struct config_file_facts *file)
+{
+    struct q_failure why;
+    char *text = NULL;
+    size_t size;
+
+    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, &why) == Q_OK)
+        gather_conf_values(text, size, file);
+    free(text);
 }
 
 /*
@@ -136,14 +142,26 @@ static void gather_neighbours(struct facts *facts)
                            (clock.status & STA_UNSYNC) != 0;
 }
 
-/* Without systemd nothing is known. */
-static void gather_unit(const char *links, struct unit_facts *unit)
+static bool starts_at_boot(const char *unit)
 {
     glob_t found = {0};
+    char pattern[128];
+    bool is_wanted;
 
-    unit->known = access("/run/systemd/system", F_OK) == 0;
-    unit->starts_at_boot = glob(links, 0, NULL, &found) == 0;
+    snprintf(pattern, sizeof(pattern), "/etc/systemd/system/*.wants/%s.service", unit);
+    is_wanted = glob(pattern, 0, NULL, &found) == 0;
     globfree(&found);
+    return is_wanted;
+}
+
+/* Without systemd nothing is known. */
+static void gather_units(struct facts *facts)
+{
+    facts->device_unit.known = facts->arbiter.unit.known = access("/run/systemd/system", F_OK) == 0;
+    facts->device_unit.starts_at_boot = starts_at_boot("corosync-qdevice");
+    facts->arbiter.unit.starts_at_boot = starts_at_boot("corosync-qnetd");
+    facts->core_is_manual = !starts_at_boot("corosync") && !starts_at_boot("corosync-core") &&
+                            !starts_at_boot("pacemaker") && !starts_at_boot("pve-cluster");
 }
 
 void gather_files(struct facts *facts)
@@ -157,8 +175,8 @@ void gather_files(struct facts *facts)
     gather_configuration(&facts->file);
     facts->key_is_public =
         stat(key_file[0] != '\0' ? key_file : Q_CONFDIR "/authkey", &st) == 0 && (st.st_mode & S_IROTH) != 0;
-    gather_unit(WANTED "corosync-qdevice.service", &facts->device_unit);
-    gather_unit(WANTED "corosync-qnetd.service", &facts->arbiter.unit);
+    gather_units(facts);
+    job_read_record(&facts->change);
     gather_process(facts);
     facts->device_has_process = device_has_process();
     gather_neighbours(facts);

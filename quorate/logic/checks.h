@@ -56,7 +56,7 @@ uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms);
 /* The lowest safe stonith-watchdog-timeout for Pacemaker with diskless SBD and a quorum device. */
 uint32_t sbd_fence_wait_s(uint32_t sync_timeout_ms, uint32_t watchdog_s);
 /* checks_node.c */
-check_function check_loopback, check_link_down, check_one_link, check_file, check_versions, check_encryption,
-    check_key_file, check_priority, check_memory;
+check_function check_change_unfinished, check_change, check_loopback, check_link_down, check_one_link,
+    check_file, check_versions, check_encryption, check_key_file, check_priority, check_memory;
 
 #endif

@@ -204,7 +204,7 @@ bool check_device(const struct facts *facts, struct finding *f)
 bool check_device_boot(const struct facts *facts, struct finding *f)
 {
     if (!facts_device_is_configured(facts) || facts->device.state != SOURCE_ANSWERS ||
-        !facts->device_unit.known || facts->device_unit.starts_at_boot)
+        !facts->device_unit.known || facts->device_unit.starts_at_boot || facts->core_is_manual)
         return false;
     SAY(f->what, "corosync-qdevice runs, but is not started at boot: after a reboot this node lacks the "
                  "arbiter's vote.");

@@ -80,6 +80,49 @@ bool check_one_link(const struct facts *facts, struct finding *f)
 
 /* ---- configuration ---- */
 
+/* A command that is at work, and waits for nobody, will be done in a few seconds. */
+static bool is_stuck(const struct change_facts *change)
+{
+    return change->state == CHANGE_UNFINISHED && (!change->is_running || change->detail[0] != '\0');
+}
+
+bool check_change_unfinished(const struct facts *facts, struct finding *f)
+{
+    const struct change_facts *change = &facts->change;
+
+    if (!is_stuck(change))
+        return false;
+    SAY(f->what, "\"%s\" is unfinished. The device may be stopped, and the nodes may have different files.",
+        change->command);
+    SAY(f->evidence, "%s", change->detail);
+    SAY(f->remedy,
+        "Run the same command %son every node that it waits for. Do not start corosync-qdevice by hand.",
+        change->is_running ? "" : "here, and then ");
+    return true;
+}
+
+bool check_change(const struct facts *facts, struct finding *f)
+{
+    const struct change_facts *change = &facts->change;
+
+    if (change->state == CHANGE_NONE || is_stuck(change))
+        return false;
+    if (change->state == CHANGE_UNFINISHED) {
+        SAY(f->what, "\"%s\" is changing this node right now.", change->command);
+        SAY(f->remedy, "Wait a minute.");
+    } else if (change->state == CHANGE_WAITING && change->is_running) {
+        SAY(f->what, "\"%s\" is pending on this node. %s", change->command, change->detail);
+        SAY(f->remedy, "Run the same command there, or quorate cancel here.");
+    } else {
+        SAY(f->what, "\"%s\" has not succeeded.", change->command);
+        SAY(f->evidence, "%s",
+            change->state == CHANGE_FAILED ? change->detail
+                                           : "It was killed while it waited, perhaps by a reboot.");
+        SAY(f->remedy, "Run it again on every node, or run quorate cancel here to dismiss this warning.");
+    }
+    return true;
+}
+
 static bool say_reload_refused(const struct core_facts *core, struct finding *f)
 {
     if (!core->reload_refused)

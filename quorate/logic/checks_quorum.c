@@ -19,15 +19,6 @@ static bool has_device(const struct node_facts *node)
     return node->has_device;
 }
 
-static uint32_t count_configured(const struct core_facts *core)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < core->node_count; i++)
-        count += core->nodes[i].is_configured;
-    return count;
-}
-
 /* ---- two_node ---- */
 
 bool check_two_node_with_device(const struct facts *facts, struct finding *f)
@@ -289,7 +280,7 @@ bool check_removed(const struct facts *facts, struct finding *f)
 /* The outlook is about the nodes that are here, so it describes the configuration only if none is missing. */
 bool check_even(const struct facts *facts, struct finding *f)
 {
-    uint32_t count = count_configured(&facts->core);
+    uint32_t count = facts_count_configured(&facts->core);
     char names[NAMES_SIZE], weakness[sizeof(f->what)];
 
     if (facts_device_is_configured(facts) || count % 2 != 0 ||
@@ -312,7 +303,7 @@ static bool uses_ffsplit(const struct core_facts *core)
 
 bool check_odd(const struct facts *facts, struct finding *f)
 {
-    uint32_t count = count_configured(&facts->core);
+    uint32_t count = facts_count_configured(&facts->core);
 
     /* It does harm only if the device's vote has raised the quorum above a majority of the nodes. */
     if (!uses_ffsplit(&facts->core) || count % 2 == 0 || facts->core.quorum <= count / 2 + 1)
@@ -322,10 +313,8 @@ bool check_odd(const struct facts *facts, struct finding *f)
         ": the cluster survives no more failures than without an arbiter, and fewer when the arbiter is "
         "down.",
         count);
-    SAY(f->remedy,
-        "While all nodes are online, set algorithm: lms in quorum.device.net and remove votes from "
-        "quorum.device in corosync.conf on all nodes, run corosync-cfgtool -R, then systemctl "
-        "restart corosync-qdevice on every node.");
+    SAY(f->remedy, "Unless you are about to add or remove a node, run quorate leave on every node. To let "
+                   "the last node keep running with the arbiter instead, run quorate set algorithm lms.");
     return true;
 }
 

@@ -12,7 +12,6 @@
 #define HOST_LENGTH_MAX 253
 #define PATH_SIZE 128
 #define INDENT_MAX 16
-#define REPLACES "# Replaces "
 
 /* The sections and keys that matter here. */
 enum item {
@@ -21,9 +20,14 @@ enum item {
     TWO_NODE,
     EXPECTED_VOTES,
     DEVICE,
+    MODEL,
+    NET,
     HOST,
     PORT,
+    TLS,
     ALGORITHM,
+    TIE_BREAKER,
+    WITHOUT_ARBITER,
     DEVICE_VOTES,
     VERSION,
     LAST_MAN_STANDING,
@@ -39,9 +43,14 @@ static const char *const item_paths[ITEM_COUNT] = {
     [TWO_NODE] = "quorum.two_node",
     [EXPECTED_VOTES] = "quorum.expected_votes",
     [DEVICE] = "quorum.device.",
+    [MODEL] = "quorum.device.model",
+    [NET] = "quorum.device.net.",
     [HOST] = "quorum.device.net.host",
     [PORT] = "quorum.device.net.port",
+    [TLS] = "quorum.device.net.tls",
     [ALGORITHM] = "quorum.device.net.algorithm",
+    [TIE_BREAKER] = "quorum.device.net.tie_breaker",
+    [WITHOUT_ARBITER] = "quorum.device.net.without_arbiter",
     [DEVICE_VOTES] = "quorum.device.votes",
     [VERSION] = "totem.config_version",
     [LAST_MAN_STANDING] = "quorum.last_man_standing",
@@ -207,7 +216,7 @@ struct splice {
 
 struct splices {
     size_t count;
-    struct splice list[4];
+    struct splice list[ITEM_COUNT];
 };
 
 static struct q_buf *splice(struct splices *splices, const char *start, const char *end)
@@ -263,32 +272,50 @@ static void put_address(const struct layout *layout, const struct conf_request *
         put_line(layout, 3, "port: ", port, out);
 }
 
-static bool is_even(const struct layout *layout)
+static const char *new_algorithm(const struct layout *layout)
 {
-    return layout->node_count % 2 == 0;
+    if (has(layout, ALGORITHM))
+        return layout->items[ALGORITHM].value;
+    return layout->node_count % 2 == 0 ? "ffsplit" : "lms";
 }
 
-static const char *fitting_algorithm(const struct layout *layout)
+/* The next two write what their section lacks. It may exist already, for example with SBD's sync_timeout. */
+static void put_net(const struct layout *layout, const struct conf_request *request, struct q_buf *out)
 {
-    return is_even(layout) ? "ffsplit" : "lms";
+    put_address(layout, request, out);
+    if (!has(layout, TLS))
+        put_line(layout, 3, "tls: ", "required", out);
+    if (!has(layout, ALGORITHM))
+        put_line(layout, 3, "algorithm: ", new_algorithm(layout), out);
 }
 
 static void put_section(const struct layout *layout, const struct conf_request *request, struct q_buf *out)
 {
-    put_line(layout, 1, "device {", "", out);
-    if (is_on(layout, TWO_NODE))
-        put_line(layout, 2, REPLACES "two_node: ", "1", out);
-    if (is_on(layout, EXPECTED_VOTES))
-        put_line(layout, 2, REPLACES "expected_votes: ", layout->items[EXPECTED_VOTES].value, out);
-    put_line(layout, 2, "model: ", "net", out);
-    if (is_even(layout))
+    if (!has(layout, DEVICE))
+        put_line(layout, 1, "device {", "", out);
+    if (!has(layout, MODEL))
+        put_line(layout, 2, "model: ", "net", out);
+    if (!has(layout, DEVICE_VOTES) && strcmp(new_algorithm(layout), "ffsplit") == 0)
         put_line(layout, 2, "votes: ", "1", out);
-    put_line(layout, 2, "net {", "", out);
-    put_address(layout, request, out);
-    put_line(layout, 3, "tls: ", "required", out);
-    put_line(layout, 3, "algorithm: ", fitting_algorithm(layout), out);
-    put_line(layout, 2, "}", "", out);
-    put_line(layout, 1, "}", "", out);
+    if (!has(layout, NET)) {
+        put_line(layout, 2, "net {", "", out);
+        put_net(layout, request, out);
+        put_line(layout, 2, "}", "", out);
+    }
+    if (!has(layout, DEVICE))
+        put_line(layout, 1, "}", "", out);
+}
+
+static struct q_buf *append_to(const struct layout *layout, enum item section, struct splices *splices)
+{
+    return splice(splices, layout->items[section].last_line, layout->items[section].last_line);
+}
+
+/* The lines of the item, or else the end of its section. */
+static struct q_buf *set_item(const struct layout *layout, enum item item, enum item section,
+                              struct splices *splices)
+{
+    return has(layout, item) ? replace_item(layout, item, splices) : append_to(layout, section, splices);
 }
 
 /* ---- the changes ---- */
@@ -297,7 +324,6 @@ static enum q_err add_device(const struct layout *layout, const struct conf_requ
                              struct splices *splices, struct q_failure *why)
 {
     static const enum item rivals[] = {LAST_MAN_STANDING, AUTO_TIE_BREAKER, ALLOW_DOWNSCALE};
-    const char *closing = layout->items[QUORUM].last_line;
     char count[16];
 
     snprintf(count, sizeof(count), "%" PRIu32, layout->node_count);
@@ -315,41 +341,12 @@ static enum q_err add_device(const struct layout *layout, const struct conf_requ
         replace_item(layout, TWO_NODE, splices);
     if (is_on(layout, EXPECTED_VOTES))
         replace_item(layout, EXPECTED_VOTES, splices);
-    put_section(layout, request, splice(splices, closing, closing));
+    if (has(layout, PORT))
+        replace_item(layout, PORT, splices);
+    if (has(layout, NET))
+        put_net(layout, request, append_to(layout, NET, splices));
+    put_section(layout, request, append_to(layout, has(layout, DEVICE) ? DEVICE : QUORUM, splices));
     return Q_OK;
-}
-
-/* Votes that the administrator has distributed, and algorithms for special purposes, are left alone. */
-static bool sets_algorithm(const struct layout *layout, const struct conf_request *request)
-{
-    const char *algorithm = has(layout, ALGORITHM) ? layout->items[ALGORITHM].value : "ffsplit";
-
-    if (!has(layout, DEVICE))
-        return true;
-    if (request->replace || layout->node_count < 2 || layout->has_unequal_votes ||
-        is_on(layout, EXPECTED_VOTES))
-        return false;
-    if (strcmp(algorithm, "2nodelms") == 0)
-        return layout->node_count > 2;
-    return strcmp(algorithm, is_even(layout) ? "lms" : "ffsplit") == 0;
-}
-
-/* The lines of the item, or else the empty range at `otherwise`. */
-static struct q_buf *set_item(const struct layout *layout, enum item item, const char *otherwise,
-                              struct splices *splices)
-{
-    return has(layout, item) ? replace_item(layout, item, splices) : splice(splices, otherwise, otherwise);
-}
-
-static void change_algorithm(const struct layout *layout, struct splices *splices)
-{
-    struct q_buf *votes;
-
-    put_line(layout, 3, "algorithm: ", fitting_algorithm(layout),
-             set_item(layout, ALGORITHM, layout->items[HOST].end, splices));
-    votes = set_item(layout, DEVICE_VOTES, layout->items[DEVICE].last_line, splices);
-    if (is_even(layout))
-        put_line(layout, 2, "votes: ", "1", votes);
 }
 
 static enum q_err update_device(const struct layout *layout, const struct conf_request *request,
@@ -357,16 +354,13 @@ static enum q_err update_device(const struct layout *layout, const struct conf_r
 {
     uint64_t port = CONF_EDIT_PORT_DEFAULT;
 
-    if (!has(layout, HOST) ||
+    if (!has(layout, MODEL) ||
         (has(layout, PORT) && !text_parse_number(layout->items[PORT].value, 1, 65535, &port)))
-        return q_fail(why, Q_ERR_INVALID, "Its device section has no valid host and port.");
+        return q_fail(why, Q_ERR_INVALID, "Its device section has no model, or an invalid port.");
     if (is_on(layout, TWO_NODE))
         return q_fail(why, Q_ERR_INVALID, "It has both a device section and two_node. Remove two_node.");
-    if (strcmp(layout->items[HOST].value, request->host) == 0 && port == request->port) {
-        if (sets_algorithm(layout, request))
-            change_algorithm(layout, splices);
+    if (strcmp(layout->items[HOST].value, request->host) == 0 && port == request->port)
         return Q_OK;
-    }
     if (!request->replace)
         return q_fail(why, Q_ERR_BUSY, "This cluster already has an arbiter: %s, port %" PRIu64 ".",
                       layout->items[HOST].value, port);
@@ -376,45 +370,57 @@ static enum q_err update_device(const struct layout *layout, const struct conf_r
     return Q_OK;
 }
 
-static bool section_replaces(const struct layout *layout, const char *setting)
+static enum q_err remove_device(const struct layout *layout, const struct conf_request *request,
+                                struct splices *splices, struct q_failure *why)
 {
-    const struct place *device = &layout->items[DEVICE];
-    char comment[64];
-    size_t size = (size_t)snprintf(comment, sizeof(comment), REPLACES "%s%s", setting, layout->newline);
-
-    for (const char *at = device->start; (size_t)(device->end - at) >= size; at++)
-        if (memcmp(at, comment, size) == 0)
-            return true;
-    return false;
-}
-
-/* What the section replaced returns only if it still fits the number of nodes. */
-static enum q_err remove_device(const struct layout *layout, struct splices *splices, struct q_failure *why)
-{
-    char expected[32];
-    struct q_buf *out;
-
-    if (is_on(layout, EXPECTED_VOTES))
+    if (has(layout, MODEL) && is_on(layout, EXPECTED_VOTES))
         return q_fail(why, Q_ERR_INVALID,
                       "quorum.expected_votes may include the arbiter's votes. Remove it.");
-    out = replace_item(layout, DEVICE, splices);
-    snprintf(expected, sizeof(expected), "expected_votes: %" PRIu32, layout->node_count);
-    if (!has(layout, EXPECTED_VOTES) && section_replaces(layout, expected))
-        put_line(layout, 1, expected, "", out);
-    if (!has(layout, TWO_NODE) && layout->node_count == 2 && section_replaces(layout, "two_node: 1"))
-        put_line(layout, 1, "two_node: 1", "", out);
+    if (request->two_node && layout->node_count != 2)
+        return q_fail(why, Q_ERR_NOT_FOUND, "two_node is only for clusters of two nodes.");
+    if (has(layout, DEVICE))
+        replace_item(layout, DEVICE, splices);
+    if (request->two_node && !is_on(layout, TWO_NODE))
+        put_line(layout, 1, "two_node: ", "1", set_item(layout, TWO_NODE, QUORUM, splices));
     return Q_OK;
 }
 
-static enum q_err raise_version(const struct layout *layout, struct splices *splices, struct q_failure *why)
+/* With lms, the votes are left to corosync, which gives the device one fewer than there are nodes. */
+static enum q_err set_key(const struct layout *layout, const struct conf_request *request,
+                          struct splices *splices, struct q_failure *why)
+{
+    enum item item = ALGORITHM;
+    char label[PATH_SIZE];
+
+    while (item < WITHOUT_ARBITER && strcmp(strrchr(item_paths[item], '.') + 1, request->key) != 0)
+        item++;
+    if (!has(layout, HOST) || !has(layout, MODEL))
+        return q_fail(why, Q_ERR_NOT_FOUND, "This cluster has no arbiter. Run quorate join first.");
+    if (strcmp(layout->items[item].value, request->value) == 0)
+        return Q_OK;
+    if (item == ALGORITHM && (layout->has_unequal_votes || is_on(layout, EXPECTED_VOTES)))
+        return q_fail(why, Q_ERR_INVALID, "Its votes were set by hand, with quorum_votes or expected_votes.");
+    snprintf(label, sizeof(label), "%s: ", request->key);
+    put_line(layout, 3, label, request->value, set_item(layout, item, NET, splices));
+    if (item != ALGORITHM)
+        return Q_OK;
+    if (strcmp(request->value, "ffsplit") == 0)
+        put_line(layout, 2, "votes: ", "1", set_item(layout, DEVICE_VOTES, DEVICE, splices));
+    else if (has(layout, DEVICE_VOTES))
+        replace_item(layout, DEVICE_VOTES, splices);
+    return Q_OK;
+}
+
+static enum q_err raise_version(const struct layout *layout, unsigned by, struct splices *splices,
+                                struct q_failure *why)
 {
     const struct place *place = &layout->items[VERSION];
     uint64_t version;
 
-    if (!has(layout, VERSION) || !text_parse_number(place->value, 0, UINT64_MAX - 1, &version))
+    if (!has(layout, VERSION) || !text_parse_number(place->value, 0, UINT64_MAX - by, &version))
         return q_fail(why, Q_ERR_INVALID, "It has no totem.config_version that could be raised.");
     text_append(replace_item(layout, VERSION, splices), "%.*sconfig_version: %" PRIu64 "%s",
-                (int)indent_of(layout, place->start), place->start, version + 1, layout->newline);
+                (int)indent_of(layout, place->start), place->start, version + by, layout->newline);
     return Q_OK;
 }
 
@@ -423,19 +429,24 @@ static enum q_err plan(struct layout *layout, const struct conf_request *request
 {
     enum q_err err = read_items(layout, why);
 
-    if (err != Q_OK || (request->host == NULL && !has(layout, DEVICE)))
+    if (err != Q_OK)
         return err;
     if (strcmp(layout->items[PROVIDER].value, "corosync_votequorum") != 0)
         return q_fail(why, Q_ERR_INVALID, "It has no quorum section with provider: corosync_votequorum.");
     adopt_style(layout);
-    if (request->host == NULL)
-        err = remove_device(layout, splices, why);
-    else if (has(layout, DEVICE))
+    if (request->action == CONF_REVERT)
+        return request->raise_version ? raise_version(layout, 2, splices, why) : Q_OK;
+    if (request->action == CONF_LEAVE)
+        err = remove_device(layout, request, splices, why);
+    else if (request->action == CONF_SET)
+        err = set_key(layout, request, splices, why);
+    else if (has(layout, HOST))
         err = update_device(layout, request, splices, why);
     else
         err = add_device(layout, request, splices, why);
-    return err == Q_OK && splices->count > 0 && request->raise_version ? raise_version(layout, splices, why)
-                                                                       : err;
+    return err == Q_OK && splices->count > 0 && request->raise_version
+               ? raise_version(layout, 1, splices, why)
+               : err;
 }
 
 bool conf_edit_is_host(const char *host)
@@ -453,13 +464,9 @@ enum q_err conf_edit(const void *text, size_t size, const struct conf_request *r
     struct splices splices = {0};
     enum q_err err = plan(&layout, request, &splices, why);
 
-    *edit = (struct conf_edit){.node_count = layout.node_count};
+    *edit = (struct conf_edit){0};
     if (err == Q_OK)
         apply(&layout, &splices, edit);
-    if (err == Q_OK && request->host != NULL)
-        snprintf(edit->algorithm, sizeof(edit->algorithm), "%.*s", (int)sizeof(edit->algorithm) - 1,
-                 sets_algorithm(&layout, request) ? fitting_algorithm(&layout)
-                                                  : layout.items[ALGORITHM].value);
     for (size_t i = 0; i < splices.count; i++)
         q_buf_fini(&splices.list[i].text);
     return edit->text.failed || edit->changes.failed ? q_fail(why, Q_ERR_NO_MEMORY, "Out of memory.") : err;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/facts.h"
 
+#include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,6 +118,31 @@ const struct node_facts *facts_node(const struct core_facts *core, uint32_t id)
             return &core->nodes[i];
     }
     return NULL;
+}
+
+const struct node_facts *facts_find_node(const struct core_facts *core, const char *word)
+{
+    const struct node_facts *found = NULL;
+
+    for (uint32_t i = 0; i < core->node_count; i++) {
+        char id[16];
+
+        snprintf(id, sizeof(id), "%" PRIu32, core->nodes[i].id);
+        if (strcmp(word, core->nodes[i].name) == 0)
+            return &core->nodes[i];
+        if (strcmp(word, id) == 0)
+            found = &core->nodes[i];
+    }
+    return found;
+}
+
+uint32_t facts_count_configured(const struct core_facts *core)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        count += core->nodes[i].is_configured;
+    return count;
 }
 
 const struct node_facts *facts_peer(const struct core_facts *core)

@@ -19,6 +19,7 @@
 #define FACTS_LINKS_MAX 8   /* as many as libknet can have */
 #define FACTS_TEXT_SIZE 256
 #define FACTS_WHY_SIZE 1024
+#define FACTS_COMMAND_SIZE 320
 #define FACTS_SILENCED_MAX 64
 
 /* A daemon that is asked over a local socket. */
@@ -257,6 +258,21 @@ struct arbiter_facts {
     uint32_t in_state[CLUSTER_STATE_COUNT]; /* how many of them */
 };
 
+enum change_state {
+    CHANGE_NONE,
+    CHANGE_WAITING,   /* for other nodes; this one is not affected meanwhile */
+    CHANGE_FAILED,    /* in the background, where nobody has seen it */
+    CHANGE_UNFINISHED /* this node has neither the old state nor the new one */
+};
+
+/* The latest quorate join, leave or set on this node, unless it has succeeded. */
+struct change_facts {
+    enum change_state state;
+    bool is_running;
+    char command[FACTS_COMMAND_SIZE];
+    char detail[FACTS_WHY_SIZE]; /* whom it waits for, or why it has failed */
+};
+
 struct history; /* events.h */
 
 struct facts {
@@ -267,6 +283,8 @@ struct facts {
     struct core_facts core;
     struct device_facts device;
     struct unit_facts device_unit;
+    bool core_is_manual; /* systemd does not start corosync at boot */
+    struct change_facts change;
     struct probe_facts probe; /* of the first host */
     struct probed_facts probed;
     struct store_facts store;
@@ -339,7 +357,13 @@ void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);
 /* The other node of a two-node cluster, if it is a member; otherwise NULL. */
 const struct node_facts *facts_peer(const struct core_facts *core);
 
+/* The length of the node list. */
+uint32_t facts_count_configured(const struct core_facts *core);
+
 /* NULL: no such node. */
 const struct node_facts *facts_node(const struct core_facts *core, uint32_t id);
+
+/* The node that a user means. A name takes precedence over an ID. NULL: there is no such node. */
+const struct node_facts *facts_find_node(const struct core_facts *core, const char *word);
 
 #endif

@@ -3,410 +3,384 @@
 
 #include <inttypes.h>
 #include <poll.h>
-#include <spawn.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
-#include <corosync/cpg.h>
-
-#include "common/base/hash.h"
 #include "common/os/clock.h"
-#include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/rollout.h"
-#include "quorate/logic/words.h"
-#include "quorate/setup/conf_file.h"
-#include "quorate/setup/job.h"
+#include "quorate/logic/plan.h"
+#include "quorate/logic/vote.h"
+#include "quorate/job.h"
+#include "quorate/setup/peers.h"
 
-#define LOOK_MS 300
-#define READY_MS 3000 /* the other nodes' administrator may be minutes away, so do not wait long */
-#define STEP_MS 40000 /* a new arbiter may withhold its first vote for 19 s */
+#define LOOK_MS 200
+#define LONG_LOOK_MS 1000
 #define LONG_WAIT_MS 86400000
-#define RELOAD_AGAIN_MS 5000 /* corosync refuses a reload while the ring changes */
-#define RELOADS_MAX 3
-#define UNIT "corosync-qdevice"
-
-struct barrier {
-    struct cpg_name name;
-    cpg_handle_t cpg;
-    bool is_joined;
-    bool is_known; /* the latest look has shown the members */
-    int count;
-    struct cpg_address members[CPG_MEMBERS_MAX];
-};
+#define TELL_MS 3600000 /* how long a failed command stays, to tell nodes on which it is run later */
+#define VOTE_MS 25000   /* a new arbiter may withhold its first vote for 19 s */
+#define NAMES_SIZE 512
 
 struct run {
-    const struct cluster_change *change;
-    const struct facts *facts;
-    struct rollout_state state;
-    uint64_t change_hash; /* only nodes that want the same change meet at a barrier */
-    struct barrier ready, prepared, confirmed;
-    bool was_applied;     /* before this run */
-    bool is_in_long_wait; /* it has said whom it waits for, and now waits up to a day */
-    unsigned reloads;
-    uint64_t reload_ms;
-    char awaited[512]; /* the names of the nodes that the present step waits for */
-    struct q_failure *why;
+    struct change *change;
+    const struct setup_options *options;
+    const struct core_facts *checked;
+    struct facts facts;
+    struct rollout rollout;
+    uint64_t since_ms;
+    bool was_unfinished; /* an earlier command has left this node half-way */
+    bool is_unfinished;  /* this node has neither the old state nor the new one */
+    bool is_detached;
+    struct q_failure problem;     /* of the latest action, or why it has not taken effect yet */
+    char cause[FACTS_WHY_SIZE];   /* of the undo */
+    char waiting[FACTS_WHY_SIZE]; /* the latest line about whom it waits for */
 };
 
-static bool is_joining(const struct run *run)
+/* ---- sentences ---- */
+
+static const char *name_of(const struct run *run, const struct rollout_peer *peer)
 {
-    return run->change->request.host != NULL;
+    const struct node_facts *node = facts_node(run->checked, peer->id);
+
+    return node != NULL ? node->name : "a new node";
 }
 
-/* ---- other programs ---- */
-
-static enum q_err call(struct run *run, const char *program, const char *first, const char *second)
+static void name_awaited(const struct run *run, char names[NAMES_SIZE])
 {
-    const char *const argv[] = {program, first, second, NULL};
-    int status = -1, error;
-    pid_t pid;
+    const struct rollout *rollout = &run->rollout;
 
-    error = posix_spawnp(&pid, program, NULL, NULL, (char *const *)(uintptr_t)argv, environ);
-    if (error != 0)
-        return q_fail(run->why, Q_ERR_IO, "Cannot run %s: %s.", program, strerror(error));
-    if (waitpid(pid, &status, 0) != pid || status != 0)
-        return q_fail(run->why, Q_ERR_IO, "\"%s %s%s%s\" has failed. Fix that, then run this command again.",
-                      program, first, second != NULL ? " " : "", second != NULL ? second : "");
-    return Q_OK;
+    names[0] = '\0';
+    for (const struct rollout_peer *peer = rollout->peers; peer < rollout->peers + rollout->peer_count;
+         peer++)
+        if (rollout_awaits(rollout, peer))
+            words_add(names, NAMES_SIZE, "%s%s", names[0] != '\0' ? ", " : "", name_of(run, peer));
 }
 
-/* ---- barriers ---- */
-
-static enum q_err hash_change(struct run *run)
+/* What has gone wrong on other nodes. Each sentence is followed by a space. */
+static void describe_peers(const struct run *run, char text[FACTS_WHY_SIZE])
 {
-    const struct conf_request *request = &run->change->request;
-    struct conf_edit edit;
-    enum q_err err = conf_file_plan(CONF_FILE_OWN, request, &edit, run->why);
+    const struct rollout *rollout = &run->rollout;
 
-    if (is_joining(run)) {
-        run->change_hash = hash_bytes(HASH_START + request->port, request->host, strlen(request->host) + 1);
-        run->change_hash = hash_bytes(run->change_hash, edit.algorithm, strlen(edit.algorithm));
+    text[0] = '\0';
+    for (const struct rollout_peer *peer = rollout->peers; peer < rollout->peers + rollout->peer_count;
+         peer++) {
+        if (peer->other_command[0] != '\0' && !peer->other_is_over)
+            words_add(text, FACTS_WHY_SIZE, "The command on %s was \"%s\", but here it is \"%s\". ",
+                      name_of(run, peer), peer->other_command, rollout->own.command);
+        else if (peer->report.failure[0] != '\0')
+            words_add(text, FACTS_WHY_SIZE, "The command has failed on %s: %s ", name_of(run, peer),
+                      peer->report.failure);
     }
-    conf_edit_fini(&edit);
-    return err;
 }
 
-static enum q_err barrier_join(struct run *run, struct barrier *barrier, const char *stage)
-{
-    static cpg_callbacks_t callbacks;
-    uint64_t until_ms = clock_monotonic_ms() + STEP_MS;
-    cs_error_t error = CS_ERR_LIBRARY;
+/* ---- observing ---- */
 
-    if (barrier->is_joined)
-        return Q_OK;
-    barrier->name.length = (uint32_t)snprintf(barrier->name.value, sizeof(barrier->name.value),
-                                              "quorate-%s-%" PRIx64, stage, run->change_hash);
-    if (qb_listener_check("cpg", NULL) == Q_OK && cpg_initialize(&barrier->cpg, &callbacks) == CS_OK) {
-        barrier->is_joined = true;
-        while ((error = cpg_join(barrier->cpg, &barrier->name)) == CS_ERR_TRY_AGAIN &&
-               clock_monotonic_ms() < until_ms)
-            poll(NULL, 0, LOOK_MS);
+static void look(struct run *run)
+{
+    const struct facts *facts = gather(run->options->timeout_ms, GATHER_NODE);
+
+    if (facts != NULL)
+        run->facts = *facts;
+    else
+        memset(&run->facts, 0, sizeof(run->facts));
+    gather_free(facts);
+}
+
+/* A node that returns before anything has changed must take part too. */
+static void require_members(struct rollout *rollout, const struct core_facts *core)
+{
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        struct rollout_peer *peer = rollout_peer(rollout, node->id);
+
+        if (peer != NULL && node->is_member)
+            peer->is_required = true;
     }
-    if (error != CS_OK)
-        return q_fail(run->why, Q_ERR_IO, "Cannot talk to the other nodes through corosync: %s.",
-                      cs_strerror(error));
-    return Q_OK;
 }
 
-static void barrier_close(struct barrier *barrier)
+static void fail(struct run *run)
 {
-    if (barrier->is_joined)
-        cpg_finalize(barrier->cpg);
+    if (run->rollout.own.is_undoing)
+        run->rollout.undo_has_failed = true;
+    else if (run->rollout.own.failure[0] == '\0')
+        SAY(run->rollout.own.failure, "%s", run->problem.text);
 }
 
-static enum q_err barrier_look(struct run *run, struct barrier *barrier)
+static void observe(struct run *run)
 {
-    cs_error_t error = CS_ERR_TRY_AGAIN;
+    struct rollout *rollout = &run->rollout;
+    bool has_failed = rollout->own.is_undoing ? rollout->undo_has_failed : rollout->own.failure[0] != '\0';
+    enum q_err err;
 
-    barrier->count = CPG_MEMBERS_MAX;
-    if (barrier->is_joined) {
-        (void)cpg_dispatch(barrier->cpg, CS_DISPATCH_ALL);
-        error = cpg_membership_get(barrier->cpg, &barrier->name, barrier->members, &barrier->count);
+    rollout->waited_ms = clock_monotonic_ms() - run->since_ms;
+    rollout->is_cancelled = job_is_cancelled() || rollout->waited_ms >= LONG_WAIT_MS;
+    if (rollout_is_untouched(rollout)) {
+        look(run);
+        require_members(rollout, &run->facts.core);
     }
-    barrier->is_known = error == CS_OK;
-    if (!barrier->is_known)
-        barrier->count = 0;
-    if (error != CS_OK && error != CS_ERR_TRY_AGAIN)
-        return q_fail(run->why, Q_ERR_IO, "corosync has stopped. When it runs again, repeat this command.");
-    return Q_OK;
-}
-
-static bool is_at(const struct barrier *barrier, const struct node_facts *node)
-{
-    for (int i = 0; i < barrier->count; i++)
-        if (barrier->members[i].nodeid == node->id)
-            return true;
-    return false;
-}
-
-/* ---- what can be observed ---- */
-
-static bool is_ready(const struct run *run, const struct node_facts *node)
-{
-    return is_at(&run->ready, node);
-}
-
-static bool is_prepared(const struct run *run, const struct node_facts *node)
-{
-    return is_at(&run->prepared, node);
-}
-
-/* A node on which the command does not run has nothing to confirm. */
-static bool has_confirmed(const struct run *run, const struct node_facts *node)
-{
-    return is_at(&run->confirmed, node) || (run->ready.is_known && !is_ready(run, node));
-}
-
-static bool is_finished(const struct run *run, const struct node_facts *node)
-{
-    return is_joining(run) ? node->has_device_vote : !node->has_device;
-}
-
-static bool is_member(const struct run *run, const struct node_facts *node)
-{
-    (void)run;
-    return node->is_member;
-}
-
-/* Whether all configured nodes pass the test. Those that do not are named in run->awaited. */
-static bool all(struct run *run, bool (*test)(const struct run *, const struct node_facts *))
-{
-    const struct core_facts *core = &run->facts->core;
-
-    run->awaited[0] = '\0';
-    for (uint32_t i = 0; i < core->node_count; i++)
-        if (core->nodes[i].is_configured && !test(run, &core->nodes[i]))
-            words_add(run->awaited, sizeof(run->awaited), "%s%s", run->awaited[0] != '\0' ? ", " : "",
-                      core->nodes[i].name);
-    return core->state == SOURCE_ANSWERS && run->awaited[0] == '\0';
-}
-
-static bool corosync_has_change(const struct run *run, const struct conf_edit *edit)
-{
-    const struct config_file_facts *running = &run->facts->core.running;
-    const char *port = running->value[CONF_DEVICE_PORT];
-
-    if (!is_joining(run))
-        return running->known && running->value[CONF_DEVICE_MODEL][0] == '\0';
-    return strcmp(running->value[CONF_DEVICE_HOST], run->change->request.host) == 0 &&
-           strcmp(running->value[CONF_DEVICE_ALGORITHM], edit->algorithm) == 0 &&
-           (port[0] != '\0' ? strtoul(port, NULL, 10) : CONF_EDIT_PORT_DEFAULT) == run->change->request.port;
-}
-
-static bool is_lowest(const struct core_facts *core)
-{
-    for (uint32_t i = 0; i < core->node_count; i++)
-        if (core->nodes[i].is_configured)
-            return core->nodes[i].id == core->own_id;
-    return false;
-}
-
-/* The reload would also apply a new node list, at a time when no device votes. That could cost quorum. */
-static enum q_err check_node_list(const struct run *run, const struct conf_edit *edit)
-{
-    const struct core_facts *core = &run->facts->core;
-    uint32_t running = 0;
-
-    for (uint32_t i = 0; i < core->node_count; i++)
-        running += core->nodes[i].is_configured;
-    if (run->state.is_prepared || core->state != SOURCE_ANSWERS || edit->node_count == 0 ||
-        running == edit->node_count)
-        return Q_OK;
-    return q_fail(
-        run->why, Q_ERR_INVALID,
-        CONF_FILE_OWN
-        " lists %" PRIu32 " nodes, but corosync runs with %" PRIu32
-        ". Make the lists equal on all nodes, run corosync-cfgtool -R, then run this command again.",
-        edit->node_count, running);
-}
-
-static enum q_err look(struct run *run)
-{
-    struct rollout_state *state = &run->state;
-    struct conf_edit edit;
-    enum q_err err = conf_file_plan(CONF_FILE_OWN, &run->change->request, &edit, run->why);
-
-    state->is_edited = edit.changes.size == 0;
-    conf_edit_fini(&edit);
-    if (err != Q_OK || barrier_look(run, &run->ready) != Q_OK || barrier_look(run, &run->prepared) != Q_OK ||
-        barrier_look(run, &run->confirmed) != Q_OK)
-        return Q_ERR_IO;
-    gather_free(run->facts);
-    run->facts = gather(run->change->timeout_ms, GATHER_NODE);
-    if (run->facts == NULL)
-        return q_fail(run->why, Q_ERR_IO, "Cannot start the processes that ask corosync.");
-    state->is_lowest = is_lowest(&run->facts->core);
-    state->is_running = corosync_has_change(run, &edit);
-    state->all_ready = all(run, is_ready);
-    state->all_prepared = all(run, is_prepared);
-    state->all_confirmed = all(run, has_confirmed);
-    state->all_finished = all(run, is_finished);
-    return check_node_list(run, &edit);
+    if (!rollout->has_acted || rollout->has_arrived || has_failed)
+        return;
+    look(run);
+    err = change_follow_up(run->change, rollout, &run->facts, &run->problem);
+    rollout->has_arrived = err == Q_OK;
+    if (err != Q_OK && err != Q_ERR_AGAIN)
+        fail(run);
 }
 
 /* ---- the steps ---- */
 
-static enum q_err prepare(struct run *run)
+static enum q_err record(struct run *run, enum change_state state, const char *detail, struct q_failure *why)
 {
-    enum q_err err = call(run, "systemctl", is_joining(run) ? "enable" : "disable", UNIT);
-
-    run->was_applied = run->state.is_edited && run->state.is_running;
-    /* Corosync ignores two_node while a device is registered. All nodes are up, so none needs its vote. */
-    if (err == Q_OK && !(is_joining(run) && run->was_applied))
-        err = call(run, "systemctl", "stop", UNIT);
-    if (err == Q_OK && !run->state.is_shared)
-        err = conf_file_change(CONF_FILE_OWN, &run->change->request, run->why);
-    run->state.is_prepared = true;
-    return err == Q_OK ? barrier_join(run, &run->prepared, "prepared") : err;
+    return job_record(run->is_unfinished ? CHANGE_UNFINISHED : state, run->rollout.own.command, detail, why);
 }
 
-/* Any node may do it: the others then find the change running. */
-static enum q_err reload(struct run *run)
+static void act(struct run *run)
 {
-    if (clock_monotonic_ms() < run->reload_ms)
-        return Q_OK;
-    if (run->reloads++ == RELOADS_MAX)
-        return q_fail(run->why, Q_ERR_IO,
-                      "corosync has not accepted the new configuration; its log says why. Fix that, then run "
-                      "this command again.");
-    (void)call(run, "corosync-cfgtool", "-R", NULL);
-    run->reload_ms = clock_monotonic_ms() + RELOAD_AGAIN_MS;
-    return Q_OK;
+    struct rollout *rollout = &run->rollout;
+
+    if (rollout->own.stage == ROLLOUT_STAGED &&
+        job_record(CHANGE_UNFINISHED, rollout->own.command, "", &run->problem) != Q_OK &&
+        !run->is_unfinished) {
+        rollout->has_acted = false;
+        fail(run);
+        return;
+    }
+    run->is_unfinished = true;
+    run->waiting[0] = '\0';
+    if (change_act(run->change, rollout, &run->facts, &run->problem) != Q_OK)
+        fail(run);
 }
 
-static bool has_own_vote(const struct run *run)
+/* The record goes before the last report, after which the other runs exit and cannot help a repeated one. */
+static void advance(struct run *run)
 {
-    const struct node_facts *own = facts_node(&run->facts->core, run->facts->core.own_id);
-
-    return own != NULL && own->has_device_vote;
+    if (run->rollout.own.stage != ROLLOUT_VERIFIED)
+        return;
+    run->is_unfinished = false;
+    (void)record(run, CHANGE_NONE, "", NULL);
 }
 
-/*
- * A device reads its certificate when it starts, and an interrupted run may have left a new one. But a
- * restart takes the vote away, so it is left out if this node has the vote while another node is missing.
- */
-static enum q_err finish(struct run *run)
+static void step_back(struct run *run)
 {
-    bool needs_restart = !has_own_vote(run) || (run->change->has_new_certificate && all(run, is_member));
-
-    run->state.has_finished = true;
-    if (!is_joining(run))
-        return Q_OK;
-    return call(run, "systemctl", needs_restart ? "restart" : "start", UNIT);
+    run->is_unfinished = change_step_back(run->change, &run->problem) != Q_OK;
+    if (run->is_unfinished)
+        fail(run);
 }
 
-/* Names the nodes in run->awaited, and keeps waiting for them. This node stays at its barriers. */
-static enum q_err begin_long_wait(struct run *run)
+static void time_out(struct run *run)
 {
-    const char *awaited = run->awaited[0] != '\0' ? run->awaited : "corosync";
-    char line[sizeof(run->awaited) + 64];
+    char names[NAMES_SIZE];
 
-    if (run->is_in_long_wait)
-        return q_fail(run->why, Q_ERR_IO,
-                      "Gave up waiting for %s after a day. Run this command again on every node.", awaited);
-    run->is_in_long_wait = true;
-    snprintf(line, sizeof(line), "Waiting for %s. Run the same command there.", awaited);
-    if (run->change->stays_in_foreground) {
+    name_awaited(run, names);
+    if (!run->rollout.has_acted)
+        (void)q_fail(&run->problem, Q_ERR_IO, "The command on %s does not respond.", names);
+    fail(run);
+}
+
+static void find_cause(struct run *run)
+{
+    describe_peers(run, run->cause);
+    if (run->rollout.own.failure[0] != '\0')
+        SAY(run->cause, "%s ", run->rollout.own.failure);
+}
+
+static void begin_undo(struct run *run)
+{
+    find_cause(run);
+    if (run->rollout.own.stage == ROLLOUT_VERIFIED)
+        return;
+    run->is_unfinished = true;
+    printf("%sUndoing the change.\n", run->cause);
+}
+
+static bool detach(struct run *run, int status)
+{
+    gather_stop();
+    run->is_detached = job_detach(status);
+    return run->is_detached;
+}
+
+static void wait_long(struct run *run)
+{
+    bool detaches = !run->rollout.is_in_long_wait && !run->options->wait;
+    char names[NAMES_SIZE], line[FACTS_WHY_SIZE];
+
+    name_awaited(run, names);
+    describe_peers(run, line);
+    SAY(line, "Waiting for %s.", names);
+    if (strcmp(line, run->waiting) == 0)
+        return;
+    strcpy(run->waiting, line);
+    run->rollout.is_in_long_wait = true;
+    (void)record(run, CHANGE_WAITING, line, NULL);
+    if (detaches)
+        printf("This node continues in the background for up to a day, and logs to " JOB_LOG ".\n%s",
+               run->rollout.own.stage == ROLLOUT_STAGED && !run->is_unfinished
+                   ? "Nothing has changed yet. To call it off, run quorate cancel.\n"
+                   : "");
+    printf("%s Run the same command there.\n", line);
+    if (detaches && detach(run, SETUP_EXIT_WAITING))
         puts(line);
-        return Q_OK;
-    }
-    gather_free(run->facts);
-    run->facts = NULL;
-    return job_detach(line, run->why);
 }
 
-static enum q_err wait_for(struct run *run, enum rollout_step step, uint64_t since_ms)
+/* Returns the step that has ended the rollout. */
+static enum rollout_step roll_out(struct run *run)
 {
-    const struct core_facts *core = &run->facts->core;
-    const struct node_facts *own = facts_node(core, core->own_id);
-    bool is_for_people =
-        (step == ROLLOUT_WAIT_READY && own != NULL && is_ready(run, own)) ||
-        (step == ROLLOUT_WAIT_CONFIRMED && own != NULL && is_at(&run->confirmed, own) && run->was_applied) ||
-        (step == ROLLOUT_WAIT_FINISHED && has_own_vote(run) && run->was_applied);
-    uint64_t limit_ms = run->is_in_long_wait ? LONG_WAIT_MS : is_for_people ? READY_MS : STEP_MS;
+    static void (*const steps[])(struct run *) = {
+        [ROLLOUT_WAIT_LONG] = wait_long, [ROLLOUT_ACT] = act,           [ROLLOUT_ADVANCE] = advance,
+        [ROLLOUT_STEP_BACK] = step_back, [ROLLOUT_TIME_OUT] = time_out, [ROLLOUT_UNDO] = begin_undo};
+    enum rollout_step step = ROLLOUT_WAIT;
+    enum q_err err = peers_join(&run->rollout, &run->problem);
 
-    if (clock_monotonic_ms() - since_ms < limit_ms) {
+    run->since_ms = clock_monotonic_ms();
+    while (err == Q_OK) {
+        if (step <= ROLLOUT_WAIT_LONG)
+            (void)peers_exchange(step == ROLLOUT_WAIT ? LOOK_MS : LONG_LOOK_MS, NULL);
+        observe(run);
+        err = peers_exchange(0, &run->problem);
+        step = err == Q_OK ? rollout_next(&run->rollout) : ROLLOUT_WAIT;
+        if (step >= ROLLOUT_CONFLICT)
+            return step;
+        rollout_take(&run->rollout, step);
+        if (steps[step] != NULL)
+            steps[step](run);
+        if (step > ROLLOUT_WAIT_LONG)
+            run->since_ms = clock_monotonic_ms();
+    }
+    fail(run);
+    return ROLLOUT_ABANDON;
+}
+
+/* ---- the result ---- */
+
+static bool lacks_vote(const struct node_facts *node)
+{
+    return node->is_member && !node->has_device_vote;
+}
+
+/* Waits a while for the arbiter's vote, unless that depends on nodes on which the command has not run. */
+static enum q_err report_votes(struct run *run, struct q_failure *why)
+{
+    const struct core_facts *core = &run->facts.core;
+    uint64_t until_ms = clock_monotonic_ms() + VOTE_MS;
+    char names[NAMES_SIZE], reason[FACTS_WHY_SIZE];
+    bool has_vote, is_complete;
+
+    for (;;) {
+        const struct node_facts *own;
+
+        look(run);
+        own = facts_node(core, core->own_id);
+        has_vote = own != NULL && own->has_device_vote;
+        is_complete = own != NULL && (words_nodes(core, lacks_vote, names, sizeof(names)) == 0 ||
+                                      !run->change->new_device.is_connected ||
+                                      (has_vote && run->change->request.action == CONF_SET));
+        if (is_complete || (has_vote && !run->rollout.own.needs_all) || job_is_cancelled() ||
+            clock_monotonic_ms() >= until_ms)
+            break;
         poll(NULL, 0, LOOK_MS);
+    }
+    if (is_complete) {
+        printf("The cluster has %" PRIu32 " of %" PRIu32 " votes.\n", core->total_votes,
+               core->expected_votes);
         return Q_OK;
     }
-    if (step == ROLLOUT_WAIT_FINISHED && is_joining(run) && !has_own_vote(run))
-        return q_fail(
-            run->why, Q_ERR_IO,
-            "The device is set up, but this node does not have the arbiter's vote. Run quorate doctor.");
-    if (step == ROLLOUT_WAIT_SHARED || step == ROLLOUT_EDIT_SHARED)
-        return q_fail(run->why, Q_ERR_IO,
-                      "The change has not reached " CONF_FILE_OWN
-                      ". Check that pve-cluster runs on all nodes, "
-                      "then run this command again.");
-    all(run, step == ROLLOUT_WAIT_READY       ? is_ready
-             : step == ROLLOUT_WAIT_PREPARED  ? is_prepared
-             : step == ROLLOUT_WAIT_CONFIRMED ? has_confirmed
-                                              : is_finished);
-    return begin_long_wait(run);
+    if (has_vote)
+        return q_fail(why, Q_ERR_AGAIN,
+                      "This node has the arbiter's vote. Waiting for %s. Run the same command there.", names);
+    vote_describe(&run->facts, reason, sizeof(reason));
+    return q_fail(why, Q_ERR_AGAIN,
+                  "This node is set up, but does not have the arbiter's vote yet. %s Run quorate doctor.",
+                  reason);
 }
 
-static enum q_err take(struct run *run, enum rollout_step step, uint64_t since_ms)
+static void explain(struct run *run, enum rollout_step end, struct q_failure *why)
 {
-    if (job_is_superseded())
-        return q_fail(run->why, Q_ERR_BUSY,
-                      "Stopped, because a newer join or leave was started on this node.");
-    switch (step) {
-    case ROLLOUT_PREPARE:
-        return prepare(run);
-    case ROLLOUT_CONFIRM:
-        run->state.has_confirmed = true;
-        return barrier_join(run, &run->confirmed, "confirmed");
-    case ROLLOUT_WAIT_CONFIRMED:
-        /* The arbiter may have refused a device that started early. Then it must be started again. */
-        if (!has_own_vote(run))
-            run->state.has_finished = false;
-        break;
-    case ROLLOUT_FINISH:
-        return finish(run);
-    case ROLLOUT_RELOAD:
-        poll(NULL, 0, clock_monotonic_ms() < run->reload_ms ? LOOK_MS : 0);
-        return reload(run);
-    case ROLLOUT_EDIT_SHARED:
-        if (conf_file_change(CONF_FILE_SHARED, &run->change->request, run->why) != Q_OK)
-            return Q_ERR_IO;
-        break;
-    case ROLLOUT_WAIT_READY:
-    case ROLLOUT_WAIT_PREPARED:
-    case ROLLOUT_WAIT_SHARED:
-    case ROLLOUT_WAIT_FINISHED:
-    case ROLLOUT_DONE:
-        break;
+    const struct rollout *rollout = &run->rollout;
+    const char *state =
+        "Nothing has changed on this node. When the problem is fixed, run the command again on every node.";
+
+    if (!rollout->own.is_undoing)
+        find_cause(run);
+    if (rollout->undo_has_failed)
+        SAY(run->cause, "The change could not be undone: %s ", run->problem.text);
+    if (end == ROLLOUT_CONFLICT)
+        state =
+            "Nothing has changed. Run the same command on all nodes, or quorate cancel on those that wait.";
+    if (end == ROLLOUT_CANCEL) {
+        SAY(run->cause, rollout->waited_ms >= LONG_WAIT_MS ? "Gave up waiting after a day. "
+                                                           : "The command was cancelled. ");
+        state = "Nothing has changed on this node.";
     }
-    return wait_for(run, step, since_ms);
+    if (rollout->own.stage == ROLLOUT_VERIFIED && !rollout->own.is_undoing)
+        state = "This node has the change, but others may not have finished. Run quorate doctor there.";
+    if (run->is_unfinished)
+        state = "The change is unfinished, and the device may be stopped. Run the command again soon.";
+    (void)q_fail(why, Q_ERR_IO, "%s%s", run->cause, state);
 }
 
-enum q_err cluster_change(const struct cluster_change *change, struct q_failure *why)
+/* Otherwise a node on which the command is run later would wait for this one, without knowing why. */
+static void tell_failure(struct run *run, const struct q_failure *why)
 {
-    struct run run = {.change = change, .state.is_shared = conf_file_is_shared(), .why = why};
-    enum rollout_step step, last = ROLLOUT_DONE;
-    uint64_t since_ms = 0;
-    enum q_err err = job_begin(why);
+    uint64_t until_ms = clock_monotonic_ms() + TELL_MS;
 
-    if (err == Q_OK)
-        err = hash_change(&run);
-    if (err == Q_OK)
-        err = barrier_join(&run, &run.ready, "ready");
-    while (err == Q_OK && (err = look(&run)) == Q_OK && (step = rollout_next(&run.state)) != ROLLOUT_DONE) {
-        if (step != last)
-            since_ms = clock_monotonic_ms();
-        last = step;
-        err = take(&run, step, since_ms);
+    if (!run->is_detached) {
+        fprintf(stderr, "quorate: %s\n", why->text);
+        if (!detach(run, SETUP_EXIT_FAILED))
+            return;
     }
-    if (err == Q_OK)
-        printf("The cluster has %" PRIu32 " of %" PRIu32 " votes.\n", run.facts->core.total_votes,
-               run.facts->core.expected_votes);
-    barrier_close(&run.ready);
-    barrier_close(&run.prepared);
-    barrier_close(&run.confirmed);
-    gather_free(run.facts);
-    return err;
+    while (rollout_has_failure_to_tell(&run->rollout) && !job_is_cancelled() &&
+           clock_monotonic_ms() < until_ms && peers_exchange(LONG_LOOK_MS, NULL) == Q_OK)
+        continue;
+}
+
+static enum q_err conclude(struct run *run, enum rollout_step end, struct q_failure *why)
+{
+    if (end == ROLLOUT_END && !run->rollout.own.is_undoing) {
+        peers_leave();
+        (void)record(run, CHANGE_NONE, "", NULL);
+        change_clean_up(run->change);
+        if (run->change->request.action == CONF_JOIN && !run->change->new_device.is_enabled)
+            puts("corosync does not start at boot on this node, so neither does corosync-qdevice.\n"
+                 "Always start both, as pcs and crm do.");
+        return report_votes(run, why);
+    }
+    explain(run, end, why);
+    /* An interrupted command's record stays as it is, unless this run has taken over from it. */
+    if (!run->was_unfinished || run->rollout.own.stage != ROLLOUT_STAGED)
+        (void)record(run, run->is_detached || job_is_superseded() ? CHANGE_FAILED : CHANGE_NONE, run->cause,
+                     NULL);
+    if (end == ROLLOUT_END && rollout_has_failure_to_tell(&run->rollout))
+        tell_failure(run, why);
+    peers_leave();
+    return Q_ERR_IO;
+}
+
+enum q_err cluster_change(struct change *change, const char *command, const struct facts *checked,
+                          const struct setup_options *options, struct q_failure *why)
+{
+    static struct run run; /* large */
+    struct rollout_report *own = &run.rollout.own;
+    struct change_facts earlier;
+
+    run.change = change;
+    run.options = options;
+    run.checked = &checked->core;
+    /* The other nodes are told if the file cannot be written. After a mistyped code they keep waiting. */
+    if (conf_file_stage(&change->file, &run.problem) != Q_OK)
+        fail(&run);
+    else if (change->request.action == CONF_JOIN && change_stage_certificate(change, checked, why) != Q_OK)
+        return Q_ERR_IO;
+    if (checked->change.is_running && checked->change.state != CHANGE_FAILED)
+        printf("Stopping the earlier \"%s\" on this node.\n", checked->change.command);
+    if (job_begin(why) != Q_OK)
+        return Q_ERR_IO;
+    job_read_record(&earlier);
+    run.was_unfinished = run.is_unfinished = earlier.state == CHANGE_UNFINISHED;
+    run.rollout.own_id = checked->core.own_id;
+    require_members(&run.rollout, run.checked);
+    own->stage = ROLLOUT_STAGED;
+    own->cannot_undo = run.was_unfinished;
+    own->needs_all = run.was_unfinished || change->file.edit.changes.size > 0 ||
+                     !plan_is_loaded(run.checked, &change->file.new_values);
+    SAY(own->command, "%s", command);
+    return conclude(&run, roll_out(&run), why);
 }

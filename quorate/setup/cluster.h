@@ -1,24 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/*
- * Adds or removes the device on this node, in step with the same command on the other nodes
- * (quorate/logic/rollout.h). The barriers are CPG groups, so the nodes need nothing but their ring.
- */
+/* Runs a rollout (quorate/logic/rollout.h) on this node, and tells the user how it goes. */
 #ifndef QUORATE_QUORATE_SETUP_CLUSTER_H
 #define QUORATE_QUORATE_SETUP_CLUSTER_H
 
-#include "quorate/logic/conf_edit.h"
-
-struct cluster_change {
-    struct conf_request request;
-    bool has_new_certificate; /* then a running device is restarted */
-    bool stays_in_foreground; /* while it waits for the other nodes */
-    uint64_t timeout_ms;      /* for an answer from a daemon */
-};
+#include "quorate/setup/change.h"
+#include "quorate/setup/setup.h"
 
 /*
- * Blocks, and reports each step on standard output. The last line says how many votes the cluster has.
- * If other nodes have not got that far, it names them and continues in the background (job.h).
+ * Stages, commits and verifies a change that the user has confirmed, or undoes it. Only nodes with the same
+ * `command` work together. `checked` has the facts on which the user decided; nodes that were missing then
+ * are not waited for.
+ *
+ * Blocks. If it has to wait for other nodes, the process exits with SETUP_EXIT_WAITING, and the function
+ * returns in the background (job.h). Q_ERR_AGAIN: the change is made, but a node lacks the arbiter's vote.
  */
-enum q_err cluster_change(const struct cluster_change *change, struct q_failure *why);
+enum q_err cluster_change(struct change *change, const char *command, const struct facts *checked,
+                          const struct setup_options *options, struct q_failure *why);
 
 #endif

@@ -4,10 +4,17 @@
 
 #include "quorate/setup/setup.h"
 
+bool setup_ask(const char *question)
+{
+    char answer[256];
+
+    fprintf(stderr, "%s [y/N] ", question);
+    return fgets(answer, sizeof(answer), stdin) != NULL && (answer[0] == 'y' || answer[0] == 'Y');
+}
+
 enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why)
 {
     bool can_ask = !options->yes && isatty(STDIN_FILENO) == 1;
-    char answer[16];
 
     if (options->force || (options->yes && !is_risky))
         return Q_OK;
@@ -17,8 +24,5 @@ enum q_err setup_confirm(const struct setup_options *options, bool is_risky, str
                       "Nothing was changed. To go ahead despite the warning, add --force.");
     if (!can_ask)
         return q_fail(why, Q_ERR_INVALID, "Nothing was changed. Without a terminal, confirm with --yes.");
-    fputs("Continue? [y/N] ", stderr);
-    if (fgets(answer, sizeof(answer), stdin) == NULL || (answer[0] != 'y' && answer[0] != 'Y'))
-        return q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
-    return Q_OK;
+    return setup_ask("Continue?") ? Q_OK : q_fail(why, Q_ERR_INVALID, "Nothing was changed.");
 }

@@ -9,12 +9,18 @@
 
 #include "common/base/err.h"
 
+#define SETUP_EXIT_FAILED 3
+#define SETUP_EXIT_WAITING 4
+
 struct setup_options {
     const char *host; /* invite: how nodes reach this arbiter; NULL: guess */
     uint32_t port;    /* 0: the default */
-    bool yes, force, dry_run, replace, wait;
+    bool yes, force, dry_run, replace, wait, two_node;
     uint32_t timeout_ms; /* for an answer from a daemon */
 };
+
+/* Asks a question on the terminal; the default is no. */
+bool setup_ask(const char *question);
 
 /*
  * Asks "Continue?", unless --yes or --force answers for the user. A change is risky if the caller has warned
@@ -23,7 +29,12 @@ struct setup_options {
 enum q_err setup_confirm(const struct setup_options *options, bool is_risky, struct q_failure *why);
 
 /* All of them block. With anything but Q_OK, `why` says what is wrong. */
+enum q_err setup_cancel(const struct setup_options *options, struct q_failure *why);
+
+/* These may exit, and return in the background (cluster.h). Q_ERR_AGAIN: done, but a vote is missing. */
 enum q_err setup_join(const struct setup_options *options, const char *host, struct q_failure *why);
 enum q_err setup_leave(const struct setup_options *options, struct q_failure *why);
+enum q_err setup_set(const struct setup_options *options, const char *key, const char *word,
+                     struct q_failure *why);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The editor of corosync.conf behind `quorate join` and `quorate leave`. A text is either refused, or the
+ * The editor of corosync.conf behind `quorate join`, `leave` and `set`. A text is either refused, or the
  * result has the same keys in the same order, apart from the device and what it replaces. A second edit
  * changes nothing, and a device that was added can be removed again.
  */
@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/conf_reader.h"
 #include "common/base/text.h"
 #include "quorate/logic/conf_edit.h"
@@ -72,8 +73,10 @@ static void check_result(const void *text, size_t size, const struct conf_reques
            memcmp(q_buf_bytes(&before.others), q_buf_bytes(&after.others), after.others.size) == 0);
     if (request->host != NULL)
         assert(after.host_count == 1 && strcmp(after.host, request->host) == 0 && after.two_node_count == 0);
-    else
+    else if (request->action == CONF_LEAVE)
         assert(after.device_count == 0);
+    else
+        assert(strcmp(after.host, before.host) == 0);
     assert((edit->changes.size == 0) ==
            (edit->text.size == size && (size == 0 || memcmp(q_buf_bytes(&edit->text), text, size) == 0)));
     assert(conf_edit(q_buf_bytes(&edit->text), edit->text.size, request, &again, &why) == Q_OK);
@@ -98,21 +101,26 @@ static bool try_edit(const void *text, size_t size, const struct conf_request *r
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct conf_request leave = {0};
-    static const struct conf_request joins[] = {{"arbiter.example", CONF_EDIT_PORT_DEFAULT, false, false},
-                                                {"fd00::1", 1, true, true}};
-    struct conf_edit joined, left;
+    static const struct conf_request leave = {.action = CONF_LEAVE};
+    static const struct conf_request others[] = {
+        {CONF_JOIN, .host = "arbiter.example", .port = CONF_EDIT_PORT_DEFAULT},
+        {CONF_JOIN, .host = "fd00::1", .port = 1, .replace = true, .raise_version = true},
+        {CONF_LEAVE, .two_node = true},
+        {CONF_SET, .key = "algorithm", .value = "ffsplit"},
+        {CONF_SET, .key = "algorithm", .value = "lms"},
+        {CONF_SET, .key = "without_arbiter", .value = "always", .raise_version = true}};
+    struct conf_edit edited, left;
     bool has_no_device = try_edit(data, size, &leave, &left) && left.changes.size == 0;
 
     conf_edit_fini(&left);
-    for (size_t i = 0; i < 2; i++) {
-        if (try_edit(data, size, &joins[i], &joined)) {
-            bool can_leave = try_edit(q_buf_bytes(&joined.text), joined.text.size, &leave, &left);
+    for (size_t i = 0; i < ARRAY_COUNT(others); i++) {
+        if (try_edit(data, size, &others[i], &edited)) {
+            bool can_leave = try_edit(q_buf_bytes(&edited.text), edited.text.size, &leave, &left);
 
             assert(can_leave || !has_no_device);
             conf_edit_fini(&left);
         }
-        conf_edit_fini(&joined);
+        conf_edit_fini(&edited);
     }
     return 0;
 }

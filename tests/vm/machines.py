@@ -323,3 +323,9 @@ def isolate(nodes, on):
     """The nodes can still reach the arbiter."""
     for node in nodes:
         call("bridge", "link", "set", "dev", node.port, "isolated", "on" if on else "off")
+
+
+def in_turn(commands, is_last, consent="--yes", code="none"):
+    """A page's commands that end with `sudo quorate`, for a script. All nodes but the last must wait for the others."""
+    answered = commands.strip().replace("sudo quorate", f"echo {code} | sudo quorate {consent}")
+    return answered if is_last else f"{answered} && exit 1 || test $? = 4"

@@ -4,7 +4,7 @@ Debian's corosync and Pacemaker. The arbiter runs no pcsd."""
 import re
 import shutil
 
-from vm.machines import ADDRESSES, check, reboot
+from vm.machines import ADDRESSES, check, in_turn, reboot
 from vm.managers import tree
 from vm.trees import PACKAGES, blocks
 
@@ -46,9 +46,9 @@ def wait_votes(nodes, votes):
         node.wait_says("corosync-quorumtool -s", f"Expected votes: +{votes}$", f"Total votes: +{votes}$")
 
 
-def join(nodes, command, codes, votes):
+def join(nodes, command, codes, votes, consent="--yes"):
     for node, code in zip(nodes, codes, strict=True):
-        text = node.must(command.replace("sudo quorate", f"echo {code} | sudo quorate --yes"))
+        text = node.must(in_turn(command, node is nodes[-1], consent, code))
     check(text.endswith(f"The cluster has {votes} of {votes} votes.\n"), "the last node counts the votes", text)
     wait_votes(nodes, votes)
 
@@ -65,10 +65,11 @@ def add_and_remove(arbiter, nodes):
     first = nodes[0]
     first.says("! pcs cluster node add n3", "Error: .*arbiter.example")
     first.must(page["sh", "pcs-add"])
-    join(nodes, page["sh", "join"], invite(arbiter, page["sh", "invite"]), 5)
+    join(nodes, page["sh", "join"], invite(arbiter, page["sh", "invite"]), 5, "--force")
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+LMS", "Node ID 3:")
     first.must(page["sh", "pcs-remove"])
-    join(nodes[:2], page["sh", "join"], ["none"] * 2, 3)
+    first.says(page["sh", "join"], "needs no change")
+    join(nodes[:2], page["sh", "algorithm"], ["none"] * 2, 3)
     arbiter.must(page["sh", "revoke"].replace("sudo quorate", "sudo quorate --yes"))
     arbiter.says("corosync-qnetd-tool -l", r"Algorithm:\s+Fifty-Fifty", "Node ID 1:", "Node ID 2:")
 

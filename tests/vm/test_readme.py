@@ -7,7 +7,7 @@ A code block that begins with ```sh NAME is found by that name.
 import re
 import shutil
 
-from vm.machines import HOSTS, NODES, check, debian_trees, holds, quorate, reboot, wait_three_votes
+from vm.machines import HOSTS, NODES, check, debian_trees, holds, in_turn, quorate, reboot, wait_three_votes
 from vm.trees import PACKAGES, blocks, call, say
 
 # Like Proxmox's pmxcfs, this copies the shared file to the node and has corosync reload it.
@@ -69,27 +69,29 @@ def start_service(nodes):
 
 def join(readme, nodes, codes):
     for node, code in zip(nodes, codes):
-        text = follow(node, readme["sh", "join"].replace("sudo quorate", f"echo {code} | sudo quorate --yes"))
+        text = follow(node, in_turn(readme["sh", "join"], node is nodes[-1], code=code))
     check(text.endswith("The cluster has 3 of 3 votes.\n"), "the last node counts the votes", text)
     wait_three_votes(nodes, "after joining")
 
 
 def leave(readme, nodes):
     for node in nodes:
-        text = follow(node, readme["sh", "leave"].replace("sudo quorate", "sudo quorate --yes"))
+        text = follow(node, in_turn(readme["sh", "leave"], node is nodes[-1], "--force"))
     check(text.endswith("The cluster has 2 of 2 votes.\n"), "after leaving there are two votes", text)
 
 
 def share_directory(nodes):
-    """Before they boot, give the nodes a common /etc/pve. It has no effect while it is empty."""
+    """Before they boot, give the nodes a common directory, which can become /etc/pve."""
     shared = nodes[0].directory / "pve"
     shared.mkdir()
     for node in nodes:
-        call("mount", "--mkdir", "--bind", shared, node.tree / "etc/pve")
+        call("mount", "--mkdir", "--bind", shared, node.tree / "srv/pve")
 
 
 def with_shared_file(readme, nodes):
     """Join and leave as on Proxmox, whose file has a config_version and no two_node."""
+    for node in nodes:
+        node.must("ln -s /srv/pve /etc/pve")
     nodes[0].must(
         "sed -e /two_node/d -e '/cluster_name/a config_version: 1' /etc/corosync/corosync.conf >/etc/pve/corosync.conf"
     )
@@ -101,7 +103,7 @@ def with_shared_file(readme, nodes):
     leave(readme, nodes)
     for node in nodes:
         node.says("systemctl stop pmxcfs; corosync-cmapctl totem.config_version", "= 3$")
-    nodes[0].must("rm /etc/pve/corosync.conf")
+        node.must("rm /etc/pve")
 
 
 def install(readme, machines):

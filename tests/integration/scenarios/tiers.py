@@ -42,6 +42,7 @@ _CI = """
 
     remedy_confirm_off data_dir_arbiter doctor_shared_networks events_brief_losses metrics_and_alerts
     report_without_secrets predict_quick_start remedy_tls_off serve_node setup_refusals quorate_in_a_terminal
+    setup_read_only setup_leave_after_removal_proxmox
     arbiter_misses_cluster enrol_second_cluster_of_one_name revoke_forget_and_log_take_names
 """
 
@@ -63,7 +64,7 @@ TIERS = {"check": _CHECK.split(), "ci": _CI.split(), "sanitized": _SANITIZED.spl
 """By pytest mark."""
 
 BUSY = """
-    certs_* hostile_* core_group_* core_groups_?[op][op]_* core_options_* core_tools_* page_* setup_killed_*
+    certs_* hostile_* core_group_* core_groups_?[op][op]_* core_options_* core_tools_* page_* setup_killed_* setup_failing_*
     device_starved device_reload_under_load* doctor_lossy_network
 """.split()
 """Patterns for the scenarios that keep a processor busy. Only a few of them run at a time (tests/conftest.py)."""

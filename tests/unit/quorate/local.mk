@@ -19,8 +19,11 @@ tests_unit_quorate_test_findings_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCK
 UNIT_TESTS += tests/unit/quorate/test_outlook
 tests_unit_quorate_test_outlook_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
-UNIT_TESTS += tests/unit/quorate/test_setup
-tests_unit_quorate_test_setup_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+UNIT_TESTS += tests/unit/quorate/test_conf_edit
+tests_unit_quorate_test_conf_edit_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/quorate/test_rollout
+tests_unit_quorate_test_rollout_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
 
 UNIT_TESTS += tests/unit/quorate/test_sbd
 tests_unit_quorate_test_sbd_CPPFLAGS = $(AM_CPPFLAGS) -DSOURCE_DIR='"$(abs_top_srcdir)"'

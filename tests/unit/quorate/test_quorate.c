@@ -462,7 +462,7 @@ static const struct problem {
     {one_link, "one_link", SEVERITY_ADVICE, "ring1_addr"},
     {two_without_device, "no_reserve", SEVERITY_PROBLEM, "Add a node, or an arbiter"},
     {two_node_without_device, "even_without_device", SEVERITY_ADVICE, "Only fencing"},
-    {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_ADVICE, "algorithm: lms"},
+    {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_ADVICE, "quorate leave"},
     {unequal_votes, "unequal_votes", SEVERITY_PROBLEM, "n2 has 2 votes"},
     {loopback, "loopback_address", SEVERITY_PROBLEM, "/etc/hosts"},
     {file_not_read, "file_not_read", SEVERITY_WARNING,

@@ -6,7 +6,7 @@ import re
 import signal
 
 from lab.cpg import Groups
-from lab.doctor import findings, follow, healthy_cluster, wait_first, wait_gone, wait_names
+from lab.doctor import findings, follow, healthy_cluster, own_etc, wait_first, wait_gone, wait_names
 from lab.wait import check, check_equal, pause_ms, wait_for
 
 from .. import ANY_MIX, scenario
@@ -172,6 +172,10 @@ def doctor_machines(lab):
     check("sbd_fence_wait" not in [found["name"] for found in findings(two)], "the advised value is accepted")
 
     one.host.run(["/usr/bin/mkdir", "-p", "/run/systemd/system"], ok=True)
+    own_etc(one)
+    one.host.run(
+        ["/usr/bin/install", "-D", "/dev/null", "/etc/systemd/system/multi-user.target.wants/corosync.service"], ok=True
+    )
     wait_first(one, "device_boot", "systemctl enable corosync-qdevice")
     check_equal(
         "clock" in [found["name"] for found in findings(one)], _clock_is_free(), "whether the doctor warns of the clock"

@@ -1,0 +1,134 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Imitates /etc/pve, the file system that the nodes of Proxmox VE share, as far as corosync.conf is concerned.
+
+- Each node has its own copy. A write reaches the members of the writer's ring. At a merge, the copy that was written
+  last wins as a whole.
+- Without quorum, writes fail, for root too (with EROFS here, and EACCES on Proxmox). While the service is stopped,
+  the directory is empty.
+- /etc/corosync/corosync.conf is overwritten after a write, a merge or a start, but never by a lower config_version.
+  Only the writer has corosync reload, a second later.
+- Writers lock the file with a directory. An old lock is removed when somebody sets its times to 0.
+- Proxmox's own tools sort the keys and drop all comments (`rewrite`).
+
+A thread does the work, so all of this happens a few milliseconds late.
+"""
+
+import contextlib
+import re
+import threading
+import time
+
+from . import doctor
+from .wait import POLL_S, wait_for
+from .watch import Watch
+
+_RELOAD = ["/usr/bin/sh", "-c", "sleep 1; exec /usr/sbin/corosync-cfgtool -R"]
+
+
+def version(text):
+    return int(re.search(r"config_version: (\d+)", text)[1])
+
+
+def _replace(path, text):
+    path.with_name("copying").write_text(text, encoding="ascii")
+    path.with_name("copying").replace(path)
+
+
+def _sorted(lines, indent=""):
+    """Formats the section whose remaining lines come from this iterator."""
+    items = []
+    for line in lines:
+        if line == "}":
+            break
+        body = f"{_sorted(lines, indent + '  ')}{indent}}}\n" if line.endswith("{") else ""
+        items.append((line.split()[0], f"{indent}{line}\n{body}"))
+    return "".join(text for _, text in sorted(items, key=lambda item: item[0]))
+
+
+class _Copy:
+    def __init__(self, node, private):
+        self.node = node
+        self.watch = Watch(node.id, node.watch.path)
+        self.own = node.host.path("etc", "corosync.conf")
+        self.file = node.host.path("pve", "corosync.conf")
+        self.text, self.written_ns, self.is_writable = self.own.read_text(), 0, True
+        self.file.parent.mkdir()
+        self.file.write_text(self.text, encoding="ascii")
+        doctor.own_etc(node)
+        self.mount("--mkdir", "--bind", self.file.parent, "/etc/pve")
+        self.mount("--mkdir", "--bind", private, "/etc/pve/priv")
+
+    def mount(self, *words):
+        self.node.host.run(["/usr/bin/mount", *words], ok=True)
+
+    def update_own_file(self):
+        if version(self.text) >= version(self.own.read_text()):
+            _replace(self.own, self.text)
+
+    def follow_quorum(self):
+        if self.watch.update().quorate != self.is_writable:
+            for path in ("/etc/pve", "/etc/pve/priv"):
+                self.mount("-o", f"remount,bind,{'ro' if self.is_writable else 'rw'}", path)
+            self.is_writable = not self.is_writable
+
+    def notice_write(self):
+        if (text := self.file.read_text()) != self.text:
+            self.text, self.written_ns = text, time.monotonic_ns()
+            self.update_own_file()
+            self.node.host.start(_RELOAD, log="pmxcfs")
+
+    def catch_up(self, other):
+        if other.written_ns > self.written_ns and other.node.id in self.watch.members:
+            self.text, self.written_ns = other.text, other.written_ns
+            _replace(self.file, self.text)
+            self.update_own_file()
+
+
+class Proxmox:
+    """Gives the nodes of a running cluster /etc/pve. Their file needs a config_version."""
+
+    def __init__(self, cluster):
+        private = cluster.lab.scratch / "pve-priv"
+        self.lock = private / "lock" / "file-corosync_conf"
+        self.lock_expiry_s = 120
+        self.lock.parent.mkdir(parents=True)
+        self._copies = {node.id: _Copy(node, private) for node in cluster.nodes.values()}
+        threading.Thread(target=self._serve, daemon=True).start()
+
+    def _serve(self):
+        free_at = time.monotonic()
+        while all(copy.node.host.pid for copy in self._copies.values()):
+            for copy in self._copies.values():
+                copy.follow_quorum()
+                copy.notice_write()
+                for other in self._copies.values():
+                    copy.catch_up(other)
+            try:
+                if self.lock.stat().st_mtime == 0 and time.monotonic() - free_at > self.lock_expiry_s:
+                    self.lock.rmdir()
+            except FileNotFoundError:
+                free_at = time.monotonic()
+            time.sleep(POLL_S)
+
+    def text(self, node):
+        """The shared corosync.conf, as this node sees it."""
+        return self._copies[node.id].file.read_text()
+
+    def is_writable(self, node):
+        return self._copies[node.id].is_writable
+
+    def rewrite(self, node, edit=lambda text: text):
+        """Change the file as pvecm does, and wait until this node's corosync has reloaded it."""
+        text = edit(self.text(node))
+        raised = version(text) + 1
+        lines = map(str.strip, re.sub(r"(?<=config_version: )\d+", str(raised), text).splitlines())
+        _replace(self._copies[node.id].file, _sorted(line for line in lines if line and line[0] != "#"))
+        asking = ["/usr/sbin/corosync-cmapctl", "-g", "totem.config_version"]
+        wait_for(f"config_version {raised}", lambda: node.host.run(asking).out.endswith(f"= {raised}\n"), 30)
+
+    @contextlib.contextmanager
+    def stopped(self, node):
+        self._copies[node.id].mount("-t", "tmpfs", "none", "/etc/pve")
+        yield
+        node.host.run(["/usr/bin/umount", "/etc/pve"], ok=True)
+        self._copies[node.id].update_own_file()

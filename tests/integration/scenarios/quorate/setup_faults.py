@@ -1,0 +1,238 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""`quorate join` and `leave` fail or are killed, at every step and on either node."""
+
+import contextlib
+import itertools
+import re
+import shutil
+import signal
+
+from lab import admin
+from lab.admin import FAILED, WAITING, Site, conf, quorate, start_command, wait_idle, wait_votes
+from lab.certs_by_hand import run
+from lab.wait import check, check_equal, wait_for
+
+from .. import ANY_CORE, ANY_NODES, register, scenario
+
+_LEAVE = ["leave", "--two-node", "--force"]
+_OURS = re.compile(r"corosync\.conf(\.\d{8}-\d{6})?|qdevice/net/(nssdb|staged)/.*")
+
+_SYSTEMCTL = """#!/bin/sh
+case $1 in is-*) exec /usr/bin/systemctl "$@"; esac
+echo "$1" >>"$0.calls"
+[ "$(wc -l <"$0.calls")" = {number} ] || exec /usr/bin/systemctl "$@"
+echo INJECTED >{trace}
+{fault}
+"""
+
+
+class _Fault:
+    """Hits a command at its n-th call of systemctl or of a system call. Every change on disk is one of these."""
+
+    def __init__(self, lab, kind, call, number):
+        self.name = f"{kind} at {call} {number}"
+        directory = lab.scratch / "fault"
+        shutil.rmtree(directory, ignore_errors=True)
+        directory.mkdir()
+        self.trace = directory / "trace"
+        self.trace.touch()
+        if call == "systemctl":
+            fault = '/usr/bin/systemctl "$@"; kill -9 $PPID' if kind == "killed" else "exit 1"
+            (directory / call).write_text(_SYSTEMCTL.format(number=number, trace=self.trace, fault=fault))
+            (directory / call).chmod(0o755)
+            self.wrapper = ["/usr/bin/env", f"PATH={directory}:/usr/sbin:/usr/bin"]
+        else:
+            inject = f"--inject={call}:{'signal=KILL' if kind == 'killed' else 'error=EIO'}:when={number}"
+            tracing = ["/usr/bin/strace", "-o", self.trace, f"--trace={call}", inject]
+            self.wrapper = ["/usr/bin/env", "ASAN_OPTIONS=detect_leaks=0", *tracing]
+
+    @property
+    def has_hit(self):
+        return bool(re.search("INJECTED|killed by SIGKILL", self.trace.read_text()))
+
+
+def _foreign_files(site):
+    return {
+        path: path.read_bytes()
+        for node in site.nodes
+        for path in node.host.path("etc").rglob("*")
+        if path.is_file() and not _OURS.fullmatch(str(path.relative_to(node.host.path("etc"))))
+    }
+
+
+def _finish(commands, what):
+    for command in commands:
+        check_equal(command.wait(180), 0, f"{what}: {command.name}: {command.text()}")
+
+
+def _run_everywhere(site, words, what):
+    _finish([start_command(node, *words) for node in site.nodes], what)
+    return site.states()
+
+
+def _with_fault(site, victim, words, fault, old):
+    """After a kill, one repeated command finishes the change. After a failure, the old state holds on both nodes."""
+    what = f"{words[0]} {fault.name}"
+    (other,) = [start_command(node, *words) for node in site.nodes if node is not victim]
+    hit = start_command(victim, *words, wrapper=fault.wrapper)
+    status = hit.wait(180)
+    site.cluster.lab.note(f"{what}: status {status}")
+    if status == FAILED and fault.name.startswith("failing"):
+        check(other.wait(180) == FAILED and f"failed on n{victim.id}" in other.text(), f"{what}: {other.text()}")
+        wait_idle(site.nodes)
+        check_equal(site.states(), old, f"{what}: the state after the undo")
+        _run_everywhere(site, words, what)
+    else:
+        _finish([start_command(victim, *words) if status == -signal.SIGKILL else hit, other], what)
+
+
+def _at_every_step(lab, kind, victim_id, proxmox):
+    site = Site(lab, proxmox=proxmox)
+    victim = site.cluster.nodes[victim_id]
+    store = victim.host.path("etc", "qdevice", "net")
+    site.stage_certificates()
+    for name in ("authkey", "corosync.conf.new", "corosync.conf.bak", "qdevice/net/notes"):
+        victim.host.path("etc", name).write_text(name)
+    shutil.copytree(store, lab.scratch / "store")
+    foreign = _foreign_files(site)
+    if proxmox:
+        site.proxmox.lock_expiry_s = 3
+    cycle = [[*site.joining, "--yes"], ["leave", "--force"] if proxmox else _LEAVE]
+    states = [site.states(), *(_run_everywhere(site, words, "without a fault") for words in cycle)]
+    # Every rename has an fsync before it and after it.
+    for call in ("systemctl", "fsync" if kind == "killed" else "/^renameat"):
+        for number in itertools.count(1):
+            shutil.rmtree(store)
+            shutil.copytree(lab.scratch / "store", store)  # so that join has a certificate to install
+            has_hit = False
+            for words, old, new, votes in zip(cycle, states, states[1:], (3, 2)):
+                fault = _Fault(lab, kind, call, number)
+                _with_fault(site, victim, words, fault, old)
+                has_hit = has_hit or fault.has_hit
+                check_equal(site.states(), new, f"{words[0]} {fault.name}: the new state")
+                wait_votes(site.nodes, votes)
+            if not has_hit:
+                break
+        check(number > 3, f"only {number - 1} faults were injected at {call}")
+    check_equal(_foreign_files(site), foreign, "the files that are not ours")
+    site.check_kept_quorum()
+
+
+for _kind, _id, _proxmox in itertools.product(("killed", "failing"), (1, 2), (False, True)):
+    register(
+        f"setup_{_kind}_n{_id}{'_proxmox' if _proxmox else ''}",
+        "A fault at every step of join and leave: the old state holds, or one repeated command finishes the change. "
+        "Quorum is never lost, and no other file changes.",
+        lambda lab, case=(_kind, _id, _proxmox): _at_every_step(lab, *case),
+        ANY_CORE,
+        soak=_proxmox,
+    )
+
+
+@contextlib.contextmanager
+def _read_only(node, path):
+    run(node.host, "/usr/bin/mount", "--bind", "-o", "ro", path, path)
+    yield
+    run(node.host, "/usr/bin/umount", path)
+
+
+@scenario(ANY_NODES)
+def setup_read_only(lab):
+    """n1 cannot write. Whichever node begins, nothing changes, no device is even restarted, and both say why."""
+    site = Site(lab).join()
+    first, second = site.nodes
+
+    def observed():
+        return site.states(), [admin.root(node, "/run/units/corosync-qdevice.pid").read_text() for node in site.nodes]
+
+    before, reason = observed(), "Cannot write /etc/corosync/corosync.conf: Read-only file system"
+    with _read_only(first, "/etc/corosync"):
+        quorate(first, *_LEAVE, status=FAILED, says=[reason])
+        quorate(second, *_LEAVE, status=FAILED, says=[f"failed on n1: {reason}"])
+        wait_idle(site.nodes)
+    with _read_only(first, "/etc/corosync/corosync.conf"):
+        quorate(second, *_LEAVE, status=WAITING)
+        quorate(first, *_LEAVE, status=FAILED, says=[reason])
+        wait_idle(site.nodes)
+    quorate(second, "doctor", status=1, says=[f"failed on n1: {reason}"])
+    check_equal(observed(), before, "the state")
+
+
+@scenario(ANY_NODES)
+def setup_reload_refused(lab):
+    """n2's file has a mistake that nobody has reloaded yet. A typo is found beforehand. A change of the link's protocol
+    shows only in the reload. Upstream's corosync then drops the old keys anyway, so that there is no way back. Quorum
+    is kept, and the command succeeds when the mistake is fixed."""
+    site = Site(lab).join()
+    first, second = site.nodes
+    text = conf(second)
+    for mistake, phrases in (
+        ("token: soon", ["corosync -t", "Nothing has changed"]),
+        ("interface {\nlinknumber: 0\nknet_transport: sctp\n}", ["corosync"]),
+    ):
+        admin.write_conf([second], text.replace("version: 2", f"version: 2\n{mistake}"))
+        before = [conf(node) for node in site.nodes]
+        quorate(first, *_LEAVE, status=WAITING)
+        quorate(second, *_LEAVE, status=FAILED, says=phrases)
+        wait_idle(site.nodes)
+        check_equal([conf(node) for node in site.nodes], before, "the files")
+    admin.write_conf([second], text)
+    admin.in_turn(site.nodes, *_LEAVE, votes=2)
+    site.check_kept_quorum()
+
+
+@scenario(ANY_NODES)
+def setup_device_does_not_connect(lab):
+    """n1 loses the arbiter while it waits for n2. The change fails its verification, and two_node works again."""
+    site = Site(lab)
+    first, second = site.nodes
+    before, codes = site.states(), site.invite()
+    quorate(first, *site.joining, "--yes", stdin=codes[0], status=WAITING)
+    site.cluster.block_arbiter(1)
+    quorate(second, *site.joining, "--yes", stdin=codes[1], status=FAILED, says=["failed on n1", "has not connected"])
+    wait_idle(site.nodes)
+    check_equal(site.states(), before, "the state")
+    site.check_kept_quorum()
+    site.lose(1)
+
+
+@scenario(ANY_NODES)
+def setup_reboot_half_way(lab):
+    """The commands die when only n1 has the new file, and both nodes reboot. No device starts beside two_node or
+    another arbiter, both nodes report the problem, and repeating the command finishes the change."""
+    site = Site(lab)
+    first, second = site.nodes
+    site.stage_certificates()
+    for words, votes in (([*site.joining, "--yes"], 3), (["join", "arbiter4", "--replace", "--yes"], 3), (_LEAVE, 2)):
+        # n2 dies when it is about to write its file.
+        killer = ["/usr/bin/strace", "-o/dev/null", "-P/etc/corosync", "--inject=/^renameat:signal=KILL"]
+        other, victim = start_command(first, *words), start_command(second, *words, wrapper=killer)
+        check_equal(victim.wait(60), -signal.SIGKILL, f"status on n2: {victim.text()}")
+        check(conf(first) != conf(second), "the files differ")
+        quorate(first, "cancel", status=FAILED, says=["too late"])
+        other.kill()
+        for step in (admin.shut_down, admin.boot):
+            for node in site.nodes:
+                step(node)
+        site.cluster.wait_all()
+        for node in site.nodes:
+            check(not admin.systemctl(node, "is-active"), "no device runs")
+            quorate(node, "doctor", status=2, says=["is unfinished", f"quorate {words[0]} {words[1]}"])
+        admin.in_turn(site.nodes, *words, votes=votes)
+        wait_votes(site.nodes, votes)
+        check_equal(admin.state(first), admin.state(second), "the two nodes")
+
+
+@scenario(ANY_NODES)
+def setup_node_dies_before_commit(lab):
+    """The command on n2 dies while the devices are being stopped, and then n2 itself. n1 has its device back by then."""
+    site = Site(lab).join()
+    first, second = site.nodes
+    before = admin.state(first)
+    other = start_command(first, *_LEAVE)
+    victim = start_command(second, *_LEAVE, wrapper=_Fault(lab, "killed", "systemctl", 2).wrapper)
+    check_equal(victim.wait(60), -signal.SIGKILL, "status on n2")
+    record = first.host.path("lib", "quorate", "change")
+    wait_for("n1 to wait again", lambda: record.exists() and record.read_text().startswith("waiting"), 60)
+    check_equal(admin.state(first), before, f"the state of n1: {other.text()}")
+    site.lose(2)
