@@ -114,6 +114,15 @@ bool plan_same_quorum(const struct config_file_facts *one, const struct config_f
     return one->known && other->known;
 }
 
+bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf)
+{
+    char arbiter[2 * FACTS_TEXT_SIZE];
+
+    snprintf(arbiter, sizeof(arbiter), "%s:%" PRIu32, conf->value[CONF_DEVICE_HOST],
+             number(conf, CONF_DEVICE_PORT, CONF_EDIT_PORT_DEFAULT));
+    return strcmp(device->arbiter, arbiter) == 0;
+}
+
 bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf)
 {
     return plan_same_quorum(&core->running, conf) && core->counts_votes &&
@@ -127,15 +136,15 @@ static bool device_must_stop(const struct facts *facts, enum conf_action action,
     const struct device_rules old = facts_device_rules(facts), new = facts_device_rules(after);
     const struct device_facts *device = &facts->device;
     bool follows_reload = device->why[0] != '\0'; /* ours does */
-    char arbiter[2 * FACTS_TEXT_SIZE];
 
     if (action == CONF_LEAVE || old.algorithm != new.algorithm)
         return true;
     if (action == CONF_SET)
         return !follows_reload && !wire_tie_breaker_equal(old.tie_breaker, new.tie_breaker);
-    snprintf(arbiter, sizeof(arbiter), "%s:%" PRIu32, after->file.value[CONF_DEVICE_HOST],
-             number(&after->file, CONF_DEVICE_PORT, CONF_EDIT_PORT_DEFAULT));
-    return strcmp(device->arbiter, arbiter) != 0 || !(device->connected || device->votes_yes);
+    /* An extended lease lasts through the move, and a new arbiter honours it. A restart would end it. */
+    if (device->extended_left_s > 0 && plan_needs_vote(&facts->core))
+        return false;
+    return !plan_same_arbiter(device, &after->file) || !(device->connected || device->votes_yes);
 }
 
 static void assume_devices(struct facts *after, bool run)

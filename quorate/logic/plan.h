@@ -35,6 +35,9 @@ bool plan_same_nodes(const struct core_facts *core, const struct q_buf *text);
 /* Whether the two agree on all values of the quorum section. */
 bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other);
 
+/* Whether the device uses the one host that `conf` names. */
+bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf);
+
 /* Whether corosync has these values of the quorum section, and counts votes by them. */
 bool plan_is_loaded(const struct core_facts *core, const struct config_file_facts *conf);
 

@@ -258,6 +258,9 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
         rollout->own.cannot_undo = true; /* the old configuration has no quorum without the device */
         return stop_device(change, why);
     default:
+        if (!is_undoing && change->request.action == CONF_JOIN && !change->stops_device &&
+            !plan_same_arbiter(&facts->device, wanted))
+            return q_fail(why, Q_ERR_AGAIN, UNIT " has not moved to the new arbiter.");
         return verify_device(is_undoing ? change->old_device : change->new_device, facts, why);
     }
 }

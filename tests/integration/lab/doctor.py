@@ -29,6 +29,7 @@ mkdir -p /etc/quorate/hooks.d
 def own_etc(node):
     """Give its host, which otherwise shares /etc with the machine, its own /etc/quorate."""
     node.host.run(["/usr/bin/sh", "-ec", _OWN_ETC], ok=True)
+    node.host.run(["/usr/bin/mount", "--bind", node.host.hosts_file, "/etc/hosts"], ok=True)
 
 
 def add_hook(node, name, script):

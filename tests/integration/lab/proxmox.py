@@ -114,9 +114,6 @@ class Proxmox:
         """The shared corosync.conf, as this node sees it."""
         return self._copies[node.id].file.read_text()
 
-    def is_writable(self, node):
-        return self._copies[node.id].is_writable
-
     def rewrite(self, node, edit=lambda text: text):
         """Change the file as pvecm does, and wait until this node's corosync has reloaded it."""
         text = edit(self.text(node))

@@ -10,7 +10,7 @@ from lab import admin, doctor, tooltext
 from lab.admin import FAILED, WAITING, Site, conf, in_turn, quorate, systemctl, wait_idle, wait_votes
 from lab.certs_by_hand import run
 from lab.net import Wires
-from lab.our_device import wait_agreed
+from lab.our_device import wait_agreed, wait_extended
 from lab.programs import program
 from lab.proxmox import version
 from lab.wait import check, check_equal, wait_for
@@ -316,19 +316,32 @@ def setup_move_to_other_arbiter(lab):
 
 @scenario(ANY_CORE)
 def setup_move_with_dead_node(lab):
-    """On Proxmox, with n2 dead, `join --replace` says first that quorum will be interrupted. It writes the file while
-    it still can."""
+    """n2 is dead, and then the arbiter too. n1 moves to another one while its extended lease lasts, and keeps quorum."""
     site = Site(lab, proxmox=True).join()
     first, _ = site.nodes
     wait_agreed(site.cluster)
     site.lose(2)
+    wait_extended(first)
+    site.arbiter.stop()
     new = _second_arbiter(lab)
-    words, (code,) = ["join", new.address, "--replace"], site.invite([first], new)
-    quorate(first, *words, "--yes", stdin=code, status=FAILED, says=["Quorum will be interrupted"])
+    quorate(first, "join", new.address, "--replace", "--force", stdin=site.invite([first], new)[0])
+    wait_for("the new arbiter's vote", lambda: re.search(r"\bACK", new.listing()), 30)
+    site.cluster.hold("with the new arbiter", [1], 6)
     site.check_kept_quorum([first])
-    quorate(first, *words, "--force", stdin=code, status=WAITING, says=["does not have the arbiter's vote yet"])
-    check(new.address in site.proxmox.text(first) and not site.proxmox.is_writable(first), "written in time")
-    run(new.host, program("corosync-qnetd-tool", "ours"), "-c", "alpha", "--confirm-off", "2", "--yes")
+
+
+@scenario(ANY_NODES)
+def setup_move_interrupts_quorum(lab):
+    """Without an extended lease, `join --replace` says first that quorum will be interrupted. On Proxmox, it writes the
+    file while it still can."""
+    site = Site(lab, proxmox=True).join()
+    first, _ = site.nodes
+    in_turn(site.nodes, "set", "without_arbiter", "0", "--force", votes=3)
+    site.lose(2)
+    words = ["join", "arbiter4", "--replace"]
+    quorate(first, *words, "--yes", status=FAILED, says=["Quorum will be interrupted"])
+    site.check_kept_quorum([first])
+    quorate(first, *words, "--force", says=["Changed /etc/pve/corosync.conf"])
     site.cluster.wait_quorate([1])
 
 
