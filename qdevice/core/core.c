@@ -20,11 +20,13 @@
 #include "qdevice/core/ring_barrier.h"
 
 #define RETRY_NS UINT64_C(1000000000)
+#define ATTEMPTS_UNTIL_READY 5
 
 struct core {
     struct core_params config;
     bool attached;
     qb_loop_timer_handle retry_timer;
+    unsigned failed_attempts;
     struct q_failure refusal;  /* why the core does not accept a device, as last reported; or "" */
     struct q_failure impostor; /* the process in the core's place, as last logged */
 
@@ -600,6 +602,9 @@ static enum q_err attach(struct core *core, struct q_failure *why)
 static void on_not_attached(struct core *core, enum q_err err, const struct q_failure *why)
 {
     try_again_later(core);
+    /* Other units start after ours. We may wait for corosync for ever, but the boot must not. */
+    if (++core->failed_attempts == ATTEMPTS_UNTIL_READY)
+        notify_ready();
     if (err != Q_ERR_ACCESS)
         core->refusal.text[0] = '\0';
     if (err == Q_ERR_BUSY) { /* an impostor, whose configuration would name commands that we run as root */
