@@ -112,6 +112,11 @@ def test_change_to_upstreams_packages_and_back(configured):
     assert not having_status("config-files", UPSTREAM)
     assert_kept()
 
+    # The packages' own copies are enough, too.
+    must(f"rm -r /etc/corosync/corosync.conf /etc/default/corosync* {KEYS} /etc/systemd/system/*.wants/corosync*")
+    must("for copy in /var/backups/corosync*-before-quorate.tar; do tar -xPf $copy; done")
+    assert_kept()
+
     must(f"dpkg --purge --force-depends {OURS}")
     assert os.path.getsize(f"{KEYS}/key4.db") > 0
     must(f"dpkg --install {DEBS}")

@@ -171,6 +171,9 @@ def test_packages(make_machines):
         with quorum_throughout([nodes[0]] if name != "n1" else [], f"{name} is upgraded"):
             before = daemons(machine)
             machine.must("apt-get install -y ./packages/*.deb")
+            if name in NODES:
+                check(daemons(machine)["corosync"] == before["corosync"], f"{name} has not restarted its core")
+                machine.must("systemctl restart corosync")
             holds(
                 f"{name} has restarted " + ", ".join(before),
                 lambda: all(
