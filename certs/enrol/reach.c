@@ -54,8 +54,9 @@ enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failur
     snprintf(service, sizeof(service), "%u", port);
     error = getaddrinfo(host, service, &hints, &found);
     if (error != 0)
-        return q_fail(why, Q_ERR_NOT_FOUND, "The arbiter's name \"%s\" has no address: %s. Check --host.",
-                      host, error == EAI_SYSTEM ? strerror(errno) : gai_strerror(error));
+        return q_fail(why, Q_ERR_NOT_FOUND,
+                      "The arbiter's name \"%s\" has no address: %s. Check its spelling, and DNS.", host,
+                      error == EAI_SYSTEM ? strerror(errno) : gai_strerror(error));
     for (const struct addrinfo *at = found; at != NULL && *fd < 0; at = at->ai_next)
         *fd = connect_to(at);
     error = errno;

@@ -98,6 +98,10 @@ bool check_change_unfinished(const struct facts *facts, struct finding *f)
     SAY(f->remedy,
         "Run the same command %son every node that it waits for. Do not start corosync-qdevice by hand.",
         change->is_running ? "" : "here, and then ");
+    if (!facts->core.quorate && facts->file.value[CONF_DEVICE_HOST][0] != '\0')
+        SAY(f->remedy,
+            " If the missing nodes are dead, keep them off and run quorate join %s to get the vote back.",
+            facts->file.value[CONF_DEVICE_HOST]);
     return true;
 }
 

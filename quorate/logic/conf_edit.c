@@ -328,15 +328,17 @@ static enum q_err add_device(const struct layout *layout, const struct conf_requ
 
     snprintf(count, sizeof(count), "%" PRIu32, layout->node_count);
     if (layout->node_count < 2)
-        return q_fail(why, Q_ERR_INVALID, "Its node list has fewer than two nodes.");
+        return q_fail(why, Q_ERR_NOT_FOUND, "The node list has fewer than two nodes.");
     if (layout->has_unequal_votes)
-        return q_fail(why, Q_ERR_INVALID, "Every node must have exactly one vote: remove quorum_votes.");
+        return q_fail(why, Q_ERR_NOT_FOUND, "Every node must have exactly one vote: remove quorum_votes.");
     for (size_t i = 0; i < ARRAY_COUNT(rivals); i++)
         if (is_on(layout, rivals[i]))
-            return q_fail(why, Q_ERR_INVALID, "Corosync does not allow an arbiter together with %s.",
+            return q_fail(why, Q_ERR_NOT_FOUND,
+                          "Corosync does not allow an arbiter together with %s. Remove it on all nodes; that "
+                          "takes effect when corosync restarts.",
                           item_paths[rivals[i]]);
     if (is_on(layout, EXPECTED_VOTES) && strcmp(layout->items[EXPECTED_VOTES].value, count) != 0)
-        return q_fail(why, Q_ERR_INVALID, "quorum.expected_votes is not the number of nodes, %s.", count);
+        return q_fail(why, Q_ERR_NOT_FOUND, "quorum.expected_votes is not the number of nodes, %s.", count);
     if (is_on(layout, TWO_NODE))
         replace_item(layout, TWO_NODE, splices);
     if (is_on(layout, EXPECTED_VOTES))

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "common/base/conf_reader.h"
+#include "common/base/hash.h"
 #include "common/base/text.h"
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/vote.h"
@@ -114,6 +116,17 @@ bool plan_same_quorum(const struct config_file_facts *one, const struct config_f
     return one->known && other->known;
 }
 
+uint64_t plan_digest(const struct config_file_facts *conf)
+{
+    static const enum conf_key keys[] = {CONF_DEVICE_HOST, CONF_DEVICE_PORT, CONF_DEVICE_ALGORITHM,
+                                         CONF_DEVICE_TIE_BREAKER};
+    uint64_t hash = HASH_START + number(conf, CONF_TWO_NODE, 0);
+
+    for (size_t i = 0; has_device(conf) && i < ARRAY_COUNT(keys); i++)
+        hash = hash_bytes(hash, conf->value[keys[i]], strlen(conf->value[keys[i]]) + 1);
+    return hash;
+}
+
 bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf)
 {
     char arbiter[2 * FACTS_TEXT_SIZE];
@@ -189,7 +202,7 @@ static void predict(const struct facts *facts, enum conf_action action, const st
     after->device.algorithm[0] = '\0'; /* so that facts_device_rules() reads the configuration */
     after->device.extended_left_s =
         smaller(after->device.extended_left_s, number(conf, CONF_DEVICE_WITHOUT_ARBITER, WIRE_FOREVER_S));
-    plan->changes_config = !plan_is_loaded(&facts->core, conf);
+    plan->changes_config = !plan_is_loaded(&facts->core, conf) || facts->change.state == CHANGE_UNFINISHED;
     plan->stops_device = device_must_stop(facts, action, after);
     if (plan->stops_device && action != CONF_SET)
         assume_devices(after, action == CONF_JOIN);
@@ -202,8 +215,18 @@ static void predict(const struct facts *facts, enum conf_action action, const st
 static enum q_err refuse(const struct facts *facts, const struct plan *plan, struct q_failure *why)
 {
     const struct core_facts *core = &facts->core;
+    uint32_t unlisted = vote_unlisted(core, facts->device.why).id;
     char names[NAMES_SIZE];
 
+    if (has_device(&plan->after.file) && (core->auto_tie_breaker || core->allow_downscale))
+        return q_fail(why, Q_ERR_INVALID,
+                      "corosync was started with auto_tie_breaker or allow_downscale, and accepts no arbiter "
+                      "until it is restarted without them.");
+    if (plan->changes_config && unlisted != 0)
+        return q_fail(why, Q_ERR_INVALID,
+                      "Node %" PRIu32 " is not in the node list, but is connected to the arbiter, so this "
+                                      "change could cause split brain. Stop corosync there first.",
+                      unlisted);
     if (!plan->changes_config || words_nodes(core, is_missing, names, sizeof(names)) == 0)
         return Q_OK;
     if (!core->quorate && facts->change.state != CHANGE_UNFINISHED)
@@ -218,7 +241,7 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
             "The cluster is split, and %s would keep the old configuration. That could cause split "
             "brain. Fix the network first, or remove nodes that are gone for good from the node list.",
             names);
-    if (core->quorate && !plan->after.core.quorate)
+    if (!plan->after.core.quorate)
         return q_fail(
             why, Q_ERR_INVALID,
             "Without %s, this change would cost the cluster its quorum. Start the missing nodes first, "

@@ -13,7 +13,7 @@
 struct plan {
     struct facts after;
     struct findings findings_before, findings_after;
-    bool changes_config; /* of the running corosync */
+    bool changes_config; /* of the running corosync, here or on another node */
     bool stops_device;   /* it cannot follow the change while it runs, or is no longer wanted */
     bool is_risky;       /* there was a warning: the result is unsafe, or survives less */
 };
@@ -34,6 +34,9 @@ bool plan_same_nodes(const struct core_facts *core, const struct q_buf *text);
 
 /* Whether the two agree on all values of the quorum section. */
 bool plan_same_quorum(const struct config_file_facts *one, const struct config_file_facts *other);
+
+/* A hash of the values that decide who gets quorum in a partition. */
+uint64_t plan_digest(const struct config_file_facts *conf);
 
 /* Whether the device uses the one host that `conf` names. */
 bool plan_same_arbiter(const struct device_facts *device, const struct config_file_facts *conf);

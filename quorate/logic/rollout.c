@@ -52,7 +52,8 @@ void rollout_hear(struct rollout *rollout, struct rollout_peer *peer, const stru
     if (!peer->has_reported && !has_old_file(peer))
         peer->was_interrupted = true;
     peer->has_reported = true;
-    if (strcmp(report->command, rollout->own.command) != 0) {
+    if (strcmp(report->command, rollout->own.command) != 0 ||
+        memcmp(report->digest, rollout->own.digest, sizeof(report->digest)) != 0) {
         memcpy(peer->other_command, report->command, sizeof(peer->other_command));
         peer->other_is_over = is_over;
         return;

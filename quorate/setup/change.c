@@ -251,7 +251,7 @@ enum q_err change_follow_up(struct change *change, struct rollout *rollout, cons
         return q_fail(why, Q_ERR_AGAIN,
                       "Proxmox has not updated " CONF_FILE_OWN "; journalctl -u pve-cluster shows why.");
     case ROLLOUT_LOADED:
-        if (!plan_is_loaded(&facts->core, wanted))
+        if (!plan_is_loaded(&facts->core, is_undoing ? &facts->file : wanted))
             return reload(change, rollout, &facts->core, why);
         if (is_undoing || !change->needs_vote || !change->stops_device)
             return Q_OK;

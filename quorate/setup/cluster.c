@@ -63,7 +63,12 @@ static void describe_peers(const struct run *run, char text[FACTS_WHY_SIZE])
     text[0] = '\0';
     for (const struct rollout_peer *peer = rollout->peers; peer < rollout->peers + rollout->peer_count;
          peer++) {
-        if (peer->other_command[0] != '\0' && !peer->other_is_over)
+        if (strcmp(peer->other_command, rollout->own.command) == 0 && !peer->other_is_over)
+            words_add(
+                text, FACTS_WHY_SIZE,
+                "corosync.conf on %s has another arbiter, algorithm or tie-breaker; the files must agree. ",
+                name_of(run, peer));
+        else if (peer->other_command[0] != '\0' && !peer->other_is_over)
             words_add(text, FACTS_WHY_SIZE, "The command on %s was \"%s\", but here it is \"%s\". ",
                       name_of(run, peer), peer->other_command, rollout->own.command);
         else if (peer->report.failure[0] != '\0')
@@ -78,6 +83,10 @@ static void look(struct run *run)
 {
     const struct facts *facts = gather(run->options->timeout_ms, GATHER_NODE);
 
+    if (facts == NULL) { /* Ctrl-C may have killed the process that gather() keeps */
+        gather_stop();
+        facts = gather(run->options->timeout_ms, GATHER_NODE);
+    }
     if (facts != NULL)
         run->facts = *facts;
     else
@@ -115,6 +124,8 @@ static void observe(struct run *run)
     if (rollout_is_untouched(rollout)) {
         look(run);
         require_members(rollout, &run->facts.core);
+        if (conf_file_check(&run->change->file, &run->problem) == Q_ERR_BUSY)
+            fail(run);
     }
     if (!rollout->has_acted || rollout->has_arrived || has_failed)
         return;
@@ -295,8 +306,8 @@ static enum q_err report_votes(struct run *run, struct q_failure *why)
 static void explain(struct run *run, enum rollout_step end, struct q_failure *why)
 {
     const struct rollout *rollout = &run->rollout;
-    const char *state =
-        "Nothing has changed on this node. When the problem is fixed, run the command again on every node.";
+    const char *state = "Nothing has changed on this node. When the problem is fixed, run the command again "
+                        "on every node, first where it has failed.";
 
     if (!rollout->own.is_undoing)
         find_cause(run);
@@ -321,8 +332,10 @@ static void explain(struct run *run, enum rollout_step end, struct q_failure *wh
 static void tell_failure(struct run *run, const struct q_failure *why)
 {
     uint64_t until_ms = clock_monotonic_ms() + TELL_MS;
+    bool was_detached = run->is_detached;
 
-    if (!run->is_detached) {
+    if (!was_detached) {
+        (void)record(run, CHANGE_FAILED, run->cause, NULL);
         fprintf(stderr, "quorate: %s\n", why->text);
         if (!detach(run, SETUP_EXIT_FAILED))
             return;
@@ -330,6 +343,8 @@ static void tell_failure(struct run *run, const struct q_failure *why)
     while (rollout_has_failure_to_tell(&run->rollout) && !job_is_cancelled() &&
            clock_monotonic_ms() < until_ms && peers_exchange(LONG_LOOK_MS, NULL) == Q_OK)
         continue;
+    if (!was_detached && !job_is_superseded())
+        (void)record(run, CHANGE_NONE, run->cause, NULL);
 }
 
 static enum q_err conclude(struct run *run, enum rollout_step end, struct q_failure *why)
@@ -378,7 +393,10 @@ enum q_err cluster_change(struct change *change, const char *command, const stru
     run.rollout.own_id = checked->core.own_id;
     require_members(&run.rollout, run.checked);
     own->stage = ROLLOUT_STAGED;
-    own->cannot_undo = run.was_unfinished;
+    /* Reloading the old file leads back only if that is what corosync was running with. */
+    own->cannot_undo =
+        run.was_unfinished || plan_digest(&change->file.old_values) != plan_digest(&checked->core.running);
+    SAY(own->digest, "%" PRIx64, plan_digest(&change->file.new_values));
     own->needs_all = run.was_unfinished || change->file.edit.changes.size > 0 ||
                      !plan_is_loaded(run.checked, &change->file.new_values);
     SAY(own->command, "%s", command);

@@ -159,22 +159,32 @@ static void a_text_that_is_in_doubt_is_refused(void **state)
 {
     static const char *const cases[][2] = {
         {"", "provider"},
-        {QUORUM(""), "fewer than two"},
         {TWO_NODES QUORUM("") QUORUM(""), "Line 12 has a second \"quorum\""},
         {TWO_NODES QUORUM("  two_node: 1\n  two_node: 0\n"), "second \"two_node\""},
         {TWO_NODES QUORUM("") "quorum.two_node: 1\n", "dot"},
         {TWO_NODES QUORUM("") "quorum.device {\n}\n", "unknown"},
         {TWO_NODES QUORUM("  device { # later\n  }\n"), "Line 11 has an error"},
-        {TWO_NODES QUORUM("  auto_tie_breaker: 1\n"), "auto_tie_breaker"},
-        {TWO_NODES QUORUM("  last_man_standing: 1\n"), "last_man_standing"},
-        {TWO_NODES QUORUM("  expected_votes: 3\n"), "expected_votes"},
         {TWO_NODES QUORUM("  two_node: 1\n" DEVICE("", AT_ARB)), "both"},
-        {"nodelist {\n" NODE "  node {\n    quorum_votes: 2\n  }\n}\n" QUORUM(""), "one vote"},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
         assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_INVALID), cases[i][1]));
+}
+
+static void a_cluster_that_cannot_have_an_arbiter_is_refused(void **state)
+{
+    static const char *const cases[][2] = {
+        {QUORUM(""), "fewer than two"},
+        {TWO_NODES QUORUM("  auto_tie_breaker: 1\n"), "auto_tie_breaker"},
+        {TWO_NODES QUORUM("  last_man_standing: 1\n"), "last_man_standing"},
+        {TWO_NODES QUORUM("  expected_votes: 3\n"), "expected_votes"},
+        {"nodelist {\n" NODE "  node {\n    quorum_votes: 2\n  }\n}\n" QUORUM(""), "one vote"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++)
+        assert_non_null(strstr(edited(cases[i][0], &join, Q_ERR_NOT_FOUND), cases[i][1]));
 }
 
 static void a_host_cannot_smuggle_in_other_lines(void **state)
@@ -198,6 +208,7 @@ int main(void)
         cmocka_unit_test(an_undo_outranks_the_edit),
         cmocka_unit_test(joining_keeps_the_algorithm_and_the_votes),
         cmocka_unit_test(a_text_that_is_in_doubt_is_refused),
+        cmocka_unit_test(a_cluster_that_cannot_have_an_arbiter_is_refused),
         cmocka_unit_test(a_host_cannot_smuggle_in_other_lines),
     };
 

@@ -184,9 +184,13 @@ def setup_set(lab):
     for words in (["tie_breaker", "n3"], ["without_arbiter", "allways"], ["algorithm", "test"], ["token", "1"]):
         quorate(first, "set", *words, "--force", status=FAILED, says=[words[0]])
     quorate(first, "set", "tie_breaker", "n2", "--dry-run", says=["+ tie_breaker: 2", "only n2 keeps quorum"])
-    for words in (["algorithm", "lms"], ["without_arbiter", "600"], ["tie_breaker", "n2"]):
+    for words in (["algorithm", "lms"], ["tie_breaker", "n2"]):
         in_turn(site.nodes, "set", *words, "--yes", votes=3)
-    check("without_arbiter (str) = 600" in admin.state(first)[1], "corosync has the setting")
+    if lab.device_flavour == "ours":
+        in_turn(site.nodes, "set", "without_arbiter", "600", "--yes", votes=3)
+        check("without_arbiter (str) = 600" in admin.state(first)[1], "corosync has the setting")
+    else:
+        quorate(first, "set", "without_arbiter", "600", "--yes", status=FAILED, says=["ignores without_arbiter"])
     site.cluster.wait_votes({1: "ACK", 2: "ACK"})
     quorate(first, *site.joining, "--yes", says=["needs no change"])
     check("LMS" in str(tooltext.clusters(site.arbiter.tool("-l").out)["alpha"]), "the algorithm is still lms")
@@ -273,6 +277,8 @@ def setup_in_partition(lab):
         for words in (["leave", "--two-node"], ["join", "arbiter4", "--replace"]):
             quorate(node, *words, "--force", status=FAILED, says=["could cause split brain"])
     check_equal(site.states(), before, "the state")
+    site.list_nodes(1)
+    quorate(site.nodes[0], "leave", "--force", status=FAILED, says=["Node 2 is not in the node list"])
 
 
 # ---- another arbiter ----
@@ -336,7 +342,7 @@ def setup_move_interrupts_quorum(lab):
     file while it still can."""
     site = Site(lab, proxmox=True).join()
     first, _ = site.nodes
-    in_turn(site.nodes, "set", "without_arbiter", "0", "--force", votes=3)
+    site.proxmox.rewrite(first, lambda text: text.replace("tls:", "without_arbiter: 0\ntls:"))
     site.lose(2)
     words = ["join", "arbiter4", "--replace"]
     quorate(first, *words, "--yes", status=FAILED, says=["Quorum will be interrupted"])
@@ -426,7 +432,7 @@ def setup_proxmox_refusals(lab):
     admin.write_conf([first], text)
 
     quorate(first, *words, stdin=codes[0], status=WAITING)
-    proxmox.rewrite(second)
+    proxmox.rewrite(second, lambda text: text.replace("provider:", "expected_votes: 2\nprovider:"))
     before = site.states()
     quorate(second, *words, stdin=codes[1], status=FAILED, says=["failed on n1", "was edited after"])
     wait_idle(site.nodes)

@@ -15,6 +15,7 @@ from lab.wait import check, check_equal, wait_for
 from .. import ANY_CORE, ANY_NODES, register, scenario
 
 _LEAVE = ["leave", "--two-node", "--force"]
+_DIES_AT_WRITE = ["/usr/bin/strace", "-o/dev/null", "-P/etc/corosync", "--inject=/^renameat:signal=KILL"]
 _OURS = re.compile(r"corosync\.conf(\.\d{8}-\d{6})?|qdevice/net/(nssdb|staged)/.*")
 
 _SYSTEMCTL = """#!/bin/sh
@@ -37,7 +38,10 @@ class _Fault:
         self.trace = directory / "trace"
         self.trace.touch()
         if call == "systemctl":
-            fault = '/usr/bin/systemctl "$@"; kill -9 $PPID' if kind == "killed" else "exit 1"
+            real = '/usr/bin/systemctl "$@"'
+            fault = {"killed": f"{real}; kill -9 $PPID", "failing": "exit 1"}.get(
+                kind, f"kill -{kind} -$PPID && {real}"
+            )
             (directory / call).write_text(_SYSTEMCTL.format(number=number, trace=self.trace, fault=fault))
             (directory / call).chmod(0o755)
             self.wrapper = ["/usr/bin/env", f"PATH={directory}:/usr/sbin:/usr/bin"]
@@ -196,6 +200,46 @@ def setup_device_does_not_connect(lab):
     site.lose(1)
 
 
+def _try_other_ways_out(site, words):
+    """The files name different arbiters. Neither another command nor one node alone may start the devices."""
+    first, second = site.nodes
+    quorate(first, "set", "tie_breaker", "n2", "--force", status=WAITING)
+    quorate(second, "set", "tie_breaker", "n2", "--force", status=FAILED, says=["the files must agree"])
+    site.cluster.partition([1], [2])
+    site.cluster.wait_quorate([], not_quorate=[1, 2])
+    quorate(first, *words, status=FAILED, says=["will not reach n2"])
+    site.cluster.heal()
+    site.cluster.wait_all()
+
+
+@scenario(ANY_NODES)
+def setup_ctrl_c(lab):
+    """Ctrl-C, or a lost terminal, signals the whole process group. During the commit, the command finishes anyway."""
+    site = Site(lab)
+    first, second = site.nodes
+    site.stage_certificates()
+    for kind, words, votes in (("INT", [*site.joining, "--yes"], 3), ("HUP", _LEAVE, 2)):
+        fault = _Fault(lab, kind, "systemctl", 1)
+        _finish([start_command(first, *words), start_command(second, *words, wrapper=fault.wrapper)], kind)
+        check(fault.has_hit, "the signal was sent")
+        wait_votes(site.nodes, votes)
+
+
+@scenario(ANY_CORE)
+def setup_survivor_of_unfinished_change(lab):
+    """On Proxmox, n1 dies when the devices are stopped and it is about to write. n2 then has no quorum, and cannot write.
+    The doctor's remedy gets it back."""
+    site = Site(lab, proxmox=True).join()
+    first, second = site.nodes
+    start_command(second, "leave", "--force")
+    check_equal(start_command(first, "leave", "--force", wrapper=_DIES_AT_WRITE).wait(60), -signal.SIGKILL, "status")
+    first.power_off()
+    site.cluster.wait_quorate([], not_quorate=[2])
+    quorate(second, "doctor", status=2, says=[f"quorate join {site.arbiter.address}"])
+    quorate(second, *site.joining, "--force")
+    site.cluster.wait_quorate([2])
+
+
 @scenario(ANY_NODES)
 def setup_reboot_half_way(lab):
     """The commands die when only n1 has the new file, and both nodes reboot. No device starts beside two_node or
@@ -204,9 +248,7 @@ def setup_reboot_half_way(lab):
     first, second = site.nodes
     site.stage_certificates()
     for words, votes in (([*site.joining, "--yes"], 3), (["join", "arbiter4", "--replace", "--yes"], 3), (_LEAVE, 2)):
-        # n2 dies when it is about to write its file.
-        killer = ["/usr/bin/strace", "-o/dev/null", "-P/etc/corosync", "--inject=/^renameat:signal=KILL"]
-        other, victim = start_command(first, *words), start_command(second, *words, wrapper=killer)
+        other, victim = start_command(first, *words), start_command(second, *words, wrapper=_DIES_AT_WRITE)
         check_equal(victim.wait(60), -signal.SIGKILL, f"status on n2: {victim.text()}")
         check(conf(first) != conf(second), "the files differ")
         quorate(first, "cancel", status=FAILED, says=["too late"])
@@ -218,6 +260,8 @@ def setup_reboot_half_way(lab):
         for node in site.nodes:
             check(not admin.systemctl(node, "is-active"), "no device runs")
             quorate(node, "doctor", status=2, says=["is unfinished", f"quorate {words[0]} {words[1]}"])
+        if "--replace" in words:
+            _try_other_ways_out(site, words)
         admin.in_turn(site.nodes, *words, votes=votes)
         wait_votes(site.nodes, votes)
         check_equal(admin.state(first), admin.state(second), "the two nodes")
@@ -230,9 +274,13 @@ def setup_node_dies_before_commit(lab):
     first, second = site.nodes
     before = admin.state(first)
     other = start_command(first, *_LEAVE)
-    victim = start_command(second, *_LEAVE, wrapper=_Fault(lab, "killed", "systemctl", 2).wrapper)
-    check_equal(victim.wait(60), -signal.SIGKILL, "status on n2")
+    stuck = lab.scratch / "systemctl"
+    stuck.write_text("#!/bin/sh\nexec sleep infinity\n")
+    stuck.chmod(0o755)
+    victim = start_command(second, *_LEAVE, wrapper=["/usr/bin/env", f"PATH={lab.scratch}:/usr/sbin:/usr/bin"])
+    wait_for("n1 to stop its device", lambda: not admin.systemctl(first, "is-active"), 60)
+    victim.kill()
     record = first.host.path("lib", "quorate", "change")
-    wait_for("n1 to wait again", lambda: record.exists() and record.read_text().startswith("waiting"), 60)
+    wait_for("n1 to wait again", lambda: record.read_text().startswith("waiting"), 60)
     check_equal(admin.state(first), before, f"the state of n1: {other.text()}")
     site.lose(2)
