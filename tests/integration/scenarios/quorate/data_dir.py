@@ -201,10 +201,19 @@ def _serve_the_page(arbiter):
     serve.stop()
 
 
+def _through_the_package(lab, backup):
+    """Restores it into an NSS database on another host, and returns a backup of that."""
+    host, quorate = lab.host("package", {"arb": _GUEST - 1}), program("quorate/quorate", "ours")
+    host.run([quorate, "restore", "-", "--yes"], stdin=backup, timeout_s=_START_S, ok=True)
+    check(host.path("etc", "qnetd", "nssdb", "cert9.db").exists(), "the package has an NSS database")
+    return host.run([quorate, "backup", "-"], ok=True).out
+
+
 def _back_up_and_restore(arbiter, cluster):
     """Returns with the restored arbiter serving the cluster."""
     (code,) = re.findall(r"code (\S+)$", arbiter.quorate("invite", "alpha", "n1", f"--host={arbiter.address}"), re.M)
     backup = arbiter.host.run(arbiter.command(f"--data={arbiter.data}", "backup", "-"), ok=True).out
+    backup = _through_the_package(arbiter.lab, backup)
     check(
         "is running" in arbiter.quorate("restore", "-", "--replace", stdin=backup, status=3),
         "a running arbiter is left alone",
