@@ -27,8 +27,9 @@ struct run {
     struct facts facts;
     struct rollout rollout;
     uint64_t since_ms;
-    bool was_unfinished; /* an earlier command has left this node half-way */
-    bool is_unfinished;  /* this node has neither the old state nor the new one */
+    struct change_facts earlier; /* the record of the previous command */
+    bool has_begun;              /* this run has started to change the node */
+    bool is_unfinished;          /* this node has neither the old state nor the new one */
     bool is_detached;
     struct q_failure problem;     /* of the latest action, or why it has not taken effect yet */
     char cause[FACTS_WHY_SIZE];   /* of the undo */
@@ -140,7 +141,11 @@ static void observe(struct run *run)
 
 static enum q_err record(struct run *run, enum change_state state, const char *detail, struct q_failure *why)
 {
-    return job_record(run->is_unfinished ? CHANGE_UNFINISHED : state, run->rollout.own.command, detail, why);
+    /* Until this run takes over, the command that has to be repeated is the interrupted one. */
+    const char *command =
+        run->is_unfinished && !run->has_begun ? run->earlier.command : run->rollout.own.command;
+
+    return job_record(run->is_unfinished ? CHANGE_UNFINISHED : state, command, detail, why);
 }
 
 static void act(struct run *run)
@@ -154,7 +159,7 @@ static void act(struct run *run)
         fail(run);
         return;
     }
-    run->is_unfinished = true;
+    run->is_unfinished = run->has_begun = true;
     run->waiting[0] = '\0';
     if (change_act(run->change, rollout, &run->facts, &run->problem) != Q_OK)
         fail(run);
@@ -359,10 +364,8 @@ static enum q_err conclude(struct run *run, enum rollout_step end, struct q_fail
         return report_votes(run, why);
     }
     explain(run, end, why);
-    /* An interrupted command's record stays as it is, unless this run has taken over from it. */
-    if (!run->was_unfinished || run->rollout.own.stage != ROLLOUT_STAGED)
-        (void)record(run, run->is_detached || job_is_superseded() ? CHANGE_FAILED : CHANGE_NONE, run->cause,
-                     NULL);
+    (void)record(run, run->is_detached || job_is_superseded() ? CHANGE_FAILED : CHANGE_NONE, run->cause,
+                 NULL);
     if (end == ROLLOUT_END && rollout_has_failure_to_tell(&run->rollout))
         tell_failure(run, why);
     peers_leave();
@@ -374,7 +377,6 @@ enum q_err cluster_change(struct change *change, const char *command, const stru
 {
     static struct run run; /* large */
     struct rollout_report *own = &run.rollout.own;
-    struct change_facts earlier;
 
     run.change = change;
     run.options = options;
@@ -388,16 +390,16 @@ enum q_err cluster_change(struct change *change, const char *command, const stru
         printf("Stopping the earlier \"%s\" on this node.\n", checked->change.command);
     if (job_begin(why) != Q_OK)
         return Q_ERR_IO;
-    job_read_record(&earlier);
-    run.was_unfinished = run.is_unfinished = earlier.state == CHANGE_UNFINISHED;
+    job_read_record(&run.earlier);
+    run.is_unfinished = run.earlier.state == CHANGE_UNFINISHED;
     run.rollout.own_id = checked->core.own_id;
     require_members(&run.rollout, run.checked);
     own->stage = ROLLOUT_STAGED;
     /* Reloading the old file leads back only if that is what corosync was running with. */
     own->cannot_undo =
-        run.was_unfinished || plan_digest(&change->file.old_values) != plan_digest(&checked->core.running);
+        run.is_unfinished || plan_digest(&change->file.old_values) != plan_digest(&checked->core.running);
     SAY(own->digest, "%" PRIx64, plan_digest(&change->file.new_values));
-    own->needs_all = run.was_unfinished || change->file.edit.changes.size > 0 ||
+    own->needs_all = run.is_unfinished || change->file.edit.changes.size > 0 ||
                      !plan_is_loaded(run.checked, &change->file.new_values);
     SAY(own->command, "%s", command);
     return conclude(&run, roll_out(&run), why);

@@ -205,6 +205,7 @@ def _try_other_ways_out(site, words):
     first, second = site.nodes
     quorate(first, "set", "tie_breaker", "n2", "--force", status=WAITING)
     quorate(second, "set", "tie_breaker", "n2", "--force", status=FAILED, says=["the files must agree"])
+    quorate(first, "doctor", status=2, says=['"quorate join arbiter4" is unfinished'])
     site.cluster.partition([1], [2])
     site.cluster.wait_quorate([], not_quorate=[1, 2])
     quorate(first, *words, status=FAILED, says=["will not reach n2"])
