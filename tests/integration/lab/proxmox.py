@@ -78,7 +78,7 @@ class _Copy:
             self.node.host.start(_RELOAD, log="pmxcfs")
 
     def catch_up(self, other):
-        if other.written_ns > self.written_ns and other.node.id in self.watch.members:
+        if other.written_ns > self.written_ns and self.node.id in other.watch.members:
             self.text, self.written_ns = other.text, other.written_ns
             _replace(self.file, self.text)
             self.update_own_file()
@@ -97,7 +97,7 @@ class Proxmox:
 
     def _serve(self):
         free_at = time.monotonic()
-        while all(copy.node.host.pid for copy in self._copies.values()):
+        while True:
             for copy in self._copies.values():
                 copy.follow_quorum()
                 copy.notice_write()
