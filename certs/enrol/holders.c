@@ -92,7 +92,7 @@ static enum q_err judge(const struct search *s, const struct claim *claim, struc
     const char *name = s->wanted->cluster;
     struct cluster_identity identity;
     char text[CLUSTER_IDENTITY_TEXT_SIZE];
-    enum claim_verdict verdict = claim_judge(claim, &wanted, s->wanted->is_vouched, &s->holders, &identity);
+    enum claim_verdict verdict = claim_check(claim, &wanted, s->wanted->is_vouched, &s->holders, &identity);
 
     cluster_identity_text(&identity, text);
     if (verdict == CLAIM_OTHER_IDENTITY)

@@ -159,7 +159,7 @@ static enum q_err install(struct joining *j, struct ask_answer *answer, char *cl
             "new arbiter, run the command again with --replace; the code can still be used here.",
             j->params->place->dir);
     if (err == Q_OK) {
-        puts("Installing the certificate");
+        puts("Saving the certificate");
         certs_name_field(X509_get_subject_name(identity.cert), NID_commonName, cluster,
                          CERTS_CLUSTER_NAME_LENGTH_MAX + 1);
         err = certs_node_install(j->params->place, &identity, CERTS_REPLACE_CA_CERTS, j->why);

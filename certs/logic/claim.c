@@ -157,7 +157,7 @@ static const struct claim_record *find_other_identity(const struct inquiry *q)
     return is_same ? peer : NULL;
 }
 
-enum claim_verdict claim_judge(const struct claim *claim, const struct claim_record *wanted, bool is_vouched,
+enum claim_verdict claim_check(const struct claim *claim, const struct claim_record *wanted, bool is_vouched,
                                const struct claim_holders *holders, struct cluster_identity *identity)
 {
     /* If devices are connected, and this node's cluster has none, an equal address only shows NAT. */

@@ -66,7 +66,7 @@ enum claim_verdict {
  * Whether the enrolment `wanted` may go ahead. With `is_vouched`, the administrator has named the cluster by
  * its identity. *identity becomes the identity of the cluster that is in the way.
  */
-enum claim_verdict claim_judge(const struct claim *claim, const struct claim_record *wanted, bool is_vouched,
+enum claim_verdict claim_check(const struct claim *claim, const struct claim_record *wanted, bool is_vouched,
                                const struct claim_holders *holders, struct cluster_identity *identity);
 
 #endif

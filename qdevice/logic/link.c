@@ -327,8 +327,8 @@ void link_on_secured(struct agent *a)
 }
 
 /*
- * An arbiter sends an unauthenticated client a TLS alert at most; quorate doctor uses
- * the certificate to find out more.
+ * An arbiter sends an unauthenticated client a TLS alert at most; quorate doctor uses the certificate to
+ * find out more.
  */
 static void note_refusal(struct agent *a, const char *text)
 {

@@ -60,7 +60,7 @@ static enum claim_verdict judge(const char *node, const char *from, const char *
     strcpy(wanted.from, from);
     strcpy(claim.ring.addresses, addresses);
     strcpy(claim.ring.key, key);
-    return claim_judge(&claim, &wanted, flags & VOUCHED, &holders, &identity);
+    return claim_check(&claim, &wanted, flags & VOUCHED, &holders, &identity);
 }
 
 static void the_same_cluster_is_recognised(void **state)
