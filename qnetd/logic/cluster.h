@@ -57,6 +57,7 @@ struct member_vote {
     uint64_t waits_until_ms; /* the end of the extended lease that the newest NACK named; 0: none */
     uint32_t available_s;    /* the extended lease that it was told it would get if it were alone */
     bool knows_of_dispute;   /* node lists differed when the newest VOTE_INFO was sent */
+    bool knows_of_split;     /* cluster->is_split, when the verdict was sent */
 };
 
 enum grant_state {
@@ -186,6 +187,7 @@ struct cluster {
     enum cluster_phase phase;
     struct verdict verdict;
     bool config_disputed;   /* the nodes had different node lists when that was decided */
+    bool is_split;          /* several partitions reported for that verdict */
     uint64_t decided_ms;    /* when it was reached */
     struct node_set winner; /* membership of the winning partition; empty: nobody */
     struct wire_ring_id winner_ring;

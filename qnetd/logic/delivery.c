@@ -159,6 +159,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
     member->vote.latest = vote;
     member->vote.is_due = false;
     member->vote.knows_of_dispute = cluster->config_disputed;
+    member->vote.knows_of_split = cluster->is_split;
     member->vote.unconfirmed = true;
     member->vote.withdrawing = false;
     member->vote.sent_ms = a->now_ms;
@@ -206,11 +207,15 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
 /*
  * Whether a holder's ACK is worth repeating. A removed node that connects with its old node list does not
  * take the vote away, but changes who would get it after a failure. Our device learns of it from the reason.
+ * It also learns when the last rival has gone, because `quorate leave` refuses to run until then.
  */
 static bool needs_update(const struct cluster *cluster, const struct member *member)
 {
+    bool has_old_reason = member->vote.knows_of_dispute != cluster->config_disputed ||
+                          (member->vote.knows_of_split && !cluster->is_split);
+
     return member->vote.extended_s != extended_offer_s(cluster, member) ||
-           (member->has_lease && member->vote.knows_of_dispute != cluster->config_disputed);
+           (member->has_lease && has_old_reason);
 }
 
 /* Ends every change to a cluster: updates extended leases, the agreement and their record, and the timer. */
@@ -555,6 +560,7 @@ static bool decide(struct arbiter *a, struct cluster *cluster, const struct view
     }
     cluster->verdict = verdict;
     cluster->config_disputed = view->config_disputed;
+    cluster->is_split = view->partition_count > 1;
     warn_about_configuration(a, cluster, view);
     return true;
 }

@@ -268,7 +268,7 @@ def setup_leave_two_of_three(lab):
 
 @scenario(ANY_CORE)
 def setup_in_partition(lab):
-    """In a network partition, not even --force lets one side change how votes are counted."""
+    """In a network partition, not even --force lets one side change how votes are counted, until the other is off."""
     site = Site(lab).join()
     before = site.states()
     site.cluster.partition([1], [2])
@@ -279,6 +279,13 @@ def setup_in_partition(lab):
     check_equal(site.states(), before, "the state")
     site.list_nodes(1)
     quorate(site.nodes[0], "leave", "--force", status=FAILED, says=["Node 2 is not in the node list"])
+    site.cluster.nodes[2].power_off()
+    wait_for(
+        "leave to accept that n2 is off",
+        lambda: quorate(site.nodes[0], "leave", "--dry-run", status=None).status == 0,
+        60,
+    )
+    quorate(site.nodes[0], "leave", "--yes")
 
 
 # ---- another arbiter ----
