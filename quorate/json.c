@@ -147,13 +147,11 @@ static json_t *what_if(const struct facts *facts)
     return array;
 }
 
-static json_t *headline(const struct facts *facts, const struct findings *findings)
+static json_t *headline(const struct headline *found)
 {
-    struct headline found;
-
-    headline_find(facts, findings, &found);
-    return json_pack("{s:s, s:o, s:o}", "state", headline_state_names[found.state], "text", text(found.text),
-                     "cause", text(found.cause));
+    return json_pack("{s:s, s:o, s:o, s:o}", "state", headline_state_names[found->state], "text",
+                     text(found->text), "cause", text(found->cause), "countdown_s",
+                     found->countdown_s > 0 ? json_integer(found->countdown_s) : json_null());
 }
 
 static json_t *time_or_null(int64_t time_s)
@@ -203,17 +201,20 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     return array;
 }
 
-static json_t *all_findings(const struct findings *findings)
+static json_t *all_findings(const struct findings *findings, const struct headline *top)
 {
     json_t *array = json_array();
 
     for (unsigned i = 0; i < findings->count; i++) {
         const struct finding *f = &findings->list[i];
+        char details[sizeof(f->what) + sizeof(f->evidence)];
 
-        json_array_append_new(array, json_pack("{s:s, s:s, s:b, s:o, s:o, s:o}", "name", f->name, "severity",
-                                               severity_names[f->severity], "silenced", f->silenced, "what",
-                                               text(f->what), "evidence", text(f->evidence), "remedy",
-                                               text(f->remedy)));
+        headline_details(top, f, details, sizeof(details));
+        json_array_append_new(array,
+                              json_pack("{s:s, s:s, s:b, s:o, s:o, s:o, s:o}", "name", f->name, "severity",
+                                        severity_names[f->severity], "silenced", f->silenced, "what",
+                                        text(f->what), "evidence", text(f->evidence), "details",
+                                        text(details), "remedy", text(f->remedy)));
     }
     return array;
 }
@@ -243,16 +244,18 @@ static json_t *events_since(const struct history *history)
 json_t *json_from(const struct facts *facts, const struct findings *findings)
 {
     char summary[1024], outlook[OUTLOOK_TEXT_SIZE];
+    struct headline top;
 
+    headline_find(facts, findings, &top);
     screen_summary(facts, summary, sizeof(summary));
     outlook_summary(facts, " ", outlook, sizeof(outlook));
     return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1,
                      "host", text(facts->host), "version", PACKAGE_VERSION, "time",
-                     q_json_time_s((time_t)facts->now), "headline", headline(facts, findings), "summary",
-                     text(summary), "cluster", cluster(&facts->core), "arbiter", arbiter(facts), "outlook",
-                     text(outlook), "what_if", what_if(facts), "served_clusters",
-                     served_clusters(&facts->arbiter), "findings", all_findings(findings), "events",
-                     events(facts), "events_since", events_since(facts->history));
+                     q_json_time_s((time_t)facts->now), "headline", headline(&top), "summary", text(summary),
+                     "cluster", cluster(&facts->core), "arbiter", arbiter(facts), "outlook", text(outlook),
+                     "what_if", what_if(facts), "served_clusters", served_clusters(&facts->arbiter),
+                     "findings", all_findings(findings, &top), "events", events(facts), "events_since",
+                     events_since(facts->history));
 }
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)

@@ -51,7 +51,7 @@ endif
 # These need Corosync's libraries.
 quorate_on_nodes = \
 	quorate/gather/core.c \
-	quorate/gather/history.c \
+	quorate/gather/recorder.c \
 	quorate/setup/change.c \
 	quorate/setup/cluster.c \
 	quorate/setup/conf_file.c \
@@ -71,6 +71,7 @@ quorate_anywhere = \
 	quorate/gather/arbiter.c \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \
+	quorate/gather/history.c \
 	quorate/gather/network.c \
 	quorate/gather/stores.c \
 	quorate/hooks.c \

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* In a build for arbiters only, this replaces the parts of quorate that talk to corosync. */
-#include "common/os/clock.h"
 #include "quorate/gather/gather.h"
-#include "quorate/logic/events.h"
 #include "quorate/report.h"
 #include "quorate/setup/enrol.h"
 #include "quorate/setup/setup.h"
@@ -12,16 +10,9 @@ void gather_core(struct facts *facts)
     facts->core.state = SOURCE_ABSENT;
 }
 
-void gather_follow_events(void)
+void gather_keep_recording(uint64_t timeout_ms)
 {
-}
-
-void gather_history(struct facts *facts)
-{
-    static struct history history;
-
-    history.time_text = clock_text;
-    facts->history = &history;
+    (void)timeout_ms;
 }
 
 static enum q_err refuse(struct q_failure *why)

@@ -31,12 +31,10 @@
 #define INTERVAL_MS 500
 #define CLUSTERS_PER_MS 5    /* so that thousands of them do not keep an arbiter busy */
 #define PIPE_TIMEOUT_MS 5000 /* an HTTP process that reads nothing for this long is hung */
-#define DAY_S 86400
 
 struct collector {
     const struct facts *facts; /* of the latest round; NULL: there was none */
     json_t *json;              /* the same, without the time */
-    json_t *decisions;         /* of the arbiter on this host, as events; the oldest first */
     struct hooks hooks;
     uint64_t version;
 };
@@ -53,42 +51,11 @@ static void run_hooks(struct collector *collector)
     }
 }
 
-/* Local times in ISO 8601 sort as text. */
-static const char *time_of(const json_t *events, size_t index)
-{
-    return q_json_string(json_array_get(events, index), "time");
-}
-
-static void note_decisions(struct collector *collector)
-{
-    json_t *fresh = gather_decisions(collector->facts), *kept = collector->decisions;
-    char yesterday[CLOCK_TEXT_SIZE];
-
-    json_array_extend(kept, fresh);
-    json_decref(fresh);
-    clock_text((collector->facts->now - DAY_S) * 1000, yesterday);
-    while (json_array_size(kept) > EVENTS_MAX ||
-           (json_array_size(kept) > 0 && strcmp(time_of(kept, 0), yesterday) < 0))
-        json_array_remove(kept, 0);
-}
-
-static void merge_decisions(const json_t *decisions, json_t *events)
-{
-    size_t at = 0;
-
-    for (size_t i = 0; i < json_array_size(decisions); i++) {
-        while (at < json_array_size(events) && strcmp(time_of(events, at), time_of(decisions, i)) <= 0)
-            at++;
-        json_array_insert(events, at++, json_array_get(decisions, i));
-    }
-}
-
 /* The version changes if more than the time has changed. */
 static void put_json(struct collector *collector, const struct findings *findings, struct q_buf *out)
 {
     json_t *json = json_from(collector->facts, findings);
 
-    merge_decisions(collector->decisions, json_object_get(json, "events"));
     q_json_write(json_incref(json), JSON_COMPACT, out);
     json_object_del(json, "time");
     if (!json_equal(json, collector->json))
@@ -118,7 +85,6 @@ static bool collect(struct collector *collector, uint64_t timeout_ms, struct q_b
     gather_free(collector->facts);
     collector->facts = now;
     run_hooks(collector);
-    note_decisions(collector);
     findings_find(now, &findings);
     for (int i = 0; i < SNAPSHOT_PARTS; i++)
         q_buf_init(&parts[i]);
@@ -209,7 +175,6 @@ int serve_run(const struct serve_options *options, uint64_t timeout_ms)
         fprintf(stderr, "quorate: Cannot start %s: %s\n", program, strerror(errno));
         return FAILED;
     }
-    collector.decisions = json_array();
     gather_follow_events();
     q_buf_init(&out);
     for (;;) {

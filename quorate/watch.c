@@ -49,15 +49,8 @@ static void put(struct watch *watch, json_t *event)
 
 static void put_events(struct watch *watch)
 {
-    json_t *decisions = gather_decisions(watch->facts), *decision;
     const struct history *history = watch->facts->history;
-    size_t index;
 
-    json_array_foreach(decisions, index, decision)
-    {
-        put(watch, json_incref(decision));
-    }
-    json_decref(decisions);
     for (uint64_t i = history->first_new; i < history->count; i++) {
         if (events_get(history, i) != NULL)
             put(watch, json_from_event(events_get(history, i)));

@@ -26,9 +26,6 @@
 #define PAGES_MAX 400                    /* so that no arbiter can go on for ever */
 #define NODES_MAX 250000                 /* of all clusters, for the same reason */
 #define TIME_MAX_S INT64_C(253402300799) /* the end of the year 9999 */
-#define DECISIONS_AT_START 10
-#define DECISIONS_MAX 10000    /* of one answer, the newest */
-#define DECISION_SIZE_MAX 8192 /* bytes of JSON; only a false arbiter sends more */
 
 /* Room for one more cluster; NULL: no memory, or too many. */
 static struct cluster_facts *add_cluster(struct arbiter_facts *arbiter)
@@ -177,49 +174,6 @@ static bool read_clusters(uint64_t timeout_ms, struct arbiter_facts *arbiter)
         json_decref(page);
     }
     return true;
-}
-
-static json_t *event_of(const json_t *decision)
-{
-    const json_t *node = json_object_get(decision, "node_id");
-    char who[40] = "";
-
-    if (json_is_integer(node))
-        snprintf(who, sizeof(who), ", node %" JSON_INTEGER_FORMAT, json_integer_value(node));
-    return json_pack(
-        "{s:s, s:s, s:n, s:s, s:o}", "time", q_json_string(decision, "time"), "name", "decision", "cause",
-        "node", q_json_string(decision, "cluster"), "text",
-        json_sprintf("%s%s: %s", q_json_string(decision, "cluster"), who, q_json_string(decision, "text")));
-}
-
-json_t *gather_decisions(const struct facts *facts)
-{
-    static uint64_t since;
-    static bool has_begun;
-    struct arbiter_facts ignored = {0};
-    json_t *events = json_array(), *answer = NULL, *decisions, *decision;
-    uint64_t newest = facts->arbiter.decisions;
-    char request[80];
-    size_t index;
-
-    if (newest < since || !has_begun) /* a restart of the arbiter, or of this program */
-        since = !has_begun && newest > DECISIONS_AT_START ? newest - DECISIONS_AT_START : 0;
-    has_begun = true;
-    if (newest != since) {
-        snprintf(request, sizeof(request), "decisions since %" PRIu64 " json\n", since);
-        answer = ask(request, facts->timeout_ms, &ignored);
-    }
-    decisions = json_object_get(answer, "decisions");
-    json_array_foreach(decisions, index, decision)
-    {
-        if (json_array_size(decisions) - index <= DECISIONS_MAX &&
-            json_dumpb(decision, NULL, 0, 0) <= DECISION_SIZE_MAX)
-            json_array_append_new(events, event_of(decision));
-    }
-    if (answer != NULL)
-        since = (uint64_t)json_integer_value(json_object_get(answer, "newest"));
-    json_decref(answer);
-    return events;
 }
 
 /* ---- upstream's ---- */

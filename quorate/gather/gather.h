@@ -49,11 +49,8 @@ void gather_route(struct facts *facts);
 void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
 
-/*
- * What the arbiter on this host has decided since the last call, as events in JSON (docs/reference/json.md):
- * the first time the latest few. An upstream one does not say. The caller owns the array.
- */
-json_t *gather_decisions(const struct facts *facts);
+/* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
+void gather_keep_recording(uint64_t timeout_ms);
 
 /* Reads the values from the text of a corosync.conf into `file`, which starts out zeroed. */
 void gather_conf_values(const char *text, size_t size, struct config_file_facts *file);

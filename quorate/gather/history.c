@@ -1,146 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads the node's event log (common/os/event_log.h), and runs the recorder, which writes to it. */
-#include <errno.h>
+/* Reads the node's event log (common/os/event_log.h), and compares each look at the host with the last. */
 #include <fcntl.h>
-#include <poll.h>
-#include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
-
-#include <corosync/votequorum.h>
 
 #include "common/os/clock.h"
 #include "common/os/event_log.h"
-#include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/events.h"
-
-#define LOOK_MS 200 /* for corosync, and at the vote */
-#define READY_FD (STDERR_FILENO + 1)
-
-/* ---- the recorder: a process of its own, so that nothing else that hangs makes it late ---- */
-
-static int logged_vote = -1; /* -1: none since corosync's start */
-
-/*
- * Votequorum does not notify a change of the device's vote unless quorum changes with it. Our device logs
- * every change itself; for upstream's, and for one that was killed, this is all that can be known.
- */
-static void look_at_vote(votequorum_handle_t votequorum)
-{
-    struct votequorum_info info;
-    bool has_vote, is_registered;
-
-    if (votequorum_getinfo(votequorum, 0, &info) != CS_OK)
-        return;
-    has_vote = (info.flags & VOTEQUORUM_INFO_QDEVICE_CAST_VOTE) != 0;
-    is_registered = (info.flags & VOTEQUORUM_INFO_QDEVICE_REGISTERED) != 0;
-    if (logged_vote == has_vote || (logged_vote < 0 && !is_registered))
-        return;
-    logged_vote = has_vote;
-    event_log_vote(has_vote, is_registered ? "" : EVENT_LOG_DEVICE_STOPPED);
-}
-
-static void on_members(votequorum_handle_t votequorum, uint64_t context, votequorum_ring_id_t ring,
-                       uint32_t count, uint32_t ids[])
-{
-    (void)votequorum;
-    (void)context;
-    (void)ring;
-    event_log_members(ids, count);
-}
-
-static void on_quorum(votequorum_handle_t votequorum, uint64_t context, uint32_t quorate, uint32_t count,
-                      votequorum_node_t nodes[])
-{
-    (void)context;
-    (void)count;
-    (void)nodes;
-    look_at_vote(votequorum);
-    event_log_quorum(quorate != 0);
-}
-
-/* Lets the parent go on: from now on nothing is missed. */
-static void say_ready(void)
-{
-    static bool said;
-
-    if (!said)
-        close(READY_FD);
-    said = true;
-}
-
-/* Until corosync ends; returns at once if it is not running. */
-static void track(void)
-{
-    votequorum_callbacks_t callbacks = {.votequorum_quorum_notify_fn = on_quorum,
-                                        .votequorum_nodelist_notify_fn = on_members};
-    struct pollfd wait = {.events = POLLIN};
-    votequorum_handle_t votequorum;
-    cs_error_t result;
-
-    if (qb_listener_check("votequorum", NULL) != Q_OK ||
-        votequorum_initialize(&votequorum, &callbacks) != CS_OK)
-        return;
-    if (qb_connections_check("votequorum", NULL, NULL) == Q_OK &&
-        votequorum_fd_get(votequorum, &wait.fd) == CS_OK &&
-        votequorum_trackstart(votequorum, 0, CS_TRACK_CHANGES) == CS_OK) {
-        do {
-            (void)poll(&wait, 1, LOOK_MS);
-            result = votequorum_dispatch(votequorum, CS_DISPATCH_ALL);
-            look_at_vote(votequorum);
-            say_ready();
-        } while ((result == CS_OK || result == CS_ERR_TRY_AGAIN) && (wait.revents & POLLHUP) == 0);
-        event_log_stopped();
-        logged_vote = -1;
-    }
-    votequorum_finalize(votequorum);
-}
-
-static _Noreturn void record(pid_t parent, int ready)
-{
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent)
-        _exit(0);
-    setsid(); /* Ctrl-Z on `quorate watch` must not stop the one process that logs notifications */
-    dup2(ready, READY_FD);
-    closefrom(READY_FD + 1);
-    if (!event_log_open(EVENT_LOG_RECORDER)) {
-        fprintf(stderr, "quorate: Changes of quorum are not recorded. Cannot write to %s: %s.\n",
-                EVENT_LOG_DIRECTORY, strerror(errno));
-        _exit(1);
-    }
-    for (;;) {
-        track();
-        say_ready();
-        (void)poll(NULL, 0, LOOK_MS);
-    }
-}
-
-/* Starts the recorder, and starts it again if it was killed. */
-static void keep_recording(uint64_t timeout_ms)
-{
-    static pid_t recorder;
-    pid_t parent = getpid();
-    int ends[2], status;
-
-    if (recorder > 0 && (waitpid(recorder, &status, WNOHANG) != recorder || !WIFSIGNALED(status)))
-        return;
-    recorder = 0;
-    if (pipe(ends) != 0)
-        return;
-    recorder = fork();
-    if (recorder == 0)
-        record(parent, ends[1]);
-    close(ends[1]);
-    (void)poll(&(struct pollfd){.fd = ends[0], .events = POLLIN}, 1, (int)timeout_ms);
-    close(ends[0]);
-}
 
 /* ---- reading ---- */
 
@@ -188,7 +57,27 @@ static void read_log(struct history *history)
         read_lines(fd, history);
 }
 
-/* ---- both ---- */
+/* ---- comparing ---- */
+
+/* A look that got no answer is skipped. */
+static void compare_arbiter(struct history *history, const struct facts *facts)
+{
+    static struct arbiter_facts before;
+    const struct arbiter_facts *now = &facts->arbiter;
+    struct cluster_facts *copy;
+
+    if (now->state == SOURCE_SILENT || (copy = calloc(now->cluster_count + 1, sizeof(*copy))) == NULL)
+        return;
+    if (before.state != SOURCE_SILENT)
+        events_compare_arbiter(history, &before, facts, clock_wall_ms());
+    for (uint32_t i = 0; i < now->cluster_count; i++) {
+        copy[i] = now->clusters[i];
+        copy[i].nodes = NULL;
+    }
+    free(before.clusters);
+    before = *now;
+    before.clusters = copy;
+}
 
 static bool is_following;
 
@@ -204,14 +93,17 @@ void gather_history(struct facts *facts)
 
     history.time_text = clock_text;
     if (is_following && facts_is_node(facts))
-        keep_recording(facts->timeout_ms);
+        gather_keep_recording(facts->timeout_ms);
     if (history.core.state != SOURCE_ANSWERS)
         events_name_nodes(&history, &facts->core);
-    read_log(&history);
+    if (gather_wants_node())
+        read_log(&history);
     history.first_new = has_read ? history.first_unseen : history.count;
     has_read = true;
-    if (is_following)
+    if (is_following) {
         events_compare(&history, facts, clock_wall_ms());
+        compare_arbiter(&history, facts);
+    }
     history.first_unseen = history.count;
     history.is_recorded = event_log_has_writer();
     facts->history = &history;

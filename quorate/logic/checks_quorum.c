@@ -225,8 +225,7 @@ bool check_quorum(const struct facts *facts, struct finding *f)
     SAY(f->what, "This node has no quorum, so services do not run here.");
     if (missing > 0)
         SAY(f->what, " It has no contact with %s.", names);
-    SAY(f->evidence, "It counts %" PRIu32 " of %" PRIu32 " votes, and needs %" PRIu32 ".", core->total_votes,
-        core->expected_votes, core->quorum);
+    words_add_votes(f->evidence, sizeof(f->evidence), core);
     vote_describe(facts, vote, sizeof(vote));
     if (vote[0] != '\0')
         SAY(f->evidence, " %s", vote);

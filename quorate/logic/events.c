@@ -9,6 +9,7 @@
 
 #include "common/base/array.h"
 #include "common/base/printable.h"
+#include "quorate/logic/served.h"
 #include "quorate/logic/words.h"
 
 #define DAY_S 86400
@@ -379,4 +380,32 @@ void events_compare(struct history *history, const struct facts *facts, int64_t 
         history->core = facts->core;
     }
     look_at_certificate(history, facts, now_ms);
+}
+
+/* ---- the arbiter on this host ---- */
+
+void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
+                            const struct facts *facts, int64_t now_ms)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    if (before->state == SOURCE_ANSWERS && arbiter->state == SOURCE_ABSENT)
+        add(history, now_ms, "arbiter_stopped", facts->host, "The arbiter stopped.");
+    if (before->state == SOURCE_ABSENT && arbiter->state == SOURCE_ANSWERS)
+        add(history, now_ms, "arbiter_started", facts->host, "The arbiter started.");
+    /* The worst come last, so that they remain if there are more than EVENTS_MAX. */
+    for (uint32_t i = arbiter->cluster_count; i-- > 0;) {
+        const struct cluster_facts *cluster = &arbiter->clusters[i];
+        char name[32], text[FACTS_WHY_SIZE];
+
+        if (served_was_same(before, cluster))
+            continue;
+        text[0] = '\0';
+        snprintf(name, sizeof(name), "cluster_%s", served_state_names[cluster->state]);
+        if (cluster->state == CLUSTER_VANISHED)
+            words_add(text, sizeof(text), "%s: no node is connected.", cluster->name);
+        else
+            served_describe(cluster, text, sizeof(text));
+        add(history, now_ms, name, cluster->name, "%s", text);
+    }
 }

@@ -4,7 +4,8 @@
  *
  * Changes of quorum, members and the arbiter's vote come from the lines of the event log
  * (common/os/event_log.h), so none is missed, however brief. Corosync does not notify votequorum's clients
- * of links; they and certificates are found by comparing one look at the host with the next.
+ * of links; they, certificates and the clusters of an arbiter are found by comparing one look at the
+ * host with the next.
  */
 #ifndef QUORATE_QUORATE_EVENTS_H
 #define QUORATE_QUORATE_EVENTS_H
@@ -60,6 +61,10 @@ void events_read_line(struct history *history, const char *line);
 
 /* Adds what has changed about links and certificates since the previous call. */
 void events_compare(struct history *history, const struct facts *facts, int64_t now_ms);
+
+/* Adds what has changed between two looks at the arbiter on this host. The nodes of `before` are not read. */
+void events_compare_arbiter(struct history *history, const struct arbiter_facts *before,
+                            const struct facts *facts, int64_t now_ms);
 
 /* NULL: there is no such event yet, or it has made room for newer ones. */
 const struct event *events_get(const struct history *history, uint64_t number);

@@ -235,6 +235,7 @@ struct cluster_facts {
     bool is_split;
     uint32_t connected;
     uint32_t voting; /* of these, how many have the arbiter's vote */
+    uint64_t digest; /* changes with the state, and with which nodes are connected or voting */
 };
 
 /* The arbiter on this host, if there is one. */

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/headline.h"
 
+#include <inttypes.h>
 #include <string.h>
 
+#include "quorate/logic/outlook.h"
 #include "quorate/logic/served.h"
 #include "quorate/logic/vote.h"
 
@@ -20,6 +22,15 @@ static void say_first_problem(const struct findings *findings, struct headline *
 {
     if (headline->cause[0] == '\0' && findings->problems > 0)
         SAY(headline->cause, "%s", findings->list[0].what);
+}
+
+/* Notes that the headline says the same as this finding, in other words. */
+static void cover(const struct findings *findings, const char *name, struct headline *headline)
+{
+    for (unsigned i = 0; i < findings->problems; i++) {
+        if (strcmp(findings->list[i].name, name) == 0)
+            SAY(headline->said, "%s ", findings->list[i].what);
+    }
 }
 
 /* ---- a node ---- */
@@ -44,6 +55,26 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
             device->connected ? "The arbiter does not give it the vote." : "It has no arbiter either.");
 }
 
+static void say_countdown(const struct facts *facts, const char *own_name, struct headline *headline)
+{
+    char names[NAMES_SIZE], vote[FACTS_WHY_SIZE];
+    uint32_t missing = words_nodes(&facts->core, is_missing, names, sizeof(names));
+
+    headline->state = HEADLINE_DOWN;
+    SAY(headline->text, "%s loses quorum in ", own_name);
+    if (headline->countdown_s >= 60)
+        SAY(headline->text, "%" PRIu32 " min ", headline->countdown_s / 60);
+    SAY(headline->text, "%" PRIu32 " s", headline->countdown_s % 60);
+    if (missing == 0)
+        SAY(headline->cause, "It has lost the arbiter. Bring it back before then.");
+    else
+        SAY(headline->cause,
+            "%s %s missing, and so is the arbiter. Bring %s or the arbiter back before then.", names,
+            missing == 1 ? "is" : "are", missing == 1 ? names : "them");
+    vote_describe(facts, vote, sizeof(vote));
+    SAY(headline->said, "%s ", vote);
+}
+
 static void find_for_node(const struct facts *facts, const struct findings *findings,
                           struct headline *headline)
 {
@@ -65,6 +96,10 @@ static void find_for_node(const struct facts *facts, const struct findings *find
         headline->state = HEADLINE_DOWN;
         SAY(headline->text, "%s has no quorum", own != NULL ? own->name : "This node");
         say_why_no_quorum(facts, findings, headline);
+        SAY(headline->said, "This node has no quorum. ");
+    } else if (headline->countdown_s > 0) {
+        say_countdown(facts, own != NULL ? own->name : "This node", headline);
+        cover(findings, "node_missing", headline);
     } else {
         headline->state = findings->problems > 0 || missing > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s %s", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
@@ -106,6 +141,9 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     if (worst != CLUSTER_WHOLE) {
         headline->state = worst >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;
         served_describe_all(arbiter, worst, headline->cause, sizeof(headline->cause));
+        headline->is_about_clusters = true;
+        if (is_about_served_cluster(findings))
+            cover(findings, findings->list[0].name, headline);
     } else if (!arbiter->is_ours) {
         headline->state = arbiter->cluster_count > 0 ? HEADLINE_OK : HEADLINE_UNKNOWN;
         SAY(headline->cause,
@@ -115,12 +153,22 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline)
 {
-    *headline = (struct headline){0};
+    *headline = (struct headline){.countdown_s = outlook_countdown_s(facts)};
     /* On a host that is both, another cluster's problem must not be taken for that of its own. */
-    if (facts_is_node(facts) ? facts->core.quorate && is_about_served_cluster(findings)
-                             : facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up)
+    if (facts_is_node(facts)
+            ? facts->core.quorate && headline->countdown_s == 0 && is_about_served_cluster(findings)
+            : facts->arbiter.state == SOURCE_ANSWERS || facts->arbiter.is_set_up)
         find_for_arbiter(facts, findings, headline);
     else
         find_for_node(facts, findings, headline);
     say_first_problem(findings, headline);
+    SAY(headline->said, "%s ", headline->cause);
+    words_add_votes(headline->said, sizeof(headline->said), &facts->core);
+}
+
+void headline_details(const struct headline *headline, const struct finding *finding, char *text, size_t size)
+{
+    text[0] = '\0';
+    words_add_unsaid(text, size, finding->what, headline->said);
+    words_add_unsaid(text, size, finding->evidence, headline->said);
 }

@@ -13,8 +13,15 @@ struct headline {
     enum headline_state state;
     char text[2 * FACTS_TEXT_SIZE]; /* without a full stop */
     char cause[FACTS_WHY_SIZE];     /* whole sentences; "": all is well */
+    uint32_t countdown_s;           /* until this node loses quorum; 0: it is not about to */
+    bool is_about_clusters;         /* of the arbiter on this host; `cause` then describes the worst */
+    char said[4 * FACTS_WHY_SIZE];  /* sentences that would only repeat the headline or the count of votes */
 };
 
 void headline_find(const struct facts *facts, const struct findings *findings, struct headline *headline);
+
+/* Writes what the finding and its evidence add to the headline; that may be nothing. */
+void headline_details(const struct headline *headline, const struct finding *finding, char *text,
+                      size_t size);
 
 #endif

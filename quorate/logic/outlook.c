@@ -158,6 +158,20 @@ bool outlook_is_fragile(const struct facts *facts)
     return false;
 }
 
+static bool arbiter_is_away(const struct facts *facts)
+{
+    return facts->device.state == SOURCE_ANSWERS && !facts->device.connected;
+}
+
+uint32_t outlook_countdown_s(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    uint32_t left_s = facts_vote_lasts_s(&facts->device);
+    bool needs_vote = core->quorate && core->total_votes < core->quorum + core->device_votes;
+
+    return needs_vote && arbiter_is_away(facts) && left_s != WIRE_FOREVER_S ? left_s : 0;
+}
+
 /* ---- doubts ---- */
 
 #define LIST_CLIENTS "corosync-qnetd-tool -l -v"
@@ -242,10 +256,12 @@ static void add_partition(const struct core_facts *core, struct failure failure,
         words_add(text, size, "If %s %s cut off from the other nodes, ", names, count == 1 ? "is" : "are");
 }
 
-static void add_condition(const struct core_facts *core, struct failure failure, char *text, size_t size)
+static void add_condition(const struct facts *facts, struct failure failure, char *text, size_t size)
 {
     if (failure.kind == FAILURE_PARTITION)
-        add_partition(core, failure, text, size);
+        add_partition(&facts->core, failure, text, size);
+    else if (failure.kind == FAILURE_ARBITER && arbiter_is_away(facts))
+        words_add(text, size, "Without the arbiter, ");
     else if (failure.kind == FAILURE_SHUTDOWN)
         words_add(text, size, "If %s is shut down, ", failure.node->name);
     else
@@ -288,17 +304,16 @@ static void add_consequence(const struct core_facts *core, const struct outlook 
         words_add(text, size, "%s%s keep%s quorum.", is_some ? "only " : "", names, count == 1 ? "s" : "");
 }
 
-static void add_prediction(const struct core_facts *core, const struct outlook *outlook, char *text,
-                           size_t size)
+static void add_prediction(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
 {
-    add_condition(core, outlook->failure, text, size);
-    add_consequence(core, outlook, text, size);
+    add_condition(facts, outlook->failure, text, size);
+    add_consequence(&facts->core, outlook, text, size);
 }
 
 void outlook_sentence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
 {
     text[0] = '\0';
-    add_prediction(&facts->core, outlook, text, size);
+    add_prediction(facts, outlook, text, size);
     add_doubt(outlook, text, size);
 }
 
@@ -341,7 +356,7 @@ static void summarize(const struct facts *facts, struct failure failure, const c
     outlook_find(facts, failure, &outlook);
     harmless = is_harmless(core, &outlook);
     if (failure.kind == FAILURE_ARBITER)
-        summary->arbiter_is_harmless = harmless;
+        summary->arbiter_is_harmless = harmless && !arbiter_is_away(facts);
     if (failure.kind == FAILURE_NODE)
         summary->nodes_are_harmless = summary->nodes_are_harmless && harmless;
     if (failure.kind == FAILURE_NODE && outlook.outcome == OUTCOME_STOPS) {
@@ -360,7 +375,7 @@ static void summarize(const struct facts *facts, struct failure failure, const c
     }
     summary->said++;
     words_add(summary->rest, sizeof(summary->rest), "%s", separator);
-    add_prediction(core, &outlook, summary->rest, sizeof(summary->rest));
+    add_prediction(facts, &outlook, summary->rest, sizeof(summary->rest));
     if ((summary->doubts_said & outlook.doubt) == 0)
         add_doubt(&outlook, summary->rest, sizeof(summary->rest));
     summary->doubts_said |= outlook.doubt;
@@ -428,7 +443,7 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
         advice->answer = CAN_STOP_UNKNOWN;
     words_add(advice->text, sizeof(advice->text), "%s", words[advice->answer]);
     if (advice->answer != CAN_STOP_UNKNOWN) {
-        add_prediction(core, &outlook, advice->text, sizeof(advice->text));
+        add_prediction(facts, &outlook, advice->text, sizeof(advice->text));
         return;
     }
     words_add(advice->text, sizeof(advice->text), "Shutting down %s may cost other nodes their quorum.",

@@ -56,6 +56,9 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
  */
 bool outlook_is_fragile(const struct facts *facts);
 
+/* In how many seconds this node loses quorum if nothing changes. 0: it has none, or keeps it. */
+uint32_t outlook_countdown_s(const struct facts *facts);
+
 /* In this order they are the exit statuses of `quorate can-stop`. */
 enum can_stop { CAN_STOP_YES, CAN_STOP_NO, CAN_STOP_UNKNOWN };
 

@@ -135,14 +135,14 @@ static void put_paragraph(const char *text, struct q_buf *out)
     words_wrap(out, "", text);
 }
 
-static void put_votes(const struct facts *facts, const struct headline *headline, struct q_buf *out)
+static void put_votes(const struct facts *facts, struct headline *headline, struct q_buf *out)
 {
-    char text[2 * NAMES_SIZE + FACTS_WHY_SIZE], vote[FACTS_WHY_SIZE];
+    char text[2 * NAMES_SIZE + FACTS_WHY_SIZE] = "", vote[FACTS_WHY_SIZE];
 
-    screen_summary(facts, text, sizeof(text));
+    words_add_votes(text, sizeof(text), &facts->core);
     vote_describe(facts, vote, sizeof(vote));
-    if (vote[0] != '\0' && strstr(headline->cause, vote) == NULL)
-        SAY(text, " %s", vote);
+    words_add_unsaid(text, sizeof(text), vote, headline->said);
+    SAY(headline->said, " %s", vote);
     put_paragraph(text, out);
 }
 
@@ -180,16 +180,20 @@ static void put_clusters(const struct arbiter_facts *arbiter, struct q_buf *out)
 /* ---- all ---- */
 
 /* All problems, or the first warning. */
-static void put_findings(const struct findings *findings, bool colour, struct q_buf *out)
+static void put_findings(const struct findings *findings, const struct headline *headline, struct q_buf *out)
 {
     unsigned shown = 0, more = 0;
     char hint[64] = "";
 
-    if (findings->problems == 0)
-        text_append(out, "\nNo problems found.\n");
+    if (findings->problems > 0)
+        text_append(out, "\nWhat to do:\n");
     while (shown < findings->problems && (shown == 0 || findings->list[shown].severity == SEVERITY_PROBLEM)) {
-        text_append(out, "\n");
-        findings_put(&findings->list[shown++], colour, out);
+        const struct finding *finding = &findings->list[shown++];
+        char text[4 * FACTS_WHY_SIZE];
+
+        headline_details(headline, finding, text, sizeof(text));
+        SAY(text, "%s%s", text[0] != '\0' ? "\n" : "", finding->remedy);
+        words_wrap(out, "  - ", text);
     }
     for (unsigned i = shown; i < findings->count; i++)
         more += !findings->list[i].silenced;
@@ -214,7 +218,7 @@ static void put_headline(const struct headline *headline, bool colour, struct q_
     words_wrap(out, "", sentence);
     if (colour)
         text_append(out, "\033[0m");
-    if (headline->cause[0] != '\0')
+    if (headline->cause[0] != '\0' && !headline->is_about_clusters) /* their list follows */
         words_wrap(out, "", headline->cause);
 }
 
@@ -238,12 +242,11 @@ void screen_put(const struct facts *facts, const struct findings *findings, bool
     put_headline(&headline, colour, out);
     if (facts->core.state == SOURCE_ANSWERS)
         put_cluster(facts, out);
-    if (facts->core.state == SOURCE_ANSWERS ||
-        (facts->arbiter.state == SOURCE_ANSWERS &&
-         facts->arbiter.in_state[CLUSTER_WHOLE] == facts->arbiter.cluster_count))
+    if (facts->core.state == SOURCE_ANSWERS && facts->core.counts_votes)
         put_votes(facts, &headline, out);
-    put_outlook(facts, out);
+    if (headline.countdown_s == 0)
+        put_outlook(facts, out);
     if (facts->arbiter.state == SOURCE_ANSWERS)
         put_clusters(&facts->arbiter, out);
-    put_findings(findings, colour, out);
+    put_findings(findings, &headline, out);
 }

@@ -5,11 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "quorate/logic/words.h"
 
 #define CLUSTERS_NAMED_MAX 3
 #define NODES_NAMED_MAX 4
 #define NAMES_SIZE 512
+#define DIGEST_FACTOR 1000003
 
 const char *const served_state_names[CLUSTER_STATE_COUNT] = {"healthy", "degraded", "split", "no_vote",
                                                              "vanished"};
@@ -22,12 +24,14 @@ static void assess(struct cluster_facts *cluster)
     bool is_split = false;
 
     cluster->connected = cluster->voting = 0;
+    cluster->digest = 0;
     for (uint32_t i = 0; i < cluster->node_count; i++) {
         const struct served_node *node = &cluster->nodes[i];
 
         if (!node->connected)
             continue;
         cluster->connected++;
+        cluster->digest = cluster->digest * DIGEST_FACTOR + 2 * (uint64_t)node->id + node->has_vote;
         cluster->voting += node->has_vote;
         if (partition == 0)
             partition = node->partition;
@@ -42,6 +46,7 @@ static void assess(struct cluster_facts *cluster)
     else
         cluster->state = cluster->voting < cluster->node_count ? CLUSTER_PARTLY : CLUSTER_WHOLE;
     cluster->is_split = is_split;
+    cluster->digest = cluster->digest * DIGEST_FACTOR + cluster->state;
 }
 
 static int compare_clusters(const void *a, const void *b)
@@ -61,6 +66,15 @@ void served_assess(struct arbiter_facts *arbiter)
     }
     if (arbiter->cluster_count > 0)
         qsort(arbiter->clusters, arbiter->cluster_count, sizeof(arbiter->clusters[0]), compare_clusters);
+}
+
+bool served_was_same(const struct arbiter_facts *before, const struct cluster_facts *cluster)
+{
+    size_t index;
+
+    ARRAY_BISECT(index, before->cluster_count, compare_clusters(&before->clusters[index], cluster) < 0);
+    return index < before->cluster_count && compare_clusters(&before->clusters[index], cluster) == 0 &&
+           before->clusters[index].digest == cluster->digest;
 }
 
 const struct served_node *served_last_heard(const struct cluster_facts *cluster)

@@ -65,6 +65,26 @@ uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct 
     return words_chosen(core, chosen, "and", text, size);
 }
 
+void words_add_unsaid(char *text, size_t size, const char *sentences, const char *said)
+{
+    while (*sentences != '\0') {
+        const char *stop = strstr(sentences, ". ");
+        size_t length = stop != NULL ? (size_t)(stop + 1 - sentences) : strlen(sentences);
+        char sentence[2 * FACTS_WHY_SIZE];
+
+        snprintf(sentence, sizeof(sentence), "%.*s", (int)length, sentences);
+        if (strstr(said, sentence) == NULL && strstr(text, sentence) == NULL)
+            words_add(text, size, "%s%s", text[0] != '\0' ? " " : "", sentence);
+        sentences += length + strspn(sentences + length, " ");
+    }
+}
+
+void words_add_votes(char *text, size_t size, const struct core_facts *core)
+{
+    words_add(text, size, "This node counts %" PRIu32 " of %" PRIu32 " votes, and needs %" PRIu32 ".",
+              core->total_votes, core->expected_votes, core->quorum);
+}
+
 const char *words_plural(uint64_t count)
 {
     return count == 1 ? "" : "s";

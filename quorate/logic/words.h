@@ -23,6 +23,12 @@ uint32_t words_nodes(const struct core_facts *core, bool (*wanted)(const struct 
 uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const char *conjunction, char *text,
                       size_t size);
 
+/* Appends those of `sentences` that are neither in `said` nor in `text`, each after a blank if need be. */
+void words_add_unsaid(char *text, size_t size, const char *sentences, const char *said);
+
+/* Appends "This node counts 1 of 3 votes, and needs 2." */
+void words_add_votes(char *text, size_t size, const struct core_facts *core);
+
 /* "1 vote", "2 votes" and the like: the ending of a plural. */
 const char *words_plural(uint64_t count);
 

@@ -99,6 +99,13 @@ def healthy_cluster(lab, totem=None, links=2, **options):
     return cluster
 
 
+def leave_alone(last, other):
+    """Stop the other node of two, and wait until the last one has its extended lease."""
+    wait_for("the agreement", lambda: "No extended lease" not in last.device_tool("-s", "-v").out, _NOTICED_S)
+    other.stop()
+    wait_for("the extended lease", lambda: "Extended lease left" in last.device_tool("-s", "-v").out, _NOTICED_S)
+
+
 def wait_names(node, names):
     """Wait until it finds just these."""
     seen = []

@@ -38,7 +38,7 @@ _CI = """
 
     hostile_silent_crowd hostile_socket_memory hostile_init_overtakes_hangup hostile_no_descriptors_for_new_connections
     hostile_fairness_queue hostile_fairness_new_connections hostile_costly_hellos hostile_costly_certificates
-    hostile_line hostile_key_updates hostile_arbiter_beside_quorate hostile_arbiter_decides_at_length
+    hostile_line hostile_key_updates hostile_arbiter_beside_quorate
 
     remedy_confirm_off data_dir_arbiter doctor_shared_networks events_brief_losses metrics_and_alerts
     report_without_secrets predict_quick_start remedy_tls_off serve_node setup_refusals quorate_in_a_terminal

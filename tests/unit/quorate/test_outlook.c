@@ -152,8 +152,14 @@ static void a_lease_that_ends_is_said_to_end(void **state)
     facts_read_device("State:\tConnect failed\nExtended lease left:\t200s\n", &facts.device);
     assert_contains(if_fails(FAILURE_ARBITER, 0), "for 200 seconds");
     facts_read_device("Extended lease left:\talways\n", &facts.device);
-    assert_string_equal(if_fails(FAILURE_ARBITER, 0), "If the arbiter fails, n1 keeps quorum.");
+    assert_string_equal(if_fails(FAILURE_ARBITER, 0), "Without the arbiter, n1 keeps quorum.");
+    assert_int_equal(outlook_countdown_s(&facts), 0);
     assert_false(outlook_is_fragile(&facts));
+    facts.core.total_votes = 2;
+    facts.device.extended_left_s = 280;
+    assert_int_equal(outlook_countdown_s(&facts), 280);
+    facts.core.total_votes++;
+    assert_int_equal(outlook_countdown_s(&facts), 0);
 }
 
 static void what_cannot_be_known_is_unknown(void **state)

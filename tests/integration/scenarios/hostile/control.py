@@ -172,25 +172,6 @@ def hostile_arbiter_answers_too_much(lab):
 
 
 @scenario()
-def hostile_arbiter_decides_at_length(lab):
-    """quorate serve and quorate watch keep the latest decisions in memory, but not one of a megabyte."""
-    host = lab.host("arbiter", {"arb": 254})
-    decisions = [
-        {"time": "", "cluster": "", "text": "the-end"} | {key: "long" * 250000} for key in ("time", "cluster", "text")
-    ]
-    answer = {
-        "newest_decision": 4,
-        "newest": 4,
-        "decisions": [*decisions, {"time": "", "cluster": "short", "text": "the-end"}],
-    }
-    with _false_arbiter(host, b"OK\n" + json.dumps(answer).encode()):
-        process = host.start([program("quorate/quorate", "ours"), "watch"], log="watch")
-        wait_for("the short decision", lambda: "short: the-end" in process.text(), 30)
-        process.kill()
-    check(process.text().count("the-end") == 1 and "longlong" not in process.text(), "it has kept a long decision")
-
-
-@scenario()
 def hostile_arbiter_steers_no_terminal(lab):
     """Control characters in a false arbiter's decisions, keys and errors do not reach root's terminal."""
     host = lab.host("arbiter", {"arb": 254})
@@ -200,7 +181,7 @@ def hostile_arbiter_steers_no_terminal(lab):
     )
     for number, (answer, *command) in enumerate(
         (
-            (decided, program("quorate/quorate", "ours"), "watch"),
+            (decided, program("quorate/quorate", "ours"), "log"),
             (decided, tool, "--decisions"),
             (decided, tool, "-s", "--format=json"),
             ("Error\n" + text, tool, "-s"),

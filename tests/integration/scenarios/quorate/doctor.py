@@ -26,11 +26,10 @@ def doctor_two_nodes(lab):
         wait_names(node, [])
     text = quorate(one).out
     check(
-        "Cluster alpha is quorate: n1 and n2, with the arbiter, have 3 of 3 votes; 2 are needed."
-        in " ".join(text.split()),
+        "This node counts 3 of 3 votes, and needs 2." in " ".join(text.split()),
         text,
     )
-    check(any(words in " ".join(text.split()) for words in ("No problems found.", *OF_THE_MACHINE.values())), text)
+    check(any(words in " ".join(text.split()) for words in ("is healthy.", *OF_THE_MACHINE.values())), text)
     _check_quick(one)
 
     lab.wires.unplug("lan", "n2")
@@ -52,7 +51,7 @@ def doctor_two_nodes(lab):
     wait_first(one, "arbiter", "does not answer")
     lab.wires.unplug("lan", "n2")
     wait_first(one, "no_quorum", "cannot reach any other host")
-    check("NOT QUORATE" in quorate(one).out, "the first screen without quorum")
+    check("n1 has no quorum." in quorate(one).out, "the first screen without quorum")
 
     one.hang_corosync()
     result = one.host.run([program("quorate/quorate", "ours")])

@@ -18,7 +18,7 @@ import urllib.request
 
 from lab.browser import Browser
 from lab.programs import program
-from lab.doctor import healthy_cluster, own_etc, quorate
+from lab.doctor import healthy_cluster, leave_alone, own_etc, quorate
 from lab.host import wait_gone
 from lab.wait import Failure, check, check_equal, now_ns, wait_for
 
@@ -264,7 +264,6 @@ class CrowdedArbiter:
     """The control socket of an arbiter with thousands of clusters, as quorate sees it (docs/reference/json.md)."""
 
     def __init__(self, host, count):
-        self.decisions = []
         self.clusters = [self._cluster(number) for number in range(count)]
         self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         self.listener.bind(f"/proc/{host.pid}/root/run/corosync-qnetd/corosync-qnetd.sock")
@@ -283,23 +282,13 @@ class CrowdedArbiter:
     def lose_node(self, number):
         """A node of this cluster is gone."""
         self.clusters[number]["nodes"][1] = _row(number, 2, connected=False, vote=False, partition=0)
-        self.decisions.append(
-            {
-                "time": "2026-12-31T23:59:59.000+01:00",
-                "cluster": self.clusters[number]["name"],
-                "node_id": None,
-                "text": "ffsplit: 1 of 2 nodes: node 1 gets the vote",
-            }
-        )
 
     def _serve(self):
         while True:
             client, _ = self.listener.accept()
             with client:
                 words = client.makefile().readline().split()
-                answer = {"schema": 1, "warnings": [], "newest_decision": len(self.decisions)}
-                if words[0] == "decisions":
-                    answer = {"newest": len(self.decisions), "decisions": self.decisions[int(words[2]) :]}
+                answer = {"schema": 1, "warnings": [], "newest_decision": 0}
                 if words[0] == "overview":
                     offset, limit = int(words[words.index("offset") + 1]), int(words[words.index("limit") + 1])
                     end = offset + limit
@@ -423,6 +412,62 @@ def _look(browser, serve, name, headline, arbiter, *groups):
             _keep_screenshot(browser, f"{name}-{screen}-{scheme}.png")
 
 
+def _check_said_once(lab, *machines):
+    for machine in machines:
+        screen = quorate(machine).out
+        lab.note(screen)
+        text = " ".join(screen.split())
+        for sentence in re.findall(r"[A-Z][^.:]{15,}\.(?= |$)", text):
+            check_equal(text.count(sentence), 1, f"how often {sentence!r} is in {screen}")
+
+
+@scenario()
+def page_countdown(lab):
+    """The last node loses the arbiter: a red countdown, and commands to copy. Then it dies, and the other node has to wait."""
+    arbiter = lab.arbiter()
+    cluster = healthy_cluster(lab, links=1)
+    one, two = cluster.nodes.values()
+    first, second, third = (
+        Serve(lab, host, "arb", number) for host, number in ((one.host, 1), (two.host, 2), (arbiter.host, 254))
+    )
+    leave_alone(one, two)
+    arbiter.kill()
+    with Browser(lab.host("viewer", {"arb": _GUEST + 1}), first.url, size=_SCREENS["desktop"]) as browser:
+        missing = ["unknown", "Switched off or cut off", "n2 unknown: unknown"]
+        _look(
+            browser,
+            first,
+            "node-countdown",
+            ("bad", "n1 loses quorum in "),
+            "bad",
+            ["warn", "Until its lease ends", "n1 warn: keeps vote"],
+            missing,
+        )
+        browser.wait("the time to run", f"document.title !== {json.dumps(browser.value('document.title'))}")
+        for text in (browser.text(), quorate(one).out):
+            check("n1 loses quorum in" in text and "If the arbiter" not in text, text)
+        _check_said_once(lab, one)
+        browser.value("document.querySelector('#remedy .copy').focus()")
+        browser.type("\n")
+        copied = browser.value("document.querySelector('.copy.done').previousSibling.textContent")
+        check_equal(copied, "systemctl enable --now corosync-qnetd", "the copied command")
+
+        one.kill()
+        arbiter.start()
+        two.start()
+        browser.resize(_SCREENS["desktop"])
+        for serve, name, words in (
+            (second, "node-wait", "confirm-off"),
+            (third, "arbiter-wait", "does not have the vote"),
+        ):
+            browser.visit(serve.url)
+            browser.wait_text(words)
+            _keep_screenshot(browser, f"{name}-desktop-light.png")
+            check(not re.search(r"node \d|ffsplit", browser.text()), f"the log's words on the page: {browser.text()}")
+        _check_said_once(lab, two, arbiter)
+        browser.check_clean()
+
+
 @scenario()
 def page_states(lab):
     """What the pages of nodes and arbiter show, on a desktop and a phone: healthy, split, one node off, arbiter gone, cluster vanished."""
@@ -456,8 +501,8 @@ def page_states(lab):
             "node-split-loser",
             ("bad", "n2 has no quorum"),
             "told",
-            loser,
             ["told", "Services probably run there", "n1 told: has vote"],
+            loser,
         )
         browser.wait("the loss on the timeline", "document.querySelector('.track .bad') !== null")
         _look(
@@ -479,6 +524,8 @@ def page_states(lab):
             holds + winner[2:],
             ["bad", "Services should have stopped", "n2 bad: no vote"],
         )
+        check("ffsplit" not in browser.text(), f"the log's words on the page: {browser.text()}")
+        _check_said_once(lab, one, two, arbiter)
         cluster.heal()
         cluster.wait_all()
 
@@ -569,7 +616,7 @@ def watch_terminal(lab):
         re.search(r"^\d\d:\d\d:\d\d  Link 0 to n2 \(10.1.0.2\) is down\.\n(.*\n)*\n.*Cluster alpha", shown, re.M),
         f"events come first: {shown}",
     )
-    check_equal(shown.count("Cluster alpha is quorate"), 1, "how often the state is shown")
+    check_equal(shown.count("Cluster alpha"), 1, "how often the state is shown")
     if os.environ.get("Q_SCREENSHOTS"):
         with Browser(host, _terminal_page(shown), size=(760, 440)) as browser:
             browser.wait_text("links up")
@@ -600,7 +647,8 @@ def page_arbiter(lab):
             browser.value("document.querySelectorAll('#rows tbody').length"), 1, "clusters that the filter finds"
         )
         arbiter.lose_node(8999)
+        browser.wait("the event", "document.querySelector('#events').innerText.includes('cluster-8999')")
         browser.wait_text("Degraded 1")
-        browser.wait_text("cluster-8999: ffsplit: 1 of 2 nodes")
+        browser.wait_text("cluster-8999: n2.site8999 is not connected")
         _keep_screenshot(browser, "arbiter-crowded-desktop-light.png")
         browser.check_clean()
