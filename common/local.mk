@@ -23,8 +23,10 @@ libcommon_a_SOURCES = \
 	common/base/conf_reader.c \
 	common/base/deadline_heap.c \
 	common/base/err.c \
+	common/base/fields.c \
 	common/base/log_budget.c \
 	common/base/node_set.c \
+	common/base/obstacle.c \
 	common/base/printable.c \
 	common/base/text.c
 
@@ -40,6 +42,7 @@ libshell_a_SOURCES = \
 	common/daemon/notify.c \
 	common/daemon/pid_lock.c \
 	common/daemon/real_time.c \
+	common/log/condition.c \
 	common/log/log.c \
 	common/log/syslog_socket.c \
 	common/log/writer.c \

@@ -12,6 +12,7 @@
 
 #include "common/daemon/notify.h"
 #include "common/daemon/real_time.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/event_log.h"
@@ -63,7 +64,8 @@ static void require(bool has_memory)
     abort();
 }
 
-static void follow_up(struct device *device, enum agent_event_type type, uint64_t conn, const char *text)
+static void follow_up(struct device *device, enum agent_event_type type, uint64_t conn,
+                      enum obstacle obstacle, const char *text)
 {
     struct device_follow_up *next = &device->follow_ups[device->follow_up_count];
 
@@ -71,6 +73,7 @@ static void follow_up(struct device *device, enum agent_event_type type, uint64_
     device->follow_up_count++;
     next->type = type;
     next->conn = conn;
+    next->obstacle = obstacle;
     snprintf(next->text, sizeof(next->text), "%s", text);
 }
 
@@ -96,7 +99,17 @@ static void start_tls(struct device *device, uint64_t conn)
     if (device->credentials != NULL)
         arbiter_link_start_tls(&device->link, device->credentials);
     else
-        follow_up(device, AGENT_EV_DISCONNECTED, conn, why.text);
+        follow_up(device, AGENT_EV_DISCONNECTED, conn, OBSTACLE_NO_CERTIFICATE, why.text);
+}
+
+static void note(const struct agent_action *action, const char *text)
+{
+    if (action->condition == NULL)
+        log_line(action->priority, "%s", text);
+    else if (text[0] == '\0')
+        condition_clear(action->condition);
+    else
+        condition_set(action->condition, action->priority, "%s", text);
 }
 
 static void carry_out(struct device *device, const struct agent_action *action)
@@ -107,11 +120,11 @@ static void carry_out(struct device *device, const struct agent_action *action)
     case AGENT_ACT_RESOLVE:
         if (arbiter_link_resolve(&device->link, action->conn, device->config.host_list[action->host],
                                  device->config.port, device->config.force_ip_version, &why) != Q_OK)
-            follow_up(device, AGENT_EV_RESOLVED, action->conn, why.text);
+            follow_up(device, AGENT_EV_RESOLVED, action->conn, OBSTACLE_NAME, why.text);
         return;
     case AGENT_ACT_CONNECT:
         if (arbiter_link_connect(&device->link, action->conn, action->address, &why) != Q_OK)
-            follow_up(device, AGENT_EV_DISCONNECTED, action->conn, why.text);
+            follow_up(device, AGENT_EV_DISCONNECTED, action->conn, OBSTACLE_NETWORK, why.text);
         return;
     case AGENT_ACT_START_TLS:
         start_tls(device, action->conn);
@@ -119,7 +132,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
     case AGENT_ACT_SEND:
         if (arbiter_link_send(&device->link, actions_bytes(&device->actions, action->data), action->data.size,
                               &why) != Q_OK)
-            follow_up(device, AGENT_EV_DISCONNECTED, action->conn, why.text);
+            follow_up(device, AGENT_EV_DISCONNECTED, action->conn, OBSTACLE_UNKNOWN, why.text);
         return;
     case AGENT_ACT_CLOSE:
         arbiter_link_close(&device->link, action->clean_shutdown);
@@ -140,7 +153,7 @@ static void carry_out(struct device *device, const struct agent_action *action)
         group_send(&device->group, actions_bytes(&device->actions, action->data), action->data.size);
         return;
     case AGENT_ACT_NOTE:
-        log_line(action->priority, "%s", actions_text(&device->actions, action->data));
+        note(action, actions_text(&device->actions, action->data));
         return;
     case AGENT_ACT_STOP:
         qb_loop_stop(device->loop);
@@ -175,32 +188,30 @@ enum agent_cast device_carried_out(const struct device *device, const struct age
     return voter->report.accepted;
 }
 
-/* Why the node does not have the vote although the agent may want to cast it; NULL: no such reason. */
-static const char *why_not_counted(const struct device *device, const struct agent_status *status)
+static void overrule(struct agent_status *status, const char *code, const char *why)
+{
+    snprintf(status->why, sizeof(status->why), "No: %.500s", why);
+    snprintf(status->cause, sizeof(status->cause), "vote=%s", code);
+}
+
+/* The node may lack the vote although the agent wants to cast it. */
+void device_get_status(const struct device *device, struct agent_status *status)
 {
     const struct voting_report *report = &device->voter.supervisor.report;
 
-    if (core_refusal(device->core) != NULL)
-        return core_refusal(device->core);
-    if (status->cast != AGENT_CAST_YES)
-        return NULL;
-    if (report->refused)
-        return "the arbiter granted it, but the device is not registered with corosync; registering again";
-    if (report->accepted != AGENT_CAST_YES)
-        return "the arbiter granted it, but corosync has not accepted it yet";
-    if (report->has_no_votes)
-        return "the arbiter granted it, but corosync gives the device 0 votes; check quorum.device.votes";
-    return NULL;
-}
-
-void device_get_status(const struct device *device, struct agent_status *status)
-{
-    const char *why;
-
     agent_get_status(device->agent, status);
-    why = why_not_counted(device, status);
-    if (why != NULL)
-        snprintf(status->why, sizeof(status->why), "No: %.500s", why);
+    if (core_refusal(device->core) != NULL)
+        overrule(status, "not_registered", core_refusal(device->core));
+    else if (status->cast != AGENT_CAST_YES)
+        return;
+    else if (report->refused)
+        overrule(status, "not_registered",
+                 "the arbiter granted it, but the device is not registered with corosync; registering again");
+    else if (report->accepted != AGENT_CAST_YES)
+        overrule(status, "not_accepted", "the arbiter granted it, but corosync has not accepted it yet");
+    else if (report->has_no_votes)
+        overrule(status, "zero_votes",
+                 "the arbiter granted it, but corosync gives the device 0 votes; check quorum.device.votes");
 }
 
 /*
@@ -227,7 +238,7 @@ static void log_vote(void *context)
         }
     } else if (device->logged_vote != LOGGED_WHY_NOT) {
         device_get_status(device, &status);
-        event_log_vote(false, device->stopping ? EVENT_LOG_DEVICE_STOPPED : status.why);
+        event_log_vote(false, device->stopping ? EVENT_LOG_DEVICE_STOPPED : status.cause);
         device->logged_vote = LOGGED_WHY_NOT;
     }
 }
@@ -246,10 +257,12 @@ static void step(void *context, struct agent_event *event)
         struct device_follow_up next = device->follow_ups[0];
         struct agent_event late = {.type = next.type, .conn = next.conn};
 
-        if (next.type == AGENT_EV_RESOLVED)
+        if (next.type == AGENT_EV_RESOLVED) {
             late.u.resolved.text = next.text;
-        else
+        } else {
             late.u.disconnected.text = next.text;
+            late.u.disconnected.obstacle = next.obstacle;
+        }
         device->follow_up_count--;
         memmove(device->follow_ups, device->follow_ups + 1, device->follow_up_count * sizeof(next));
         one_step(device, &late);

@@ -35,6 +35,7 @@
 struct device_follow_up {
     enum agent_event_type type;
     uint64_t conn;
+    enum obstacle obstacle;
     char text[AGENT_TEXT_SIZE];
 };
 

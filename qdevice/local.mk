@@ -6,6 +6,7 @@ noinst_LIBRARIES += libqdevice_logic.a
 libqdevice_logic_a_SOURCES = \
 	qdevice/logic/act.c \
 	qdevice/logic/agent.c \
+	qdevice/logic/cause.c \
 	qdevice/logic/command_line.c \
 	qdevice/logic/conversation.c \
 	qdevice/logic/device_config.c \

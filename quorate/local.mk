@@ -7,6 +7,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/checks_arbiter.c \
 	quorate/logic/checks_certificates.c \
 	quorate/logic/checks_device.c \
+	quorate/logic/checks_health.c \
 	quorate/logic/checks_history.c \
 	quorate/logic/checks_host.c \
 	quorate/logic/checks_network.c \
@@ -69,6 +70,7 @@ quorate_anywhere = \
 	quorate/data/restore.c \
 	quorate/data/swap.c \
 	quorate/gather/arbiter.c \
+	quorate/gather/device.c \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \
 	quorate/gather/history.c \

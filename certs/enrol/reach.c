@@ -63,9 +63,11 @@ enum q_err certs_reach(const char *host, uint16_t port, int *fd, struct q_failur
     freeaddrinfo(found);
     if (*fd >= 0)
         return Q_OK;
-    return q_fail(why, Q_ERR_CLOSED, "The arbiter cannot be reached at %s, port %u: %s. %s", host, port,
-                  strerror(error),
-                  error == EHOSTUNREACH || error == ENETUNREACH
-                      ? "The host is off, or the network to it is down."
-                      : "Check that corosync-qnetd is running there, and that no firewall blocks the port.");
+    (void)q_fail(why, Q_ERR_CLOSED, "The arbiter cannot be reached at %s, port %u: %s. %s", host, port,
+                 strerror(error),
+                 error == EHOSTUNREACH || error == ENETUNREACH
+                     ? "The host is off, or the network to it is down."
+                     : "Check that corosync-qnetd is running there, and that no firewall blocks the port.");
+    errno = error;
+    return Q_ERR_CLOSED;
 }

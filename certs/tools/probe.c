@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "certs/tools/probe.h"
 
+#include <errno.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -56,6 +57,7 @@ static bool wait_for_channel(struct probe *p, uint64_t until_ms)
 
 static enum q_err silent(struct probe *p)
 {
+    p->result->obstacle = OBSTACLE_PORT;
     return q_fail(
         p->why, Q_ERR_AGAIN,
         "%s, port %u, accepts the connection but does not answer: it is not corosync-qnetd, or it hangs.",
@@ -104,6 +106,7 @@ static enum q_err hear(struct probe *p, uint64_t until_ms, struct wire_message *
 /* Explains a SERVER_ERROR to the user. */
 static enum q_err objected(struct probe *p, const struct wire_message *message)
 {
+    p->result->obstacle = OBSTACLE_REFUSED;
     return q_fail(p->why, Q_ERR_ACCESS,
                   "The arbiter refuses this node: %s. The arbiter's log says more; usually the certificate "
                   "is for another cluster, or from another CA.",
@@ -132,10 +135,12 @@ static enum q_err greet(struct probe *p)
         return silent(p);
     if (err == Q_OK && answer.type == WIRE_SERVER_ERROR)
         return objected(p, &answer);
+    p->result->obstacle = OBSTACLE_PORT;
     if (err != Q_OK || answer.type != WIRE_PREINIT_REPLY)
         return q_fail(p->why, Q_ERR_INVALID,
                       "%s, port %u, does not speak the arbiter's protocol: check host and port.",
                       p->params->host, p->params->port);
+    p->result->obstacle = p->params->without_tls ? OBSTACLE_TLS_OFF_HERE : OBSTACLE_TLS_OFF_THERE;
     if (p->params->without_tls && answer.u.preinit_reply.tls_supported == WIRE_TLS_REQUIRED)
         return q_fail(p->why, Q_ERR_INVALID,
                       "The arbiter requires TLS, but quorum.device.net.tls is off on this node.");
@@ -146,6 +151,7 @@ static enum q_err greet(struct probe *p)
                       "The arbiter has TLS switched off (option -s off): certificates are not used "
                       "there. Switch it on, or "
                       "set quorum.device.net.tls: off on the nodes.");
+    p->result->obstacle = OBSTACLE_UNKNOWN;
     return say(p, &start);
 }
 
@@ -161,7 +167,8 @@ static enum q_err shake_hands(struct probe *p, struct tls_credentials *credentia
         if (!wait_for_channel(p, until_ms))
             return silent(p);
     }
-    if (err != Q_OK && strstr(tls_channel_error(&p->stream.channel), "expired") != NULL)
+    if (err != Q_OK && (tls_channel_obstacle(&p->stream.channel) == OBSTACLE_EXPIRED_HERE ||
+                        tls_channel_obstacle(&p->stream.channel) == OBSTACLE_EXPIRED_THERE))
         return q_fail(p->why, err,
                       "%s. Check the clocks of this node and the arbiter; if both are right, renew the "
                       "expired certificate.",
@@ -206,17 +213,22 @@ enum q_err probe_arbiter(const struct probe_params *params, struct probe_result 
 
     *result = (struct probe_result){.step = PROBE_CONNECT};
     err = certs_reach(params->host, params->port, &fd, why);
-    if (err != Q_OK)
+    if (err != Q_OK) {
+        result->obstacle = err == Q_ERR_NOT_FOUND ? OBSTACLE_NAME : obstacle_of_errno(errno);
         return err;
+    }
     message_stream_init(&p.stream, fd, &limits);
     err = greet(&p);
     if (err == Q_OK && !params->without_tls) {
         err = probe_credentials(params->place, &credentials, why);
+        result->obstacle = err == Q_OK ? OBSTACLE_REFUSED : OBSTACLE_NO_CERTIFICATE;
         if (err == Q_OK)
             err = shake_hands(&p, credentials);
         if (err == Q_OK)
             err = await_objection(&p, credentials);
     }
+    if (tls_channel_obstacle(&p.stream.channel) != OBSTACLE_UNKNOWN)
+        result->obstacle = tls_channel_obstacle(&p.stream.channel);
     message_stream_close(&p.stream, true);
     message_stream_fini(&p.stream);
     tls_credentials_unref(credentials);

@@ -12,6 +12,7 @@
 
 #include "certs/failure.h"
 #include "certs/store/place.h"
+#include "common/base/obstacle.h"
 #include "common/tls/credentials.h"
 
 /* How far it came. */
@@ -23,7 +24,8 @@ enum probe_step {
 };
 
 struct probe_result {
-    enum probe_step step; /* the last one tried; with Q_OK PROBE_ACCEPTED, unless without TLS */
+    enum probe_step step;   /* the last one tried; with Q_OK PROBE_ACCEPTED, unless without TLS */
+    enum obstacle obstacle; /* if it has failed */
     time_t arbiter_not_after;
 };
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/printable.h"
+#include "common/log/condition.h"
 #include "common/os/clock.h"
 
 #define ANSWER_COST 262144 /* so that empty pages come to an end too */
@@ -160,4 +161,28 @@ bool q_json_print(json_t *json, size_t flags)
 json_t *q_json_lease(uint32_t seconds)
 {
     return seconds == WIRE_FOREVER_S ? json_string("always") : json_integer(seconds);
+}
+
+int64_t q_json_read_time_s(const json_t *object, const char *key)
+{
+    struct tm time = {0};
+    const char *rest = strptime(q_json_string(object, key), "%Y-%m-%dT%H:%M:%S", &time);
+    long offset_s;
+
+    if (rest == NULL || strptime(rest + strspn(rest, ".0123456789"), "%z", &time) == NULL)
+        return 0;
+    offset_s = time.tm_gmtoff; /* which timegm() ignores, and clears */
+    return timegm(&time) - offset_s;
+}
+
+json_t *q_json_conditions(void)
+{
+    json_t *array = json_array();
+    const struct condition *condition;
+
+    for (size_t i = 0; (condition = condition_at(i)) != NULL; i++)
+        q_json_append(&array, json_pack("{s:s, s:s, s:o, s:s}", "code", condition->code, "severity",
+                                        condition->severity, "since", q_json_time(condition->since_ms),
+                                        "text", condition->text));
+    return array;
 }

@@ -37,6 +37,12 @@ json_t *q_json_ring(struct wire_ring_id ring);
 void q_json_write(json_t *json, size_t flags, struct q_buf *out);
 bool q_json_print(json_t *json, size_t flags); /* to stdout, flushed */
 
+/* The time that q_json_time() has written, in seconds since 1970; 0 if there is no such member. */
+int64_t q_json_read_time_s(const json_t *object, const char *key);
+
+/* The conditions of this process (common/log/condition.h), as an array. */
+json_t *q_json_conditions(void);
+
 /* The length of an extended lease: seconds, or "always" for WIRE_FOREVER_S. */
 json_t *q_json_lease(uint32_t seconds);
 

@@ -9,6 +9,7 @@
 
 #include "common/daemon/daemonize.h"
 #include "common/daemon/notify.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/version.h"
 
@@ -120,6 +121,7 @@ static void call_in(uint64_t delay_ms, qb_loop_timer_dispatch_fn on_due, void *c
 static void on_second(void *context)
 {
     log_flush();
+    conditions_tick();
     installed.tick(context);
     call_in(1000, on_second, context);
 }

@@ -10,7 +10,7 @@
  *   TIME begin             a writer has started, and there was none before: changes may have been missed
  *   TIME members ID...     of a new ring
  *   TIME quorum 0|1
- *   TIME vote 0|1 [WHY]    WHY is the device's status line
+ *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/fields.h)
  *   TIME stopped           corosync has ended
  *
  * Lines are states, so a repeated one is harmless. But two writers that both log a brief loss of quorum,
@@ -28,7 +28,7 @@
 #define EVENT_LOG EVENT_LOG_DIRECTORY "/events"
 #define EVENT_LOG_OLD EVENT_LOG ".old" /* what the log is renamed to when it is full */
 
-#define EVENT_LOG_DEVICE_STOPPED "No: corosync-qdevice was stopped" /* as WHY */
+#define EVENT_LOG_DEVICE_STOPPED "vote=stopped" /* as WHY */
 
 enum event_log_role { EVENT_LOG_DEVICE, EVENT_LOG_RECORDER };
 

@@ -422,6 +422,15 @@ bool tls_channel_disputed(const struct tls_channel *ch)
            (is_about_certificates(ch->alert_in) || is_about_certificates(ch->alert_out));
 }
 
+enum obstacle tls_channel_obstacle(const struct tls_channel *ch)
+{
+    if (ch->alert_in == SSL_AD_CERTIFICATE_EXPIRED)
+        return OBSTACLE_EXPIRED_THERE;
+    if (ch->alert_out == SSL_AD_CERTIFICATE_EXPIRED)
+        return OBSTACLE_EXPIRED_HERE;
+    return ch->end == TLS_END_REFUSED ? OBSTACLE_REFUSED : obstacle_of_errno(ch->socket_errno);
+}
+
 const char *tls_channel_error(const struct tls_channel *ch)
 {
     return ch->error != NULL ? ch->error : "";

@@ -21,6 +21,7 @@
 #include <stdint.h>
 
 #include "common/base/err.h"
+#include "common/base/obstacle.h"
 
 /* alert_in and alert_out when there was none; no alert has this number. */
 #define TLS_ALERT_NONE 255
@@ -119,6 +120,9 @@ enum tls_end tls_channel_end(const struct tls_channel *ch);
 
 /* Whether it failed because a side did not accept the other's certificate, or the lack of one. */
 bool tls_channel_disputed(const struct tls_channel *ch);
+
+/* For a client: what the failure means. OBSTACLE_UNKNOWN as long as the channel works. */
+enum obstacle tls_channel_obstacle(const struct tls_channel *ch);
 
 /* Why the channel ended or failed: a phrase like "TLS handshake failed: the peer's certificate CN=alpha:
  * certificate has expired"; "" as long as it works. Lives until fini. */

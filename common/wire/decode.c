@@ -355,6 +355,7 @@ static void clear(struct wire_message *out)
     _Static_assert(sizeof(out->u) >= FIELDS_SIZE, "the union is too small");
     out->present = 0;
     out->seq = 0;
+    out->fields = (struct wire_bytes){0};
     memset(&out->u, 0, FIELDS_SIZE);
 }
 
@@ -381,5 +382,7 @@ bool wire_decode(const uint8_t *bytes, size_t size, struct wire_message *out)
         return false;
     }
     fill(out, &values);
+    if ((out->present & WIRE_HAS_FIELDS) != 0)
+        out->fields = view(&values, WIRE_SLOT_FIELDS);
     return true;
 }

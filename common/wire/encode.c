@@ -2,6 +2,7 @@
 #include "common/wire/wire.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "common/wire/tables.h"
 
@@ -242,6 +243,10 @@ static void append_value(struct q_buf *buf, const struct wire_message *message, 
         q_buf_append_u32(buf, message->seq);
         return;
     }
+    if (slot == WIRE_SLOT_FIELDS) {
+        q_buf_append(buf, message->fields.data, message->fields.size);
+        return;
+    }
     switch (message->type) {
     case WIRE_PREINIT:
         if (slot == WIRE_TLV_CLUSTER_NAME) {
@@ -329,6 +334,13 @@ static void encode_node_infos(struct q_buf *buf, const struct wire_node_list *li
     for (uint32_t i = 0; i < list->node_count; i++) {
         encode_node_info(buf, &list->nodes[i]);
     }
+}
+
+void wire_set_fields(struct wire_message *message, const char *line)
+{
+    message->fields = (struct wire_bytes){(const uint8_t *)line, strlen(line)};
+    if (message->fields.size > 0)
+        message->present |= WIRE_HAS_FIELDS;
 }
 
 void wire_encode(struct q_buf *buf, const struct wire_message *message)

@@ -24,7 +24,8 @@
 #define WIRE_SLOT_AGREEMENT 30
 #define WIRE_SLOT_EXTENDED 31
 #define WIRE_SLOT_NODE_NAME 32
-#define WIRE_SLOT_COUNT 33
+#define WIRE_SLOT_FIELDS 33
+#define WIRE_SLOT_COUNT 34
 #define WIRE_SLOT_NONE UINT32_MAX
 
 /* The flags of DEVICE_STATE. */
@@ -57,7 +58,7 @@ struct wire_required {
 };
 #define WIRE_ALWAYS (-1)
 
-#define WIRE_ORDER_MAX 13 /* slots in the longest order, the end mark included */
+#define WIRE_ORDER_MAX 14 /* slots in the longest order, the end mark included */
 
 extern const struct wire_tlv_rule wire_tlv_rules[WIRE_SLOT_COUNT];
 /* The TLVs a message type may carry, in the upstream programs' order, ended by WIRE_SLOT_COUNT. */

@@ -76,6 +76,9 @@ enum wire_tlv {
      *        In INIT_REPLY: the arbiter echoes the bounds it will honour.
      * REASON UTF-8 text, at most WIRE_REASON_SIZE_MAX bytes, in any message with a vote; only sent to a
      *        device that sent LEASE.
+     * FIELDS a line of common/base/fields.h, for status only. Beside REASON: the same for programs. In INIT:
+     *        what the device says about its host. In a SET_OPTION_REPLY that answers no request, to a
+     *        device that sent FIELDS: what the arbiter sees of the cluster.
      * INSTANCE u64, in INIT: random, for the life of the device's process. A connection of the same node and
      *        the same instance takes the place of an older one instead of being refused as a duplicate.
      * GROUP  u64, not 0, in INIT_REPLY to a device that sent LEASE: arbiters that send the same number share
@@ -102,7 +105,8 @@ enum wire_tlv {
     WIRE_TLV_DEVICE_STATE = 0x5106,
     WIRE_TLV_AGREEMENT = 0x5107,
     WIRE_TLV_EXTENDED = 0x5108,
-    WIRE_TLV_NODE_NAME = 0x5109
+    WIRE_TLV_NODE_NAME = 0x5109,
+    WIRE_TLV_FIELDS = 0x5118
 };
 #define WIRE_TLV_COUNT 24 /* standard TLV types 0..23 */
 
@@ -117,6 +121,7 @@ enum wire_tlv {
 #define WIRE_HAS_AGREEMENT (UINT64_C(1) << 30)
 #define WIRE_HAS_EXTENDED (UINT64_C(1) << 31)
 #define WIRE_HAS_NODE_NAME (UINT64_C(1) << 32)
+#define WIRE_HAS_FIELDS (UINT64_C(1) << 33)
 
 enum wire_tls_supported { WIRE_TLS_UNSUPPORTED = 0, WIRE_TLS_SUPPORTED = 1, WIRE_TLS_REQUIRED = 2 };
 enum wire_algorithm {
@@ -311,7 +316,8 @@ struct wire_heuristics_change {
 struct wire_message {
     enum wire_type type;
     uint64_t present;
-    uint32_t seq; /* WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) */
+    uint32_t seq;             /* WIRE_HAS(WIRE_TLV_MSG_SEQ_NUMBER) */
+    struct wire_bytes fields; /* WIRE_HAS_FIELDS; any bytes */
     union {
         struct wire_preinit preinit;
         struct wire_preinit_reply preinit_reply;
@@ -347,6 +353,9 @@ bool wire_has_required(const struct wire_message *message);
  * node id of 0 in a list) are our own bug: an assertion. Sets buf->failed without memory.
  */
 void wire_encode(struct q_buf *buf, const struct wire_message *message);
+
+/* Adds FIELDS, unless the line is empty. The message borrows it. */
+void wire_set_fields(struct wire_message *message, const char *line);
 
 /* Whether a standard TLV was (or is to be) in the message. */
 static inline bool wire_has(const struct wire_message *message, enum wire_tlv tlv)

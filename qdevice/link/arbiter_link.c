@@ -34,13 +34,14 @@ static void tell_simply(struct arbiter_link *link, enum agent_event_type type)
 }
 
 /* Closes first, because the agent may reconnect at once. */
-static void lost(struct arbiter_link *link, const char *text)
+static void lost(struct arbiter_link *link, enum obstacle obstacle, const char *text)
 {
     struct agent_event event = {.type = AGENT_EV_DISCONNECTED};
     char copy[AGENT_TEXT_SIZE];
 
     snprintf(copy, sizeof(copy), "%s", text);
     event.u.disconnected.text = copy;
+    event.u.disconnected.obstacle = obstacle;
     arbiter_link_close(link, false);
     tell(link, &event);
 }
@@ -50,9 +51,10 @@ static void lost_stream(struct arbiter_link *link, enum q_err err)
     const char *text = tls_channel_error(&link->stream.channel);
 
     if (text[0] != '\0')
-        lost(link, text);
+        lost(link, tls_channel_obstacle(&link->stream.channel), text);
     else
-        lost(link, err == Q_ERR_CLOSED ? "the arbiter closed the connection" : q_err_text(err));
+        lost(link, OBSTACLE_UNKNOWN,
+             err == Q_ERR_CLOSED ? "the arbiter closed the connection" : q_err_text(err));
 }
 
 /* ---- readiness ---- */
@@ -127,7 +129,7 @@ static void on_connected(struct arbiter_link *link)
         char text[AGENT_TEXT_SIZE];
 
         snprintf(text, sizeof(text), "%s: %s", link->peer, strerror(failure));
-        lost(link, text);
+        lost(link, obstacle_of_errno(failure), text);
         return;
     }
     link->state = ARBITER_LINK_OPEN;
@@ -178,7 +180,7 @@ static void begin_handshake(struct arbiter_link *link)
         return;
     err = tls_channel_start(&link->stream.channel, link->credentials);
     if (err != Q_OK) {
-        lost(link, "TLS cannot be started: out of memory");
+        lost(link, OBSTACLE_UNKNOWN, "TLS cannot be started: out of memory");
         return;
     }
     link->state = ARBITER_LINK_HANDSHAKE;

@@ -93,3 +93,20 @@ void agent_act_note(struct agent *a, int priority, const char *format, ...)
     action->data = actions_put_text(a->out, format, arguments);
     va_end(arguments);
 }
+
+void agent_act_condition(struct agent *a, const char *code, int priority, const char *format, ...)
+{
+    struct agent_action *action = add_action(a, AGENT_ACT_NOTE);
+    va_list arguments;
+
+    action->condition = code;
+    action->priority = priority;
+    va_start(arguments, format);
+    action->data = actions_put_text(a->out, format, arguments);
+    va_end(arguments);
+}
+
+void agent_act_resolved(struct agent *a, const char *code)
+{
+    agent_act_condition(a, code, LOG_DEBUG, "%s", "");
+}

@@ -345,7 +345,7 @@ static void dispatch(struct agent *a, const struct agent_event *event)
             conversation_on_unreadable(a);
         return;
     case AGENT_EV_DISCONNECTED:
-        link_on_disconnected(a, event->u.disconnected.text);
+        link_on_disconnected(a, event->u.disconnected.obstacle, event->u.disconnected.text);
         return;
     case AGENT_EV_CAST_DONE:
         vote_on_cast_done(a, event->u.cast_done.sequence);
@@ -447,4 +447,6 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->promised = election_has_promised(a);
     without_arbiter_explain(a, status->without_arbiter, sizeof(status->without_arbiter));
     vote_explain(a, status->why, sizeof(status->why));
+    cause_of_vote(a, status);
+    status->election_is_blocked = election_obstacle(a) != NULL && !a->elected;
 }

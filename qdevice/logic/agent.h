@@ -56,7 +56,9 @@
 
 #include "common/base/actions.h"
 #include "common/base/err.h"
+#include "common/base/fields.h"
 #include "common/base/node_set.h"
+#include "common/base/obstacle.h"
 #include "common/wire/wire.h"
 #include "qdevice/logic/timing.h"
 
@@ -174,6 +176,7 @@ struct agent_event {
         } message;
         struct {
             const char *text;
+            enum obstacle obstacle;
         } disconnected;
         struct {
             uint64_t sequence;
@@ -214,7 +217,7 @@ enum agent_action_type {
     AGENT_ACT_JOIN,
     /* send to that group without blocking. A message that is still waiting may be replaced by the next */
     AGENT_ACT_MULTICAST,
-    AGENT_ACT_NOTE, /* text for the log */
+    AGENT_ACT_NOTE, /* text for the log, or for a condition */
     AGENT_ACT_STOP  /* the vote is withdrawn: leave votequorum and end */
 };
 
@@ -238,6 +241,8 @@ struct agent_action {
     uint32_t timeout_ms;
     struct agent_stored stored; /* STORE */
     int priority;               /* NOTE: of syslog(3) */
+    /* NOTE: the code of a condition (common/log/condition.h), which an empty text ends; NULL: a log line */
+    const char *condition;
 };
 
 struct agent *agent_new(void);
@@ -298,6 +303,8 @@ struct agent_status {
     bool promised; /* it casts NO, because the other node may be elected */
     char without_arbiter[AGENT_TEXT_SIZE]; /* what happens to the vote if the arbiter is away */
     char why[AGENT_TEXT_SIZE];             /* why the node does, or does not, have the vote: one sentence */
+    char cause[FIELDS_SIZE];               /* the same for programs (cause.c) */
+    bool election_is_blocked;              /* the setting asks for a pre-election, but there can be none */
 };
 
 void agent_get_status(const struct agent *agent, struct agent_status *status);

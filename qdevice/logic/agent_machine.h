@@ -12,16 +12,6 @@
 #define PROBLEM_SIZE (AGENT_TEXT_SIZE - 96) /* likewise */
 #define REASON_SIZE (AGENT_TEXT_SIZE - 48)  /* the sentence around it fits too */
 
-/* How many reported problems are remembered: enough for a few arbiters with a few addresses. */
-#define TOLD_MAX 16
-/* An administrator who reads the last few minutes of the log should see why nothing works. */
-#define TOLD_AGAIN_MS 600000
-
-struct told {
-    uint64_t problem; /* a digest of its words; 0: none */
-    uint64_t at_ms;
-};
-
 struct echo {
     uint32_t seq;
     uint64_t sent_ms;
@@ -87,9 +77,9 @@ struct agent {
     char problem[PROBLEM_SIZE]; /* why no arbiter can be reached, in words; "": nothing has failed */
     bool refused;               /* the problem was that an arbiter refuses this node */
     size_t lookup_problem_size; /* the part of it that is about the lookup, while `remembering` */
-    /* problems logged as warnings since the last working session, so that they are not repeated each time */
-    struct told told[TOLD_MAX];
-    uint64_t idle_until_ms; /* AGENT_IDLE */
+    enum obstacle obstacle;     /* the kind of problem */
+    bool is_failing;            /* there has been a problem since the last working session */
+    uint64_t idle_until_ms;     /* AGENT_IDLE */
     /* AGENT_RESOLVING: when to give up, or to continue with the result of an earlier lookup */
     uint64_t lookup_until_ms;
     uint64_t attempt_until_ms; /* AGENT_CONNECTING: give this address up */
@@ -131,6 +121,7 @@ struct agent {
     uint64_t undecided_until_ms;
     uint64_t verdict_deadline_ms; /* for a verdict on this ring */
     char reason[REASON_SIZE];     /* the arbiter's words, printable */
+    char cause[FIELDS_SIZE];      /* the same as fields */
 
     struct wire_ring_id
         acked_ring; /* of the newest verdict if that was ACK, even after its lease has ended */
@@ -201,6 +192,14 @@ void agent_act_multicast(struct agent *a, struct span bytes);
 void agent_act_stop(struct agent *a);
 void agent_act_note(struct agent *a, int priority, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+/* Begins or updates a lasting problem, and ends it (common/log/condition.h). */
+void agent_act_condition(struct agent *a, const char *code, int priority, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+void agent_act_resolved(struct agent *a, const char *code);
+
+/* ---- cause.c ---- */
+/* Sets status->cause, once the rest of the status is filled in. */
+void cause_of_vote(const struct agent *a, struct agent_status *status);
 
 /* ---- link.c: reaching an arbiter ---- */
 /* From the first host on; not while the core hangs. */
@@ -208,11 +207,14 @@ void link_begin(struct agent *a);
 void link_on_resolved(struct agent *a, uint32_t address_count, const char *text);
 void link_on_connected(struct agent *a);
 void link_on_secured(struct agent *a);
-void link_on_disconnected(struct agent *a, const char *text);
+void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *text);
+/* The arbiter has answered an echo. */
+void link_on_answer(struct agent *a);
 void link_on_time(struct agent *a);
 uint64_t link_deadline_ms(const struct agent *a);
 /* Closes the present connection, or gives up the attempt; the next attempt follows. */
-void link_drop(struct agent *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
+void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* Whether there is another address for the arbiter of this session, or for its group. */
 bool link_has_detour(const struct agent *a);
 /* Ends the session and tries that address, without a pause. */

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/mutation.h"
+#include "common/base/printable.h"
 #include "qdevice/logic/agent_machine.h"
 
 static const struct wire_bytes all_we_know = {NULL, 1};
@@ -91,21 +92,24 @@ static void on_preinit_reply(struct agent *a, const struct wire_message *message
     enum wire_tls_supported offered = message->u.preinit_reply.tls_supported;
 
     if (a->link != AGENT_PREINIT || message->seq != a->seq) {
-        link_drop(a, "unexpected PREINIT_REPLY");
+        link_drop(a, OBSTACLE_UNKNOWN, "unexpected PREINIT_REPLY");
         return;
     }
     if (a->config.tls == AGENT_TLS_REQUIRED && offered == WIRE_TLS_UNSUPPORTED) {
-        link_drop(a, "it does not offer TLS, but quorum.device.net.tls is required: start it with TLS");
+        link_drop(a, OBSTACLE_TLS_OFF_THERE,
+                  "it does not offer TLS, but quorum.device.net.tls is required: start it with TLS");
         return;
     }
     /* Anyone on the path could claim this, and grant the vote to each partition of a split cluster. */
     if (a->config.tls == AGENT_TLS_ON && offered == WIRE_TLS_UNSUPPORTED && a->has_certificate) {
-        link_drop(a, "it offers no TLS, but this node has a certificate: start it with TLS, or set "
-                     "quorum.device.net.tls: off, which lets anyone on the path forge votes");
+        link_drop(a, OBSTACLE_TLS_OFF_THERE,
+                  "it offers no TLS, but this node has a certificate: start it with TLS, or set "
+                  "quorum.device.net.tls: off, which lets anyone on the path forge votes");
         return;
     }
     if (a->config.tls == AGENT_TLS_OFF && offered == WIRE_TLS_REQUIRED) {
-        link_drop(a, "it requires TLS, but quorum.device.net.tls is off: set that to on or required");
+        link_drop(a, OBSTACLE_TLS_OFF_HERE,
+                  "it requires TLS, but quorum.device.net.tls is off: set that to on or required");
         return;
     }
     if (a->config.tls == AGENT_TLS_OFF || offered == WIRE_TLS_UNSUPPORTED) {
@@ -129,23 +133,26 @@ static void on_init_refused(struct agent *a, enum wire_error error)
 {
     switch (error) {
     case WIRE_ERROR_DUPLICATE_NODE_ID:
-        link_drop(a,
+        link_drop(a, OBSTACLE_DUPLICATE,
                   "another connection uses node id %u; if that is this node's previous connection, it will "
                   "time out",
                   a->config.node_id);
         return;
     case WIRE_ERROR_TIE_BREAKER_DIFFERS:
-        link_drop(a, "other nodes use a different tie-breaker: set quorum.device.net.tie_breaker to the same "
-                     "value on all nodes");
+        link_drop(a, OBSTACLE_SETTINGS,
+                  "other nodes use a different tie-breaker: set quorum.device.net.tie_breaker to the same "
+                  "value on all nodes");
         return;
     case WIRE_ERROR_ALGORITHM_DIFFERS:
-        link_drop(a, "other nodes use a different algorithm: set quorum.device.net.algorithm to the same "
-                     "value on all nodes");
+        link_drop(a, OBSTACLE_SETTINGS,
+                  "other nodes use a different algorithm: set quorum.device.net.algorithm to the same "
+                  "value on all nodes");
         return;
     case WIRE_ERROR_NAME_TAKEN:
-        link_drop(a, "it serves another cluster of this name, whose certificates have another identity: "
-                     "rename one of them (totem.cluster_name) and enrol its nodes again; if they are the "
-                     "same cluster, see the arbiter's log");
+        link_drop(a, OBSTACLE_SETTINGS,
+                  "it serves another cluster of this name, whose certificates have another identity: "
+                  "rename one of them (totem.cluster_name) and enrol its nodes again; if they are the "
+                  "same cluster, see the arbiter's log");
         return;
     case WIRE_ERROR_NONE:
     case WIRE_ERROR_UNSUPPORTED_NEEDED_MESSAGE:
@@ -166,7 +173,7 @@ static void on_init_refused(struct agent *a, enum wire_error error)
     case WIRE_ERROR_INVALID_MEMBERSHIP_LIST:
         break;
     }
-    link_drop(a, "it refuses this node: %s", wire_error_text(error));
+    link_drop(a, OBSTACLE_SETTINGS, "it refuses this node: %s", wire_error_text(error));
 }
 
 /* The latest time after which the arbiter is known to have heard from this device. */
@@ -230,7 +237,7 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
     const struct wire_init_reply *reply = &message->u.init_reply;
 
     if (a->link != AGENT_INIT || a->init_pending || message->seq != a->seq) {
-        link_drop(a, "unexpected INIT_REPLY");
+        link_drop(a, OBSTACLE_UNKNOWN, "unexpected INIT_REPLY");
         return;
     }
     if (reply->error != WIRE_ERROR_NONE) {
@@ -238,22 +245,25 @@ static void on_init_reply(struct agent *a, const struct wire_message *message)
         return;
     }
     if (!lists_u16(reply->supported_algorithms, (uint16_t)a->config.algorithm)) {
-        link_drop(a, "it does not support the algorithm %s", wire_algorithm_name(a->config.algorithm));
+        link_drop(a, OBSTACLE_SETTINGS, "it does not support the algorithm %s",
+                  wire_algorithm_name(a->config.algorithm));
         return;
     }
     if (a->config.heuristics_active && !lists_u16(reply->supported_options, WIRE_TLV_HEURISTICS)) {
-        link_drop(a, "it does not support heuristics: switch them off or use a newer arbiter");
+        link_drop(a, OBSTACLE_SETTINGS,
+                  "it does not support heuristics: switch them off or use a newer arbiter");
         return;
     }
     if (vote_is_foreign(a, reply->group)) {
-        link_drop(a, "it does not share its records with the arbiter that granted the vote: check that all "
-                     "arbiters use the same etcd cluster and etcd_prefix");
+        link_drop(a, OBSTACLE_SETTINGS,
+                  "it does not share its records with the arbiter that granted the vote: check that all "
+                  "arbiters use the same etcd cluster and etcd_prefix");
         return;
     }
     /* Another arbiter of the group may have served the cluster since INIT (qnetd/logic/extended.c). */
     if (reply->group != 0 && a->told_state.claim == WIRE_CLAIM_SOLE_HOLDER &&
         vote_claim(a) != WIRE_CLAIM_SOLE_HOLDER) {
-        link_drop(a, "it answered only after this node had stopped holding the vote alone");
+        link_drop(a, OBSTACLE_UNKNOWN, "it answered only after this node had stopped holding the vote alone");
         return;
     }
     become_ready(a, message);
@@ -416,11 +426,18 @@ static void on_echo_reply(struct agent *a, uint32_t seq)
             a->echoes[kept++] = a->echoes[i];
     }
     a->echo_count = kept;
+    link_on_answer(a);
 }
 
-static void on_vote_reply(struct agent *a, const struct wire_message *message)
+/* The fields belong to the reason, so they are kept whenever vote_on_verdict() keeps that. */
+static void on_vote(struct agent *a, const struct wire_message *message)
 {
-    vote_on_verdict(a, message->u.vote.vote, message->u.vote.ring_id, message->u.vote.reason);
+    if (message->u.vote.reason.size > 0 && wire_ring_id_equal(message->u.vote.ring_id, a->ring))
+        printable_text(message->fields.data, message->fields.size, a->cause, sizeof(a->cause));
+    if (message->type == WIRE_VOTE_INFO)
+        vote_on_info(a, message);
+    else
+        vote_on_verdict(a, message->u.vote.vote, message->u.vote.ring_id, message->u.vote.reason);
 }
 
 void conversation_on_message(struct agent *a, const struct wire_message *message)
@@ -428,15 +445,16 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
     bool greeting = message->type == WIRE_PREINIT_REPLY || message->type == WIRE_INIT_REPLY;
 
     if (!wire_has_required(message)) {
-        link_drop(a, "%s lacks a required field", wire_type_name(message->type));
+        link_drop(a, OBSTACLE_UNKNOWN, "%s lacks a required field", wire_type_name(message->type));
         return;
     }
     if (message->type == WIRE_SERVER_ERROR) {
-        link_drop(a, "it reports an error: %s", wire_error_text(message->u.server_error.error));
+        link_drop(a, OBSTACLE_UNKNOWN, "it reports an error: %s",
+                  wire_error_text(message->u.server_error.error));
         return;
     }
     if (!greeting && !talks(a) && message->type != WIRE_ECHO_REPLY) {
-        link_drop(a, "unexpected %s", wire_type_name(message->type));
+        link_drop(a, OBSTACLE_UNKNOWN, "unexpected %s", wire_type_name(message->type));
         return;
     }
     switch (message->type) {
@@ -450,15 +468,13 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
         if (a->link == AGENT_READY)
             on_echo_reply(a, message->seq);
         else
-            link_drop(a, "unexpected ECHO_REPLY");
+            link_drop(a, OBSTACLE_UNKNOWN, "unexpected ECHO_REPLY");
         return;
     case WIRE_VOTE_INFO:
-        vote_on_info(a, message);
-        return;
     case WIRE_NODE_LIST_REPLY:
     case WIRE_ASK_FOR_VOTE_REPLY:
     case WIRE_HEURISTICS_CHANGE_REPLY:
-        on_vote_reply(a, message);
+        on_vote(a, message);
         return;
     case WIRE_SET_OPTION_REPLY:
         if ((message->present & WIRE_HAS_AGREEMENT) != 0)
@@ -476,14 +492,14 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
     case WIRE_ASK_FOR_VOTE:
     case WIRE_VOTE_INFO_REPLY:
     case WIRE_HEURISTICS_CHANGE:
-        link_drop(a, "unexpected %s", wire_type_name(message->type));
+        link_drop(a, OBSTACLE_UNKNOWN, "unexpected %s", wire_type_name(message->type));
         return;
     }
 }
 
 void conversation_on_unreadable(struct agent *a)
 {
-    link_drop(a, "it sent a message that cannot be read");
+    link_drop(a, OBSTACLE_PORT, "it sent a message that cannot be read");
 }
 
 /* ---- time ---- */
@@ -503,7 +519,7 @@ static uint64_t detour_ms(const struct agent *a)
 void conversation_on_time(struct agent *a)
 {
     if (a->now_ms >= a->heard_until_ms) {
-        link_drop(a, "no answer for %u ms", a->lease_ms);
+        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->lease_ms);
         return;
     }
     if (a->now_ms >= detour_ms(a)) {

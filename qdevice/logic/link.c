@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/hash.h"
 #include "qdevice/logic/agent_machine.h"
 
 /* TCP, PREINIT, TLS and INIT. */
@@ -40,31 +39,8 @@ static bool works(const struct agent *a)
     return a->link == AGENT_READY && a->now_ms - a->connected_ms >= a->config.timing.echo_ms;
 }
 
-static void forget_told(struct agent *a)
-{
-    memset(a->told, 0, sizeof(a->told));
-}
-
-/* Whether to log this as a warning now: many attempts fail for the same reason. */
-static bool is_to_be_told(struct agent *a, const char *text)
-{
-    uint64_t problem =
-        hash_bytes(hash_bytes(HASH_START, host_name(a), strlen(host_name(a))), text, strlen(text));
-    struct told *place = &a->told[0];
-
-    for (size_t i = 0; i < TOLD_MAX; i++) {
-        if (a->told[i].problem == problem && a->now_ms - a->told[i].at_ms < TOLD_AGAIN_MS)
-            return false;
-        if (a->told[i].problem == problem || (place->problem != problem && a->told[i].at_ms < place->at_ms))
-            place = &a->told[i];
-    }
-    *place = (struct told){problem, a->now_ms};
-    return true;
-}
-
-static void note_problem(struct agent *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
-
-static void note_problem(struct agent *a, const char *format, ...)
+__attribute__((format(printf, 3, 4))) static void note_problem(struct agent *a, enum obstacle obstacle,
+                                                               const char *format, ...)
 {
     char text[AGENT_TEXT_SIZE];
     va_list arguments;
@@ -72,10 +48,18 @@ static void note_problem(struct agent *a, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    if (works(a))
-        forget_told(a);
-    agent_act_note(a, is_to_be_told(a, text) ? LOG_WARNING : LOG_DEBUG, "arbiter %s: %s", host_name(a), text);
+    agent_act_condition(a, "arbiter_connection", LOG_WARNING, "arbiter %s: %s", host_name(a), text);
+    a->is_failing = true;
+    a->obstacle = obstacle;
     remember_problem(a, text);
+}
+
+void link_on_answer(struct agent *a)
+{
+    if (!a->is_failing || !works(a))
+        return;
+    a->is_failing = false;
+    agent_act_resolved(a, "arbiter_connection");
 }
 
 /* ---- from one attempt to the next ---- */
@@ -206,7 +190,6 @@ void link_begin(struct agent *a)
         return;
     a->host = 0;
     a->problem[0] = '\0';
-    forget_told(a);
     a->failures = 0;
     a->pause_ms = a->config.timing.pause_ms_min;
     a->attempt_ms = a->config.timing.attempt_ms;
@@ -232,7 +215,7 @@ void link_return(struct agent *a)
     resolve(a);
 }
 
-void link_drop(struct agent *a, const char *format, ...)
+void link_drop(struct agent *a, enum obstacle obstacle, const char *format, ...)
 {
     char text[AGENT_TEXT_SIZE];
     va_list arguments;
@@ -240,7 +223,7 @@ void link_drop(struct agent *a, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(text, sizeof(text), format, arguments);
     va_end(arguments);
-    note_problem(a, "%s", text);
+    note_problem(a, obstacle, "%s", text);
     agent_act_close(a, false);
     resume_or_fail(a);
 }
@@ -253,10 +236,10 @@ bool link_has_detour(const struct agent *a)
 void link_take_detour(struct agent *a)
 {
     if (has_other_hosts_in_group(a))
-        note_problem(a, "no answer; trying the next host");
+        note_problem(a, OBSTACLE_NETWORK, "no answer; trying the next host");
     else
-        note_problem(a, "no answer at address %u of %u; trying the next one", a->address + 1,
-                     a->address_count);
+        note_problem(a, OBSTACLE_NETWORK, "no answer at address %u of %u; trying the next one",
+                     a->address + 1, a->address_count);
     agent_act_close(a, false);
     end_session(a);
     a->failures = 0;
@@ -287,7 +270,7 @@ static void do_without_lookup(struct agent *a)
         fail(a);
         return;
     }
-    agent_act_note(a, LOG_INFO, "arbiter %s: trying the address that its name last resolved to",
+    agent_act_note(a, LOG_DEBUG, "arbiter %s: trying the address that its name last resolved to",
                    host_name(a));
     a->remembering = true;
     a->lookup_problem_size = strlen(a->problem);
@@ -299,7 +282,7 @@ void link_on_resolved(struct agent *a, uint32_t address_count, const char *text)
     if (a->link != AGENT_RESOLVING)
         return;
     if (address_count == 0) {
-        note_problem(a, "name cannot be resolved: %s", text);
+        note_problem(a, OBSTACLE_NAME, "name cannot be resolved: %s", text);
         do_without_lookup(a);
         return;
     }
@@ -330,34 +313,34 @@ void link_on_secured(struct agent *a)
  * An arbiter sends an unauthenticated client a TLS alert at most; quorate doctor uses the certificate to
  * find out more.
  */
-static void note_refusal(struct agent *a, const char *text)
+static void note_refusal(struct agent *a, enum obstacle obstacle, const char *text)
 {
     char words[AGENT_TEXT_SIZE];
 
     snprintf(words, sizeof(words), "quorate doctor shows why; %s", text);
-    note_problem(a, "it refuses this node: %s", words);
+    note_problem(a, obstacle, "it refuses this node: %s", words);
     remember_problem(a, words);
     a->refused = true;
 }
 
-void link_on_disconnected(struct agent *a, const char *text)
+void link_on_disconnected(struct agent *a, enum obstacle obstacle, const char *text)
 {
     if (a->link == AGENT_IDLE || a->link == AGENT_RESOLVING)
         return;
     if (a->link == AGENT_INIT && a->secured && a->addresses_left > 1)
-        note_problem(a,
+        note_problem(a, obstacle,
                      "not accepted at address %u of %u (%s); another arbiter may serve this cluster: trying "
                      "the next one",
                      a->address + 1, a->address_count, text);
     else if (a->link == AGENT_INIT && a->secured && a->failures + 1 < a->config.host_count)
-        note_problem(a, "not accepted (%s); another arbiter may serve this cluster: trying the next host",
-                     text);
+        note_problem(a, obstacle,
+                     "not accepted (%s); another arbiter may serve this cluster: trying the next host", text);
     else if (a->link == AGENT_INIT && a->secured)
-        note_refusal(a, text);
+        note_refusal(a, obstacle == OBSTACLE_UNKNOWN ? OBSTACLE_REFUSED : obstacle, text);
     else if (a->link == AGENT_SECURING)
-        note_problem(a, "%s; quorate doctor shows why", text);
+        note_problem(a, obstacle, "%s; quorate doctor shows why", text);
     else
-        note_problem(a, "%s", text);
+        note_problem(a, obstacle, "%s", text);
     resume_or_fail(a);
 }
 
@@ -369,8 +352,7 @@ static void give_address_up(struct agent *a)
     if (a->session == 0)
         a->attempt_ms = a->attempt_ms * 2 < longest ? a->attempt_ms * 2 : longest;
     a->pause_ms = a->config.timing.pause_ms_min; /* waiting for the answer was a long enough pause */
-    remember_problem(a, "it does not answer");
-    agent_act_note(a, LOG_INFO, "arbiter %s: address %u does not answer", host_name(a), a->address + 1);
+    note_problem(a, OBSTACLE_NETWORK, "it does not answer");
     agent_act_close(a, false);
     fail(a);
 }
@@ -389,7 +371,7 @@ void link_on_time(struct agent *a)
     case AGENT_RESOLVING:
         if (a->now_ms < a->lookup_until_ms)
             return;
-        note_problem(a, "the name service does not answer");
+        note_problem(a, OBSTACLE_NAME, "the name service does not answer");
         agent_act_close(a, false); /* later answers are ignored */
         do_without_lookup(a);
         return;
@@ -397,7 +379,8 @@ void link_on_time(struct agent *a)
     case AGENT_SECURING:
     case AGENT_INIT:
         if (a->now_ms >= a->connect_until_ms)
-            link_drop(a, "the handshake was not complete within %u ms", a->config.timing.connect_timeout_ms);
+            link_drop(a, OBSTACLE_PORT, "the handshake was not complete within %u ms",
+                      a->config.timing.connect_timeout_ms);
         return;
     case AGENT_READY:
         conversation_on_time(a);

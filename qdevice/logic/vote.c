@@ -148,7 +148,7 @@ static void forget_ended_verdict(struct agent *a)
      * would not repeat it.
      */
     if (a->link == AGENT_READY && a->verdict_session == a->session && a->now_ms >= a->heard_until_ms)
-        link_drop(a, "no answer for %u ms", a->lease_ms);
+        link_drop(a, OBSTACLE_NETWORK, "no answer for %u ms", a->lease_ms);
     undecided = a->now_ms >= a->undecided_until_ms;
     a->verdict = WIRE_VOTE_UNDEFINED;
     a->undecided_until_ms = AGENT_NEVER;

@@ -47,10 +47,10 @@ static json_t *vote(const struct device *device, const struct agent_status *stat
     uint64_t now_ms = clock_monotonic_ms();
     json_int_t left = status->lease_until_ms > now_ms ? (json_int_t)(status->lease_until_ms - now_ms) : 0;
 
-    return json_pack("{s:s, s:s, s:s, s:I, s:s}", "cast", casts[device_carried_out(device, status)], "wanted",
-                     casts[status->cast], "verdict",
+    return json_pack("{s:s, s:s, s:s, s:I, s:s, s:s}", "cast", casts[device_carried_out(device, status)],
+                     "wanted", casts[status->cast], "verdict",
                      status->verdict == WIRE_VOTE_UNDEFINED ? "none" : wire_vote_name(status->verdict),
-                     "lease_left_ms", left, "why", status->why);
+                     "lease_left_ms", left, "why", status->why, "cause", status->cause);
 }
 
 static json_t *without_arbiter(const struct agent_config *config, const struct agent_status *status)
@@ -58,13 +58,14 @@ static json_t *without_arbiter(const struct agent_config *config, const struct a
     bool is_limited = status->extended_until_ms != AGENT_NEVER;
     bool waits = status->waits_for != 0;
 
-    return json_pack(
-        "{s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:s}", "setting", q_json_lease(config->without_arbiter_s),
-        "available", q_json_lease(status->available_s), "extended_lease", q_json_lease(status->extended_s),
-        "extended_until", wall_time(is_limited ? status->extended_until_ms : 0), "elected", status->elected,
-        "promised", status->promised, "waits_for_node", waits ? json_integer(status->waits_for) : json_null(),
-        "waits_until", wall_time(waits && status->waits_until_ms != AGENT_NEVER ? status->waits_until_ms : 0),
-        "text", status->without_arbiter);
+    return json_pack("{s:o, s:o, s:o, s:o, s:b, s:b, s:o, s:o, s:b, s:s}", "setting",
+                     q_json_lease(config->without_arbiter_s), "available", q_json_lease(status->available_s),
+                     "extended_lease", q_json_lease(status->extended_s), "extended_until",
+                     wall_time(is_limited ? status->extended_until_ms : 0), "elected", status->elected,
+                     "promised", status->promised, "waits_for_node",
+                     waits ? json_integer(status->waits_for) : json_null(), "waits_until",
+                     wall_time(waits && status->waits_until_ms != AGENT_NEVER ? status->waits_until_ms : 0),
+                     "election_blocked", status->election_is_blocked, "text", status->without_arbiter);
 }
 
 static json_t *arbiter(const struct device *device, const struct agent_status *status)
@@ -106,5 +107,6 @@ void status_json(const struct device *device, struct q_buf *out)
                      "timing", timing(&config->timing), "vote", vote(device, &status), "arbiter",
                      arbiter(device, &status), "heuristics", heuristics(device, &status), "without_arbiter",
                      without_arbiter(config, &status));
+    json_object_set_new(root, "conditions", q_json_conditions());
     q_json_write(root, JSON_INDENT(2), out);
 }

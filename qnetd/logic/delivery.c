@@ -151,6 +151,7 @@ static void send_verdict(struct arbiter *a, const struct cluster *cluster, struc
         message->present |= WIRE_HAS_REASON;
         message->u.vote.reason.data = (const uint8_t *)cluster->verdict.reason;
         message->u.vote.reason.size = strlen(cluster->verdict.reason);
+        wire_set_fields(message, cluster->verdict.cause);
     }
     add_extended(a, cluster, member, message);
     arrival_on_verdict(member, vote);
@@ -591,9 +592,7 @@ void delivery_evaluate(struct arbiter *a, struct cluster *cluster)
         set_phase(cluster, CLUSTER_EMPTY);
         cluster->unstable_until_ms = ARBITER_NEVER;
         node_set_fini(&cluster->winner);
-        cluster->verdict.winner = VERDICT_NOBODY;
-        cluster->verdict.rank = VERDICT_NONE;
-        cluster->verdict.reason[0] = '\0';
+        cluster->verdict = (struct verdict){.winner = VERDICT_NOBODY, .rank = VERDICT_NONE};
         break;
     case VIEW_UNSTABLE:
         wait_for_agreement(a, cluster, storage.why);

@@ -35,22 +35,23 @@ void ffsplit_decide(const struct view *view, struct verdict *verdict)
          * others' count.
          */
         verdict_set(verdict, view, best.winner, view->config_disputed ? VERDICT_EXCLUSIVE : VERDICT_MAJORITY,
-                    why);
+                    "majority", why);
         return;
     }
     best = ranking_best(view, has_half);
     if (best.winner == VERDICT_NOBODY && view_is_promised(view)) {
-        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, VERDICT_PROMISED);
+        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, "promised", VERDICT_PROMISED);
         return;
     }
     if (best.winner == VERDICT_NOBODY) {
         snprintf(why, sizeof(why), "%sno partition has %shalf of the %u nodes",
                  view_is_disputed(view) ? "nodes do not agree on the membership, " : "",
                  view_is_disputed(view) ? "more than " : "", view->config->count);
-        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE, why);
+        verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE,
+                    view_is_disputed(view) ? "disputed" : "no_half", why);
         return;
     }
     ranking_text(view, &best, tie, sizeof(tie));
     snprintf(why, sizeof(why), "%u against %u, %s", view->config->count / 2, view->config->count / 2, tie);
-    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, why);
+    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, ranking_rule(view, &best), why);
 }

@@ -40,6 +40,7 @@ void lms_decide(const struct view *view, struct verdict *verdict)
         best = ranking_best(view, may_win);
     if (best.winner == VERDICT_NOBODY) {
         verdict_set(verdict, view, VERDICT_NOBODY, VERDICT_NONE,
+                    view_is_promised(view) ? "promised" : "disputed",
                     view_is_promised(view)
                         ? VERDICT_PROMISED
                         : "nodes do not agree on the membership, no partition has more than half of them");
@@ -49,5 +50,5 @@ void lms_decide(const struct view *view, struct verdict *verdict)
         snprintf(why, sizeof(why), "one partition");
     else
         ranking_text(view, &best, why, sizeof(why));
-    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, why);
+    verdict_set(verdict, view, best.winner, VERDICT_EXCLUSIVE, ranking_rule(view, &best), why);
 }

@@ -187,3 +187,26 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
         return;
     }
 }
+
+const char *ranking_rule(const struct view *view, const struct ranking_result *result)
+{
+    switch (result->decided_by) {
+    case RANKING_RECOVERY:
+    case RANKING_ARRIVAL:
+    case RANKING_KEEP_ACTIVE:
+        return "held_before";
+    case RANKING_SCORE:
+        return "score";
+    case RANKING_REPORTING:
+        return "more_connected";
+    case RANKING_TIE_BREAKER:
+        if (view->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID)
+            return "named_node";
+        return view->tie_breaker.mode == WIRE_TIE_BREAKER_HIGHEST ? "highest_id" : "lowest_id";
+    case RANKING_LOWEST_NODE:
+        return "lowest_id";
+    case RANKING_NO_RIVAL:
+        break;
+    }
+    return "no_rival";
+}

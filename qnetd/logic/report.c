@@ -58,6 +58,8 @@ static void reply_vote(struct arbiter *a, struct session *session, enum wire_typ
     if (member->has_lease && reason[0] != '\0') {
         reply->present |= WIRE_HAS_REASON;
         reply->u.vote.reason = (struct wire_bytes){(const uint8_t *)reason, strlen(reason)};
+        if (reason == cluster->verdict.reason)
+            wire_set_fields(reply, cluster->verdict.cause);
     }
     member->vote.latest = vote;
     emit_message(a, session, reply);

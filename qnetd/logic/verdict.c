@@ -86,13 +86,33 @@ static void append_losers(struct verdict *verdict, size_t *used, const struct vi
     append(verdict, used, verdict->winner == VERDICT_NOBODY ? " get the vote" : "");
 }
 
+static void add_members(struct verdict *verdict, const char *key, const struct view_partition *partition)
+{
+    for (uint32_t i = 0; i < partition->members.count; i++)
+        fields_add_id(verdict->cause, key, partition->members.ids[i]);
+}
+
+static void set_cause(struct verdict *verdict, const struct view *view, const char *rule)
+{
+    verdict->cause[0] = '\0';
+    fields_add(verdict->cause, "rule=%s", rule);
+    if (algorithm_table[view->algorithm].needs_config)
+        fields_add(verdict->cause, "nodes=%u", view->config->count);
+    if (verdict->winner != VERDICT_NOBODY)
+        add_members(verdict, "winners", &view->partitions[verdict->winner]);
+    for (size_t i = 0; i < view->partition_count; i++)
+        if ((int)i != verdict->winner)
+            add_members(verdict, "losers", &view->partitions[i]);
+}
+
 void verdict_set(struct verdict *verdict, const struct view *view, int winner, enum verdict_rank rank,
-                 const char *why)
+                 const char *rule, const char *why)
 {
     size_t used = 0;
 
     verdict->winner = winner;
     verdict->rank = winner == VERDICT_NOBODY ? VERDICT_NONE : rank;
+    set_cause(verdict, view, rule);
     append(verdict, &used, wire_algorithm_name(view->algorithm));
     append(verdict, &used, ": ");
     append(verdict, &used, why);

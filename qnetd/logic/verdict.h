@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/fields.h"
 #include "common/base/node_set.h"
 #include "common/wire/wire.h"
 
@@ -65,6 +66,8 @@ struct verdict {
     enum verdict_rank rank;
     /* "ffsplit: 2 against 2, tie-breaker lowest=1: nodes 1,2 get the vote, nodes 3,4 do not" */
     char reason[VERDICT_REASON_SIZE];
+    /* The same for programs: "rule=lowest_id nodes=4 winners=1,2 losers=3,4" */
+    char cause[FIELDS_SIZE];
 };
 
 /* Whether the wait for agreement has run out: a disputed partition only wins with more than half of the
@@ -78,10 +81,11 @@ bool view_is_promised(const struct view *view);
 
 /*
  * Fills the verdict; its reason reads "ALGORITHM: WHY: nodes 1,2 get the vote, nodes 3,4 | 5 do not", each
- * part where it applies. "Get", not "have": a dead node's vote may have to end first.
+ * part where it applies. "Get", not "have": a dead node's vote may have to end first. `rule` is the code for
+ * `why`.
  */
 void verdict_set(struct verdict *verdict, const struct view *view, int winner, enum verdict_rank rank,
-                 const char *why);
+                 const char *rule, const char *why);
 
 /* Preconditions: at least one partition, each with reporting > 0; disjoint unless disputed. */
 void ffsplit_decide(const struct view *view, struct verdict *verdict);

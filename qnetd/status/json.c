@@ -151,6 +151,7 @@ void status_json(const struct status_source *source, struct q_buf *out)
         root = with(root, json_pack("{s:o, s:o}", "certificate_directory",
                                     text_value(identity_place(settings, path).dir), "enrol_program",
                                     text_or_null(settings->enrolment ? settings->enrol_program : NULL)));
+    root = with(root, json_pack("{s:o}", "conditions", q_json_conditions()));
     if (source->group != NULL)
         root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
     if (source->state != NULL)

@@ -301,16 +301,19 @@ static void note_last_seen(struct cluster_facts *cluster, int64_t now_s)
         strftime(cluster->last_seen, sizeof(cluster->last_seen), "%Y-%m-%d %H:%M", &day);
 }
 
-static int64_t read_expiry(const json_t *status)
+void gather_conditions(const json_t *status, struct conditions_facts *conditions)
 {
-    const json_t *certificate = json_object_get(json_object_get(status, "tls"), "certificate");
-    struct tm end = {0};
-    long offset_s;
+    const json_t *array = json_object_get(status, "conditions");
 
-    if (strptime(q_json_string(certificate, "not_after"), "%Y-%m-%dT%H:%M:%S%z", &end) == NULL)
-        return 0;
-    offset_s = end.tm_gmtoff; /* which timegm() ignores, and clears */
-    return timegm(&end) - offset_s;
+    for (size_t i = 0; i < json_array_size(array) && conditions->count < FACTS_CONDITIONS_MAX; i++) {
+        struct condition_facts *condition = &conditions->list[conditions->count++];
+        const json_t *object = json_array_get(array, i);
+
+        take_text(object, "code", condition->code, sizeof(condition->code));
+        take_text(object, "severity", condition->severity, sizeof(condition->severity));
+        take_text(object, "text", condition->text, sizeof(condition->text));
+        condition->since = q_json_read_time_s(object, "since");
+    }
 }
 
 void gather_arbiter(struct facts *facts)
@@ -326,7 +329,9 @@ void gather_arbiter(struct facts *facts)
                          access(certs_path(CERTS_ARBITER_PEM, CERTS_PEM_SERVER, path), F_OK) == 0;
     if (status != NULL) {
         arbiter->is_ours = true;
-        arbiter->not_after = read_expiry(status);
+        arbiter->not_after =
+            q_json_read_time_s(json_object_get(json_object_get(status, "tls"), "certificate"), "not_after");
+        gather_conditions(status, &arbiter->conditions);
         arbiter->decisions = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));
         json_array_foreach(json_object_get(status, "warnings"), index, warning)
         {

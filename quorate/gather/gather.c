@@ -20,13 +20,11 @@
 #include "certs/store/node_store.h"
 #include "certs/tools/probe.h"
 #include "common/base/text.h"
-#include "common/control/client.h"
 #include "common/os/clock.h"
 #include "common/os/options.h"
 #include "quorate/child.h"
 #include "quorate/logic/words.h"
 
-#define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
 #define PROBE_MS 3000
 #define LISTEN_MS 2000 /* some pings, with the default token timeout */
 #define COLLECT_MS 100
@@ -34,31 +32,6 @@
 #define CERTIFICATE_S 60
 
 typedef void gatherer(struct facts *facts);
-
-/* ---- the device ---- */
-
-static void gather_device(struct facts *facts)
-{
-    static const char request[] = "status verbose \n";
-    struct control_answer answer;
-
-    if (!gather_wants_node()) {
-        facts->device.state = SOURCE_ABSENT;
-        return;
-    }
-    control_ask(DEVICE_SOCKET, request, sizeof(request) - 1, 2 * facts->timeout_ms, &answer);
-    q_buf_append_u8(&answer.body, '\0');
-    if (answer.outcome == CONTROL_OK && !answer.body.failed) {
-        facts_read_device((const char *)q_buf_bytes(&answer.body), &facts->device);
-        facts->device.state = SOURCE_ANSWERS;
-    } else if (answer.outcome == CONTROL_CANNOT_CONNECT) {
-        facts->device.state =
-            strcmp(answer.error_text, strerror(EACCES)) == 0 ? SOURCE_DENIED : SOURCE_ABSENT;
-    } else if (answer.outcome == CONTROL_REFUSED) {
-        facts->device.state = SOURCE_ANSWERS; /* it waits for its configuration */
-    }
-    control_answer_fini(&answer);
-}
 
 /* ---- the way to the arbiter ---- */
 
@@ -92,7 +65,6 @@ static void note_opinion(const struct probe_params *params, struct facts *facts)
             facts->probed.ahead_s = ahead_s;
         if (answer.outcome == ASK_REFUSED) {
             facts->probe.has_passed = false;
-            facts->probe.is_refused = true;
             words_add(facts->probe.why, sizeof(facts->probe.why), "%sThe arbiter says: %.512s.",
                       facts->probe.why[0] != '\0' ? " " : "", answer.reason);
         }
@@ -124,14 +96,13 @@ static void gather_probe(struct facts *facts)
     snprintf(facts->probe.why, sizeof(facts->probe.why),
              "%s, port %u, does not answer at all: a firewall or the network drops what is sent there.", host,
              (unsigned)params.port);
+    facts->probe.obstacle = OBSTACLE_NETWORK;
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &place);
     err = probe_arbiter(&params, &result, &why);
     if (err == Q_OK)
         why.text[0] = '\0';
     facts->probe.has_passed = err == Q_OK;
-    /* Without an answer, Q_ERR_AGAIN, it hangs. */
-    facts->probe.is_refused = (result.step > PROBE_CONNECT && err == Q_ERR_ACCESS) ||
-                              (result.step == PROBE_HANDSHAKE && err != Q_OK && err != Q_ERR_AGAIN);
+    facts->probe.obstacle = result.obstacle;
     facts->probe.why[0] = '\0';
     words_add(facts->probe.why, sizeof(facts->probe.why), "%s", why.text);
     if (result.arbiter_not_after != 0 &&

@@ -42,6 +42,7 @@ static inline bool gather_wants_node(void)
 
 /* One source each; they fill in their own facts, the state last. */
 void gather_core(struct facts *facts);
+void gather_device(struct facts *facts);
 void gather_files(struct facts *facts);
 void gather_certificate(struct facts *facts);
 void gather_stores(struct facts *facts); /* after the core, the files and the arbiter */
@@ -51,6 +52,9 @@ void gather_arbiter(struct facts *facts); /* in the process itself, since its cl
 
 /* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
 void gather_keep_recording(uint64_t timeout_ms);
+
+/* Adds the member "conditions" of a daemon's status. */
+void gather_conditions(const json_t *status, struct conditions_facts *conditions);
 
 /* Reads the values from the text of a corosync.conf into `file`, which starts out zeroed. */
 void gather_conf_values(const char *text, size_t size, struct config_file_facts *file);

@@ -16,10 +16,10 @@
 enum severity { SEVERITY_GOOD, SEVERITY_ADVICE, SEVERITY_WARNING, SEVERITY_PROBLEM };
 
 struct finding {
-    const char *name; /* "no_quorum": for programs, never changed */
+    char name[64]; /* "no_quorum": for programs, never changed */
     enum severity severity;
     bool silenced; /* by the administrator: it is listed, but does not count */
-    char what[512];
+    char what[FACTS_WHY_SIZE];
     char evidence[FACTS_WHY_SIZE + 512]; /* "": `what` says all */
     char remedy[FACTS_WHY_SIZE];
 };
@@ -29,6 +29,9 @@ typedef bool check_function(const struct facts *facts, struct finding *f);
 /* One of the finding's texts: SAY(f->what, "format", ...) */
 #define SAY(text, ...) words_add(text, sizeof(text), __VA_ARGS__)
 
+/* checks_health.c. A condition of "corosync", "qdevice" or "qnetd" also sets the name and the severity. */
+bool check_condition(const struct facts *facts, const char *daemon, const struct condition_facts *condition,
+                     struct finding *f);
 /* checks_quorum.c */
 check_function check_two_node_with_device, check_core, check_quorum, check_missing, check_removed, check_even,
     check_odd, check_unequal_votes;

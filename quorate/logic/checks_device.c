@@ -91,6 +91,15 @@ static void say_obstacle(const struct facts *facts, enum obstacle obstacle, stru
         SAY(f->remedy, "Make sure that the arbiter's host is up, and that no firewall drops this node's "
                        "packets to that port.");
         break;
+    case OBSTACLE_NAME:
+        SAY(f->what, "This node cannot resolve the name of its arbiter, %s.", arbiter);
+        SAY(f->remedy, "Check the name in corosync.conf, and this node's DNS or /etc/hosts.");
+        break;
+    case OBSTACLE_DUPLICATE:
+        SAY(f->what, "The arbiter, %s, already has a connection with this node's ID.", arbiter);
+        SAY(f->remedy, "After a crash, the old connection times out within seconds. Otherwise a copy of this "
+                       "node is running: quorate on the arbiter's host shows its address.");
+        break;
     case OBSTACLE_PORT:
         SAY(f->what, "This node finds no arbiter at %s.", arbiter);
         SAY(f->remedy, "If host and port are right, run systemctl enable --now corosync-qnetd on that host. "
@@ -228,7 +237,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
                                                       facts->now < facts->certificate.not_before)))
         return false;
     say_obstacle(facts, obstacle, f);
-    vote_sentence(&facts->core, device->why, vote, sizeof(vote));
+    vote_sentence(&facts->core, device->cause, vote, sizeof(vote));
     if (!device->votes_yes)
         SAY(f->what, " This node lacks the arbiter's vote.");
     else if (!device->elected && device->extended_left_s == 0)
@@ -240,7 +249,7 @@ bool check_arbiter(const struct facts *facts, struct finding *f)
                        "the vote.");
     if (facts->probe.why[0] != '\0')
         SAY(f->evidence, "%s", facts->probe.why);
-    else if (strstr(f->what, vote) == NULL)
+    else if (!device->elected && !device->promised && device->extended_left_s == 0)
         SAY(f->evidence, "%s", vote);
     return true;
 }

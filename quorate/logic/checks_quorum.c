@@ -137,37 +137,35 @@ static void say_what_helps(const struct facts *facts, uint32_t lacking, struct f
             : "");
 }
 
-/* The device's status names the command, with the cluster and the node that it waits for. */
 static void say_how_to_confirm(const struct facts *facts, struct finding *f)
 {
-    const char *on_arbiter = strstr(facts->device.why, "corosync-qnetd-tool");
-    const char *command =
-        on_arbiter != NULL ? on_arbiter : strstr(facts->device.why, "corosync-qdevice-tool");
-    const char *option = command != NULL ? strstr(command, "--confirm-off ") : NULL;
+    uint32_t peer = fields_number(facts->device.cause, "peers");
 
     SAY(f->remedy,
         "The missing node can run without the arbiter, so the services may be running there. Switch "
         "it on, or fix the network to it.");
-    if (option == NULL)
-        return;
-    option += strlen("--confirm-off ");
-    SAY(f->remedy, " Only if you have seen for yourself that it is off, run %.*s on %s.",
-        (int)(option + strcspn(option, " .,)") - command), command,
-        on_arbiter != NULL ? "the arbiter's host" : "this node");
+    SAY(f->remedy, " Only if you have seen for yourself that it is off, run ");
+    if (!facts->device.promised)
+        SAY(f->remedy, "corosync-qnetd-tool -c %s --confirm-off %" PRIu32 " on the arbiter's host.",
+            facts->core.running.value[CONF_CLUSTER_NAME], peer);
+    else if (peer != 0)
+        SAY(f->remedy, "corosync-qdevice-tool --confirm-off %" PRIu32 " on this node.", peer);
+    else
+        SAY(f->remedy, "corosync-qdevice-tool --confirm-off NODE_ID on this node.");
 }
 
 static void say_what_refusal_means(const struct facts *facts, struct finding *f)
 {
     bool holders[FACTS_NODES_MAX];
     char names[NAMES_SIZE];
-    uint32_t unlisted = vote_unlisted(&facts->core, facts->device.why).id;
+    uint32_t unlisted = vote_unlisted(&facts->core, facts->device.cause).id;
 
     if (unlisted != 0) {
         SAY(f->remedy,
             "Node %" PRIu32 " is not in the node list, but talks to the arbiter. If it was removed from the "
             "cluster, run systemctl disable --now corosync-qdevice corosync there.",
             unlisted);
-    } else if (vote_went_elsewhere(&facts->core, facts->device.why, holders)) {
+    } else if (vote_went_elsewhere(&facts->core, facts->device.cause, holders)) {
         words_chosen(&facts->core, holders, "and", names, sizeof(names));
         SAY(f->remedy,
             "The arbiter's vote went to %s, so look for the services there. Do not force quorum on this "
@@ -202,7 +200,7 @@ static void say_why_no_quorum(const struct facts *facts, uint32_t missing, struc
             "If the nodes that had those votes are switched off for good, run corosync-quorumtool -e "
             "%" PRIu32 ".",
             core->expected_votes - removed);
-    } else if (facts->device.promised || strstr(facts->device.why, "--confirm-off") != NULL) {
+    } else if (facts->device.promised || fields_is(facts->device.cause, "vote", "withheld")) {
         say_how_to_confirm(facts, f);
     } else if (arbiter_refuses(facts)) {
         say_what_refusal_means(facts, f);
@@ -245,7 +243,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "%s %s missing: this node does not hear %s.", names, count == 1 ? "is" : "are",
         count == 1 ? "it" : "them");
-    if (vote_tells_of_split(&facts->core, facts->device.why)) {
+    if (vote_tells_of_split(&facts->core, facts->device.cause)) {
         SAY(f->remedy,
             "Fix the network between this node and %s, which the arbiter could still reach when the "
             "cluster split. By default, corosync uses UDP port 5405.",
@@ -261,7 +259,7 @@ bool check_missing(const struct facts *facts, struct finding *f)
 
 bool check_removed(const struct facts *facts, struct finding *f)
 {
-    uint32_t id = vote_unlisted(&facts->core, facts->device.why).id;
+    uint32_t id = vote_unlisted(&facts->core, facts->device.cause).id;
 
     if (id == 0 || !facts->core.quorate)
         return false;

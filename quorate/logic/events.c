@@ -101,32 +101,35 @@ static bool contains(const uint32_t *ids, uint32_t count, uint32_t id)
 
 /* ---- causes ---- */
 
-/* The device's status line (vote_explain in qdevice/logic/vote.c) as a sentence about the past. */
+/* The device's cause (qdevice/logic/cause.c) as a sentence about the past. */
 static void explain_vote(const char *why, char cause[EVENTS_CAUSE_SIZE])
 {
     static const struct {
-        const char *words, *sentence;
+        const char *key, *value, *sentence;
     } reasons[] = {
-        {"corosync-qdevice was stopped", "corosync-qdevice was stopped on this node."},
-        {"no arbiter can be reached (it does not answer", "The arbiter did not answer."},
-        {"no arbiter can be reached (Connection refused",
-         "corosync-qnetd was not running, or its port was closed."},
-        {"no arbiter can be reached", "The connection to the arbiter was lost."},
-        {"refuses this node", "The arbiter did not accept this node's connection."},
-        {"promised the vote", "This node had promised the vote to the other node."},
-        {"extended lease", "The other node might still have held the vote under an extended lease."},
-        {"corosync does not answer", "corosync did not answer on this node."},
-        {"has not decided yet", "The arbiter did not decide before the vote's lease ended."},
-        {"tie-breaker", "The cluster was split, and the tie-breaker favoured the other side."},
-        {"score ",
+        {"vote", "stopped", "corosync-qdevice was stopped on this node."},
+        {"vote", "promised", "This node had promised the vote to the other node."},
+        {"vote", "promised_to_member", "This node had promised the vote to the other node."},
+        {"vote", "promised_earlier", "This node had promised the vote to another node."},
+        {"vote", "withheld", "The other node might still have held the vote under an extended lease."},
+        {"vote", "corosync_hung", "corosync did not answer on this node."},
+        {"vote", "undecided", "The arbiter did not decide before the vote's lease ended."},
+        {"vote", "not_registered", "corosync had dropped the device's registration."},
+        {"vote", "zero_votes", "corosync gave the device no votes."},
+        {"vote", "denied", "The arbiter did not accept this node's connection."},
+        {"obstacle", "network", "The arbiter did not answer."},
+        {"obstacle", "port", "corosync-qnetd was not running, or its port was closed."},
+        {"vote", "unreachable", "The connection to the arbiter was lost."},
+        {"rule", "lowest_id", "The cluster was split, and the tie-breaker favoured the other side."},
+        {"rule", "highest_id", "The cluster was split, and the tie-breaker favoured the other side."},
+        {"rule", "named_node", "The cluster was split, and the tie-breaker favoured the other side."},
+        {"rule", "score",
          "The cluster was split, and the other side scored higher in connected nodes and heuristics."},
-        {"arbiter refused it", "The arbiter decided against this node's partition."},
-        {"not registered", "corosync had dropped the device's registration."},
-        {"0 votes", "corosync gave the device no votes."},
+        {"vote", "refused", "The arbiter decided against this node's partition."},
     };
 
     for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
-        if (strstr(why, reasons[i].words) != NULL) {
+        if (fields_is(why, reasons[i].key, reasons[i].value)) {
             snprintf(cause, EVENTS_CAUSE_SIZE, "%s", reasons[i].sentence);
             return;
         }

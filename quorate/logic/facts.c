@@ -56,52 +56,14 @@ bool facts_tls_is_off(const struct facts *facts)
     return text_parse_bool(facts_conf(facts)->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
 }
 
-/* The words are those of certs/tools/probe.c, common/tls and qdevice/logic. The first match counts. */
-static enum obstacle obstacle_in(const char *why)
-{
-    static const struct {
-        const char *words;
-        enum obstacle obstacle;
-    } signs[] = {
-        {"Connection refused", OBSTACLE_PORT},
-        {"has no address", OBSTACLE_PORT},
-        {"does not speak", OBSTACLE_PORT},
-        {"accepts the connection but", OBSTACLE_PORT},
-        {"does not answer", OBSTACLE_NETWORK},
-        {"No route to host", OBSTACLE_NETWORK},
-        {"unreachable", OBSTACLE_NETWORK},
-        {"timed out", OBSTACLE_NETWORK},
-        {"quorum.device.net.tls is off", OBSTACLE_TLS_OFF_HERE},
-        {"TLS switched off", OBSTACLE_TLS_OFF_THERE},
-        {"does not offer TLS", OBSTACLE_TLS_OFF_THERE},
-        {"offers no TLS", OBSTACLE_TLS_OFF_THERE},
-        {"alert \"certificate expired", OBSTACLE_EXPIRED_THERE},
-        {"expired", OBSTACLE_EXPIRED_HERE},
-        {"database", OBSTACLE_NO_CERTIFICATE},
-        {" file /", OBSTACLE_NO_CERTIFICATE},
-        {"refuses this node", OBSTACLE_REFUSED},
-        {"TLS handshake failed", OBSTACLE_REFUSED},
-        {"other nodes use a different", OBSTACLE_SETTINGS},
-        {"another connection uses", OBSTACLE_SETTINGS},
-        {"another cluster of this name", OBSTACLE_SETTINGS},
-    };
-
-    for (size_t i = 0; i < sizeof(signs) / sizeof(signs[0]); i++) {
-        if (strstr(why, signs[i].words) != NULL)
-            return signs[i].obstacle;
-    }
-    return OBSTACLE_UNKNOWN;
-}
-
 enum obstacle facts_obstacle(const struct facts *facts)
 {
-    enum obstacle obstacle = obstacle_in(facts->probe.why);
+    enum obstacle reported = obstacle_in_fields(facts->device.cause);
 
+    /* A test connection ends before it would name a node. */
     if (facts->probe.has_passed)
-        return OBSTACLE_SETTINGS;
-    if (obstacle == OBSTACLE_UNKNOWN)
-        obstacle = facts->probe.is_refused ? OBSTACLE_REFUSED : obstacle_in(facts->device.why);
-    return obstacle;
+        return reported == OBSTACLE_DUPLICATE ? reported : OBSTACLE_SETTINGS;
+    return facts->probe.obstacle != OBSTACLE_UNKNOWN ? facts->probe.obstacle : reported;
 }
 
 void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE])
@@ -246,12 +208,8 @@ void facts_read_device(const char *text, struct device_facts *device)
         device->promised = !device->elected;
     }
     (void)read_line(text, "Without arbiter", device->without_arbiter, sizeof(device->without_arbiter));
-    device->election_is_blocked = strstr(device->without_arbiter, "No pre-election") != NULL;
-    device->has_agreement = strstr(device->without_arbiter, "A node that is left alone keeps") != NULL;
     if (read_line(text, "Vote lease", value, sizeof(value)))
         device->lease_ms = (uint32_t)strtoul(value, NULL, 10);
-    if (read_line(text, "Arbiter address", value, sizeof(value)))
-        device->arbiter_is_ours = strstr(value, "(honours leases)") != NULL;
     if (read_line(text, "KAP Tie-breaker", value, sizeof(value)))
         device->keeps_active = strcmp(value, "Enabled") == 0;
     device->has_heuristics = read_line(text, "Heuristics result", value, sizeof(value));

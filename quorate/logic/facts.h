@@ -13,6 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "common/base/fields.h"
+#include "common/base/obstacle.h"
 #include "common/wire/wire.h"
 
 #define FACTS_NODES_MAX 384 /* as many as a ring can have */
@@ -21,6 +23,7 @@
 #define FACTS_WHY_SIZE 1024
 #define FACTS_COMMAND_SIZE 320
 #define FACTS_SILENCED_MAX 64
+#define FACTS_CONDITIONS_MAX 32
 
 /* A daemon that is asked over a local socket. */
 enum source {
@@ -28,6 +31,19 @@ enum source {
     SOURCE_ABSENT, /* it does not run */
     SOURCE_DENIED, /* it answers root only */
     SOURCE_ANSWERS
+};
+
+/* A lasting problem that a daemon reports (common/log/condition.h). */
+struct condition_facts {
+    char code[48];
+    char severity[16];
+    int64_t since; /* seconds since 1970 */
+    char text[FACTS_WHY_SIZE];
+};
+
+struct conditions_facts {
+    uint32_t count;
+    struct condition_facts list[FACTS_CONDITIONS_MAX];
 };
 
 /* Values of corosync.conf, in the file and in the running corosync: conf_key_names[] has their paths. */
@@ -108,6 +124,7 @@ struct ring_facts {
 /* Corosync, as votequorum and cmap see it. */
 struct core_facts {
     enum source state;
+    struct conditions_facts conditions;
     bool counts_votes; /* false: quorum.provider is not set, and what concerns votes is not known */
     bool quorate;
     bool waits_for_all; /* quorum is withheld until all nodes have been seen at once */
@@ -137,6 +154,7 @@ struct core_facts {
 /* The quorum device on this node. */
 struct device_facts {
     enum source state;
+    struct conditions_facts conditions;
     bool connected; /* to the arbiter */
     bool votes_yes;
     bool has_lease; /* its vote ends unless the arbiter renews it */
@@ -156,6 +174,7 @@ struct device_facts {
     char algorithm[FACTS_TEXT_SIZE];      /* in the upstream tool's words, docs/spec/tools.md section 4 */
     char tie_breaker[FACTS_TEXT_SIZE];
     char why[FACTS_WHY_SIZE]; /* "No: the arbiter refused it (...)"; an upstream device says nothing */
+    char cause[FIELDS_SIZE];  /* the same as fields: base all conclusions on these */
 };
 
 /* A unit of systemd. Without systemd nothing is known. */
@@ -168,7 +187,7 @@ struct unit_facts {
 struct probe_facts {
     char host[FACTS_TEXT_SIZE];
     bool has_passed; /* nothing was wrong */
-    bool is_refused; /* the arbiter answers, but does not accept this node, or this node does not trust it */
+    enum obstacle obstacle;
     char why[FACTS_WHY_SIZE]; /* what went wrong, and what to do; "": nothing */
 };
 
@@ -241,6 +260,7 @@ struct cluster_facts {
 /* The arbiter on this host, if there is one. */
 struct arbiter_facts {
     enum source state;
+    struct conditions_facts conditions;
     bool is_set_up;                  /* there are an arbiter's certificates */
     bool has_data_dir;               /* it is run by `quorate arbiter`, not by its systemd unit */
     bool lacks_user;                 /* that of its unit */
@@ -337,19 +357,7 @@ const struct config_file_facts *facts_conf(const struct facts *facts);
 bool facts_device_is_configured(const struct facts *facts);
 bool facts_tls_is_off(const struct facts *facts);
 
-/* What keeps a device that is not connected from its arbiter: by a probe, or by the words of our device. */
-enum obstacle {
-    OBSTACLE_UNKNOWN,
-    OBSTACLE_NETWORK,        /* nothing comes back from the arbiter's host */
-    OBSTACLE_PORT,           /* the name does not resolve, or no arbiter answers on that port */
-    OBSTACLE_NO_CERTIFICATE, /* this node has none that it can use */
-    OBSTACLE_TLS_OFF_HERE,   /* but the arbiter requires it */
-    OBSTACLE_TLS_OFF_THERE,  /* but this node wants it */
-    OBSTACLE_EXPIRED_HERE,   /* by this node's clock, a certificate has expired */
-    OBSTACLE_EXPIRED_THERE,  /* by the arbiter's clock, this node's certificate has expired */
-    OBSTACLE_REFUSED,        /* the arbiter does not accept this node, or this node does not trust it */
-    OBSTACLE_SETTINGS        /* network and certificates are fine */
-};
+/* What keeps a device that is not connected from its arbiter: by a probe, or as our device says. */
 enum obstacle facts_obstacle(const struct facts *facts);
 
 /* Name or address of the first arbiter in facts_conf(); "": none. */

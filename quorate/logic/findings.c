@@ -118,6 +118,17 @@ static bool check_no_reserve(const struct facts *facts, struct finding *f)
 
 /* ---- silenced checks ---- */
 
+/* We need not know its code. */
+static bool is_condition(const char *name)
+{
+    char daemon[16], rest;
+    int end = 0;
+
+    return sscanf(name, "%15[a-z].%*[a-z0-9_]%n%c", daemon, &end, &rest) == 1 && end > 0 &&
+           (strcmp(daemon, "corosync") == 0 || strcmp(daemon, "qdevice") == 0 ||
+            strcmp(daemon, "qnetd") == 0);
+}
+
 /* Trouble cannot be silenced: a status of "all is well" must never hide it. */
 bool findings_can_silence(const char *name)
 {
@@ -125,7 +136,7 @@ bool findings_can_silence(const char *name)
         if (strcmp(checks[i].name, name) == 0)
             return checks[i].severity != SEVERITY_PROBLEM;
     }
-    return false;
+    return is_condition(name);
 }
 
 void findings_name_checks(char *text, size_t size)
@@ -195,6 +206,44 @@ static void insert(struct findings *findings, const struct finding *finding)
     findings->problems += rank(finding) >= SEVERITY_WARNING;
 }
 
+/* Conditions for which a check has better words. */
+static const struct {
+    const char *condition, *check;
+} explained[] = {
+    {"qdevice.arbiter_connection", "arbiter"},
+    {"qdevice.arbiter_connection", "certificate_ended"},
+};
+
+/* The finding that already reports this condition, or NULL. */
+static struct finding *find_explanation(const char *condition, struct findings *findings)
+{
+    for (size_t k = 0; k < ARRAY_COUNT(explained); k++) {
+        for (unsigned i = 0; strcmp(explained[k].condition, condition) == 0 && i < findings->count; i++) {
+            if (strcmp(findings->list[i].name, explained[k].check) == 0)
+                return &findings->list[i];
+        }
+    }
+    return NULL;
+}
+
+/* Each of a daemon's conditions becomes a finding named DAEMON.CODE, or the evidence for another one. */
+static void add_conditions(const struct facts *facts, const char *daemon,
+                           const struct conditions_facts *conditions, struct findings *findings)
+{
+    for (uint32_t i = 0; i < conditions->count && findings->count < FINDINGS_MAX; i++) {
+        struct finding finding = {0}, *explanation;
+
+        if (!check_condition(facts, daemon, &conditions->list[i], &finding))
+            continue;
+        finding.silenced = is_silenced(facts, &finding);
+        explanation = find_explanation(finding.name, findings);
+        if (explanation == NULL)
+            insert(findings, &finding);
+        else
+            SAY(explanation->evidence, "%s%s", explanation->evidence[0] != '\0' ? " " : "", finding.what);
+    }
+}
+
 void findings_find(const struct facts *facts, struct findings *findings)
 {
     bool needs_every_vote = outlook_is_fragile(facts) || (facts->core.counts_votes && !facts->core.quorate);
@@ -202,8 +251,9 @@ void findings_find(const struct facts *facts, struct findings *findings)
 
     findings->count = findings->problems = 0;
     for (const struct check *check = checks; check < checks + ARRAY_COUNT(checks); check++) {
-        struct finding finding = {.name = check->name, .severity = check->severity};
+        struct finding finding = {.severity = check->severity};
 
+        SAY(finding.name, "%s", check->name);
         if (is_explained(check, findings) || (check->check == check_no_reserve && vote_is_missing) ||
             !check->check(facts, &finding))
             continue;
@@ -213,6 +263,9 @@ void findings_find(const struct facts *facts, struct findings *findings)
         finding.silenced = is_silenced(facts, &finding);
         insert(findings, &finding);
     }
+    add_conditions(facts, "corosync", &facts->core.conditions, findings);
+    add_conditions(facts, "qdevice", &facts->device.conditions, findings);
+    add_conditions(facts, "qnetd", &facts->arbiter.conditions, findings);
 }
 
 enum severity findings_worst(const struct findings *findings)

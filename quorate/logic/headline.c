@@ -104,7 +104,7 @@ static void find_for_node(const struct facts *facts, const struct findings *find
         headline->state = findings->problems > 0 || missing > 0 ? HEADLINE_DEGRADED : HEADLINE_OK;
         SAY(headline->text, "%s%s %s", cluster[0] != '\0' ? "Cluster " : "The cluster", cluster,
             headline->state == HEADLINE_OK ? "is healthy" : "has quorum, but needs attention");
-        if (vote_tells_of_split(core, facts->device.why))
+        if (vote_tells_of_split(core, facts->device.cause))
             vote_describe(facts, headline->cause, sizeof(headline->cause));
         else if (missing > 0 && findings->problems == 0)
             SAY(headline->cause, "%s %s missing.", names, missing == 1 ? "is" : "are");

@@ -215,7 +215,7 @@ static void predict(const struct facts *facts, enum conf_action action, const st
 static enum q_err refuse(const struct facts *facts, const struct plan *plan, struct q_failure *why)
 {
     const struct core_facts *core = &facts->core;
-    uint32_t unlisted = vote_unlisted(core, facts->device.why).id;
+    uint32_t unlisted = vote_unlisted(core, facts->device.cause).id;
     char names[NAMES_SIZE];
 
     if (has_device(&plan->after.file) && (core->auto_tie_breaker || core->allow_downscale))
@@ -225,7 +225,7 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
     if (plan->changes_config && unlisted != 0)
         return q_fail(why, Q_ERR_INVALID,
                       "Node %" PRIu32 " is not in the node list, but is connected to the arbiter, so this "
-                                      "change could cause split brain. Stop corosync there first.",
+                      "change could cause split brain. Stop corosync there first.",
                       unlisted);
     if (!plan->changes_config || words_nodes(core, is_missing, names, sizeof(names)) == 0)
         return Q_OK;
@@ -235,7 +235,7 @@ static enum q_err refuse(const struct facts *facts, const struct plan *plan, str
             "This node has no quorum, so the services may be running on %s. Changing the votes here "
             "could cause split brain. Run quorate doctor.",
             names);
-    if (vote_tells_of_split(core, facts->device.why))
+    if (vote_tells_of_split(core, facts->device.cause))
         return q_fail(
             why, Q_ERR_INVALID,
             "The cluster is split, and %s would keep the old configuration. That could cause split "

@@ -2,8 +2,6 @@
 #include "quorate/logic/vote.h"
 
 #include <inttypes.h>
-#include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/array.h"
@@ -20,20 +18,10 @@ struct decision {
     struct unlisted unlisted;
 };
 
-static bool begins(const char *text, const char *start)
+static void read_nodes(const struct core_facts *core, const char *list, bool are_winners,
+                       struct decision *decision)
 {
-    return strncmp(text, start, strlen(start)) == 0;
-}
-
-/* Reads "node 1" or "nodes 3,4 | 5", and returns what follows. */
-static const char *read_nodes(const struct core_facts *core, const char *at, struct decision *decision)
-{
-    const char *list = at + strcspn(at, " "), *end = list + strspn(list, "0123456789,.| ");
-    bool are_winners = begins(end, "get");
-    char *next;
-
-    for (at = list + strspn(list, " "); at < end; at = next + strspn(next, ",.| ")) {
-        uint32_t id = (uint32_t)strtoul(at, &next, 10);
+    for (uint32_t id; (id = fields_next_id(&list)) != 0;) {
         const struct node_facts *node = facts_node(core, id);
 
         if (node == NULL || !node->is_configured)
@@ -43,79 +31,64 @@ static const char *read_nodes(const struct core_facts *core, const char *at, str
         else
             decision->loser_count++;
     }
-    return end;
 }
 
-/* False: `why` does not quote a decision. */
-static bool read_decision(const struct core_facts *core, const char *why, struct decision *decision)
+/* False: the cause is not a decision. */
+static bool read_decision(const struct core_facts *core, const char *cause, struct decision *decision)
 {
-    const char *at = strrchr(why, ':');
-
-    *decision = (struct decision){.is_refusal = begins(why, "No: the arbiter refused it (")};
-    if ((!decision->is_refusal && !begins(why, "Yes: the arbiter granted it (")) || !begins(at, ": node"))
+    *decision = (struct decision){.is_refusal = fields_is(cause, "vote", "refused")};
+    if ((!decision->is_refusal && !fields_is(cause, "vote", "granted")) || fields_find(cause, "rule") == NULL)
         return false;
-    while ((at = strstr(at, "node")) != NULL)
-        at = read_nodes(core, at, decision);
+    read_nodes(core, fields_find(cause, "winners"), true, decision);
+    read_nodes(core, fields_find(cause, "losers"), false, decision);
     return true;
 }
 
-bool vote_tells_of_split(const struct core_facts *core, const char *why)
+bool vote_tells_of_split(const struct core_facts *core, const char *cause)
 {
     struct decision decision;
 
-    return read_decision(core, why, &decision) && decision.loser_count > 0;
+    return read_decision(core, cause, &decision) && decision.loser_count > 0;
 }
 
-bool vote_went_elsewhere(const struct core_facts *core, const char *why, bool holders[FACTS_NODES_MAX])
+bool vote_went_elsewhere(const struct core_facts *core, const char *cause, bool holders[FACTS_NODES_MAX])
 {
     struct decision decision;
 
-    if (!read_decision(core, why, &decision) || !decision.is_refusal)
+    if (!read_decision(core, cause, &decision) || !decision.is_refusal)
         return false;
     memcpy(holders, decision.wins, sizeof(decision.wins));
     return memchr(holders, true, core->node_count) != NULL;
 }
 
 /* Ffsplit also counts nodes that are off, if they are in the list of a connected node. */
-struct unlisted vote_unlisted(const struct core_facts *core, const char *why)
+struct unlisted vote_unlisted(const struct core_facts *core, const char *cause)
 {
-    const char *ffsplit = strstr(why, "(ffsplit: ");
-    uint32_t listed = 0, counted = 0, side;
+    uint32_t listed = facts_count_configured(core), counted = fields_number(cause, "nodes");
     struct decision decision;
 
-    if (!read_decision(core, why, &decision) || ffsplit == NULL)
-        return decision.unlisted;
-    if (sscanf(ffsplit, "(ffsplit: %*u against %" SCNu32, &side) == 1)
-        counted = 2 * side;
-    else if (sscanf(ffsplit, "(ffsplit: %*u of %" SCNu32, &side) == 1)
-        counted = side;
-    for (uint32_t i = 0; i < core->node_count; i++)
-        listed += core->nodes[i].is_configured;
+    (void)read_decision(core, cause, &decision);
     if (decision.unlisted.count > 0 && counted > listed + decision.unlisted.count)
         decision.unlisted.count = counted - listed;
     return decision.unlisted;
 }
 
-/* The texts of ranking_text() and of the algorithms, most specific first. */
+/* The codes of ranking_rule() and of the algorithms. */
 static const struct {
-    const char *words;
+    const char *code;
     const char *one, *several; /* by the number of winners */
-} criteria[] = {
-    {"tie-breaker lowest=", "it has the lowest node ID", "their side has the lowest node ID"},
-    {"tie-breaker highest=", "it has the highest node ID", "their side has the highest node ID"},
-    {"tie-breaker node=", "it is the tie-breaker node", "their side has the tie-breaker node"},
-    {"lowest reporting node=", "it has the lowest node ID", "their side has the lowest node ID"},
-    {"keep active partition", "it had the vote before", "they had the vote before"},
-    {"still holds the vote", "it had the vote before", "they had the vote before"},
-    {"held the vote before", "it had the vote before", "they had the vote before"},
-    {"has only just connected", "it had the vote before", "they had the vote before"},
-    {"score ", "it scores higher in connected nodes and heuristics",
+} rules[] = {
+    {"lowest_id", "it has the lowest node ID", "their side has the lowest node ID"},
+    {"highest_id", "it has the highest node ID", "their side has the highest node ID"},
+    {"named_node", "it is the tie-breaker node", "their side has the tie-breaker node"},
+    {"held_before", "it had the vote before", "they had the vote before"},
+    {"score", "it scores higher in connected nodes and heuristics",
      "they score higher in connected nodes and heuristics"},
-    {"nodes reporting", "its side has more connected nodes", "their side has more connected nodes"},
-    {" nodes: ", "it is the majority", "they are the majority"},
+    {"more_connected", "its side has more connected nodes", "their side has more connected nodes"},
+    {"majority", "it is the majority", "they are the majority"},
 };
 
-static void add_winners(const struct core_facts *core, const char *why, const struct decision *decision,
+static void add_winners(const struct core_facts *core, const char *cause, const struct decision *decision,
                         char *text, size_t size)
 {
     char names[NAMES_SIZE];
@@ -123,26 +96,26 @@ static void add_winners(const struct core_facts *core, const char *why, const st
 
     if (count == 0) {
         words_add(text, size, "%s",
-                  strstr(why, " get") != NULL && strstr(why, "not get") == NULL
+                  fields_find(cause, "winners") != NULL
                       ? "The arbiter voted for a node that is no longer in the node list."
-                  : strstr(why, "do not agree") != NULL
+                  : fields_is(cause, "rule", "disputed")
                       ? "The arbiter voted for nobody, because the nodes disagree about the membership."
-                  : strstr(why, "half of") != NULL
+                  : fields_is(cause, "rule", "no_half")
                       ? "The arbiter voted for nobody, because no partition has half of the nodes."
                       : "The arbiter voted for nobody.");
         return;
     }
-    for (size_t i = 0; i < ARRAY_COUNT(criteria) && decision->loser_count > 0; i++) {
-        if (strstr(why, criteria[i].words) == NULL)
+    for (size_t i = 0; i < ARRAY_COUNT(rules) && decision->loser_count > 0; i++) {
+        if (!fields_is(cause, "rule", rules[i].code))
             continue;
         words_add(text, size, "The arbiter voted for %s, because %s.", names,
-                  count == 1 ? criteria[i].one : criteria[i].several);
+                  count == 1 ? rules[i].one : rules[i].several);
         return;
     }
     words_add(text, size, "The arbiter voted for %s.", names);
 }
 
-static void add_decision(const struct core_facts *core, const char *why, const struct decision *decision,
+static void add_decision(const struct core_facts *core, const char *cause, const struct decision *decision,
                          char *text, size_t size)
 {
     bool has_winner = memchr(decision->wins, true, core->node_count) != NULL;
@@ -151,98 +124,91 @@ static void add_decision(const struct core_facts *core, const char *why, const s
     if (has_winner && decision->loser_count > 0)
         words_add(text, size, "%s ",
                   decision->is_refusal ? "The cluster is split." : "The cluster has split.");
-    add_winners(core, why, decision, text, size);
+    add_winners(core, cause, decision, text, size);
     if (decision->unlisted.id != 0)
         words_add(text, size, " Node %" PRIu32 " is connected to it, but is not in the node list.",
                   decision->unlisted.id);
 }
 
-/* ---- the device's own reasons (vote_explain() in qdevice/logic/vote.c) ---- */
+/* ---- the device's own reasons (qdevice/logic/cause.c) ---- */
 
-/* Most specific first. With `after_peer`, the name of the other node comes between the two parts. */
+/* The last is the default. With `after_peer`, the other nodes' names come between the two parts. */
 static const struct {
-    const char *words;
+    const char *code;
     const char *sentence, *after_peer;
 } reasons[] = {
-    {"has not formed a ring", "This node has no vote, because corosync has not formed a ring yet.", NULL},
-    {"before the node list changed",
+    {"no_ring", "This node has no vote, because corosync has not formed a ring yet.", NULL},
+    {"promised_earlier",
      "This node has no vote, because it promised the vote to another node before the node list changed.",
      NULL},
-    {"needs none while both are up", "This node has promised the vote to ",
+    {"promised_to_member", "This node has promised the vote to ",
      ", which was elected to continue without the arbiter."},
-    {"has promised the vote", "This node has promised the vote to ",
-     ", which may be running without the arbiter."},
-    {"No, not yet", "This node gets the vote as soon as ", " has had time to notice the new ring."},
-    {"was elected to continue",
-     "This node has the vote, because it was elected to continue without the arbiter.", NULL},
-    {"may still be running with an extended lease", "The arbiter withholds its vote, because ",
-     " may still be running with an extended lease."},
-    {"corosync does not answer", "This node has no vote, because corosync does not answer.", NULL},
-    {"has not decided yet", "The arbiter has not decided yet.", NULL},
-    {"its grant still holds", "This node has lost the arbiter, and keeps its vote for a few more seconds.",
-     NULL},
-    {"No: the arbiter refuses this node", "This node has no vote, because the arbiter denies it access.",
-     NULL},
-    {"no arbiter can be reached", "This node has no vote, because it cannot reach the arbiter.", NULL},
-    {"Yes", "This node has the arbiter's vote.", NULL},
+    {"promised", "This node has promised the vote to ", ", which may be running without the arbiter."},
+    {"new_ring", "This node gets the vote as soon as ", " has had time to notice the new ring."},
+    {"elected", "This node has the vote, because it was elected to continue without the arbiter.", NULL},
+    {"withheld", "The arbiter withholds its vote, because ", " may still be running with an extended lease."},
+    {"corosync_hung", "This node has no vote, because corosync does not answer.", NULL},
+    {"undecided", "The arbiter has not decided yet.", NULL},
+    {"on_lease", "This node has lost the arbiter, and keeps its vote for a few more seconds.", NULL},
+    {"denied", "This node has no vote, because the arbiter denies it access.", NULL},
+    {"unreachable", "This node has no vote, because it cannot reach the arbiter.", NULL},
+    {"granted", "This node has the arbiter's vote.", NULL},
     {"", "This node does not have the arbiter's vote.", NULL},
 };
 
-/* The name of the node that `why` mentions first. */
-static const char *mentioned(const struct core_facts *core, const char *why)
+static void add_peers(const struct core_facts *core, const char *cause, const char *rest, char *text,
+                      size_t size)
 {
-    for (const char *at = why; (at = strstr(at, "node ")) != NULL; at++) {
-        const struct node_facts *node = facts_node(core, (uint32_t)strtoul(at + strlen("node "), NULL, 10));
+    bool is_peer[FACTS_NODES_MAX] = {false};
+    char names[NAMES_SIZE];
 
-        if (node != NULL)
-            return node->name;
-    }
-    return "the other node";
+    for (uint32_t i = 0; i < core->node_count; i++)
+        is_peer[i] = fields_has_id(cause, "peers", core->nodes[i].id);
+    words_add(text, size, "%s%s",
+              words_chosen(core, is_peer, "and", names, sizeof(names)) > 0 ? names : "the other node", rest);
 }
 
-/* False: `why` is not about an extended lease that this node holds. */
-static bool add_extended_lease(const char *why, char *text, size_t size)
+/* False: this node holds no extended lease. */
+static bool add_extended_lease(const char *cause, char *text, size_t size)
 {
-    static const char words[] = "the extended lease holds ";
-    const char *length = strstr(why, words), *end;
+    char length[WIRE_DURATION_TEXT_SIZE];
 
-    if (length == NULL)
+    if (fields_find(cause, "extended_s") == NULL)
         return false;
-    length += strlen(words);
-    end = strstr(length, " (");
-    if (begins(why, "Yes: the arbiter granted it"))
-        words_add(text, size, "This node has the arbiter's vote, and keeps it %s.", length);
+    wire_duration_text(fields_number(cause, "extended_s"), length);
+    if (fields_is(cause, "vote", "granted"))
+        words_add(text, size, "This node has the arbiter's vote, and keeps it %s if the arbiter fails.",
+                  length);
     else
-        words_add(text, size, "This node has lost the arbiter, but keeps its vote %.*s.",
-                  (int)(end != NULL ? (size_t)(end - length) : strlen(length)), length);
+        words_add(text, size, "This node has lost the arbiter, but keeps its vote %s.", length);
     return true;
 }
 
-void vote_sentence(const struct core_facts *core, const char *why, char *text, size_t size)
+void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size)
 {
     struct decision decision;
     size_t i = 0;
 
     text[0] = '\0';
-    if (why[0] == '\0' || add_extended_lease(why, text, size))
+    if (cause[0] == '\0' || add_extended_lease(cause, text, size))
         return;
-    if (read_decision(core, why, &decision)) {
-        add_decision(core, why, &decision, text, size);
+    if (read_decision(core, cause, &decision)) {
+        add_decision(core, cause, &decision, text, size);
         return;
     }
-    while (strstr(why, reasons[i].words) == NULL)
+    while (i + 1 < ARRAY_COUNT(reasons) && !fields_is(cause, "vote", reasons[i].code))
         i++;
     words_add(text, size, "%s", reasons[i].sentence);
     if (reasons[i].after_peer != NULL)
-        words_add(text, size, "%s%s", mentioned(core, why), reasons[i].after_peer);
+        add_peers(core, cause, reasons[i].after_peer, text, size);
 }
 
 void vote_describe(const struct facts *facts, char *text, size_t size)
 {
     const struct device_facts *device = &facts->device;
 
-    vote_sentence(&facts->core, device->why, text, size);
-    if (device->state != SOURCE_ANSWERS || device->why[0] != '\0')
+    vote_sentence(&facts->core, device->cause, text, size);
+    if (device->state != SOURCE_ANSWERS || device->cause[0] != '\0')
         return;
     if (device->votes_yes)
         words_add(text, size, "%s",

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * Why this node has or lacks the arbiter's vote, in whole sentences and with the names of nodes. Our device
- * and our arbiter explain themselves in a compact form for logs ("No: the arbiter refused it (ffsplit: 1
- * against 1, tie-breaker lowest=1: node 1 gets the vote, node 2 does not)"), which is read here. Pure.
+ * gives the cause as fields (qdevice/logic/cause.c), including those of the arbiter's verdict. Pure.
  */
 #ifndef QUORATE_QUORATE_VOTE_H
 #define QUORATE_QUORATE_VOTE_H
@@ -12,26 +11,26 @@
 #include "quorate/logic/facts.h"
 
 /*
- * "The cluster is split. The arbiter voted for n1, because it has the lowest node ID." `why` is what our
- * device says, now or earlier (device_facts.why). "" if `why` is "".
+ * "The cluster is split. The arbiter voted for n1, because it has the lowest node ID." `cause` is what our
+ * device says, now or earlier (device_facts.cause). "" if `cause` is "".
  */
-void vote_sentence(const struct core_facts *core, const char *why, char *text, size_t size);
+void vote_sentence(const struct core_facts *core, const char *cause, char *text, size_t size);
 
 /* The same for the present moment, also if the device is upstream's. "" if no device answers. */
 void vote_describe(const struct facts *facts, char *text, size_t size);
 
-/* Whether the arbiter's decision in `why` refuses configured nodes, which were thus running. */
-bool vote_tells_of_split(const struct core_facts *core, const char *why);
+/* Whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
+bool vote_tells_of_split(const struct core_facts *core, const char *cause);
 
-/* Whether `why` says that the arbiter voted for other nodes. If so, sets their indexes in `holders`. */
-bool vote_went_elsewhere(const struct core_facts *core, const char *why, bool holders[FACTS_NODES_MAX]);
+/* Whether `cause` says that the arbiter voted for other nodes. If so, sets their indexes in `holders`. */
+bool vote_went_elsewhere(const struct core_facts *core, const char *cause, bool holders[FACTS_NODES_MAX]);
 
-/* Nodes that the arbiter's decision in `why` counts, but that are not in this node's list. */
+/* Nodes that the arbiter's decision in `cause` counts, but that are not in this node's list. */
 struct unlisted {
     uint32_t count;
     uint32_t id; /* one of them that is connected; 0: none is */
 };
 
-struct unlisted vote_unlisted(const struct core_facts *core, const char *why);
+struct unlisted vote_unlisted(const struct core_facts *core, const char *cause);
 
 #endif

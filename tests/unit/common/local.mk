@@ -22,6 +22,12 @@ tests_unit_common_test_err_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 UNIT_TESTS += tests/unit/common/test_framer
 tests_unit_common_test_framer_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 
+UNIT_TESTS += tests/unit/common/test_fields
+tests_unit_common_test_fields_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/common/test_condition
+tests_unit_common_test_condition_LDADD = $(SHELL_LIBS) $(CMOCKA_LIBS)
+
 UNIT_TESTS += tests/unit/common/test_log_budget
 tests_unit_common_test_log_budget_LDADD = $(PURE_LIBS) $(CMOCKA_LIBS)
 

@@ -66,37 +66,6 @@ static void a_silent_address_never_uses_up_the_time_of_the_next(void **state)
     agent_driver_fini(&d);
 }
 
-/* Connection attempts after lookups, all of them in vain. */
-static void fail_for_ms(uint64_t ms)
-{
-    uint64_t end_ms = d.now_ms + ms;
-
-    while (d.now_ms < end_ms) {
-        agent_driver_resolved(&d, 0);
-        agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
-    }
-}
-
-/* A log that repeats itself twice a second for days hides everything else. */
-static void the_same_problem_is_warned_of_once(void **state)
-{
-    (void)state;
-    agent_driver_init(&d, OURS);
-    agent_driver_config(&d);
-    agent_driver_nodelist(&d, "1,2", 8);
-    fail_for_ms(60000);
-    assert_int_equal(d.warning_count, 1);
-    agent_driver_resolved(&d, 1);
-    agent_driver_event(&d, AGENT_EV_DISCONNECTED); /* another problem */
-    assert_int_equal(d.warning_count, 2);
-    agent_driver_pass(&d, agent_deadline_ms(d.agent) - d.now_ms);
-    fail_for_ms(60000);
-    assert_int_equal(d.warning_count, 2);
-    fail_for_ms(600000);
-    assert_int_equal(d.warning_count, 3);
-    agent_driver_fini(&d);
-}
-
 static void what_ends_a_session_is_always_warned_of(void **state)
 {
     (void)state;
@@ -486,7 +455,6 @@ int main(void)
         cmocka_unit_test(pauses_grow_and_differ),
         cmocka_unit_test(silence_is_pause_enough),
         cmocka_unit_test(a_silent_address_never_uses_up_the_time_of_the_next),
-        cmocka_unit_test(the_same_problem_is_warned_of_once),
         cmocka_unit_test(what_ends_a_session_is_always_warned_of),
         cmocka_unit_test(half_of_the_lease_is_for_the_next_address),
         cmocka_unit_test(without_another_address_the_whole_lease_is_waited_for),

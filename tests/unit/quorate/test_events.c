@@ -9,7 +9,7 @@
 
 #define NOW 1800000000
 #define DAY_S 86400
-#define REFUSED "vote 0 No: the arbiter refused it (ffsplit: 1 against 1, tie-breaker lowest=1)"
+#define REFUSED "vote 0 vote=refused rule=lowest_id"
 
 static struct facts facts;
 static struct history history;
@@ -87,7 +87,7 @@ static void two_writers_make_one_event(void **state)
     (void)state;
     log_line(5000, "vote 0 ");
     log_line(0, "quorum 0");
-    log_line(2, "vote 0 No: no arbiter can be reached (it does not answer)");
+    log_line(2, "vote 0 vote=unreachable obstacle=network");
     log_line(0, "quorum 0");
     expect("vote_lost", "n2 lost the arbiter's vote.", "The arbiter did not answer.");
     expect("quorum_lost", "n2 lost quorum.", "The arbiter did not answer.");
@@ -121,7 +121,7 @@ static void quorum_ends_with_corosync(void **state)
 {
     (void)state;
     log_line(5000, "stopped");
-    log_line(0, "vote 0 No: corosync has not formed a ring yet");
+    log_line(0, "vote 0 vote=no_ring");
     expect("quorum_lost", "n2 lost quorum.", "corosync was stopped, or crashed, on this node.");
     expect_no_more();
 }

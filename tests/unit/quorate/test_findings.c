@@ -143,26 +143,20 @@ static void each_obstacle_has_its_remedy(void **state)
     static const struct {
         const char *why, *right, *wrong;
     } rows[] = {
-        {"No: no arbiter can be reached (it does not answer)", "firewall", "quorate invite"},
-        {"No: no arbiter can be reached (There is no certificate database (cert9.db or cert8.db) in /x.)",
-         "quorate invite alpha", "port"},
-        {"No: no arbiter can be reached (it requires TLS, but quorum.device.net.tls is off: set that to on)",
-         "tls: on", "port"},
-        {"No: no arbiter can be reached (it offers no TLS, but this node has a certificate)", "-s off",
-         "port"},
-        {"No: the arbiter refuses this node (the peer refused with alert \"certificate expired\")", "clock",
-         "quorate invite"},
-        {"No: no arbiter can be reached (TLS handshake failed: the peer's certificate: certificate has "
-         "expired)",
-         "clock", "quorate invite"},
-        {"No: no arbiter can be reached (other nodes use a different algorithm)", "same algorithm", "port"},
+        {"obstacle=network", "firewall", "quorate invite"},
+        {"obstacle=no_certificate", "quorate invite alpha", "port"},
+        {"obstacle=tls_off_here", "tls: on", "port"},
+        {"obstacle=tls_off_there", "-s off", "port"},
+        {"obstacle=expired_there", "clock", "quorate invite"},
+        {"obstacle=expired_here", "clock", "quorate invite"},
+        {"obstacle=settings", "same algorithm", "port"},
         {"", "quorate doctor", "port"},
     };
 
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
         cluster(2, 2, GONE);
-        snprintf(facts.device.why, FACTS_WHY_SIZE, "%s", rows[i].why);
+        snprintf(facts.device.cause, FIELDS_SIZE, "%s", rows[i].why);
         assert_says(found("arbiter")->remedy, rows[i].right, true);
         assert_says(found("arbiter")->remedy, rows[i].wrong, false);
     }
@@ -199,9 +193,7 @@ static void no_vote_is_promised(void **state)
     cluster(2, 1, GONE);
     facts.device.connected = true;
     assert_says(found("no_quorum")->remedy, "gets the vote", false);
-    snprintf(facts.device.why, FACTS_WHY_SIZE, "%s",
-             "No: the arbiter refused it (ffsplit: 1 against 1, tie-breaker highest=2: node 2 gets the vote, "
-             "node 1 does not)");
+    snprintf(facts.device.cause, FIELDS_SIZE, "%s", "vote=refused rule=highest_id winners=2 losers=1");
     assert_says(found("no_quorum")->remedy, "went to n2", true);
 }
 

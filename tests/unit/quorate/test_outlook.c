@@ -56,9 +56,11 @@ static void with_device(uint32_t count, const char *status)
     facts.device.state = SOURCE_ANSWERS;
     facts_read_device(
         "Algorithm:\tFifty-Fifty split\nTie-breaker:\tNode with lowest node ID\nState:\tConnected\n"
-        "Poll timer running:\tYes (cast vote)\nArbiter address:\t10.0.0.9 (honours leases)\n"
+        "Poll timer running:\tYes (cast vote)\n"
         "Vote:\tYes: the arbiter granted it (no reason given)\n",
         &facts.device);
+    facts.device.arbiter_is_ours = true;
+    strcpy(facts.device.cause, "vote=granted");
     facts_read_device(status, &facts.device);
 }
 
@@ -192,12 +194,11 @@ static void what_cannot_be_known_is_unknown(void **state)
     assert_int_equal(advice.answer, CAN_STOP_NO);
 
     /* The removed node's list has nodes that this host has never heard of. */
-    with_device(
-        4, "Vote:\tYes: the arbiter granted it (ffsplit: 4 of 7 nodes: nodes 1,2,3,4 get the vote, node 7 "
-           "does not)\n");
-    assert_int_equal(vote_unlisted(&facts.core, facts.device.why).count, 3);
-    with_device(2, "Algorithm:\tLMS\nVote:\tYes: the arbiter granted it (lms: keep active partition: nodes "
-                   "1,2 get the vote, nodes 3,4 do not)\n");
+    with_device(4, "");
+    strcpy(facts.device.cause, "vote=granted rule=majority nodes=7 winners=1,2,3,4 losers=7");
+    assert_int_equal(vote_unlisted(&facts.core, facts.device.cause).count, 3);
+    with_device(2, "Algorithm:\tLMS\n");
+    strcpy(facts.device.cause, "vote=granted rule=held_before winners=1,2 losers=3,4");
     assert_contains(if_fails(FAILURE_NODE, 2), "unknown. A node that was removed");
     assert_contains(finding("removed_node"), "Node 4 is not in the node list");
 }
@@ -224,7 +225,7 @@ static const char *refusal(struct view view, uint32_t passes)
     view.partitions = sides;
     view.partition_count = 2;
     algorithm_table[view.algorithm].decide(&view, &verdict);
-    snprintf(why, sizeof(why), "No: the arbiter refused it (%s)", verdict.reason);
+    snprintf(why, sizeof(why), "vote=refused %s", verdict.cause);
     return why;
 }
 
@@ -265,25 +266,21 @@ static void a_decision_becomes_sentences(void **state)
 static void other_reasons_become_sentences(void **state)
 {
     static const char *const samples[][2] = {
-        {"No: the arbiter refused it (ffsplit: 3 of 4 nodes: nodes 2,3,4 get the vote, node 1 does not)",
+        {"vote=refused rule=majority winners=2,3,4 losers=1",
          "The cluster is split. The arbiter voted for n2, n3 and n4, because they are the majority."},
-        {"No: the arbiter refused it (ffsplit: no partition has half of the 4 nodes: nodes 1 | 2 do not get "
-         "the "
-         "vote)",
+        {"vote=refused rule=no_half losers=1,2",
          "The arbiter voted for nobody, because no partition has half of the nodes."},
-        {"No: the arbiter refused it (lms: keep active partition: node 9 gets the vote, node 1 does not)",
+        {"vote=refused rule=held_before winners=9 losers=1",
          "The arbiter voted for a node that is no longer in the node list. Node 9 is connected to it, but is "
          "not "
          "in the node list."},
-        {"No, for at most another 9 s: node 2 may still be running with an extended lease. If it is off, run",
+        {"vote=withheld peers=2",
          "The arbiter withholds its vote, because n2 may still be running with an extended lease."},
-        {"No: this node has promised the vote to node 2, which may be running without the arbiter.",
+        {"vote=promised peers=2",
          "This node has promised the vote to n2, which may be running without the arbiter."},
-        {"Yes: the arbiter cannot be reached, but the extended lease holds for 9 seconds (timeout)",
-         "This node has lost the arbiter, but keeps its vote for 9 seconds."},
-        {"No: no arbiter can be reached (node 2)",
-         "This node has no vote, because it cannot reach the arbiter."},
-        {"No: the arbiter refused it (: nodes ,,|. node", "The arbiter voted for nobody."},
+        {"vote=on_lease extended_s=9", "This node has lost the arbiter, but keeps its vote for 9 seconds."},
+        {"vote=unreachable", "This node has no vote, because it cannot reach the arbiter."},
+        {"vote=refused rule=new losers=,,x", "The arbiter voted for nobody."},
         {"Something new", "This node does not have the arbiter's vote."},
     };
 
@@ -307,7 +304,7 @@ static void the_losing_side_of_a_split(void **state)
     lose(2);
     facts.core.quorate = facts.core.nodes[0].has_device_vote = false;
     facts.core.total_votes = 1;
-    snprintf(facts.device.why, sizeof(facts.device.why), "%s",
+    snprintf(facts.device.cause, sizeof(facts.device.cause), "%.500s",
              refusal((struct view){.algorithm = WIRE_ALGORITHM_FFSPLIT,
                                    .tie_breaker = {WIRE_TIE_BREAKER_HIGHEST, 0}},
                      0));

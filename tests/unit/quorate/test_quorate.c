@@ -223,13 +223,13 @@ static void arbiter_unreachable(void)
 static void arbiter_refuses(void)
 {
     arbiter_unreachable();
-    facts.probe.is_refused = true;
+    facts.probe.obstacle = OBSTACLE_REFUSED;
 }
 
 static void device_says_refused(void)
 {
     arbiter_unreachable();
-    snprintf(facts.device.why, FACTS_WHY_SIZE, "No: the arbiter refuses this node");
+    snprintf(facts.device.cause, FIELDS_SIZE, "vote=denied obstacle=refused");
 }
 
 static void certificate_ended(void)
@@ -517,17 +517,15 @@ static void who_reaches_nobody(void **state)
     static const struct {
         const char *why;
         bool reaches_nobody;
-    } samples[] = {{"No: no arbiter can be reached (it does not answer)", true},
-                   {"No: no arbiter can be reached (Connection refused)", false},
-                   {"No: the arbiter refuses this node", false},
-                   {"", false}};
+    } samples[] = {
+        {"obstacle=network", true}, {"obstacle=port", false}, {"obstacle=refused", false}, {"", false}};
     struct findings findings;
 
     (void)state;
     for (size_t i = 0; i < ARRAY_COUNT(samples); i++) {
         healthy(2, "ffsplit");
         alone();
-        snprintf(facts.device.why, FACTS_WHY_SIZE, "%s", samples[i].why);
+        snprintf(facts.device.cause, FIELDS_SIZE, "%s", samples[i].why);
         findings_find(&facts, &findings);
         assert_int_equal(strstr(findings.list[0].remedy, "cannot reach any other host") != NULL,
                          samples[i].reaches_nobody);

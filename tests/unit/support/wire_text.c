@@ -346,6 +346,9 @@ size_t wire_text(char *text, size_t size, const struct wire_message *message)
     for (const uint8_t *slot = wire_tlv_order[message->type]; *slot != WIRE_SLOT_COUNT; slot++) {
         if (*slot == WIRE_TLV_NODE_INFO) {
             add_nodes(&line, &message->u.node_list);
+        } else if (*slot == WIRE_SLOT_FIELDS && wire_is_written(message, *slot)) {
+            line_add(&line, " fields=");
+            line_add_bytes(&line, message->fields);
         } else if (wire_is_written(message, *slot)) {
             add_field(&line, message, *slot);
         }

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A line of fields in the style of logfmt: "vote=refused rule=lowest_id winners=1 losers=2,3". This is how
+ * our programs tell each other of causes, on the wire, in JSON and in the event log, so that none of them
+ * has to search another's sentences. A reader ignores keys that it does not know. Values contain no spaces.
+ * docs/reference/json.md lists the keys. Pure.
+ */
+#ifndef QUORATE_COMMON_BASE_FIELDS_H
+#define QUORATE_COMMON_BASE_FIELDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define FIELDS_SIZE 512 /* of a line, with its terminator */
+
+/* Appends one or more fields to a terminated line. If they do not fit, the line stays as it is. */
+void fields_add(char line[FIELDS_SIZE], const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Adds a node ID to the list `key`, which must be new or the last field. The same applies. */
+void fields_add_id(char line[FIELDS_SIZE], const char *key, uint32_t id);
+
+/* The value, which ends at the next space or with the line; NULL if there is no such key. */
+const char *fields_find(const char *line, const char *key);
+
+bool fields_is(const char *line, const char *key, const char *value);
+
+/* The value, or the first of a list; 0 if there is none. */
+uint32_t fields_number(const char *line, const char *key);
+
+/* Takes the next ID from a value of fields_find(), which may be NULL. 0 at the end of the list. */
+uint32_t fields_next_id(const char **list);
+
+bool fields_has_id(const char *line, const char *key, uint32_t id);
+
+#endif

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* What keeps a node from its arbiter, as the device or a test connection has found it. Pure. */
+#ifndef QUORATE_COMMON_BASE_OBSTACLE_H
+#define QUORATE_COMMON_BASE_OBSTACLE_H
+
+enum obstacle {
+    OBSTACLE_UNKNOWN,
+    OBSTACLE_NETWORK,        /* nothing comes back from the arbiter's host */
+    OBSTACLE_NAME,           /* its name does not resolve */
+    OBSTACLE_PORT,           /* no arbiter answers on that port */
+    OBSTACLE_NO_CERTIFICATE, /* this node has none that it can use */
+    OBSTACLE_TLS_OFF_HERE,   /* but the arbiter requires it */
+    OBSTACLE_TLS_OFF_THERE,  /* but this node wants it */
+    OBSTACLE_EXPIRED_HERE,   /* by this node's clock, a certificate has expired */
+    OBSTACLE_EXPIRED_THERE,  /* by the arbiter's clock, this node's certificate has expired */
+    OBSTACLE_REFUSED,        /* the arbiter does not accept this node, or this node does not trust it */
+    OBSTACLE_DUPLICATE,      /* another connection uses this node's ID */
+    OBSTACLE_SETTINGS        /* network and certificates are fine */
+};
+
+/* The value of the field "obstacle" (fields.h), such as "network". */
+const char *obstacle_name(enum obstacle obstacle);
+enum obstacle obstacle_in_fields(const char *line);
+
+/* From the errno of a failed connect(2). */
+enum obstacle obstacle_of_errno(int error);
+
+#endif

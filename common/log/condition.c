@@ -1,0 +1,100 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "common/log/condition.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/hash.h"
+#include "common/base/printable.h"
+#include "common/os/clock.h"
+
+/* Enough for a few arbiters that each fail in their own way, but a counter cannot flood the log. */
+#define SENTENCES_MAX 12
+
+static struct entry {
+    struct condition condition;
+    uint64_t began_ms, expires_ms;  /* monotonic */
+    uint64_t logged[SENTENCES_MAX]; /* hashes */
+    size_t logged_count;
+} entries[CONDITIONS_MAX];
+static size_t entry_count;
+
+static struct entry *find(const char *code)
+{
+    for (size_t i = 0; i < entry_count; i++) {
+        if (strcmp(entries[i].condition.code, code) == 0)
+            return &entries[i];
+    }
+    return NULL;
+}
+
+static void log_if_new(struct entry *entry, int priority)
+{
+    const char *text = entry->condition.text;
+    uint64_t hash = hash_bytes(HASH_START, text, strlen(text));
+
+    for (size_t i = 0; i < entry->logged_count; i++) {
+        if (entry->logged[i] == hash)
+            return;
+    }
+    if (entry->logged_count == SENTENCES_MAX)
+        return;
+    entry->logged[entry->logged_count++] = hash;
+    log_line(priority, "%s [%s]", text, entry->condition.code);
+}
+
+void condition_set(const char *code, int priority, const char *format, ...)
+{
+    struct entry *entry = find(code), unlisted;
+    va_list arguments;
+
+    if (entry == NULL) {
+        entry = entry_count < CONDITIONS_MAX ? &entries[entry_count++] : &unlisted;
+        *entry = (struct entry){.condition = {.code = code, .since_ms = clock_wall_ms()},
+                                .began_ms = clock_monotonic_ms()};
+    }
+    entry->expires_ms = UINT64_MAX;
+    entry->condition.severity = priority <= LOG_CRIT      ? "trouble"
+                                : priority <= LOG_WARNING ? "warning"
+                                                          : "advice";
+    va_start(arguments, format);
+    vsnprintf(entry->condition.text, CONDITION_TEXT_SIZE, format, arguments);
+    va_end(arguments);
+    printable_disarm(entry->condition.text, strlen(entry->condition.text), false);
+    log_if_new(entry, priority);
+}
+
+void condition_expire(const char *code, uint64_t after_ms)
+{
+    struct entry *entry = find(code);
+
+    if (entry != NULL)
+        entry->expires_ms = clock_monotonic_ms() + after_ms;
+}
+
+void condition_clear(const char *code)
+{
+    struct entry *entry = find(code);
+
+    if (entry == NULL)
+        return;
+    log_line(LOG_NOTICE, "Resolved after %" PRIu64 " s [%s]", (clock_monotonic_ms() - entry->began_ms) / 1000,
+             code);
+    entry_count--;
+    memmove(entry, entry + 1, (size_t)(entries + entry_count - entry) * sizeof(*entry));
+}
+
+void conditions_tick(void)
+{
+    for (size_t i = entry_count; i-- > 0;) {
+        if (clock_monotonic_ms() >= entries[i].expires_ms)
+            condition_clear(entries[i].condition.code);
+    }
+}
+
+const struct condition *condition_at(size_t index)
+{
+    return index < entry_count ? &entries[index].condition : NULL;
+}

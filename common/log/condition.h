@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * A daemon's conditions: its lasting problems, each with a code, a sentence and a start time. A condition is
+ * logged when it begins and when it ends, however often it is reported in between. The daemon publishes its
+ * conditions, and quorate shows each as a finding, whether or not it knows the code.
+ *
+ * Use a condition for whatever an administrator has to fix, and log_line() for what is over once it has been
+ * logged. Like the log, the list belongs to the process, and is for shell code in the main thread.
+ */
+#ifndef QUORATE_COMMON_LOG_CONDITION_H
+#define QUORATE_COMMON_LOG_CONDITION_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/log/log.h"
+
+#define CONDITIONS_MAX 32 /* more than any daemon has codes */
+#define CONDITION_TEXT_SIZE 1024
+
+struct condition {
+    const char *code;     /* "config_rejected": for programs, never changed */
+    const char *severity; /* "trouble", "warning" or "advice" */
+    int64_t since_ms;     /* since 1970 */
+    char text[CONDITION_TEXT_SIZE];
+};
+
+/*
+ * Begins a condition, or updates its sentence, which says what is wrong and what to do. The first few
+ * different sentences are logged. `code` must be a literal. `priority` is that of syslog(3): LOG_CRIT is
+ * trouble, LOG_ERR and LOG_WARNING are warnings, and the rest is advice.
+ */
+void condition_set(const char *code, int priority, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* For a problem whose end cannot be seen: ends the condition after that time, unless it is set again. */
+void condition_expire(const char *code, uint64_t after_ms);
+
+/* Ends the condition, if it has begun. */
+void condition_clear(const char *code);
+
+/* Ends those that have expired. To be called about once a second. */
+void conditions_tick(void);
+
+/* The conditions, oldest first; NULL after the last. Valid until one is set or ends. */
+const struct condition *condition_at(size_t index);
+
+#endif

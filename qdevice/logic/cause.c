@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Why this node has or lacks the vote, for programs: "vote=CODE", then the details (common/base/fields.h).
+ * vote_explain() says the same to people, and quorate/logic/vote.c has a sentence for each code.
+ */
+#include "qdevice/logic/agent_machine.h"
+
+static const char *vote_code(const struct agent *a, const struct agent_status *status)
+{
+    bool is_connected = a->link == AGENT_READY;
+
+    if (!a->has_ring)
+        return "no_ring";
+    if (status->promised && a->election.partner == 0)
+        return "promised_earlier";
+    if (status->promised)
+        return node_set_has(&a->members, a->election.partner) ? "promised_to_member" : "promised";
+    if (a->cast == AGENT_CAST_NOTHING && without_arbiter_may_vote(a))
+        return "new_ring";
+    if (a->cast == AGENT_CAST_YES && a->elected)
+        return "elected";
+    if (a->cast == AGENT_CAST_YES)
+        return is_connected ? "granted" : "on_lease";
+    if (a->hung)
+        return "corosync_hung";
+    if (status->verdict == WIRE_VOTE_NACK)
+        return a->waits_for != 0 ? "withheld" : "refused";
+    if (is_connected)
+        return "undecided";
+    return a->refused ? "denied" : "unreachable";
+}
+
+void cause_of_vote(const struct agent *a, struct agent_status *status)
+{
+    char *cause = status->cause;
+
+    fields_add(cause, "vote=%s", vote_code(a, status));
+    if (status->promised && a->election.partner != 0)
+        fields_add_id(cause, "peers", a->election.partner);
+    if (fields_is(cause, "vote", "withheld"))
+        fields_add_id(cause, "peers", a->waits_for);
+    if (a->cast == AGENT_CAST_YES && !a->elected && a->extended_s > 0)
+        fields_add(cause, "extended_s=%u", extended_left_s(a));
+    if (a->link != AGENT_READY && a->problem[0] != '\0')
+        fields_add(cause, "obstacle=%s", obstacle_name(a->obstacle));
+    if (a->reason[0] != '\0')
+        fields_add(cause, "%s", a->cause);
+}
