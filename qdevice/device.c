@@ -576,6 +576,7 @@ static void stop(struct device *device)
     voter_watch_stop(&device->voter, VOTER_END_MS);
     heuristics_free(device->heuristics);
     state_file_close(&device->state);
+    event_log_close();
     agent_free(device->agent);
     actions_fini(&device->actions);
     device_config_fini(&device->config);

@@ -222,8 +222,9 @@ static json_t *all_findings(const struct findings *findings, const struct headli
 
 json_t *json_from_event(const struct event *event)
 {
-    return json_pack("{s:o, s:s, s:o, s:o, s:o}", "time", q_json_time(event->time_ms), "name", event->name,
-                     "node", text(event->node), "text", text(event->text), "cause", text(event->cause));
+    return json_pack("{s:o, s:s, s:o, s:o, s:o, s:b}", "time", q_json_time(event->time_ms), "name",
+                     event->name, "node", text(event->node), "text", text(event->text), "cause",
+                     text(event->cause), "planned", event->is_planned);
 }
 
 static json_t *events(const struct facts *facts)

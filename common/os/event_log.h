@@ -3,7 +3,12 @@
  * The node's event log: what votequorum has notified, and what became of the arbiter's vote. It is how
  * quorate(8) learns of changes that are over before it looks. Whoever is running writes it: the device,
  * and the recorder process of `quorate serve` and `quorate watch`. It is under /run, so writing never waits
- * for a disk; it outlives its writers, but not a reboot. quorate/logic/events.h turns it into events.
+ * for a disk; quorate/logic/events.h turns it into events.
+ *
+ * So that a fenced node can say why, a thread of each writer also appends its lines to a file on the disk,
+ * and flushes them. There each line starts with the result of event_log_boot_ms() and a blank. Readers use
+ * that file only for earlier boots, so a disk that is full or hangs costs nothing else. Each file has about
+ * 128 KiB at most.
  *
  * Each line starts with the time in milliseconds since 1970:
  *
@@ -12,6 +17,8 @@
  *   TIME quorum 0|1
  *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/fields.h)
  *   TIME stopped           corosync has ended
+ *   TIME exited            and has done so cleanly
+ *   TIME end               the last writer was stopped cleanly
  *
  * Lines are states, so a repeated one is harmless. But two writers that both log a brief loss of quorum,
  * one of them late, would make two losses of it. So only one writer logs notifications: a recorder if there
@@ -27,6 +34,9 @@
 #define EVENT_LOG_DIRECTORY Q_RUNDIR "/quorate"
 #define EVENT_LOG EVENT_LOG_DIRECTORY "/events"
 #define EVENT_LOG_OLD EVENT_LOG ".old" /* what the log is renamed to when it is full */
+#define EVENT_LOG_SAVED_DIRECTORY Q_STATEDIR "/quorate"
+#define EVENT_LOG_SAVED EVENT_LOG_SAVED_DIRECTORY "/events"
+#define EVENT_LOG_SAVED_OLD EVENT_LOG_SAVED ".old"
 
 #define EVENT_LOG_DEVICE_STOPPED "vote=stopped" /* as WHY */
 
@@ -38,12 +48,19 @@ enum event_log_role { EVENT_LOG_DEVICE, EVENT_LOG_RECORDER };
  */
 bool event_log_open(enum event_log_role role);
 
+/* Call it before a clean exit. Waits up to a second for the disk. */
+void event_log_close(void);
+
 void event_log_members(const uint32_t *ids, uint32_t count);
 void event_log_quorum(bool quorate);
 void event_log_stopped(void);
+void event_log_exited(void);
 void event_log_vote(bool has_vote, const char *why); /* "": not known */
 
 /* For readers: whether some process is a writer now. A writer must not call this. */
 bool event_log_has_writer(void);
+
+/* When the first writer of this boot started, in milliseconds since 1970; 0: none has. */
+int64_t event_log_boot_ms(void);
 
 #endif

@@ -8,8 +8,12 @@
 
 #include "common/os/clock.h"
 #include "common/os/event_log.h"
+#include "common/os/file.h"
+#include "quorate/child.h"
 #include "quorate/gather/gather.h"
 #include "quorate/logic/events.h"
+
+#define FILE_SIZE_MAX (1024 * 1024)
 
 /* ---- reading ---- */
 
@@ -57,6 +61,45 @@ static void read_log(struct history *history)
         read_lines(fd, history);
 }
 
+struct disk_request {
+    const char *paths[3]; /* ends with NULL */
+    unsigned timeout_s;
+};
+
+/* For child_call(), because the disk may hang. A file that cannot be read counts as empty. */
+static enum q_err read_files(const void *context, struct q_buf *out, struct q_failure *why)
+{
+    const struct disk_request *request = context;
+
+    (void)why;
+    alarm(request->timeout_s);
+    for (const char *const *path = request->paths; *path != NULL; path++) {
+        int fd = open(*path, O_RDONLY | O_CLOEXEC);
+
+        if (fd >= 0)
+            (void)file_read(fd, FILE_SIZE_MAX, out);
+    }
+    q_buf_append_u8(out, '\n');
+    return Q_OK;
+}
+
+static void read_earlier_boots(struct history *history, const struct facts *facts)
+{
+    unsigned timeout_s = (unsigned)((facts->timeout_ms + 999) / 1000);
+    const struct disk_request conf = {{Q_CONFDIR "/corosync.conf"}, timeout_s};
+    const struct disk_request log = {{EVENT_LOG_SAVED_OLD, EVENT_LOG_SAVED}, timeout_s};
+    struct q_buf text = {0};
+
+    /* A node that was fenced often boots without starting corosync. */
+    if (facts->core.state != SOURCE_ANSWERS && child_call(read_files, &conf, &text, NULL) == Q_OK)
+        events_name_nodes_by_conf(history, (const char *)q_buf_bytes(&text), text.size, facts->host);
+    q_buf_reset(&text);
+    if (child_call(read_files, &log, &text, NULL) == Q_OK)
+        events_read_saved(history, (const char *)q_buf_bytes(&text), text.size, event_log_boot_ms(),
+                          clock_wall_ms() - (int64_t)clock_monotonic_ms());
+    q_buf_fini(&text);
+}
+
 /* ---- comparing ---- */
 
 /* A look that got no answer is skipped. */
@@ -94,8 +137,10 @@ void gather_history(struct facts *facts)
     history.time_text = clock_text;
     if (is_following && facts_is_node(facts))
         gather_keep_recording(facts->timeout_ms);
-    if (history.core.state != SOURCE_ANSWERS)
+    if (history.core.state != SOURCE_ANSWERS && facts->core.state == SOURCE_ANSWERS)
         events_name_nodes(&history, &facts->core);
+    if (!has_read && facts_is_node(facts))
+        read_earlier_boots(&history, facts);
     if (gather_wants_node())
         read_log(&history);
     history.first_new = has_read ? history.first_unseen : history.count;

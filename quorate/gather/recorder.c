@@ -18,7 +18,10 @@
 
 #define LOOK_MS 200 /* for corosync, and at the vote */
 #define READY_FD (STDERR_FILENO + 1)
+#define END_S 2
+#define COROSYNC_PID_FILE Q_RUNDIR "/corosync.pid" /* a crash leaves it behind */
 
+static volatile sig_atomic_t is_ending;
 static int logged_vote = -1; /* -1: none since corosync's start */
 
 /*
@@ -69,8 +72,8 @@ static void say_ready(void)
     said = true;
 }
 
-/* Until corosync ends; returns at once if it is not running. */
-static void track(void)
+/* Until corosync ends, or this process is to end. Returns false at once if corosync is not running. */
+static bool track(void)
 {
     votequorum_callbacks_t callbacks = {.votequorum_quorum_notify_fn = on_quorum,
                                         .votequorum_nodelist_notify_fn = on_members};
@@ -80,7 +83,7 @@ static void track(void)
 
     if (qb_listener_check("votequorum", NULL) != Q_OK ||
         votequorum_initialize(&votequorum, &callbacks) != CS_OK)
-        return;
+        return false;
     if (qb_connections_check("votequorum", NULL, NULL) == Q_OK &&
         votequorum_fd_get(votequorum, &wait.fd) == CS_OK &&
         votequorum_trackstart(votequorum, 0, CS_TRACK_CHANGES) == CS_OK) {
@@ -89,16 +92,29 @@ static void track(void)
             result = votequorum_dispatch(votequorum, CS_DISPATCH_ALL);
             look_at_vote(votequorum);
             say_ready();
-        } while ((result == CS_OK || result == CS_ERR_TRY_AGAIN) && (wait.revents & POLLHUP) == 0);
-        event_log_stopped();
+        } while ((result == CS_OK || result == CS_ERR_TRY_AGAIN) && (wait.revents & POLLHUP) == 0 &&
+                 !is_ending);
+        if (!is_ending)
+            event_log_stopped();
         logged_vote = -1;
     }
     votequorum_finalize(votequorum);
+    return true;
+}
+
+static void on_term(int number)
+{
+    (void)number;
+    is_ending = true;
+    alarm(END_S); /* in case corosync hangs */
 }
 
 static _Noreturn void record(pid_t parent, int ready)
 {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    bool has_run = false;
+
+    signal(SIGTERM, on_term);
+    prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (getppid() != parent)
         _exit(0);
     setsid(); /* Ctrl-Z on `quorate watch` must not stop the one process that logs notifications */
@@ -109,11 +125,18 @@ static _Noreturn void record(pid_t parent, int ready)
                 EVENT_LOG_DIRECTORY, strerror(errno));
         _exit(1);
     }
-    for (;;) {
-        track();
+    while (!is_ending) {
+        has_run = track() || has_run;
+        if (has_run && !is_ending && access(COROSYNC_PID_FILE, F_OK) != 0) {
+            event_log_exited();
+            has_run = false;
+        }
         say_ready();
-        (void)poll(NULL, 0, LOOK_MS);
+        if (!is_ending)
+            (void)poll(NULL, 0, LOOK_MS);
     }
+    event_log_close();
+    _exit(0);
 }
 
 void gather_keep_recording(uint64_t timeout_ms)
@@ -122,7 +145,8 @@ void gather_keep_recording(uint64_t timeout_ms)
     pid_t parent = getpid();
     int ends[2], status;
 
-    if (recorder > 0 && (waitpid(recorder, &status, WNOHANG) != recorder || !WIFSIGNALED(status)))
+    if (recorder > 0 &&
+        (waitpid(recorder, &status, WNOHANG) != recorder || (WIFEXITED(status) && WEXITSTATUS(status) != 0)))
         return;
     recorder = 0;
     if (pipe(ends) != 0)

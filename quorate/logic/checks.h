@@ -51,7 +51,7 @@ check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished
 check_function check_half_deaf, check_link_unstable, check_loss, check_latency, check_packet_size,
     check_shared_interface, check_arbiter_network;
 /* checks_history.c */
-check_function check_quorum_losses, check_vote_losses;
+check_function check_quorum_losses, check_vote_losses, check_reset;
 /* checks_host.c */
 check_function check_fencing, check_sbd, check_sbd_fence_wait, check_pauses, check_clock_behind, check_clock;
 /* The lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */

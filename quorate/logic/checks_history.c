@@ -6,6 +6,7 @@
 #include "quorate/logic/events.h"
 
 #define HOUR_S 3600
+#define WEEK_S (7 * 24 * HOUR_S)
 #define REPEATED 3 /* so many losses within an hour are a pattern, not an incident */
 #define SHOWN_MAX 5
 
@@ -21,7 +22,7 @@ static struct tally count_events(const struct facts *facts, const char *name)
     for (uint64_t i = events_first_of_day(history, facts->now); i < history->count; i++) {
         const struct event *event = events_get(history, i);
 
-        if (strcmp(event->name, name) != 0)
+        if (strcmp(event->name, name) != 0 || event->is_planned)
             continue;
         tally.day++;
         tally.hour += event->time_ms / 1000 > facts->now - HOUR_S;
@@ -48,7 +49,7 @@ static void list_losses(const struct facts *facts, const char *lost, const char 
         const struct event *event = events_get(history, i);
         char time[EVENTS_TIME_SIZE];
 
-        if (strcmp(event->name, lost) == 0 && count-- <= SHOWN_MAX) {
+        if (strcmp(event->name, lost) == 0 && !event->is_planned && count-- <= SHOWN_MAX) {
             is_shown = true;
             history->time_text(event->time_ms, time);
             SAY(f->evidence, "%sAt %.8s %s %s", f->evidence[0] != '\0' ? " " : "",
@@ -56,6 +57,7 @@ static void list_losses(const struct facts *facts, const char *lost, const char 
                 event->cause[0] != '\0' ? event->cause : "The cause is unknown.");
         } else if (is_shown && strcmp(event->name, back) == 0) {
             SAY(f->evidence, " %s", event->text);
+            is_shown = false;
         }
     }
 }
@@ -87,4 +89,25 @@ bool check_quorum_losses(const struct facts *facts, struct finding *f)
 bool check_vote_losses(const struct facts *facts, struct finding *f)
 {
     return check_losses(facts, "vote_lost", "vote_granted", "the arbiter's vote", f);
+}
+
+/* The latest one. A week is long enough to find one that happened on Friday. */
+bool check_reset(const struct facts *facts, struct finding *f)
+{
+    const struct history *history = facts->history;
+    const struct event *event;
+    char time[EVENTS_TIME_SIZE];
+
+    if (history == NULL)
+        return false;
+    for (uint64_t i = history->count - 1; (event = events_get(history, i)) != NULL; i--) {
+        if (strcmp(event->name, "node_reset") != 0 || event->time_ms / 1000 < facts->now - WEEK_S)
+            continue;
+        history->time_text(event->time_ms, time);
+        SAY(f->what, "On %.10s at %.8s: %s", time, time + strlen("2026-12-31T"), event->text);
+        SAY(f->evidence, "%s", event->cause);
+        SAY(f->remedy, "Run journalctl -b -1 -e here, and look at the same time in the other nodes' logs.");
+        return true;
+    }
+    return false;
 }

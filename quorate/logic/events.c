@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "common/base/conf_reader.h"
 #include "common/base/printable.h"
 #include "quorate/logic/served.h"
 #include "quorate/logic/words.h"
@@ -31,11 +32,11 @@ const struct event *events_get(const struct history *history, uint64_t number)
 
 uint64_t events_first_of_day(const struct history *history, int64_t now_s)
 {
-    uint64_t number = history->count;
+    uint64_t number = history->count > EVENTS_MAX ? history->count - EVENTS_MAX : 0;
 
-    while (events_get(history, number - 1) != NULL &&
-           events_get(history, number - 1)->time_ms / 1000 > now_s - DAY_S)
-        number--;
+    /* From the oldest, because a machine without a clock boots in the past. */
+    while (number < history->count && events_get(history, number)->time_ms / 1000 <= now_s - DAY_S)
+        number++;
     return number;
 }
 
@@ -81,6 +82,32 @@ static bool is_same_change(const struct event *event, int64_t time_ms)
 void events_name_nodes(struct history *history, const struct core_facts *core)
 {
     history->core = *core;
+}
+
+void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host)
+{
+    struct core_facts *core = &history->core;
+    struct node_facts node = {.is_configured = true};
+    size_t length = strcspn(host, ".");
+    struct conf_reader reader;
+    enum conf_event event;
+
+    conf_reader_init(&reader, text, size);
+    while ((event = conf_reader_next(&reader)) != CONF_EVENT_END_OF_TEXT &&
+           core->node_count < FACTS_NODES_MAX) {
+        if (event == CONF_EVENT_KEY && strcmp(reader.name, "nodeid") == 0)
+            node.id = (uint32_t)strtoul(reader.value, NULL, 10);
+        if (event == CONF_EVENT_KEY && (strcmp(reader.name, "name") == 0 ||
+                                        (strcmp(reader.name, "ring0_addr") == 0 && node.name[0] == '\0')))
+            printable_text(reader.value, strlen(reader.value), node.name, sizeof(node.name));
+        if (event != CONF_EVENT_END)
+            continue;
+        if (node.id != 0 && node.name[0] != '\0')
+            core->nodes[core->node_count++] = node;
+        if (strcspn(node.name, ".") == length && strncmp(node.name, host, length) == 0)
+            core->own_id = node.id;
+        node = (struct node_facts){.is_configured = true};
+    }
 }
 
 static const char *own_name(const struct history *history)
@@ -242,6 +269,7 @@ static struct event *read_quorum(struct history *history, int64_t time_ms, bool 
                    history->after_gap ? " at some time before this, while nothing was recording" : "");
         history->quorum.loss = history->count;
         history->lost_in_gap = history->after_gap;
+        loss->is_planned = history->after_gap && history->device_was_stopped;
         if (!history->lost_in_gap)
             explain_quorum(history, loss);
         else if (history->vote.state == POSSESSION_LACKING) /* only what was seen before the gap is known */
@@ -265,11 +293,15 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
     if (history->vote.state != POSSESSION_LACKING)
         history->vote_cause[0] = '\0';
     history->vote.state = POSSESSION_LACKING;
-    if (why[0] != '\0')
+    if (why[0] != '\0') {
         explain_vote(why, history->vote_cause);
+        history->device_was_stopped = fields_is(why, "vote", "stopped");
+    }
     loss = latest_loss(history, &history->vote);
-    if (is_same_change(loss, time_ms) && loss->cause[0] == '\0')
+    if (is_same_change(loss, time_ms) && loss->cause[0] == '\0') {
         memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
+        loss->is_planned = history->device_was_stopped;
+    }
     quorum_loss = latest_loss(history, &history->quorum);
     if (is_same_change(quorum_loss, time_ms) && history->quorum.state == POSSESSION_LACKING &&
         history->member_count > 0 && !history->lost_in_gap)
@@ -287,6 +319,30 @@ static void read_vote_granted(struct history *history, int64_t time_ms)
             history->vote.loss != 0 ? " back" : "", after);
     }
     history->vote.state = POSSESSION_HELD;
+    history->device_was_stopped = false;
+}
+
+/*
+ * The last node loses quorum when its device is stopped. That is an outage if corosync goes on, but is part
+ * of the plan if a shutdown follows.
+ */
+static void excuse_shutdown(struct history *history)
+{
+    struct event *loss = latest_loss(history, &history->quorum), *vote = latest_loss(history, &history->vote);
+
+    if (history->quorum.state == POSSESSION_LACKING && vote != NULL && vote->is_planned &&
+        is_same_change(loss, vote->time_ms))
+        loss->is_planned = true;
+}
+
+static void read_exited(struct history *history)
+{
+    struct event *loss = latest_loss(history, &history->quorum);
+
+    if (loss == NULL || !history->lost_with_corosync)
+        return;
+    loss->is_planned = true;
+    snprintf(loss->cause, sizeof(loss->cause), "corosync was stopped on this node.");
 }
 
 static void read_stopped(struct history *history, int64_t time_ms)
@@ -295,6 +351,8 @@ static void read_stopped(struct history *history, int64_t time_ms)
 
     if (loss != NULL)
         snprintf(loss->cause, sizeof(loss->cause), "corosync was stopped, or crashed, on this node.");
+    history->lost_with_corosync = loss != NULL;
+    excuse_shutdown(history);
     history->vote.state = POSSESSION_UNKNOWN;
     history->member_count = 0;
 }
@@ -317,6 +375,7 @@ void events_read_line(struct history *history, const char *line)
         return;
     if (history->since_ms == 0)
         history->since_ms = time_ms;
+    history->has_ended = strcmp(text, "end") == 0;
     if (strcmp(text, "begin") == 0) {
         history->since_ms = time_ms;
         history->after_gap = true;
@@ -325,6 +384,8 @@ void events_read_line(struct history *history, const char *line)
         (void)read_quorum(history, time_ms, strcmp(text, "quorum 1") == 0);
     } else if (strcmp(text, "stopped") == 0) {
         read_stopped(history, time_ms);
+    } else if (strcmp(text, "exited") == 0) {
+        read_exited(history);
     } else if ((rest = after_words(text, "members")) != NULL) {
         read_members(history, time_ms, rest);
     } else if ((rest = after_words(text, "vote 0")) != NULL) {
@@ -332,6 +393,70 @@ void events_read_line(struct history *history, const char *line)
     } else if (after_words(text, "vote 1") != NULL) {
         read_vote_granted(history, time_ms);
     }
+}
+
+/* ---- earlier boots ---- */
+
+static void explain_reset(struct history *history, char cause[EVENTS_CAUSE_SIZE])
+{
+    const struct event *loss = latest_loss(history, &history->quorum);
+    char time[EVENTS_TIME_SIZE], missing[EVENTS_CAUSE_SIZE] = "";
+
+    if (history->quorum.state == POSSESSION_LACKING && loss != NULL) {
+        history->time_text(loss->time_ms, time);
+        words_add(cause, EVENTS_CAUSE_SIZE, "It had lost quorum at %.8s.", time + strlen("2026-12-31T"));
+        words_add_unsaid(cause, EVENTS_CAUSE_SIZE, loss->cause, "");
+        return;
+    }
+    words_add(cause, EVENTS_CAUSE_SIZE, "By its last record it %s quorum.",
+              history->quorum.state == POSSESSION_HELD ? "still had" : "had no");
+    say_who_was_missing(history, missing);
+    words_add_unsaid(cause, EVENTS_CAUSE_SIZE, missing, "");
+    if (history->vote.state == POSSESSION_LACKING)
+        words_add_unsaid(cause, EVENTS_CAUSE_SIZE, history->vote_cause, "");
+}
+
+static void note_boot(struct history *history, int64_t time_ms)
+{
+    const char *name = own_name(history);
+
+    if (history->has_ended) {
+        excuse_shutdown(history);
+        add(history, time_ms, "node_rebooted", name, "%s was rebooted.", name);
+    } else {
+        explain_reset(history, add(history, time_ms, "node_reset", name,
+                                   "%s started after it was fenced, crashed or lost power.", name)
+                                   ->cause);
+    }
+    history->quorum = history->vote = (struct possession){0};
+    history->member_count = 0;
+    history->device_was_stopped = false;
+}
+
+void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
+                       int64_t started_ms)
+{
+    int64_t current = 0;
+
+    for (const char *at = text, *end; (end = memchr(at, '\n', size - (size_t)(at - text))) != NULL;
+         at = end + 1) {
+        char line[EVENTS_LINE_SIZE], *rest;
+        int64_t boot, time_ms;
+
+        snprintf(line, sizeof(line), "%.*s", (int)(end - at), at);
+        boot = strtoll(line, &rest, 10);
+        if (boot <= 0 || boot > TIME_MAX_MS || boot == boot_ms || *rest++ != ' ')
+            continue;
+        if (current != 0 && boot != current)
+            note_boot(history, boot);
+        current = boot;
+        time_ms = strtoll(rest, NULL, 10);
+        if (time_ms > started_ms && time_ms <= TIME_MAX_MS) /* a container has its host's uptime */
+            started_ms = time_ms;
+        events_read_line(history, rest);
+    }
+    if (current != 0)
+        note_boot(history, boot_ms != 0 ? boot_ms : started_ms);
 }
 
 /* ---- links and certificates ---- */

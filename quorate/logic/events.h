@@ -23,6 +23,7 @@ struct event {
     char node[FACTS_TEXT_SIZE];    /* the subject: this node or another */
     char text[384];                /* a sentence */
     char cause[EVENTS_CAUSE_SIZE]; /* of a loss, in sentences; "": not known */
+    bool is_planned;               /* a loss by a clean stop; that may turn out only with a later line */
 };
 
 /* Quorum, or the arbiter's vote. */
@@ -46,6 +47,9 @@ struct history {
     struct core_facts core; /* as last known */
     struct possession quorum, vote;
     char vote_cause[EVENTS_CAUSE_SIZE]; /* why the vote was last lost */
+    bool device_was_stopped;            /* cleanly, and it has not voted since */
+    bool has_ended;                     /* the latest line says that the last writer was stopped cleanly */
+    bool lost_with_corosync;            /* quorum lasted until corosync last ended */
     bool after_gap;                     /* quorum has not been logged since a gap */
     bool lost_in_gap;                   /* the latest loss of quorum was noticed only after one */
     uint32_t member_count;              /* 0: not known */
@@ -55,6 +59,16 @@ struct history {
 
 /* Gives the names for the lines that follow. */
 void events_name_nodes(struct history *history, const struct core_facts *core);
+
+/* The same from the text of corosync.conf. This node is the one that is named like `host`. */
+void events_name_nodes_by_conf(struct history *history, const char *text, size_t size, const char *host);
+
+/*
+ * The saved log, without the lines of the present boot, which has `boot_ms` as in event_log_boot_ms(). The
+ * machine started at `started_ms`. Call it once, before events_read_line().
+ */
+void events_read_saved(struct history *history, const char *text, size_t size, int64_t boot_ms,
+                       int64_t started_ms);
 
 /* One line of the event log, without its newline. A line that makes no sense is ignored. */
 void events_read_line(struct history *history, const char *line);

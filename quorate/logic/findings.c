@@ -81,6 +81,7 @@ static const struct check {
     {"key_file", check_key_file, .severity = SEVERITY_WARNING},
     {"private_keys", check_private_keys, .severity = SEVERITY_WARNING},
     {"silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
+    {"reset", check_reset, .severity = SEVERITY_ADVICE},
     {"quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
     {"vote_losses", check_vote_losses, .severity = SEVERITY_ADVICE},
     {"rollover", check_rollover, .severity = SEVERITY_ADVICE},

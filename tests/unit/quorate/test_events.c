@@ -211,6 +211,42 @@ static void old_events_make_room(void **state)
     assert_int_equal(events_known_since_ms(&history), events_get(&history, EVENTS_MAX)->time_ms);
 }
 
+static void a_shutdown_is_no_failure(void **state)
+{
+    (void)state;
+    log_line(5000, "stopped");
+    assert_non_null(losses());
+    log_line(200, "exited");
+    assert_null(losses());
+    log_line(5000, "vote 1");
+    log_line(0, "quorum 1");
+    log_line(5000, "vote 0 vote=stopped");
+    log_line(1, "quorum 0");
+    assert_non_null(losses());
+    log_line(3000, "stopped");
+    assert_null(losses());
+    log_line(5000, "quorum 1");
+    log_line(5000, "quorum 0");
+    log_line(5000, "stopped");
+    log_line(200, "exited"); /* does not excuse what happened before */
+    assert_non_null(losses());
+}
+
+static void earlier_boots_are_read_despite_damage(void **state)
+{
+    static const char saved[] = "\n1000 1000 quorum 1\n1000 2000 end"
+                                "\n3000 3000 members 2\n3000 3000 quorum 1\n3000 4000 quorum 0\n30\0\0\0"
+                                "\n9000 9000 quorum 1\n9000 9500 quorum 0\n";
+
+    (void)state;
+    events_read_saved(&history, saved, sizeof(saved) - 1, 9000, 8000);
+    expect("node_rebooted", "n2 was rebooted.", "");
+    expect("quorum_lost", "n2 lost quorum.", "n1 was missing.");
+    expect("node_reset", "n2 started after it was fenced, crashed or lost power.",
+           "It had lost quorum at 08:00:04. n1 was missing.");
+    expect_no_more();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +258,8 @@ int main(void)
         cmocka_unit_test_setup(nonsense_is_ignored, start),
         cmocka_unit_test_setup(links_and_certificates_are_compared, start),
         cmocka_unit_test_setup(the_doctor_remembers_for_a_day, start),
+        cmocka_unit_test_setup(a_shutdown_is_no_failure, start),
+        cmocka_unit_test_setup(earlier_boots_are_read_despite_damage, start),
         cmocka_unit_test_setup(old_events_make_room, start),
     };
 

@@ -120,3 +120,59 @@ def events_without_serve(lab):
     check("n2 lost quorum. n1 was missing." in evidence and "regained quorum after" in evidence, evidence)
     evidence = _found(two, "vote_losses")["evidence"]
     check(("tie-breaker" if lab.arbiter_flavour == "ours" else "decided against") in evidence, evidence)
+
+
+@scenario()
+def events_survive_fencing(lab):
+    """The loser of a partition is fenced. Afterwards it says why, with names, even before corosync has started."""
+    lab.arbiter()
+    cluster = lab.cluster()
+    two = cluster.nodes[2]
+    saved = two.host.path("lib", "quorate", "events")
+    cluster.partition([1], [2])
+    cluster.wait_quorate([1], not_quorate=[2])
+    wait_for("the disk", lambda: "quorum 0" in saved.read_text().rpartition("quorum 1")[2], _NOTICED_S)
+    two.power_off()
+    found = _found(two, "reset")
+    check(
+        "n2 started after it was fenced" in found["what"]
+        and "n1 was missing. The cluster was split" in found["evidence"],
+        str(found),
+    )
+    cluster.heal()
+    two.boot()
+    cluster.wait_all()
+    check_equal(_found(two, "reset")["evidence"], found["evidence"], "the cause after corosync's start")
+    check("lost quorum once" in _found(two, "quorum_losses")["what"], "the loss is counted once")
+
+
+@scenario()
+def events_planned_work(lab):
+    """Restarts and a reboot, with and without quorate serve, are no failures. A device that is killed is one."""
+    lab.arbiter()
+    cluster = lab.cluster()
+    two = cluster.nodes[2]
+
+    def restart(start):
+        start()
+        cluster.wait_all()
+        wait_for("the vote", lambda: _status(two)["cluster"]["total_votes"] == 3, _NOTICED_S)
+
+    two.stop()
+    restart(two.start)
+    two.stop()
+    two.power_off()
+    restart(two.boot)
+    Serve(lab, two.host, "lan", 2)
+    two.stop()
+    wait_for(
+        "the clean stop",
+        lambda: _status(two)["events"][-1]["cause"] == "corosync was stopped on this node.",
+        _NOTICED_S,
+    )
+    restart(two.start)
+    past = {"quorum_losses", "vote_losses", "reset"}
+    check_equal([one for one in findings(two, past) if one["name"] in past], [], "failures")
+    check("node_rebooted" in [event["name"] for event in _status(two)["events"]], "the reboot is an event")
+    two.kill_device()
+    wait_for("the failure", lambda: _found(two, "vote_losses"), _NOTICED_S)
