@@ -46,7 +46,7 @@ AC_ARG_ENABLE([coverage],
     [AS_HELP_STRING([--enable-coverage], [count executed lines for tests/coverage (needs gcc)])],
     [], [enable_coverage=no])
 AC_ARG_WITH([etcd],
-    [AS_HELP_STRING([--without-etcd], [no groups of arbiters, and no need for libcurl])],
+    [AS_HELP_STRING([--without-etcd], [no groups of arbiters])],
     [], [with_etcd=yes])
 AC_ARG_WITH([systemd],
     [AS_HELP_STRING([--without-systemd], [no readiness and watchdog notification])],
@@ -93,9 +93,7 @@ AS_IF([test "$enable_core" != no || test "$enable_device" != no],
     [q_hint="Install the missing headers, or build only the arbiter with --disable-core --disable-device."
      PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common], [],
         [AC_MSG_ERROR([$COROSYNC_PKG_ERRORS. $q_hint])])])
-AS_IF([test "$with_etcd" != no],
-    [PKG_CHECK_MODULES([CURL], [libcurl >= 7.87], [],
-        [AC_MSG_ERROR([$CURL_PKG_ERRORS. Install libcurl's headers, or configure with --without-etcd.])])])
+PKG_CHECK_MODULES([CURL], [libcurl >= 7.87])
 AS_IF([test "$enable_core" != no],
     [PKG_CHECK_MODULES([KNET], [libknet >= 1.16], [],
         [AC_MSG_ERROR([$KNET_PKG_ERRORS. Install libknet's headers, or configure with --disable-core.])])

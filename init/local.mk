@@ -15,7 +15,7 @@ SERVICES += quorate
 USERS += quorate
 COMPLETED += quorate
 
-UNITS = $(SERVICES:%=init/%.service)
+UNITS = $(SERVICES:%=init/%.service) init/quorate-notify.service
 noinst_DATA = $(UNITS)
 CLEANFILES += $(UNITS)
 

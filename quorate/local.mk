@@ -12,6 +12,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/checks_host.c \
 	quorate/logic/checks_network.c \
 	quorate/logic/checks_node.c \
+	quorate/logic/checks_notify.c \
 	quorate/logic/checks_quorum.c \
 	quorate/logic/conf_edit.c \
 	quorate/logic/events.c \
@@ -20,6 +21,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/forecast.c \
 	quorate/logic/headline.c \
 	quorate/logic/metrics.c \
+	quorate/logic/notice.c \
 	quorate/logic/openmetrics.c \
 	quorate/logic/outlook.c \
 	quorate/logic/plan.c \
@@ -30,6 +32,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/served.c \
 	quorate/logic/site.c \
 	quorate/logic/snapshot.c \
+	quorate/logic/target.c \
 	quorate/logic/vote.c \
 	quorate/logic/words.c
 
@@ -76,16 +79,20 @@ quorate_anywhere = \
 	quorate/gather/history.c \
 	quorate/gather/network.c \
 	quorate/gather/stores.c \
-	quorate/hooks.c \
 	quorate/job.c \
 	quorate/json.c \
 	quorate/main.c \
+	quorate/notify/queue.c \
+	quorate/notify/send.c \
+	quorate/notify/store.c \
 	quorate/programs.c \
+	quorate/sender.c \
 	quorate/serve.c \
 	quorate/silence.c \
 	quorate/setup/arbiter.c \
 	quorate/setup/confirm.c \
 	quorate/setup/invite.c \
+	quorate/setup/notify.c \
 	quorate/setup/revoke.c \
 	quorate/setup/unit.c \
 	quorate/watch.c
@@ -94,7 +101,7 @@ bin_SCRIPTS += quorate/quorate-report
 CLEANFILES += quorate/quorate-report
 quorate/quorate-report: quorate/report.sh
 	$(AM_V_GEN)$(MKDIR_P) $(@D) && cp $(srcdir)/quorate/report.sh $@ && chmod 755 $@
-quorate_quorate_LDADD = libquorate_logic.a $(CERTS_LIBS) $(COROSYNC_LIBS)
+quorate_quorate_LDADD = libquorate_logic.a $(CERTS_LIBS) $(COROSYNC_LIBS) $(CURL_LIBS)
 
 # The HTTP process of `quorate serve`, a program of its own, so that quorate does without its library.
 noinst_LIBRARIES += libquorate_http.a

@@ -22,9 +22,11 @@
 #include "quorate/logic/screen.h"
 #include "quorate/logic/words.h"
 #include "quorate/report.h"
+#include "quorate/sender.h"
 #include "quorate/serve.h"
 #include "quorate/setup/arbiter.h"
 #include "quorate/setup/enrol.h"
+#include "quorate/setup/notify.h"
 #include "quorate/setup/setup.h"
 #include "quorate/silence.h"
 #include "quorate/watch.h"
@@ -42,6 +44,7 @@ struct call {
     struct setup_options setup;
     struct serve_options serve;
     struct enrol_options enrol;
+    struct notify_options notify;
 };
 
 /* ---- input and output ---- */
@@ -166,6 +169,19 @@ static int conclude(enum q_err err, const struct q_failure *why)
     return EXIT_NOT_DONE;
 }
 
+static int run_notify(const struct call *call)
+{
+    const struct notify_options *options = &call->notify;
+    struct q_failure why;
+
+    if (options->run + options->test + (options->remove || call->words[1] != NULL) > 1)
+        return conclude(q_fail(&why, Q_ERR_INVALID, "--test and --run take no URL and no other action."),
+                        &why);
+    if (options->run)
+        sender_run(call->timeout_ms);
+    return conclude(setup_notify(options, call->words[1], &why), &why);
+}
+
 static int run_invite(const struct call *call)
 {
     struct q_failure why;
@@ -213,6 +229,7 @@ static int run_arbiter(const struct call *call)
                                "Unexpected argument \"%s\". Run " PROGRAM " help arbiter for the usage.",
                                call->words[1]),
                         &why);
+    sender_start(call->timeout_ms);
     return conclude(data_run_arbiter(call->setup.port, call->words + 1, &why), &why);
 }
 
@@ -306,6 +323,16 @@ static const struct command commands[] = {
      .notes = EXIT_BY_FINDINGS},
     {"watch", "", "live status and events, until Ctrl-C", run_watch, 0, 0,
      .options = {FORMAT, DATA}},
+    {"notify", "[URL]", "send a message for each change of state", run_notify, 0, 1,
+     .options = {{"--test", "send a test message to all targets and hooks"},
+                 {"--remove", "stop notifying the target with this URL or name"},
+                 {"--run", "be the sender, as quorate-notify.service is"},
+                 DATA},
+     .notes = "Without a URL, it lists the targets. With -, it reads one from standard input.\n"
+              "    https://ntfy.sh/TOPIC    ntfy\n"
+              "    ntfy+https://HOST/TOPIC  your own ntfy server\n"
+              "    https://HOST/PATH        a webhook, which gets JSON\n"
+              "    mailto:ADDRESS           mail, through sendmail"},
     {"serve", "", "a live page, metrics and JSON over HTTP", run_serve, 0, 0,
      .options = {{"--listen=ADDRESS:PORT", "where to listen (default: " SERVE_LISTEN ")"},
                  {"--public", "allow access from other hosts"},
@@ -409,6 +436,9 @@ static const struct command *parse(int argc, char **argv, struct call *call, str
         {0, "listen", .text = &call->serve.listen},
         {0, "public", .flag = &call->serve.is_public},
         {0, "user", .text = &call->serve.user},
+        {0, "test", .flag = &call->notify.test},
+        {0, "remove", .flag = &call->notify.remove},
+        {0, "run", .flag = &call->notify.run},
         {0, "identity", .text = &call->enrol.identity},
         {0, "another", .flag = &call->enrol.another},
         {0, "expires", .text = &call->enrol.expires},

@@ -18,14 +18,13 @@
 #include "common/os/arbiter_paths.h"
 #include "common/os/clock.h"
 #include "quorate/gather/gather.h"
-#include "quorate/hooks.h"
 #include "quorate/json.h"
-#include "quorate/logic/events.h"
 #include "quorate/logic/metrics.h"
 #include "quorate/logic/openmetrics.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/snapshot.h"
 #include "quorate/programs.h"
+#include "quorate/sender.h"
 
 #define FAILED 3 /* exit status */
 #define INTERVAL_MS 500
@@ -35,21 +34,10 @@
 struct collector {
     const struct facts *facts; /* of the latest round; NULL: there was none */
     json_t *json;              /* the same, without the time */
-    struct hooks hooks;
     uint64_t version;
 };
 
 /* ---- one snapshot ---- */
-
-static void run_hooks(struct collector *collector)
-{
-    const struct history *history = collector->facts->history;
-
-    for (uint64_t i = history->first_new; i < history->count; i++) {
-        if (events_get(history, i) != NULL)
-            hooks_run(&collector->hooks, events_get(history, i));
-    }
-}
 
 /* The version changes if more than the time has changed. */
 static void put_json(struct collector *collector, const struct findings *findings, struct q_buf *out)
@@ -75,6 +63,7 @@ static void put_summary(const struct facts *facts, struct q_buf *out)
 /* Asks all daemons. False: there is no memory, or there are no processes. */
 static bool collect(struct collector *collector, uint64_t timeout_ms, struct q_buf *out)
 {
+    bool is_sender = sender_prepare();
     const struct facts *now = gather(timeout_ms, GATHER_HOST);
     struct q_buf parts[SNAPSHOT_PARTS];
     static struct findings findings;
@@ -84,8 +73,9 @@ static bool collect(struct collector *collector, uint64_t timeout_ms, struct q_b
         return false;
     gather_free(collector->facts);
     collector->facts = now;
-    run_hooks(collector);
     findings_find(now, &findings);
+    if (is_sender)
+        sender_look(now, &findings);
     for (int i = 0; i < SNAPSHOT_PARTS; i++)
         q_buf_init(&parts[i]);
     put_json(collector, &findings, &parts[SNAPSHOT_JSON]);

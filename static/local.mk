@@ -12,7 +12,7 @@ static_quorate_SOURCES = \
 	$(corosync_qnetd_tool_SOURCES) \
 	$(quorate_anywhere) \
 	$(quorate_quorate_http_SOURCES)
-static_quorate_LDADD = libqnetd.a libqnetd_logic.a libquorate_http.a libquorate_logic.a $(CERTS_LIBS) $(MICROHTTPD_LIBS)
+static_quorate_LDADD = libqnetd.a libqnetd_logic.a libquorate_http.a libquorate_logic.a $(CERTS_LIBS) $(MICROHTTPD_LIBS) $(CURL_LIBS)
 
 rename_main = -include static/programs.h -Dmain
 quorate/main.o: CPPFLAGS += $(rename_main)=quorate_main

@@ -109,9 +109,9 @@ soak-image: ## the container image under Docker, in a fresh Debian 13: 10 minute
 soak-debian: ## make check and the packages, in a fresh Debian 12 and 13: 20 minutes
 	@for release in bookworm trixie; do .ci/debian $$release make check check-packages || exit; done
 
-soak-arbiter-only: ## the arbiter alone, without the headers of Corosync and libcurl: 3 minutes
+soak-arbiter-only: ## the arbiter alone, without the headers of Corosync: 3 minutes
 	@.ci/debian trixie sh -ec '.ci/packages arbiter; \
-	    if pkg-config --list-all | grep -E "^(libknet|libcorosync_common|libcurl) "; then exit 1; fi; \
+	    if pkg-config --list-all | grep -E "^(libknet|libcorosync_common) "; then exit 1; fi; \
 	    ./autogen.sh; ./configure -q --enable-werror --disable-core --disable-device --without-etcd; make -j$(JOBS) check'
 
 soak-arm: ## the unit tests on 64- and 32-bit ARM under emulation, and the arm64 packages: 30 minutes

@@ -13,6 +13,7 @@
 #include "certs/store/directory.h"
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
+#include "quorate/notify/store.h"
 #include "quorate/silence.h"
 
 #define LINE_SIZE 1024
@@ -160,6 +161,8 @@ static void gather_units(struct facts *facts)
     facts->device_unit.known = facts->arbiter.unit.known = access("/run/systemd/system", F_OK) == 0;
     facts->device_unit.starts_at_boot = starts_at_boot("corosync-qdevice");
     facts->arbiter.unit.starts_at_boot = starts_at_boot("corosync-qnetd");
+    facts->notify.sender_is_manual =
+        facts->device_unit.known && !starts_at_boot("quorate-notify") && !starts_at_boot("quorate");
     facts->core_is_manual = !starts_at_boot("corosync") && !starts_at_boot("corosync-core") &&
                             !starts_at_boot("pacemaker") && !starts_at_boot("pve-cluster");
 }
@@ -170,6 +173,7 @@ void gather_files(struct facts *facts)
     struct stat st;
 
     silence_read(facts);
+    notify_read_facts(&facts->notify);
     if (!gather_wants_node())
         return;
     gather_configuration(&facts->file);

@@ -50,6 +50,8 @@ check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished
 /* checks_network.c */
 check_function check_half_deaf, check_link_unstable, check_loss, check_latency, check_packet_size,
     check_shared_interface, check_arbiter_network;
+/* checks_notify.c */
+check_function check_notify_sender, check_notify_failing, check_notify_ignored;
 /* checks_history.c */
 check_function check_quorum_losses, check_vote_losses, check_reset;
 /* checks_host.c */

@@ -294,6 +294,15 @@ struct change_facts {
     char detail[FACTS_WHY_SIZE]; /* whom it waits for, or why it has failed */
 };
 
+/* The targets of `quorate notify`, and the hooks. */
+struct notify_facts {
+    uint32_t count;
+    bool has_sender;
+    bool sender_is_manual;        /* systemd starts none at boot */
+    char ignored[FACTS_WHY_SIZE]; /* files that cannot be used, and why; in sentences */
+    char failing[FACTS_WHY_SIZE]; /* the same for those that keep failing */
+};
+
 struct history; /* events.h */
 
 struct facts {
@@ -306,6 +315,7 @@ struct facts {
     struct unit_facts device_unit;
     bool core_is_manual; /* systemd does not start corosync at boot */
     struct change_facts change;
+    struct notify_facts notify;
     struct probe_facts probe; /* of the first host */
     struct probed_facts probed;
     struct store_facts store;

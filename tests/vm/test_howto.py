@@ -49,7 +49,7 @@ def wait_votes(nodes, votes):
 def join(nodes, command, codes, votes, consent="--yes"):
     for node, code in zip(nodes, codes, strict=True):
         text = node.must(in_turn(command, node is nodes[-1], consent, code))
-    check(text.endswith(f"The cluster has {votes} of {votes} votes.\n"), "the last node counts the votes", text)
+    check(f"The cluster has {votes} of {votes} votes.\n" in text, "the last node counts the votes", text)
     wait_votes(nodes, votes)
 
 

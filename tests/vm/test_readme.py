@@ -70,7 +70,7 @@ def start_service(nodes):
 def join(readme, nodes, codes):
     for node, code in zip(nodes, codes):
         text = follow(node, in_turn(readme["sh", "join"], node is nodes[-1], code=code))
-    check(text.endswith("The cluster has 3 of 3 votes.\n"), "the last node counts the votes", text)
+    check("The cluster has 3 of 3 votes.\n" in text, "the last node counts the votes", text)
     wait_three_votes(nodes, "after joining")
 
 

@@ -118,7 +118,9 @@ class Wires:
 
     def attach(self, net, number):
         """Put the sandbox itself on a net, as host `number`, for peers that are not cluster nodes."""
-        _ip(f"addr replace {self.address(net, number)}/24 dev {self._bridge(net, 0)}")
+        bridge = self._bridge(net, 0)
+        # Otherwise a bridge borrows the MAC address of a cable, and changes it when that is pulled.
+        _ip(f"link set {bridge} address 02:71:72:ff:ff:ff", f"addr replace {self.address(net, number)}/24 dev {bridge}")
 
     def split(self, net, groups):
         """Only hosts named in the same group hear each other. Hosts not named stay where they are."""

@@ -28,3 +28,6 @@ tests_unit_quorate_test_rollout_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA
 UNIT_TESTS += tests/unit/quorate/test_sbd
 tests_unit_quorate_test_sbd_CPPFLAGS = $(AM_CPPFLAGS) -DSOURCE_DIR='"$(abs_top_srcdir)"'
 tests_unit_quorate_test_sbd_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/quorate/test_notice
+tests_unit_quorate_test_notice_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)

@@ -12,6 +12,7 @@ import urllib.request
 
 from lab import attackers, qnet
 from lab.arbiter import ARBITER_NUMBER, Arbiter
+from lab.inbox import Inbox
 from lab.programs import program
 from lab.wait import Failure, check, check_equal, wait_for
 
@@ -23,7 +24,7 @@ _PORT = 15403
 _GUEST = 99
 _START_S = 120
 """The first start makes two RSA keys, perhaps under emulation."""
-_FILE_SIZE_MAX = 6_000_000
+_FILE_SIZE_MAX = 7_000_000
 _RESIDENT_MAX = 8_000_000
 _ARCHITECTURES = {"amd64": ("x86_64", 62), "arm64": ("aarch64", 183), "armv7": ("arm", 40)}
 """QEMU's name, and the machine number in ELF headers."""
@@ -165,8 +166,23 @@ def _join(node, arbiter, code):
     )
 
 
+def _ask_for_messages(arbiter):
+    """The static executable has to find the CA certificates, here where Red Hat keeps them."""
+    lab, is_static = arbiter.lab, isinstance(arbiter, _StaticArbiter)
+    inbox = Inbox(lab.wires.address("arb", _GUEST), lab.scratch if is_static else None, lab.note)
+    if is_static:
+        check("no CA certificates" in arbiter.quorate("notify", inbox.url, status=3), "TLS without a CA")
+        bundle = arbiter.root / "etc/pki/tls/certs/ca-bundle.crt"
+        bundle.parent.mkdir(parents=True)
+        bundle.write_bytes(inbox.ca.read_bytes())
+    arbiter.quorate("notify", inbox.url, user=0)
+    return inbox
+
+
 def _decide_a_split(arbiter, cluster):
+    inbox = _ask_for_messages(arbiter)
     cluster.partition([1], [2])
+    inbox.wait("Cluster alpha is split")
     cluster.wait_quorate([1], not_quorate=[2])
     cluster.wait_votes({1: "ACK", 2: "NACK"})
     shown = arbiter.quorate("status", status=None)

@@ -30,7 +30,10 @@ def setup_two_nodes(lab):
     first, second = site.nodes
     before, old_file = site.states(), conf(first)
     site.join()
-    check(admin.background_log(first).endswith("The cluster has 3 of 3 votes.\n"), admin.background_log(first))
+    check(
+        "3 of 3 votes.\nTo hear of trouble, run quorate notify" in admin.background_log(first),
+        admin.background_log(first),
+    )
     for node in site.nodes:
         check(systemctl(node, "is-enabled"), "the device starts at boot")
         check("#" not in conf(node), "nothing is kept in comments, which pcs and Proxmox drop")

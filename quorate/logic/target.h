@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Where notifications go: the URLs of `quorate notify`, and how to name them without their secrets. Pure. */
+#ifndef QUORATE_QUORATE_TARGET_H
+#define QUORATE_QUORATE_TARGET_H
+
+#include <stdbool.h>
+
+#define TARGET_URL_SIZE 2048
+
+enum target_kind { TARGET_NTFY, TARGET_WEBHOOK, TARGET_MAIL, TARGET_HOOK };
+
+struct target {
+    enum target_kind kind;
+    char address[TARGET_URL_SIZE]; /* an HTTP URL, which is a secret; a mail address; or a hook's path */
+    char label[384];               /* may be shown and logged: "ntfy at ntfy.sh" */
+};
+
+/* False: it is none of the URLs in quorate(8). */
+bool target_parse(const char *url, struct target *target);
+
+#endif

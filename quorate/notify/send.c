@@ -1,0 +1,218 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/notify/send.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <curl/curl.h>
+
+#include "common/base/array.h"
+#include "common/base/printable.h"
+#include "common/control/json.h"
+#include "common/os/clock.h"
+
+#define HTTP_TIMEOUT_S 15L
+#define PROGRAM_TIMEOUT_S 30
+#define LOOK_MS 10
+#define LATE_MS 60000
+#define CANNOT_RUN 127 /* exit status */
+#define SENDMAIL "/usr/sbin/sendmail"
+
+/* For people, as valid UTF-8. */
+struct letter {
+    char subject[FACTS_WHY_SIZE];
+    char body[PIPE_BUF - FACTS_TEXT_SIZE];
+};
+
+static void write_letter(const struct notice *notice, struct letter *letter)
+{
+    char time[CLOCK_TEXT_SIZE];
+
+    *letter = (struct letter){0};
+    SAY(letter->subject, "[%s] %s", notice->host, notice->title);
+    clock_text_s(notice->time_ms / 1000, time);
+    if (clock_wall_ms() - notice->time_ms > LATE_MS)
+        SAY(letter->body, "This message is from %s, and was delayed.\n", time);
+    SAY(letter->body, "%s", notice->body);
+    printable_disarm(letter->subject, strlen(letter->subject), false);
+    printable_disarm(letter->body, strlen(letter->body), true);
+}
+
+/* ---- HTTP ---- */
+
+/* NULL: libcurl's default. The static executable has none, because it runs on any distribution. */
+static const char *find_ca_file(void)
+{
+    const char *file = getenv("SSL_CERT_FILE");
+#ifdef Q_STATIC
+    static const char *const usual[] = {"/etc/ssl/certs/ca-certificates.crt",
+                                        "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem",
+                                        "/etc/ssl/cert.pem"};
+
+    /* If none exists, libcurl fails on the last. */
+    for (size_t i = 0; file == NULL; i++) {
+        if (access(usual[i], R_OK) == 0 || i + 1 == ARRAY_COUNT(usual))
+            file = usual[i];
+    }
+#endif
+    return file;
+}
+
+static size_t discard(char *bytes, size_t size, size_t count, void *context)
+{
+    (void)bytes;
+    (void)context;
+    return size * count;
+}
+
+/*
+ * `headers` ends with NULL. Redirects are not followed. libcurl's detailed errors may quote the URL, so they
+ * are not used.
+ */
+static enum q_err post(const char *url, const char *const *headers, const char *body, struct q_failure *why)
+{
+    const char *ca_file = find_ca_file();
+    CURLcode result = CURLE_OUT_OF_MEMORY;
+    struct curl_slist *list = NULL;
+    CURL *curl = curl_easy_init();
+    long status = 0;
+
+    for (; *headers != NULL; headers++)
+        list = curl_slist_append(list, *headers);
+#define SET(option, value) (curl_easy_setopt(curl, CURLOPT_##option, value) == CURLE_OK)
+    if (curl != NULL && list != NULL && body != NULL && SET(URL, url) && SET(HTTPHEADER, list) &&
+        SET(POSTFIELDS, body) && SET(USERAGENT, "quorate/" PACKAGE_VERSION) && SET(WRITEFUNCTION, discard) &&
+        SET(TIMEOUT, HTTP_TIMEOUT_S) && (ca_file == NULL || SET(CAINFO, ca_file))) {
+        result = curl_easy_perform(curl);
+        curl_easy_getinfo(curl, CURLINFO_RESPONSE_CODE, &status);
+    }
+    curl_easy_cleanup(curl);
+    curl_slist_free_all(list);
+    if (result == CURLE_SSL_CACERT_BADFILE)
+        return q_fail(why, Q_ERR_IO,
+                      "this host has no CA certificates. Install ca-certificates, or set SSL_CERT_FILE");
+    if (result == CURLE_PEER_FAILED_VERIFICATION)
+        return q_fail(why, Q_ERR_IO,
+                      "its certificate is from an unknown CA, is for another name, or has expired");
+    if (result != CURLE_OK)
+        return q_fail(why, Q_ERR_IO, "%s", curl_easy_strerror(result));
+    return status / 100 == 2 ? Q_OK : q_fail(why, Q_ERR_IO, "it answered with HTTP status %ld", status);
+}
+
+static enum q_err send_ntfy(const char *url, enum notice_level level, const struct letter *letter,
+                            struct q_failure *why)
+{
+    static const char *const looks[][2] = {[NOTICE_OK] = {"Priority: 3", "Tags: white_check_mark"},
+                                           [NOTICE_WARNING] = {"Priority: 3", "Tags: warning"},
+                                           [NOTICE_DEGRADED] = {"Priority: 4", "Tags: warning"},
+                                           [NOTICE_DOWN] = {"Priority: 5", "Tags: rotating_light"}};
+    char title[sizeof(letter->subject) + 8] = "";
+
+    SAY(title, "Title: %s", letter->subject);
+    return post(url,
+                (const char *[]){"Content-Type: text/plain", title, looks[level][0], looks[level][1], NULL},
+                letter->body, why);
+}
+
+static enum q_err send_json(const char *url, const struct notice *notice, const struct letter *letter,
+                            struct q_failure *why)
+{
+    json_t *json =
+        json_pack("{s:i, s:s, s:o, s:o?, s:s, s:s, s:s, s:s++}", "schema", 1, "event", notice->event, "time",
+                  q_json_time(notice->time_ms), "host", json_string(notice->host), "state",
+                  notice_level_names[notice->level], "title", letter->subject, "message", letter->body,
+                  "text", letter->subject, "\n", letter->body);
+    char *body = json_dumps(json, JSON_COMPACT);
+    enum q_err err = post(url, (const char *[]){"Content-Type: application/json", NULL}, body, why);
+
+    free(body);
+    json_decref(json);
+    return err;
+}
+
+/* ---- programs ---- */
+
+/* When the time is up, its whole process group is killed. */
+static enum q_err wait_for(pid_t child, const char *name, struct q_failure *why)
+{
+    uint64_t end_ms = clock_monotonic_ms() + PROGRAM_TIMEOUT_S * 1000;
+    int status = -1;
+
+    while (waitpid(child, &status, WNOHANG) == 0) {
+        if (clock_monotonic_ms() >= end_ms) {
+            kill(-child, SIGKILL);
+            waitpid(child, NULL, 0);
+            return q_fail(why, Q_ERR_IO, "%s did not end within %d s", name, PROGRAM_TIMEOUT_S);
+        }
+        (void)poll(NULL, 0, LOOK_MS);
+    }
+    if (!WIFEXITED(status))
+        return q_fail(why, Q_ERR_IO, "%s was killed", name);
+    if (WEXITSTATUS(status) == CANNOT_RUN)
+        return q_fail(why, Q_ERR_IO, "%s, or a program that it needs, is not installed", name);
+    return status == 0 ? Q_OK : q_fail(why, Q_ERR_IO, "%s exited with status %d", name, WEXITSTATUS(status));
+}
+
+/* `input` must fit into a pipe. */
+static enum q_err run(const char *const *argv, const char *input, const char *name, struct q_failure *why)
+{
+    pid_t child = -1;
+    int ends[2];
+
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return q_fail(why, Q_ERR_IO, "%s", strerror(errno));
+    if (write(ends[1], input, strlen(input)) >= 0)
+        child = fork();
+    if (child == 0) {
+        setsid();
+        signal(SIGPIPE, SIG_DFL);
+        signal(SIGUSR2, SIG_DFL);
+        dup2(ends[0], STDIN_FILENO);
+        execvp(argv[0], (char *const *)(uintptr_t)argv);
+        _exit(CANNOT_RUN);
+    }
+    close(ends[0]);
+    close(ends[1]);
+    return child < 0 ? q_fail(why, Q_ERR_IO, "%s", strerror(errno)) : wait_for(child, name, why);
+}
+
+static enum q_err send_mail(const char *address, const struct letter *letter, struct q_failure *why)
+{
+    char mail[2 * PIPE_BUF] = "";
+    struct q_buf body = {0};
+
+    words_wrap(&body, "", letter->body);
+    SAY(mail,
+        "To: %s\nSubject: %s\nAuto-Submitted: auto-generated\nMIME-Version: 1.0\n"
+        "Content-Type: text/plain; charset=UTF-8\nContent-Transfer-Encoding: 8bit\n\n%.*s",
+        address, letter->subject, (int)body.size, (const char *)q_buf_bytes(&body));
+    q_buf_fini(&body);
+    return run((const char *[]){SENDMAIL, "-i", "-t", NULL}, mail, SENDMAIL, why);
+}
+
+enum q_err notify_send(const struct target *target, const struct notice *notice, struct q_failure *why)
+{
+    struct q_failure cause;
+    struct letter letter;
+    enum q_err err;
+
+    write_letter(notice, &letter);
+    if (target->kind == TARGET_NTFY)
+        err = send_ntfy(target->address, notice->level, &letter, &cause);
+    else if (target->kind == TARGET_WEBHOOK)
+        err = send_json(target->address, notice, &letter, &cause);
+    else if (target->kind == TARGET_MAIL)
+        err = send_mail(target->address, &letter, &cause);
+    else
+        err = run(
+            (const char *[]){target->address, notice->event, notice->host, notice->title, notice->body, NULL},
+            "", "it", &cause);
+    return err == Q_OK ? Q_OK : q_fail(why, err, "Cannot notify %s: %s.", target->label, cause.text);
+}

@@ -1,0 +1,56 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""An HTTP server in this process that receives notifications."""
+
+import collections
+import http.server
+import json
+import ssl
+import subprocess
+import threading
+
+from .wait import wait_for
+
+Message = collections.namedtuple("Message", "title body headers")
+
+
+class Inbox:
+    """It answers with `status`. With a `directory` it uses TLS, and `ca` is its self-signed certificate there."""
+
+    def __init__(self, address, directory=None, note=print):
+        self.messages, self.status = [], 200
+        inbox = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_POST(self):
+                title, body, status = (
+                    self.headers["Title"],
+                    self.rfile.read(int(self.headers["Content-Length"])).decode(),
+                    inbox.status,
+                )
+                if self.headers["Content-Type"] == "application/json":
+                    title, body = json.loads(body)["title"], json.loads(body)["message"]
+                if status == 200:
+                    note(f"message: {title}: {body}")
+                    inbox.messages.append(Message(title, body, self.headers))
+                self.send_response_only(status)
+                self.send_header("Content-Length", "0")
+                self.end_headers()
+
+        server = http.server.ThreadingHTTPServer((address, 0), Handler, bind_and_activate=False)
+        server.socket.bind((address, 0))  # server_bind() would look up the address
+        server.server_activate()
+        self.url = f"http{'s' if directory else ''}://{address}:{server.socket.getsockname()[1]}/secret"
+        if directory:
+            self.ca, key = directory / "inbox.crt", directory / "inbox.key"
+            request = f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=inbox -addext subjectAltName=IP:{address}"
+            subprocess.run([*request.split(), "-out", self.ca, "-keyout", key], check=True, capture_output=True)
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(self.ca, key)
+            server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+    def wait(self, words):
+        """The first message with these words in its title."""
+        return wait_for(
+            f"the message {words!r}", lambda: next((one for one in self.messages if words in one.title), None), 90
+        )
