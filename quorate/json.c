@@ -190,14 +190,16 @@ static json_t *served_clusters(const struct arbiter_facts *arbiter)
     for (uint32_t i = 0; i < arbiter->cluster_count; i++) {
         const struct cluster_facts *one = &arbiter->clusters[i];
         const struct served_node *last = one->state == CLUSTER_VANISHED ? served_last_heard(one) : NULL;
+        char reason[FACTS_WHY_SIZE] = "";
 
+        served_explain(one, reason, sizeof(reason));
         json_array_append_new(
-            array, json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:o, s:o}", "name", text(one->name), "state",
-                             served_state_names[one->state], "last_seen",
+            array, json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:o, s:o, s:o}", "name", text(one->name),
+                             "state", served_state_names[one->state], "last_seen",
                              time_or_null(last != NULL ? last->last_contact : 0), "configured_nodes",
                              (json_int_t)one->node_count, "connected_nodes", (json_int_t)one->connected,
                              "nodes_with_vote", (json_int_t)one->voting, "decision", text(one->decision),
-                             "nodes", served_nodes(one)));
+                             "reason", text(reason), "nodes", served_nodes(one)));
     }
     return array;
 }

@@ -414,6 +414,24 @@ static json_t *overview_node(const struct status_source *source, const struct cl
                      !is_connected && node->is_before_restart, (json_int_t)node->certificate_expires_s);
 }
 
+/* The verdict's cause, or what the cluster waits for, as fields. */
+static json_t *overview_cause(const struct status_source *source, const struct cluster *cluster)
+{
+    const struct member *holder = cluster_find_member(cluster, cluster->waits_for);
+    uint64_t end_ms = holder != NULL ? grant_end_ms(&holder->grant) : cluster->waiting_until_ms;
+    char cause[FIELDS_SIZE] = "";
+
+    if (holder != NULL)
+        fields_add(cause, "wait=extended_lease peers=%u", holder->node_id);
+    else if (cluster->waiting_for[0] != '\0')
+        fields_add(cause, "wait=%s", cluster->phase == CLUSTER_UNSTABLE ? "reports" : "other");
+    else
+        return text_or_null(cluster->verdict.cause);
+    if (end_ms != ARBITER_NEVER && end_ms > source->now_ms)
+        fields_add(cause, "left_s=%u", (unsigned)((end_ms - source->now_ms + 999) / 1000));
+    return json_string(cause);
+}
+
 static json_t *overview_value(const struct status_source *source, const struct roster_cluster *entry)
 {
     const struct cluster *cluster = arbiter_find_cluster(source->arbiter, entry->name);
@@ -424,8 +442,9 @@ static json_t *overview_value(const struct status_source *source, const struct r
         q_json_append(&nodes, overview_node(source, cluster, node));
     if (cluster != NULL && entry->connections > 0)
         decision = cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
-    return json_pack("{s:o, s:o, s:o}", "name", name_value(entry->name), "decision", text_or_null(decision),
-                     "nodes", nodes);
+    return json_pack("{s:o, s:o, s:o, s:o}", "name", name_value(entry->name), "decision",
+                     text_or_null(decision), "cause",
+                     decision != NULL ? overview_cause(source, cluster) : json_null(), "nodes", nodes);
 }
 
 void status_overview_json(const struct status_source *source, uint64_t offset, uint64_t limit,

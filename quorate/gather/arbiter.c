@@ -139,6 +139,7 @@ static void read_cluster(const json_t *object, struct cluster_facts *cluster, st
     json_t *one;
 
     take_text(object, "name", cluster->name, sizeof(cluster->name));
+    take_text(object, "cause", cluster->cause, sizeof(cluster->cause));
     take_text(object, "decision", cluster->decision, sizeof(cluster->decision));
     json_array_foreach(json_object_get(object, "nodes"), index, one)
     {

@@ -89,7 +89,8 @@ bool check_clusters_without_vote(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "In %" PRIu32 " cluster%s, no connected node has this arbiter's vote.", count,
         words_plural(count));
-    SAY(f->remedy, "Run quorate log to see why. Then run quorate doctor on one of the nodes.");
+    SAY(f->remedy,
+        "Run quorate doctor on a node that is connected. For the arbiter's decisions, run quorate log.");
     return true;
 }
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/headline.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "quorate/logic/outlook.h"
@@ -62,9 +61,7 @@ static void say_countdown(const struct facts *facts, const char *own_name, struc
 
     headline->state = HEADLINE_DOWN;
     SAY(headline->text, "%s loses quorum in ", own_name);
-    if (headline->countdown_s >= 60)
-        SAY(headline->text, "%" PRIu32 " min ", headline->countdown_s / 60);
-    SAY(headline->text, "%" PRIu32 " s", headline->countdown_s % 60);
+    words_add_time_left(headline->text, sizeof(headline->text), headline->countdown_s);
     if (missing == 0)
         SAY(headline->cause, "It has lost the arbiter. Bring it back before then.");
     else
@@ -140,8 +137,12 @@ static void find_for_arbiter(const struct facts *facts, const struct findings *f
     served_title(arbiter, headline->text, sizeof(headline->text));
     if (worst != CLUSTER_WHOLE) {
         headline->state = worst >= CLUSTER_WITHOUT_VOTE ? HEADLINE_DOWN : HEADLINE_DEGRADED;
-        served_describe_all(arbiter, worst, headline->cause, sizeof(headline->cause));
-        headline->is_about_clusters = true;
+        served_describe_all(arbiter, worst, headline->said, sizeof(headline->said));
+        if (arbiter->in_state[worst] == 1)
+            served_explain(&arbiter->clusters[0], headline->cause, sizeof(headline->cause));
+        headline->is_about_clusters = headline->cause[0] == '\0';
+        if (headline->is_about_clusters)
+            SAY(headline->cause, "%s", headline->said);
         if (is_about_served_cluster(findings))
             cover(findings, findings->list[0].name, headline);
     } else if (!arbiter->is_ours) {

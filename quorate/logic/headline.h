@@ -14,7 +14,7 @@ struct headline {
     char text[2 * FACTS_TEXT_SIZE]; /* without a full stop */
     char cause[FACTS_WHY_SIZE];     /* whole sentences; "": all is well */
     uint32_t countdown_s;           /* until this node loses quorum; 0: it is not about to */
-    bool is_about_clusters;         /* of the arbiter on this host; `cause` then describes the worst */
+    bool is_about_clusters;         /* `cause` only describes the worst clusters of this arbiter */
     char said[4 * FACTS_WHY_SIZE];  /* sentences that would only repeat the headline or the count of votes */
 };
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "quorate/logic/vote.h"
 #include "quorate/logic/words.h"
 
 #define CLUSTERS_NAMED_MAX 3
@@ -154,6 +155,33 @@ void served_describe(const struct cluster_facts *cluster, char *text, size_t siz
                   absent_count == 1 ? "is" : "are", voting, has);
     else
         words_add(text, size, "%s: every node is connected and has the arbiter's vote.", name);
+}
+
+void served_explain(const struct cluster_facts *cluster, char *text, size_t size)
+{
+    const char *cause = cluster->cause;
+    char names[NAMES_SIZE] = "";
+
+    if (fields_is(cause, "wait", "extended_lease")) {
+        words_add(names, sizeof(names), "node %" PRIu32, fields_number(cause, "peers"));
+        served_name_nodes(cluster, names, text, size);
+        words_add(text, size,
+                  " may still be running with an extended lease, so the arbiter withholds its vote.");
+    } else if (fields_is(cause, "wait", "reports")) {
+        words_add(text, size, "The arbiter waits for the nodes to agree on the membership.");
+    } else if (fields_find(cause, "wait") != NULL) {
+        words_add(text, size, "The arbiter waits for ");
+        served_name_nodes(cluster, cluster->decision, text, size);
+        words_add(text, size, ".");
+    } else if (cluster->state == CLUSTER_SPLIT && fields_find(cause, "losers") != NULL &&
+               cluster->voting < cluster->connected) {
+        vote_add_winners(cause, names, name_nodes(cluster, is_voting, names), text, size);
+    }
+    if (fields_number(cause, "left_s") == 0)
+        return;
+    words_add(text, size, " The wait ends in ");
+    words_add_time_left(text, size, fields_number(cause, "left_s"));
+    words_add(text, size, ".");
 }
 
 void served_describe_all(const struct arbiter_facts *arbiter, enum cluster_state state, char *text,

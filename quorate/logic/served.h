@@ -24,6 +24,9 @@ const struct served_node *served_last_heard(const struct cluster_facts *cluster)
 /* One cluster: "alpha is split: n1 has the arbiter's vote, and n2 does not." */
 void served_describe(const struct cluster_facts *cluster, char *text, size_t size);
 
+/* Why a split was decided as it was, or what the cluster waits for, and how long. Otherwise nothing. */
+void served_explain(const struct cluster_facts *cluster, char *text, size_t size);
+
 /* A decision of the arbiter, with names in place of "node 1" and "nodes 2,3". */
 void served_name_nodes(const struct cluster_facts *cluster, const char *decision, char *text, size_t size);
 

@@ -88,6 +88,16 @@ static const struct {
     {"majority", "it is the majority", "they are the majority"},
 };
 
+void vote_add_winners(const char *cause, const char *names, uint32_t count, char *text, size_t size)
+{
+    words_add(text, size, "The arbiter voted for %s", names);
+    for (size_t i = 0; i < ARRAY_COUNT(rules); i++) {
+        if (fields_is(cause, "rule", rules[i].code))
+            words_add(text, size, ", because %s", count == 1 ? rules[i].one : rules[i].several);
+    }
+    words_add(text, size, ".");
+}
+
 static void add_winners(const struct core_facts *core, const char *cause, const struct decision *decision,
                         char *text, size_t size)
 {
@@ -105,14 +115,7 @@ static void add_winners(const struct core_facts *core, const char *cause, const 
                       : "The arbiter voted for nobody.");
         return;
     }
-    for (size_t i = 0; i < ARRAY_COUNT(rules) && decision->loser_count > 0; i++) {
-        if (!fields_is(cause, "rule", rules[i].code))
-            continue;
-        words_add(text, size, "The arbiter voted for %s, because %s.", names,
-                  count == 1 ? rules[i].one : rules[i].several);
-        return;
-    }
-    words_add(text, size, "The arbiter voted for %s.", names);
+    vote_add_winners(decision->loser_count > 0 ? cause : "", names, count, text, size);
 }
 
 static void add_decision(const struct core_facts *core, const char *cause, const struct decision *decision,

@@ -19,6 +19,9 @@ void vote_sentence(const struct core_facts *core, const char *cause, char *text,
 /* The same for the present moment, also if the device is upstream's. "" if no device answers. */
 void vote_describe(const struct facts *facts, char *text, size_t size);
 
+/* Appends "The arbiter voted for n1, because ...", by the rule in `cause`. There are `count` names. */
+void vote_add_winners(const char *cause, const char *names, uint32_t count, char *text, size_t size);
+
 /* Whether the arbiter's decision in `cause` refuses configured nodes, which were thus running. */
 bool vote_tells_of_split(const struct core_facts *core, const char *cause);
 

@@ -79,6 +79,13 @@ void words_add_unsaid(char *text, size_t size, const char *sentences, const char
     }
 }
 
+void words_add_time_left(char *text, size_t size, uint32_t seconds)
+{
+    if (seconds >= 60)
+        words_add(text, size, "%" PRIu32 " min ", seconds / 60);
+    words_add(text, size, "%" PRIu32 " s", seconds % 60);
+}
+
 void words_add_votes(char *text, size_t size, const struct core_facts *core)
 {
     words_add(text, size, "This node counts %" PRIu32 " of %" PRIu32 " votes, and needs %" PRIu32 ".",

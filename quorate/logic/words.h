@@ -26,6 +26,9 @@ uint32_t words_chosen(const struct core_facts *core, const bool *chosen, const c
 /* Appends those of `sentences` that are neither in `said` nor in `text`, each after a blank if need be. */
 void words_add_unsaid(char *text, size_t size, const char *sentences, const char *said);
 
+/* Appends "4 min 40 s", or "9 s". */
+void words_add_time_left(char *text, size_t size, uint32_t seconds);
+
 /* Appends "This node counts 1 of 3 votes, and needs 2." */
 void words_add_votes(char *text, size_t size, const struct core_facts *core);
 

@@ -458,7 +458,7 @@ def page_countdown(lab):
         browser.resize(_SCREENS["desktop"])
         for serve, name, words in (
             (second, "node-wait", "confirm-off"),
-            (third, "arbiter-wait", "does not have the vote"),
+            (third, "arbiter-wait", "withholds its vote. The wait ends in"),
         ):
             browser.visit(serve.url)
             browser.wait_text(words)
@@ -524,6 +524,7 @@ def page_states(lab):
             holds + winner[2:],
             ["bad", "Services should have stopped", "n2 bad: no vote"],
         )
+        browser.wait_text("The arbiter voted for n1, because it has the lowest node ID.")
         check("ffsplit" not in browser.text(), f"the log's words on the page: {browser.text()}")
         _check_said_once(lab, one, two, arbiter)
         cluster.heal()
