@@ -26,6 +26,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/ranking.c \
 	qnetd/logic/record.c \
 	qnetd/logic/report.c \
+	qnetd/logic/services.c \
 	qnetd/logic/session.c \
 	qnetd/logic/verdict.c \
 	qnetd/logic/view.c

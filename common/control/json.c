@@ -127,6 +127,11 @@ json_t *q_json_nodes(const struct node_set *nodes)
     return array;
 }
 
+json_t *q_json_weight(struct wire_weight weight)
+{
+    return weight.is_known ? json_integer((json_int_t)weight.value) : json_null();
+}
+
 json_t *q_json_ring(struct wire_ring_id ring)
 {
     char text[40];

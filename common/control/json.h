@@ -32,6 +32,7 @@ json_t *q_json_time(int64_t wall_ms);
 json_t *q_json_time_s(time_t wall_s);
 json_t *q_json_nodes(const struct node_set *nodes);
 json_t *q_json_ring(struct wire_ring_id ring);
+json_t *q_json_weight(struct wire_weight weight); /* null if it is unknown */
 
 /* Both write the value and a newline, and release it. NULL counts as a failure: out->failed, or false. */
 void q_json_write(json_t *json, size_t flags, struct q_buf *out);

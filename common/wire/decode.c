@@ -231,6 +231,28 @@ static struct wire_extended extended(const struct values *values)
     return (struct wire_extended){(uint32_t)(both >> 32), (uint32_t)both};
 }
 
+static struct wire_weight weight(const struct values *values)
+{
+    uint64_t value = number(values, WIRE_SLOT_WEIGHT);
+    bool is_known = (values->present & WIRE_HAS_WEIGHT) != 0 && value <= WIRE_WEIGHT_MAX;
+
+    return (struct wire_weight){is_known, is_known ? value : 0};
+}
+
+static void fill_weights(struct wire_weights *out, const struct values *values)
+{
+    struct wire_bytes bytes = view(values, WIRE_SLOT_WEIGHTS);
+
+    out->count = (uint32_t)(bytes.size / WIRE_WEIGHTS_ENTRY_SIZE);
+    for (uint32_t i = 0; i < out->count; i++) {
+        const uint8_t *entry = bytes.data + i * WIRE_WEIGHTS_ENTRY_SIZE;
+        uint64_t value = big_endian(entry + 4, 8);
+
+        out->node_ids[i] = (uint32_t)big_endian(entry, 4);
+        out->values[i] = value < WIRE_WEIGHT_MAX ? value : WIRE_WEIGHT_MAX;
+    }
+}
+
 static void fill_init(struct wire_init *out, const struct values *values)
 {
     out->node_id = number32(values, WIRE_TLV_NODE_ID);
@@ -270,6 +292,7 @@ static void fill_node_list(struct wire_node_list *out, const struct values *valu
     out->list_type = (enum wire_node_list_type)number32(values, WIRE_TLV_NODE_LIST_TYPE);
     out->ring_id = ring_id(values);
     out->config_version = number(values, WIRE_TLV_CONFIG_VERSION);
+    out->weight = weight(values);
     out->quorate = number32(values, WIRE_TLV_QUORATE) != 0;
     out->heuristics = (enum wire_heuristics)number32(values, WIRE_TLV_HEURISTICS);
 }
@@ -307,11 +330,13 @@ static void fill(struct wire_message *out, const struct values *values)
     case WIRE_SET_OPTION:
         fill_set_option(&out->u.set_option, values);
         out->u.set_option.state = device_state(values);
+        out->u.set_option.weight = weight(values);
         break;
     case WIRE_SET_OPTION_REPLY:
         fill_set_option(&out->u.set_option, values);
         out->u.set_option.agreement = agreement(values);
         out->u.set_option.extended = extended(values);
+        fill_weights(&out->u.set_option.weights, values);
         break;
     case WIRE_NODE_LIST:
         fill_node_list(&out->u.node_list, values);
@@ -351,6 +376,8 @@ static void clear(struct wire_message *out)
     _Static_assert(sizeof(struct wire_init) <= FIELDS_SIZE, "INIT is not cleared");
     _Static_assert(sizeof(struct wire_init_reply) <= FIELDS_SIZE, "INIT_REPLY is not cleared");
     _Static_assert(sizeof(struct wire_vote_message) <= FIELDS_SIZE, "votes are not cleared");
+    _Static_assert(offsetof(struct wire_set_option, weights.node_ids) <= FIELDS_SIZE,
+                   "SET_OPTION is not cleared");
     _Static_assert(offsetof(struct wire_node_list, nodes) <= FIELDS_SIZE, "NODE_LIST is not cleared");
     _Static_assert(sizeof(out->u) >= FIELDS_SIZE, "the union is too small");
     out->present = 0;

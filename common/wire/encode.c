@@ -100,6 +100,11 @@ static void append_device_state(struct q_buf *buf, const struct wire_device_stat
                                    (state->elected ? WIRE_STATE_ELECTED : 0)));
 }
 
+static void append_weight(struct q_buf *buf, struct wire_weight weight)
+{
+    q_buf_append_u64(buf, weight.is_known ? weight.value : UINT64_MAX);
+}
+
 static void append_set_option(struct q_buf *buf, const struct wire_set_option *option, uint32_t slot)
 {
     switch (slot) {
@@ -111,6 +116,15 @@ static void append_set_option(struct q_buf *buf, const struct wire_set_option *o
         break;
     case WIRE_SLOT_DEVICE_STATE:
         append_device_state(buf, &option->state);
+        break;
+    case WIRE_SLOT_WEIGHT:
+        append_weight(buf, option->weight);
+        break;
+    case WIRE_SLOT_WEIGHTS:
+        for (uint32_t i = 0; i < option->weights.count; i++) {
+            q_buf_append_u32(buf, option->weights.node_ids[i]);
+            q_buf_append_u64(buf, option->weights.values[i]);
+        }
         break;
     case WIRE_SLOT_AGREEMENT:
         append_agreement(buf, option->agreement);
@@ -202,6 +216,9 @@ static void append_node_list(struct q_buf *buf, const struct wire_node_list *lis
         break;
     case WIRE_TLV_CONFIG_VERSION:
         q_buf_append_u64(buf, list->config_version);
+        break;
+    case WIRE_SLOT_WEIGHT:
+        append_weight(buf, list->weight);
         break;
     case WIRE_TLV_QUORATE:
         q_buf_append_u8(buf, list->quorate);

@@ -96,6 +96,10 @@ enum wire_tlv {
      *        request, for status only: the node would be granted this if it were left alone.
      * NODE_NAME text, at most WIRE_NODE_NAME_SIZE_MAX bytes, in INIT, for status only: what corosync.conf
      *        calls the node.
+     * WEIGHT u64, what the node's services weigh; above WIRE_WEIGHT_MAX: unknown. In a membership list, the
+     *        weight from before that ring, for decisions. In SET_OPTION, the present one, for status only.
+     * WEIGHTS pairs of u32 node ID and u64 weight, in a SET_OPTION_REPLY that answers no request, for status
+     *        only: the present weights that the arbiter knows. Sent to the nodes that are among them.
      */
     WIRE_TLV_LEASE = 0x5101,
     WIRE_TLV_REASON = 0x5102,
@@ -106,6 +110,8 @@ enum wire_tlv {
     WIRE_TLV_AGREEMENT = 0x5107,
     WIRE_TLV_EXTENDED = 0x5108,
     WIRE_TLV_NODE_NAME = 0x5109,
+    WIRE_TLV_WEIGHT = 0x5110,
+    WIRE_TLV_WEIGHTS = 0x5111,
     WIRE_TLV_FIELDS = 0x5118
 };
 #define WIRE_TLV_COUNT 24 /* standard TLV types 0..23 */
@@ -122,6 +128,8 @@ enum wire_tlv {
 #define WIRE_HAS_EXTENDED (UINT64_C(1) << 31)
 #define WIRE_HAS_NODE_NAME (UINT64_C(1) << 32)
 #define WIRE_HAS_FIELDS (UINT64_C(1) << 33)
+#define WIRE_HAS_WEIGHT (UINT64_C(1) << 34)
+#define WIRE_HAS_WEIGHTS (UINT64_C(1) << 35)
 
 enum wire_tls_supported { WIRE_TLS_UNSUPPORTED = 0, WIRE_TLS_SUPPORTED = 1, WIRE_TLS_REQUIRED = 2 };
 enum wire_algorithm {
@@ -239,6 +247,21 @@ struct wire_extended {
     uint32_t seconds;
 };
 
+/* The sum over WIRE_NODES_MAX nodes fits an int64_t. */
+#define WIRE_WEIGHT_MAX UINT64_C(1000000000000000)
+#define WIRE_WEIGHTS_MAX 64 /* nodes in one WEIGHTS */
+
+struct wire_weight {
+    bool is_known;
+    uint64_t value; /* 0 unless it is known */
+};
+
+struct wire_weights {
+    uint32_t count;
+    uint32_t node_ids[WIRE_WEIGHTS_MAX];
+    uint64_t values[WIRE_WEIGHTS_MAX];
+};
+
 struct wire_node_info {
     uint32_t node_id;        /* never 0 */
     uint32_t data_center_id; /* 0: not set */
@@ -285,6 +308,8 @@ struct wire_set_option { /* also SET_OPTION_REPLY; which fields are there is tol
     struct wire_device_state state;  /* SET_OPTION, WIRE_HAS_DEVICE_STATE */
     struct wire_agreement agreement; /* SET_OPTION_REPLY, WIRE_HAS_AGREEMENT */
     struct wire_extended extended;   /* SET_OPTION_REPLY, WIRE_HAS_EXTENDED */
+    struct wire_weight weight;       /* SET_OPTION, WIRE_HAS_WEIGHT */
+    struct wire_weights weights;     /* SET_OPTION_REPLY, WIRE_HAS_WEIGHTS */
 };
 struct wire_node_list {
     enum wire_node_list_type list_type;
@@ -292,6 +317,7 @@ struct wire_node_list {
     uint64_t config_version;     /* config lists, WIRE_HAS(WIRE_TLV_CONFIG_VERSION) */
     bool quorate;                /* quorum list */
     enum wire_heuristics heuristics;
+    struct wire_weight weight; /* membership, WIRE_HAS_WEIGHT */
     uint32_t node_count;
     struct wire_node_info nodes[WIRE_NODES_MAX]; /* in wire order, duplicates kept */
 };

@@ -35,8 +35,10 @@ struct report {
     enum wire_heuristics heuristics; /* latest of either kind: what decisions use */
     enum wire_heuristics heuristics_membership;
     enum wire_heuristics heuristics_regular;
-    bool has_quorum; /* a quorum list came */
-    bool quorate;    /* as reported */
+    struct wire_weight ring_weight; /* from before that ring: what decisions use */
+    struct wire_weight weight;      /* the present one, for status */
+    bool has_quorum;                /* a quorum list came */
+    bool quorate;                   /* as reported */
 };
 
 /* What the arbiter has told a client on its present connection, and what became of it. */
@@ -56,6 +58,7 @@ struct member_vote {
     uint32_t extended_s;
     uint64_t waits_until_ms; /* the end of the extended lease that the newest NACK named; 0: none */
     uint32_t available_s;    /* the extended lease that it was told it would get if it were alone */
+    uint64_t weights_digest; /* of the weights that it was last sent */
     bool knows_of_dispute;   /* node lists differed when the newest VOTE_INFO was sent */
     bool knows_of_split;     /* cluster->is_split, when the verdict was sent */
 };

@@ -229,6 +229,7 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
     agreement_negotiate(a, cluster);
     durable_update(a, cluster);
     extended_announce(a, cluster);
+    services_announce(a, cluster);
     schedule(a, cluster);
 }
 

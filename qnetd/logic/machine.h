@@ -170,6 +170,10 @@ void cluster_remove_member(struct cluster *cluster, struct member *member);
 /* Forgets what was reported and what was sent on a former connection; the grant stays. */
 void member_forget_connection(struct member *member);
 
+/* ---- services.c: what the nodes learn about each other's services ---- */
+/* Sends each node what has changed since it was last told. */
+void services_announce(struct arbiter *a, struct cluster *cluster);
+
 /* ---- view.c: what the algorithms see ---- */
 
 enum view_state {

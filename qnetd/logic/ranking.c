@@ -41,6 +41,24 @@ static bool has_last_holder(const struct view *view)
     return false;
 }
 
+/*
+ * "lowest" is the default, and tools write it unasked. Any other tie-breaker is an administrator's choice of
+ * a side. A node without a weight may be running anything, so it cannot be compared.
+ */
+static bool weights_apply(const struct view *view)
+{
+    for (size_t i = 0; i < view->partition_count; i++)
+        if (view->partitions[i].weighed < view->partitions[i].reporting)
+            return false;
+    return view->tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST;
+}
+
+/* An idle node weighs 1. */
+static bool runs_services(const struct view_partition *partition)
+{
+    return partition->weight > partition->reporting;
+}
+
 static int64_t key(const struct view *view, const struct view_partition *partition,
                    enum ranking_criterion criterion)
 {
@@ -57,6 +75,8 @@ static int64_t key(const struct view *view, const struct view_partition *partiti
         return (int64_t)partition->reporting;
     case RANKING_KEEP_ACTIVE:
         return view->keep_active_partition && partition->incumbent ? 1 : 0;
+    case RANKING_WEIGHT:
+        return partition->weight > 0 && weights_apply(view) ? (int64_t)partition->weight : 0;
     case RANKING_TIE_BREAKER:
         return tie_breaker_key(view, partition);
     case RANKING_LOWEST_NODE:
@@ -89,7 +109,7 @@ static enum ranking_criterion deciding_criterion(const struct view *view, const 
 {
     enum ranking_criterion first = first_difference(view, winner, rival, RANKING_RECOVERY);
     enum ranking_criterion lasting = first_difference(view, winner, rival, RANKING_SCORE);
-    enum ranking_criterion tie = first_difference(view, winner, rival, RANKING_TIE_BREAKER);
+    enum ranking_criterion tie = first_difference(view, winner, rival, RANKING_WEIGHT);
 
     if (first == RANKING_ARRIVAL && key(view, winner, lasting) > key(view, rival, lasting))
         first = lasting;
@@ -175,6 +195,11 @@ void ranking_text(const struct view *view, const struct ranking_result *result, 
     case RANKING_KEEP_ACTIVE:
         snprintf(text, size, "keep active partition");
         return;
+    case RANKING_WEIGHT:
+        snprintf(text, size, "%s services (weight %llu against %llu)",
+                 runs_services(winner) ? "runs the" : "can take", (unsigned long long)winner->weight,
+                 (unsigned long long)rival->weight);
+        return;
     case RANKING_TIE_BREAKER:
         tie_breaker_text(view, winner, text, size);
         return;
@@ -199,6 +224,8 @@ const char *ranking_rule(const struct view *view, const struct ranking_result *r
         return "score";
     case RANKING_REPORTING:
         return "more_connected";
+    case RANKING_WEIGHT:
+        return runs_services(&view->partitions[result->winner]) ? "services" : "available";
     case RANKING_TIE_BREAKER:
         if (view->tie_breaker.mode == WIRE_TIE_BREAKER_NODE_ID)
             return "named_node";

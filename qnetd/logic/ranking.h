@@ -7,8 +7,9 @@
  *  3. Score: reporting nodes, plus those whose heuristics pass, minus those whose heuristics fail.
  *  4. The number of reporting nodes.
  *  5. It is the active partition, if keep-active-partition is on.
- *  6. The tie-breaker.
- *  7. The lowest reporting node ID, if the tie-breaker names a node in neither.
+ *  6. The weight of its services, if the tie-breaker is "lowest" and every reporting node has a weight.
+ *  7. The tie-breaker.
+ *  8. The lowest reporting node ID, if the tie-breaker names a node in neither.
  *
  * Two disjoint partitions therefore never compare equal.
  */
@@ -23,6 +24,7 @@ enum ranking_criterion {
     RANKING_SCORE,
     RANKING_REPORTING,
     RANKING_KEEP_ACTIVE,
+    RANKING_WEIGHT,
     RANKING_TIE_BREAKER,
     RANKING_LOWEST_NODE,
     RANKING_NO_RIVAL /* there was nothing to compare */

@@ -220,6 +220,7 @@ static void on_membership(struct arbiter *a, struct session *session, const stru
     member->reported.ring = list->ring_id;
     member->reported.heuristics = list->heuristics;
     member->reported.heuristics_membership = list->heuristics;
+    member->reported.ring_weight = list->weight;
     member->vote.is_due = true;
     member->vote.relapsed = false;
     member->vote.withdrawing = false; /* it will be sent a new one, for its new ring */
@@ -326,6 +327,11 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
     }
     if (wire_has(message, WIRE_TLV_KEEP_ACTIVE_PARTITION))
         member->reported.keep_active_partition = option->keep_active_partition;
+    if ((message->present & WIRE_HAS_WEIGHT) != 0) {
+        member->reported.weight = option->weight;
+        member->vote.weights_digest = 0;
+        services_announce(a, session->cluster);
+    }
     if (member->has_state && (message->present & WIRE_HAS_DEVICE_STATE) != 0) {
         member->state = option->state;
         commit(a, session, true);

@@ -29,6 +29,8 @@ struct view_partition {
     uint32_t reporting; /* of those, how many report to the arbiter */
     uint32_t pass;      /* reporting members whose heuristics pass */
     uint32_t fail;
+    uint32_t weighed;          /* reporting members whose weight is known, */
+    uint64_t weight;           /* and the sum of their weights */
     uint32_t lowest_reporting; /* node ids */
     uint32_t highest_reporting;
     bool incumbent; /* contains a node of the partition granted last */

@@ -47,6 +47,8 @@ static enum q_err add_report(struct view_storage *storage, const struct cluster 
         member->state.promised && partition->members.count == 1 && member->reported.config.count == 2;
     partition->reporting++;
     partition->highest_reporting = member->node_id;
+    partition->weighed += member->reported.ring_weight.is_known;
+    partition->weight += member->reported.ring_weight.value;
     partition->pass += member->reported.heuristics == WIRE_HEURISTICS_PASS;
     partition->fail += member->reported.heuristics == WIRE_HEURISTICS_FAIL;
     if (!member->reported.keep_active_partition && algorithm_table[cluster->algorithm].keeps_active)

@@ -63,6 +63,12 @@ static void put_heuristics(struct q_buf *out, enum wire_heuristics heuristics)
         text_append(out, " %s", wire_heuristics_name(heuristics));
 }
 
+static void put_weight(struct q_buf *out, struct wire_weight weight)
+{
+    if (weight.is_known)
+        text_append(out, " weight=%" PRIu64, weight.value);
+}
+
 static void put_join(struct q_buf *out, const struct member *member)
 {
     text_append(out, "n%" PRIu32 ": joins H=%" PRIu32, member->node_id, member->heartbeat_ms);
@@ -88,17 +94,18 @@ static void put_node_list(struct q_buf *out, const struct wire_node_list *list)
     if (list->list_type == WIRE_LIST_MEMBERSHIP) {
         put_ring(out, "@", list->ring_id);
         put_heuristics(out, list->heuristics);
+        put_weight(out, list->weight);
     }
     if (list->list_type == WIRE_LIST_QUORUM && !list->quorate)
         text_append(out, " inquorate");
 }
 
-static void put_option(struct q_buf *out, const struct wire_message *message)
+static void put_option(struct q_buf *out, const struct member *member, const struct wire_message *message)
 {
     if (wire_has(message, WIRE_TLV_HEARTBEAT_INTERVAL))
         text_append(out, "H %" PRIu32, message->u.set_option.heartbeat_ms);
     else
-        text_append(out, "kap %s", message->u.set_option.keep_active_partition ? "on" : "off");
+        text_append(out, "kap %s", member->reported.keep_active_partition ? "on" : "off");
 }
 
 /* What a member has said; vote_seq: of the newest vote that it had been sent. */
@@ -113,7 +120,7 @@ static void put_message(struct q_buf *out, const struct member *member, const st
     if (message->type == WIRE_NODE_LIST)
         put_node_list(out, &message->u.node_list);
     else if (message->type == WIRE_SET_OPTION)
-        put_option(out, message);
+        put_option(out, member, message);
     else if (message->type == WIRE_HEURISTICS_CHANGE)
         text_append(out, "heuristics %s", wire_heuristics_name(message->u.heuristics_change.heuristics));
     else if (message->type == WIRE_ASK_FOR_VOTE)
@@ -186,6 +193,7 @@ static void begin_trace(struct history *history, const struct arbiter *arbiter, 
         put_set(&text, m, "M", &m->reported.membership);
         put_ring(&text, "@", m->reported.ring);
         put_heuristics(&text, m->reported.heuristics);
+        put_weight(&text, m->reported.ring_weight);
         text_append(&text, "\n");
     }
     text_append(&text, "whole\n");
@@ -209,10 +217,14 @@ __attribute__((format(printf, 4, 5))) static void add_line(struct history *histo
     add(history, at_ms, cluster_id, false, &text);
 }
 
-/* Most events are these. */
-static bool is_echo(const struct arbiter_event *event)
+/* Echoes, which are most events, and the weights that are sent for status. */
+static bool decides_nothing(const struct arbiter_event *event)
 {
-    return event->type == ARBITER_EV_MESSAGE && event->u.message.message->type == WIRE_ECHO_REQUEST;
+    const struct wire_message *message = event->u.message.message;
+
+    return event->type == ARBITER_EV_MESSAGE &&
+           (message->type == WIRE_ECHO_REQUEST ||
+            (message->type == WIRE_SET_OPTION && (message->present & WIRE_HAS_WEIGHT) != 0));
 }
 
 /* A member's connection ends. How long its vote may last depends on when it was heard last. */
@@ -230,7 +242,8 @@ void history_before_step(struct history *history, const struct arbiter *arbiter,
                                        [ARBITER_GONE_CLOSE_NOTIFY] = "shutdown",
                                        [ARBITER_GONE_SEND_FAILED] = "unsendable"};
     const struct cluster *cluster;
-    const struct member *member = is_echo(event) ? NULL : arbiter_member(arbiter, event->conn, &cluster);
+    const struct member *member =
+        decides_nothing(event) ? NULL : arbiter_member(arbiter, event->conn, &cluster);
 
     history->was_whole = member != NULL && is_whole(cluster);
     history->vote_seq = member != NULL ? member->vote.seq : 0;
@@ -270,7 +283,7 @@ void history_after_step(struct history *history, const struct arbiter *arbiter,
 {
     const struct cluster *cluster;
 
-    if (is_echo(event))
+    if (decides_nothing(event))
         return;
     for (size_t i = 0; i < actions->count; i++) {
         const struct arbiter_action *action = actions_at(actions, i);

@@ -215,6 +215,8 @@ static json_t *with_connection(json_t *object, const struct status_source *sourc
                             "certificate_verified", member->tls_active && member->tls_cert_verified,
                             "heartbeat_ms", number(member->heartbeat_ms), "lease", lease_value(member),
                             "keep_active_partition", member->reported.keep_active_partition));
+    object = with(object, json_pack("{s:o, s:o}", "weight", q_json_weight(member->reported.weight),
+                                    "ring_weight", q_json_weight(member->reported.ring_weight)));
     return with(
         object,
         json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b}", "configuration",

@@ -18,10 +18,11 @@ static void fill_partition(const struct what_if_cluster *cluster, const struct w
         if ((from->nodes >> i & 1) == 0)
             continue;
         ids[to->members.count++] = cluster->node_ids[i];
+        to->weight += cluster->weights[i];
         to->pass += cluster->heuristics[i] == WIRE_HEURISTICS_PASS;
         to->fail += cluster->heuristics[i] == WIRE_HEURISTICS_FAIL;
     }
-    to->reporting = to->members.count;
+    to->reporting = to->weighed = to->members.count;
     to->lowest_reporting = ids[0];
     to->highest_reporting = ids[to->members.count - 1];
 }
@@ -82,7 +83,7 @@ static int compare_features(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-/* One number per partition: state, nodes, votes, heuristics, and whether it gets the arbiter's vote. */
+/* One number per partition: state, nodes, votes, heuristics, services, and whether it gets the vote. */
 static uint64_t partition_features(const struct what_if_cluster *cluster,
                                    const struct what_if_partition *partition)
 {
@@ -90,17 +91,19 @@ static uint64_t partition_features(const struct what_if_cluster *cluster,
     uint64_t votes = 0;
     uint64_t pass = 0;
     uint64_t fail = 0;
+    uint64_t busy = 0;
 
     for (uint32_t node = 0; node < cluster->node_count; node++) {
         if ((partition->nodes >> node & 1) == 0)
             continue;
         nodes++;
+        busy += cluster->weights[node] > 1;
         votes += cluster->votes[node];
         pass += cluster->heuristics[node] == WIRE_HEURISTICS_PASS;
         fail += cluster->heuristics[node] == WIRE_HEURISTICS_FAIL;
     }
     return (uint64_t)partition->state << 56 | (uint64_t)partition->has_vote << 55 | nodes << 50 | pass << 45 |
-           fail << 40 | votes;
+           fail << 40 | busy << 35 | votes;
 }
 
 static void describe(const struct what_if_cluster *cluster, struct what_if_case *c)

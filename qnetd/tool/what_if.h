@@ -30,6 +30,7 @@ struct what_if_cluster {
     uint32_t node_ids[WHAT_IF_NODES_MAX]; /* ascending */
     uint32_t votes[WHAT_IF_NODES_MAX];
     enum wire_heuristics heuristics[WHAT_IF_NODES_MAX];
+    uint32_t weights[WHAT_IF_NODES_MAX]; /* of their services */
     uint32_t device_votes;
     uint32_t partitions_max; /* 1 .. WHAT_IF_PARTITIONS_MAX */
 };

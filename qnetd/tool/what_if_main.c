@@ -22,7 +22,8 @@ struct what_if_request {
     bool every;
     bool json;
     /* The options as given on the command line. */
-    const char *nodes, *algorithm, *tie_breaker, *votes, *device_votes, *pass, *fail, *partitions, *format;
+    const char *nodes, *algorithm, *tie_breaker, *weights, *votes, *device_votes, *pass, *fail, *partitions,
+        *format;
 };
 
 static const char usage_text[] =
@@ -37,6 +38,7 @@ static const char usage_text[] =
     "  --votes V,V,...           votes of the nodes, in order of their ids (default: 1 each)\n"
     "  --device-votes V          votes of the device (default: 1 for ffsplit, else all nodes' votes less "
     "one)\n"
+    "  --weights W,W,...         what the nodes' services weigh: 0 in standby, 1 idle, more if busy\n"
     "  --heuristics-pass ID,...  nodes whose heuristics pass\n"
     "  --heuristics-fail ID,...  nodes whose heuristics fail\n"
     "  --partitions P            into how many groups the cluster may split, 1 to 4 (default 2)\n"
@@ -179,6 +181,27 @@ static uint32_t default_device_votes(const struct what_if_cluster *cluster)
     return votes > 0 ? votes - 1 : 0;
 }
 
+/* What each node has. -1: go on; otherwise the exit status. */
+static int apply_lists(struct what_if_request *request)
+{
+    struct what_if_cluster *cluster = &request->cluster;
+
+    if (!apply_votes(request->votes, cluster))
+        return complain("votes", request->votes, "expected one number per node, separated by commas");
+    cluster->device_votes = default_device_votes(cluster);
+    if (request->device_votes != NULL &&
+        !parse_number(request->device_votes, 0, VOTES_MAX, &cluster->device_votes))
+        return complain("device-votes", request->device_votes, "expected a number");
+    if (!apply_heuristics(request->pass, cluster, WIRE_HEURISTICS_PASS))
+        return complain("heuristics-pass", request->pass, "expected ids of configured nodes");
+    if (!apply_heuristics(request->fail, cluster, WIRE_HEURISTICS_FAIL))
+        return complain("heuristics-fail", request->fail, "expected ids of configured nodes");
+    if (request->weights != NULL &&
+        parse_list(request->weights, 0, cluster->weights) != (int)cluster->node_count)
+        return complain("weights", request->weights, "expected one number per node, separated by commas");
+    return -1;
+}
+
 /* -1: go on; otherwise the exit status. */
 static int parse(int argc, char **argv, struct what_if_request *request)
 {
@@ -188,6 +211,7 @@ static int parse(int argc, char **argv, struct what_if_request *request)
         {0, "algorithm", .text = &request->algorithm},
         {0, "tie-breaker", .text = &request->tie_breaker},
         {0, "votes", .text = &request->votes},
+        {0, "weights", .text = &request->weights},
         {0, "device-votes", .text = &request->device_votes},
         {0, "heuristics-pass", .text = &request->pass},
         {0, "heuristics-fail", .text = &request->fail},
@@ -218,16 +242,6 @@ static int parse(int argc, char **argv, struct what_if_request *request)
         return complain("algorithm", request->algorithm, "is for two nodes");
     if (request->tie_breaker != NULL && !parse_tie_breaker(request->tie_breaker, &cluster->tie_breaker))
         return complain("tie-breaker", request->tie_breaker, "expected lowest, highest or a node id");
-    if (!apply_votes(request->votes, cluster))
-        return complain("votes", request->votes, "expected one number per node, separated by commas");
-    cluster->device_votes = default_device_votes(cluster);
-    if (request->device_votes != NULL &&
-        !parse_number(request->device_votes, 0, VOTES_MAX, &cluster->device_votes))
-        return complain("device-votes", request->device_votes, "expected a number");
-    if (!apply_heuristics(request->pass, cluster, WIRE_HEURISTICS_PASS))
-        return complain("heuristics-pass", request->pass, "expected ids of configured nodes");
-    if (!apply_heuristics(request->fail, cluster, WIRE_HEURISTICS_FAIL))
-        return complain("heuristics-fail", request->fail, "expected ids of configured nodes");
     if (request->partitions != NULL &&
         !parse_number(request->partitions, 1, WHAT_IF_PARTITIONS_MAX, &cluster->partitions_max))
         return complain("partitions", request->partitions, "expected a number from 1 to 4");
@@ -236,7 +250,7 @@ static int parse(int argc, char **argv, struct what_if_request *request)
         return complain("format", request->format, "expected markdown or json");
     if ((request->every || cluster->partitions_max > 2) && cluster->node_count > 10)
         return complain("nodes", request->nodes, "--all and --partitions work with up to 10 nodes");
-    return -1;
+    return apply_lists(request);
 }
 
 /* ---- the table ---- */

@@ -78,6 +78,8 @@ static const struct {
     const char *code;
     const char *one, *several; /* by the number of winners */
 } rules[] = {
+    {"services", "it runs the services", "they run the services"},
+    {"available", "the other side cannot take services", "more of them can take services"},
     {"lowest_id", "it has the lowest node ID", "their side has the lowest node ID"},
     {"highest_id", "it has the highest node ID", "their side has the highest node ID"},
     {"named_node", "it is the tie-breaker node", "their side has the tie-breaker node"},

@@ -30,6 +30,7 @@ WHAT_IF = {
     "--partitions",
     "--tie-breaker",
     "--votes",
+    "--weights",
 }
 PRESS_TAB = r'''source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1))
     complete -p "${1##*/}" >/dev/null && _quorate "$1" "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"; echo "${COMPREPLY[@]}"'''

@@ -182,8 +182,15 @@ bool do_membership(const struct act *act)
             return false;
         }
     }
-    if (act->word_count > 0 && !read_heuristics(act->words[0], &list->heuristics)) {
-        return false;
+    for (size_t i = 0; i < (size_t)act->word_count; i++) {
+        const char *weight = value_of(act->words[i], "weight");
+
+        if (weight != NULL) {
+            message.present |= WIRE_HAS_WEIGHT;
+            list->weight = (struct wire_weight){true, strtoull(weight, NULL, 10)};
+        } else if (!read_heuristics(act->words[i], &list->heuristics)) {
+            return false;
+        }
     }
     world_send(act->world, act->conn, &message);
     return true;

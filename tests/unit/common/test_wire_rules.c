@@ -25,9 +25,19 @@ static int tear_down(void **state)
 static bool expected_length(uint32_t slot, size_t size)
 {
     static const uint8_t exact[WIRE_SLOT_COUNT] = {
-        [0] = 4,   [2] = 1,  [3] = 1,  [6] = 2,  [7] = 4,   [8] = 4,   [9] = 4,  [11] = 2, [12] = 4,
-        [13] = 12, [14] = 8, [15] = 4, [16] = 1, [18] = 1,  [19] = 1,  [20] = 1, [21] = 5, [22] = 1,
-        [23] = 1,  [24] = 8, [26] = 8, [27] = 8, [29] = 25, [30] = 12, [31] = 8,
+        [0] = 4,   [2] = 1,
+        [3] = 1,   [6] = 2,
+        [7] = 4,   [8] = 4,
+        [9] = 4,   [11] = 2,
+        [12] = 4,  [13] = 12,
+        [14] = 8,  [15] = 4,
+        [16] = 1,  [18] = 1,
+        [19] = 1,  [20] = 1,
+        [21] = 5,  [22] = 1,
+        [23] = 1,  [24] = 8,
+        [26] = 8,  [27] = 8,
+        [29] = 25, [30] = 12,
+        [31] = 8,  [WIRE_SLOT_WEIGHT] = 8,
     };
 
     if (exact[slot] != 0 || slot == WIRE_SLOT_CAN_WAIT) {
@@ -36,6 +46,9 @@ static bool expected_length(uint32_t slot, size_t size)
     if (slot == WIRE_TLV_SUPPORTED_MESSAGES || slot == WIRE_TLV_SUPPORTED_OPTIONS ||
         slot == WIRE_TLV_SUPPORTED_DECISION_ALGORITHMS) {
         return size % 2 == 0;
+    }
+    if (slot == WIRE_SLOT_WEIGHTS) {
+        return size <= 768;
     }
     if (slot == WIRE_SLOT_NODE_NAME) {
         return size <= 255;
@@ -126,7 +139,7 @@ static void unknown_tlvs_are_ignored(void **state)
 {
     (void)state;
     for (unsigned tlv = WIRE_TLV_COUNT; tlv <= UINT16_MAX; tlv++) {
-        if (tlv >= WIRE_TLV_LEASE && tlv <= WIRE_TLV_EXTENDED) {
+        if (wire_slot((uint16_t)tlv) != WIRE_SLOT_NONE) {
             continue;
         }
         message_begin(&bytes, WIRE_ECHO_REQUEST);

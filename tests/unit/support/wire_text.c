@@ -207,6 +207,22 @@ static void add_init_reply_field(struct line *line, const struct wire_init_reply
     }
 }
 
+static void add_weight(struct line *line, struct wire_weight weight)
+{
+    if (weight.is_known) {
+        line_add(line, " weight=%" PRIu64, weight.value);
+    } else {
+        line_add(line, " weight=unknown");
+    }
+}
+
+static void add_weights(struct line *line, const struct wire_weights *weights)
+{
+    for (uint32_t i = 0; i < weights->count; i++) {
+        line_add(line, " weight[%" PRIu32 "]=%" PRIu64, weights->node_ids[i], weights->values[i]);
+    }
+}
+
 static void add_node_list_field(struct line *line, const struct wire_node_list *list, uint32_t slot)
 {
     switch (slot) {
@@ -218,6 +234,9 @@ static void add_node_list_field(struct line *line, const struct wire_node_list *
         break;
     case WIRE_TLV_CONFIG_VERSION:
         line_add(line, " config_version=%" PRIu64, list->config_version);
+        break;
+    case WIRE_SLOT_WEIGHT:
+        add_weight(line, list->weight);
         break;
     case WIRE_TLV_QUORATE:
         line_add(line, " quorate=%s", list->quorate ? "yes" : "no");
@@ -306,6 +325,10 @@ static void add_field(struct line *line, const struct wire_message *message, uin
             add_device_state(line, &message->u.set_option.state);
         } else if (slot == WIRE_SLOT_EXTENDED) {
             add_extended(line, message->u.set_option.extended);
+        } else if (slot == WIRE_SLOT_WEIGHT) {
+            add_weight(line, message->u.set_option.weight);
+        } else if (slot == WIRE_SLOT_WEIGHTS) {
+            add_weights(line, &message->u.set_option.weights);
         } else if (slot == WIRE_SLOT_AGREEMENT) {
             add_agreement(line, message->u.set_option.agreement);
         } else {
