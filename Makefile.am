@@ -67,6 +67,9 @@ include certs/store/local.mk
 include certs/tools/local.mk
 include certs/enrol/local.mk
 include quorate/local.mk
+if BUILD_NODE
+include services/local.mk
+endif
 if STATIC
 include static/local.mk
 endif

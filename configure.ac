@@ -91,6 +91,7 @@ PKG_CHECK_MODULES([JANSSON], [jansson >= 2.13])
 PKG_CHECK_MODULES([MICROHTTPD], [libmicrohttpd >= 0.9.71])
 AS_IF([test "$enable_core" != no || test "$enable_device" != no],
     [q_hint="Install the missing headers, or build only the arbiter with --disable-core --disable-device."
+     PKG_CHECK_MODULES([LIBXML], [libxml-2.0 >= 2.9], [], [AC_MSG_ERROR([$LIBXML_PKG_ERRORS. $q_hint])])
      PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common], [],
         [AC_MSG_ERROR([$COROSYNC_PKG_ERRORS. $q_hint])])])
 PKG_CHECK_MODULES([CURL], [libcurl >= 7.87])
@@ -113,6 +114,7 @@ AM_CONDITIONAL([HAVE_CMOCKA], [test "$have_cmocka" = yes])
 
 # The headers of libraries are not ours to warn about.
 LIBQB_CFLAGS=`AS_ECHO(["$LIBQB_CFLAGS"]) | $SED "s/-I/-isystem /g"`
+LIBXML_CFLAGS=`AS_ECHO(["$LIBXML_CFLAGS"]) | $SED "s/-I/-isystem /g"`
 NSS_CFLAGS=`AS_ECHO(["$NSS_CFLAGS"]) | $SED "s/-I/-isystem /g"`
 
 have_systemd=no

@@ -47,6 +47,7 @@ libshell_a_SOURCES = \
 	common/log/syslog_socket.c \
 	common/log/writer.c \
 	common/os/arbiter_paths.c \
+	common/os/capture.c \
 	common/os/clock.c \
 	common/os/data_dir.c \
 	common/os/event_log.c \
@@ -59,6 +60,8 @@ libshell_a_SOURCES = \
 	common/os/terminal.c \
 	common/os/thread.c \
 	common/os/version.c \
+	common/services/decode.c \
+	common/services/probe.c \
 	common/tls/channel.c \
 	common/tls/channel_bio.c \
 	common/tls/credentials.c \

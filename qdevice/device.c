@@ -311,7 +311,7 @@ static bool is_other_child(void *context, pid_t pid)
     const struct device *device = context;
 
     return voter_watch_is_voter(&device->voter, pid) || pid == device->link.resolver.pid ||
-           pid == device->group.pid;
+           pid == device->group.pid || pid == device->prober.pid;
 }
 
 /*
@@ -386,6 +386,7 @@ static void take_config(struct device *device, struct device_config *config)
     if (is_first) {
         state_file_read(&device->state, &event);
         step(device, &event);
+        prober_start(&device->prober, device->loop, config->agent.node_id, step, device);
     }
     device_config_fini(&former);
     check_node_votes(device);
@@ -574,6 +575,7 @@ static void stop(struct device *device)
     group_leave(&device->group);
     core_free(device->core, !device->voter.supervisor.core_hung); /* it would never answer */
     voter_watch_stop(&device->voter, VOTER_END_MS);
+    prober_stop(&device->prober);
     heuristics_free(device->heuristics);
     state_file_close(&device->state);
     event_log_close();

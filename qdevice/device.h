@@ -22,6 +22,7 @@
 #include "qdevice/link/arbiter_link.h"
 #include "qdevice/logic/agent.h"
 #include "qdevice/logic/device_config.h"
+#include "qdevice/prober.h"
 #include "qdevice/settings.h"
 #include "qdevice/state_file.h"
 #include "qdevice/voter/watch.h"
@@ -51,6 +52,7 @@ struct device {
     struct arbiter_link link;
     struct voter_watch voter;
     struct heuristics *heuristics;
+    struct prober prober;
     struct state_file state;
     struct tls_credentials *credentials;
     struct tls_file_watch files; /* of the credentials */

@@ -19,6 +19,7 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/timing.c \
 	qdevice/logic/vote.c \
 	qdevice/logic/voting.c \
+	qdevice/logic/weight.c \
 	qdevice/logic/without_arbiter.c
 
 # The shell. What ties the device to the node's core needs $(COROSYNC_LIBS).
@@ -34,6 +35,7 @@ libqdevice_a_SOURCES = \
 	qdevice/link/arbiter_link.c \
 	qdevice/link/credentials.c \
 	qdevice/link/resolver.c \
+	qdevice/prober.c \
 	qdevice/settings.c \
 	qdevice/state_file.c \
 	qdevice/status/json.c \

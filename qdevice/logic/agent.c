@@ -185,6 +185,7 @@ static void on_nodelist(struct agent *a, const struct agent_event *event)
     }
     a->has_ring = true;
     a->ring = event->u.nodelist.ring_id;
+    weight_on_ring(a);
     vote_on_ring(a);
     without_arbiter_on_ring(a, former_count);
     a->in_sync = true;
@@ -353,6 +354,9 @@ static void dispatch(struct agent *a, const struct agent_event *event)
     case AGENT_EV_HEURISTICS:
         on_heuristics(a, event);
         return;
+    case AGENT_EV_WEIGHT:
+        weight_on_measured(a, event->u.weight);
+        return;
     case AGENT_EV_GROUP:
         election_on_group(a, event->u.group.members, event->u.group.member_count);
         return;
@@ -389,6 +393,7 @@ enum q_err agent_step(struct agent *agent, const struct agent_event *event, stru
     vote_update(a);
     store_update(a);
     conversation_state(a);
+    conversation_weight(a);
     election_announce(a);
     vote_finish_stop(a);
     a->out = NULL;
@@ -436,6 +441,10 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->heuristics_membership = a->heuristics_by_run[AGENT_RUN_MEMBERSHIP];
     status->heuristics_connect = a->heuristics_by_run[AGENT_RUN_CONNECT];
     status->heuristics_regular = a->heuristics_by_run[AGENT_RUN_REGULAR];
+    status->weight = weight_now(a);
+    status->weights = a->link == AGENT_READY && status->weight.is_known && a->weighing.all.count > 0
+                          ? &a->weighing.all
+                          : NULL;
     status->stored = a->stored;
     status->store_failed = a->store_failed;
     status->available_s = a->link == AGENT_READY ? a->available_s : 0;

@@ -124,6 +124,7 @@ enum agent_event_type {
     /* votequorum has accepted the vote of the AGENT_ACT_CAST with that sequence number */
     AGENT_EV_CAST_DONE,
     AGENT_EV_HEURISTICS, /* outcome of AGENT_ACT_HEURISTICS, or a regular run's new result */
+    AGENT_EV_WEIGHT,     /* the services probe has run */
     AGENT_EV_GROUP,      /* after AGENT_ACT_JOIN: the members of the devices' process group have changed */
     AGENT_EV_GROUP_MESSAGE,
     AGENT_EV_CONFIRM_OFF, /* an administrator says that a node is off; see agent_check_confirm_off */
@@ -141,6 +142,7 @@ struct agent_event {
     uint64_t conn;
     union {
         const struct agent_config *config;
+        struct wire_weight weight;
         struct {
             struct agent_stored stored;
             bool damaged; /* there is a file, but it cannot be read: `stored` means nothing */
@@ -292,8 +294,10 @@ struct agent_status {
     enum wire_heuristics heuristics_membership;
     enum wire_heuristics heuristics_connect;
     enum wire_heuristics heuristics_regular;
-    struct agent_stored stored; /* on disk */
-    bool store_failed;          /* the newest write failed */
+    struct wire_weight weight;          /* of this node's services */
+    const struct wire_weights *weights; /* of all nodes, as the arbiter knows them; NULL: it has not said */
+    struct agent_stored stored;         /* on disk */
+    bool store_failed;                  /* the newest write failed */
     uint32_t available_s;       /* the extended lease that the arbiter would offer if the node were alone */
     uint32_t extended_s;        /* the whole length of the extended lease that it holds; 0: none */
     uint64_t extended_until_ms; /* its end unless it is renewed; AGENT_NEVER */

@@ -44,6 +44,19 @@ struct election {
     bool has_logged_failure;
 };
 
+#define WEIGHT_CHANGES_MAX 32
+
+struct weighing {
+    struct weight_change {
+        uint64_t at_ms;
+        struct wire_weight weight;
+    } changes[WEIGHT_CHANGES_MAX]; /* the newest first */
+    uint32_t change_count;
+    struct wire_weight of_ring; /* goes with every report of the present ring */
+    struct wire_weight told;    /* in this session */
+    struct wire_weights all;    /* from the arbiter, in this session */
+};
+
 struct agent {
     /* Configuration, owned. */
     bool configured;
@@ -167,6 +180,8 @@ struct agent {
     enum wire_heuristics heuristics;
     enum wire_heuristics heuristics_by_run[3];
 
+    struct weighing weighing;
+
     bool shutting_down;
     bool stopped;
     bool stop_pending;      /* the withdrawal of the vote is under way */
@@ -243,6 +258,8 @@ void conversation_heuristics(struct agent *a);
 void conversation_keep_active(struct agent *a);
 /* Tells an arbiter of ours what has changed in this device's state. Called at the end of every step. */
 void conversation_state(struct agent *a);
+/* The same for its weight. */
+void conversation_weight(struct agent *a);
 /* Everything an arbiter has to know, once heuristics have answered. */
 void conversation_first_lists(struct agent *a);
 
@@ -285,6 +302,13 @@ uint64_t vote_lease_until_ms(const struct agent *a);
 bool vote_rides(const struct agent *a);
 uint64_t vote_deadline_ms(const struct agent *a);
 void vote_explain(const struct agent *a, char *text, size_t size);
+
+/* ---- weight.c: what this node's services weigh ---- */
+void weight_on_measured(struct agent *a, struct wire_weight weight);
+/* There is a new ring; a->in_sync is still that of the previous one. */
+void weight_on_ring(struct agent *a);
+struct wire_weight weight_now(const struct agent *a);
+bool weight_equal(struct wire_weight one, struct wire_weight other);
 
 /* ---- store.c: what is kept on disk ---- */
 void store_on_restored(struct agent *a, const struct agent_stored *stored, bool damaged);

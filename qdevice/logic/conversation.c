@@ -218,6 +218,8 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->problem[0] = '\0';
     a->remembering = false;
     a->available_s = 0;
+    a->weighing.told = (struct wire_weight){0};
+    a->weighing.all.count = 0;
     a->echo_count = 0;
     a->echo_seq = 0;
     a->heard_until_ms = 0;
@@ -299,6 +301,7 @@ static void send_node_list(struct agent *a, enum wire_node_list_type type, uint6
     list->config_version = a->config.config_version;
     list->quorate = a->quorate;
     list->heuristics = type == WIRE_LIST_MEMBERSHIP ? a->heuristics : WIRE_HEURISTICS_UNDEFINED;
+    list->weight = a->weighing.of_ring;
     list->node_count = count;
     if (count > 0)
         memcpy(list->nodes, nodes, count * sizeof(*nodes));
@@ -324,6 +327,8 @@ static void send_membership(struct agent *a)
         nodes[i].node_id = a->members.ids[i];
     if (a->heuristics != WIRE_HEURISTICS_UNDEFINED)
         present |= WIRE_HAS(WIRE_TLV_HEURISTICS);
+    if (a->ours && a->weighing.of_ring.is_known)
+        present |= WIRE_HAS_WEIGHT;
     send_node_list(a, WIRE_LIST_MEMBERSHIP, present, nodes, a->members.count);
     free(nodes);
 }
@@ -395,6 +400,17 @@ void conversation_state(struct agent *a)
         return;
     m = begin(a, WIRE_SET_OPTION, WIRE_HAS_DEVICE_STATE);
     m->u.set_option.state = a->told_state = state;
+    agent_act_send(a, m);
+}
+
+void conversation_weight(struct agent *a)
+{
+    struct wire_message *m;
+
+    if (!talks(a) || !a->ours || weight_equal(a->weighing.told, weight_now(a)))
+        return;
+    m = begin(a, WIRE_SET_OPTION, WIRE_HAS_WEIGHT);
+    m->u.set_option.weight = a->weighing.told = weight_now(a);
     agent_act_send(a, m);
 }
 
@@ -477,6 +493,8 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
         on_vote(a, message);
         return;
     case WIRE_SET_OPTION_REPLY:
+        if ((message->present & WIRE_HAS_WEIGHTS) != 0)
+            a->weighing.all = message->u.set_option.weights;
         if ((message->present & WIRE_HAS_AGREEMENT) != 0)
             a->to_store.agreement = message->u.set_option.agreement;
         if ((message->present & WIRE_HAS_EXTENDED) != 0)

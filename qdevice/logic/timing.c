@@ -66,6 +66,7 @@ void timing_derive(const struct timing_input *input, struct timing *timing)
     timing->heartbeat_ms = derive_heartbeat_ms(input);
     timing->echo_ms = clamp(timing->heartbeat_ms / 4, 1, ECHO_MS_MAX);
     timing->lease_ms = derive_lease_ms(timing->heartbeat_ms, timing->device_timeout_ms);
+    timing->ring_change_ms = clamp((uint64_t)input->token_ms + input->consensus_ms, 0, UINT32_MAX);
     timing->hold_ms = TIMING_HOLD_MS;
     timing->poll_ms = clamp(timing->device_timeout_ms / 2, 1, POLL_MS_MAX);
     timing->connect_timeout_ms = input->connect_timeout_ms;

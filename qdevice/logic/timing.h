@@ -48,6 +48,7 @@ struct timing {
     uint32_t verdict_timeout_ms;
     /* how much later than this node another one may notice a network partition and give up quorum */
     uint32_t skew_ms;
+    uint32_t ring_change_ms; /* from a failure until the new ring: token and consensus */
 };
 
 void timing_derive(const struct timing_input *input, struct timing *timing);

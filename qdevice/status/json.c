@@ -91,6 +91,16 @@ static json_t *heuristics(const struct device *device, const struct agent_status
                      wire_heuristics_name(status->heuristics_connect));
 }
 
+static json_t *weights(const struct wire_weights *all)
+{
+    json_t *array = all != NULL ? json_array() : json_null();
+
+    for (uint32_t i = 0; all != NULL && i < all->count; i++)
+        q_json_append(&array, json_pack("{s:I, s:I}", "node_id", (json_int_t)all->node_ids[i], "weight",
+                                        (json_int_t)all->values[i]));
+    return array;
+}
+
 void status_json(const struct device *device, struct q_buf *out)
 {
     const struct agent_config *config = &device->config.agent;
@@ -108,5 +118,7 @@ void status_json(const struct device *device, struct q_buf *out)
                      arbiter(device, &status), "heuristics", heuristics(device, &status), "without_arbiter",
                      without_arbiter(config, &status));
     json_object_set_new(root, "conditions", q_json_conditions());
+    json_object_set_new(root, "weight", q_json_weight(status.weight));
+    json_object_set_new(root, "weights", weights(status.weights));
     q_json_write(root, JSON_INDENT(2), out);
 }

@@ -21,7 +21,7 @@ from lint import tree
 
 pytestmark = pytest.mark.quick
 
-COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate")
+COMPONENTS = ("qnetd", "qdevice", "core", "certs", "quorate", "services")
 LOGIC = (
     "qnetd/logic",
     "qdevice/logic",

@@ -35,7 +35,7 @@ FILES = (
     r"/usr/lib/sysusers\.d/corosync-qnetd\.conf",
     r"(/usr)?/lib/systemd/system/quorate\.service",
     r"/usr/lib/sysusers\.d/quorate\.conf",
-    r"/usr/libexec/quorate-http",
+    r"/usr/libexec/quorate-(http|services)",
     r"/usr/share/bash-completion/completions/quorate",
     r"/usr/share/doc/quorate/examples/(corosync-(qnetd|qdevice|core)\.default|alerts\.yml|grafana-arbiter\.json)",
 )

@@ -714,7 +714,7 @@ static const struct side *break_tie(const struct sim_cluster *cluster, const str
     return lowest;
 }
 
-/* Whether history distinguishes sides that tie so far: which was active before. */
+/* Whether history distinguishes sides that tie so far: which was active, or weighed more, before. */
 static bool history_decides(const struct sim_cluster *cluster, const struct side *sides, unsigned count)
 {
     node_mask reporting = 0;
@@ -723,6 +723,7 @@ static bool history_decides(const struct sim_cluster *cluster, const struct side
         reporting |= sides[i].reach;
     }
     return cluster->settings.algorithm != WIRE_ALGORITHM_FFSPLIT ||
+           (cluster->settings.has_weights && cluster->settings.tie_breaker.mode == WIRE_TIE_BREAKER_LOWEST) ||
            !(reporting & ~cluster->settings.keep_active);
 }
 

@@ -258,6 +258,14 @@ static void give_config(struct agent_device *device, uint64_t now_ms)
     step(device, &event, now_ms);
 }
 
+/* Services move after every change of the ring, and one probe in ten fails. */
+static void weigh(struct agent_device *device, uint64_t now_ms)
+{
+    uint32_t value = device_random(device->node, 10);
+
+    step(device, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.weight = {value > 0, value / 2}}, now_ms);
+}
+
 static void on_nodelist(struct agent_device *device, const struct device_event *from)
 {
     struct agent_event event = {.type = AGENT_EV_CORE_NODELIST};
@@ -272,6 +280,9 @@ static void on_nodelist(struct agent_device *device, const struct device_event *
     event.u.nodelist.members = ids;
     event.u.nodelist.member_count = count;
     step(device, &event, from->now_ms);
+    if (settings_of(device)->has_weights) {
+        weigh(device, from->now_ms);
+    }
 }
 
 static void on_quorum(struct agent_device *device, const struct device_event *from)

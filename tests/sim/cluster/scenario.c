@@ -606,6 +606,7 @@ static void roll_settings(struct world *world, struct cluster_settings *settings
     settings->keep_active = prng_chance(prng, 500)   ? UINT32_MAX
                             : prng_chance(prng, 500) ? 0
                                                      : prng_below(prng, 256);
+    settings->has_weights = settings->token_ms % 3 != 0;
     settings->heuristics_used = prng_chance(prng, 400);
     settings->heuristics_on = settings->heuristics_used && prng_chance(prng, 600);
 }

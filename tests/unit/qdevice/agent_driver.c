@@ -70,8 +70,10 @@ static void on_send(struct agent_driver *driver, const struct actions *actions,
         driver->echo_seq = m->seq;
     else if (m->type != WIRE_VOTE_INFO_REPLY)
         driver->seq = m->seq;
-    if (m->type == WIRE_NODE_LIST && m->u.node_list.list_type == WIRE_LIST_MEMBERSHIP)
+    if (m->type == WIRE_NODE_LIST && m->u.node_list.list_type == WIRE_LIST_MEMBERSHIP) {
         driver->list_heuristics = m->u.node_list.heuristics;
+        driver->list_weight = m->u.node_list.weight;
+    }
     if (m->type == WIRE_NODE_LIST)
         print(driver, "SEND NODE_LIST %d", (int)m->u.node_list.list_type);
     else

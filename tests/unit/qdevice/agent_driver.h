@@ -30,6 +30,7 @@ struct agent_driver {
     uint32_t seq; /* of the newest message sent, echoes apart */
     uint32_t echo_seq;
     enum wire_heuristics list_heuristics; /* in the newest membership list */
+    struct wire_weight list_weight;       /* likewise */
     bool hold_casts;                      /* the voter does not answer */
     bool ours;                            /* the arbiter echoes LEASE */
     uint64_t group;                       /* in INIT_REPLY */

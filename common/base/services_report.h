@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * What the resource manager does on this node and the others: the answer of the services probe, decoded.
+ * docs/reference/services-probe.md describes each field. It has no pointers, and is too large for the stack.
+ * All texts are printable, and what the probe has left out is 0 or "".
+ */
+#ifndef QUORATE_COMMON_BASE_SERVICES_REPORT_H
+#define QUORATE_COMMON_BASE_SERVICES_REPORT_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#define SERVICES_NODES_MAX 64 /* the bits of service.barred */
+#define SERVICES_MAX 4096
+#define SERVICES_NAME_SIZE 64
+#define SERVICES_TEXT_SIZE 256
+
+/* What becomes of this node's services when it loses quorum. */
+enum services_policy {
+    POLICY_UNKNOWN,
+    POLICY_STOP,
+    POLICY_DEMOTE, /* promoted instances are demoted, and other services stop */
+    POLICY_FREEZE, /* they keep running, but no others start */
+    POLICY_IGNORE,
+    POLICY_FENCE,
+    POLICY_RESET /* by the watchdog */
+};
+
+enum services_watchdog { WATCHDOG_NONE, WATCHDOG_SBD, WATCHDOG_PROXMOX };
+
+struct services_node {
+    uint32_t id; /* corosync's */
+    char name[SERVICES_TEXT_SIZE];
+    char unavailable[SERVICES_NAME_SIZE]; /* why it cannot take services: "is in standby" */
+};
+
+/* One running instance. */
+struct service {
+    char name[SERVICES_NAME_SIZE];
+    uint32_t node; /* an index into `nodes` */
+    bool is_promoted;
+    bool is_unmanaged; /* nothing would start it elsewhere */
+    uint64_t barred;   /* bit i: it may not run on nodes[i] */
+};
+
+struct services_report {
+    char manager[SERVICES_NAME_SIZE]; /* "Pacemaker"; "": none, or not known */
+    char problem[SERVICES_TEXT_SIZE]; /* why it is not known what runs where, as a sentence */
+    bool is_stopped;                  /* the problem is that the manager does not run here */
+    bool has_weight;
+    uint64_t weight;                  /* 0 .. WIRE_WEIGHT_MAX */
+    char checked[SERVICES_TEXT_SIZE]; /* what `unavailable` and `barred` cover, in sentences */
+    enum services_policy without_quorum;
+
+    enum services_watchdog watchdog;
+    uint32_t watchdog_s;
+    char watchdog_file[SERVICES_TEXT_SIZE]; /* which sets that */
+
+    bool has_fencing, without_fencing; /* it is enabled, or disabled; neither: not known */
+    int32_t fence_wait_s;              /* for a reset by SBD; negative: twice watchdog_s */
+    bool has_fencing_names;            /* Pacemaker's options are called fencing-*, not stonith-* */
+
+    uint32_t node_count, service_count;
+    struct services_node nodes[SERVICES_NODES_MAX];
+    struct service services[SERVICES_MAX];
+};
+
+#endif

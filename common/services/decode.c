@@ -1,0 +1,136 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Validates and decodes the JSON of docs/reference/services-probe.md. Unknown members are ignored. */
+#include <jansson.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/printable.h"
+#include "common/base/text.h"
+#include "common/services/probe.h"
+#include "common/wire/wire.h"
+
+#define COPY(to, from) printable_text(from, strlen(from), to, sizeof(to))
+
+/* report->node_count if there is no such node. */
+static uint32_t find_node(const struct services_report *report, const char *name)
+{
+    uint32_t i = 0;
+
+    while (i < report->node_count && (name == NULL || strcmp(report->nodes[i].name, name) != 0))
+        i++;
+    return i;
+}
+
+static bool add_node(json_t *json, struct services_report *report)
+{
+    struct services_node *node = &report->nodes[report->node_count];
+    const char *name, *unavailable = "";
+    json_int_t id = 0;
+
+    if (report->node_count == SERVICES_NODES_MAX ||
+        json_unpack(json, "{s:s, s?I, s?s}", "name", &name, "id", &id, "unavailable", &unavailable) != 0)
+        return false;
+    node->id = (uint32_t)id;
+    COPY(node->name, name);
+    COPY(node->unavailable, unavailable);
+    report->node_count++;
+    return true;
+}
+
+static bool add_service(json_t *json, struct services_report *report)
+{
+    struct service *service = &report->services[report->service_count];
+    int is_promoted = false, is_unmanaged = false;
+    const char *name, *node;
+    json_t *barred = NULL;
+
+    if (report->service_count == SERVICES_MAX ||
+        json_unpack(json, "{s:s, s:s, s?b, s?b, s?o}", "name", &name, "node", &node, "promoted", &is_promoted,
+                    "unmanaged", &is_unmanaged, "barred", &barred) != 0)
+        return false;
+    *service = (struct service){
+        .node = find_node(report, node), .is_promoted = is_promoted, .is_unmanaged = is_unmanaged};
+    COPY(service->name, name);
+    for (size_t i = 0; i < json_array_size(barred); i++) {
+        uint32_t index = find_node(report, json_string_value(json_array_get(barred, i)));
+
+        if (index < report->node_count)
+            service->barred |= UINT64_C(1) << index;
+    }
+    report->service_count++;
+    return service->node < report->node_count;
+}
+
+static bool add_all(json_t *array, bool (*add)(json_t *, struct services_report *),
+                    struct services_report *report)
+{
+    for (size_t i = 0; i < json_array_size(array); i++) {
+        if (!add(json_array_get(array, i), report))
+            return false;
+    }
+    return array == NULL || json_is_array(array);
+}
+
+static bool read_fencing(json_t *root, struct services_report *report)
+{
+    static const char *const policies[] = {"", "stop", "demote", "freeze", "ignore", "fence", "reset", NULL};
+    static const char *const watchdogs[] = {"", "sbd", "proxmox", NULL};
+    const char *policy_name = "", *kind = "", *file = "";
+    int policy, watchdog, timeout_s = 0, is_enabled = -1, wait_s = 0, has_new_names = false;
+
+    if (json_unpack(root, "{s?s, s?{s:s, s:i, s?s}, s?{s?b, s?i, s?b}}", "without_quorum", &policy_name,
+                    "watchdog", "kind", &kind, "timeout_s", &timeout_s, "file", &file, "fencing", "enabled",
+                    &is_enabled, "wait_s", &wait_s, "new_names", &has_new_names) != 0 ||
+        !text_parse_choice(policy_name, policies, &policy) ||
+        !text_parse_choice(kind, watchdogs, &watchdog) || timeout_s < 0)
+        return false;
+    report->without_quorum = (enum services_policy)policy;
+    report->watchdog = (enum services_watchdog)watchdog;
+    report->watchdog_s = (uint32_t)timeout_s;
+    COPY(report->watchdog_file, file);
+    report->has_fencing = is_enabled == 1;
+    report->without_fencing = is_enabled == 0;
+    report->fence_wait_s = wait_s;
+    report->has_fencing_names = has_new_names;
+    return true;
+}
+
+/* Returns the part that is not valid, or NULL. */
+static const char *read_report(json_t *root, struct services_report *report)
+{
+    const char *manager = "", *problem = "", *checked = "";
+    json_t *weight = json_object_get(root, "weight");
+    int is_stopped = false;
+
+    if (json_unpack(root, "{s?s, s?s, s?b, s?s}", "manager", &manager, "problem", &problem, "stopped",
+                    &is_stopped, "checked", &checked) != 0)
+        return "JSON object";
+    COPY(report->manager, manager);
+    COPY(report->problem, problem);
+    COPY(report->checked, checked);
+    report->is_stopped = is_stopped;
+    report->has_weight = weight != NULL && !json_is_null(weight);
+    report->weight = (uint64_t)json_integer_value(weight);
+    if (report->has_weight && (!json_is_integer(weight) || report->weight > WIRE_WEIGHT_MAX))
+        return "weight";
+    if (!add_all(json_object_get(root, "nodes"), add_node, report))
+        return "list of nodes";
+    if (!add_all(json_object_get(root, "services"), add_service, report))
+        return "list of services";
+    return read_fencing(root, report) ? NULL : "without_quorum, watchdog or fencing";
+}
+
+void services_decode(const void *text, size_t size, struct services_report *report)
+{
+    json_t *root = json_loadb(text, size, 0, NULL);
+    const char *invalid;
+
+    /* The lists are large and mostly unused, so their pages stay untouched. */
+    memset(report, 0, offsetof(struct services_report, nodes));
+    invalid = read_report(root, report);
+    json_decref(root);
+    if (invalid == NULL)
+        return;
+    memset(report, 0, offsetof(struct services_report, nodes));
+    snprintf(report->problem, sizeof(report->problem), "The services probe printed no valid %s.", invalid);
+}

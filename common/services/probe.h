@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Runs the services probe for the device and for quorate. That is the administrator's executable if there
+ * is one, and otherwise quorate-services. Whatever goes wrong ends up in report->problem.
+ */
+#ifndef QUORATE_COMMON_SERVICES_PROBE_H
+#define QUORATE_COMMON_SERVICES_PROBE_H
+
+#include <stddef.h>
+
+#include "common/base/services_report.h"
+
+#define SERVICES_PROBE_CUSTOM Q_SYSCONFDIR "/quorate/services-probe"
+#define SERVICES_PROBE_BUILT_IN Q_LIBEXECDIR "/quorate-services"
+#define SERVICES_PROBE_TIMEOUT_MS 10000
+
+/*
+ * Blocks for up to `timeout_ms`, or until `cancel_fd` (-1: none) is readable, and then kills all processes
+ * of the probe. Returns the milliseconds to pause before the next run, which limits the processor time.
+ * If a shorter timeout than the usual one runs out, a recent answer takes the place of this one.
+ */
+uint32_t services_probe_run(uint64_t timeout_ms, int cancel_fd, struct services_report *report);
+
+/* The latest answer that any process on this host got. False: there is none, or the next one is overdue. */
+bool services_probe_recall(struct services_report *report);
+
+/* Decodes the probe's output. If that is not valid, the report has only a problem. */
+void services_decode(const void *text, size_t size, struct services_report *report);
+
+#endif

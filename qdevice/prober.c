@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "qdevice/prober.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/log/condition.h"
+#include "common/os/clock.h"
+#include "common/services/probe.h"
+#include "qdevice/helper.h"
+
+#define RESTART_MS 2000
+#define SILENCE_MS (SERVICES_PROBE_TIMEOUT_MS + 5000)
+#define END_MS 200
+
+struct result {
+    struct wire_weight weight;
+    uint32_t pause_ms;
+    char problem[SERVICES_TEXT_SIZE];
+};
+
+/* ---- the helper: it ends when the daemon closes the socket, or dies ---- */
+
+static _Noreturn void probe_for_ever(int fd, uint32_t node_id)
+{
+    static struct services_report report;
+    struct result result = {0};
+    char id[16];
+
+    snprintf(id, sizeof(id), "%u", node_id);
+    setenv("QUORATE_NODE_ID", id, true);
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    do {
+        while (waitpid(-1, NULL, WNOHANG) > 0)
+            continue;
+        result.pause_ms = services_probe_run(SERVICES_PROBE_TIMEOUT_MS, fd, &report);
+        result.weight = (struct wire_weight){report.has_weight, report.weight};
+        memcpy(result.problem, report.problem, sizeof(result.problem));
+        (void)!write(fd, &result, sizeof(result));
+    } while (poll(&(struct pollfd){.fd = fd, .events = POLLIN}, 1, (int)result.pause_ms) <= 0);
+    _exit(0);
+}
+
+/* ---- the daemon ---- */
+
+static void deliver(struct prober *prober, struct wire_weight weight, const char *problem)
+{
+    if (weight.is_known || problem[0] == '\0')
+        condition_clear("services_probe");
+    else
+        condition_set("services_probe", LOG_NOTICE,
+                      "%s Until that is fixed, the vote does not follow the services", problem);
+    prober->on_event(prober->context, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.weight = weight});
+}
+
+static void hang_up(struct prober *prober)
+{
+    if (prober->fd < 0)
+        return;
+    qb_loop_poll_del(prober->timer.loop, prober->fd);
+    close(prober->fd);
+    prober->fd = -1;
+}
+
+static int32_t on_readable(int32_t fd, int32_t revents, void *data)
+{
+    struct prober *prober = data;
+    struct result result;
+    ssize_t size = read(fd, &result, sizeof(result));
+
+    (void)revents;
+    if (size == (ssize_t)sizeof(result)) {
+        loop_timer_set(&prober->timer, clock_monotonic_ms() + result.pause_ms + SILENCE_MS);
+        deliver(prober, result.weight, result.problem);
+    } else if (size >= 0 || (errno != EAGAIN && errno != EINTR)) {
+        hang_up(prober);
+        loop_timer_set(&prober->timer, clock_monotonic_ms() + RESTART_MS);
+        deliver(prober, (struct wire_weight){0}, "The process that runs the services probe has died.");
+    }
+    return 0;
+}
+
+static void start_helper(struct prober *prober)
+{
+    pid_t pid = helper_fork("qdevice-prober", SOCK_NONBLOCK, &prober->fd);
+
+    if (pid == 0)
+        probe_for_ever(prober->fd, prober->node_id);
+    prober->pid = pid > 0 ? pid : 0;
+    if (pid > 0 &&
+        qb_loop_poll_add(prober->timer.loop, QB_LOOP_LOW, prober->fd, POLLIN, prober, on_readable) != 0)
+        hang_up(prober);
+}
+
+/* A silent helper waits for a probe that cannot be killed, so a second one would only get stuck too. */
+static void on_timer(void *data)
+{
+    struct prober *prober = data;
+
+    loop_timer_set(&prober->timer, clock_monotonic_ms() + SILENCE_MS);
+    if (prober->fd >= 0)
+        deliver(prober, (struct wire_weight){0}, "The services probe hangs.");
+    else if (prober->pid == 0 || helper_reap(prober->pid, 0))
+        start_helper(prober);
+}
+
+void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
+                  void (*on_event)(void *context, struct agent_event *event), void *context)
+{
+    *prober = (struct prober){.node_id = node_id, .fd = -1, .on_event = on_event, .context = context};
+    if (loop_timer_open(&prober->timer, loop, QB_LOOP_LOW, on_timer, prober) == Q_OK)
+        on_timer(prober);
+    else
+        condition_set("services_probe", LOG_NOTICE, "The services probe cannot be started: %s",
+                      strerror(errno));
+}
+
+void prober_stop(struct prober *prober)
+{
+    if (prober->on_event == NULL)
+        return;
+    hang_up(prober);
+    loop_timer_close(&prober->timer);
+    if (prober->pid > 0 && !helper_reap(prober->pid, END_MS))
+        kill(prober->pid, SIGKILL);
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The helper process that runs the services probe every few seconds, at ordinary priority. Each result comes
+ * as AGENT_EV_WEIGHT. While the helper is dead or silent, the weight is unknown.
+ */
+#ifndef QUORATE_QDEVICE_PROBER_H
+#define QUORATE_QDEVICE_PROBER_H
+
+#include <sys/types.h>
+
+#include "common/os/loop_timer.h"
+#include "qdevice/logic/agent.h"
+
+/* All zero until it is started. */
+struct prober {
+    struct loop_timer timer;
+    uint32_t node_id;
+    pid_t pid; /* 0: there is no helper */
+    int fd;    /* -1: it has ended */
+    void (*on_event)(void *context, struct agent_event *event);
+    void *context;
+};
+
+/* Events come from the loop, never from within this call. A failure is logged, and costs only the weight. */
+void prober_start(struct prober *prober, qb_loop_t *loop, uint32_t node_id,
+                  void (*on_event)(void *context, struct agent_event *event), void *context);
+void prober_stop(struct prober *prober);
+
+#endif

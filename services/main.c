@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* quorate-services, the services probe: prints what the resource manager does on this node, as JSON. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "services/managers.h"
+
+int main(int argc, char **argv)
+{
+    json_t *answer;
+    bool printed;
+
+    if (argc > 1) {
+        fprintf(stderr, "%s takes no arguments. See SERVICES in quorate(8).\n", argv[0]);
+        return EXIT_FAILURE;
+    }
+    answer = json_object();
+    if (!proxmox_describe(answer))
+        (void)pacemaker_describe(answer);
+    sbd_describe(answer);
+    printed = json_dumpf(answer, stdout, JSON_INDENT(2)) == 0 && puts("") >= 0 && fflush(stdout) == 0;
+    json_decref(answer);
+    return printed ? EXIT_SUCCESS : EXIT_FAILURE;
+}

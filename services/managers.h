@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The parts of quorate-services. Each one adds members to the answer (docs/reference/services-probe.md). */
+#ifndef QUORATE_SERVICES_MANAGERS_H
+#define QUORATE_SERVICES_MANAGERS_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/*
+ * The arbiter adds up the weights of a partition. The steps are far apart, so that no number of idle nodes
+ * outweighs a service, and no number of ordinary services outweighs one that has a priority.
+ */
+#define WEIGHT_AVAILABLE 1LL
+#define WEIGHT_SERVICE 1000LL
+#define WEIGHT_PRIORITY 10000000LL
+
+/* False: this host does not have that manager, and the answer is unchanged. */
+bool proxmox_describe(json_t *answer);
+bool pacemaker_describe(json_t *answer);
+
+/* Whether this is one of Pacemaker's words for "false", which SBD shares. */
+bool pacemaker_is_false(const char *word);
+
+/* Call it last: a reset by SBD overrides what the manager would do without quorum. */
+void sbd_describe(json_t *answer);
+
+static inline void answer_set(json_t *answer, const char *key, const char *text)
+{
+    json_object_set_new(answer, key, json_string(text));
+}
+
+#endif

@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Pacemaker 2 and 3. The state comes from crm_mon. Options and priorities come from the configuration on
+ * disk, which costs no second tool, and is there while Pacemaker is stopped. Sets of attributes that have a
+ * rule are ignored, because only the scheduler can evaluate those.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+#include <libxml/parser.h>
+#include <libxml/xpath.h>
+#include <libxml/xpathInternals.h>
+
+#include "common/base/array.h"
+#include "common/base/text.h"
+#include "common/os/capture.h"
+#include "common/wire/wire.h"
+#include "services/managers.h"
+
+#define CIB_DIRECTORY Q_STATEDIR "/pacemaker/cib"
+#define PARSE_OPTIONS (XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING | XML_PARSE_NOBLANKS)
+#define CRM_MON_TIMEOUT_MS 9000
+#define EXIT_NOT_CONNECTED 102
+#define SCORE_INFINITY 1000000
+
+/* ---- XML ---- */
+
+/* "" if the element is NULL or has no such attribute. The text belongs to the document. */
+static const char *attribute(const xmlNode *element, const char *name)
+{
+    const xmlAttr *found = xmlHasProp(element, (const xmlChar *)name);
+
+    return found != NULL && found->children != NULL && found->children->content != NULL
+               ? (const char *)found->children->content
+               : "";
+}
+
+static bool has(const xmlNode *element, const char *name, const char *value)
+{
+    return strcmp(attribute(element, name), value) == 0;
+}
+
+/* Free the result with xmlXPathFreeNodeSet. Exits without memory. */
+static xmlNodeSet *select_all(xmlDoc *document, const char *path)
+{
+    xmlXPathContext *context = xmlXPathNewContext(document);
+    xmlXPathObject *result = xmlXPathEval((const xmlChar *)path, context);
+    xmlNodeSet *set =
+        result != NULL ? xmlXPathNodeSetMerge(xmlXPathNodeSetCreate(NULL), result->nodesetval) : NULL;
+
+    if (set == NULL)
+        exit(EXIT_FAILURE);
+    xmlXPathFreeObject(result);
+    xmlXPathFreeContext(context);
+    return set;
+}
+
+/* The first element whose attribute has this value, or NULL. */
+static const xmlNode *find(const xmlNodeSet *set, const char *name, const char *value)
+{
+    for (int i = 0; i < set->nodeNr; i++) {
+        if (has(set->nodeTab[i], name, value))
+            return set->nodeTab[i];
+    }
+    return NULL;
+}
+
+/* ---- the cluster's options ---- */
+
+bool pacemaker_is_false(const char *word)
+{
+    return text_parse_choice(word, (const char *const[]){"false", "no", "n", "off", "0", NULL}, &(int){0});
+}
+
+static long long score(const char *text)
+{
+    if (strstr(text, "INFINITY") != NULL)
+        return text[0] == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
+    return MAX(MIN(strtoll(text, NULL, 10), SCORE_INFINITY), -SCORE_INFINITY);
+}
+
+/* A number of seconds, unless it has a unit. -1 for all negative values. */
+static int duration_s(const char *text)
+{
+    char unit[3] = "";
+    int number = 0;
+
+    if (sscanf(text, "%7d %2s", &number, unit) < 1 || number <= 0)
+        return number < 0 ? -1 : 0;
+    if (strcasecmp(unit, "ms") == 0)
+        return MAX(number / 1000, 1);
+    return unit[0] == 'h' ? MIN(number, 1000) * 3600 : unit[0] == 'm' ? number * 60 : number;
+}
+
+static const char *option(const xmlNodeSet *options, const char *name)
+{
+    return attribute(find(options, "name", name), "value");
+}
+
+/* Pacemaker 3.0.2 renamed the stonith-* options. It prefers the new names, and older versions ignore them. */
+static bool knows_new_names(const xmlNodeSet *options)
+{
+    const char *version = option(options, "dc-version");
+
+    if (version[0] != '\0')
+        return strverscmp(version, "3.0.2") >= 0;
+    return option(options, "fencing-enabled")[0] != '\0' ||
+           option(options, "fencing-watchdog-timeout")[0] != '\0';
+}
+
+static const char *renamed_option(const xmlNodeSet *options, const char *new_name, const char *old_name)
+{
+    return option(options,
+                  knows_new_names(options) && option(options, new_name)[0] != '\0' ? new_name : old_name);
+}
+
+static void describe_options(xmlDoc *cib, json_t *answer)
+{
+    static const char *const policies[] = {"stop", "demote", "freeze", "ignore", NULL};
+    xmlNodeSet *options = select_all(cib, "/cib/configuration/crm_config/*[not(rule)]/nvpair");
+    bool fences = !pacemaker_is_false(renamed_option(options, "fencing-enabled", "stonith-enabled"));
+    int wait_s = duration_s(renamed_option(options, "fencing-watchdog-timeout", "stonith-watchdog-timeout"));
+    const char *policy = option(options, "no-quorum-policy");
+    bool fences_itself = fences && (strcasecmp(policy, "suicide") == 0 || strcasecmp(policy, "fence") == 0);
+    int index = 0;
+
+    (void)text_parse_choice(policy, policies, &index);
+    answer_set(answer, "without_quorum", fences_itself ? "fence" : policies[index]);
+    json_object_set_new(answer, "fencing",
+                        json_pack("{s:b, s:i, s:b}", "enabled", fences, "wait_s", wait_s, "new_names",
+                                  knows_new_names(options)));
+    xmlXPathFreeNodeSet(options);
+}
+
+/* ---- resources ---- */
+
+struct state {
+    xmlNodeSet *priorities, *derived; /* from the configuration; `derived` are primitives with a template */
+    xmlNodeSet *summary, *nodes, *bans, *failures;
+    xmlNodeSet *places; /* a <node> inside a <resource>, for each running instance */
+};
+
+/* Instances of a clone may be called "db:1". */
+static bool same_resource(const char *one, const char *other)
+{
+    size_t length = strcspn(one, ":");
+
+    return length == strcspn(other, ":") && strncmp(one, other, length) == 0;
+}
+
+/* The priority that is set on the element with this ID, or NULL. rsc_defaults has the ID "". */
+static const char *own_priority(const struct state *state, const char *id)
+{
+    for (int i = 0; i < state->priorities->nodeNr; i++) {
+        const xmlNode *pair = state->priorities->nodeTab[i];
+
+        if (same_resource(attribute(pair->parent->parent, "id"), id))
+            return attribute(pair, "value");
+    }
+    return NULL;
+}
+
+/* A resource inherits from its template, its group, clone or bundle, and the defaults, in this order. */
+static long long priority(const struct state *state, const xmlNode *resource)
+{
+    const xmlNode *derived = find(state->derived, "id", attribute(resource, "id"));
+    const char *value = own_priority(state, attribute(resource, "id"));
+
+    if (value == NULL && derived != NULL)
+        value = own_priority(state, attribute(derived, "template"));
+    for (const xmlNode *at = resource->parent; value == NULL && at != NULL; at = at->parent)
+        value = own_priority(state, attribute(at, "id"));
+    return value != NULL ? score(value) : 0;
+}
+
+static bool is_promoted(const xmlNode *resource)
+{
+    return has(resource, "role", "Promoted") || has(resource, "role", "Master");
+}
+
+static bool ban_applies(const xmlNode *ban, const xmlNode *resource)
+{
+    if (score(attribute(ban, "weight")) > -SCORE_INFINITY ||
+        (!is_promoted(resource) && (has(ban, "promoted-only", "true") || has(ban, "master_only", "true"))))
+        return false;
+    while (resource != NULL && !same_resource(attribute(resource, "id"), attribute(ban, "resource")))
+        resource = resource->parent;
+    return resource != NULL;
+}
+
+/* The nodes from which the resource is banned, or on which it has failed too often. */
+static json_t *barred_nodes(const struct state *state, const xmlNode *resource)
+{
+    json_t *names = json_array();
+
+    for (int i = 0; i < state->bans->nodeNr; i++) {
+        if (ban_applies(state->bans->nodeTab[i], resource))
+            json_array_append_new(names, json_string(attribute(state->bans->nodeTab[i], "node")));
+    }
+    for (int i = 0; i < state->failures->nodeNr; i++) {
+        const xmlNode *history = state->failures->nodeTab[i];
+        long long limit = score(attribute(history, "migration-threshold"));
+
+        if (same_resource(attribute(history, "id"), attribute(resource, "id")) && limit > 0 &&
+            score(attribute(history, "fail-count")) >= limit)
+            json_array_append_new(names, json_string(attribute(history->parent, "name")));
+    }
+    return names;
+}
+
+/* What runs in a bundle or on a guest node counts for the node that hosts it. NULL for a remote node. */
+static const xmlNode *host_of(const struct state *state, const xmlNode *place)
+{
+    const xmlNode *node = find(state->nodes, "name", attribute(place, "name"));
+    const char *container = attribute(node, "id_as_resource");
+
+    for (int i = 0; container[0] != '\0' && i < state->places->nodeNr; i++) {
+        if (has(state->places->nodeTab[i]->parent, "id", container))
+            node = find(state->nodes, "name", attribute(state->places->nodeTab[i], "name"));
+    }
+    return has(node, "type", "member") ? node : NULL;
+}
+
+static json_t *list_services(const struct state *state)
+{
+    json_t *services = json_array();
+
+    for (int i = 0; i < state->places->nodeNr; i++) {
+        const xmlNode *resource = state->places->nodeTab[i]->parent;
+        const xmlNode *host = host_of(state, state->places->nodeTab[i]);
+
+        if (host != NULL)
+            json_array_append_new(
+                services,
+                json_pack("{s:s, s:s, s:b, s:b, s:o}", "name", attribute(resource, "id"), "node",
+                          attribute(host, "name"), "promoted", is_promoted(resource), "unmanaged",
+                          has(resource, "managed", "false"), "barred", barred_nodes(state, resource)));
+    }
+    return services;
+}
+
+/* ---- nodes ---- */
+
+static bool is_in_maintenance(const struct state *state, const xmlNode *node)
+{
+    return has(node, "maintenance", "true") || find(state->summary, "maintenance-mode", "true") != NULL;
+}
+
+/* NULL: it can take services. */
+static const char *why_unavailable(const struct state *state, const xmlNode *node)
+{
+    static const struct {
+        const char *attribute, *value, *why;
+    } reasons[] = {
+        {"pending", "true", "has not joined Pacemaker yet"},
+        {"online", "false", "is offline in Pacemaker"},
+        {"unclean", "true", "is about to be fenced"},
+        {"shutdown", "true", "is shutting down"},
+        {"standby", "true", "is in standby"},
+        {"health", "red", "has the health status red"},
+    };
+
+    for (size_t i = 0; i < ARRAY_COUNT(reasons); i++) {
+        if (has(node, reasons[i].attribute, reasons[i].value))
+            return reasons[i].why;
+    }
+    return is_in_maintenance(state, node) ? "is in maintenance mode" : NULL;
+}
+
+static json_t *list_nodes(const struct state *state)
+{
+    json_t *nodes = json_array();
+
+    for (int i = 0; i < state->nodes->nodeNr; i++) {
+        const xmlNode *node = state->nodes->nodeTab[i];
+
+        if (has(node, "type", "member"))
+            json_array_append_new(nodes, json_pack("{s:s, s:I, s:s*}", "name", attribute(node, "name"), "id",
+                                                   strtoll(attribute(node, "id"), NULL, 10), "unavailable",
+                                                   why_unavailable(state, node)));
+    }
+    return nodes;
+}
+
+/* Pacemaker's name for this node need not be the host's, so the device says which ID it has. */
+static const xmlNode *own_node(const struct state *state)
+{
+    const char *id = getenv("QUORATE_NODE_ID");
+    struct utsname host;
+
+    if (id != NULL)
+        return find(state->nodes, "id", id);
+    return uname(&host) == 0 ? find(state->nodes, "name", host.nodename) : NULL;
+}
+
+/*
+ * Services on a node in standby are about to leave, and do not count. In maintenance mode they stay. As for
+ * priority-fencing-delay, promotion adds 1 to a priority other than 0.
+ */
+static long long weigh(const struct state *state, const xmlNode *node)
+{
+    bool is_available = why_unavailable(state, node) == NULL;
+    long long priorities = 0, count = 0;
+
+    if (!is_available && !is_in_maintenance(state, node))
+        return 0;
+    for (int i = 0; i < state->places->nodeNr; i++) {
+        const xmlNode *resource = state->places->nodeTab[i]->parent;
+        long long value;
+
+        if (host_of(state, state->places->nodeTab[i]) != node)
+            continue;
+        value = priority(state, resource);
+        priorities += value + (value != 0 && is_promoted(resource));
+        count += is_promoted(resource) ? 2 : 1;
+    }
+    return MIN(MAX(priorities, 0) * WEIGHT_PRIORITY + count * WEIGHT_SERVICE +
+                   is_available * WEIGHT_AVAILABLE,
+               (long long)WIRE_WEIGHT_MAX);
+}
+
+/* ---- all ---- */
+
+static void describe_state(xmlDoc *cib, xmlDoc *status, json_t *answer)
+{
+    const struct state state = {
+        .priorities = select_all(cib, "/cib/configuration/*[self::resources or self::rsc_defaults]"
+                                      "//meta_attributes[not(rule)]/nvpair[@name='priority']"),
+        .derived = select_all(cib, "/cib/configuration/resources//primitive[@template]"),
+        .summary = select_all(status, "/*/summary/cluster_options"),
+        .nodes = select_all(status, "/*/nodes/node"),
+        .bans = select_all(status, "/*/bans/ban"),
+        .failures = select_all(status, "/*/node_history/node/resource_history[@fail-count]"),
+        .places =
+            select_all(status, "/*/resources//resource[(@failed='false' or @failure_ignored='true') and "
+                               "not(starts-with(@resource_agent, 'stonith:'))]/node")};
+    xmlNodeSet *sets[] = {state.priorities, state.derived,  state.summary, state.nodes,
+                          state.bans,       state.failures, state.places};
+    const xmlNode *own = own_node(&state);
+
+    if (own != NULL)
+        json_object_set_new(answer, "weight", json_integer(weigh(&state, own)));
+    if (own != NULL && is_in_maintenance(&state, own))
+        answer_set(answer, "without_quorum", "freeze");
+    answer_set(answer, "checked",
+               "Node states, bans and fail counts were checked, but not other constraints or replication.");
+    json_object_set_new(answer, "nodes", list_nodes(&state));
+    json_object_set_new(answer, "services", list_services(&state));
+    for (size_t i = 0; i < ARRAY_COUNT(sets); i++)
+        xmlXPathFreeNodeSet(sets[i]);
+}
+
+static void ask_crm_mon(xmlDoc *cib, json_t *answer)
+{
+    /* cron's $PATH lacks /usr/sbin. The fencing history would take a connection to one more daemon. */
+    const char *argv[] = {access("/usr/sbin/crm_mon", X_OK) == 0 ? "/usr/sbin/crm_mon" : "crm_mon",
+                          "--output-as=xml", "--fence-history=0", NULL};
+    struct capture run = {.argv = argv, .timeout_ms = CRM_MON_TIMEOUT_MS, .cancel_fd = -1};
+    enum q_err err = capture_run(&run);
+    xmlDoc *status = xmlReadMemory((const char *)q_buf_bytes(&run.output), (int)run.output.size, NULL, NULL,
+                                   PARSE_OPTIONS);
+
+    if (err != Q_OK) {
+        answer_set(answer, "problem", "Pacemaker does not answer crm_mon.");
+    } else if (run.status == EXIT_NOT_CONNECTED) {
+        answer_set(answer, "problem", "Pacemaker is not running on this node.");
+        json_object_set_new(answer, "stopped", json_true());
+        json_object_set_new(answer, "weight", json_integer(0));
+    } else if (run.status != 0 || status == NULL) {
+        json_object_set_new(answer, "problem",
+                            json_sprintf("crm_mon --output-as=xml failed (status %d).", run.status));
+    } else {
+        describe_state(cib, status, answer);
+    }
+    xmlFreeDoc(status);
+    q_buf_fini(&run.output);
+}
+
+bool pacemaker_describe(json_t *answer)
+{
+    const char *path = getenv("CIB_file"); /* which crm_mon honours too */
+    xmlDoc *cib;
+
+    if (path == NULL)
+        path = CIB_DIRECTORY "/cib.xml";
+    if (access(path, F_OK) != 0 && errno == ENOENT) {
+        if (access(CIB_DIRECTORY, F_OK) != 0)
+            return false;
+        /* It is installed, but has never run here. Perhaps it does on the other nodes. */
+        json_object_set_new(answer, "weight", json_integer(0));
+        return true;
+    }
+    answer_set(answer, "manager", "Pacemaker");
+    cib = xmlReadFile(path, NULL, PARSE_OPTIONS);
+    if (cib == NULL) {
+        json_object_set_new(answer, "problem", json_sprintf("%s cannot be read.", path));
+        return true;
+    }
+    describe_options(cib, answer);
+    ask_crm_mon(cib, answer);
+    xmlFreeDoc(cib);
+    return true;
+}

@@ -1,0 +1,232 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Proxmox VE. Its tools take a second to start, so this reads files only. This node's guests are found
+ * without /etc/pve, because they keep running while that is down.
+ */
+#include <errno.h>
+#include <glob.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "services/managers.h"
+
+#define PVE "/etc/pve"
+#define QEMU_PIDS "/run/qemu-server/"
+#define WATCHDOG_ARMED "/run/watchdog-mux.active"
+#define WATCHDOG_S 60
+#define LRM_SILENT_S 60 /* pve-ha-lrm writes its status every 5 to 10 s, if it has quorum */
+
+struct state {
+    json_t *members, *guests, *ha;           /* the files; NULL if missing */
+    json_t *running_here, *reported_running; /* sets of guest IDs, as the keys of objects */
+};
+
+static const char *text(const json_t *object, const char *key)
+{
+    const char *value = json_string_value(json_object_get(object, key));
+
+    return value != NULL ? value : "";
+}
+
+static bool has(const json_t *object, const char *key, const char *value)
+{
+    return strcmp(text(object, key), value) == 0;
+}
+
+/* ---- which guests run ---- */
+
+#define ID_SIZE 16
+#define ID "%15[0-9]"
+
+/* In /proc/net/unix: a running container listens for commands. */
+static bool is_container_socket(const char *line, char id[ID_SIZE])
+{
+    int end = 0;
+
+    return sscanf(line, "%*[^@]@/var/lib/lxc/" ID "/command%n", id, &end) == 1 && end > 0;
+}
+
+/* In .rrd, where pvestatd publishes "pve-vm-9.0/ID:UPTIME:...", or "pve2.3-vm/..." before version 9. */
+static bool is_guest_with_uptime(const char *line, char id[ID_SIZE])
+{
+    char kind[32], digit[2];
+
+    return sscanf(line, "%31[^/]/" ID ":%1[1-9]", kind, id, digit) == 3 && strstr(kind, "-vm") != NULL;
+}
+
+static json_t *scan(const char *path, bool (*matches)(const char *line, char id[ID_SIZE]))
+{
+    FILE *file = fopen(path, "re");
+    json_t *ids = json_object();
+    char line[1024], id[ID_SIZE];
+
+    if (file == NULL)
+        return ids;
+    while (fgets(line, sizeof(line), file) != NULL) {
+        if (matches(line, id))
+            json_object_set_new(ids, id, json_true());
+    }
+    fclose(file);
+    return ids;
+}
+
+/* A virtual machine that has crashed leaves its file behind. */
+static bool names_process(const char *path)
+{
+    FILE *file = fopen(path, "re");
+    bool is_alive;
+    int pid;
+
+    if (file == NULL)
+        return false;
+    is_alive = fscanf(file, "%9d", &pid) == 1 && pid > 0 && kill(pid, 0) == 0;
+    fclose(file);
+    return is_alive;
+}
+
+static json_t *find_running_here(void)
+{
+    json_t *ids = scan("/proc/net/unix", is_container_socket);
+    glob_t files = {0};
+    char id[ID_SIZE];
+
+    (void)glob(QEMU_PIDS "*.pid", 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        if (sscanf(files.gl_pathv[i], QEMU_PIDS ID, id) == 1 && names_process(files.gl_pathv[i]))
+            json_object_set_new(ids, id, json_true());
+    }
+    globfree(&files);
+    return ids;
+}
+
+static json_t *list_services(const struct state *state)
+{
+    json_t *services = json_array(), *guest;
+    const char *id;
+
+    json_object_foreach(json_object_get(state->guests, "ids"), id, guest)
+    {
+        const char *node = text(guest, "node");
+        const json_t *ha;
+        char name[32];
+        bool runs;
+
+        snprintf(name, sizeof(name), "%s:%s", has(guest, "type", "qemu") ? "vm" : "ct", id);
+        ha = json_object_get(json_object_get(state->ha, "service_status"), name);
+        if (has(state->members, "nodename", node))
+            runs = json_object_get(state->running_here, id) != NULL;
+        else
+            runs = json_object_get(state->reported_running, id) != NULL || has(ha, "state", "started");
+        if (runs && json_object_get(json_object_get(state->members, "nodelist"), node) != NULL)
+            json_array_append_new(
+                services, json_pack("{s:s, s:s, s:b}", "name", name, "node", node, "unmanaged", ha == NULL));
+    }
+    return services;
+}
+
+/* ---- nodes ---- */
+
+static bool uses_ha(const struct state *state)
+{
+    return json_object_size(json_object_get(state->ha, "service_status")) > 0;
+}
+
+/* NULL: it can take guests. */
+static const char *why_unavailable(const struct state *state, const char *name)
+{
+    const json_t *node = json_object_get(json_object_get(state->members, "nodelist"), name);
+    const char *why = NULL;
+    char path[PATH_MAX];
+    json_t *lrm;
+
+    if (json_integer_value(json_object_get(node, "online")) == 0)
+        return "is offline in Proxmox VE";
+    if (!uses_ha(state))
+        return NULL;
+    snprintf(path, sizeof(path), PVE "/nodes/%s/lrm_status", name);
+    lrm = json_load_file(path, 0, NULL);
+    if (has(lrm, "mode", "maintenance"))
+        why = "is in maintenance mode";
+    else if (has(lrm, "mode", "disarm"))
+        why = "has HA disarmed";
+    else if (!has(lrm, "mode", "active") ||
+             json_integer_value(json_object_get(lrm, "timestamp")) < time(NULL) - LRM_SILENT_S)
+        why = "has no working pve-ha-lrm";
+    json_decref(lrm);
+    return why;
+}
+
+static json_t *list_nodes(const struct state *state)
+{
+    json_t *nodes = json_array(), *node;
+    const char *name;
+
+    json_object_foreach(json_object_get(state->members, "nodelist"), name, node)
+    {
+        json_array_append_new(nodes,
+                              json_pack("{s:s, s:O*, s:s*}", "name", name, "id", json_object_get(node, "id"),
+                                        "unavailable", why_unavailable(state, name)));
+    }
+    return nodes;
+}
+
+/* Guests survive a loss of quorum unless the watchdog is armed, so that counts for more than their number. */
+static long long weigh(const struct state *state, bool is_armed)
+{
+    bool is_available = why_unavailable(state, text(state->members, "nodename")) == NULL;
+    long long count = (long long)json_object_size(state->running_here);
+
+    if (!is_available && count == 0)
+        return 0;
+    return is_armed * WEIGHT_PRIORITY + count * WEIGHT_SERVICE + is_available * WEIGHT_AVAILABLE;
+}
+
+/* ---- all ---- */
+
+static void describe_state(const struct state *state, json_t *answer)
+{
+    bool is_armed = access(WATCHDOG_ARMED, F_OK) == 0;
+
+    answer_set(answer, "manager", "Proxmox VE");
+    json_object_set_new(answer, "weight", json_integer(weigh(state, is_armed)));
+    answer_set(answer, "without_quorum", is_armed ? "reset" : "freeze");
+    /* Timeouts are the same on all nodes, so they must fit the watchdog even where it is not armed now. */
+    if (is_armed || uses_ha(state))
+        json_object_set_new(answer, "watchdog",
+                            json_pack("{s:s, s:i}", "kind", "proxmox", "timeout_s", WATCHDOG_S));
+    if (state->members == NULL || state->guests == NULL) {
+        answer_set(answer, "problem", PVE " cannot be read: pve-cluster is not running on this node.");
+        json_object_set_new(answer, "stopped", json_true());
+        return;
+    }
+    answer_set(answer, "checked",
+               "HA's node states were checked, but not its rules, storage or memory. "
+               "By default, HA moves guests at a shutdown, but not at a reboot.");
+    json_object_set_new(answer, "nodes", list_nodes(state));
+    json_object_set_new(answer, "services", list_services(state));
+}
+
+bool proxmox_describe(json_t *answer)
+{
+    struct state state;
+
+    /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
+    if (access(PVE, F_OK) != 0 && errno == ENOENT)
+        return false;
+    state = (struct state){.members = json_load_file(PVE "/.members", 0, NULL),
+                           .guests = json_load_file(PVE "/.vmlist", 0, NULL),
+                           .ha = json_load_file(PVE "/ha/manager_status", 0, NULL),
+                           .running_here = find_running_here(),
+                           .reported_running = scan(PVE "/.rrd", is_guest_with_uptime)};
+    describe_state(&state, answer);
+    json_decref(state.members);
+    json_decref(state.guests);
+    json_decref(state.ha);
+    json_decref(state.running_here);
+    json_decref(state.reported_running);
+    return true;
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Which weight goes with the report of a ring. */
+#include "common/base/array.h"
+#include "tests/unit/qdevice/agent_driver.h"
+#include "tests/unit/support/unit.h"
+
+#define RING_CHANGE_MS 6600
+#define UNKNOWN (-1)
+
+static struct agent_driver d;
+
+static void begin(bool ours)
+{
+    agent_driver_ready(&d, ours);
+    d.config.timing.ring_change_ms = RING_CHANGE_MS;
+    agent_driver_config(&d);
+    agent_driver_quorum(&d, true);
+}
+
+static const char *measure(int value)
+{
+    struct wire_weight weight = {value != UNKNOWN, value != UNKNOWN ? (uint64_t)value : 0};
+
+    return agent_driver_step(&d, &(struct agent_event){.type = AGENT_EV_WEIGHT, .u.weight = weight});
+}
+
+static int reported(void)
+{
+    return d.list_weight.is_known ? (int)d.list_weight.value : UNKNOWN;
+}
+
+static void a_ring_has_the_weight_from_before_the_failure(void **state)
+{
+    static const struct {
+        int first, second, age_ms, wanted;
+    } cases[] = {
+        {5, 9, RING_CHANGE_MS - 1, 5},         {5, 9, RING_CHANGE_MS, 9},       {5, UNKNOWN, 1000, 5},
+        {5, UNKNOWN, RING_CHANGE_MS, UNKNOWN}, {UNKNOWN, 0, RING_CHANGE_MS, 0},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        begin(true);
+        measure(cases[i].first);
+        agent_driver_pass_answered(&d, 1000);
+        measure(cases[i].second);
+        agent_driver_pass_answered(&d, (uint64_t)cases[i].age_ms);
+        agent_driver_nodelist(&d, "1", 12);
+        assert_int_equal(reported(), cases[i].wanted);
+        agent_driver_fini(&d);
+    }
+}
+
+static void rings_in_a_row_share_one_weight(void **state)
+{
+    (void)state;
+    begin(true);
+    for (int value = 100; value >= 5; value--)
+        measure(value);
+    agent_driver_pass_answered(&d, RING_CHANGE_MS);
+    agent_driver_nodelist(&d, "1", 12);
+    measure(1);
+    agent_driver_pass_answered(&d, RING_CHANGE_MS);
+    agent_driver_nodelist(&d, "1", 16);
+    assert_int_equal(reported(), 5);
+    agent_driver_quorum(&d, true);
+    agent_driver_nodelist(&d, "1", 20);
+    assert_int_equal(reported(), 1);
+    agent_driver_fini(&d);
+}
+
+static void only_the_first_measurement_changes_the_report_of_a_ring(void **state)
+{
+    (void)state;
+    begin(true);
+    agent_driver_nodelist(&d, "1", 12);
+    assert_int_equal(reported(), UNKNOWN);
+    measure(5);
+    assert_int_equal(reported(), 5);
+    assert_string_equal(measure(5), "");
+    assert_string_equal(measure(9), "SEND SET_OPTION");
+    agent_driver_fini(&d);
+}
+
+static void an_upstream_arbiter_is_told_nothing(void **state)
+{
+    (void)state;
+    begin(false);
+    assert_string_equal(measure(5), "");
+    agent_driver_nodelist(&d, "1", 12);
+    assert_int_equal(reported(), UNKNOWN);
+    agent_driver_fini(&d);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_ring_has_the_weight_from_before_the_failure),
+        cmocka_unit_test(rings_in_a_row_share_one_weight),
+        cmocka_unit_test(only_the_first_measurement_changes_the_report_of_a_ring),
+        cmocka_unit_test(an_upstream_arbiter_is_told_nothing),
+    };
+
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
