@@ -22,6 +22,7 @@ _quorate_words() {
     elif [[ $word == -* ]]; then
         "$program" --help | grep -o -e '--[a-z][a-z-]*' | sort -u
     elif [[ $previous == can-stop ]]; then
+        echo arbiter
         sed -n 's/^[[:space:]]*name:[[:space:]]*//p' /etc/corosync/corosync.conf
     elif [[ -z $command || $previous == help ]]; then
         echo "$commands"

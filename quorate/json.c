@@ -10,6 +10,7 @@
 #include "quorate/logic/headline.h"
 #include "quorate/logic/screen.h"
 #include "quorate/logic/served.h"
+#include "quorate/logic/services.h"
 #include "quorate/logic/vote.h"
 
 /* null for "". Names come from the configuration and may be any bytes. */
@@ -112,6 +113,37 @@ static json_t *arbiter(const struct facts *facts)
                      "saw_split", vote_tells_of_split(&facts->core, device->cause), "vote_lasts_s",
                      vote_lasts(device), "algorithm", text(device->algorithm), "why", text(device->why),
                      "without_arbiter", text(device->without_arbiter));
+}
+
+static json_t *services_of(const struct facts *facts, const struct node_facts *node)
+{
+    const struct services_report *report = &facts->services;
+    const struct services_node *place = services_node(facts, node);
+    char sentence[FACTS_WHY_SIZE] = "";
+    json_t *running = json_array();
+
+    for (uint32_t i = 0; i < report->service_count; i++) {
+        if (&report->nodes[report->services[i].node] == place)
+            json_array_append_new(running, text(report->services[i].name));
+    }
+    services_describe_node(facts, node, sentence, sizeof(sentence));
+    return json_pack("{s:I, s:o, s:o, s:o, s:o}", "node_id", (json_int_t)node->id, "running", running,
+                     "unavailable", text(place->unavailable), "weight",
+                     q_json_weight(services_weight(facts, node->id)), "text", text(sentence));
+}
+
+static json_t *services(const struct facts *facts)
+{
+    char rule[FACTS_WHY_SIZE] = "";
+    json_t *array = json_array();
+
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        if (services_node(facts, &facts->core.nodes[i]) != NULL)
+            json_array_append_new(array, services_of(facts, &facts->core.nodes[i]));
+    }
+    services_rule(facts, rule, sizeof(rule));
+    return json_pack("{s:o, s:o, s:o, s:o}", "manager", text(facts->services.manager), "problem",
+                     text(facts->services.problem), "rule", text(rule), "nodes", array);
 }
 
 static json_t *prediction(const struct facts *facts, struct failure failure)
@@ -253,13 +285,13 @@ json_t *json_from(const struct facts *facts, const struct findings *findings)
     headline_find(facts, findings, &top);
     screen_summary(facts, summary, sizeof(summary));
     outlook_summary(facts, " ", outlook, sizeof(outlook));
-    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema", 1,
-                     "host", text(facts->host), "version", PACKAGE_VERSION, "time",
+    return json_pack("{s:i, s:o, s:s, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o}", "schema",
+                     1, "host", text(facts->host), "version", PACKAGE_VERSION, "time",
                      q_json_time_s((time_t)facts->now), "headline", headline(&top), "summary", text(summary),
                      "cluster", cluster(&facts->core), "arbiter", arbiter(facts), "outlook", text(outlook),
-                     "what_if", what_if(facts), "served_clusters", served_clusters(&facts->arbiter),
-                     "findings", all_findings(findings, &top), "events", events(facts), "events_since",
-                     events_since(facts->history));
+                     "what_if", what_if(facts), "services", services(facts), "served_clusters",
+                     served_clusters(&facts->arbiter), "findings", all_findings(findings, &top), "events",
+                     events(facts), "events_since", events_since(facts->history));
 }
 
 void json_put(const struct facts *facts, const struct findings *findings, bool colour, struct q_buf *out)

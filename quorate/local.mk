@@ -4,6 +4,7 @@
 noinst_LIBRARIES += libquorate_logic.a
 
 libquorate_logic_a_SOURCES = \
+	quorate/logic/can_stop.c \
 	quorate/logic/checks_arbiter.c \
 	quorate/logic/checks_certificates.c \
 	quorate/logic/checks_device.c \
@@ -13,7 +14,9 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/checks_network.c \
 	quorate/logic/checks_node.c \
 	quorate/logic/checks_notify.c \
+	quorate/logic/checks_proxmox.c \
 	quorate/logic/checks_quorum.c \
+	quorate/logic/checks_services.c \
 	quorate/logic/conf_edit.c \
 	quorate/logic/events.c \
 	quorate/logic/facts.c \
@@ -30,6 +33,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/rollout.c \
 	quorate/logic/screen.c \
 	quorate/logic/served.c \
+	quorate/logic/services.c \
 	quorate/logic/site.c \
 	quorate/logic/snapshot.c \
 	quorate/logic/target.c \
@@ -78,6 +82,7 @@ quorate_anywhere = \
 	quorate/gather/gather.c \
 	quorate/gather/history.c \
 	quorate/gather/network.c \
+	quorate/gather/services.c \
 	quorate/gather/stores.c \
 	quorate/job.c \
 	quorate/json.c \

@@ -17,6 +17,7 @@
 #include "quorate/data/restore.h"
 #include "quorate/gather/gather.h"
 #include "quorate/json.h"
+#include "quorate/logic/can_stop.h"
 #include "quorate/logic/findings.h"
 #include "quorate/logic/metrics.h"
 #include "quorate/logic/screen.h"
@@ -93,21 +94,27 @@ static int show(const struct call *call, enum gather_depth depth, put_function *
 
 static int run_can_stop(const struct call *call)
 {
-    const struct facts *facts = ask(call, GATHER_NODE);
-    const struct node_facts *node;
+    const struct facts *facts = ask(call, GATHER_HOST);
+    const char *word = call->words[1];
+    bool means_arbiter = word != NULL && strcmp(word, "arbiter") == 0;
+    const struct node_facts *node, *own;
     struct stop_advice advice;
     struct q_buf out;
 
     if (facts == NULL)
         return EXIT_NOT_DONE;
-    node = call->words[1] != NULL ? facts_find_node(&facts->core, call->words[1])
-                                  : facts_node(&facts->core, facts->core.own_id);
-    if (node == NULL && call->words[1] != NULL && facts->core.state == SOURCE_ANSWERS) {
+    own = facts_node(&facts->core, facts->core.own_id);
+    node = word != NULL ? facts_find_node(&facts->core, word) : own;
+    if (node == NULL && word != NULL && facts->core.state == SOURCE_ANSWERS &&
+        !(means_arbiter && facts_device_is_configured(facts))) {
         fprintf(stderr, PROGRAM ": This cluster has no node \"%s\". Run " PROGRAM " to list its nodes.\n",
-                call->words[1]);
+                word);
         return EXIT_NOT_DONE;
     }
-    outlook_can_stop(facts, node, &advice);
+    if (word == NULL || (node != NULL && node == own) || (means_arbiter && !facts_is_node(facts)))
+        can_stop_host(facts, &advice);
+    else
+        can_stop_node(facts, node, &advice);
     q_buf_init(&out);
     if (call->json)
         json_put_stop_advice(node, &advice, &out);
@@ -342,12 +349,13 @@ static const struct command commands[] = {
      .notes = "The archive goes into the current directory."},
     {"help", "[COMMAND]", "list the commands, or the options of one", run_help, 0, 1,
      .notes = "The manual page is quorate(8)."},
+    {"can-stop", "[NODE]", "whether this host, or NODE, can be shut down now", run_can_stop, 0, 1,
+     .options = {FORMAT, DATA},
+     .notes = "NODE may also be the word arbiter.\n"
+              "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},
 
-    {"can-stop", "[NODE]", "whether this node, or NODE, can be shut down now", run_can_stop, 0, 1,
-     .heading = "On a node:",
-     .options = {FORMAT},
-     .notes = "Exit status: 0 yes, 1 no, 2 unknown, 3 wrong usage or error."},
     {"enrol", "HOST", "only get a certificate from the arbiter at HOST", run_enrol, 1, 1,
+     .heading = "On a node:",
      .options = {{"--port=PORT", "the arbiter's port (default: as configured, or 5403)"},
                  {"--cluster=NAME", "default: from corosync.conf, or from the code"},
                  {"--node=NAME", "default: from corosync.conf, or the host name"},

@@ -388,6 +388,7 @@ void gather_core(struct facts *facts)
     if (corosync.has_statistics)
         read_statistics(corosync.statistics, core);
     core->ring.token_ms = (uint32_t)number(cmap, "runtime.config.totem.token", &found);
+    core->ring.consensus_ms = (uint32_t)number(cmap, "runtime.config.totem.consensus", &found);
     read_own_address(cmap, core);
     core->state = SOURCE_ANSWERS;
 }

@@ -9,6 +9,19 @@
 
 #define DEVICE_SOCKET Q_RUNDIR "/corosync-qdevice/corosync-qdevice.sock"
 
+static void read_weights(const json_t *status, struct device_facts *device)
+{
+    const json_t *own = json_object_get(status, "weight"), *all = json_object_get(status, "weights");
+    struct wire_weights *weights = &device->weights;
+
+    device->weight = (struct wire_weight){json_is_integer(own), (uint64_t)json_integer_value(own)};
+    for (uint32_t i = 0; i < json_array_size(all) && i < WIRE_WEIGHTS_MAX; weights->count = ++i) {
+        weights->node_ids[i] =
+            (uint32_t)json_integer_value(json_object_get(json_array_get(all, i), "node_id"));
+        weights->values[i] = (uint64_t)json_integer_value(json_object_get(json_array_get(all, i), "weight"));
+    }
+}
+
 static void read_json(const json_t *status, struct device_facts *device)
 {
     const json_t *vote = json_object_get(status, "vote"), *arbiter = json_object_get(status, "arbiter");
@@ -23,6 +36,7 @@ static void read_json(const json_t *status, struct device_facts *device)
     device->election_is_blocked = json_is_true(json_object_get(without, "election_blocked"));
     device->has_agreement = (json_is_string(available) || json_integer_value(available) > 0) &&
                             device->extended_left_s == 0 && !device->elected && !device->promised;
+    read_weights(status, device);
     gather_conditions(status, &device->conditions);
 }
 

@@ -91,54 +91,10 @@ static bool device_has_process(void)
     return find_line(status, "Name:\tcorosync-qdevic", line) && find_line(status, "VmSize:", line);
 }
 
-/* From the attributes of Pacemaker's nvpair. Its value is in seconds, unless it has a unit. */
-static int32_t read_duration_s(const char *attributes)
-{
-    const char *value = strstr(attributes, "value=\"");
-    char unit[8] = "";
-    int number;
-
-    if (value == NULL || sscanf(value, "value=\"%7d%7[a-z]", &number, unit) < 1)
-        return 0;
-    if (number < 0)
-        return -1;
-    if (strncmp(unit, "ms", 2) == 0)
-        return number / 1000;
-    return unit[0] == 'm' ? number * 60 : unit[0] == 's' || unit[0] == '\0' ? number : 0;
-}
-
-/* As for systemd and the shell, the last assignment counts. 0: there is none. */
-static uint32_t read_sbd_watchdog_s(void)
-{
-    FILE *file = fopen("/etc/default/sbd", "re");
-    uint32_t seconds = 0;
-    char line[LINE_SIZE], value[16];
-
-    if (file == NULL)
-        file = fopen("/etc/sysconfig/sbd", "re");
-    if (file == NULL)
-        return 0;
-    while (fgets(line, sizeof(line), file) != NULL) {
-        if (sscanf(line, " SBD_WATCHDOG_TIMEOUT = %15s", value) == 1)
-            seconds = (uint32_t)strtoul(value + strspn(value, "\"'"), NULL, 10);
-    }
-    fclose(file);
-    return seconds;
-}
-
-/* What relies on the cluster, and what everything relies on. */
-static void gather_neighbours(struct facts *facts)
+static void gather_clock(struct facts *facts)
 {
     struct timex clock = {0};
-    char line[LINE_SIZE];
 
-    facts->without_fencing =
-        find_line(Q_STATEDIR "/pacemaker/cib/cib.xml", "name=\"stonith-enabled\"", line) &&
-        strstr(line, "value=\"false\"") != NULL;
-    if (find_line(Q_STATEDIR "/pacemaker/cib/cib.xml", "name=\"stonith-watchdog-timeout\"", line))
-        facts->fence_wait_s = read_duration_s(line);
-    if (access(Q_RUNDIR "/sbd.pid", F_OK) == 0)
-        facts->sbd_watchdog_s = read_sbd_watchdog_s();
     facts->clock_is_free = access("/run/systemd/system", F_OK) == 0 && adjtimex(&clock) == TIME_ERROR &&
                            (clock.status & STA_UNSYNC) != 0;
 }
@@ -183,5 +139,5 @@ void gather_files(struct facts *facts)
     job_read_record(&facts->change);
     gather_process(facts);
     facts->device_has_process = device_has_process();
-    gather_neighbours(facts);
+    gather_clock(facts);
 }

@@ -114,7 +114,7 @@ static void gather_probe(struct facts *facts)
 
 /* ---- all at once ---- */
 
-#define GATHERERS_MAX 3
+#define GATHERERS_MAX 4
 
 /* In memory that only the children of fork_sharing share: others may run as another user (stores.c). */
 static struct facts *share_facts(void)
@@ -317,7 +317,10 @@ static bool look_closer(struct facts *facts)
 
 const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
 {
-    static gatherer *const gatherers[] = {gather_device, gather_files, gather_certificate};
+    static bool is_repeated;
+    gatherer *const gatherers[] = {gather_device, gather_files,
+                                   is_repeated ? gather_recent_services : gather_services,
+                                   gather_certificate};
     /* Reading it takes longer than everything else. */
     static struct certificate_facts certificate, arbiter_certificate;
     static int64_t certificate_read;
@@ -333,6 +336,7 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
     facts->now = time(NULL);
     strftime(facts->today, sizeof(facts->today), "%Y-%m-%d", localtime(&(time_t){facts->now}));
     facts->timeout_ms = timeout_ms;
+    is_repeated = true;
     (void)gethostname(facts->host, sizeof(facts->host) - 1);
     facts->certificate = certificate;
     facts->arbiter_certificate = arbiter_certificate;

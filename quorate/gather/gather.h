@@ -46,6 +46,8 @@ void gather_device(struct facts *facts);
 void gather_files(struct facts *facts);
 void gather_certificate(struct facts *facts);
 void gather_stores(struct facts *facts); /* after the core, the files and the arbiter */
+void gather_services(struct facts *facts);
+void gather_recent_services(struct facts *facts); /* runs the probe only if nobody else has lately */
 void gather_route(struct facts *facts);
 void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */

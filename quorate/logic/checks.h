@@ -55,7 +55,16 @@ check_function check_notify_sender, check_notify_failing, check_notify_ignored;
 /* checks_history.c */
 check_function check_quorum_losses, check_vote_losses, check_reset;
 /* checks_host.c */
-check_function check_fencing, check_sbd, check_sbd_fence_wait, check_pauses, check_clock_behind, check_clock;
+check_function check_pauses, check_clock_behind, check_clock;
+/* checks_proxmox.c */
+check_function check_proxmox_file, check_proxmox_value, check_proxmox_lock, check_proxmox_order;
+/* On Proxmox VE, rewrites the remedy of any finding so that it works there. */
+void proxmox_adapt(const struct facts *facts, struct finding *f);
+/* checks_services.c */
+check_function check_services_known, check_takeover, check_fencing, check_sbd, check_sbd_fence_wait,
+    check_ha_watchdog;
+/* Adds to the remedy how to set this token timeout, or why the watchdog in use does not allow it. */
+void say_longer_token(const struct facts *facts, uint32_t token_ms, struct finding *f);
 /* The lowest SBD_WATCHDOG_TIMEOUT that fits quorum.device.sync_timeout. */
 uint32_t sbd_watchdog_s(uint32_t sync_timeout_ms);
 /* The lowest safe stonith-watchdog-timeout for Pacemaker with diskless SBD and a quorum device. */

@@ -96,10 +96,8 @@ bool check_latency(const struct facts *facts, struct finding *f)
                  "node is declared dead.");
     SAY(f->evidence, "The token takes about %" PRIu64 " ms to pass all nodes, and has %" PRIu32 " ms.",
         round_ms, facts->core.ring.token_ms);
-    SAY(f->remedy,
-        "Set token: %" PRIu64
-        " in the totem section of corosync.conf on all nodes, and run corosync-cfgtool -R.",
-        (round_ms / 100 + 1) * 1000);
+    SAY(f->remedy, "Give corosync a faster network. ");
+    say_longer_token(facts, (uint32_t)(round_ms / 100 + 1) * 1000, f);
     return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "quorate/logic/checks.h"
 #include "quorate/logic/outlook.h"
+#include "quorate/logic/services.h"
 #include "quorate/logic/vote.h"
 
 #define NAMES_SIZE 512
@@ -57,8 +58,9 @@ bool check_core(const struct facts *facts, struct finding *f)
     case SOURCE_ANSWERS:
         return false;
     case SOURCE_ABSENT:
-        SAY(f->what, "corosync is not running on this node, so services cannot run here. Only another node "
-                     "can tell whether they run elsewhere.");
+        SAY(f->what,
+            "corosync is not running on this node, so no services can be started here. Only another node "
+            "can tell whether they run elsewhere.");
         SAY(f->remedy,
             "Run systemctl start corosync. If it does not stay up, journalctl -u corosync -n 30 shows why.");
         return true;
@@ -220,9 +222,11 @@ bool check_quorum(const struct facts *facts, struct finding *f)
 
     if (core->state != SOURCE_ANSWERS || !core->counts_votes || core->quorate)
         return false;
-    SAY(f->what, "This node has no quorum, so services do not run here.");
+    SAY(f->what, "This node has no quorum.");
     if (missing > 0)
         SAY(f->what, " It has no contact with %s.", names);
+    SAY(f->what, " ");
+    services_without_quorum(facts, f->what, sizeof(f->what));
     words_add_votes(f->evidence, sizeof(f->evidence), core);
     vote_describe(facts, vote, sizeof(vote));
     if (vote[0] != '\0')

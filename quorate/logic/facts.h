@@ -15,6 +15,7 @@
 
 #include "common/base/fields.h"
 #include "common/base/obstacle.h"
+#include "common/base/services_report.h"
 #include "common/wire/wire.h"
 
 #define FACTS_NODES_MAX 384 /* as many as a ring can have */
@@ -118,7 +119,8 @@ struct ring_facts {
     uint64_t messages;
     uint64_t sent_again; /* of these, because somebody had not received them */
     uint32_t token_ms;   /* the timeout */
-    uint32_t pause_ms;   /* the longest recent time in which corosync did not get to run; 0: none */
+    uint32_t consensus_ms;
+    uint32_t pause_ms; /* the longest recent time in which corosync did not get to run; 0: none */
 };
 
 /* Corosync, as votequorum and cmap see it. */
@@ -159,14 +161,16 @@ struct device_facts {
     bool votes_yes;
     bool has_lease; /* its vote ends unless the arbiter renews it */
     uint32_t lease_left_ms;
-    uint32_t lease_ms;        /* its whole length */
-    uint32_t extended_left_s; /* of its extended lease; 0: it has none; WIRE_FOREVER_S: without end */
-    bool elected;             /* pre-election: this node keeps the vote without the arbiter, */
-    bool promised;            /* or the other node does */
-    bool election_is_blocked; /* without_arbiter is "always", but the nodes cannot elect */
-    bool has_agreement;       /* a node that is left alone will get an extended lease */
-    bool arbiter_is_ours;     /* only our device knows that, and only while it is connected */
-    bool keeps_active;        /* keep_active_partition_tie_breaker is in force */
+    uint32_t lease_ms;           /* its whole length */
+    uint32_t extended_left_s;    /* of its extended lease; 0: it has none; WIRE_FOREVER_S: without end */
+    bool elected;                /* pre-election: this node keeps the vote without the arbiter, */
+    bool promised;               /* or the other node does */
+    bool election_is_blocked;    /* without_arbiter is "always", but the nodes cannot elect */
+    bool has_agreement;          /* a node that is left alone will get an extended lease */
+    bool arbiter_is_ours;        /* only our device knows that, and only while it is connected */
+    bool keeps_active;           /* keep_active_partition_tie_breaker is in force */
+    struct wire_weight weight;   /* of this node's services */
+    struct wire_weights weights; /* of all nodes, as far as the arbiter has told the device */
     bool has_heuristics;
     enum wire_heuristics heuristics;      /* their latest result */
     char without_arbiter[FACTS_WHY_SIZE]; /* all that in a sentence; an upstream device says nothing */
@@ -304,6 +308,21 @@ struct notify_facts {
     char failing[FACTS_WHY_SIZE]; /* the same for those that keep failing */
 };
 
+#define PROXMOX "/etc/pve"
+#define PROXMOX_FILE PROXMOX "/corosync.conf"
+#define PROXMOX_LOCKS PROXMOX "/priv/lock"
+#define PROXMOX_LOCK PROXMOX_LOCKS "/file-corosync_conf"
+
+/* Proxmox VE's shared corosync.conf, and what else differs on that platform. */
+struct proxmox_facts {
+    bool is_here;
+    bool files_differ;                /* the shared file and this node's own */
+    uint64_t shared_version;          /* its config_version */
+    char spaced_key[FACTS_TEXT_SIZE]; /* a key in it whose value contains a space */
+    uint32_t locked_s;                /* for how long a writer has had it locked */
+    bool device_stops_early;          /* its unit is not ordered before the HA daemons */
+};
+
 struct history; /* events.h */
 
 struct facts {
@@ -317,6 +336,8 @@ struct facts {
     bool core_is_manual; /* systemd does not start corosync at boot */
     struct change_facts change;
     struct notify_facts notify;
+    struct services_report services;
+    struct proxmox_facts proxmox;
     struct probe_facts probe; /* of the first host */
     struct probed_facts probed;
     struct store_facts store;
@@ -329,11 +350,8 @@ struct facts {
     int64_t corosync_started;      /* seconds since 1970; 0: not known */
     bool without_real_time;        /* corosync runs, at an ordinary priority */
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
-    bool without_fencing;          /* it is disabled in Pacemaker */
-    uint32_t sbd_watchdog_s;       /* 0: SBD does not run */
-    int32_t fence_wait_s;       /* Pacemaker's stonith-watchdog-timeout, which may be negative; 0: not set */
-    bool clock_is_free;         /* the clock is not synchronised; known under systemd only */
-    char arbiter_interface[16]; /* by which this node sends to its arbiter; "": not known */
+    bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
+    char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
     const struct history *history; /* NULL: not known */
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* names of checks, as the administrator gave them */

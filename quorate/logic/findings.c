@@ -68,13 +68,20 @@ static const struct check {
     {"packet_size", check_packet_size, .severity = SEVERITY_WARNING},
     {"sbd_watchdog", check_sbd, .severity = SEVERITY_WARNING},
     {"sbd_fence_wait", check_sbd_fence_wait, {"sbd_watchdog"}, .severity = SEVERITY_WARNING},
+    {"ha_watchdog", check_ha_watchdog, .severity = SEVERITY_WARNING},
+    {"services_unknown", check_services_known, {"corosync"}, .severity = SEVERITY_WARNING},
+    {"no_takeover", check_takeover, {"node_missing"}, .severity = SEVERITY_WARNING},
+    {"proxmox_file", check_proxmox_file, {"change_unfinished", "change"}, .severity = SEVERITY_WARNING},
+    {"proxmox_value", check_proxmox_value, .severity = SEVERITY_WARNING},
+    {"proxmox_order", check_proxmox_order, .severity = SEVERITY_WARNING},
+    {"proxmox_lock", check_proxmox_lock, .severity = SEVERITY_ADVICE},
     {"clusters_split", check_clusters_split, .severity = SEVERITY_WARNING},
     {"clusters_partly", check_clusters_partly, .severity = SEVERITY_WARNING},
     {"arbiter_group", check_arbiter_group, .severity = SEVERITY_WARNING},
     {"arbiter_warnings", check_arbiter_warnings, .severity = SEVERITY_WARNING},
     {"file_not_read",
      check_file,
-     {"two_node_with_device", "change_unfinished"},
+     {"two_node_with_device", "change_unfinished", "proxmox_file"},
      .severity = SEVERITY_WARNING},
     {"files_differ", check_versions, {"file_not_read"}, .severity = SEVERITY_WARNING},
     {"pauses", check_pauses, .severity = SEVERITY_WARNING},
@@ -214,6 +221,7 @@ static void insert(struct findings *findings, const struct finding *finding)
 static const struct {
     const char *condition, *check;
 } explained[] = {
+    {"qdevice.services_probe", "services_unknown"},
     {"qdevice.arbiter_connection", "arbiter"},
     {"qdevice.arbiter_connection", "certificate_ended"},
 };
@@ -270,6 +278,8 @@ void findings_find(const struct facts *facts, struct findings *findings)
     add_conditions(facts, "corosync", &facts->core.conditions, findings);
     add_conditions(facts, "qdevice", &facts->device.conditions, findings);
     add_conditions(facts, "qnetd", &facts->arbiter.conditions, findings);
+    for (unsigned i = 0; i < findings->count; i++)
+        proxmox_adapt(facts, &findings->list[i]);
 }
 
 enum severity findings_worst(const struct findings *findings)

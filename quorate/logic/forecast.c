@@ -8,6 +8,7 @@
 #include "core/services/votequorum/wire.h"
 #include "qnetd/logic/ranking.h"
 #include "qnetd/logic/verdict.h"
+#include "quorate/logic/services.h"
 #include "quorate/logic/vote.h"
 
 /* Where a node is after the failure. */
@@ -228,6 +229,8 @@ static void add_report(const struct trial *trial, const struct node_facts *node,
     if (partition->reporting++ == 0)
         partition->lowest_reporting = node->id;
     partition->highest_reporting = node->id;
+    partition->weighed += services_weight(trial->facts, node->id).is_known;
+    partition->weight += services_weight(trial->facts, node->id).value;
     partition->pass += result == WIRE_HEURISTICS_PASS;
     partition->fail += result == WIRE_HEURISTICS_FAIL;
 }

@@ -5,6 +5,7 @@
 
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/served.h"
+#include "quorate/logic/services.h"
 #include "quorate/logic/vote.h"
 
 #define NAMES_SIZE 512
@@ -108,6 +109,21 @@ static void find_for_node(const struct facts *facts, const struct findings *find
     }
 }
 
+/* A reset that is coming, or services that keep running, must not be overlooked. */
+static void say_fate(const struct facts *facts, struct headline *headline)
+{
+    char fate[FACTS_WHY_SIZE] = "";
+
+    if (!facts->core.counts_votes || facts->services.without_quorum == POLICY_UNKNOWN)
+        return;
+    if (!facts->core.quorate)
+        services_without_quorum(facts, fate, sizeof(fate));
+    else if (headline->countdown_s > 0)
+        SAY(fate, "Otherwise %s.", services_consequence(facts));
+    if (strstr(headline->cause, fate) == NULL)
+        SAY(headline->cause, " %s", fate);
+}
+
 /* ---- an arbiter's host ---- */
 
 static bool is_about_served_cluster(const struct findings *findings)
@@ -163,6 +179,7 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
     else
         find_for_node(facts, findings, headline);
     say_first_problem(findings, headline);
+    say_fate(facts, headline);
     SAY(headline->said, "%s ", headline->cause);
     words_add_votes(headline->said, sizeof(headline->said), &facts->core);
 }

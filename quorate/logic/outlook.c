@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/array.h"
+#include "quorate/logic/services.h"
 #include "quorate/logic/words.h"
 
 #define NAMES_SIZE 512
@@ -278,24 +279,24 @@ static bool members_lose(const struct core_facts *core, const struct outlook *ou
     return true;
 }
 
-#define STOPS "the cluster loses quorum and services stop."
+#define STOPS "the cluster loses quorum and %s."
 
-static void add_consequence(const struct core_facts *core, const struct outlook *outlook, char *text,
-                            size_t size)
+static void add_consequence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
 {
+    const struct core_facts *core = &facts->core;
     char names[NAMES_SIZE], length[WIRE_DURATION_TEXT_SIZE];
     uint32_t count = words_chosen(core, outlook->surely, "and", names, sizeof(names));
     bool is_some = outlook->failure.kind == FAILURE_PARTITION || !is_harmless(core, outlook);
 
     if (outlook->outcome == OUTCOME_STOPS)
-        words_add(text, size, STOPS);
+        words_add(text, size, STOPS, services_consequence(facts));
     else if (outlook->outcome == OUTCOME_SPLIT_BRAIN)
         words_add(text, size, "both sides keep quorum. Only fencing then prevents split brain.");
     else if (outlook->outcome == OUTCOME_STOPS_LATER)
-        words_add(text, size, "%s keeps quorum %s, and then services stop.", names,
-                  wire_duration_text(outlook->after_s, length));
+        words_add(text, size, "%s keeps quorum %s, and then %s.", names,
+                  wire_duration_text(outlook->after_s, length), services_consequence(facts));
     else if (outlook->outcome == OUTCOME_UNKNOWN && members_lose(core, outlook))
-        words_add(text, size, "services stop, unless a missing node takes over.");
+        words_add(text, size, "%s, unless a missing node takes over.", services_consequence(facts));
     else if (outlook->outcome == OUTCOME_UNKNOWN)
         words_add(text, size, "the outcome is unknown.");
     else if (outlook->doubt != ASSUME_NOTHING)
@@ -307,7 +308,7 @@ static void add_consequence(const struct core_facts *core, const struct outlook 
 static void add_prediction(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
 {
     add_condition(facts, outlook->failure, text, size);
-    add_consequence(&facts->core, outlook, text, size);
+    add_consequence(facts, outlook, text, size);
 }
 
 void outlook_sentence(const struct facts *facts, const struct outlook *outlook, char *text, size_t size)
@@ -394,7 +395,7 @@ void outlook_summary(const struct facts *facts, const char *separator, char *tex
     for (size_t i = 0; i < count; i++)
         summarize(facts, failures[i], separator, &summary);
     if (words_chosen(&facts->core, summary.is_fatal, "or", names, sizeof(names)) > 0)
-        words_add(text, size, "If %s fails, " STOPS, names);
+        words_add(text, size, "If %s fails, " STOPS, names, services_consequence(facts));
     else if (summary.nodes_are_harmless)
         words_add(text, size, "If any one node%s fails, the others keep quorum.",
                   summary.arbiter_is_harmless ? " or the arbiter" : "");
@@ -431,12 +432,12 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
         advice->answer = without_quorum(core, advice->text, sizeof(advice->text));
         return;
     }
-    if (!node->is_member) {
+    if (node != NULL && !node->is_member) {
         words_add(advice->text, sizeof(advice->text),
                   "Yes. %s is missing already, and the cluster has quorum without it.", node->name);
         return;
     }
-    outlook_find(facts, (struct failure){FAILURE_SHUTDOWN, node}, &outlook);
+    outlook_find(facts, (struct failure){node != NULL ? FAILURE_SHUTDOWN : FAILURE_ARBITER, node}, &outlook);
     if (!spares_all(core, outlook.failure, outlook.possibly) || outlook.outcome == OUTCOME_STOPS_LATER)
         advice->answer = CAN_STOP_NO;
     else if (!spares_all(core, outlook.failure, outlook.surely))
@@ -447,7 +448,7 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
         return;
     }
     words_add(advice->text, sizeof(advice->text), "Shutting down %s may cost other nodes their quorum.",
-              node->name);
+              node != NULL ? node->name : "the arbiter");
     add_doubt(&outlook, advice->text, sizeof(advice->text));
     advice->command = outlook_command(&outlook);
 }

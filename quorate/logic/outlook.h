@@ -69,8 +69,7 @@ struct stop_advice {
 };
 
 /*
- * Whether all other members keep quorum if `node` is shut down cleanly. `node` may be NULL if corosync does
- * not answer or counts no votes.
+ * Whether all other members keep quorum if `node` is shut down cleanly. NULL means the arbiter.
  */
 void outlook_can_stop(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice);
 

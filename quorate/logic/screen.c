@@ -9,6 +9,7 @@
 #include "quorate/logic/headline.h"
 #include "quorate/logic/outlook.h"
 #include "quorate/logic/served.h"
+#include "quorate/logic/services.h"
 #include "quorate/logic/vote.h"
 #include "quorate/logic/words.h"
 
@@ -93,7 +94,7 @@ static void put_nodes(const struct facts *facts, int width, struct q_buf *out)
 
     for (uint32_t i = 0; i < core->node_count; i++) {
         const struct node_facts *node = &core->nodes[i];
-        char remark[NAMES_SIZE] = "";
+        char remark[2 * NAMES_SIZE] = "";
 
         if (node->is_member && i >= NODES_SHOWN_MAX) {
             left_out++;
@@ -105,6 +106,9 @@ static void put_nodes(const struct facts *facts, int width, struct q_buf *out)
             add_links(node, remark, sizeof(remark));
         if (node->is_member && core->device_votes > 0 && !node->has_device_vote)
             SAY(remark, "%swithout the arbiter's vote", remark[0] != '\0' ? ", " : "");
+        if (remark[0] != '\0' && services_node(facts, node) != NULL)
+            SAY(remark, "; ");
+        services_describe_node(facts, node, remark, sizeof(remark));
         put_row(width, node->name, node->is_member ? "online" : "MISSING", node->votes, remark, out);
     }
     if (left_out > 0)
@@ -148,9 +152,12 @@ static void put_votes(const struct facts *facts, struct headline *headline, stru
 
 static void put_outlook(const struct facts *facts, struct q_buf *out)
 {
-    char text[OUTLOOK_TEXT_SIZE];
+    char text[OUTLOOK_TEXT_SIZE], rule[FACTS_WHY_SIZE] = "";
 
     outlook_summary(facts, "\n", text, sizeof(text));
+    services_rule(facts, rule, sizeof(rule));
+    if (rule[0] != '\0')
+        SAY(text, "\n%s", rule);
     put_paragraph(text, out);
 }
 

@@ -21,10 +21,6 @@
 
 #define SIZE_MAX_BYTES (1 << 20)
 
-#define PROXMOX "/etc/pve"
-#define PROXMOX_FILE PROXMOX "/corosync.conf"
-#define PROXMOX_LOCKS PROXMOX "/priv/lock"
-#define PROXMOX_LOCK PROXMOX_LOCKS "/file-corosync_conf"
 #define LOCK_EXPIRY_MS 150000 /* Proxmox breaks a lock after two minutes, if asked to */
 #define LOCK_COMMIT_MS 10000  /* the devices may be stopped by now */
 #define LOCK_POLL_MS 500

@@ -31,3 +31,6 @@ tests_unit_quorate_test_sbd_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIB
 
 UNIT_TESTS += tests/unit/quorate/test_notice
 tests_unit_quorate_test_notice_LDADD = libquorate_logic.a $(PURE_LIBS) $(CMOCKA_LIBS)
+
+UNIT_TESTS += tests/unit/quorate/test_services
+tests_unit_quorate_test_services_LDADD = libquorate_logic.a $(SHELL_LIBS) $(CMOCKA_LIBS)

@@ -27,7 +27,8 @@ static void cluster(uint32_t nodes, uint32_t online, enum arbiter arbiter)
     struct core_facts *core = &facts.core;
     bool has_device = arbiter == VOTES || arbiter == GONE, yes = arbiter == VOTES;
 
-    facts = (struct facts){.now = NOW, .today = "2027-01-15", .without_fencing = true, .file.known = true};
+    facts = (struct facts){
+        .now = NOW, .today = "2027-01-15", .services.without_fencing = true, .file.known = true};
     *core = (struct core_facts){.state = SOURCE_ANSWERS,
                                 .counts_votes = true,
                                 .running.known = true,

@@ -402,12 +402,13 @@ static void machine_pauses(void)
 
 static void no_fencing(void)
 {
-    facts.without_fencing = true;
+    facts.services.without_fencing = true;
 }
 
 static void watchdog_too_short(void)
 {
-    facts.sbd_watchdog_s = 5;
+    facts.services.watchdog = WATCHDOG_SBD;
+    facts.services.watchdog_s = 5;
 }
 
 static void clock_behind(void)
@@ -473,7 +474,7 @@ static const struct problem {
     {half_deaf, "half_deaf", SEVERITY_WARNING, "(10.0.0.9) n2 is heard here, but does not hear this node"},
     {link_unstable, "link_unstable", SEVERITY_WARNING, "Link 0 to n2 (10.0.0.9) went down 4 times."},
     {packets_lost, "packets_lost", SEVERITY_WARNING, "100 retransmissions"},
-    {slow_network, "latency", SEVERITY_WARNING, "Set token: 3000"},
+    {slow_network, "latency", SEVERITY_WARNING, "set token: 3000"},
     {large_packets_lost, "packet_size", SEVERITY_WARNING,
      "eth1 is set up for packets of 9000 bytes; those with more than 1397 bytes of data do not reach n2"},
     {one_interface, "shared_interface", SEVERITY_ADVICE, "the same interface, eth0"},

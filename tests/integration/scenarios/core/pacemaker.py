@@ -4,6 +4,7 @@ node that dies, and stops it where there is no quorum."""
 
 import re
 
+from lab import pacemaker
 from lab.doctor import wait_finding
 from lab.wait import check, wait_for
 
@@ -12,14 +13,6 @@ from .. import OUR_CORE, register
 ADDRESS = "10.29.199.77"
 ONLINE_S = 90  # it waits 20 s for others before it elects
 MOVE_S = 60
-DIRECTORIES = (
-    "/var/lib/pacemaker/cib",
-    "/var/lib/pacemaker/pengine",
-    "/var/lib/pacemaker/blackbox",
-    "/var/lib/pacemaker/cores",
-    "/run/crm",
-    "/var/log/pacemaker",
-)
 RESOURCES = f"""
 <group id="service">
   <primitive id="address" class="ocf" provider="heartbeat" type="IPaddr2">
@@ -31,13 +24,6 @@ RESOURCES = f"""
   </primitive>
   <primitive id="dummy" class="ocf" provider="pacemaker" type="Dummy"/>
 </group>"""
-
-
-def _start(node):
-    """Start Pacemaker on a node whose core is running; the directories are those that the package would have made."""
-    for directory in DIRECTORIES:
-        node.host.run(["/usr/bin/install", "-d", "-m", "770", "-o", "hacluster", "-g", "haclient", directory], ok=True)
-    return node.host.start(["/usr/sbin/pacemakerd"], log="pacemakerd")
 
 
 def _online(node):
@@ -104,7 +90,7 @@ def _pacemaker(lab):
         totem={"crypto_cipher": "none", "crypto_hash": "none"},
     )
     nodes = cluster.nodes
-    daemons = {i: _start(node) for i, node in nodes.items()}
+    daemons = {i: pacemaker.start(node) for i, node in nodes.items()}
     everybody = ["n1", "n2", "n3"]
     wait_for(
         "all nodes online with one elected",

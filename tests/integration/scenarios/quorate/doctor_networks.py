@@ -5,6 +5,7 @@ import ctypes
 import re
 import signal
 
+from lab import pacemaker
 from lab.cpg import Groups
 from lab.doctor import findings, follow, healthy_cluster, own_etc, wait_first, wait_gone, wait_names
 from lab.wait import check, check_equal, pause_ms, wait_for
@@ -48,7 +49,7 @@ def doctor_slow_network(lab):
     lab.bad_line("lan", "n2", delay_ms=120)
     cluster.start()
     cluster.wait_all()
-    _set_token(cluster, wait_first(cluster.nodes[1], "latency", "Set token: "))
+    _set_token(cluster, wait_first(cluster.nodes[1], "latency", "set token: "))
 
 
 @scenario(ANY_MIX)
@@ -166,9 +167,9 @@ def doctor_machines(lab):
     cib = two.host.path("lib", "pacemaker", "cib", "cib.xml")
     cib.parent.mkdir(parents=True)
     for value in ("62s", "-1", "62000ms"):
-        cib.write_text(f'<nvpair id="a" name="stonith-watchdog-timeout" value="{value}"/>\n', encoding="ascii")
+        cib.write_text(pacemaker.cib([1, 2], options={"stonith-watchdog-timeout": value}), encoding="ascii")
         wait_first(two, "sbd_fence_wait", "It waits 62 s for that reset, and should wait 68 s.")
-    cib.write_text('<nvpair id="a" name="stonith-watchdog-timeout" value="68"/>\n', encoding="ascii")
+    cib.write_text(pacemaker.cib([1, 2], options={"stonith-watchdog-timeout": 68}), encoding="ascii")
     check("sbd_fence_wait" not in [found["name"] for found in findings(two)], "the advised value is accepted")
 
     one.host.run(["/usr/bin/mkdir", "-p", "/run/systemd/system"], ok=True)

@@ -481,7 +481,7 @@ def page_states(lab):
     first, second, third = (
         Serve(lab, host, "arb", number) for host, number in ((one.host, 1), (two.host, 2), (arbiter.host, 254))
     )
-    runs, stops = "Services can run here", "Services cannot run here"
+    runs, stops = "Services can run here", "Too few votes"
     both = ["good", runs, "n1 good: has vote", "n2 good: has vote"]
     winner = ["good", runs, "n1 good: has vote"]
     loser = ["bad", stops, "n2 bad: no vote"]
@@ -522,7 +522,7 @@ def page_states(lab):
             ("warn", "alpha is split"),
             "good",
             holds + winner[2:],
-            ["bad", "Services should have stopped", "n2 bad: no vote"],
+            ["bad", "Should have lost quorum", "n2 bad: no vote"],
         )
         browser.wait_text("The arbiter voted for n1, because it has the lowest node ID.")
         check("ffsplit" not in browser.text(), f"the log's words on the page: {browser.text()}")

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* Runs the services probe, and looks at the configuration that Proxmox VE shares. */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/conf_reader.h"
+#include "common/os/file.h"
+#include "common/services/probe.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/words.h"
+
+#define FILE_SIZE_MAX (1 << 20)
+#define COPY_S 3 /* Proxmox has copied a new shared file by then */
+#define DEVICE_UNIT_FILES "{/etc,/run,/lib,/usr/lib}/systemd/system/corosync-qdevice.service{,.d/*.conf}"
+
+static bool append_file(const char *path, struct q_buf *text)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    return fd >= 0 && file_read(fd, FILE_SIZE_MAX, text);
+}
+
+/* 0 if there is no such file. */
+static uint32_t age_s(const char *path, int64_t now)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && st.st_mtime < now ? (uint32_t)(now - st.st_mtime) : 0;
+}
+
+static void read_shared(const struct q_buf *text, struct proxmox_facts *proxmox)
+{
+    struct conf_reader reader;
+    enum conf_event event;
+
+    conf_reader_init(&reader, q_buf_bytes(text), text->size);
+    while ((event = conf_reader_next(&reader)) != CONF_EVENT_END_OF_TEXT) {
+        if (event != CONF_EVENT_KEY)
+            continue;
+        if (strcmp(reader.name, "config_version") == 0)
+            proxmox->shared_version = strtoull(reader.value, NULL, 10);
+        if (strpbrk(reader.value, " \t") != NULL && proxmox->spaced_key[0] == '\0')
+            words_add(proxmox->spaced_key, sizeof(proxmox->spaced_key), "%s", reader.name);
+    }
+}
+
+static bool device_stops_early(void)
+{
+    static const char wanted[] = "pve-ha-lrm.service";
+    struct q_buf text = {0};
+    glob_t files = {0};
+    bool is_early;
+
+    (void)glob(DEVICE_UNIT_FILES, GLOB_BRACE, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++)
+        (void)append_file(files.gl_pathv[i], &text);
+    is_early = text.size > 0 && memmem(q_buf_bytes(&text), text.size, wanted, strlen(wanted)) == NULL;
+    globfree(&files);
+    q_buf_fini(&text);
+    return is_early;
+}
+
+static void gather_proxmox(struct facts *facts)
+{
+    struct proxmox_facts *proxmox = &facts->proxmox;
+    struct q_buf shared = {0}, own = {0};
+
+    /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
+    proxmox->is_here = access(PROXMOX, F_OK) == 0 || errno != ENOENT;
+    if (!proxmox->is_here)
+        return;
+    proxmox->device_stops_early = device_stops_early();
+    proxmox->locked_s = age_s(PROXMOX_LOCK, facts->now);
+    if (append_file(PROXMOX_FILE, &shared) && append_file(Q_CONFDIR "/corosync.conf", &own)) {
+        read_shared(&shared, proxmox);
+        proxmox->files_differ =
+            age_s(PROXMOX_FILE, facts->now) >= COPY_S &&
+            (shared.size != own.size || memcmp(q_buf_bytes(&shared), q_buf_bytes(&own), own.size) != 0);
+    }
+    q_buf_fini(&shared);
+    q_buf_fini(&own);
+}
+
+static void ask(struct facts *facts, bool may_recall)
+{
+    struct services_report *report = &facts->services;
+
+    if (!gather_wants_node() || access(Q_CONFDIR "/corosync.conf", F_OK) != 0)
+        return;
+    /* This stays if the process is killed. The probe's time ends earlier, so that none of it is left. */
+    words_add(report->problem, sizeof(report->problem), "The services probe does not answer in time.");
+    if (!may_recall || !services_probe_recall(report))
+        (void)services_probe_run(facts->timeout_ms * 3 / 4, -1, report);
+    gather_proxmox(facts);
+}
+
+void gather_services(struct facts *facts)
+{
+    ask(facts, false);
+}
+
+void gather_recent_services(struct facts *facts)
+{
+    ask(facts, true);
+}

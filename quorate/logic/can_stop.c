@@ -1,0 +1,104 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "quorate/logic/can_stop.h"
+
+#include "quorate/logic/checks.h"
+#include "quorate/logic/served.h"
+#include "quorate/logic/services.h"
+
+/* "No" overrides "unknown", which overrides "yes". Among equals, the first reason stays. */
+static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
+{
+    if (advice->answer == CAN_STOP_NO || advice->answer == answer)
+        return;
+    *advice = (struct stop_advice){.answer = answer, .command = ""};
+    SAY(advice->text, "%s %s", answer == CAN_STOP_NO ? "No." : "Unknown.", why);
+}
+
+static void consider_services(const struct facts *facts, const struct node_facts *node,
+                              struct stop_advice *advice)
+{
+    const struct services_report *report = &facts->services;
+    char why[FACTS_WHY_SIZE] = "";
+    enum takeover takeover;
+
+    /* Stopping Pacemaker first is the usual way to shut a node down. */
+    if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id)
+        return;
+    takeover = services_takeover(facts, node, why, sizeof(why));
+    if (takeover == TAKEOVER_UNKNOWN) {
+        SAY(why, " So it is unknown whether another node can take the services.");
+        object(advice, CAN_STOP_UNKNOWN, why);
+    } else if (takeover == TAKEOVER_NO) {
+        object(advice, CAN_STOP_NO, why);
+    } else if (services_name(facts, node, true, why, sizeof(why)) > 0) {
+        SAY(why, " would stop with %s, because only %s. Move or stop the others first.", node->name,
+            facts->proxmox.is_here ? "HA guests fail over" : "managed services fail over");
+        object(advice, CAN_STOP_NO, why);
+    } else if (advice->answer == CAN_STOP_YES && services_name(facts, node, false, why, sizeof(why)) > 0) {
+        SAY(advice->text, " Another node can take %s.%s%s", why, report->checked[0] != '\0' ? " " : "",
+            report->checked);
+    }
+}
+
+void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
+{
+    outlook_can_stop(facts, node, advice);
+    if (node != NULL && node->is_member)
+        consider_services(facts, node, advice);
+}
+
+/*
+ * A ring of all nodes has quorum by itself, and half of them or fewer have not. In between, that depends on
+ * votes that the arbiter does not know.
+ */
+static enum can_stop does_without_arbiter(const struct cluster_facts *cluster)
+{
+    uint32_t holders = 0, for_good = 0, together = 0;
+
+    for (uint32_t i = 0; i < cluster->node_count; i++) {
+        const struct served_node *node = &cluster->nodes[i];
+
+        holders += node->has_vote;
+        for_good += node->has_vote && node->extended_s == WIRE_FOREVER_S;
+        together += node->partition != 0 && node->partition == cluster->nodes[0].partition;
+    }
+    if (together == cluster->node_count && together > 1)
+        return CAN_STOP_YES;
+    if (holders == for_good && (holders > 0 || cluster->connected == 0))
+        return CAN_STOP_YES;
+    return 2 * holders <= cluster->node_count ? CAN_STOP_NO : CAN_STOP_UNKNOWN;
+}
+
+static void consider_clusters(const struct arbiter_facts *arbiter, struct stop_advice *advice)
+{
+    for (uint32_t i = 0; i < arbiter->cluster_count && advice->answer != CAN_STOP_NO; i++) {
+        enum can_stop answer = does_without_arbiter(&arbiter->clusters[i]);
+        char why[FACTS_WHY_SIZE] = "";
+
+        if (answer == CAN_STOP_YES)
+            continue;
+        SAY(why, "A cluster %s on this arbiter. ", answer == CAN_STOP_NO ? "depends" : "may depend");
+        served_describe(&arbiter->clusters[i], why, sizeof(why));
+        SAY(why, " To see how long it would last, run quorate can-stop arbiter on one of its nodes.");
+        object(advice, answer, why);
+    }
+}
+
+void can_stop_host(const struct facts *facts, struct stop_advice *advice)
+{
+    const struct arbiter_facts *arbiter = &facts->arbiter;
+
+    *advice = (struct stop_advice){.answer = CAN_STOP_YES, .command = ""};
+    if (facts_is_node(facts) || (arbiter->state == SOURCE_ABSENT && !arbiter->is_set_up))
+        can_stop_node(facts, facts_node(&facts->core, facts->core.own_id), advice);
+    else if (arbiter->state == SOURCE_ABSENT)
+        SAY(advice->text, "Yes. The arbiter is stopped already.");
+    else
+        SAY(advice->text, "Yes. No cluster depends on this arbiter's vote now.");
+    if (arbiter->state == SOURCE_ANSWERS)
+        consider_clusters(arbiter, advice);
+    else if (arbiter->state != SOURCE_ABSENT)
+        object(advice, CAN_STOP_UNKNOWN,
+               arbiter->state == SOURCE_DENIED ? "Only root may ask the arbiter on this host."
+                                               : "The arbiter on this host does not answer.");
+}

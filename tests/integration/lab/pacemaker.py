@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Debian's Pacemaker on the nodes of a lab, with a resource called db."""
+
+import re
+
+from .admin import root
+from .wait import wait_for
+
+WAIT_S = 120
+_DIRECTORIES = (
+    *(f"/var/lib/pacemaker/{name}" for name in ("cib", "pengine", "blackbox", "cores")),
+    "/run/crm",
+    "/var/log/pacemaker",
+)
+
+PLAIN = '<primitive id="db" class="ocf" provider="pacemaker" type="Dummy"/>'
+PROMOTABLE = """<clone id="db-clone">
+<meta_attributes id="db-meta"><nvpair id="db-promotable" name="promotable" value="true"/></meta_attributes>
+<primitive id="db" class="ocf" provider="pacemaker" type="Stateful"/></clone>"""
+FENCE_DEVICE = """<primitive id="fence" class="stonith" type="fence_lab"><instance_attributes id="fence-attributes">
+<nvpair id="fence-hosts" name="pcmk_host_list" value="n1 n2"/></instance_attributes></primitive>"""
+
+_ADD_FENCE_AGENT = """
+mount --mkdir --rbind /usr/sbin /run/sbin
+mount -t tmpfs -o mode=755 none /usr/sbin
+ln -s /run/sbin/* /usr/sbin
+install /dev/stdin /usr/sbin/fence_lab
+"""
+_FENCE_AGENT = """#!/bin/sh
+case $(cat) in
+*action=metadata*) echo '<resource-agent name="fence_lab"><parameters/><actions/></resource-agent>' ;;
+*action=reboot* | *action=off*) sleep {seconds} ;;
+esac
+"""
+
+
+def add_fence_agent(node, seconds):
+    """The agent of FENCE_DEVICE. It only reports success after that time, so the victim must be off already."""
+    node.host.run(["/usr/bin/sh", "-ec", _ADD_FENCE_AGENT], stdin=_FENCE_AGENT.format(seconds=seconds), ok=True)
+
+
+def cib(ids, resources="", constraints="", options=None, status=""):
+    """Fencing is off unless `options` enable it. The short dc-deadtime saves 20 s at the start."""
+    options = {"stonith-enabled": "false", "startup-fencing": "false", "dc-deadtime": "3s", **(options or {})}
+    pairs = "".join(f'<nvpair id="{name}" name="{name}" value="{value}"/>' for name, value in options.items())
+    nodes = "".join(f'<node id="{i}" uname="n{i}"/>' for i in ids)
+    return f"""<cib validate-with="pacemaker-3.9" admin_epoch="0" epoch="1" num_updates="0" have-quorum="1"><configuration>
+<crm_config><cluster_property_set id="cib-bootstrap-options">{pairs}</cluster_property_set></crm_config>
+<nodes>{nodes}</nodes><resources>{resources}</resources><constraints>{constraints}</constraints>
+</configuration><status>{status}</status></cib>"""
+
+
+def install(node, text=None):
+    """Make the directories that the package would have made, and perhaps a configuration."""
+    command = ["/usr/bin/install", "-m", "770", "-o", "hacluster", "-g", "haclient"]
+    node.host.run([*command, "-d", *_DIRECTORIES], ok=True)
+    if text:
+        node.host.run([*command, "/dev/stdin", f"{_DIRECTORIES[0]}/cib.xml"], stdin=text, ok=True)
+
+
+def start(node, text=None):
+    install(node, text)
+    return node.host.start(["/usr/sbin/pacemakerd"], log="pacemakerd")
+
+
+def tool(node, name, *words):
+    return node.host.run([f"/usr/sbin/{name}", *words], ok=True).out
+
+
+def log(node):
+    return node.host.path("log", "pacemaker", "pacemaker.log").read_text(errors="replace")
+
+
+class Pacemaker:
+    """Starts it on all nodes, and waits until db runs, or is promoted, on node `on`."""
+
+    def __init__(self, cluster, on, resources=PLAIN, options=None):
+        self.nodes = cluster.nodes
+        self.is_promotable = PROMOTABLE in resources
+        text = cib(self.nodes, resources, self._preference(on), options)
+        self.daemons = {i: start(node, text) for i, node in self.nodes.items()}
+        self.wait_settled(on)
+
+    def _preference(self, on):
+        what = 'rsc="db-clone" role="Promoted"' if self.is_promotable else 'rsc="db"'
+        return f'<rsc_location id="prefer" {what} node="n{on}" score="1000"/>'
+
+    def runs_on(self, i):
+        """By the resource agent's own state file."""
+        try:
+            states = [path.read_text() for path in root(self.nodes[i], "/run").glob("*-db.state")]
+        except FileNotFoundError:
+            return False
+        return any(not self.is_promotable or state.strip() in ("Promoted", "master") for state in states)
+
+    def interruptions(self, i):
+        """How often db has been stopped or demoted there."""
+        return len(re.findall(r"Result of (?:stop|demote) operation for db ", log(self.nodes[i])))
+
+    def is_idle(self, ids):
+        """Whether these nodes have one coordinator, which has nothing left to do."""
+        states = [re.findall(r"State transition \w+ -> (\w+)", log(self.nodes[i]))[-1:] for i in ids]
+        return sorted(states) == [["S_IDLE"]] + [["S_NOT_DC"]] * (len(states) - 1)
+
+    def wait_settled(self, on, ids=None):
+        ids = ids or list(self.nodes)
+        wait_for(f"db on n{on} only", lambda: [i for i in ids if self.runs_on(i)] == [on] and self.is_idle(ids), WAIT_S)
+
+    def move(self, on):
+        tool(self.nodes[on], "cibadmin", "--modify", "--xml-text", self._preference(on))
+        self.wait_settled(on)

@@ -1,0 +1,167 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""The decision by weight, with an administrator's own probe in place of a resource manager."""
+
+import os
+import signal
+
+from lab import admin, doctor
+from lab.group import Group
+from lab.host import wait_gone
+from lab.our_device import split
+from lab.services import FOLLOWS, set_probe, set_weight, wait_says, wait_weight, wait_weights
+from lab.wait import check, now_ns
+
+from .. import ANY_CORE, register, scenario
+
+
+def _weigh(cluster, *weights):
+    for node, weight in zip(cluster.nodes.values(), weights):
+        doctor.own_etc(node)
+        set_weight(node, weight)
+    wait_weights(cluster, *weights)
+    return cluster
+
+
+def _heavier_side(lab, algorithm, weights):
+    arbiter = lab.arbiter()
+    cluster = _weigh(lab.cluster(nodes=len(weights), algorithm=algorithm), *weights)
+    losers, winners = ([1], [2]) if len(weights) == 2 else ([1, 2], [3, 4])
+    arbiter.kill()
+    arbiter.start()
+    cluster.wait_all()
+    names = " and ".join(f"n{i}" for i in winners)
+    wait_says(cluster.nodes[1], FOLLOWS, f"only {names} keep")
+    start = now_ns()
+    cluster.partition(losers, winners)
+    cluster.wait_quorate(winners, not_quorate=losers)
+    cluster.check_quorate_since(winners, start)
+    wait_says(
+        cluster.nodes[1], f"voted for {names}, because {'it runs' if winners == [2] else 'they run'} the services."
+    )
+
+
+for _algorithm, _weights in (
+    *((name, (1, 1001)) for name in ("ffsplit", "lms", "2nodelms")),
+    *((name, (1, 1, 0, 1001)) for name in ("ffsplit", "lms")),
+):
+    register(
+        f"services_win_{_algorithm}_{len(_weights)}",
+        "After a restart of the arbiter, the side with the services wins a partition, as the outlook has said",
+        lambda lab, algorithm=_algorithm, weights=_weights: _heavier_side(lab, algorithm, weights),
+        ANY_CORE,
+    )
+
+
+@scenario()
+def services_win_after_takeover(lab):
+    """Another arbiter of the group takes over just as the network splits."""
+    group = Group(lab, members=1).start()
+    cluster = _weigh(group.cluster(host=group.host_list), 1, 1001)
+    group.serving().stop()
+    split(cluster, 2, 1)
+
+
+@scenario(ANY_CORE)
+def services_later_change(lab):
+    """Even without keep_active_partition, new weights and restarts do not move the vote during a partition."""
+    arbiter = lab.arbiter()
+    cluster = _weigh(lab.cluster(keep_active_partition=False), 1, 1001)
+    one, two = cluster.nodes.values()
+    start = now_ns()
+    cluster.partition([1], [2])
+    set_weight(one, 5001)
+    set_weight(two, 0)
+    cluster.wait_quorate([2], not_quorate=[1])
+    wait_weights(cluster, 5001, 0)
+    arbiter.kill()
+    arbiter.start()
+    cluster.wait_votes({1: "NACK", 2: "ACK"})
+    cluster.hold("after the arbiter's restart", [2], 7)
+    set_weight(one, 1)
+    one.device.stop()
+    one.start_device()
+    cluster.hold("after the restart of the loser's device", [2], 9)
+    cluster.check_quorate_since([2], start)
+
+
+@scenario()
+def services_yield_to_named_node(lab):
+    """A node ID as tie_breaker fixes the side."""
+    lab.arbiter()
+    cluster = _weigh(lab.cluster(tie_breaker="1"), 1, 1001)
+    wait_says(cluster.nodes[2], "only n1 keeps quorum", "because tie_breaker names a side")
+    split(cluster, 1, 2)
+
+
+@scenario()
+def services_beside_upstream_device(lab):
+    """One upstream device brings the tie-breaker back, and both nodes say so."""
+    lab.arbiter()
+    cluster = _weigh(lab.cluster(), 1, 1001)
+    one, two = cluster.nodes.values()
+    one.device.stop()
+    lab.device_flavour = "upstream"
+    one.start_device()
+    set_probe(one, """echo '{"manager": "mine"}'""")
+    wait_says(one, "only n1 keeps quorum", "this node's device is upstream's")
+    wait_says(two, "only n1 keeps quorum", "does not know what runs on n1")
+    split(cluster, 1, 2)
+
+
+@scenario()
+def services_broken_probe(lab):
+    """A probe that crashes, prints garbage or hangs costs only the preference, is reported, and leaves nothing behind."""
+    lab.arbiter()
+    cluster = _weigh(lab.cluster(), 1, 1001)
+    two, start = cluster.nodes[2], now_ns()
+    for script, words in (
+        ("kill -SEGV $$", "failed with status 139"),
+        ("head -c 999 /dev/urandom", "printed no valid JSON"),
+        ("""echo '{"weight": -1}'""", "printed no valid weight"),
+        ("sleep 999 & echo $! >>/run/children; wait", "does not answer in time"),
+    ):
+        set_weight(two, 1001)
+        wait_weight(two, 1001)
+        set_probe(two, script)
+        wait_weight(two, None)
+        wait_says(two, words, "probe gives no weight", command="--timeout=3")
+    wait_gone(int(admin.root(two, "/run/children").read_text().split()[0]), 10)
+    admin.quorate(two, "--timeout=3", "can-stop", status=2)
+    cluster.check_quorate_since([1, 2], start)
+    split(cluster, 1, 2)
+    check(two.device.stop() == 0, "the device stops while its probe hangs")
+    for pid in admin.root(two, "/run/children").read_text().split():
+        wait_gone(int(pid), 10)
+    set_probe(two, "exec yes")
+    wait_says(two, "prints too much", command="doctor")
+
+
+@scenario()
+def services_prober_dies(lab):
+    """The weight is unknown while the device's helper is stopped, and comes back after the helper was killed."""
+    lab.arbiter()
+    two = _weigh(lab.cluster(), 1, 1001).nodes[2]
+    set_probe(two, """echo $PPID >>/run/helper; sleep 999 & echo '{"weight": 7}'""")
+    wait_weight(two, 7)
+    helper = int(admin.root(two, "/run/helper").read_text().split()[0])
+    os.kill(helper, signal.SIGSTOP)
+    wait_weight(two, None)
+    os.kill(helper, signal.SIGKILL)
+    wait_weight(two, 7)
+
+
+@scenario(ANY_CORE)
+def services_can_stop_arbiter(lab):
+    """The arbiter may be stopped while the cluster is whole, but not while a node depends on it."""
+    arbiter = lab.arbiter()
+    cluster = lab.cluster()
+    one, two = cluster.nodes.values()
+    wait_says(arbiter, "Yes. No cluster depends", command="can-stop")
+    wait_says(one, "Yes. If the arbiter fails, n1 and n2 keep quorum.", command="can-stop arbiter")
+    two.stop()
+    cluster.wait_quorate([1])
+    admin.quorate(arbiter, "can-stop", status=1, says=["No. A cluster depends on this arbiter. alpha: n2"])
+    wait_says(one, "No. If the arbiter fails, n1 keeps quorum for 5 minutes", command="can-stop arbiter")
+    arbiter.freeze()
+    admin.quorate(arbiter, "--timeout=1", "can-stop", status=2)
+    arbiter.thaw()

@@ -1,0 +1,192 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* From the probe's answer to what quorate says about services, watchdogs and Proxmox VE. */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/array.h"
+#include "common/services/probe.h"
+#include "quorate/logic/can_stop.h"
+#include "quorate/logic/events.h"
+#include "quorate/logic/findings.h"
+#include "quorate/logic/services.h"
+#include "tests/unit/support/unit.h"
+
+#define NODES                                                                                                \
+    "'nodes': [{'name': 'n1'}, {'name': 'n2', 'unavailable': 'is in standby'}, {'name': 'x', 'id': 3}]"
+#define HA "{'without_quorum': 'reset', 'watchdog': {'kind': 'proxmox', 'timeout_s': 60}}"
+
+static struct facts facts;
+
+/* This is n1 of three nodes. The answer has ' in place of ". */
+static void given(const char *answer)
+{
+    char json[1024] = "";
+
+    memset(&facts, 0, sizeof(facts));
+    facts.core.state = SOURCE_ANSWERS;
+    facts.core.counts_votes = facts.core.quorate = facts.core.running.known = true;
+    facts.core.own_id = 1;
+    facts.core.node_count = facts.core.expected_votes = facts.core.total_votes = 3;
+    facts.core.quorum = 2;
+    facts.core.ring = (struct ring_facts){.token_ms = 3000, .consensus_ms = 3600};
+    for (uint32_t i = 0; i < 3; i++) {
+        facts.core.nodes[i] =
+            (struct node_facts){.id = i + 1, .votes = 1, .is_configured = true, .is_member = true};
+        SAY(facts.core.nodes[i].name, "n%u", i + 1);
+    }
+    for (size_t i = 0; answer[i] != '\0'; i++)
+        json[i] = answer[i] == '\'' ? '"' : answer[i];
+    services_decode(json, strlen(json), &facts.services);
+}
+
+static void assert_contains(const char *whole, const char *part)
+{
+    if (strstr(whole, part) == NULL)
+        fail_msg("\"%s\" lacks \"%s\"", whole, part);
+}
+
+static const struct finding *finding(const char *name)
+{
+    static const struct finding none;
+    static struct findings findings;
+
+    findings_find(&facts, &findings);
+    for (unsigned i = 0; i < findings.count; i++) {
+        if (strcmp(findings.list[i].name, name) == 0)
+            return &findings.list[i];
+    }
+    return &none;
+}
+
+static void an_invalid_answer_leaves_only_a_problem(void **state)
+{
+    static const char *const answers[] = {
+        "",
+        "7",
+        "[]",
+        "{'weight': 1",
+        "{'weight': 1} x",
+        "{'weight': '1'}",
+        "{'weight': 1.5}",
+        "{'weight': 1000000000000001}",
+        "{'weight': 1, 'nodes': 3}",
+        "{'weight': 1, 'nodes': [{}]}",
+        "{'weight': 1, 'services': [{'name': 'a', 'node': 'n9'}]}",
+        "{'weight': 1, 'without_quorum': 'dance'}",
+        "{'weight': 1, 'watchdog': {'kind': 'sbd', 'timeout_s': -1}}",
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(answers); i++) {
+        given(answers[i]);
+        assert_contains(finding("services_unknown")->what, "printed no valid");
+        assert_false(facts.services.has_weight);
+        assert_int_equal(facts.services.service_count, 0);
+    }
+    given("{'weight': 0, 'new': [], 'manager': 'a\\u001b'}");
+    assert_true(facts.services.has_weight);
+    assert_null(strchr(facts.services.manager, '\033'));
+}
+
+static void can_stop_needs_a_place_for_each_service(void **state)
+{
+    static const struct {
+        const char *db, *wanted;
+    } cases[] = {
+        {"", "Another node can take db."},
+        {", 'barred': ['x']", "No. db would have nowhere to run: n2 is in standby; n3 is ruled out"},
+        {", 'unmanaged': true", "No. db would stop with n1"},
+        {", 'barred': ['x']}, {'name': 'db', 'node': 'x'", "Yes."},
+        {", 'barred': ['x'], 'promoted': true}, {'name': 'db', 'node': 'x'", "No. db (promoted) would"},
+    };
+    struct stop_advice advice;
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        char answer[512] = "";
+
+        SAY(answer, "{" NODES ", 'services': [{'name': 'db', 'node': 'n1'%s}]}", cases[i].db);
+        given(answer);
+        can_stop_node(&facts, &facts.core.nodes[0], &advice);
+        assert_contains(advice.text, cases[i].wanted);
+    }
+}
+
+static void the_time_until_a_reset_counts_down(void **state)
+{
+    static struct history history = {.count = 1, .ring = {{.time_ms = 1000000, .name = "quorum_lost"}}};
+    static const struct {
+        int64_t now, started;
+        const char *wanted;
+    } cases[] = {
+        {1010, 5, "in about 44 s"}, {1054, 5, "at any moment"}, {1100, 1090, "If this node has had quorum"}};
+
+    (void)state;
+    given(HA);
+    facts.history = &history;
+    for (size_t i = 0; i < ARRAY_COUNT(cases); i++) {
+        char text[FACTS_WHY_SIZE] = "";
+
+        facts.now = cases[i].now;
+        facts.corosync_started = cases[i].started;
+        services_without_quorum(&facts, text, sizeof(text));
+        assert_contains(text, cases[i].wanted);
+    }
+}
+
+static void advice_about_the_token_fits_the_watchdog(void **state)
+{
+    (void)state;
+    given(HA);
+    SAY(facts.core.running.value[CONF_DEVICE_MODEL], "net");
+    assert_string_equal(finding("ha_watchdog")->what, "");
+    facts.core.ring.pause_ms = 14000;
+    assert_contains(finding("pauses")->remedy, "Do not raise the token timeout above 13000 ms");
+    facts.core.ring.pause_ms = 4000;
+    assert_contains(finding("pauses")->remedy, "set token: 9000");
+    assert_contains(finding("pauses")->remedy, "set sync_timeout: 15000");
+    facts.core.ring = (struct ring_facts){.token_ms = 29000, .consensus_ms = 34800};
+    assert_contains(finding("ha_watchdog")->remedy, "Set token: 13000");
+    facts.core.ring = (struct ring_facts){.token_ms = 13000, .consensus_ms = 15600};
+    assert_contains(finding("ha_watchdog")->remedy, "Set sync_timeout: 16000");
+    SAY(facts.core.running.value[CONF_DEVICE_SYNC_TIMEOUT], "16000");
+    assert_string_equal(finding("ha_watchdog")->what, "");
+
+    given("{'watchdog': {'kind': 'sbd', 'timeout_s': 5}}");
+    facts.core.ring.pause_ms = 4000;
+    assert_contains(finding("pauses")->remedy, "SBD_WATCHDOG_TIMEOUT=10");
+}
+
+static void remedies_name_the_shared_file(void **state)
+{
+    static const char *const names[] = {"pauses", "unequal_votes", "files_differ", "not_encrypted",
+                                        "file_not_read"};
+
+    (void)state;
+    given("{}");
+    facts.proxmox.is_here = true;
+    facts.core.ring.pause_ms = 4000;
+    facts.core.nodes[0].config_version = facts.core.nodes[0].votes = 2;
+    facts.core.nodes[1].config_version = 3;
+    SAY(facts.core.running.value[CONF_DEVICE_MODEL], "net");
+    for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
+        facts.core.reload_refused = strcmp(names[i], "file_not_read") == 0;
+        assert_contains(finding(names[i])->remedy, "Edit only /etc/pve/corosync.conf");
+        assert_null(strstr(finding(names[i])->remedy, "cfgtool"));
+    }
+    assert_contains(finding("unequal_votes")->remedy, "Set quorum_votes: 1");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_invalid_answer_leaves_only_a_problem),
+        cmocka_unit_test(can_stop_needs_a_place_for_each_service),
+        cmocka_unit_test(the_time_until_a_reset_counts_down),
+        cmocka_unit_test(advice_about_the_token_fits_the_watchdog),
+        cmocka_unit_test(remedies_name_the_shared_file),
+    };
+
+    cmocka_set_message_output(CM_OUTPUT_TAP);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
