@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/daemon/notify.h"
+#include "common/log/condition.h"
 #include "common/os/clock.h"
 #include "core/config/config_reload.h"
 #include "core/config/votequorum_config.h"
@@ -48,10 +49,36 @@ static void set_timer(struct node *node, uint64_t now_ms)
     loop_timer_set(&node->timer, at_ms);
 }
 
+static bool is_condition_key(const void *context, const char *name)
+{
+    (void)context;
+    for (size_t i = 0; condition_at(i) != NULL; i++) {
+        if (strcmp(name + strlen(CONDITION_KEYS), condition_at(i)->code) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void publish_conditions(struct cmap_store *statistics)
+{
+    const struct condition *condition;
+
+    (void)cmap_store_prune(statistics, CONDITION_KEYS, is_condition_key, NULL, NULL);
+    for (size_t i = 0; (condition = condition_at(i)) != NULL; i++) {
+        char key[CMAP_NAME_MAX + 1], value[CONDITION_TEXT_SIZE + 64];
+
+        snprintf(key, sizeof(key), CONDITION_KEYS "%s", condition->code);
+        snprintf(value, sizeof(value), "%s %" PRId64 " %s", condition->severity, condition->since_ms / 1000,
+                 condition->text);
+        (void)cmap_store_set_text(statistics, key, value, NULL);
+    }
+}
+
 static void refresh_statistics(struct node *node, uint64_t conn)
 {
     if (!stack_wants_statistics(node->stack, conn))
         return;
+    publish_conditions(stack_statistics(node->stack));
     ipc_server_statistics(node->ipc, stack_statistics(node->stack));
     transport_statistics(node->transport, stack_statistics(node->stack));
 }
@@ -151,13 +178,15 @@ static void reload_one(struct node *node)
         free(node->config);
         node->config = next;
         log_line(LOG_NOTICE, "The configuration has been reloaded");
+        condition_clear("config_rejected");
         return;
     }
     event.u.reloaded.reason = why.text;
     node_step(node, &event);
     config_loaded_fini(next);
     free(next);
-    log_line(LOG_ERR, "The new configuration was refused: the previous one stays in effect");
+    condition_set("config_rejected", LOG_ERR,
+                  "The new configuration was refused: the previous one stays in effect");
 }
 
 /* Carries out all pending reloads, one after the other, each in its own step. */
@@ -254,9 +283,11 @@ static void store_expected(struct node *node, uint64_t number)
     struct q_failure why;
 
     if (ring_store_save_expected(&node->store, (uint32_t)number, &why) != Q_OK)
-        logging_line(LOGGING_VOTEQ, LOG_ERR,
-                     "The highest expected votes (%" PRIu64 ") will be forgotten at a restart: %s", number,
-                     why.text);
+        condition_set("expected_votes_not_stored", LOG_ERR,
+                      "The highest expected votes (%" PRIu64 ") will be forgotten at a restart: %s", number,
+                      why.text);
+    else
+        condition_clear("expected_votes_not_stored");
 }
 
 static void carry_out_task(struct node *node, const struct outbox_item *item, const char *text)

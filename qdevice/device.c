@@ -16,6 +16,8 @@
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/event_log.h"
+#include "common/os/tcp.h"
+#include "qdevice/core/ring_dir.h"
 #include "qdevice/link/credentials.h"
 
 #define VOTER_END_MS 1000
@@ -290,12 +292,27 @@ static void on_core_event(void *context, struct agent_event *event)
     }
 }
 
+/* The arbiter passes this on to the other nodes, whose predictions depend on it. */
+static void report_host(struct device *device)
+{
+    int error = ring_dir_error();
+
+    condition_update(
+        error != 0, "corosync_state_dir", LOG_CRIT,
+        "Corosync cannot write to %s: %s. It will exit when any node joins or leaves, so fix this first",
+        ring_dir_path(), strerror(error));
+    agent_describe_host(device->agent, device->hosts_arbiter, error != 0);
+}
+
 static void on_link_event(void *context, struct agent_event *event)
 {
     struct device *device = context;
 
-    if (event->type == AGENT_EV_CONNECTED)
+    if (event->type == AGENT_EV_CONNECTED) {
         event->u.connected.has_certificate = credentials_exist(device->settings);
+        device->hosts_arbiter = tcp_peer_is_local(device->link.stream.fd);
+        report_host(device);
+    }
     step(device, event);
 }
 
@@ -322,7 +339,7 @@ static void on_refused(void *context, const char *why)
 {
     struct device *device = context;
 
-    log_line(LOG_CRIT, "%s", why);
+    condition_set("corosync_connection", LOG_CRIT, "%s", why);
     if (!device->configured)
         give_up(device);
 }
@@ -330,7 +347,10 @@ static void on_refused(void *context, const char *why)
 static void refuse_config(struct device *device, const char *why)
 {
     if (device->configured) {
-        log_line(LOG_ERR, "The new configuration is not valid, keeping the previous one: %s", why);
+        condition_set("config_rejected", LOG_ERR,
+                      "The new configuration is not valid, keeping the previous one: %s. Correct "
+                      "corosync.conf and run corosync-cfgtool -R, or the device will not start again",
+                      why);
         return;
     }
     log_line(LOG_CRIT, "The configuration is not valid: %s", why);
@@ -347,23 +367,22 @@ static void check_node_votes(void *context)
     const struct agent_config *config = &device->config.agent;
     uint32_t votes;
 
-    if (!device->configured || !device_algorithm_table[config->algorithm].single_vote)
+    if (!device->configured)
         return;
-    for (uint32_t i = 0; i < config->node_count; i++) {
+    for (uint32_t i = 0; device_algorithm_table[config->algorithm].single_vote && i < config->node_count;
+         i++) {
         uint32_t id = config->nodes[i].node_id;
 
         if (!core_node_votes(device->core, id, &votes) || votes == 1)
             continue;
-        if (device->unequal_node_id != id)
-            log_line(
-                LOG_ERR,
-                "Corosync counts %u votes for node %u, but the algorithm %s works only if every node has "
-                "exactly 1: a network partition could stop all nodes. Set its votes to 1",
-                votes, id, wire_algorithm_name(config->algorithm));
-        device->unequal_node_id = id;
+        condition_set(
+            "unequal_votes", LOG_ERR,
+            "Corosync counts %u votes for node %u, but the algorithm %s works only if every node has "
+            "exactly 1: a network partition could stop all nodes. Set its votes to 1",
+            votes, id, wire_algorithm_name(config->algorithm));
         return;
     }
-    device->unequal_node_id = 0;
+    condition_clear("unequal_votes");
 }
 
 static void take_config(struct device *device, struct device_config *config)
@@ -376,8 +395,10 @@ static void take_config(struct device *device, struct device_config *config)
     config->agent.election_delay_ms = device->settings->election_delay_ms;
     device->config = *config;
     event.u.config = &device->config.agent;
-    if (config->warning[0] != '\0' && strcmp(config->warning, former.warning) != 0)
-        log_line(LOG_WARNING, "%s", config->warning);
+    condition_clear("config_rejected");
+    condition_update(config->warning[0] != '\0', "config_advice", LOG_NOTICE, "%s", config->warning);
+    condition_update(config->mistake[0] != '\0', "config_ignored", LOG_WARNING,
+                     "%s. Correct corosync.conf and run corosync-cfgtool -R", config->mistake);
     log_set_debug(config->debug != DEVICE_DEBUG_OFF);
     if (heuristics_configure(device->heuristics, &config->heuristics) != Q_OK)
         log_line(LOG_ERR, "Out of memory: heuristics are incomplete");
@@ -401,6 +422,8 @@ static void on_keys(void *context, const struct keys *keys)
     struct device_config config;
     struct q_failure why;
 
+    device->keys_read_ms = clock_monotonic_ms();
+    ring_dir_watch(keys_text(keys, "system.state_dir"));
     limits.is_running = device->configured;
     if (device_config_parse(keys, &limits, &config, &why) != Q_OK)
         refuse_config(device, why.text[0] != '\0' ? why.text : "out of memory");
@@ -461,8 +484,14 @@ static void reload(void *context)
         tls_credentials_unref(device->credentials);
         device->credentials = fresh;
         log_line(LOG_NOTICE, "Reload: new connections use the certificates just read");
+        condition_clear("certificates_unusable");
+    } else if (device->credentials == NULL) {
+        log_line(LOG_ERR, "Reload failed: %s", why.text);
     } else {
-        log_line(LOG_ERR, "Reload failed, still using the previous certificates: %s", why.text);
+        condition_set(
+            "certificates_unusable", LOG_ERR,
+            "Reload failed, still using the previous certificates: %s Fix this before the device restarts",
+            why.text);
     }
 }
 
@@ -470,6 +499,7 @@ static void on_tick(void *context)
 {
     struct device *device = context;
 
+    report_host(device);
     if (device->credentials != NULL && credentials_are_old(device->settings, &device->files))
         reload(device);
 }

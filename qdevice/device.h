@@ -66,7 +66,8 @@ struct device {
 
     struct device_config config; /* in force */
     bool configured;
-    uint32_t unequal_node_id; /* the node whose votes were last logged as wrong; 0: none */
+    bool hosts_arbiter;    /* the latest connection was to this very machine */
+    uint64_t keys_read_ms; /* at the start, or after the latest reload */
     uint64_t instance;
     enum { LOGGED_NOTHING, LOGGED_YES, LOGGED_NO, LOGGED_WHY_NOT } logged_vote; /* in the event log */
     bool stopping;

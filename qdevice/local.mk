@@ -14,6 +14,7 @@ libqdevice_logic_a_SOURCES = \
 	qdevice/logic/keys.c \
 	qdevice/logic/link.c \
 	qdevice/logic/node_keys.c \
+	qdevice/logic/presence.c \
 	qdevice/logic/store.c \
 	qdevice/logic/supervisor.c \
 	qdevice/logic/timing.c \
@@ -28,6 +29,7 @@ libqdevice_a_SOURCES = \
 	qdevice/core/core.c \
 	qdevice/core/group.c \
 	qdevice/core/ring_barrier.c \
+	qdevice/core/ring_dir.c \
 	qdevice/device.c \
 	qdevice/helper.c \
 	qdevice/heuristics/heuristics.c \

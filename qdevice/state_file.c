@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/base/hash.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/file.h"
 
@@ -62,10 +63,11 @@ void state_file_read(const struct state_file *file, struct agent_event *event)
     q_buf_fini(&bytes);
     event->u.restored.damaged = problem != NULL;
     if (problem != NULL)
-        log_line(LOG_ERR,
-                 "Cannot read %s: %s. This node may have to wait for the vote while it is alone. The file is "
-                 "replaced once both nodes and the arbiter are connected",
-                 path, problem);
+        condition_set(
+            "state_file", LOG_ERR,
+            "Cannot read %s: %s. This node may have to wait for the vote while it is alone. The file is "
+            "replaced once both nodes and the arbiter are connected",
+            path, problem);
 }
 
 static void on_written(void *context, struct file_writer_tag tag, int error)
@@ -74,15 +76,11 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
     struct agent_event event = {.type = AGENT_EV_STORED, .u.stored.ok = error == 0};
 
     (void)tag;
-    if (error != 0 && error != file->error)
-        log_line(LOG_ERR,
-                 "Cannot write %s/" FILE_NAME
-                 ": %s. Until that works, a node that is left alone loses quorum "
-                 "if the arbiter fails. Make the directory writable, or set durable_dir",
-                 file->directory, strerror(error));
-    if (error == 0 && file->error != 0)
-        log_line(LOG_NOTICE, "%s/" FILE_NAME " can be written again", file->directory);
-    file->error = error;
+    condition_update(error != 0, "state_file", LOG_ERR,
+                     "Cannot write %s/" FILE_NAME
+                     ": %s. Until that works, a node that is left alone loses quorum "
+                     "if the arbiter fails. Make the directory writable, or set durable_dir",
+                     file->directory, strerror(error));
     file->on_event(file->context, &event);
 }
 

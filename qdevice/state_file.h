@@ -17,7 +17,6 @@ struct state_file {
     struct file_writer *writer;
     void (*on_event)(void *context, struct agent_event *event); /* AGENT_EV_STORED */
     void *context;
-    int error; /* errno value of the newest write; 0: it succeeded, or there was none */
 };
 
 /* Does not touch the disk. Q_ERR_NO_MEMORY. */

@@ -23,6 +23,7 @@ libqnetd_logic_a_SOURCES = \
 	qnetd/logic/lease.c \
 	qnetd/logic/lms.c \
 	qnetd/logic/owner.c \
+	qnetd/logic/presence.c \
 	qnetd/logic/ranking.c \
 	qnetd/logic/record.c \
 	qnetd/logic/report.c \
@@ -54,6 +55,7 @@ libqnetd_a_SOURCES = \
 	qnetd/state/roster.c \
 	qnetd/state/state_dir.c \
 	qnetd/state/state_marker.c \
+	qnetd/status/conditions.c \
 	qnetd/status/control.c \
 	qnetd/status/json.c \
 	qnetd/status/status.c \

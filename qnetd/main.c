@@ -16,8 +16,6 @@
 #include "qnetd/server/server.h"
 #include "qnetd/status/control.h"
 
-#define DAY_S 86400
-
 struct daemon {
     const struct settings *settings;
     qb_loop_t *loop;
@@ -48,19 +46,25 @@ static void reload(void *data)
     revocation_reload(&daemon->revoked);
 }
 
+static void review(struct daemon *daemon)
+{
+    daemon->status.now_ms = clock_monotonic_ms();
+    status_review(&daemon->status);
+    status_review_clusters(&daemon->status);
+}
+
 static void on_tick(void *data)
 {
     struct daemon *daemon = data;
 
     server_tick(&daemon->server);
-    if (++daemon->seconds % DAY_S == 0)
-        identity_warn_of_expiry(&daemon->identity);
-    if (daemon->seconds % (STATE_DIR_TOUCH_MS / 1000) != 0)
+    if (++daemon->seconds % (STATE_DIR_TOUCH_MS / 1000) != 0)
         return;
     state_dir_touch(&daemon->state);
     server_tidy(&daemon->server);
     if (identity_is_old(&daemon->identity, daemon->settings))
         reload(daemon);
+    review(daemon);
 }
 
 /* ---- start --------------------------------------------------------------------------------------------- */
@@ -139,20 +143,6 @@ static uint64_t longest_vote_ms(const struct settings *settings)
     return heartbeat_ms * 5 / 2 + settings->logic.lease_margin_ms;
 }
 
-static void warn_of_looseness(const struct settings *settings)
-{
-    if (settings->logic.tls == WIRE_TLS_UNSUPPORTED)
-        log_line(LOG_WARNING, "TLS is off (-s off): anyone who can reach the port can vote for any cluster");
-    else if (settings->logic.tls == WIRE_TLS_SUPPORTED)
-        log_line(LOG_WARNING, "TLS is not required (-s on): plain-text clients are not authenticated");
-    if (settings->logic.tls != WIRE_TLS_UNSUPPORTED && !settings->logic.client_cert_required)
-        log_line(LOG_WARNING, "Client certificates are not required (-c off): clients are not authenticated");
-    if (!settings->logic.strict)
-        log_line(LOG_WARNING,
-                 "vote_lease=upstream: split brain is possible for several seconds; use it only with "
-                 "fencing");
-}
-
 static void on_revocations(void *data)
 {
     struct daemon *daemon = data;
@@ -206,7 +196,7 @@ static enum q_err start(struct daemon *daemon, const struct settings *settings, 
         return err;
     /* Last, because this takes over the earlier arbiter's state. */
     restore(daemon);
-    warn_of_looseness(settings);
+    review(daemon);
     return Q_OK;
 }
 

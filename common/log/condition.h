@@ -18,6 +18,9 @@
 #define CONDITIONS_MAX 32 /* more than any daemon has codes */
 #define CONDITION_TEXT_SIZE 1024
 
+/* The core has no control socket. Its map of statistics has "SEVERITY SINCE_S TEXT" under each code. */
+#define CONDITION_KEYS "stats.conditions."
+
 struct condition {
     const char *code;     /* "config_rejected": for programs, never changed */
     const char *severity; /* "trouble", "warning" or "advice" */
@@ -38,6 +41,10 @@ void condition_expire(const char *code, uint64_t after_ms);
 
 /* Ends the condition, if it has begun. */
 void condition_clear(const char *code);
+
+/* Sets or ends it. The sentence's arguments are evaluated only if it holds. */
+#define condition_update(holds, code, ...)                                                                   \
+    ((holds) ? condition_set(code, __VA_ARGS__) : condition_clear(code))
 
 /* Ends those that have expired. To be called about once a second. */
 void conditions_tick(void);

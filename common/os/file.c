@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define CHUNK_SIZE 16384
@@ -72,4 +73,14 @@ bool file_replace_durably(int directory_fd, const char *name, const char *name_n
 
     return fd >= 0 && close_with(fd, fsync(fd) == 0) &&
            renameat(directory_fd, name_new, directory_fd, name) == 0 && fsync(directory_fd) == 0;
+}
+
+bool file_has_room(const char *directory)
+{
+    struct statvfs disk;
+
+    if (access(directory, W_OK) != 0 || statvfs(directory, &disk) != 0)
+        return false;
+    errno = ENOSPC;
+    return (disk.f_blocks == 0 || disk.f_bfree > 0) && (disk.f_files == 0 || disk.f_ffree > 0);
 }

@@ -21,4 +21,7 @@ bool file_replace(int directory_fd, const char *name, const char *name_new, cons
 bool file_replace_durably(int directory_fd, const char *name, const char *name_new, const void *bytes,
                           size_t size);
 
+/* Whether root could make a file in this directory. Writes nothing. ENOSPC: the disk is full. */
+bool file_has_room(const char *directory);
+
 #endif

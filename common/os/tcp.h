@@ -6,6 +6,8 @@
 #ifndef QUORATE_COMMON_OS_TCP_H
 #define QUORATE_COMMON_OS_TCP_H
 
+#include <stdbool.h>
+
 /*
  * Makes TCP send small, rare, urgent messages at once, and repeat them at an even pace until they are
  * acknowledged: about four times a second, where TCP would double the interval each time and be silent for 1,
@@ -13,5 +15,8 @@
  * that only costs time.
  */
 void tcp_be_prompt(int fd);
+
+/* Whether a connected socket leads to this very host: to one of its own addresses, or to 127.0.0.0/8. */
+bool tcp_peer_is_local(int fd);
 
 #endif

@@ -21,6 +21,8 @@ static bool mix_file(uint64_t *hash, const char *path)
     mix(hash, (uint64_t)st.st_dev);
     mix(hash, (uint64_t)st.st_ino);
     mix(hash, (uint64_t)st.st_size);
+    mix(hash, (uint64_t)st.st_mode);
+    mix(hash, (uint64_t)st.st_uid << 32 | st.st_gid);
     mix(hash, (uint64_t)st.st_mtim.tv_sec);
     mix(hash, (uint64_t)st.st_mtim.tv_nsec);
     return true;
@@ -45,6 +47,7 @@ static uint64_t look(const struct tls_credentials_source *source)
                  mix_file_in(&hash, source->nss.dir, "key4.db")) ||
                 (mix_file_in(&hash, source->nss.dir, "cert8.db") &&
                  mix_file_in(&hash, source->nss.dir, "key3.db"));
+        (void)mix_file_in(&hash, source->nss.dir, "pwdfile.txt");
         break;
     case TLS_SOURCE_PEM:
         there = mix_file(&hash, source->pem.cert_file) && mix_file(&hash, source->pem.key_file) &&
@@ -65,5 +68,5 @@ bool tls_file_watch_changed(struct tls_file_watch *files, const struct tls_crede
     bool settled = now == files->seen;
 
     files->seen = now;
-    return settled && now != 0 && now != files->loaded;
+    return settled && now != files->loaded;
 }

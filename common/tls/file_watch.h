@@ -20,7 +20,7 @@ struct tls_file_watch {
 /* To be called right before the credentials are loaded. */
 void tls_file_watch_reset(struct tls_file_watch *files, const struct tls_credentials_source *source);
 
-/* Checks whether the credentials should be reloaded. False while any of the files is missing. */
+/* Checks whether the credentials should be reloaded. A missing file and new permissions count as changes. */
 bool tls_file_watch_changed(struct tls_file_watch *files, const struct tls_credentials_source *source);
 
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/log/condition.h"
 #include "common/log/writer.h"
 
 struct log_setup {
@@ -109,7 +110,8 @@ enum q_err logging_reopen(void)
             continue;
         fd = open_file(current.paths[i]);
         if (fd < 0) {
-            log_line(LOG_ERR, "Can't open logfile '%s' again: %s", current.paths[i], strerror(errno));
+            condition_set("log_file", LOG_ERR, "Can't open logfile '%s' again: %s", current.paths[i],
+                          strerror(errno));
             err = Q_ERR_IO;
             continue;
         }
@@ -119,5 +121,7 @@ enum q_err logging_reopen(void)
         log_set_routes(&current.routes);
         log_writer_close(old_fd);
     }
+    if (err == Q_OK)
+        condition_clear("log_file");
     return err;
 }

@@ -15,6 +15,7 @@
 
 #include "common/base/array.h"
 #include "common/daemon/notify.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/qb_listener.h"
 #include "qdevice/core/ring_barrier.h"
@@ -27,8 +28,7 @@ struct core {
     bool attached;
     qb_loop_timer_handle retry_timer;
     unsigned failed_attempts;
-    struct q_failure refusal;  /* why the core does not accept a device, as last reported; or "" */
-    struct q_failure impostor; /* the process in the core's place, as last logged */
+    struct q_failure refusal; /* why the core does not accept a device, as last reported; or "" */
 
     bool has_votequorum;
     votequorum_handle_t votequorum;
@@ -64,6 +64,7 @@ static enum q_err core_fail(struct q_failure *why, const char *call, cs_error_t 
 #define RELOAD_KEY "config.totemconfig_reload_in_progress"
 
 static const char *const prefixes_read[] = {"quorum.",
+                                            "system.state_dir",
                                             "totem.cluster_name",
                                             "totem.config_version",
                                             "totem.clear_node_high_bit",
@@ -608,9 +609,7 @@ static void on_not_attached(struct core *core, enum q_err err, const struct q_fa
     if (err != Q_ERR_ACCESS)
         core->refusal.text[0] = '\0';
     if (err == Q_ERR_BUSY) { /* an impostor, whose configuration would name commands that we run as root */
-        if (strcmp(core->impostor.text, why->text) != 0)
-            log_line(LOG_ERR, "Not connected to corosync: %s", why->text);
-        core->impostor = *why;
+        condition_set("corosync_connection", LOG_ERR, "Not connected to corosync: %s", why->text);
     } else if (err != Q_ERR_ACCESS) {
         log_line(LOG_DEBUG, "Cannot connect to corosync yet: %s", why->text);
     } else if (strcmp(core->refusal.text, why->text) != 0) {
@@ -633,6 +632,8 @@ static void try_to_attach(void *data)
     core->attached = true;
     core->refusal.text[0] = '\0';
     log_line(LOG_NOTICE, "Connected to corosync");
+    condition_clear("corosync_connection");
+    condition_clear("not_registered");
     core->keys_changed = true;
     /*
      * No one could use the ring that votequorum is about to report; it reports it again after the next
@@ -651,7 +652,7 @@ static void core_lose(struct core *core, const char *why)
         return;
     event.u.core_lost.ended = core_votequorum_has_ended(core);
     detach(core, false);
-    log_line(LOG_WARNING, "Lost the connection to corosync: %s", why);
+    condition_set("corosync_connection", LOG_WARNING, "Lost the connection to corosync: %s", why);
     core->config.on_event(core->config.context, &event);
     try_again_later(core);
 }
@@ -689,17 +690,20 @@ void core_register_again(struct core *core)
 
     if (!core->attached)
         return;
-    log_line(LOG_WARNING, "Corosync does not count the vote, because the device is no longer registered: "
-                          "registering again");
+    condition_set("not_registered", LOG_WARNING,
+                  "Corosync does not count the vote, because the device is no longer registered: "
+                  "registering again");
     err = register_device(core, &why);
     if (err == Q_OK) {
         log_line(LOG_NOTICE, "The device is registered again");
+        condition_clear("not_registered");
     } else if (err == Q_ERR_ACCESS) {
         /* Give up the vote and leave the arbiter, so that it can vote for another partition. */
         votequorum_qdevice_unregister(core->votequorum, core->config.device_name);
         core_lose(core, why.text);
     } else {
-        log_line(LOG_WARNING, "The device is still not registered, and will try again: %s", why.text);
+        condition_set("not_registered", LOG_WARNING,
+                      "The device is still not registered, and will try again: %s", why.text);
     }
 }
 

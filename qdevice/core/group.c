@@ -12,6 +12,7 @@
 
 #include <corosync/cpg.h>
 
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/qb_listener.h"
 #include "qdevice/helper.h"
@@ -177,9 +178,12 @@ static void start_helper(void *data)
     if (group->pid == 0)
         run_helper(group->fd, daemon);
     if (group->pid > 0 &&
-        qb_loop_poll_add(group->loop, QB_LOOP_MED, group->fd, POLLIN, group, on_readable) == 0)
+        qb_loop_poll_add(group->loop, QB_LOOP_MED, group->fd, POLLIN, group, on_readable) == 0) {
+        condition_clear("election_process");
         return;
-    log_line(LOG_ERR, "Cannot start the process for pre-election, trying again: %s", strerror(errno));
+    }
+    condition_set("election_process", LOG_ERR, "Cannot start the process for pre-election, trying again: %s",
+                  strerror(errno));
     restart_later(group);
 }
 

@@ -3,6 +3,8 @@
  * The daemon's side of heuristics: keeps the worker running and up to date, and schedules the regular runs.
  */
 #include "common/base/buf.h"
+#include "common/base/hash.h"
+#include "common/log/condition.h"
 #include "qdevice/helper.h"
 #include "qdevice/heuristics/heuristics.h"
 
@@ -54,7 +56,8 @@ struct heuristics {
     qb_loop_timer_handle restart_timer;
     qb_loop_timer_handle answer_timer;
     qb_loop_timer_handle orphan_timer;
-    uint64_t started_ms; /* the current worker, or the last one */
+    uint64_t started_ms;     /* the current worker, or the last one */
+    uint64_t logged_failure; /* a digest; 0: none since the last pass */
 };
 
 static void attach_worker(struct heuristics *h);
@@ -176,12 +179,20 @@ static void on_regular_timer(void *data)
         heuristics_run(h, AGENT_RUN_REGULAR, 0, 0);
 }
 
+static void end_failure(struct heuristics *h)
+{
+    h->logged_failure = 0;
+    condition_clear("heuristics");
+}
+
 static void finish(struct heuristics *h, enum wire_heuristics result)
 {
     h->pending = false;
     h->run_untold = false;
     qb_loop_timer_del(h->loop, h->answer_timer);
     arm_regular(h);
+    if (result == WIRE_HEURISTICS_PASS)
+        end_failure(h);
     h->handlers.on_result(h->context, h->run, h->sequence, result);
 }
 
@@ -192,7 +203,7 @@ static void restart_worker(void *data)
     struct heuristics *h = data;
 
     if (start_worker(h) != Q_OK) {
-        log_line(LOG_ERR, "The heuristics worker cannot be started: %s", strerror(errno));
+        condition_set("heuristics", LOG_ERR, "The heuristics worker cannot be started: %s", strerror(errno));
         start_timer(h, QB_LOOP_LOW, RESTART_MS, restart_worker, &h->restart_timer);
         return;
     }
@@ -258,6 +269,21 @@ static void on_no_answer(void *data)
     replace_worker(h);
 }
 
+/*
+ * A second line has the command's output. That may contain a password, so it only goes to the log, and not
+ * into the condition, which ends up on the page and in notifications.
+ */
+static void on_failure(struct heuristics *h, int priority, const char *text)
+{
+    size_t length = strcspn(text, "\n");
+    uint64_t failure = hash_bytes(HASH_START, text, length);
+
+    if (text[length] != '\0' && failure != h->logged_failure)
+        log_line(priority, "%.*s: %s", (int)length, text, text + length + 1);
+    h->logged_failure = failure;
+    condition_set("heuristics", priority, "%.*s", (int)length, text);
+}
+
 static int32_t on_ready(int32_t fd, int32_t revents, void *data)
 {
     struct heuristics *h = data;
@@ -278,7 +304,9 @@ static int32_t on_ready(int32_t fd, int32_t revents, void *data)
         return 0;
     }
     text[(size_t)size - sizeof(message)] = '\0';
-    if (message.kind == HEURISTICS_LOG)
+    if (message.kind == HEURISTICS_LOG && message.number <= LOG_WARNING)
+        on_failure(h, (int)message.number, text);
+    else if (message.kind == HEURISTICS_LOG)
         log_line((int)message.number, "%s", text);
     else if (message.kind == HEURISTICS_RESULT && h->pending && message.number == h->number)
         finish(h, message.passed ? WIRE_HEURISTICS_PASS : WIRE_HEURISTICS_FAIL);
@@ -342,6 +370,8 @@ enum q_err heuristics_configure(struct heuristics *heuristics, const struct heur
     h->timeout_ms = config->timeout_ms;
     h->sync_timeout_ms = config->sync_timeout_ms;
     h->interval_ms = config->interval_ms;
+    if (!same || h->mode == HEURISTICS_OFF)
+        end_failure(h);
     if (!same) {
         send_commands(h);
         if (h->pending)

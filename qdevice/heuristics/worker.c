@@ -304,10 +304,10 @@ static void explain_failure(struct worker *worker, struct command *command, int 
     const char *words = last_words(command, text, sizeof(text));
 
     if (WIFSIGNALED(status))
-        log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s was killed by signal %d: %s",
+        log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s was killed by signal %d\n%s",
                       command->name, WTERMSIG(status), words);
     else
-        log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s exited with status %d: %s",
+        log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s exited with status %d\n%s",
                       command->name, WEXITSTATUS(status), words);
 }
 
@@ -363,7 +363,7 @@ static void on_time(struct worker *worker)
         char text[4 * OUTPUT_SIZE];
 
         if (worker->commands[i].pid != 0)
-            log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s did not finish in time: %s",
+            log_to_daemon(worker, LOG_WARNING, "Heuristics failed: exec_%s did not finish in time\n%s",
                           worker->commands[i].name, last_words(&worker->commands[i], text, sizeof(text)));
     }
     report(worker, false);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "certs/store/place.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 
 static void find_source(const struct qdevice_settings *settings, struct tls_credentials_source *source)
@@ -46,8 +47,7 @@ struct tls_credentials *credentials_open(const struct qdevice_settings *settings
     }
     facts = tls_credentials_facts(credentials);
     log_line(LOG_INFO, "TLS: certificate %s from %s", facts->own.subject, facts->source);
-    if (facts->warning != NULL)
-        log_line(LOG_WARNING, "TLS: %s", facts->warning);
+    condition_update(facts->warning != NULL, "certificate_store", LOG_WARNING, "TLS: %s", facts->warning);
     if (tls_facts_clock_warning(facts, time(NULL), warning))
         log_line(LOG_WARNING, "TLS: %s", warning);
     return credentials;

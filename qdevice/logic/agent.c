@@ -254,13 +254,14 @@ static void on_core_hung(struct agent *a, bool hung)
     a->hung = hung;
     if (hung) {
         without_arbiter_on_hung(a);
-        agent_act_note(a, LOG_WARNING,
-                       "corosync does not answer (it hangs, or the machine is overloaded): leaving the "
-                       "arbiter until it does, so that the other nodes need not wait for this one");
+        agent_act_condition(a, "corosync_hung", LOG_WARNING,
+                            "corosync does not answer (it hangs, or the machine is overloaded): leaving the "
+                            "arbiter until it does, so that the other nodes need not wait for this one");
         link_leave(a, MUTATION(hung_vote));
         return;
     }
     agent_act_note(a, LOG_NOTICE, "corosync answers again");
+    agent_act_resolved(a, "corosync_hung");
     if (a->has_ring && !a->shutting_down)
         link_return(a);
 }
@@ -394,6 +395,7 @@ enum q_err agent_step(struct agent *agent, const struct agent_event *event, stru
     store_update(a);
     conversation_state(a);
     conversation_weight(a);
+    presence_update(a);
     election_announce(a);
     vote_finish_stop(a);
     a->out = NULL;
@@ -456,6 +458,8 @@ void agent_get_status(const struct agent *agent, struct agent_status *status)
     status->promised = election_has_promised(a);
     without_arbiter_explain(a, status->without_arbiter, sizeof(status->without_arbiter));
     vote_explain(a, status->why, sizeof(status->why));
+    status->presence = a->link == AGENT_READY ? a->presence : "";
+    status->presence_ms = a->presence_ms;
     cause_of_vote(a, status);
     status->election_is_blocked = election_obstacle(a) != NULL && !a->elected;
 }

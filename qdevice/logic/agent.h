@@ -254,6 +254,12 @@ void agent_free(struct agent *agent);
  * missing, stop the process: the voter casts NO. */
 enum q_err agent_step(struct agent *agent, const struct agent_event *event, struct actions *out);
 
+/*
+ * What to tell our arbiter about this host, from the next step on. In return, the arbiter says what it sees
+ * of the cluster (qnetd/logic/presence.c). Neither affects a vote.
+ */
+void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only);
+
 /* When AGENT_EV_TIME is due; AGENT_NEVER: no timer needed. */
 uint64_t agent_deadline_ms(const struct agent *agent);
 
@@ -308,6 +314,8 @@ struct agent_status {
     char without_arbiter[AGENT_TEXT_SIZE]; /* what happens to the vote if the arbiter is away */
     char why[AGENT_TEXT_SIZE];             /* why the node does, or does not, have the vote: one sentence */
     char cause[FIELDS_SIZE];               /* the same for programs (cause.c) */
+    const char *presence;                  /* what the arbiter sees, as fields; "": it does not say */
+    uint64_t presence_ms;                  /* when that last changed */
     bool election_is_blocked;              /* the setting asks for a pre-election, but there can be none */
 };
 

@@ -173,6 +173,13 @@ struct agent {
     uint32_t confirm_seq;
     enum wire_vote confirm_vote;
 
+    /* presence.c */
+    char about_host[FIELDS_SIZE];
+    uint64_t about_host_session; /* in which that was sent; 0: it has changed since */
+    char presence[FIELDS_SIZE];
+    uint64_t presence_ms;
+    uint64_t duplicate_until_ms; /* 0: none is reported */
+
     /* Heuristics. */
     uint64_t run_sequence;
     bool run_pending;
@@ -211,6 +218,11 @@ void agent_act_note(struct agent *a, int priority, const char *format, ...)
 void agent_act_condition(struct agent *a, const char *code, int priority, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 void agent_act_resolved(struct agent *a, const char *code);
+
+/* ---- presence.c: what the arbiter sees of the cluster ---- */
+void presence_on_fields(struct agent *a, struct wire_bytes fields);
+/* Called at the end of every step. */
+void presence_update(struct agent *a);
 
 /* ---- cause.c ---- */
 /* Sets status->cause, once the rest of the status is filled in. */
@@ -254,6 +266,8 @@ uint64_t conversation_deadline_ms(const struct agent *a);
 void conversation_config_list(struct agent *a);
 void conversation_membership_list(struct agent *a);
 void conversation_quorum_list(struct agent *a);
+/* False: there is no arbiter of ours to send them to. */
+bool conversation_fields(struct agent *a, const char *line);
 void conversation_heuristics(struct agent *a);
 void conversation_keep_active(struct agent *a);
 /* Tells an arbiter of ours what has changed in this device's state. Called at the end of every step. */

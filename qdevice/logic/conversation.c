@@ -216,6 +216,7 @@ static void become_ready(struct agent *a, const struct wire_message *message)
     a->lists_sent = false;
     a->reason[0] = '\0';
     a->problem[0] = '\0';
+    a->presence[0] = '\0';
     a->remembering = false;
     a->available_s = 0;
     a->weighing.told = (struct wire_weight){0};
@@ -414,6 +415,15 @@ void conversation_weight(struct agent *a)
     agent_act_send(a, m);
 }
 
+bool conversation_fields(struct agent *a, const char *line)
+{
+    if (!talks(a) || !a->ours)
+        return false;
+    wire_set_fields(begin(a, WIRE_SET_OPTION, 0), line);
+    agent_act_send(a, &a->message);
+    return true;
+}
+
 void conversation_heuristics(struct agent *a)
 {
     struct wire_message *m;
@@ -495,6 +505,8 @@ void conversation_on_message(struct agent *a, const struct wire_message *message
     case WIRE_SET_OPTION_REPLY:
         if ((message->present & WIRE_HAS_WEIGHTS) != 0)
             a->weighing.all = message->u.set_option.weights;
+        if ((message->present & WIRE_HAS_FIELDS) != 0)
+            presence_on_fields(a, message->fields);
         if ((message->present & WIRE_HAS_AGREEMENT) != 0)
             a->to_store.agreement = message->u.set_option.agreement;
         if ((message->present & WIRE_HAS_EXTENDED) != 0)

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "qdevice/logic/command_line.h"
@@ -509,6 +510,55 @@ static void read_heuristics(struct device_reading *r)
 
 /* ---- the whole ---- */
 
+static bool is_unknown(const char *name)
+{
+    static const char *const known[] = {"model",
+                                        "votes",
+                                        "timeout",
+                                        "sync_timeout",
+                                        "net.algorithm",
+                                        "net.connect_timeout",
+                                        "net.force_ip_version",
+                                        "net.host",
+                                        "net.keep_active_partition_tie_breaker",
+                                        "net.port",
+                                        "net.tie_breaker",
+                                        "net.tls",
+                                        "net.without_arbiter",
+                                        "heuristics.interval",
+                                        "heuristics.mode",
+                                        "heuristics.sync_timeout",
+                                        "heuristics.timeout"};
+    static const char section[] = "quorum.device.", exec[] = HEURISTICS "exec_";
+
+    if (strncmp(name, section, strlen(section)) != 0 || strncmp(name, exec, strlen(exec)) == 0)
+        return false;
+    for (size_t i = 0; i < ARRAY_COUNT(known); i++) {
+        if (strcmp(name + strlen(section), known[i]) == 0)
+            return false;
+    }
+    return true;
+}
+
+/* Upstream's device runs with these, so they must not keep ours from starting. */
+static void find_mistakes(const struct keys *keys, struct device_config *config)
+{
+    uint32_t favourite = config->agent.tie_breaker.node_id;
+    bool is_listed = config->agent.tie_breaker.mode != WIRE_TIE_BREAKER_NODE_ID;
+
+    for (uint32_t i = 0; i < config->agent.node_count; i++)
+        is_listed = is_listed || config->node_list[i].node_id == favourite;
+    if (!is_listed)
+        snprintf(config->mistake, sizeof(config->mistake),
+                 NET "tie_breaker names node %u, which is not in the node list", favourite);
+    for (size_t i = 0; i < keys->count; i++) {
+        if (is_unknown(keys->items[i].name))
+            snprintf(config->mistake, sizeof(config->mistake),
+                     "%.*s has no effect: it is misspelt, or in the wrong section",
+                     (int)strcspn(keys->items[i].name, " ="), keys->items[i].name);
+    }
+}
+
 static void point_agent_at_copies(struct device_config *config)
 {
     config->agent.cluster_name = config->cluster_name;
@@ -552,6 +602,7 @@ enum q_err device_config_parse(const struct keys *keys, const struct device_limi
         return r.err;
     }
     point_agent_at_copies(config);
+    find_mistakes(keys, config);
     return Q_OK;
 }
 

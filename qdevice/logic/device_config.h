@@ -48,6 +48,7 @@ struct device_config {
     char *host_list[AGENT_HOSTS_MAX];
     struct wire_node_info *node_list;
     char warning[DEVICE_CONFIG_ERR_SIZE]; /* a warning, "" if there is none */
+    char mistake[DEVICE_CONFIG_ERR_SIZE]; /* a setting that has no effect, "" if there is none */
 };
 
 /* Limits set by -S, against which the configuration is checked. */

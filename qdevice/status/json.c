@@ -73,11 +73,13 @@ static json_t *arbiter(const struct device *device, const struct agent_status *s
     static const char *const states[] = {"idle",     "resolving", "connecting", "preinit",
                                          "securing", "init",      "connected"};
 
-    return json_pack("{s:o, s:i, s:s, s:s, s:b, s:b, s:o, s:o}", "host",
+    return json_pack("{s:o, s:i, s:s, s:s, s:b, s:b, s:o, s:o, s:b, s:s, s:o}", "host",
                      text(device->config.host_list[status->host]), "port", (int)device->config.port,
                      "address", arbiter_link_peer(&device->link), "state", states[status->link], "tls_active",
                      status->secured, "honours_leases", status->arbiter_is_ours, "connected_since",
-                     wall_time(status->connected_ms), "echo_answered", wall_time(status->answered_ms));
+                     wall_time(status->connected_ms), "echo_answered", wall_time(status->answered_ms),
+                     "is_local", device->hosts_arbiter, "sees", status->presence, "sees_since",
+                     wall_time(status->presence_ms));
 }
 
 static json_t *heuristics(const struct device *device, const struct agent_status *status)
@@ -120,5 +122,6 @@ void status_json(const struct device *device, struct q_buf *out)
     json_object_set_new(root, "conditions", q_json_conditions());
     json_object_set_new(root, "weight", q_json_weight(status.weight));
     json_object_set_new(root, "weights", weights(status.weights));
+    json_object_set_new(root, "configured", wall_time(device->keys_read_ms));
     q_json_write(root, JSON_INDENT(2), out);
 }

@@ -12,6 +12,7 @@
 
 #include "common/base/printable.h"
 #include "common/base/rate_limit.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/loop_timer.h"
@@ -103,7 +104,8 @@ static void note_failure(struct etcd_group *group, enum etcd_lane lane, const ch
                  : "Some clusters get no votes because their records cannot be written to etcd",
              error);
     if (!is_known)
-        log_line(LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster", view->problem);
+        condition_set("etcd", LOG_ERR, "%s. Check etcd with etcdctl endpoint health --cluster",
+                      view->problem);
 }
 
 /* ---- keep-alives and writes ---------------------------------------------------------------------------- */

@@ -10,6 +10,7 @@
 
 #include "common/base/printable.h"
 #include "common/base/text.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 
 /* Frees `text`. Four bytes are enough to notice a mistake. */
@@ -90,9 +91,8 @@ void group_view_update(struct group_view *view, const char *own, const json_t *a
         snprintf(warning, sizeof(warning),
                  "No other arbiter is registered in etcd, so none can take over. If another one is running, "
                  "check at once that it uses the same etcd cluster and etcd_prefix");
-    if (warning[0] != '\0' && strcmp(warning, view->warning) != 0)
-        log_line(LOG_WARNING, "%s", warning);
-    else if (warning[0] == '\0' && view->warning[0] != '\0')
+    condition_update(warning[0] != '\0', "group", LOG_WARNING, "%s", warning);
+    if (warning[0] == '\0' && view->warning[0] != '\0')
         log_line(LOG_NOTICE, "%zu arbiters are registered in etcd, and they agree", view->arbiter_count);
     memcpy(view->warning, warning, sizeof(warning));
     q_buf_fini(&text);

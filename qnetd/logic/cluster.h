@@ -35,10 +35,11 @@ struct report {
     enum wire_heuristics heuristics; /* latest of either kind: what decisions use */
     enum wire_heuristics heuristics_membership;
     enum wire_heuristics heuristics_regular;
-    struct wire_weight ring_weight; /* from before that ring: what decisions use */
-    struct wire_weight weight;      /* the present one, for status */
-    bool has_quorum;                /* a quorum list came */
-    bool quorate;                   /* as reported */
+    struct wire_weight ring_weight;                   /* from before that ring: what decisions use */
+    struct wire_weight weight;                        /* the present one, for status */
+    bool has_quorum;                                  /* a quorum list came */
+    bool quorate;                                     /* as reported */
+    bool wants_presence, hosts_arbiter, is_read_only; /* presence.c */
 };
 
 /* What the arbiter has told a client on its present connection, and what became of it. */
@@ -61,6 +62,8 @@ struct member_vote {
     uint64_t weights_digest; /* of the weights that it was last sent */
     bool knows_of_dispute;   /* node lists differed when the newest VOTE_INFO was sent */
     bool knows_of_split;     /* cluster->is_split, when the verdict was sent */
+    uint64_t presence;       /* a digest of what it was told of the other nodes */
+    uint64_t contested_ms;   /* when another connection last claimed its node ID; 0: never */
 };
 
 enum grant_state {
@@ -215,6 +218,14 @@ struct cluster {
     struct cluster_durable durable;
     uint64_t extend_from_ms; /* no extended lease begins earlier: the other node may be about to return */
     uint32_t waits_for;      /* nobody gets the vote because of this absent node's extended lease; 0: none */
+
+    /* For status: the latest refusal of a second machine with a member's node ID. */
+    struct {
+        uint32_t node_id; /* 0: none */
+        uint64_t seen_ms;
+        char host[64];
+    } duplicate;
+    uint64_t namesake_ms; /* when another cluster of this name was last refused; 0: never */
 
     bool warned_odd;         /* said once: an odd number of nodes under ffsplit */
     bool warned_tie_breaker; /* said once: the tie-breaker is not a configured node */

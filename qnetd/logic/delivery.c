@@ -192,12 +192,8 @@ static void schedule(struct arbiter *a, struct cluster *cluster)
     }
     if (cluster->phase == CLUSTER_UNSTABLE)
         at = earliest(at, cluster->unstable_until_ms);
-    if (cluster->phase == CLUSTER_WAITING) {
-        uint64_t grace_period_end = grace_end_ms(a, cluster);
-
-        if (grace_period_end > a->now_ms)
-            at = earliest(at, grace_period_end);
-    }
+    if (cluster->phase == CLUSTER_WAITING && grace_end_ms(a, cluster) > a->now_ms)
+        at = earliest(at, grace_end_ms(a, cluster));
     if (cluster->phase == CLUSTER_PERSISTING)
         at = earliest(at, cluster->record.retry_ms);
     if (cluster->record.incomplete && grace_is_early(a, cluster)) /* then it can be completed */
@@ -230,6 +226,7 @@ static void conclude(struct arbiter *a, struct cluster *cluster)
     durable_update(a, cluster);
     extended_announce(a, cluster);
     services_announce(a, cluster);
+    presence_announce(a, cluster);
     schedule(a, cluster);
 }
 

@@ -311,11 +311,14 @@ static enum wire_error join(struct arbiter *a, struct session *session, const st
     cluster = clusters_find(a, name);
     if (is_taken(session, cluster)) {
         note_taken(a, session, cluster);
+        cluster->namesake_ms = a->now_ms;
         return WIRE_ERROR_NAME_TAKEN;
     }
     replace_former_connection(a, session, message);
     cluster = clusters_find(a, name);
     error = cluster != NULL ? check_cluster(cluster, init) : WIRE_ERROR_NONE;
+    if (error == WIRE_ERROR_DUPLICATE_NODE_ID)
+        presence_on_duplicate(a, cluster, init->node_id, session->peer);
     if (error != WIRE_ERROR_NONE)
         return error;
     if (cluster == NULL && a->settings.shared)

@@ -147,6 +147,12 @@ void init_on_claimed(struct arbiter *a, struct wire_bytes name, bool ours);
 void init_add_applicant(struct arbiter *a, struct session *session);
 void init_remove_applicant(struct arbiter *a, struct session *session);
 
+/* ---- presence.c ---- */
+void presence_announce(struct arbiter *a, struct cluster *cluster);
+void presence_on_report(struct arbiter *a, struct session *session, struct wire_bytes fields);
+/* An INIT from `peer` was refused because this member is connected. */
+void presence_on_duplicate(struct arbiter *a, struct cluster *cluster, uint32_t node_id, const char *peer);
+
 /* ---- report.c: what a member tells and asks ---- */
 
 void report_on_node_list(struct arbiter *a, struct session *session, const struct wire_message *message);

@@ -344,4 +344,6 @@ void report_on_set_option(struct arbiter *a, struct session *session, const stru
     reply->u.set_option.heartbeat_ms = member->heartbeat_ms;
     reply->u.set_option.keep_active_partition = member->reported.keep_active_partition;
     emit_message(a, session, reply);
+    if ((message->present & WIRE_HAS_FIELDS) != 0)
+        presence_on_report(a, session, message->fields);
 }

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "certs/enrol/handover.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/wire/wire.h"
@@ -113,14 +114,14 @@ static enum q_err start(struct enrolment *enrolment)
     close(fds[1]);
     enrolment->channel = fds[0];
     if (error != 0) {
-        if (!enrolment->failed)
-            log_line(LOG_ERR,
-                     "Nodes cannot enrol: %s cannot be started: %s (to disable enrolment: -S enrolment=off)",
-                     enrolment->settings->enrol_program, strerror(error));
+        condition_set("enrolment", LOG_ERR,
+                      "Nodes cannot enrol: %s cannot be started: %s (to disable enrolment: -S enrolment=off)",
+                      enrolment->settings->enrol_program, strerror(error));
         close_channel(enrolment);
+        return Q_ERR_IO;
     }
-    enrolment->failed = error != 0;
-    return error == 0 ? Q_OK : Q_ERR_IO;
+    condition_clear("enrolment");
+    return Q_OK;
 }
 
 enum q_err enrolment_pass_on(struct enrolment *enrolment, int fd, const char *peer, uint32_t origin)

@@ -20,7 +20,6 @@ struct enrolment {
     const struct settings *settings;
     int channel; /* to the program; -1: it does not run */
     uint64_t started_ms;
-    bool failed; /* to start: logged once until it succeeds */
 };
 
 /* From then on the kernel collects children that have ended. */

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "common/base/log_budget.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/tls/expiry.h"
@@ -49,8 +50,6 @@ static void log_loaded(const struct identity *identity)
     const struct tls_facts *facts = tls_credentials_facts(identity->credentials);
 
     log_line(LOG_INFO, "TLS: certificate %s from %s", facts->own.subject, facts->source);
-    if (facts->warning != NULL)
-        log_line(LOG_WARNING, "TLS: %s", facts->warning);
 }
 
 enum q_err identity_open(struct identity *identity, const struct settings *settings, struct q_failure *why)
@@ -67,7 +66,6 @@ enum q_err identity_open(struct identity *identity, const struct settings *setti
     if (err != Q_OK)
         log_line(LOG_WARNING, "TLS: %s", why->text);
     log_loaded(identity);
-    identity_warn_of_expiry(identity);
     return Q_OK;
 }
 
@@ -84,7 +82,6 @@ bool identity_is_old(struct identity *identity, const struct settings *settings)
 void identity_close(struct identity *identity)
 {
     tls_credentials_unref(identity->credentials);
-    free(identity->reload_error);
     *identity = (struct identity){0};
 }
 
@@ -97,46 +94,19 @@ void identity_reload(struct identity *identity, const struct settings *settings)
         log_line(LOG_INFO, "Reload: TLS is off, there is nothing to load");
         return;
     }
-    free(identity->reload_error);
-    identity->reload_error = NULL;
     if (load(settings, false, &identity->files, &fresh, &why) != Q_OK) {
         tls_credentials_unref(fresh);
-        identity->reload_error = strdup(why.text);
-        log_line(LOG_ERR, "Reload failed, still using the previous credentials: %s", why.text);
+        condition_set(
+            "certificates_unusable", LOG_ERR,
+            "Reload failed, still using the previous credentials: %s Fix this before the arbiter restarts",
+            why.text);
         return;
     }
     tls_credentials_unref(identity->credentials);
     identity->credentials = fresh;
+    condition_clear("certificates_unusable");
     log_line(LOG_NOTICE, "Reload: new connections use the credentials just loaded");
     log_loaded(identity);
-    identity_warn_of_expiry(identity);
-}
-
-static void warn_one(const char *what, const struct tls_cert_facts *facts, time_t now)
-{
-    enum expiry_state state = expiry_check(facts->not_before, facts->not_after, now);
-    char text[EXPIRY_TEXT_SIZE];
-
-    if (state == EXPIRY_VALID || state == EXPIRY_NOT_YET_VALID)
-        return;
-    expiry_text(facts->not_before, facts->not_after, now, text, sizeof(text));
-    log_line(LOG_WARNING, "TLS: %s %s %s; renew it and send SIGHUP", what, facts->subject, text);
-}
-
-void identity_warn_of_expiry(const struct identity *identity)
-{
-    const struct tls_facts *facts;
-    time_t now = time(NULL);
-    char warning[EXPIRY_CLOCK_WARNING_SIZE];
-
-    if (identity->credentials == NULL)
-        return;
-    facts = tls_credentials_facts(identity->credentials);
-    if (tls_facts_clock_warning(facts, now, warning))
-        log_line(LOG_WARNING, "TLS: %s", warning);
-    warn_one("certificate", &facts->own, now);
-    for (size_t i = 0; i < facts->ca_count; i++)
-        warn_one("CA", &facts->ca[i], now);
 }
 
 void identity_warn_of_peer(const struct tls_peer_names *peer, const char *address)

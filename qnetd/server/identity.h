@@ -20,7 +20,6 @@
 struct identity {
     struct tls_credentials *credentials; /* NULL without TLS */
     struct tls_file_watch files;         /* of the files they are from */
-    char *reload_error;                  /* why the newest reload failed; NULL if it did not */
 };
 
 /* The directory and form of the certificates; borrows from settings or from `buffer`. */
@@ -38,9 +37,6 @@ void identity_reload(struct identity *identity, const struct settings *settings)
 
 /* Every few seconds: whether the files have changed, so that identity_reload is due. */
 bool identity_is_old(struct identity *identity, const struct settings *settings);
-
-/* Warns in the log of everything that has expired or will within 30 days. At start and once a day. */
-void identity_warn_of_expiry(const struct identity *identity);
 
 /* After a handshake: warns if the client's certificate is not yet valid by this machine's clock. */
 void identity_warn_of_peer(const struct tls_peer_names *peer, const char *address);

@@ -9,6 +9,7 @@
 
 #include "certs/store/place.h"
 #include "certs/store/revoked.h"
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "qnetd/server/identity.h"
 
@@ -20,11 +21,14 @@ static bool read_list(struct revocation_watch *watch)
 
     if (revoked_read(identity_place(watch->settings, buffer).dir, &fresh, &why) != Q_OK) {
         if (watch->unknown)
-            log_line(LOG_CRIT, "TLS: %s Until then clients with certificates are refused", why.text);
+            condition_set("revocations_unreadable", LOG_CRIT,
+                          "TLS: %s Until then clients with certificates are refused", why.text);
         else
-            log_line(LOG_ERR, "TLS: %s Until then the previous list stays in force", why.text);
+            condition_set("revocations_unreadable", LOG_ERR,
+                          "TLS: %s Until then the previous list stays in force", why.text);
         return false;
     }
+    condition_clear("revocations_unreadable");
     watch->unknown = false;
     revocations_fini(&watch->list);
     watch->list = fresh;
@@ -41,9 +45,11 @@ static void watch_directory(struct revocation_watch *watch)
     const char *dir = identity_place(watch->settings, buffer).dir;
 
     if (inotify_add_watch(watch->fd, dir, IN_MOVED_TO | IN_MOVED_FROM | IN_CLOSE_WRITE | IN_DELETE) < 0)
-        log_line(LOG_WARNING,
-                 "TLS: %s cannot be watched (%s): after corosync-qnetd-certutil --revoke send SIGHUP", dir,
-                 strerror(errno));
+        condition_set("revocations_unwatched", LOG_NOTICE,
+                      "TLS: %s cannot be watched (%s): after corosync-qnetd-certutil --revoke send SIGHUP",
+                      dir, strerror(errno));
+    else
+        condition_clear("revocations_unwatched");
 }
 
 void revocation_reload(struct revocation_watch *watch)
@@ -87,10 +93,11 @@ static void start_watching(struct revocation_watch *watch)
         watch_directory(watch);
         return;
     }
-    log_line(LOG_WARNING,
-             "TLS: the list of revoked certificates cannot be watched (%s): after corosync-qnetd-certutil "
-             "--revoke send SIGHUP",
-             strerror(errno));
+    condition_set(
+        "revocations_unwatched", LOG_NOTICE,
+        "TLS: the list of revoked certificates cannot be watched (%s): after corosync-qnetd-certutil "
+        "--revoke send SIGHUP",
+        strerror(errno));
     if (watch->fd >= 0)
         close(watch->fd);
     watch->fd = -1;

@@ -13,6 +13,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/tls/peer_names.h"
@@ -477,11 +478,11 @@ static bool start_queued_handshake(struct server *server)
     return newest != NULL;
 }
 
-static void refuse(struct server *server, const char *reason)
+static void refuse(const char *reason)
 {
-    if (!server->accept_refused)
-        log_line(LOG_ERR, "Clients are refused: %s. Raise the limit on open files (LimitNOFILE=)", reason);
-    server->accept_refused = true;
+    condition_set("out_of_resources", LOG_ERR,
+                  "Clients are refused: %s. Raise the limit on open files (LimitNOFILE=)", reason);
+    condition_expire("out_of_resources", 60000);
 }
 
 static void on_accepted(struct server *server, int fd, const struct listener_peer *peer)
@@ -494,17 +495,16 @@ static void on_accepted(struct server *server, int fd, const struct listener_pee
         return;
     }
     if (server->connections.count >= server->connections_max && !evict_unauthenticated(server)) {
-        refuse(server, "no free file descriptor");
+        refuse("no free file descriptor");
         close(fd);
         return;
     }
     connection = connection_new(&server->connections, fd, peer);
     if (connection == NULL) {
-        refuse(server, "out of memory");
+        refuse("out of memory");
         close(fd);
         return;
     }
-    server->accept_refused = false;
     if (connection_watch(&server->connections, connection) != Q_OK) {
         connection_close(&server->connections, connection);
         return;
@@ -533,7 +533,7 @@ static void on_listener(struct server *server)
         if (err == Q_OK) {
             on_accepted(server, fd, &peer);
         } else if (err == Q_ERR_LIMIT && !evict_unauthenticated(server)) {
-            refuse(server, strerror(errno));
+            refuse(strerror(errno));
             pause_new_connections(server, watch_listener);
             return;
         }

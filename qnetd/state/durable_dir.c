@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/file.h"
 
@@ -20,10 +21,10 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
         .type = ARBITER_EV_SAVED,
         .u.persisted = {tag.id, tag.generation, error == 0 ? ARBITER_PERSIST_DONE : ARBITER_PERSIST_FAILED}};
 
-    if (error != 0 && error != dir->error)
-        log_line(LOG_ERR,
-                 "Cannot write to %s: %s. Make it writable for this daemon's user, or set durable_dir",
-                 dir->path, strerror(error));
+    condition_update(error != 0, "disk_unwritable", LOG_ERR,
+                     "Cannot write to %s: %s. Make it writable for this daemon's user, or set durable_dir. "
+                     "Until then, no extended leases are offered",
+                     dir->path, strerror(error));
     dir->error = error;
     if (tag.id == 0) /* no cluster has this ID */
         dir->on_written(dir->written_context, error);

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -59,10 +60,10 @@ static int take_directory(const char *path)
 
     if (problem == NULL)
         return fd;
-    log_line(LOG_WARNING,
-             "State directory %s cannot be used (%s): every restart will make clusters wait. Make it "
-             "writable for this daemon's user only, or set state_dir",
-             path, problem);
+    condition_set("state_dir", LOG_WARNING,
+                  "State directory %s cannot be used (%s): every restart will make clusters wait. Make it "
+                  "writable for this daemon's user only, or set state_dir",
+                  path, problem);
     if (fd >= 0)
         close(fd);
     return -1;
@@ -218,12 +219,14 @@ static void create_marker(struct state_dir *state)
         return;
     fd = openat(state->fd, MARKER_NAME, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
     if (fd < 0) {
-        log_line(LOG_WARNING, "Cannot create %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
+        condition_set("state_dir", LOG_WARNING, "Cannot create %s/%s: %s", state->path, MARKER_NAME,
+                      strerror(errno));
         return;
     }
     state->marker_fd = fd;
     if (!write_marker(state, false, NULL)) {
-        log_line(LOG_WARNING, "Cannot write %s/%s: %s", state->path, MARKER_NAME, strerror(errno));
+        condition_set("state_dir", LOG_WARNING, "Cannot write %s/%s: %s", state->path, MARKER_NAME,
+                      strerror(errno));
         unlinkat(state->fd, MARKER_NAME, 0);
         close(fd);
         state->marker_fd = -1;
@@ -298,7 +301,7 @@ static void remove_failed(struct state_dir *state, const char name[STATE_DIR_NAM
     state->failed_count--;
     memmove(state->failed_names[i], state->failed_names[state->failed_count], sizeof(*state->failed_names));
     if (state->failed_count == 0 && !state->failed_list_lost) {
-        log_line(LOG_NOTICE, "State directory %s is up to date again", state->path);
+        condition_set("state_dir", LOG_NOTICE, "State directory %s is up to date again", state->path);
         state_dir_touch(state);
     }
 }
@@ -324,10 +327,10 @@ static enum arbiter_persist_result revoke_trust(struct state_dir *state)
     if (state->marker_fd < 0 || write_marker(state, false, NULL) ||
         unlinkat(state->fd, MARKER_NAME, 0) == 0 || errno == ENOENT)
         return ARBITER_PERSIST_VOLATILE;
-    log_line(LOG_ERR,
-             "State directory %s holds outdated grants that can be neither replaced nor removed (%s): "
-             "votes are withheld until this is repaired",
-             state->path, strerror(errno));
+    condition_set("state_dir", LOG_ERR,
+                  "State directory %s holds outdated grants that can be neither replaced nor removed (%s): "
+                  "votes are withheld until this is repaired",
+                  state->path, strerror(errno));
     return ARBITER_PERSIST_FAILED;
 }
 
@@ -345,8 +348,8 @@ enum arbiter_persist_result state_dir_persist(struct state_dir *state, struct wi
         return ARBITER_PERSIST_DONE;
     }
     if (was_working)
-        log_line(LOG_WARNING, "Cannot write %s/%s (%s): a restart will make clusters wait", state->path, name,
-                 strerror(errno));
+        condition_set("state_dir", LOG_WARNING, "Cannot write %s/%s (%s): a restart will make clusters wait",
+                      state->path, name, strerror(errno));
     add_failed(state, name);
     return revoke_trust(state);
 }

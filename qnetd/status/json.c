@@ -133,13 +133,10 @@ static json_t *group_value(const struct group_view *group)
 void status_json(const struct status_source *source, struct q_buf *out)
 {
     const struct settings *settings = source->settings;
-    json_t *root, *warnings = json_array();
+    json_t *root;
     char text[STATUS_WARNING_SIZE], path[CERTS_PATH_SIZE];
-    struct status_warnings found;
 
-    status_warnings(source, &found);
-    for (unsigned i = 0; i < found.count; i++)
-        q_json_append(&warnings, text_value(found.texts[i]));
+    status_review(source);
     root =
         with(new_root(source),
              json_pack("{s:s, s:o, s:o, s:o, s:o, s:o, s:s, s:o}", "version", PACKAGE_VERSION, "address",
@@ -151,7 +148,6 @@ void status_json(const struct status_source *source, struct q_buf *out)
         root = with(root, json_pack("{s:o, s:o}", "certificate_directory",
                                     text_value(identity_place(settings, path).dir), "enrol_program",
                                     text_or_null(settings->enrolment ? settings->enrol_program : NULL)));
-    root = with(root, json_pack("{s:o}", "conditions", q_json_conditions()));
     if (source->group != NULL)
         root = with(root, json_pack("{s:o}", "group", group_value(source->group)));
     if (source->state != NULL)
@@ -161,7 +157,7 @@ void status_json(const struct status_source *source, struct q_buf *out)
                              quarantine_value(source, arbiter_quarantine_end_ms(source->arbiter)),
                              "newest_decision",
                              number(source->decisions == NULL ? 0 : source->decisions->newest_seq), "refused",
-                             text_or_null(status_refusals(source, text)), "warnings", warnings));
+                             text_or_null(status_refusals(source, text)), "conditions", q_json_conditions()));
     q_json_write(root, JSON_COMPACT, out);
 }
 

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "qnetd/status/status.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
 
 #include "common/os/clock.h"
-#include "common/tls/expiry.h"
 #include "qnetd/logic/cluster.h"
 
 int64_t status_wall_ms(const struct status_source *source, uint64_t at_ms)
@@ -127,76 +125,4 @@ const char *status_without_arbiter(const struct status_source *source, const str
                      ? why
                      : "the nodes have not agreed to one; both must be connected, with writable disks");
     return text;
-}
-
-__attribute__((format(printf, 2, 3))) static void warn(struct status_warnings *warnings, const char *format,
-                                                       ...)
-{
-    va_list arguments;
-
-    va_start(arguments, format);
-    if (warnings->count < STATUS_WARNINGS_MAX)
-        vsnprintf(warnings->texts[warnings->count++], STATUS_WARNING_SIZE, format, arguments);
-    va_end(arguments);
-}
-
-static void warn_of_expiry(struct status_warnings *warnings, const char *what,
-                           const struct tls_cert_facts *facts)
-{
-    char expiry[EXPIRY_TEXT_SIZE];
-    time_t now = time(NULL);
-    enum expiry_state state = expiry_check(facts->not_before, facts->not_after, now);
-
-    expiry_text(facts->not_before, facts->not_after, now, expiry, sizeof(expiry));
-    if (state == EXPIRY_NOT_YET_VALID)
-        warn(warnings, "this machine's clock is behind: %s %s is %s", what, facts->subject, expiry);
-    else if (state != EXPIRY_VALID)
-        warn(warnings, "%s %s %s", what, facts->subject, expiry);
-}
-
-void status_warnings(const struct status_source *source, struct status_warnings *warnings)
-{
-    uint64_t quarantine_end_ms = arbiter_quarantine_end_ms(source->arbiter);
-    const struct arbiter_settings *logic = &source->settings->logic;
-    const struct state_dir *state = source->state;
-    const struct tls_facts *facts;
-    char text[STATUS_WARNING_SIZE];
-
-    warnings->count = 0;
-    if (logic->tls == WIRE_TLS_UNSUPPORTED)
-        warn(warnings, "TLS is off: clients are not authenticated");
-    if (logic->tls == WIRE_TLS_SUPPORTED)
-        warn(warnings, "TLS is not required: plain-text clients are not authenticated");
-    if (logic->tls != WIRE_TLS_UNSUPPORTED && !logic->client_cert_required)
-        warn(warnings, "Client certificates are not required: clients are not authenticated");
-    if (!logic->strict)
-        warn(warnings, "vote_lease=upstream: split brain is possible for several seconds");
-    if (source->group != NULL && strstr(source->settings->etcd, "http://") != NULL)
-        warn(warnings, "etcd is used without TLS: anybody who can reach it can change the records of votes");
-    if (source->group == NULL && state != NULL && state_dir_status(state) != STATE_DIR_WORKING)
-        warn(warnings, "State directory %s %s: a restart will make clusters wait",
-             state->path == NULL ? "" : state->path,
-             state_dir_status(state) == STATE_DIR_OFF ? "cannot be used" : "cannot be written");
-    if (source->durable != NULL && source->durable->error != 0)
-        warn(warnings,
-             "Directory %s cannot be written (%s): no extended leases are offered, and a restart forgets "
-             "which clusters have vanished",
-             source->durable->path, strerror(source->durable->error));
-    if (status_refusals(source, text) != NULL)
-        warn(warnings, "%s", text);
-    if (quarantine_end_ms > source->now_ms) {
-        clock_text(status_wall_ms(source, quarantine_end_ms), text);
-        warn(warnings,
-             "Votes granted before this start are not known: a partition that needs the vote may have to "
-             "wait until %s",
-             text);
-    }
-    if (source->identity == NULL || source->identity->credentials == NULL)
-        return;
-    if (source->identity->reload_error != NULL)
-        warn(warnings, "Reload failed: %s", source->identity->reload_error);
-    facts = tls_credentials_facts(source->identity->credentials);
-    warn_of_expiry(warnings, "Certificate", &facts->own);
-    for (size_t i = 0; i < facts->ca_count; i++)
-        warn_of_expiry(warnings, "CA", &facts->ca[i]);
 }

@@ -62,14 +62,13 @@ void status_roster_json(const struct status_source *source, struct wire_bytes cl
 void status_decisions_json(const struct status_source *source, uint64_t since, struct wire_bytes cluster_name,
                            struct q_buf *out);
 
-/* The warnings that apply now, for verbose status and JSON. Any beyond STATUS_WARNINGS_MAX are left out. */
 #define STATUS_WARNING_SIZE 512
-#define STATUS_WARNINGS_MAX 24
-struct status_warnings {
-    unsigned count;
-    char texts[STATUS_WARNINGS_MAX][STATUS_WARNING_SIZE];
-};
-void status_warnings(const struct status_source *source, struct status_warnings *warnings);
+
+/* Begins and ends the conditions that follow from the daemon's state. Takes constant time. */
+void status_review(const struct status_source *source);
+
+/* The same for those about clusters. It visits every cluster, so it is for a timer. */
+void status_review_clusters(const struct status_source *source);
 
 /*
  * The clients that were refused recently, in a sentence that says what to do; NULL: none. Also shown in the

@@ -5,6 +5,7 @@
 
 #include "common/base/printable.h"
 #include "common/base/text.h"
+#include "common/log/condition.h"
 #include "common/os/clock.h"
 #include "common/tls/expiry.h"
 #include "common/wire/protocol_text.h"
@@ -48,8 +49,6 @@ static void put_group(const struct group_view *group, struct q_buf *out)
     }
     if (group->rejoined > 0)
         text_append(out, "Times registered again:\t\t%" PRIu64 "\n", group->rejoined);
-    if (group->warning[0] != '\0')
-        text_append(out, "Warning:\t\t\t%s\n", group->warning);
 }
 
 static void put_vanished(const struct roster *roster, struct q_buf *out)
@@ -78,7 +77,6 @@ static void put_vanished(const struct roster *roster, struct q_buf *out)
 static void put_own_lines(const struct status_source *source, struct q_buf *out)
 {
     char time_text[CLOCK_TEXT_SIZE];
-    struct status_warnings found;
 
     clock_text(source->started_wall_ms, time_text);
     text_append(out, "Running since:\t\t\t%s\n", time_text);
@@ -91,9 +89,9 @@ static void put_own_lines(const struct status_source *source, struct q_buf *out)
     }
     put_group(source->group, out);
     put_vanished(source->roster, out);
-    status_warnings(source, &found);
-    for (unsigned i = 0; i < found.count; i++)
-        text_append(out, "Warning:\t\t\t%s\n", found.texts[i]);
+    status_review(source);
+    for (size_t i = 0; condition_at(i) != NULL; i++)
+        text_append(out, "Warning:\t\t\t%s\n", condition_at(i)->text);
 }
 
 void status_text(const struct status_source *source, bool verbose, struct q_buf *out)

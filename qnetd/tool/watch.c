@@ -72,9 +72,9 @@ static void put_status(struct q_buf *out, json_t *status)
                 q_json_string(status, "time"), json_integer_value(json_object_get(status, "clients")),
                 json_integer_value(json_object_get(status, "clusters")),
                 q_json_string(json_object_get(status, "tls"), "mode"));
-    json_array_foreach(json_object_get(status, "warnings"), index, warning)
+    json_array_foreach(json_object_get(status, "conditions"), index, warning)
     {
-        text_append(out, "Warning: %s\n", json_string_value(warning));
+        text_append(out, "Warning: %s\n", q_json_string(warning, "text"));
     }
 }
 

@@ -320,9 +320,8 @@ void gather_conditions(const json_t *status, struct conditions_facts *conditions
 void gather_arbiter(struct facts *facts)
 {
     struct arbiter_facts *arbiter = &facts->arbiter;
-    json_t *status = ask("status json\n", facts->timeout_ms, arbiter), *warning;
+    json_t *status = ask("status json\n", facts->timeout_ms, arbiter);
     char path[CERTS_PATH_SIZE];
-    size_t index;
 
     arbiter->has_data_dir = arbiter_data_dir() != NULL;
     arbiter->is_set_up = arbiter->has_data_dir ||
@@ -334,14 +333,6 @@ void gather_arbiter(struct facts *facts)
             q_json_read_time_s(json_object_get(json_object_get(status, "tls"), "certificate"), "not_after");
         gather_conditions(status, &arbiter->conditions);
         arbiter->decisions = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));
-        json_array_foreach(json_object_get(status, "warnings"), index, warning)
-        {
-            size_t used = strlen(arbiter->warnings);
-
-            snprintf(arbiter->warnings + used, sizeof(arbiter->warnings) - used, "%s%s.", used > 0 ? " " : "",
-                     json_string_value(warning));
-        }
-        printable_disarm(arbiter->warnings, strlen(arbiter->warnings), false);
         take_text(json_object_get(status, "group"), "trouble", arbiter->etcd_problem,
                   sizeof(arbiter->etcd_problem));
         take_text(json_object_get(status, "group"), "warning", arbiter->group_warning,

@@ -10,6 +10,7 @@
 #include <corosync/votequorum.h>
 
 #include "common/base/printable.h"
+#include "common/log/condition.h"
 #include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
 
@@ -297,6 +298,27 @@ static void read_pauses(cmap_handle_t statistics, struct ring_facts *ring)
     }
 }
 
+static void read_conditions(cmap_handle_t statistics, struct conditions_facts *conditions)
+{
+    char key[CMAP_KEYNAME_MAXLEN + 1];
+    cmap_iter_handle_t iteration;
+
+    if (cmap_iter_init(statistics, CONDITION_KEYS, &iteration) != CS_OK)
+        return;
+    while (conditions->count < FACTS_CONDITIONS_MAX &&
+           cmap_iter_next(statistics, iteration, key, NULL, NULL) == CS_OK) {
+        struct condition_facts *condition = &conditions->list[conditions->count];
+        char value[CMAP_TEXT_SIZE] = "";
+
+        snprintf(condition->code, sizeof(condition->code), "%.40s", key + strlen(CONDITION_KEYS));
+        if (cmap_get(statistics, key, value, &(size_t){sizeof(value) - 1}, NULL) == CS_OK &&
+            sscanf(value, "%15s %" SCNd64 " %1023[^\n]", condition->severity, &condition->since,
+                   condition->text) == 3)
+            conditions->count++;
+    }
+    cmap_iter_finalize(statistics, iteration);
+}
+
 static void read_statistics(cmap_handle_t statistics, struct core_facts *core)
 {
     struct ring_facts *ring = &core->ring;
@@ -307,6 +329,7 @@ static void read_statistics(cmap_handle_t statistics, struct core_facts *core)
     ring->sent_again = number(statistics, "stats.srp.mcast_retx", &found);
     read_pauses(statistics, ring);
     read_links(statistics, core);
+    read_conditions(statistics, &core->conditions);
 }
 
 /* ---- connections ---- */

@@ -45,8 +45,7 @@ check_function check_node_store, check_arbiter_store, check_arbiter_access, chec
     check_clock_offset;
 /* checks_arbiter.c */
 check_function check_arbiter_boot, check_arbiter_daemon, check_clusters_vanished, check_clusters_without_vote,
-    check_clusters_split, check_clusters_partly, check_arbiter_warnings, check_arbiter_etcd,
-    check_arbiter_group;
+    check_clusters_split, check_clusters_partly, check_arbiter_etcd, check_arbiter_group;
 /* checks_network.c */
 check_function check_half_deaf, check_link_unstable, check_loss, check_latency, check_packet_size,
     check_shared_interface, check_arbiter_network;

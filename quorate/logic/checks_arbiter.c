@@ -129,7 +129,6 @@ bool check_arbiter_etcd(const struct facts *facts, struct finding *f)
     if (facts->arbiter.etcd_problem[0] == '\0')
         return false;
     SAY(f->what, "The arbiter on this host cannot use etcd, which it needs for every vote.");
-    SAY(f->evidence, "%s.", facts->arbiter.etcd_problem);
     SAY(f->remedy, "Run etcdctl endpoint health --cluster and etcdctl alarm list on this host. If etcd is "
                    "healthy, check the etcd settings in /etc/default/corosync-qnetd.");
     return true;
@@ -141,17 +140,6 @@ bool check_arbiter_group(const struct facts *facts, struct finding *f)
     if (facts->arbiter.group_warning[0] == '\0' || facts->arbiter.etcd_problem[0] != '\0')
         return false;
     SAY(f->what, "If the arbiter on this host fails, another one may not be able to take over.");
-    SAY(f->evidence, "%s.", facts->arbiter.group_warning);
     SAY(f->remedy, "Run corosync-qnetd-tool -s on the host of each arbiter: each must list all of them.");
-    return true;
-}
-
-bool check_arbiter_warnings(const struct facts *facts, struct finding *f)
-{
-    if (facts->arbiter.warnings[0] == '\0')
-        return false;
-    SAY(f->what, "The arbiter on this host reports warnings.");
-    SAY(f->evidence, "%s", facts->arbiter.warnings);
-    SAY(f->remedy, "quorate doctor also examines the certificates. For settings, see corosync-qnetd(8).");
     return true;
 }

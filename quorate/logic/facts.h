@@ -273,7 +273,6 @@ struct arbiter_facts {
     int64_t not_after;               /* of the certificate that it uses */
     struct unit_facts unit;
     struct store_facts store;
-    char warnings[FACTS_WHY_SIZE];
     char etcd_problem[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
     char group_warning[FACTS_WHY_SIZE]; /* and what is wrong with the others */
     bool is_ours;                       /* else it does not say how many */

@@ -78,7 +78,6 @@ static const struct check {
     {"clusters_split", check_clusters_split, .severity = SEVERITY_WARNING},
     {"clusters_partly", check_clusters_partly, .severity = SEVERITY_WARNING},
     {"arbiter_group", check_arbiter_group, .severity = SEVERITY_WARNING},
-    {"arbiter_warnings", check_arbiter_warnings, .severity = SEVERITY_WARNING},
     {"file_not_read",
      check_file,
      {"two_node_with_device", "change_unfinished", "proxmox_file"},
@@ -224,6 +223,21 @@ static const struct {
     {"qdevice.services_probe", "services_unknown"},
     {"qdevice.arbiter_connection", "arbiter"},
     {"qdevice.arbiter_connection", "certificate_ended"},
+    {"qdevice.certificates_unusable", "node_store"},
+    {"qdevice.certificate_store", "private_keys"},
+    {"qdevice.corosync_connection", "corosync"},
+    {"qdevice.corosync_hung", "corosync"},
+    {"qdevice.config_rejected", "unequal_votes"},
+    {"qdevice.unequal_votes", "unequal_votes"},
+    {"qnetd.certificates_unusable", "arbiter_store"},
+    {"qnetd.certificates_unusable", "arbiter_access"},
+    {"qnetd.certificate_store", "private_keys"},
+    {"qnetd.certificate_expiry", "arbiter_expiry"},
+    {"qnetd.ca_expiry", "arbiter_expiry"},
+    {"qnetd.etcd", "arbiter_etcd"},
+    {"qnetd.group", "arbiter_etcd"},
+    {"qnetd.group", "arbiter_group"},
+    {"corosync.config_rejected", "file_not_read"},
 };
 
 /* The finding that already reports this condition, or NULL. */
@@ -231,7 +245,7 @@ static struct finding *find_explanation(const char *condition, struct findings *
 {
     for (size_t k = 0; k < ARRAY_COUNT(explained); k++) {
         for (unsigned i = 0; strcmp(explained[k].condition, condition) == 0 && i < findings->count; i++) {
-            if (strcmp(findings->list[i].name, explained[k].check) == 0)
+            if (!findings->list[i].silenced && strcmp(findings->list[i].name, explained[k].check) == 0)
                 return &findings->list[i];
         }
     }

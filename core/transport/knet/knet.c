@@ -13,6 +13,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "core/totem/wire.h"
 #include "core/transport/knet/crypto.h"
@@ -392,8 +393,8 @@ static enum q_err set_dscp(struct knet *k, uint8_t dscp, struct q_failure *why)
 #else
     (void)k;
     (void)why;
-    logging_line(LOGGING_TOTEM, LOG_WARNING,
-                 "totem.ip_dscp has no effect: this build's libknet is too old to set it");
+    condition_set("dscp_ignored", LOG_NOTICE,
+                  "totem.ip_dscp has no effect: this build's libknet is too old to set it");
 #endif
     return Q_OK;
 }

@@ -18,6 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/log/condition.h"
 #include "common/log/log.h"
 #include "core/totem/wire.h"
 #include "core/transport/ip_address.h"
@@ -257,10 +258,14 @@ static int open_sockets(struct udp *u)
 
 static void log_state(const struct udp *u, int priority, const char *state, const char *detail)
 {
+    const char *kind = u->has_group ? "udp" : "udpu";
     char text[IP_ENDPOINT_TEXT_SIZE];
 
-    logging_line(LOGGING_TOTEM, priority, "%s: %s %s: %s", u->has_group ? "udp" : "udpu",
-                 ip_endpoint_text(&u->place.address, u->place.port, text), state, detail);
+    ip_endpoint_text(&u->place.address, u->place.port, text);
+    condition_update(priority <= LOG_WARNING, "interface", priority, "%s: %s %s: %s", kind, text, state,
+                     detail);
+    if (priority > LOG_WARNING)
+        logging_line(LOGGING_TOTEM, priority, "%s: %s %s: %s", kind, text, state, detail);
 }
 
 static void on_interface_change(void *context)

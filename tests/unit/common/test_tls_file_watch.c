@@ -59,9 +59,11 @@ static void check_all(struct place *place)
     assert_true(is_old(place)); /* until they are loaded */
     tls_file_watch_reset(&place->files, &place->source);
     assert_false(is_old(place));
-    /* A missing file is no reason to load; one that comes back is. */
+    /* The attempt to load is what reports a missing file. */
     assert_int_equal(unlink(place->other), 0);
     assert_false(is_old(place));
+    assert_true(is_old(place));
+    tls_file_watch_reset(&place->files, &place->source);
     assert_false(is_old(place));
     test_write_text(place->other, "3");
     assert_false(is_old(place));

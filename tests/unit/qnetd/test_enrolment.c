@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/log/condition.h"
 #include "qnetd/server/enrolment.h"
 #include "tests/unit/support/unit.h"
 
@@ -88,7 +89,7 @@ static void one_that_is_not_there_is_said_once(void **state)
     settings.enrol_program = missing;
     enrolment_init(&enrolment, &settings);
     assert_int_equal(pass_on(), Q_ERR_IO);
-    assert_true(enrolment.failed);
+    assert_string_equal(condition_at(0)->code, "enrolment");
     enrolment_end(&enrolment);
 }
 

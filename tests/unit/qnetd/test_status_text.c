@@ -117,7 +117,7 @@ static void verbose_status_begins_like_the_upstream_one(void **state)
     settings.clients_max = 5;
     settings.logic.tls = WIRE_TLS_UNSUPPORTED;
     assert_memory_equal(status(true), expected, strlen(expected));
-    assert_non_null(strstr(shown, "Warning:\t\t\tTLS is off: clients are not authenticated\n"));
+    assert_non_null(strstr(shown, "Warning:\t\t\tTLS is off (-s off)"));
 }
 
 static void list_of_two_nodes(void **state)

@@ -67,7 +67,7 @@ def certs_check(lab):
     hands.qnetd("ours", "-i")
     arbiter.start()
     wait_finding(node, "arbiter", "new CA")
-    wait_finding(arbiter, "arbiter_warnings", "on that node, quorate doctor shows what to do")
+    wait_finding(arbiter, "qnetd.clients_refused", "on that node, quorate doctor shows what to do")
 
 
 @scenario()

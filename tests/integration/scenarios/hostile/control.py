@@ -106,7 +106,7 @@ def _answer_for_ever(listener):
         client, _ = listener.accept()
         with client, contextlib.suppress(OSError):
             words = client.makefile().readline().split()
-            answer = {"schema": 1, "warnings": ["\033[2Ja warning"]}
+            answer = {"schema": 1, "conditions": [{"text": "\033[2Ja warning"}]}
             if words[0] == "list":
                 answer |= {
                     "clusters": [{"name": "\033]0;title\a", "reason": "\u009b2J", "nodes": []}],

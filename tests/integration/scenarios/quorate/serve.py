@@ -288,7 +288,7 @@ class CrowdedArbiter:
             client, _ = self.listener.accept()
             with client:
                 words = client.makefile().readline().split()
-                answer = {"schema": 1, "warnings": [], "newest_decision": 0}
+                answer = {"schema": 1, "conditions": [], "newest_decision": 0}
                 if words[0] == "overview":
                     offset, limit = int(words[words.index("offset") + 1]), int(words[words.index("limit") + 1])
                     end = offset + limit

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Watches corosync's state directory. Corosync writes the ID of each new ring there, and exits if it cannot.
+ * So a disk that has turned read-only goes unnoticed until another node fails, and then takes this node down
+ * too. A thread does the looking, because a disk may hang.
+ */
+#ifndef QUORATE_QDEVICE_CORE_RING_DIR_H
+#define QUORATE_QDEVICE_CORE_RING_DIR_H
+
+/* Begins to watch, for the life of the process. NULL: the default. Only the first call counts. */
+void ring_dir_watch(const char *directory);
+
+const char *ring_dir_path(void);
+
+/* Why nothing can be written there, as an errno that is a few seconds old at most; 0: no reason is known. */
+int ring_dir_error(void);
+
+#endif

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/* The device's side of qnetd/logic/presence.c: it reports on its host, and learns about the other nodes. */
+#include <string.h>
+
+#include "common/base/printable.h"
+#include "qdevice/logic/agent_machine.h"
+
+#define DUPLICATE_MS 20000 /* a copy that still runs has been refused again by then */
+
+void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only)
+{
+    char line[FIELDS_SIZE] = "";
+
+    fields_add(line, "local=%d read_only=%d", hosts_arbiter, is_read_only);
+    if (strcmp(line, agent->about_host) != 0)
+        agent->about_host_session = 0;
+    memcpy(agent->about_host, line, sizeof(line));
+}
+
+void presence_on_fields(struct agent *a, struct wire_bytes fields)
+{
+    char line[FIELDS_SIZE] = "";
+    const char *from;
+
+    printable_text(fields.data, fields.size, line, sizeof(line));
+    from = fields_find(line, "from");
+    if (from == NULL) {
+        memcpy(a->presence, line, sizeof(line));
+        a->presence_ms = a->now_ms;
+        return;
+    }
+    a->duplicate_until_ms = a->now_ms + DUPLICATE_MS;
+    agent_act_condition(a, "duplicate_node", LOG_CRIT,
+                        "A second machine, at %.*s, tells the arbiter that it is node %u of this cluster. "
+                        "Switch off the one that is a copy",
+                        (int)strcspn(from, " "), from, fields_number(line, "duplicate"));
+}
+
+/* Needs no deadline: echoes and attempts to connect cause steps often enough. */
+void presence_update(struct agent *a)
+{
+    if (a->about_host[0] != '\0' && a->about_host_session != a->session &&
+        conversation_fields(a, a->about_host))
+        a->about_host_session = a->session;
+    if (a->duplicate_until_ms != 0 && a->now_ms >= a->duplicate_until_ms) {
+        a->duplicate_until_ms = 0;
+        agent_act_resolved(a, "duplicate_node");
+    }
+}

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * The arbiter's conditions that can be read off its state. Those that only a failed call reveals are set
+ * where that call is made.
+ */
+#include <string.h>
+#include <time.h>
+
+#include "common/log/condition.h"
+#include "common/os/clock.h"
+#include "common/tls/expiry.h"
+#include "qnetd/logic/cluster.h"
+#include "qnetd/status/status.h"
+
+#define RETRY_MS 20000 /* a device that was refused has tried again by then */
+
+static void review_settings(const struct settings *settings)
+{
+    const struct arbiter_settings *logic = &settings->logic;
+
+    condition_update(logic->tls == WIRE_TLS_UNSUPPORTED, "tls_off", LOG_WARNING,
+                     "TLS is off (-s off): anyone who can reach the port can vote for any cluster");
+    condition_update(logic->tls == WIRE_TLS_SUPPORTED, "tls_optional", LOG_WARNING,
+                     "TLS is not required (-s on): plain-text clients are not authenticated");
+    condition_update(logic->tls != WIRE_TLS_UNSUPPORTED && !logic->client_cert_required,
+                     "certificates_optional", LOG_WARNING,
+                     "Client certificates are not required (-c off): clients are not authenticated");
+    condition_update(
+        !logic->strict, "upstream_lease", LOG_WARNING,
+        "vote_lease=upstream: split brain is possible for several seconds; use it only with fencing");
+    condition_update(settings->etcd != NULL && strstr(settings->etcd, "http://") != NULL, "etcd_without_tls",
+                     LOG_WARNING,
+                     "etcd is used without TLS: anybody who can reach it can change the records of votes");
+}
+
+static bool expires(const struct tls_cert_facts *certificate, char text[EXPIRY_TEXT_SIZE])
+{
+    time_t now = time(NULL);
+    enum expiry_state state = expiry_check(certificate->not_before, certificate->not_after, now);
+
+    expiry_text(certificate->not_before, certificate->not_after, now, text, EXPIRY_TEXT_SIZE);
+    return state != EXPIRY_VALID && state != EXPIRY_NOT_YET_VALID;
+}
+
+static void review_certificates(const struct tls_facts *facts)
+{
+    char expiry[EXPIRY_TEXT_SIZE], clock[EXPIRY_CLOCK_WARNING_SIZE];
+    size_t ca = 0;
+
+    condition_update(facts->warning != NULL, "certificate_store", LOG_WARNING, "TLS: %s", facts->warning);
+    condition_update(tls_facts_clock_warning(facts, time(NULL), clock), "clock_behind", LOG_WARNING,
+                     "TLS: %s", clock);
+    condition_update(expires(&facts->own, expiry), "certificate_expiry", LOG_WARNING,
+                     "TLS: certificate %s %s; run corosync-qnetd-certutil --renew", facts->own.subject,
+                     expiry);
+    while (ca < facts->ca_count && !expires(&facts->ca[ca], expiry))
+        ca++;
+    condition_update(ca < facts->ca_count, "ca_expiry", LOG_WARNING,
+                     "TLS: CA %s %s; see --roll-over in corosync-qnetd-certutil(8)", facts->ca[ca].subject,
+                     expiry);
+}
+
+void status_review(const struct status_source *source)
+{
+    const struct group_view *group = source->group;
+    char text[STATUS_WARNING_SIZE];
+
+    review_settings(source->settings);
+    if (source->identity != NULL && source->identity->credentials != NULL)
+        review_certificates(tls_credentials_facts(source->identity->credentials));
+    if (source->state != NULL && (group != NULL || state_dir_status(source->state) == STATE_DIR_WORKING))
+        condition_clear("state_dir");
+    if (group != NULL && group->problem[0] == '\0')
+        condition_clear("etcd");
+    condition_update(status_refusals(source, text) != NULL, "clients_refused", LOG_WARNING, "%s", text);
+    condition_update(arbiter_quarantine_end_ms(source->arbiter) > source->now_ms, "grace_period", LOG_WARNING,
+                     "Votes granted before this start are not known: a partition that needs the vote may "
+                     "have to wait until they have expired");
+}
+
+/* A connected node that the winners do not have in their node list; NULL if there is none. */
+static const struct member *find_removed(const struct cluster *cluster)
+{
+    const struct member *winner =
+        cluster->config_disputed ? cluster_find_member(cluster, node_set_lowest(&cluster->winner)) : NULL;
+
+    if (winner == NULL || !winner->reported.has_config)
+        return NULL;
+    for (const struct member *m = cluster->members; m != NULL; m = m->next)
+        if (m->conn != 0 && !node_set_has(&winner->reported.config, m->node_id))
+            return m;
+    return NULL;
+}
+
+/* If several clusters have the same problem, the condition names one at a time. */
+void status_review_clusters(const struct status_source *source)
+{
+    const struct cluster *copied = NULL, *namesake = NULL, *shrunk = NULL, *late = NULL;
+    const struct member *removed = NULL;
+
+    for (const struct cluster *c = arbiter_first_cluster(source->arbiter); c != NULL;
+         c = arbiter_next_cluster(c)) {
+        if (c->duplicate.node_id != 0 && source->now_ms < c->duplicate.seen_ms + RETRY_MS)
+            copied = c;
+        if (c->namesake_ms != 0 && source->now_ms < c->namesake_ms + RETRY_MS)
+            namesake = c;
+        if (removed == NULL && (removed = find_removed(c)) != NULL)
+            shrunk = c;
+        if (c->warning[0] != '\0')
+            late = c;
+    }
+    condition_update(
+        copied != NULL, "duplicate_node", LOG_CRIT,
+        "A second machine, at %s, claims to be node %u of cluster %s. Switch off the one that is a copy",
+        copied->duplicate.host, copied->duplicate.node_id, copied->label);
+    condition_update(
+        namesake != NULL, "name_taken", LOG_WARNING,
+        "A second cluster named %s is being refused. Rename one of them, and enrol its nodes again",
+        namesake->label);
+    condition_update(shrunk != NULL, "removed_node", LOG_WARNING,
+                     "Node %u of cluster %s is connected from %s, but is not in the others' node list. If it "
+                     "was removed, disable corosync and corosync-qdevice there",
+                     removed->node_id, shrunk->label, removed->peer);
+    condition_update(late != NULL, "vote_too_late", LOG_NOTICE, "In cluster %s, %s", late->label,
+                     late->warning);
+}
