@@ -34,6 +34,7 @@ libquorate_logic_a_SOURCES = \
 	quorate/logic/screen.c \
 	quorate/logic/served.c \
 	quorate/logic/services.c \
+	quorate/logic/settings.c \
 	quorate/logic/site.c \
 	quorate/logic/snapshot.c \
 	quorate/logic/target.c \
@@ -77,6 +78,7 @@ quorate_anywhere = \
 	quorate/data/restore.c \
 	quorate/data/swap.c \
 	quorate/gather/arbiter.c \
+	quorate/gather/boot.c \
 	quorate/gather/device.c \
 	quorate/gather/files.c \
 	quorate/gather/gather.c \

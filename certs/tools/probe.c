@@ -16,6 +16,7 @@
 #define ANSWER_MS 5000
 /* An arbiter that does not like a certificate says so at once. */
 #define OBJECTION_MS 700
+#define BRIEF_OBJECTION_MS 100
 
 struct probe {
     const struct probe_params *params;
@@ -190,7 +191,7 @@ static enum q_err await_objection(struct probe *p, struct tls_credentials *crede
     enum q_err err;
 
     p->result->step = PROBE_ACCEPTED;
-    err = hear(p, clock_monotonic_ms() + OBJECTION_MS, &answer);
+    err = hear(p, clock_monotonic_ms() + (p->params->is_brief ? BRIEF_OBJECTION_MS : OBJECTION_MS), &answer);
     if (err == Q_ERR_AGAIN)
         return Q_OK;
     if (err == Q_OK && answer.type == WIRE_SERVER_ERROR)

@@ -34,6 +34,7 @@ struct probe_params {
     const char *cluster_name;
     const char *host;
     uint16_t port;
+    bool is_brief;    /* hardly wait for a refusal, at the risk of missing it */
     bool without_tls; /* quorum.device.net.tls is off: the test ends with the greeting */
 };
 

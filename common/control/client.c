@@ -67,6 +67,7 @@ static int connect_to(const char *path, uint64_t deadline_ms, struct control_ans
             continue;
         }
         close(fd);
+        answer->is_denied = error == EACCES;
         if (error == EAGAIN)
             fail(answer, CONTROL_TIMED_OUT, "the daemon does not accept the connection");
         else

@@ -29,6 +29,7 @@ enum control_outcome {
 
 struct control_answer {
     enum control_outcome outcome;
+    bool is_denied; /* CONTROL_CANNOT_CONNECT: for lack of permission */
     struct q_buf body;
     char error_text[CONTROL_ERR_SIZE]; /* what went wrong, without the program's name */
 };

@@ -123,7 +123,7 @@ static bool has_expired(const struct backup *backup)
 static enum q_err show_plan(const struct restore *restore, bool *is_risky, struct q_failure *why)
 {
     const struct backup *wanted = &restore->wanted, *present = &restore->present;
-    const struct facts *facts = gather(restore->options->timeout_ms, GATHER_HOST);
+    const struct facts *facts = gather(restore->options->timeout_ms, GATHER_DAEMONS);
     time_t made = (time_t)json_integer_value(json_object_get(wanted->json, "time"));
     struct restore_plan plan = {.has_data_dir = arbiter_data_dir() != NULL,
                                 .has_unit = restore->has_unit,

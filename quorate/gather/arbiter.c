@@ -4,7 +4,6 @@
  * listing thousands of clusters never delays a vote. Upstream's answers in text (docs/spec/tools.md section
  * 5.2).
  */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -92,7 +91,7 @@ static json_t *ask(const char *request, uint64_t timeout_ms, struct arbiter_fact
 
     control_ask(ARBITER_SOCKET, request, strlen(request), timeout_ms, &answer);
     if (answer.outcome == CONTROL_CANNOT_CONNECT)
-        arbiter->state = strcmp(answer.error_text, strerror(EACCES)) == 0 ? SOURCE_DENIED : SOURCE_ABSENT;
+        arbiter->state = answer.is_denied ? SOURCE_DENIED : SOURCE_ABSENT;
     else
         arbiter->state = answer.outcome == CONTROL_TIMED_OUT ? SOURCE_SILENT : SOURCE_ANSWERS;
     if (answer.outcome == CONTROL_OK)
@@ -331,6 +330,9 @@ void gather_arbiter(struct facts *facts)
         arbiter->is_ours = true;
         arbiter->not_after =
             q_json_read_time_s(json_object_get(json_object_get(status, "tls"), "certificate"), "not_after");
+        if (arbiter->not_after != 0)
+            take_text(status, "certificate_directory", arbiter->certificate_directory,
+                      sizeof(arbiter->certificate_directory));
         gather_conditions(status, &arbiter->conditions);
         arbiter->decisions = (uint64_t)json_integer_value(json_object_get(status, "newest_decision"));
         take_text(json_object_get(status, "group"), "trouble", arbiter->etcd_problem,

@@ -9,10 +9,12 @@
 #include <corosync/cmap.h>
 #include <corosync/votequorum.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/log/condition.h"
 #include "common/os/qb_listener.h"
 #include "quorate/gather/gather.h"
+#include "quorate/logic/settings.h"
 
 #define CMAP_TEXT_SIZE 4096 /* longer values are not shown */
 
@@ -70,6 +72,27 @@ static void read_reload_error(cmap_handle_t cmap, char error[FACTS_TEXT_SIZE])
     if (name != NULL) {
         name += strlen(before_name);
         name[strcspn(name, " =")] = '\0';
+    }
+}
+
+static void read_settings(cmap_handle_t cmap, struct settings_facts *settings)
+{
+    static const char *const sections[] = {"totem.", "nodelist.", "quorum."};
+    char key[CMAP_KEYNAME_MAXLEN + 1], value[FACTS_TEXT_SIZE];
+    cmap_iter_handle_t iteration;
+
+    settings->is_complete = true;
+    for (size_t i = 0; i < ARRAY_COUNT(sections); i++) {
+        cs_error_t result = cmap_iter_init(cmap, sections[i], &iteration);
+
+        if (result == CS_OK) {
+            while ((result = cmap_iter_next(cmap, iteration, key, NULL, NULL)) == CS_OK) {
+                text(cmap, key, value);
+                settings_add(settings, key, value);
+            }
+            cmap_iter_finalize(cmap, iteration);
+        }
+        settings->is_complete = settings->is_complete && result == CS_ERR_NO_SECTIONS;
     }
 }
 
@@ -149,6 +172,8 @@ static void read_nodes(cmap_handle_t cmap, struct core_facts *core)
             node->is_member = strcmp(status, "joined") == 0;
             snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".config_version", id);
             node->config_version = number(cmap, key, &found);
+            snprintf(key, sizeof(key), "runtime.members.%" PRIu32 ".ip", id);
+            text(cmap, key, node->addresses);
         }
         cmap_iter_finalize(cmap, iteration);
     }
@@ -212,6 +237,7 @@ static void read_votes(votequorum_handle_t votequorum, struct core_facts *core)
         core->wait_for_all = (own.flags & VOTEQUORUM_INFO_WAIT_FOR_ALL) != 0;
         core->auto_tie_breaker = (own.flags & VOTEQUORUM_INFO_AUTO_TIE_BREAKER) != 0;
         core->allow_downscale = (own.flags & VOTEQUORUM_INFO_ALLOW_DOWNSCALE) != 0;
+        core->last_man_standing = (own.flags & VOTEQUORUM_INFO_LAST_MAN_STANDING) != 0;
         core->own_expected_votes = own.node_expected_votes;
         core->expected_votes = own.highest_expected;
         core->total_votes = own.total_votes;
@@ -402,8 +428,10 @@ void gather_core(struct facts *facts)
     core->waits_for_all = number(cmap, "runtime.votequorum.wait_for_all_status", &found) != 0;
     core->expected_votes_barrier = (uint32_t)number(cmap, "runtime.votequorum.ev_barrier", &found);
     core->reload_refused = number(cmap, "config.reload_status", &found) != CS_OK && found;
+    core->has_reloaded = found;
     if (core->reload_refused)
         read_reload_error(cmap, core->reload_error);
+    read_settings(cmap, &core->settings);
     read_nodes(cmap, core);
     if (corosync.has_votequorum)
         read_votes(corosync.votequorum, core);

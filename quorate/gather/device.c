@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Queries the device on this node. Upstream's answers only in text. Ours adds its causes in JSON. */
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -37,6 +36,11 @@ static void read_json(const json_t *status, struct device_facts *device)
     device->has_agreement = (json_is_string(available) || json_integer_value(available) > 0) &&
                             device->extended_left_s == 0 && !device->elected && !device->promised;
     read_weights(status, device);
+    snprintf(device->sees, sizeof(device->sees), "%s", q_json_string(arbiter, "sees"));
+    snprintf(device->address, sizeof(device->address), "%s", q_json_string(arbiter, "address"));
+    device->sees_since = q_json_read_time_s(arbiter, "sees_since");
+    device->configured = q_json_read_time_s(status, "configured");
+    device->arbiter_is_local = device->connected && json_is_true(json_object_get(arbiter, "is_local"));
     gather_conditions(status, &device->conditions);
 }
 
@@ -73,8 +77,7 @@ void gather_device(struct facts *facts)
         if (facts->device.why[0] == '\0' || ask_for_json(facts))
             facts->device.state = SOURCE_ANSWERS;
     } else if (answer.outcome == CONTROL_CANNOT_CONNECT) {
-        facts->device.state =
-            strcmp(answer.error_text, strerror(EACCES)) == 0 ? SOURCE_DENIED : SOURCE_ABSENT;
+        facts->device.state = answer.is_denied ? SOURCE_DENIED : SOURCE_ABSENT;
     } else if (answer.outcome == CONTROL_REFUSED) {
         facts->device.state = SOURCE_ANSWERS; /* it waits for its configuration */
     }

@@ -14,6 +14,7 @@
 #include "quorate/gather/gather.h"
 #include "quorate/job.h"
 #include "quorate/notify/store.h"
+#include "quorate/logic/settings.h"
 #include "quorate/silence.h"
 
 #define LINE_SIZE 1024
@@ -31,14 +32,16 @@ void gather_conf_values(const char *text, size_t size, struct config_file_facts 
     file->known = true;
 }
 
-static void gather_configuration(struct config_file_facts *file)
+static void gather_configuration(struct facts *facts)
 {
     struct q_failure why;
     char *text = NULL;
     size_t size;
 
-    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, &why) == Q_OK)
-        gather_conf_values(text, size, file);
+    if (certs_file_read(Q_CONFDIR "/corosync.conf", &text, &size, &why) == Q_OK) {
+        gather_conf_values(text, size, &facts->file);
+        settings_read_file(text, size, &facts->file_settings);
+    }
     free(text);
 }
 
@@ -132,7 +135,7 @@ void gather_files(struct facts *facts)
     notify_read_facts(&facts->notify);
     if (!gather_wants_node())
         return;
-    gather_configuration(&facts->file);
+    gather_configuration(facts);
     facts->key_is_public =
         stat(key_file[0] != '\0' ? key_file : Q_CONFDIR "/authkey", &st) == 0 && (st.st_mode & S_IROTH) != 0;
     gather_units(facts);

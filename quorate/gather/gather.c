@@ -30,6 +30,8 @@
 #define COLLECT_MS 100
 #define PORT_DEFAULT 5403
 #define CERTIFICATE_S 60
+#define EXAMINE_MS 60000
+#define EXAMINE_AGAIN_MS 10000 /* after a problem, so that its end shows soon */
 
 typedef void gatherer(struct facts *facts);
 
@@ -81,6 +83,7 @@ static void gather_probe(struct facts *facts)
     struct probe_params params = {.place = &place,
                                   .cluster_name = conf->value[CONF_CLUSTER_NAME],
                                   .host = host,
+                                  .is_brief = !facts->is_thorough,
                                   .without_tls = facts_tls_is_off(facts)};
     struct probe_result result;
     struct q_failure why;
@@ -108,7 +111,7 @@ static void gather_probe(struct facts *facts)
     if (result.arbiter_not_after != 0 &&
         (facts->probed.not_after == 0 || result.arbiter_not_after < facts->probed.not_after))
         facts->probed.not_after = result.arbiter_not_after;
-    if (result.step >= PROBE_HANDSHAKE)
+    if (result.step >= PROBE_HANDSHAKE && facts->is_thorough)
         note_opinion(&params, facts);
 }
 
@@ -144,7 +147,7 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
 {
     int ends[2];
 
-    workers->count = 0;
+    *workers = (struct workers){.all_ended = -1};
     if (pipe2(ends, O_CLOEXEC) != 0)
         return false;
     workers->all_ended = ends[0];
@@ -161,15 +164,17 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
     return workers->count == count;
 }
 
-/* Kills the processes that have not finished by then; their facts stay unknown. */
-static void finish(struct workers *workers, uint64_t end_ms)
+/* Kills the processes that have not finished by then; their facts stay unknown. False if any was. */
+static bool finish(struct workers *workers, uint64_t end_ms)
 {
-    (void)certs_wait(workers->all_ended, POLLIN, end_ms);
+    bool has_ended = certs_wait(workers->all_ended, POLLIN, MAX(end_ms, clock_monotonic_ms() + 2));
+
     close(workers->all_ended);
     for (size_t i = 0; i < workers->count; i++) {
         kill(workers->children[i], SIGKILL);
         waitpid(workers->children[i], NULL, 0);
     }
+    return has_ended;
 }
 
 /* ---- corosync ---- */
@@ -281,7 +286,7 @@ static bool probe_hosts(struct facts *facts)
     struct probe_facts first = {0};
     struct workers workers;
 
-    if (geteuid() != 0 && !facts->certificate.known)
+    if ((geteuid() != 0 && !facts->certificate.known) || gather_device_has_own_store())
         return true;
     memcpy(hosts, facts_conf(facts)->value[CONF_DEVICE_HOST], sizeof(hosts));
     for (const char *host; (host = strtok_r(rest, ", \t", &rest)) != NULL;) {
@@ -307,12 +312,83 @@ static bool look_closer(struct facts *facts)
     struct workers workers;
     bool started;
 
-    if (!start(&workers, (gatherer *const[]){gather_route, gather_stores}, 2, facts))
+    if (!start(&workers, (gatherer *const[]){gather_route, gather_stores, gather_boot}, 3, facts))
         return false;
     started = probe_hosts(facts);
     listen_again(facts);
-    finish(&workers, end_ms);
+    facts->examination_timed_out = !finish(&workers, end_ms);
     return started;
+}
+
+/* ---- the examination ---- */
+
+/*
+ * What "healthy" needs beyond the daemons' answers may take seconds. Only the first call waits for it. After
+ * that it is repeated in the background, on a copy of the facts, and each call gets the latest results.
+ */
+static struct {
+    struct facts *running, *latest;
+    struct workers workers;
+    uint64_t end_ms, due_ms;
+} examination;
+
+/* A device that is not connected says why by itself. */
+static void test_connection(struct facts *facts)
+{
+    if (facts->device.connected)
+        (void)probe_hosts(facts);
+}
+
+static bool begin_examination(const struct facts *facts)
+{
+    examination.running = share_facts();
+    if (examination.running == NULL)
+        return false;
+    *examination.running = *facts;
+    examination.end_ms = clock_monotonic_ms() + 2 * PROBE_MS + facts->timeout_ms;
+    return start(&examination.workers, (gatherer *const[]){gather_stores, gather_boot, test_connection}, 3,
+                 examination.running);
+}
+
+static void end_examination(void)
+{
+    static const struct boot_facts none;
+    struct facts *found = examination.running;
+    bool has_problem;
+
+    found->examination_timed_out = !finish(&examination.workers, examination.end_ms);
+    has_problem = found->examination_timed_out || memcmp(&found->boot, &none, sizeof(none)) != 0 ||
+                  found->probed.failures[0] != '\0' || found->store.contents.problem[0] != '\0' ||
+                  found->arbiter.store.contents.problem[0] != '\0';
+    examination.due_ms = clock_monotonic_ms() + (has_problem ? EXAMINE_AGAIN_MS : EXAMINE_MS);
+    if (examination.latest != NULL)
+        munmap(examination.latest, sizeof(*found));
+    examination.latest = found;
+    examination.running = NULL;
+}
+
+static bool examine(struct facts *facts)
+{
+    uint64_t now_ms = clock_monotonic_ms();
+    struct facts *latest;
+
+    if (examination.running == NULL && now_ms >= examination.due_ms && !begin_examination(facts))
+        return false;
+    if (examination.running != NULL &&
+        (examination.latest == NULL || now_ms >= examination.end_ms ||
+         poll(&(struct pollfd){examination.workers.all_ended, POLLIN, 0}, 1, 0) > 0))
+        end_examination();
+    latest = examination.latest;
+    if (!facts->device.connected) /* the test has only seen the beginning of this outage */
+        latest->probed.failures[0] = '\0';
+    facts->examination_timed_out = latest->examination_timed_out;
+    facts->boot = latest->boot;
+    facts->probed = latest->probed;
+    facts->store = latest->store;
+    facts->arbiter.store = latest->arbiter.store;
+    facts->arbiter.lacks_user = latest->arbiter.lacks_user;
+    memcpy(facts->arbiter.unreadable, latest->arbiter.unreadable, sizeof(facts->arbiter.unreadable));
+    return true;
 }
 
 const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
@@ -356,6 +432,9 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
         certificate = facts->certificate;
         arbiter_certificate = facts->arbiter_certificate;
     }
+    facts->is_thorough = depth == GATHER_THOROUGH;
+    if (started && depth == GATHER_HOST)
+        started = examine(facts);
     if (started && depth == GATHER_THOROUGH)
         started = look_closer(facts);
     if (!started) {

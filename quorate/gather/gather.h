@@ -14,13 +14,14 @@
 
 enum gather_depth {
     GATHER_NODE,    /* not the clusters of the arbiter on this host */
-    GATHER_HOST,    /* everything from daemons and files */
-    GATHER_THOROUGH /* also examine the certificates, and connect to each arbiter: some seconds more */
+    GATHER_DAEMONS, /* those too */
+    GATHER_HOST, /* what "healthy" needs: also the certificates, a test connection, and what a reboot reads */
+    GATHER_THOROUGH /* also why a link or the connection is down: some seconds more */
 };
 
 /*
  * NULL, with errno: no memory, or no processes. Free it with gather_free. On repeated calls, expensive
- * sources are read only once a minute.
+ * sources are read only once a minute, in the background.
  */
 const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth);
 void gather_free(const struct facts *facts); /* NULL is allowed */
@@ -48,12 +49,16 @@ void gather_certificate(struct facts *facts);
 void gather_stores(struct facts *facts); /* after the core, the files and the arbiter */
 void gather_services(struct facts *facts);
 void gather_recent_services(struct facts *facts); /* runs the probe only if nobody else has lately */
+void gather_boot(struct facts *facts);            /* after the daemons and the files */
 void gather_route(struct facts *facts);
 void gather_history(struct facts *facts); /* in the process itself, after the core */
 void gather_arbiter(struct facts *facts); /* in the process itself, since its clusters are on the heap */
 
 /* Starts the process that records events, unless it is running. Waits so long for it to be ready. */
 void gather_keep_recording(uint64_t timeout_ms);
+
+/* Whether the running device's options name certificates other than the usual ones. */
+bool gather_device_has_own_store(void);
 
 /* Adds the member "conditions" of a daemon's status. */
 void gather_conditions(const json_t *status, struct conditions_facts *conditions);

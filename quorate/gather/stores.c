@@ -57,14 +57,15 @@ static enum q_err read_node(const struct question *question, struct store_conten
     return err;
 }
 
-static enum q_err examine_arbiter(const struct certs_ca *ca, const char *dir, struct q_failure *why)
+static enum q_err examine_arbiter(const struct certs_ca *ca, const struct question *question,
+                                  struct q_failure *why)
 {
     STACK_OF(X509) *issued = NULL;
     struct revocations revoked;
     size_t unreadable = 0;
-    enum q_err err = revoked_read(dir, &revoked, why);
+    enum q_err err = revoked_read(question->place.dir, &revoked, why);
 
-    if (err == Q_OK)
+    if (err == Q_OK && question->is_thorough) /* there may be thousands */
         err = certs_ca_issued(ca, &issued, &unreadable, why);
     revocations_fini(&revoked);
     sk_X509_pop_free(issued, X509_free);
@@ -88,8 +89,7 @@ static enum q_err read_arbiter(const struct question *question, struct store_con
         return err;
     note_dates(certs_ca_identity(ca), contents);
     contents->is_in_rollover = roll_over_has_begun(ca);
-    if (question->is_thorough)
-        err = examine_arbiter(ca, question->place.dir, why);
+    err = examine_arbiter(ca, question, why);
     certs_ca_close(ca);
     return err;
 }
@@ -169,7 +169,8 @@ static void find_unreadable(const char *dir, struct arbiter_facts *arbiter)
 void gather_stores(struct facts *facts)
 {
     const struct config_file_facts conf = *facts_conf(facts); /* a child does not inherit the facts */
-    struct question node = {.cluster = conf.value[CONF_CLUSTER_NAME]}, arbiter = {.is_thorough = true};
+    struct question node = {.cluster = conf.value[CONF_CLUSTER_NAME]},
+                    arbiter = {.is_thorough = facts->is_thorough};
     bool is_stopped_arbiter = !facts_is_node(facts) && facts->arbiter.state == SOURCE_ABSENT &&
                               access(arbiter_path(ARBITER_PATH_CERTIFICATES), F_OK) == 0;
 
@@ -177,9 +178,13 @@ void gather_stores(struct facts *facts)
         return;
     certs_place_choose(false, CERTS_NODE_NSS, CERTS_NODE_PEM, &node.place);
     certs_place_choose(facts->arbiter.has_data_dir, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
-    if (facts_device_is_configured(facts) && !facts_tls_is_off(facts))
+    if (facts_device_is_configured(facts) && !facts_tls_is_off(facts) && !gather_device_has_own_store())
         examine(&node, &facts->store);
-    if (facts->arbiter.is_set_up || is_stopped_arbiter) {
+    /* Only a running arbiter knows that there should be a store, if it has been deleted. */
+    if (!facts->arbiter.is_set_up && strcmp(facts->arbiter.certificate_directory, CERTS_ARBITER_PEM) == 0)
+        certs_place_choose(true, CERTS_ARBITER_NSS, CERTS_ARBITER_PEM, &arbiter.place);
+    if (facts->arbiter.is_set_up || is_stopped_arbiter ||
+        strcmp(facts->arbiter.certificate_directory, arbiter.place.dir) == 0) {
         examine(&arbiter, &facts->arbiter.store);
         find_unreadable(arbiter.place.dir, &facts->arbiter);
     }

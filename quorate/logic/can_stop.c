@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "quorate/logic/can_stop.h"
 
+#include <string.h>
+
 #include "quorate/logic/checks.h"
 #include "quorate/logic/served.h"
 #include "quorate/logic/services.h"
+#include "quorate/logic/settings.h"
 
 /* "No" overrides "unknown", which overrides "yes". Among equals, the first reason stays. */
 static void object(struct stop_advice *advice, enum can_stop answer, const char *why)
@@ -40,9 +43,44 @@ static void consider_services(const struct facts *facts, const struct node_facts
     }
 }
 
+/* Why it is a risk to stop the node although the others would keep quorum; NULL: it is none. */
+static const char *find_risk(const struct facts *facts, const struct node_facts *node)
+{
+    struct setting_difference difference;
+
+    /* While votequorum waits for the vote, it still shows its answer for the previous ring. */
+    if (!node->is_member)
+        return fields_is(facts->device.cause, "vote", "undecided") ? "The arbiter has not decided yet."
+                                                                   : NULL;
+    for (uint32_t i = 0; i < facts->core.node_count; i++) {
+        const struct node_facts *one = &facts->core.nodes[i];
+
+        if (facts_has_other_arbiter(facts, one))
+            return "The nodes seem to use different arbiters.";
+        if (one->is_member && fields_has_id(facts->device.sees, "leased", one->id))
+            return "A node that has lost the arbiter may still hold its vote, and the others may have to "
+                   "wait.";
+    }
+    for (uint32_t i = 0; i < facts->device.conditions.count; i++) {
+        if (strcmp(facts->device.conditions.list[i].code, "duplicate_node") == 0)
+            return "A copy of a node is running, and may take its place at the arbiter.";
+    }
+    if (settings_find_hasty(facts) != NULL)
+        return "A timeout of the device is too short for its vote to count reliably.";
+    if (node->id == facts->core.own_id && settings_differ(facts, &difference))
+        return "The others would keep quorum, but this node would come back with other settings.";
+    return NULL;
+}
+
 void can_stop_node(const struct facts *facts, const struct node_facts *node, struct stop_advice *advice)
 {
+    const char *risk = node != NULL ? find_risk(facts, node) : NULL;
+
     outlook_can_stop(facts, node, advice);
+    if (risk != NULL && advice->answer == CAN_STOP_YES) {
+        *advice = (struct stop_advice){.answer = CAN_STOP_UNKNOWN, .command = "quorate doctor"};
+        SAY(advice->text, "Unknown. %s Run quorate doctor.", risk);
+    }
     if (node != NULL && node->is_member)
         consider_services(facts, node, advice);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checks of the certificate stores, and of test connections. Only the doctor gathers these facts. */
+/* Checks of the certificate stores, and of test connections. */
 #include <stdlib.h>
 
 #include "quorate/logic/checks.h"

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "quorate/logic/checks.h"
+#include "quorate/logic/redact.h"
+#include "quorate/logic/settings.h"
 
 /* ---- network ---- */
 
@@ -142,30 +144,30 @@ static bool say_reload_refused(const struct core_facts *core, struct finding *f)
 
 bool check_file(const struct facts *facts, struct finding *f)
 {
-    const struct config_file_facts *file = &facts->file, *running = &facts->core.running;
+    struct setting_difference one;
 
     if (say_reload_refused(&facts->core, f))
         return true;
-    if (!file->known || !running->known)
+    if (!settings_differ(facts, &one))
         return false;
-    for (int key = 0; key < CONF_KEY_COUNT; key++) {
-        const char *written = file->value[key], *used = running->value[key];
-
-        if (strcmp(written, used) == 0)
-            continue;
-        SAY(f->what, "The running corosync does not use the current corosync.conf of this node.");
-        SAY(f->evidence, "%s is %s in the file, and %s in corosync.", conf_key_names[key],
-            written[0] != '\0' ? written : "not set", used[0] != '\0' ? used : "not set");
-        if (key == CONF_CLUSTER_NAME || key == CONF_TRANSPORT)
-            SAY(f->remedy,
-                "A reload cannot change this setting, and a node that starts with it cannot join the "
-                "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
-        else
-            SAY(f->remedy,
-                "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of them.");
-        return true;
-    }
-    return false;
+    SAY(f->what, "The running corosync does not use the current corosync.conf of this node.");
+    /* A line that lacks its colon becomes a key that includes a part of the value. */
+    if (redact_is_secret(one.key) || strpbrk(one.key, " =") != NULL)
+        SAY(f->evidence, "%.*s differs.", (int)strcspn(one.key, " ="), one.key);
+    else
+        SAY(f->evidence, "%s is %s in the file, and %s in corosync.", one.key,
+            one.written[0] != '\0' ? one.written : "not set", one.used[0] != '\0' ? one.used : "not set");
+    if (strcmp(one.key, "totem.cluster_name") == 0 || strcmp(one.key, "totem.transport") == 0)
+        SAY(f->remedy,
+            "A reload cannot change this setting, and a node that starts with it cannot join the "
+            "others. Undo the change, or plan an outage: stop corosync on all nodes, then start it.");
+    else if (one.needs_restart)
+        SAY(f->remedy, "corosync reads this setting only when it starts. Undo the change, or restart "
+                       "corosync on one node at a time.");
+    else
+        SAY(f->remedy, "Make sure that all nodes have the same file, then run corosync-cfgtool -R on one of "
+                       "them. If that does not help, the setting needs a restart of corosync.");
+    return true;
 }
 
 /* Only files with a version can be compared. */
@@ -189,17 +191,11 @@ bool check_versions(const struct facts *facts, struct finding *f)
     return true;
 }
 
-static bool is_set(const struct config_file_facts *conf, enum conf_key key)
-{
-    return conf->value[key][0] != '\0' && strcmp(conf->value[key], "none") != 0;
-}
-
 bool check_encryption(const struct facts *facts, struct finding *f)
 {
     const struct config_file_facts *conf = &facts->core.running;
 
-    if (!conf->known || is_set(conf, CONF_CIPHER) || is_set(conf, CONF_HASH) ||
-        strcmp(conf->value[CONF_SECAUTH], "on") == 0)
+    if (!conf->known || facts_is_encrypted(conf))
         return false;
     SAY(f->what, "The nodes talk to each other in plain text: anyone on their network can read the traffic "
                  "and pose as a node. Any user of a node can pose as one too, and take over the cluster.");

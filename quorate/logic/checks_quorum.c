@@ -289,6 +289,8 @@ bool check_even(const struct facts *facts, struct finding *f)
         !outlook_weakness(facts, weakness, sizeof(weakness)))
         return false;
     SAY(f->what, "There are %" PRIu32 " nodes and no arbiter. %s", count, weakness);
+    if (!outlook_is_proven(facts, facts->services.has_fencing, weakness, sizeof(weakness)))
+        f->severity = SEVERITY_WARNING;
     SAY(f->remedy, "Add an arbiter on another machine: see invite and join in quorate(8).");
     return true;
 }

@@ -56,6 +56,17 @@ bool facts_tls_is_off(const struct facts *facts)
     return text_parse_bool(facts_conf(facts)->value[CONF_DEVICE_TLS], &uses_tls) && !uses_tls;
 }
 
+static bool is_set(const struct config_file_facts *conf, enum conf_key key)
+{
+    return conf->value[key][0] != '\0' && strcmp(conf->value[key], "none") != 0;
+}
+
+bool facts_is_encrypted(const struct config_file_facts *conf)
+{
+    return is_set(conf, CONF_CIPHER) || is_set(conf, CONF_HASH) ||
+           strcmp(conf->value[CONF_SECAUTH], "on") == 0;
+}
+
 enum obstacle facts_obstacle(const struct facts *facts)
 {
     enum obstacle reported = obstacle_in_fields(facts->device.cause);
@@ -96,6 +107,43 @@ const struct node_facts *facts_find_node(const struct core_facts *core, const ch
             found = &core->nodes[i];
     }
     return found;
+}
+
+const struct node_facts *facts_arbiter_node(const struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    const char *host = core->running.value[CONF_DEVICE_HOST],
+               *list = fields_find(facts->device.sees, "local");
+    uint32_t id = fields_next_id(&list);
+
+    /* If several nodes find one arbiter at an address of their own, they use tunnels or proxies. */
+    if (id != 0)
+        return list == NULL ? facts_node(core, id) : NULL;
+    if (facts->device.arbiter_is_local)
+        return facts_node(core, core->own_id);
+    for (uint32_t i = 0; host[0] != '\0' && i < core->node_count; i++) {
+        for (int link = 0; link < FACTS_LINKS_MAX; link++) {
+            if (strcmp(host, core->nodes[i].links[link].address) == 0 ||
+                strcmp(host, core->nodes[i].name) == 0)
+                return &core->nodes[i];
+        }
+    }
+    return NULL;
+}
+
+bool facts_is_absent(const struct facts *facts, const struct node_facts *node)
+{
+    return fields_has_id(facts->device.sees, "absent", node->id);
+}
+
+bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node)
+{
+    const struct device_facts *device = &facts->device;
+
+    /* An arbiter that has just rebooted does not know of the lease on which the node may still be voting. */
+    return node->has_device_vote && facts_is_absent(facts, node) && !device->promised &&
+           !fields_has_id(device->sees, "leased", node->id) &&
+           facts->now - device->sees_since > 2 * device->lease_ms / 1000;
 }
 
 uint32_t facts_count_configured(const struct core_facts *core)

@@ -25,6 +25,7 @@
 #define FACTS_COMMAND_SIZE 320
 #define FACTS_SILENCED_MAX 64
 #define FACTS_CONDITIONS_MAX 32
+#define FACTS_SETTINGS_SIZE 131072
 
 /* A daemon that is asked over a local socket. */
 enum source {
@@ -74,6 +75,13 @@ enum conf_key {
 
 extern const char *const conf_key_names[CONF_KEY_COUNT];
 
+/* All keys of the sections totem, nodelist and quorum (settings.h). */
+struct settings_facts {
+    bool is_complete;
+    uint32_t size;
+    char text[FACTS_SETTINGS_SIZE]; /* "KEY\0VALUE\0" for each */
+};
+
 struct config_file_facts {
     bool known;
     char value[CONF_KEY_COUNT][FACTS_TEXT_SIZE]; /* "": not set */
@@ -95,14 +103,15 @@ struct link_facts {
 struct node_facts {
     uint32_t id;
     uint32_t votes;
-    bool is_configured;         /* in the node list */
-    bool is_member;             /* of this node's ring */
-    bool has_device;            /* a member whose device is registered with its corosync and alive */
-    bool has_device_vote;       /* a member that counts the device's votes */
-    bool has_registered_device; /* a member whose device is registered, even if it has died since */
-    bool master_wins;           /* its device has asked for that */
-    uint64_t config_version;    /* of the configuration that a member runs with; 0: not set */
-    char name[FACTS_TEXT_SIZE]; /* its name or address in the node list, or "node 7"; never "" */
+    bool is_configured;              /* in the node list */
+    bool is_member;                  /* of this node's ring */
+    bool has_device;                 /* a member whose device is registered with its corosync and alive */
+    bool has_device_vote;            /* a member that counts the device's votes */
+    bool has_registered_device;      /* a member whose device is registered, even if it has died since */
+    bool master_wins;                /* its device has asked for that */
+    uint64_t config_version;         /* of the configuration that a member runs with; 0: not set */
+    char name[FACTS_TEXT_SIZE];      /* its name or address in the node list, or "node 7"; never "" */
+    char addresses[FACTS_TEXT_SIZE]; /* that corosync uses: "r(0) ip(10.1.0.1) r(1) ip(10.2.0.1) " */
     struct link_facts links[FACTS_LINKS_MAX];
 };
 
@@ -131,8 +140,9 @@ struct core_facts {
     bool quorate;
     bool waits_for_all; /* quorum is withheld until all nodes have been seen at once */
     bool two_node;
-    bool wait_for_all, auto_tie_breaker, allow_downscale; /* the options that are in force */
-    uint32_t expected_votes_barrier;                      /* allow_downscale does not go below it */
+    bool wait_for_all, auto_tie_breaker, allow_downscale,
+        last_man_standing;           /* the options that are in force */
+    uint32_t expected_votes_barrier; /* allow_downscale does not go below it */
     uint32_t removed_id; /* a former member that is no longer in the node list; 0: corosync remembers none */
     uint32_t own_id;
     char ring_id[32]; /* "1.1e", as corosync-quorumtool shows it */
@@ -144,9 +154,11 @@ struct core_facts {
     char loopback_name
         [FACTS_TEXT_SIZE]; /* this node's address in the node list, if it is a name for 127.x.y.z */
     char loopback_address[FACTS_TEXT_SIZE];
+    bool has_reloaded;
     bool reload_refused;                /* the latest corosync-cfgtool -R failed on this node, */
     char reload_error[FACTS_TEXT_SIZE]; /* for this reason, if corosync tells */
     struct config_file_facts running;
+    struct settings_facts settings;
     struct ring_facts ring;
     struct interface_facts interfaces[FACTS_LINKS_MAX]; /* by link */
     uint32_t node_count;
@@ -179,6 +191,11 @@ struct device_facts {
     char tie_breaker[FACTS_TEXT_SIZE];
     char why[FACTS_WHY_SIZE]; /* "No: the arbiter refused it (...)"; an upstream device says nothing */
     char cause[FIELDS_SIZE];  /* the same as fields: base all conclusions on these */
+    char sees[FIELDS_SIZE];   /* what our arbiter sees (qnetd/logic/presence.c); "": not known */
+    int64_t sees_since;
+    int64_t configured; /* when our device last read the configuration */
+    char address[64];   /* of its connection, with the port */
+    bool arbiter_is_local;
 };
 
 /* A unit of systemd. Without systemd nothing is known. */
@@ -187,7 +204,7 @@ struct unit_facts {
     bool starts_at_boot;
 };
 
-/* An attempt to reach the arbiter as a device would. Only the doctor makes it. */
+/* An attempt to reach the arbiter as a device would. */
 struct probe_facts {
     char host[FACTS_TEXT_SIZE];
     bool has_passed; /* nothing was wrong */
@@ -208,7 +225,7 @@ struct store_contents {
     bool is_in_rollover;
 };
 
-/* The certificate store of this node, or of the arbiter on this host. Only the doctor examines it. */
+/* The certificate store of this node, or of the arbiter on this host. */
 struct store_facts {
     char directory[FACTS_TEXT_SIZE];
     char exposed[FACTS_WHY_SIZE]; /* keys that are open to all users: each path follows a space */
@@ -266,11 +283,12 @@ struct cluster_facts {
 struct arbiter_facts {
     enum source state;
     struct conditions_facts conditions;
-    bool is_set_up;                  /* there are an arbiter's certificates */
-    bool has_data_dir;               /* it is run by `quorate arbiter`, not by its systemd unit */
-    bool lacks_user;                 /* that of its unit */
-    char unreadable[FACTS_WHY_SIZE]; /* by that user: each path follows a space */
-    int64_t not_after;               /* of the certificate that it uses */
+    bool is_set_up;                              /* there are an arbiter's certificates */
+    bool has_data_dir;                           /* it is run by `quorate arbiter`, not by its systemd unit */
+    char certificate_directory[FACTS_TEXT_SIZE]; /* that our running arbiter uses; "": none */
+    bool lacks_user;                             /* that of its unit */
+    char unreadable[FACTS_WHY_SIZE];             /* by that user: each path follows a space */
+    int64_t not_after;                           /* of the certificate that it uses */
     struct unit_facts unit;
     struct store_facts store;
     char etcd_problem[FACTS_WHY_SIZE];  /* one of several: why it cannot use etcd, */
@@ -322,6 +340,25 @@ struct proxmox_facts {
     bool device_stops_early;          /* its unit is not ordered before the HA daemons */
 };
 
+/* Why this machine might not come back from a reboot as it is now. The comments describe the evidence. */
+enum boot_problem {
+    BOOT_FILE_INVALID, /* corosync.conf or uidgid.d: what is wrong */
+    BOOT_KEY_MISSING,  /* totem's key: its path */
+    BOOT_KEY_CHANGED,
+    BOOT_NAME,      /* the name, and the address that is in use */
+    BOOT_PORT,      /* the configured one, on which corosync does not listen */
+    BOOT_DIRECTORY, /* its path, and the error */
+    BOOT_HEURISTIC, /* the program, and the error */
+    BOOT_PROGRAM,   /* of a running daemon: likewise */
+    BOOT_MASKED,    /* the unit */
+    BOOT_OPTIONS,   /* the file that has changed */
+    BOOT_PROBLEM_COUNT
+};
+
+struct boot_facts {
+    char evidence[BOOT_PROBLEM_COUNT][2 * FACTS_TEXT_SIZE]; /* "": none */
+};
+
 struct history; /* events.h */
 
 struct facts {
@@ -351,6 +388,10 @@ struct facts {
     bool without_locked_memory;    /* corosync runs, and its memory may be swapped out */
     bool clock_is_free;            /* the clock is not synchronised; known under systemd only */
     char arbiter_interface[16];    /* by which this node sends to its arbiter; "": not known */
+    struct settings_facts file_settings;
+    struct boot_facts boot;
+    bool is_thorough;              /* the doctor asks */
+    bool examination_timed_out;    /* so the stores and `boot` may have unknown problems */
     const struct history *history; /* NULL: not known */
     uint32_t silenced_count;
     char silenced[FACTS_SILENCED_MAX][FACTS_TEXT_SIZE]; /* names of checks, as the administrator gave them */
@@ -385,6 +426,9 @@ const struct config_file_facts *facts_conf(const struct facts *facts);
 bool facts_device_is_configured(const struct facts *facts);
 bool facts_tls_is_off(const struct facts *facts);
 
+/* Whether the ring uses a key. */
+bool facts_is_encrypted(const struct config_file_facts *conf);
+
 /* What keeps a device that is not connected from its arbiter: by a probe, or as our device says. */
 enum obstacle facts_obstacle(const struct facts *facts);
 
@@ -393,6 +437,15 @@ void facts_arbiter_host(const struct facts *facts, char host[FACTS_TEXT_SIZE]);
 
 /* The other node of a two-node cluster, if it is a member; otherwise NULL. */
 const struct node_facts *facts_peer(const struct core_facts *core);
+
+/* The node on which the arbiter runs; NULL: none, as far as is known. */
+const struct node_facts *facts_arbiter_node(const struct facts *facts);
+
+/* Whether our arbiter says that this node is not connected to it. */
+bool facts_is_absent(const struct facts *facts, const struct node_facts *node);
+
+/* Whether the node has kept casting a vote that cannot be from this node's arbiter. */
+bool facts_has_other_arbiter(const struct facts *facts, const struct node_facts *node);
 
 /* The length of the node list. */
 uint32_t facts_count_configured(const struct core_facts *core);

@@ -31,6 +31,9 @@ static const struct check {
     {"change", check_change, .severity = SEVERITY_WARNING},
     {"loopback_address", check_loopback, .severity = SEVERITY_PROBLEM},
     {"no_quorum", check_quorum, {"loopback_address"}, .severity = SEVERITY_PROBLEM},
+    {"different_arbiters", check_other_arbiter, .severity = SEVERITY_PROBLEM},
+    {"arbiter_on_node", check_arbiter_on_node, .severity = SEVERITY_WARNING, .costs_vote = true},
+    {"neighbour_disk", check_neighbour_disk, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"unequal_votes", check_unequal_votes, .severity = SEVERITY_PROBLEM},
     {"device",
      check_device,
@@ -49,9 +52,15 @@ static const struct check {
     {"node_missing", check_missing, {"loopback_address"}, SEVERITY_WARNING, .costs_vote = true},
     {"removed_node", check_removed, .severity = SEVERITY_WARNING, .costs_vote = true},
     {"neighbour_device", check_neighbours, {"device", "arbiter"}, .severity = SEVERITY_WARNING},
+    {"neighbour_absent",
+     check_neighbour_absent,
+     {"different_arbiters", "neighbour_device"},
+     .severity = SEVERITY_WARNING},
     {"even_without_device", check_even, .severity = SEVERITY_ADVICE},
     {"no_reserve", check_no_reserve, .severity = SEVERITY_PROBLEM},
     {"certificate_ends", check_certificate_ends, .severity = SEVERITY_WARNING},
+    {"short_timeout", check_short_timeout, .severity = SEVERITY_WARNING},
+    {"corosync_boot", check_core_boot, .severity = SEVERITY_WARNING},
     {"device_boot", check_device_boot, {"corosync"}, .severity = SEVERITY_WARNING},
     {"arbiter_boot", check_arbiter_boot, .severity = SEVERITY_WARNING},
     {"node_store", check_node_store, {"device", "arbiter"}, .severity = SEVERITY_WARNING},
@@ -83,6 +92,17 @@ static const struct check {
      {"two_node_with_device", "change_unfinished", "proxmox_file"},
      .severity = SEVERITY_WARNING},
     {"files_differ", check_versions, {"file_not_read"}, .severity = SEVERITY_WARNING},
+    {"file_invalid", check_file_invalid, {"two_node_with_device"}, .severity = SEVERITY_WARNING},
+    {"key_missing", check_key_missing, .severity = SEVERITY_WARNING},
+    {"key_changed", check_key_changed, .severity = SEVERITY_WARNING},
+    {"name_changed", check_name_changed, {"loopback_address"}, .severity = SEVERITY_WARNING},
+    {"port_changed", check_port_changed, {"file_not_read", "link_down"}, .severity = SEVERITY_WARNING},
+    {"disk", check_disk, .severity = SEVERITY_WARNING},
+    {"heuristic_missing", check_heuristic_missing, .severity = SEVERITY_WARNING},
+    {"program_missing", check_program_missing, .severity = SEVERITY_WARNING},
+    {"unit_masked", check_unit_masked, .severity = SEVERITY_WARNING},
+    {"options_changed", check_options_changed, .severity = SEVERITY_WARNING},
+    {"not_examined", check_examination, .severity = SEVERITY_WARNING},
     {"pauses", check_pauses, .severity = SEVERITY_WARNING},
     {"key_file", check_key_file, .severity = SEVERITY_WARNING},
     {"private_keys", check_private_keys, .severity = SEVERITY_WARNING},
@@ -91,6 +111,7 @@ static const struct check {
     {"notify_ignored", check_notify_ignored, .severity = SEVERITY_WARNING},
     {"silenced_unknown", check_silenced_names, .severity = SEVERITY_WARNING},
     {"reset", check_reset, .severity = SEVERITY_ADVICE},
+    {"unproven", check_unproven, .severity = SEVERITY_WARNING},
     {"quorum_losses", check_quorum_losses, .severity = SEVERITY_ADVICE},
     {"vote_losses", check_vote_losses, .severity = SEVERITY_ADVICE},
     {"rollover", check_rollover, .severity = SEVERITY_ADVICE},
@@ -205,6 +226,17 @@ static enum severity rank(const struct finding *finding)
     return finding->silenced ? SEVERITY_GOOD : finding->severity;
 }
 
+/* Whether "healthy" is ruled out already, or the administrator has accepted a lack of votes. */
+static bool has_weakness(const struct findings *findings)
+{
+    for (unsigned i = 0; i < findings->count; i++) {
+        if (findings->list[i].silenced && (strcmp(findings->list[i].name, "even_without_device") == 0 ||
+                                           strcmp(findings->list[i].name, "node_missing") == 0))
+            return true;
+    }
+    return findings->problems > 0;
+}
+
 /* Behind all findings that are at least as bad. */
 static void insert(struct findings *findings, const struct finding *finding)
 {
@@ -226,6 +258,7 @@ static const struct {
     {"qdevice.certificates_unusable", "node_store"},
     {"qdevice.certificate_store", "private_keys"},
     {"qdevice.corosync_connection", "corosync"},
+    {"qdevice.heuristics", "heuristic_missing"},
     {"qdevice.corosync_hung", "corosync"},
     {"qdevice.config_rejected", "unequal_votes"},
     {"qdevice.unequal_votes", "unequal_votes"},
@@ -281,7 +314,7 @@ void findings_find(const struct facts *facts, struct findings *findings)
 
         SAY(finding.name, "%s", check->name);
         if (is_explained(check, findings) || (check->check == check_no_reserve && vote_is_missing) ||
-            !check->check(facts, &finding))
+            (check->check == check_unproven && has_weakness(findings)) || !check->check(facts, &finding))
             continue;
         vote_is_missing = vote_is_missing || check->costs_vote;
         if (check->costs_vote && needs_every_vote)

@@ -12,7 +12,7 @@
 
 extern const char *const severity_names[]; /* for programs: "warning" */
 
-#define FINDINGS_MAX 128
+#define FINDINGS_MAX 160
 
 struct findings {
     unsigned count;

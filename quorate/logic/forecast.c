@@ -108,6 +108,12 @@ static bool removed_nodes_are_known(const struct facts *facts, const struct devi
     return count == 0 || (count == 1 && !rules->has_heuristics);
 }
 
+static bool hits_arbiter(const struct facts *facts, struct failure failure)
+{
+    return failure.kind == FAILURE_ARBITER ||
+           (failure.kind != FAILURE_PARTITION && failure.node == facts_arbiter_node(facts));
+}
+
 static unsigned questions_about_device(const struct facts *facts, struct failure failure)
 {
     const struct device_facts *device = &facts->device;
@@ -118,7 +124,7 @@ static unsigned questions_about_device(const struct facts *facts, struct failure
 
     if (rides_out || may_keep)
         open |= ASSUME_VOTES_LEFT_OVER;
-    if (failure.kind == FAILURE_ARBITER) {
+    if (hits_arbiter(facts, failure)) {
         open |= may_keep ? ASSUME_UPSTREAM_DEVICES : 0;
         if (strpbrk(facts->core.running.value[CONF_DEVICE_HOST], ", ") == NULL)
             return open;
@@ -183,6 +189,10 @@ static enum side side_of(const struct trial *trial, const struct node_facts *nod
 {
     if (!node->is_member)
         return node->is_configured && assumes(trial, ASSUME_MISSING_RUN) ? SIDE_MISSING : SIDE_DOWN;
+    /* Corosync exits if it cannot store the ID of the new ring. */
+    if (trial->failure.kind != FAILURE_ARBITER &&
+        fields_has_id(trial->facts->device.sees, "read_only", node->id))
+        return SIDE_DOWN;
     if (!forecast_is_hit(&trial->facts->core, trial->failure, node))
         return SIDE_REST;
     return trial->failure.kind == FAILURE_PARTITION ? SIDE_CUT_OFF : SIDE_DOWN;
@@ -201,7 +211,7 @@ static bool reports(const struct trial *trial, const struct node_facts *node)
 
     if (!node->is_member)
         return true;
-    if (is_own(facts, node) && device->state == SOURCE_ABSENT)
+    if ((is_own(facts, node) && device->state == SOURCE_ABSENT) || facts_is_absent(facts, node))
         return false;
     if (trial->arbiter_withholds)
         return assumes(trial, ASSUME_ARBITER_GRANTS) && node->has_device;
@@ -363,7 +373,8 @@ static void ask_arbiter(struct trial *trial)
                     !(is_upstream_arbiter(trial) && upstream_passes_over(&input.view, core->nodes[i].id));
 
         /* The algorithm "test" has no decision: every device that asks gets the vote. */
-        trial->has_vote[i] = (wins || algorithm->decide == NULL) && reports(trial, &core->nodes[i]);
+        trial->has_vote[i] = ((wins || algorithm->decide == NULL) && reports(trial, &core->nodes[i])) ||
+                             facts_has_other_arbiter(trial->facts, &core->nodes[i]);
     }
 }
 
@@ -398,7 +409,7 @@ static void cast_votes(struct trial *trial)
         trial->has_vote[voter - facts->core.nodes] = true;
         return;
     }
-    if (trial->failure.kind != FAILURE_ARBITER || assumes(trial, ASSUME_SPARE_ARBITER)) {
+    if (!hits_arbiter(facts, trial->failure) || assumes(trial, ASSUME_SPARE_ARBITER)) {
         ask_arbiter(trial);
         return;
     }
@@ -562,7 +573,7 @@ void forecast_run(const struct facts *facts, struct failure failure, unsigned as
                           .rules = facts_device_rules(facts),
                           .arbiter_withholds = arbiter_withholds(facts)};
     bool is_renewed =
-        device->connected && (failure.kind != FAILURE_ARBITER || assumes(&trial, ASSUME_SPARE_ARBITER));
+        device->connected && (!hits_arbiter(facts, failure) || assumes(&trial, ASSUME_SPARE_ARBITER));
     struct forecast later;
 
     for (uint32_t i = 0; i < facts->core.node_count; i++)

@@ -335,6 +335,22 @@ bool outlook_weakness(const struct facts *facts, char *text, size_t size)
     return false;
 }
 
+bool outlook_is_proven(const struct facts *facts, bool is_fenced, char *text, size_t size)
+{
+    struct failure failures[OUTLOOK_FAILURES_MAX];
+
+    for (size_t i = outlook_failures(facts, failures); i-- > 0;) {
+        struct outlook outlook;
+
+        outlook_find(facts, failures[i], &outlook);
+        if (outlook.outcome == OUTCOME_CONTINUES || (outlook.outcome == OUTCOME_SPLIT_BRAIN && is_fenced))
+            continue;
+        outlook_sentence(facts, &outlook, text, size);
+        return false;
+    }
+    return true;
+}
+
 /* ---- all failures in short ---- */
 
 struct summary {
@@ -443,6 +459,8 @@ void outlook_can_stop(const struct facts *facts, const struct node_facts *node, 
     else if (!spares_all(core, outlook.failure, outlook.surely))
         advice->answer = CAN_STOP_UNKNOWN;
     words_add(advice->text, sizeof(advice->text), "%s", words[advice->answer]);
+    if (advice->answer == CAN_STOP_NO && node != NULL && node == facts_arbiter_node(facts))
+        words_add(advice->text, sizeof(advice->text), "The arbiter runs on %s. ", node->name);
     if (advice->answer != CAN_STOP_UNKNOWN) {
         add_prediction(facts, &outlook, advice->text, sizeof(advice->text));
         return;

@@ -47,6 +47,12 @@ const char *outlook_command(const struct outlook *outlook);
 /* The sentence about a failure that is known to cause split brain or to stop the cluster. False: none is. */
 bool outlook_weakness(const struct facts *facts, char *text, size_t size);
 
+/*
+ * Whether the cluster is known to survive each failure with one quorate partition. With `is_fenced`, two are
+ * good enough. If not, `text` is the sentence about one such failure.
+ */
+bool outlook_is_proven(const struct facts *facts, bool is_fenced, char *text, size_t size);
+
 /* All failures in a few sentences, with `separator` between them; "" unless this node is quorate. */
 void outlook_summary(const struct facts *facts, const char *separator, char *text, size_t size);
 

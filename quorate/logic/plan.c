@@ -378,8 +378,9 @@ static void compare_findings(const struct facts *facts, struct plan *plan, struc
     for (unsigned i = 0; i < plan->findings_after.problems; i++) {
         const struct finding *finding = &plan->findings_after.list[i];
 
-        /* The outlook has already said what no_reserve would. */
-        if (has_finding(&plan->findings_before, finding->name) || strcmp(finding->name, "no_reserve") == 0)
+        /* The outlook has already said what these three would. */
+        if (has_finding(&plan->findings_before, finding->name) || strcmp(finding->name, "no_reserve") == 0 ||
+            strcmp(finding->name, "unproven") == 0 || strcmp(finding->name, "even_without_device") == 0)
             continue;
         text_append(out, "\n");
         findings_put(finding, false, out);

@@ -34,7 +34,7 @@ static bool is_command(const char *name)
     return strstr(name, "exec_") != NULL;
 }
 
-static bool is_secret(const char *name)
+bool redact_is_secret(const char *name)
 {
     return has_part(name, "key") || is_command(name) || strstr(name, "passw") != NULL ||
            strstr(name, "secret") != NULL;
@@ -52,7 +52,7 @@ static void put_value(const char *name, const char *value, bool in_secret_sectio
 
     if (is_command(name) && value[0] == '/')
         text_append(out, "%.*s%s\n", program, value, value[program] != '\0' ? " (arguments left out)" : "");
-    else if (in_secret_section || is_secret(name) || value[strcspn(value, " \t\r")] != '\0' ||
+    else if (in_secret_section || redact_is_secret(name) || value[strcspn(value, " \t\r")] != '\0' ||
              strlen(value) > PLAIN_LENGTH_MAX)
         text_append(out, "(left out)\n");
     else
@@ -77,7 +77,7 @@ void redact_conf(const char *text, size_t size, struct q_buf *out)
         }
         if (event == CONF_EVENT_SECTION) {
             text_append(out, "%*s%s {\n", indent - INDENT, "", reader.name);
-            if (secret_depth == 0 && is_secret(reader.name))
+            if (secret_depth == 0 && redact_is_secret(reader.name))
                 secret_depth = reader.depth;
         } else if (event == CONF_EVENT_END) {
             text_append(out, "%*s}\n", indent, "");

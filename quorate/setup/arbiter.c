@@ -106,7 +106,7 @@ enum q_err setup_log(const struct setup_options *options, const char *cluster, b
 
     if (err != Q_OK)
         return err;
-    facts = gather(options->timeout_ms, GATHER_HOST);
+    facts = gather(options->timeout_ms, GATHER_DAEMONS);
     err = facts != NULL ? print_log(&facts->arbiter, json_object_get(answer, "decisions"), cluster, json, why)
                         : q_fail(why, Q_ERR_IO, "Cannot start the processes that ask the daemons.");
     gather_free(facts);

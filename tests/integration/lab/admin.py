@@ -132,6 +132,7 @@ def _add_units(node, flavour):
     (units / "corosync-qdevice.service").write_text(f"[Service]\nExecStart={program('corosync-qdevice', flavour)} -f\n")
     (units / "corosync.service").write_text("[Service]\n")
     run(node.host, "/usr/bin/mount", "-t", "tmpfs", "none", "/lib/systemd/system")
+    run(node.host, "/usr/bin/mount", "-t", "tmpfs", "none", "/etc/systemd/system")
     run(node.host, "/usr/bin/mount", "--bind", _SYSTEMCTL, "/usr/bin/systemctl")
     check(systemctl(node, "enable", "corosync"), "corosync is enabled")
 

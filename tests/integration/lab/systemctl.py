@@ -4,7 +4,10 @@
 
 Supports what pcs uses, with the machine's own unit files and those in /run/systemd/system: start, stop, restart, kill, enable, disable, is-active,
 is-enabled, cat, list-unit-files. In a unit it evaluates ExecStart, ExecStop, EnvironmentFile, Type=notify (start returns when the daemon says
-that it is ready), User, RuntimeDirectory and Requires, the last both ways. Enabled and running units are recorded under /run/units.
+that it is ready), User, StateDirectory, RuntimeDirectory and Requires, the last both ways. Enabled and running units are recorded under /run/units.
+
+A host that has mounted its own /etc/systemd/system gets the links of enabled units there, and can have drop-ins and masks. One that
+has /var/log/units keeps the logs there.
 """
 
 import os
@@ -19,6 +22,9 @@ import time
 
 STATE = pathlib.Path("/run/units")
 UNITS = (pathlib.Path("/run/systemd/system"), pathlib.Path("/lib/systemd/system"))
+ETC = pathlib.Path("/etc/systemd/system") if os.path.ismount("/etc/systemd/system") else STATE
+WANTS = ETC / "multi-user.target.wants"
+LOGS = pathlib.Path("/var/log/units") if os.path.isdir("/var/log/units") else STATE
 READY_S = 60
 STOP_S = 10
 
@@ -37,7 +43,9 @@ class Unit:
         path = next((path for path in unit_files() if path.stem == self.name), None)
         if not path:
             sys.exit(f"Unit {self.name}.service could not be found.")
-        for line in path.read_text().splitlines():
+        self.path = path
+        files = [path, *sorted(ETC.glob(f"{path.name}.d/*.conf"))]
+        for line in "\n".join(file.read_text() for file in files).splitlines():
             key, equals, value = line.partition("=")
             if equals and not line.startswith("#"):
                 self.options.setdefault(key, []).append(value)
@@ -86,6 +94,8 @@ class Unit:
     def start(self):
         if self.pid():
             return
+        if (ETC / self.path.name).is_char_device():
+            sys.exit(f"Unit {self.path.name} is masked.")
         for name in self.required():
             Unit(name).start()
         values = self.environment()
@@ -95,9 +105,13 @@ class Unit:
             directory.mkdir(exist_ok=True)
             directory.chmod(int(self.one("RuntimeDirectoryMode", "755"), 8))
             shutil.chown(directory, user or "root", user or "root")
+        for name in self.one("StateDirectory").split():
+            if not os.path.isdir(directory := f"/var/lib/{name}"):
+                os.mkdir(directory, int(self.one("StateDirectoryMode", "755"), 8))
+                shutil.chown(directory, user or "root", user or "root")
         address = str(STATE / f"{self.name}.notify")
         pathlib.Path(address).unlink(missing_ok=True)
-        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify, open(STATE / f"{self.name}.log", "ab") as log:
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as notify, open(LOGS / f"{self.name}.log", "ab") as log:
             notify.bind(address)
             os.chmod(address, 0o666)
             if self.one("Type") == "notify":
@@ -160,10 +174,10 @@ def main(verb, *names):
     names = [name for name in names if not name.startswith("-")]
     if verb == "list-unit-files":
         for path in unit_files():
-            print(f"{path.name:<50} {'enabled' if (STATE / (path.stem + '.enabled')).exists() else 'disabled'}")
+            print(f"{path.name:<50} {'enabled' if (WANTS / path.name).exists() else 'disabled'}")
         return 0
     for unit in map(Unit, names):
-        marker = STATE / f"{unit.name}.enabled"
+        marker = WANTS / unit.path.name
         if verb == "start":
             unit.start()
         elif verb == "restart":
@@ -177,7 +191,11 @@ def main(verb, *names):
             if unit.pid():
                 os.kill(unit.pid(), signal.SIGTERM)
         elif verb == "enable":
-            marker.touch()
+            WANTS.mkdir(exist_ok=True)
+            if not marker.is_symlink():
+                marker.symlink_to(unit.path)
+            if "--now" in sys.argv:
+                unit.start()
         elif verb == "disable":
             marker.unlink(missing_ok=True)
         elif verb == "is-enabled":

@@ -5,6 +5,7 @@
 
 #include "common/base/array.h"
 #include "quorate/logic/findings.h"
+#include "quorate/logic/settings.h"
 #include "tests/unit/support/unit.h"
 
 #define NOW 1800000000
@@ -106,12 +107,12 @@ static void the_exit_status_follows_the_manual(void **state)
         {2, 2, GONE, 0, 2},     {2, 1, GONE, 0, 2},
         {4, 4, VOTES, 0, 0},    {4, 3, VOTES, 0, 1},
         {4, 2, VOTES, 0, 2},    {4, 4, GONE, 0, 1},
-        {4, 3, GONE, 0, 2},     {1, 1, NONE, 0, 0},
+        {4, 3, GONE, 0, 2},     {1, 1, NONE, 0, 1},
         {2, 2, NONE, 0, 2},     {3, 3, NONE, 0, 0},
         {3, 2, NONE, 0, 2},     {3, 1, NONE, 0, 2},
-        {4, 4, NONE, 0, 0},     {4, 3, NONE, 0, 2},
+        {4, 4, NONE, 0, 1},     {4, 3, NONE, 0, 2},
         {5, 4, NONE, 0, 1},     {5, 3, NONE, 0, 2},
-        {2, 2, TWO_NODE, 0, 0}, {2, 1, TWO_NODE, 0, 1},
+        {2, 2, TWO_NODE, 0, 1}, {2, 1, TWO_NODE, 0, 1},
     };
 
     (void)state;
@@ -198,6 +199,85 @@ static void no_vote_is_promised(void **state)
     assert_says(found("no_quorum")->remedy, "went to n2", true);
 }
 
+static void an_unknown_condition_is_shown(void **state)
+{
+    (void)state;
+    cluster(2, 2, VOTES);
+    facts.device.conditions.count = 1;
+    facts.device.conditions.list[0] = (struct condition_facts){"novel", "grave", NOW - 600, "It is on fire"};
+    assert_says(found("qdevice.novel")->what, "It is on fire.", true);
+    assert_says(found("qdevice.novel")->evidence, "10 minutes", true);
+    assert_int_equal(exit_status(), 1);
+    silence("qdevice.novel");
+    assert_int_equal(exit_status(), 0);
+    strcpy(facts.device.conditions.list[0].severity, "trouble");
+    assert_int_equal(exit_status(), 2);
+}
+
+static void what_the_arbiter_sees_counts(void **state)
+{
+    static const struct {
+        const char *sees;
+        int for_s, status;
+        const char *finding;
+    } rows[] = {
+        {"absent=2", 60, 2, "different_arbiters"},
+        {"absent=2", 3, 1, "neighbour_absent"},
+        {"leased=2 absent=2", 60, 1, "neighbour_absent"},
+        {"local=2", 0, 2, "arbiter_on_node"},
+        {"local=1", 0, 1, "arbiter_on_node"},
+        {"local=1,2", 0, 0, NULL},
+        {"read_only=2", 0, 1, "neighbour_disk"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        cluster(2, 2, VOTES);
+        strcpy(facts.device.sees, rows[i].sees);
+        facts.device.sees_since = NOW - rows[i].for_s;
+        facts.device.lease_ms = 5500;
+        assert_int_equal(exit_status(), rows[i].status);
+        if (rows[i].finding != NULL)
+            assert_string_equal(findings.list[0].name, rows[i].finding);
+    }
+}
+
+static void two_node_needs_fencing(void **state)
+{
+    (void)state;
+    cluster(2, 2, TWO_NODE);
+    assert_int_equal(exit_status(), 1);
+    facts.services.has_fencing = true;
+    assert_int_equal(exit_status(), 0);
+}
+
+static void every_key_is_compared(void **state)
+{
+    static const char text[] = "totem {\ntoken: 1\ntoken: 03000\ninterface {\nttl: 2\nlinknumber: 1\n}\n}\n"
+                               "nodelist {\nnode {\n}\nnode {\nname: b\n}\n}\nlogging {\ndebug: on\n}\n";
+    static const char *const rows[][3] = {
+        {"nodelist.local_node_pos", "0", NULL},
+        {"nodelist.node.1.name", "c", "is b in the file, and c in corosync"},
+        {"totem.interface.1.ttl", "1", "is 2 in the file"},
+        {"quorum.device.timeout", "5", "is not set in the file"},
+        {"quorum.device.heuristics.exec_a", "secret", "exec_a differs."},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_COUNT(rows); i++) {
+        cluster(2, 2, VOTES);
+        settings_read_file(text, strlen(text), &facts.file_settings);
+        facts.core.settings.is_complete = true;
+        settings_add(&facts.core.settings, "totem.token", "3000");
+        settings_add(&facts.core.settings, "totem.interface.1.ttl", "2");
+        settings_add(&facts.core.settings, "nodelist.node.1.name", "b");
+        settings_add(&facts.core.settings, rows[i][0], rows[i][1]);
+        assert_int_equal(exit_status(), rows[i][2] != NULL);
+        if (rows[i][2] != NULL)
+            assert_says(found("file_not_read")->evidence, rows[i][2], true);
+    }
+}
+
 static void no_count_is_zero(void **state)
 {
     (void)state;
@@ -231,6 +311,10 @@ int main(void)
         cmocka_unit_test(each_obstacle_has_its_remedy),
         cmocka_unit_test(effects_are_left_out),
         cmocka_unit_test(no_vote_is_promised),
+        cmocka_unit_test(an_unknown_condition_is_shown),
+        cmocka_unit_test(what_the_arbiter_sees_counts),
+        cmocka_unit_test(two_node_needs_fencing),
+        cmocka_unit_test(every_key_is_compared),
         cmocka_unit_test(no_count_is_zero),
         cmocka_unit_test(the_last_node_is_not_told_to_restart),
     };

@@ -7,6 +7,7 @@
 #include "common/base/array.h"
 #include "quorate/logic/findings.h"
 #include "quorate/logic/screen.h"
+#include "quorate/logic/settings.h"
 #include "quorate/logic/words.h"
 #include "tests/unit/support/unit.h"
 
@@ -323,7 +324,8 @@ static void loopback(void)
 
 static void file_not_read(void)
 {
-    snprintf(facts.file.value[CONF_VERSION], FACTS_TEXT_SIZE, "8");
+    facts.file_settings.is_complete = facts.core.settings.is_complete = true;
+    settings_add(&facts.file_settings, "totem.config_version", "8");
 }
 
 static void not_encrypted(void)
@@ -462,7 +464,7 @@ static const struct problem {
     {link_down, "link_down", SEVERITY_WARNING, "Link 1 to n2 (10.0.0.9) is down"},
     {one_link, "one_link", SEVERITY_ADVICE, "ring1_addr"},
     {two_without_device, "no_reserve", SEVERITY_PROBLEM, "Add a node, or an arbiter"},
-    {two_node_without_device, "even_without_device", SEVERITY_ADVICE, "Only fencing"},
+    {two_node_without_device, "even_without_device", SEVERITY_WARNING, "Only fencing"},
     {odd_with_ffsplit, "odd_with_ffsplit", SEVERITY_ADVICE, "quorate leave"},
     {unequal_votes, "unequal_votes", SEVERITY_PROBLEM, "n2 has 2 votes"},
     {loopback, "loopback_address", SEVERITY_PROBLEM, "/etc/hosts"},

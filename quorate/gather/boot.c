@@ -1,0 +1,392 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+/*
+ * Would this machine come back from a reboot as it is now? Looks at what the running daemons read when they
+ * start. Certificates are in stores.c, and the keys of corosync.conf are compared by logic/settings.c.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <libgen.h>
+#include <limits.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "certs/logic/conf_value.h"
+#include "common/base/hash.h"
+#include "common/os/file.h"
+#include "common/os/options.h"
+#include "quorate/gather/gather.h"
+#include "quorate/logic/settings.h"
+#include "quorate/logic/words.h"
+#include "quorate/programs.h"
+
+#define CONF_FILE Q_CONFDIR "/corosync.conf"
+#define CORE_PID_FILE Q_RUNDIR "/corosync.pid"
+#define DEVICE_PID_FILE Q_RUNDIR "/corosync-qdevice/corosync-qdevice.pid"
+#define NOTES Q_RUNDIR "/quorate"
+#define UNITS "/etc/systemd/system/"
+#define FILE_SIZE_MAX (16u << 20)
+#define WORDS_SIZE 4096
+#define KEY_SIZE_MIN 128
+#define TOTEM_PORT_DEFAULT 5405
+
+/* The latest evidence for a problem replaces any earlier one. */
+#define FOUND(problem, ...)                                                                                  \
+    (facts->boot.evidence[problem][0] = '\0',                                                                \
+     words_add(facts->boot.evidence[problem], sizeof(facts->boot.evidence[0]), __VA_ARGS__))
+
+/* The file with a terminator, valid until the next call; NULL with errno. `size` may be NULL. */
+static char *read_file(const char *path, size_t *size)
+{
+    static struct q_buf bytes;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    q_buf_fini(&bytes);
+    q_buf_init(&bytes);
+    if (fd < 0 || !file_read(fd, FILE_SIZE_MAX, &bytes))
+        return NULL;
+    if (size != NULL)
+        *size = bytes.size;
+    q_buf_append_u8(&bytes, '\0');
+    return bytes.failed ? NULL : (char *)bytes.data + bytes.start;
+}
+
+/* Digests of files that were found to be good, kept until the next reboot. 0: there is none. */
+static uint64_t recall(const char *note)
+{
+    const char *text = read_file(options_keep(NOTES "/%s", note), NULL);
+
+    return text != NULL ? strtoull(text, NULL, 16) : 0;
+}
+
+static void remember(const char *note, uint64_t digest)
+{
+    const char *text = options_keep("%llx\n", (unsigned long long)digest),
+               *path = options_keep(NOTES "/%s", note);
+
+    (void)mkdir(NOTES, 0755);
+    if (recall(note) != digest)
+        (void)file_replace(AT_FDCWD, path, options_keep("%s.%d", path, (int)getpid()), text, strlen(text));
+}
+
+/* Of the files that match: when the latest was changed, or 0 if there is none, and a digest of all. */
+static int64_t survey(const char *pattern, uint64_t *digest)
+{
+    glob_t found = {0};
+    int64_t changed = 0;
+    struct stat st;
+
+    *digest = HASH_START;
+    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        size_t size;
+        const char *text = read_file(found.gl_pathv[i], &size);
+
+        if (text == NULL || stat(found.gl_pathv[i], &st) != 0)
+            continue;
+        *digest = hash_bytes(*digest, text, size);
+        changed = MAX(changed, st.st_ctime);
+    }
+    globfree(&found);
+    return changed;
+}
+
+/*
+ * Whether files that a daemon has read at `loaded` are different now. It cannot be asked, so this goes by
+ * their times. The note excuses a change that has been undone, or was only one of permissions.
+ */
+static bool has_changed(const char *note, const char *pattern, int64_t loaded)
+{
+    uint64_t digest;
+
+    if (survey(pattern, &digest) > loaded)
+        return recall(note) != digest;
+    remember(note, digest);
+    return false;
+}
+
+/* ---- daemons and their units ---- */
+
+static const char *in_proc(const char *pid_file, const char *name)
+{
+    const char *pid = read_file(pid_file, NULL);
+
+    return options_keep("/proc/%d/%s", pid != NULL ? atoi(pid) : 0, name);
+}
+
+/* Appends a space and each word, without quotes, and without the options that only concern the log. */
+static void add_words(char *text, char words[WORDS_SIZE])
+{
+    for (const char *word; (word = strtok_r(text, " \t\r\"'", &text)) != NULL;) {
+        if (word[0] != '-' || word[strspn(word, "-fd")] != '\0')
+            words_add(words, WORDS_SIZE, " %s", word);
+    }
+}
+
+/* Returns how the program was called; NULL if it does not run. */
+static const char *read_command_line(const char *pid_file, char words[WORDS_SIZE])
+{
+    size_t size = 0;
+    char *text = read_file(in_proc(pid_file, "cmdline"), &size);
+
+    if (text == NULL || size == 0)
+        return NULL;
+    for (size_t at = strlen(text) + 1, length; at < size; at += length + 1) {
+        length = strlen(text + at);
+        add_words(text + at, words);
+    }
+    return options_keep("%s", text);
+}
+
+bool gather_device_has_own_store(void)
+{
+    char words[WORDS_SIZE] = "";
+
+    return read_command_line(DEVICE_PID_FILE, words) != NULL &&
+           (strstr(words, "net_nss_") != NULL || strstr(words, "net_tls_") != NULL);
+}
+
+/* As for systemd, the last assignment counts, and a backslash continues a line. */
+static void read_options(const char *path, const char *variable, char words[WORDS_SIZE])
+{
+    char *text = read_file(path, NULL);
+
+    for (char *at = text; at != NULL && (at = strstr(at, "\\\n")) != NULL;)
+        memmove(at, at + 2, strlen(at + 2) + 1);
+    for (char *line; text != NULL && (line = strtok_r(text, "\n", &text)) != NULL;) {
+        char name[64];
+        int end = 0;
+
+        if (sscanf(line, " %63[A-Z_] =%n", name, &end) == 1 && end > 0 && strcmp(name, variable) == 0) {
+            words[0] = '\0';
+            add_words(line + end, words);
+        }
+    }
+}
+
+/* Whether the administrator's own unit files have a say in the command line. */
+static bool overrides_command(const char *pattern)
+{
+    glob_t found = {0};
+    bool does = false;
+
+    (void)glob(pattern, GLOB_BRACE, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc && !does; i++) {
+        const char *text = read_file(found.gl_pathv[i], NULL);
+
+        does = text != NULL && (strstr(text, "ExecStart=") != NULL || strstr(text, "Environment") != NULL);
+    }
+    globfree(&found);
+    return does;
+}
+
+static void examine_daemon(struct facts *facts, const char *unit, const char *variable, const char *pid_file)
+{
+    const char *own_units = options_keep(UNITS "%s.service{,.d/*.conf}", unit);
+    const char *defaults = options_keep("/etc/{sysconfig,default}/%s", unit);
+    char used[WORDS_SIZE] = "", written[WORDS_SIZE] = "";
+    const char *program = read_command_line(pid_file, used);
+    struct stat started, st;
+
+    if (program == NULL || stat(pid_file, &started) != 0)
+        return;
+    if (program[0] == '/' && access(program, X_OK) != 0)
+        FOUND(BOOT_PROGRAM, "%s: %s", program, strerror(errno));
+    if (!facts->device_unit.known)
+        return;
+    read_options(options_keep("/etc/sysconfig/%s", unit), variable, written);
+    read_options(options_keep("/etc/default/%s", unit), variable, written);
+    if (stat(options_keep(UNITS "%s.service", unit), &st) == 0 && st.st_size == 0)
+        FOUND(BOOT_MASKED, "%s.service is masked", unit);
+    else if (has_changed(options_keep("%s.unit", unit), own_units, started.st_mtime))
+        FOUND(BOOT_OPTIONS, "Its unit has changed; systemctl cat %s shows the files", unit);
+    else if (overrides_command(own_units)
+                 ? has_changed(options_keep("%s.options", unit), defaults, started.st_mtime)
+                 : strcmp(used, written) != 0)
+        FOUND(BOOT_OPTIONS, "%s does not run with the options in /etc/%s/%s", unit,
+              access(options_keep("/etc/sysconfig/%s", unit), F_OK) == 0 ? "sysconfig" : "default", unit);
+}
+
+static void examine_directory(struct facts *facts, const char *path, bool is_made_at_start)
+{
+    if (!file_has_room(path) && errno != EACCES && (errno != ENOENT || !is_made_at_start))
+        FOUND(BOOT_DIRECTORY, "%s: %s", path, strerror(errno));
+}
+
+/* ---- corosync ---- */
+
+/* Corosync logs each test as if it had exited, so files that have passed are not tested again. */
+static void test_file(struct facts *facts)
+{
+    uint64_t digest;
+
+    if (survey(Q_CONFDIR "/{corosync.conf,uidgid.d/*}", &digest) < facts->corosync_started ||
+        recall("corosync.tested") == digest)
+        return;
+    if (programs_run((const char *[]){in_proc(CORE_PID_FILE, "exe"), "-t", NULL}, PROGRAM_SILENT) > 0)
+        FOUND(BOOT_FILE_INVALID, "corosync -t fails");
+    else
+        remember("corosync.tested", digest);
+}
+
+static void examine_file(struct facts *facts)
+{
+    char value[CONF_VALUE_SIZE];
+    size_t size;
+    const char *text = read_file(CONF_FILE, &size);
+
+    if (text == NULL) {
+        FOUND(BOOT_FILE_INVALID, CONF_FILE ": %s", strerror(errno));
+        return;
+    }
+    examine_directory(
+        facts, conf_value(text, size, "system.state_dir", value) ? value : Q_STATEDIR "/corosync", false);
+    if (conf_value(text, size, "logging.to_logfile", value) && strcmp(value, "yes") == 0 &&
+        conf_value(text, size, "logging.logfile", value))
+        examine_directory(facts, dirname(value), false);
+    test_file(facts);
+}
+
+static void examine_key(struct facts *facts)
+{
+    const char *path =
+        facts->file.value[CONF_KEYFILE][0] != '\0' ? facts->file.value[CONF_KEYFILE] : Q_CONFDIR "/authkey";
+    int64_t loaded = facts->corosync_started;
+    struct stat st;
+
+    if (!facts_is_encrypted(&facts->file) || settings_get(&facts->file_settings, "totem.key")[0] != '\0')
+        return;
+    /* A reload reads the key too. Only our device knows when the last one was. */
+    if (facts->core.has_reloaded)
+        loaded = facts->device.configured != 0 ? facts->device.configured : facts->now;
+    if (stat(path, &st) != 0 || st.st_size < KEY_SIZE_MIN)
+        FOUND(BOOT_KEY_MISSING, "%s is missing or too short", path);
+    else if (has_changed("corosync.key", path, loaded) &&
+             (st.st_mtime > loaded || recall("corosync.key") != 0))
+        FOUND(BOOT_KEY_CHANGED, "The file is %s", path);
+}
+
+/* Upstream's corosync accepts another port in a reload, and shows it, but keeps using the old one. */
+static void examine_ports(struct facts *facts, const struct node_facts *own)
+{
+    const struct settings_facts *file = &facts->file_settings;
+
+    for (int link = 0; link < FACTS_LINKS_MAX && facts->core.has_reloaded && file->is_complete; link++) {
+        int port = atoi(settings_get(file, options_keep("totem.interface.%d.mcastport", link)));
+        bool is_open = false;
+
+        if (own->links[link].address[0] == '\0' ||
+            strcmp(settings_get(file, options_keep("totem.interface.%d.knet_transport", link)), "sctp") == 0)
+            continue;
+        port = port != 0 ? port : TOTEM_PORT_DEFAULT + link;
+        for (int i = 0; i < 2 && !is_open; i++) {
+            const char *sockets = read_file(i == 0 ? "/proc/net/udp" : "/proc/net/udp6", NULL);
+
+            is_open = sockets != NULL && strstr(sockets, options_keep(":%04X ", (unsigned)port)) != NULL;
+        }
+        if (!is_open)
+            FOUND(BOOT_PORT, "Link %d should use UDP port %d", link, port);
+    }
+}
+
+/* ---- names and commands ---- */
+
+/* The device tries all addresses of a name, but corosync takes the first. */
+static void examine_name(struct facts *facts, const char *name, const char *used, bool must_be_first)
+{
+    struct addrinfo hints = {.ai_family = strchr(used, ':') != NULL ? AF_INET6 : AF_INET,
+                             .ai_socktype = SOCK_DGRAM},
+                    *found;
+    char address[NI_MAXHOST] = "nothing";
+
+    if (name[0] == '\0' || strchr(name, ':') != NULL)
+        return;
+    if (getaddrinfo(name, NULL, &hints, &found) == 0) {
+        for (const struct addrinfo *at = found; at != NULL && strcmp(address, used) != 0;
+             at = must_be_first ? NULL : at->ai_next)
+            (void)getnameinfo(at->ai_addr, at->ai_addrlen, address, sizeof(address), NULL, 0, NI_NUMERICHOST);
+        freeaddrinfo(found);
+    }
+    if (strcmp(address, used) != 0)
+        FOUND(BOOT_NAME, "%s was %s, but now resolves to %s", name, used, address);
+}
+
+/* The host in "HOST:PORT" or "[HOST]:PORT". */
+static const char *without_port(const char *text)
+{
+    const char *colon = strrchr(text, ':');
+    int bracket = text[0] == '[';
+
+    return colon == NULL ? text : options_keep("%.*s", (int)(colon - text) - 2 * bracket, text + bracket);
+}
+
+static void examine_names(struct facts *facts)
+{
+    const struct core_facts *core = &facts->core;
+    char address[64];
+    unsigned link;
+
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        for (const char *at = node->addresses; node->is_member && (at = strstr(at, "r(")) != NULL; at++) {
+            if (sscanf(at, "r(%u) ip(%63[^)])", &link, address) == 2 && link < FACTS_LINKS_MAX)
+                examine_name(facts, node->links[link].address, address, true);
+        }
+    }
+    if (facts->device.connected && facts->device.address[0] != '\0')
+        examine_name(facts, without_port(facts->device.arbiter), without_port(facts->device.address), false);
+}
+
+/* The device finds out only at the next run, which with "mode: sync" is the one that matters. */
+static void examine_heuristics(struct facts *facts)
+{
+    static const char prefix[] = "quorum.device.heuristics.exec_";
+    const struct settings_facts *settings = &facts->core.settings;
+    char options[WORDS_SIZE] = "";
+
+    if (!facts_device_rules(facts).has_heuristics)
+        return;
+    (void)read_command_line(DEVICE_PID_FILE, options);
+    for (const char *key = NULL; (key = settings_next(settings, key)) != NULL;) {
+        const char *command, *program;
+
+        if (strncmp(key, prefix, strlen(prefix)) != 0)
+            continue;
+        command = settings_get(settings, key);
+        program = command[0] == '"' ? options_keep("%.*s", (int)strcspn(command + 1, "\""), command + 1)
+                                    : options_keep("%.*s", (int)strcspn(command, " \t"), command);
+        if (program[0] != '/' && strstr(options, "heuristics_use_execvp") == NULL)
+            FOUND(BOOT_HEURISTIC, "%s needs a full path", key);
+        else if (program[0] == '/' && strpbrk(program, "\\\"") == NULL && access(program, X_OK) != 0)
+            FOUND(BOOT_HEURISTIC, "%s: %s", program, strerror(errno));
+    }
+}
+
+void gather_boot(struct facts *facts)
+{
+    const struct node_facts *own = facts_node(&facts->core, facts->core.own_id);
+
+    if (facts->arbiter.state == SOURCE_ANSWERS) {
+        examine_directory(facts, arbiter_path(ARBITER_PATH_DURABLE), true);
+        if (!facts->arbiter.has_data_dir)
+            examine_daemon(facts, "corosync-qnetd", "COROSYNC_QNETD_OPTIONS",
+                           arbiter_path(ARBITER_PATH_LOCK));
+    }
+    if (facts->core.state != SOURCE_ANSWERS || geteuid() != 0)
+        return;
+    if (facts->device.state == SOURCE_ANSWERS) {
+        examine_daemon(facts, "corosync-qdevice", "COROSYNC_QDEVICE_OPTIONS", DEVICE_PID_FILE);
+        examine_directory(facts, Q_STATEDIR "/corosync-qdevice", true);
+        examine_heuristics(facts);
+    }
+    examine_daemon(facts, "corosync", "COROSYNC_OPTIONS", CORE_PID_FILE);
+    examine_file(facts);
+    examine_key(facts);
+    if (own != NULL && facts->core.node_count > 1)
+        examine_ports(facts, own);
+    examine_names(facts);
+}
