@@ -61,6 +61,10 @@ soak-accidents: test-build ## random accidents, beside upstream (MINUTES=, SEED=
 	@$(SCRIPT_ENV) tests/integration/soak_accidents.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
 	    $(if $(ROUNDS),--rounds $(ROUNDS))
 
+soak-careless: test-build ## a careless administrator tests "healthy" (MINUTES=, SEED=, ROUNDS=): two hours
+	@$(SCRIPT_ENV) tests/integration/soak_careless.py $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
+	    $(if $(ROUNDS),--rounds $(ROUNDS))
+
 soak-without-arbiter: test-build ## two nodes through long outages of their arbiter: 8 minutes
 	@$(PYTEST) -n 24 --dist loadgroup -m soak --mix all -k device_outage_soak
 

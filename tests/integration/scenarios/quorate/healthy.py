@@ -1,0 +1,79 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Changes after which plain `quorate` once said "healthy". They come from soak_careless.py, which tries many more."""
+
+from careless import rounds
+from careless.site import Site, copy_programs
+from lab import doctor
+from lab.wait import check, pause_ms, wait_for
+
+from .. import OUR_CORE, register, scenario
+
+_CASES = {
+    # kind: where it is made, whether it is applied, who finds what, and who must not be stopped
+    "arbiter_moved_old_one_on": ("n2", True, "n1", "different_arbiters", "n1"),
+    "arbiter_moved_to_node": ("n1 n2", True, "n1 n2", "arbiter_on_node", "n1"),
+    "ca_deleted": ("arbiter", False, "arbiter", "arbiter_store", None),
+    "arbiter_disabled": ("arbiter", False, "arbiter", "arbiter_boot", None),
+    "arbiter_port": ("arbiter", False, "arbiter", "options_changed", None),
+    "arbiter_blocks_new": ("arbiter", False, "n1", "test_connection", None),
+    "without_arbiter_misspelt": ("n1 n2", True, "n1 n2", "qdevice.config_rejected", None),
+    "heuristic_missing": ("n1", True, "n1", "heuristic_missing", None),
+    "provider_deleted": ("n1", True, "n1", "file_not_read", None),
+    "device_timeout_in_seconds": ("n1 n2", True, "n1 n2", "short_timeout", "n1"),
+    "key_replaced": ("n1", False, "n1", "key_changed", None),
+    "node_disk_read_only": ("n2", False, "n1", "neighbour_disk", "n1"),
+    "node_cloned": ("spare", False, "n1 n2", "qdevice.duplicate_node", "n2"),
+    "removed_node_on": ("spare", False, "arbiter", "qnetd.removed_node", None),
+}
+
+
+def _case(kind, where, is_applied, finders, finding, needed):
+    def run(lab):
+        copy_programs(lab.scratch / "programs")
+        site = Site(lab, lab.scratch / "programs")
+        change = rounds.Change(kind, tuple(where.split()), is_applied)
+        rounds.make(site, change)
+        for machine in site.machines:
+            if machine.name in finders.split():
+                site.wait_finding(machine, finding)
+        for machine in site.nodes:
+            check(not needed or machine.quorate("can-stop", needed).status in (1, 2), f"{needed} cannot be stopped")
+        rounds.undo(site, [change])
+
+    return run
+
+
+for _kind, _row in _CASES.items():
+    register(f"unhealthy_{_kind}", f"quorate finds {_row[3]} until the change is undone.", _case(_kind, *_row))
+
+
+@scenario()
+def condition_of_a_silent_arbiter(lab):
+    """The device logs the beginning and the end, not each attempt. The doctor quotes it."""
+    lab.arbiter()
+    cluster = lab.cluster()
+    node = cluster.nodes[1]
+    cluster.block_arbiter(1)
+    wait_for("the first failed attempt", lambda: "does not answer" in node.device.text(), 30)
+    before = len(node.device.text())
+    pause_ms(10000)
+    lines = [line for line in node.device.text()[before:].splitlines() if " debug " not in line]
+    check(len(lines) <= 2, f"a quiet log: {lines}")
+    doctor.wait_finding(node, "arbiter", "corosync-qdevice reports")
+    cluster.heal_arbiter(1)
+    wait_for("the end in the log", lambda: "Resolved after" in node.device.text()[before:], 30)
+
+
+@scenario(OUR_CORE)
+def condition_of_the_core(lab):
+    """A condition of our core reaches the doctor, and ends."""
+    node = lab.cluster(device=False).nodes[1]
+    path = node.host.path("etc", "corosync.conf")
+    text = path.read_text()
+    path.write_text(text + "}\n")
+    node.reload(ok=False)
+    doctor.wait_finding(node, "file_not_read", "corosync reports: The new configuration was refused")
+    path.write_text(text)
+    node.reload()
+    for name in ("file_not_read", "corosync.config_rejected"):
+        doctor.wait_gone(node, name)

@@ -1,0 +1,123 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: BSD-3-Clause
+"""A careless administrator changes the README's setup, and what quorate then says is tested. Needs root and Q_BUILD.
+
+By default it runs each kind of change once, and then random rounds until the time is up. See README.md.
+"""
+
+import argparse
+import functools
+import itertools
+import os
+import random
+import shutil
+import signal
+import sys
+import time
+
+sys.dont_write_bytecode = True
+sys.path.append(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+
+# pylint: disable=wrong-import-position
+from careless import rounds, site  # noqa: E402
+from careless.kinds import KINDS  # noqa: E402
+from lab import isolate, runner  # noqa: E402
+from lab.cluster import Lab  # noqa: E402
+from lab.wait import Failure  # noqa: E402
+
+_ROUND_S = 900
+_STAGGER_S = 2
+"""Between two starts, because the setup is the only part that needs much CPU."""
+say = functools.partial(print, flush=True)
+
+
+def parse_arguments():
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument(
+        "--minutes", type=float, default=120, help="start random rounds until then (default %(default)s)"
+    )
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="the first one (default: random)")
+    parser.add_argument("--only-random", action="store_true", help="do not begin with each kind")
+    parser.add_argument("--rounds", nargs="+", metavar="SEED", help="run exactly these, such as 7 or key_deleted:1")
+    parser.add_argument("--jobs", type=int, default=12, help="labs at a time (default %(default)s)")
+    return parser.parse_args()
+
+
+def seeds_of(arguments):
+    if arguments.rounds:
+        return iter(dict.fromkeys(arguments.rounds))
+    end = time.monotonic() + 60 * arguments.minutes
+    each = [] if arguments.only_random else [f"{name}:{arguments.seed | 1}" for name in KINDS]
+    numbers = itertools.takewhile(lambda _: time.monotonic() < end, itertools.count(arguments.seed))
+    return itertools.chain(each, map(str, numbers))
+
+
+def run_round(scratch, seed):
+    with Lab(scratch / seed, watcher=runner.watcher_path(scratch), witness=runner.witness_path(scratch)) as lab:
+        try:
+            return rounds.run(site.Site(lab, scratch / "programs"), seed)
+        finally:
+            (lab.scratch / "timeline").write_text(lab.report())
+
+
+def report(scratch, seed, job):
+    """Whether the round has passed."""
+    title = f"{seed} ({'; '.join(map(str, rounds.draw(seed)))}; {job.seconds:.0f} s)"
+    try:
+        say(f"ok - {title} # {job.result()}")
+    except Failure as failure:
+        say(f"not ok - {title} # {str(failure).splitlines()[0]}")
+        (scratch / f"{seed}.failure").write_text(str(failure))
+        return False
+    shutil.rmtree(scratch / seed)
+    return True
+
+
+def soak(scratch, seeds, jobs):
+    """Returns {seed: whether it has passed}, and the seconds of all finished rounds together."""
+    running, outcomes, lab_s = {}, {}, 0
+    try:
+        while True:
+            if len(running) < jobs and (seed := next(seeds, None)):
+                running[seed] = isolate.Job(functools.partial(run_round, scratch, seed), _ROUND_S)
+            if not running:
+                break
+            time.sleep(_STAGGER_S)
+            for seed in [seed for seed, job in running.items() if job.is_over()]:
+                lab_s += running[seed].seconds
+                outcomes[seed] = report(scratch, seed, running.pop(seed))
+    except KeyboardInterrupt:
+        say("Interrupted; the unfinished rounds count as failed.")
+        for seed, job in running.items():
+            job.kill()
+            outcomes[seed] = False
+    return outcomes, lab_s
+
+
+def main():
+    arguments, start = parse_arguments(), time.monotonic()
+    if lacking := runner.missing() if "Q_BUILD" in os.environ else "Q_BUILD, the directory of the build":
+        say(f"The soak needs {lacking}\n0 passed, 1 failed")
+        return 1
+    for number in (signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, signal.default_int_handler)
+    scratch = runner.make_scratch()
+    site.copy_programs(scratch / "programs")
+    isolate.call(lambda: runner.prepare(scratch), _ROUND_S)
+    say(f"The logs of failed rounds are kept in {scratch}")
+    outcomes, lab_s = soak(scratch, seeds_of(arguments), arguments.jobs)
+    failed = [seed for seed, has_passed in outcomes.items() if not has_passed]
+    say(
+        f"{len(outcomes)} rounds in {(time.monotonic() - start) / 60:.1f} minutes; {lab_s / 60:.1f} minutes of lab time"
+    )
+    if failed:
+        say(f"To replay: --rounds {' '.join(failed)}")
+    else:
+        shutil.rmtree(scratch)
+    say(f"{len(outcomes) - len(failed)} passed, {len(failed)} failed")
+    return 1 if failed else 0
+
+
+if __name__ == "__main__":
+    os.umask(0o022)
+    sys.exit(main())
