@@ -359,7 +359,7 @@ def _static(architecture, lab):
     _serve_the_page(arbiter)
     _check_footprint(lab, arbiter)
     _back_up_and_restore(arbiter, cluster)
-    check_equal(sorted(os.listdir(arbiter.root)), ["data", "proc", "quorate"], "the root directory")
+    check_equal(sorted(os.listdir(arbiter.root)), ["data", "etc", "proc", "quorate"], "the root directory")
 
 
 for _architecture in _ARCHITECTURES:
