@@ -94,7 +94,7 @@ AS_IF([test "$enable_core" != no || test "$enable_device" != no],
      PKG_CHECK_MODULES([LIBXML], [libxml-2.0 >= 2.9], [], [AC_MSG_ERROR([$LIBXML_PKG_ERRORS. $q_hint])])
      PKG_CHECK_MODULES([COROSYNC], [libvotequorum libquorum libcmap libcfg libcpg libcorosync_common], [],
         [AC_MSG_ERROR([$COROSYNC_PKG_ERRORS. $q_hint])])])
-PKG_CHECK_MODULES([CURL], [libcurl >= 7.87])
+PKG_CHECK_MODULES([CURL], [libcurl >= 7.76])
 AS_IF([test "$enable_core" != no],
     [PKG_CHECK_MODULES([KNET], [libknet >= 1.16], [],
         [AC_MSG_ERROR([$KNET_PKG_ERRORS. Install libknet's headers, or configure with --disable-core.])])

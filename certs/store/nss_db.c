@@ -361,23 +361,16 @@ enum q_err nss_db_put_key(struct nss_db *db, const EVP_PKEY *key, const char *ni
     SECItem name = {.type = siBuffer,
                     .data = (unsigned char *)(uintptr_t)nickname,
                     .len = (unsigned int)strlen(nickname)};
-    PKCS8_PRIV_KEY_INFO *info = EVP_PKEY2PKCS8(key);
-    unsigned char *bytes = NULL;
-    int length = info != NULL ? i2d_PKCS8_PRIV_KEY_INFO(info, &bytes) : 0;
-    SECItem der = {.type = siBuffer, .data = bytes, .len = (unsigned int)length}, value = {0};
+    SECItem value = {0};
     SECKEYPrivateKey *there = NULL;
     enum q_err err = Q_OK;
 
-    if (length <= 0 || !public_value(key, &value))
+    if (!public_value(key, &value))
         err = certs_fail_openssl(why, "Cannot encode a private key");
-    else if ((there = find_private(db, &value)) == NULL &&
-             PK11_ImportDERPrivateKeyInfo(db->slot, &der, &name, &value, PR_TRUE, PR_TRUE, KU_ALL, NULL) !=
-                 SECSuccess)
+    else if ((there = find_private(db, &value)) == NULL && !nss_key_import(db->slot, key, &name, &value))
         err = fail_nss(why, db, "Cannot add a private key to");
     SECKEY_DestroyPrivateKey(there);
     OPENSSL_free(value.data);
-    OPENSSL_clear_free(bytes, length > 0 ? (size_t)length : 0);
-    PKCS8_PRIV_KEY_INFO_free(info);
     return err;
 }
 

@@ -8,6 +8,7 @@
 #include <openssl/pem.h>
 #include <openssl/pkcs12.h>
 
+#include "certs/x509/fips.h"
 #include "common/tls/vetting.h"
 
 /* No password is ever asked for on a terminal. */
@@ -244,6 +245,15 @@ static bool is_consistent(EVP_PKEY *key)
     return good;
 }
 
+static bool open_pkcs12(PKCS12 *p12, struct certs_identity *out, STACK_OF(X509) * *others)
+{
+    bool was_fips = fips_suspend();
+    bool good = PKCS12_parse(p12, "", &out->key, &out->cert, others) == 1;
+
+    fips_resume(was_fips);
+    return good;
+}
+
 enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size, struct certs_identity *out,
                                struct q_failure *why)
 {
@@ -254,7 +264,7 @@ enum q_err certs_decode_pkcs12(const char *name, const void *bytes, size_t size,
     *out = (struct certs_identity){0};
     if (p12 == NULL)
         return wrong(name, "PKCS #12 (key and certificate)", bytes, size, why);
-    if (PKCS12_parse(p12, "", &out->key, &out->cert, &others) != 1) {
+    if (!open_pkcs12(p12, out, &others)) {
         ERR_clear_error();
         err = q_fail(
             why, Q_ERR_INVALID,

@@ -9,6 +9,7 @@
 #include <openssl/x509v3.h>
 
 #include "certs/logic/name.h"
+#include "certs/x509/fips.h"
 
 /* The key is protected by the file's mode, not by a password everybody knows is empty. */
 #define PKCS12_ROUNDS 2048
@@ -120,12 +121,14 @@ enum q_err certs_encode_pkcs12(const struct certs_identity *identity, struct q_b
 {
     STACK_OF(X509) *others = other_certificates(identity);
     BIO *bio = BIO_new(BIO_s_secmem());
+    bool was_fips = fips_suspend();
     PKCS12 *p12 = NULL;
     enum q_err err;
 
     if (others != NULL)
         p12 = PKCS12_create("", CERTS_NICK_CLUSTER, identity->key, identity->cert, others, NID_aes_256_cbc,
                             NID_aes_128_cbc, PKCS12_ROUNDS, PKCS12_ROUNDS, 0);
+    fips_resume(was_fips);
     err = finish(bio, p12 != NULL && bio != NULL && i2d_PKCS12_bio(bio, p12) == 1, out, why);
     PKCS12_free(p12);
     sk_X509_pop_free(others, X509_free);

@@ -21,9 +21,10 @@
 #include <secerr.h>
 #include <secitem.h>
 
-/* The key is encrypted with as many random bits as AES takes, so rounds of derivation add nothing. */
+/* The password has as many random bits as AES takes. Rounds add nothing, but FIPS mode wants this many. */
 #define TRANSPORT_PASSWORD_RANDOM_SIZE 32
-#define TRANSPORT_ROUNDS 1
+#define TRANSPORT_ROUNDS 1000
+#define TRANSPORT_SALT_SIZE 16
 
 #define NOBODY 65534
 
@@ -205,4 +206,35 @@ enum q_err nss_key_export(PK11SlotInfo *slot, SECKEYPrivateKey *key, EVP_PKEY **
         return Q_ERR_ACCESS;
     SECITEM_ZfreeItem(der, PR_TRUE);
     return *out != NULL ? Q_OK : Q_ERR_INVALID;
+}
+
+bool nss_key_import(PK11SlotInfo *slot, const EVP_PKEY *key, SECItem *nickname, SECItem *public_value)
+{
+    unsigned char password[2 * TRANSPORT_PASSWORD_RANDOM_SIZE + 1];
+    SECItem item = {.type = siBuffer, .data = password, .len = sizeof(password) - 1}, der = {0};
+    PKCS8_PRIV_KEY_INFO *plain = EVP_PKEY2PKCS8(key);
+    PLArenaPool *arena = PORT_NewArena(DER_DEFAULT_CHUNKSIZE);
+    SECKEYEncryptedPrivateKeyInfo info = {0};
+    X509_SIG *encrypted = NULL;
+    int length;
+    bool good;
+
+    random_password(password, TRANSPORT_PASSWORD_RANDOM_SIZE);
+    if (plain != NULL)
+        encrypted = PKCS8_encrypt(-1, EVP_aes_256_cbc(), (const char *)password, (int)item.len, NULL,
+                                  TRANSPORT_SALT_SIZE, TRANSPORT_ROUNDS, plain);
+    length = encrypted != NULL ? i2d_X509_SIG(encrypted, &der.data) : 0;
+    der.len = (unsigned)length;
+    good = length > 0 && arena != NULL &&
+           SEC_ASN1DecodeItem(arena, &info, SEC_ASN1_GET(SECKEY_EncryptedPrivateKeyInfoTemplate), &der) ==
+               SECSuccess &&
+           PK11_ImportEncryptedPrivateKeyInfo(slot, &info, &item, nickname, public_value, PR_TRUE, PR_TRUE,
+                                              EVP_PKEY_is_a(key, "RSA") ? rsaKey : ecKey, KU_ALL,
+                                              NULL) == SECSuccess;
+    OPENSSL_cleanse(password, sizeof(password));
+    OPENSSL_free(der.data);
+    PORT_FreeArena(arena, PR_FALSE);
+    X509_SIG_free(encrypted);
+    PKCS8_PRIV_KEY_INFO_free(plain);
+    return good;
 }

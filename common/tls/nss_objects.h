@@ -62,4 +62,10 @@ X509 *nss_to_x509(const CERTCertificate *cert);
  */
 enum q_err nss_key_export(PK11SlotInfo *slot, SECKEYPrivateKey *key, EVP_PKEY **out);
 
+/*
+ * Stores an RSA or EC key, which travels the same way, because in FIPS mode NSS takes no plain keys.
+ * `public_value` is its modulus or its point. False: see nss_reason.
+ */
+bool nss_key_import(PK11SlotInfo *slot, const EVP_PKEY *key, SECItem *nickname, SECItem *public_value);
+
 #endif

@@ -85,7 +85,9 @@ static bool prepare(struct etcd_client *client, struct etcd_request *request, co
            SET(POSTFIELDS, request->body) && SET(PRIVATE, request) && SET(ERRORBUFFER, request->error) &&
            SET(WRITEFUNCTION, on_bytes) && SET(WRITEDATA, &request->answer) && SET(NOSIGNAL, 1L) &&
            SET(TIMEOUT_MS, (long)(is_login ? LOGIN_TIMEOUT_MS : OWNER_REQUEST_TIMEOUT_MS)) &&
+#if CURL_AT_LEAST_VERSION(7, 87, 0)
            SET(QUICK_EXIT, 1L) /* a timeout does not wait for the name service */ &&
+#endif
            SET(SSLCERT, settings->etcd_cert_file) && SET(SSLKEY, settings->etcd_key_file) &&
            (settings->etcd_ca_file == NULL || (SET(CAINFO, settings->etcd_ca_file) && SET(CAPATH, NULL)));
 #undef SET

@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Sets up certificates from scratch: with upstream's procedure, with mixed tools, and with the commands that pcs runs."""
 
+import os
 import re
 import shutil
 import stat
 import subprocess
 
-from lab.certs_by_hand import ARBITER_DB, NODE_DB, Hands, run, seen_from_outside, stored
+from lab.admin import Site
+from lab.certs_by_hand import ARBITER_DB, AS_PCS, NODE_DB, Hands, run, seen_from_outside, stored
 from lab.programs import program
 from lab.wait import check, check_equal, now_ns, wait_for
 
@@ -376,4 +378,47 @@ def certs_of_a_company(lab):
     check("field subject" in wrong.err, f"a cluster of another name: {wrong}")
     for node in hands.nodes:
         hands.device(node, "ours", *files("node"), "-n", hands.name)
+    hands.start()
+
+
+_FIPS_CONFIG = """openssl_conf = init
+.include {installed}
+[init]
+providers = providers
+alg_section = algorithms
+[providers]
+fips = fips_sect
+base = base
+[base]
+activate = 1
+[algorithms]
+default_properties = fips=yes
+"""
+
+
+def _switch_fips_on(lab):
+    """For `make soak NAME=unstable`: Debian 12 has no FIPS provider for OpenSSL, and its NSS accepts plain keys regardless."""
+    usual = subprocess.check_output(["openssl", "info", "-modulesdir"], text=True).strip()
+    modules = os.environ.get("OPENSSL_MODULES", usual)
+    installed, config = lab.scratch / "fips.cnf", lab.scratch / "openssl.cnf"
+    subprocess.run(["openssl", "fipsinstall", "-quiet", "-module", f"{modules}/fips.so", "-out", installed], check=True)
+    config.write_text(_FIPS_CONFIG.format(installed=installed))
+    for environment in (os.environ, AS_PCS):
+        environment.update(NSS_FIPS="1", OPENSSL_CONF=str(config), OPENSSL_MODULES=modules)
+    check(subprocess.run(["openssl", "md5", config], capture_output=True, check=False).returncode, "MD5 still works")
+
+
+@scenario(soak=True)
+def certs_fips_join(lab):
+    """The quick start in FIPS mode."""
+    _switch_fips_on(lab)
+    Site(lab).join()
+
+
+@scenario(soak=True)
+def certs_fips_by_hand(lab):
+    """Upstream's procedure with our tools and daemons, in FIPS mode."""
+    _switch_fips_on(lab)
+    hands = Hands(lab)
+    hands.upstream_flow("ours", "ours")
     hands.start()
