@@ -10,7 +10,7 @@ import subprocess
 import pytest
 
 SRC = pathlib.Path("/usr/src/quorate")
-OURS = ("quorate-arbiter", "quorate-device", "quorate-core", "quorate-monitor")
+OURS = ("quorate-arbiter", "quorate-device", "quorate-core", "quorate")
 DAEMONS = ("usr/sbin/corosync", "usr/sbin/corosync-qdevice", "usr/bin/corosync-qnetd")
 
 

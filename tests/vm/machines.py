@@ -17,7 +17,10 @@ SSH = ["openssh-server", "openssh-client"]
 HOSTS = {"arbiter.example": "10.75.0.1", "n1": "10.75.0.11", "n2": "10.75.0.12"}
 ADDRESSES = {**HOSTS, "n3": "10.75.0.13"}  # with a spare node, which most scenarios do not boot
 NODES = ("n1", "n2")
-OURS = {"arbiter.example": ["arbiter", "monitor"], **dict.fromkeys(NODES, ["core", "device", "monitor"])}
+OURS = {
+    "arbiter.example": ["quorate-arbiter", "quorate"],
+    **dict.fromkeys(NODES, ["quorate-core", "quorate-device", "quorate"]),
+}
 DEADLINE_S = 120
 COMMAND_LIMIT_S = 400  # one command of pcs or crm can start a whole cluster
 CONFIG = """totem {
@@ -272,7 +275,7 @@ def copy_packages(directory, machines):
         call("rm", "-rf", machine.tree / "root/packages")
         (machine.tree / "root/packages").mkdir()
         for package in OURS[name]:
-            shutil.copy(next(directory.glob(f"quorate-{package}_*.deb")), machine.tree / "root/packages")
+            shutil.copy(next(directory.glob(f"{package}_*.deb")), machine.tree / "root/packages")
 
 
 def debians_left(machine):

@@ -21,10 +21,10 @@ def install(machines):
     for machine in machines.values():
         for package in PACKAGES.glob("*.deb"):
             shutil.copy(package, machine.tree / "root")
-    arbiter.must("apt-get install -y --no-install-recommends ./quorate-{arbiter,monitor}_*.deb")
+    arbiter.must("apt-get install -y --no-install-recommends ./quorate{,-arbiter}_*.deb")
     for node in nodes:
         node.must(
-            "apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./quorate-{device,monitor}_*.deb"
+            "apt-get install -y --no-install-recommends corosync pacemaker pacemaker-cli-utils ./quorate{,-device}_*.deb"
         )
         node.must(
             "echo hacluster:secret | chpasswd; pcs cluster destroy --force"

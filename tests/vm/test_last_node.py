@@ -7,8 +7,8 @@ from vm.machines import NODES, allow_ssh, check, copy_packages, debian_trees, qu
 from vm.trees import PACKAGES
 
 DEVICE, ARBITER = "corosync-qdevice", "corosync-qnetd"
-INSTALL_DEVICE = "apt-get install -y --reinstall ./packages/quorate-{device,monitor}_*.deb"
-INSTALL_ARBITER = "apt-get install -y --reinstall ./packages/quorate-{arbiter,monitor}_*.deb"
+INSTALL_DEVICE = "apt-get install -y --reinstall ./packages/quorate{,-device}_*.deb"
+INSTALL_ARBITER = "apt-get install -y --reinstall ./packages/quorate{,-arbiter}_*.deb"
 PURGE = "apt-get purge -y '?config-files ?name(^corosync)'"
 
 SERVICES = ("pacemaker", "dlm", "pve-ha-crm", "pve-ha-lrm", "pve-guests")

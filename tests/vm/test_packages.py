@@ -199,7 +199,7 @@ def test_packages(make_machines):
     replace(machines, "gets Debian's packages", install_debians)
     for name, machine in machines.items():
         check(set(DEBIANS[name]) <= set(debians_left(machine)), f"{name} has Debian's packages", debians_left(machine))
-        machine.must("dpkg --purge " + " ".join(f"quorate-{package}" for package in OURS[name]))
+        machine.must("dpkg --purge " + " ".join(OURS[name]))
     reboot(machines.values())
     settle(nodes, "after a reboot")
     check(arbiter.must(f"cat {ARBITER_DB}/qnetd-cacert.crt") == ca, "the CA is the first one")

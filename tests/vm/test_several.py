@@ -33,8 +33,8 @@ def wait_group(hosts):
 def test_several(make_machines):
     hosts = list(make_machines(dict.fromkeys(HOSTS, tree()), config=None).values())
     for host in hosts:
-        for package in ("arbiter", "monitor"):
-            shutil.copy(next(PACKAGES.glob(f"quorate-{package}_*.deb")), host.tree / "root")
+        for package in ("quorate-arbiter", "quorate"):
+            shutil.copy(next(PACKAGES.glob(f"{package}_*.deb")), host.tree / "root")
     reboot(hosts)
     allow_ssh(hosts)
     for host in hosts:
