@@ -33,6 +33,7 @@ DEVICE ?= ours
 ARBITER ?= ours
 CORE ?= ours
 ARCHS ?= amd64 arm64 armv7
+RELEASES ?= bookworm trixie
 PREFIX ?= /usr
 CONFIGURE_FLAGS ?= --prefix=$(PREFIX) --sysconfdir=/etc --localstatedir=/var --runstatedir=/run --enable-werror
 CC_MAIN ?= gcc
@@ -56,7 +57,7 @@ make                    build the programs into build/
 sudo make install       install them (DESTDIR=...)
 sudo make packages      build Debian packages into build/packages/
 sudo make image         build the static arbiter and its container images (ARCHS=...)
-sudo make release       build everything that is published into build/release/
+sudo make release       build everything that is published into build/release/ (KEY=...)
 
 sudo make demo          a real cluster loses its link, its arbiter and a node
 make format             format the C and Python files
@@ -93,15 +94,25 @@ image: static
 release:
 	@test -z "$$(git -c safe.directory='*' --no-optional-locks status --porcelain 2>/dev/null)" || \
 	    { echo 'The tree has changes. Commit them first, or --version would name the wrong commit.' >&2; exit 1; }
-	@rm -rf build/release build/quorate-*.tar.xz
-	+@$(MAKE) --no-print-directory packages image dist
-	@mkdir build/release
-	@cp build/quorate-*.tar.xz build/packages/*.deb $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) \
+	@.ci/packages repository
+	@test -n '$(KEY)' && gpg --list-secret-keys '$(KEY)' >/dev/null || \
+	    { echo 'Name the GnuPG key that signs the apt repository: make release KEY=... See HACKING.md.' >&2; exit 1; }
+	@rm -rf build/release build/debs build/quorate-*.tar.xz
+	+@$(MAKE) --no-print-directory deps image dist
+	@for release in $(RELEASES); do \
+	    for architecture in $(filter amd64 arm64,$(ARCHS)); do \
+	        purpose=$$architecture; [[ $$architecture != "$(ARCHITECTURE)" ]] || purpose=build; \
+	        Q_TAKE=build/debs/$$release/$$architecture .ci/debian $$release \
+	            sh -c ".ci/packages debian $$purpose && debian/build build/debs/$$release/$$architecture $$architecture" || exit; \
+	    done; \
+	    debian/repository build/release/apt '$(KEY)' $$release build/debs/$$release/*/*.deb || exit; \
+	done
+	@cp build/quorate-*.tar.xz $(ARCHS:%=build/static/quorate-%) $(ARCHS:%=build/static/quorate-arbiter-%.tar) \
 	    build/static/NOTICES build/release
 	@tar -C build/static/libraries/sources --sort=name --owner=0 --group=0 --transform 's/^packages/quorate-static-sources/' \
 	    -cf build/release/quorate-static-sources.tar packages
-	@cd build/release && sha256sum -- * >SHA256SUMS
-	@ls build/release/*
+	@cd build/release && sha256sum NOTICES quorate* >SHA256SUMS
+	@ls -d build/release/*
 
 # For a Raspberry Pi and the like, made on any machine: in a tree of Debian that has the libraries of that architecture.
 packages-arm64:

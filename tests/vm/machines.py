@@ -54,10 +54,10 @@ NETWORK = "[Match]\nName=host0\n[Network]\nAddress=%s/24\n"
 
 def debian_trees():
     """{host: tree}. The nodes have Debian's corosync and Pacemaker; apt can install Debian's device and arbiter without a network."""
-    common = BOOT + SSH + ours_depend()
+    common = BOOT + SSH + ["curl", "python3-apt"] + ours_depend()
     node = base(
         "node",
-        common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc", "curl"],
+        common + ["corosync", "pacemaker", "pacemaker-cli-utils", "psmisc"],
         ["corosync", "corosync-qdevice"],
     )
     return {"arbiter.example": base("arbiter", common, ["corosync-qnetd"]), **dict.fromkeys(NODES, node)}

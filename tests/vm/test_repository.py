@@ -1,0 +1,86 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""Installs and upgrades from an apt repository with a throwaway key, which is served on the machines' own network."""
+import functools
+import http.server
+import re
+import socketserver
+import threading
+
+import pytest
+
+from build_info import SRC
+from lab.inbox import Inbox
+from vm.machines import NODES, check, debian_trees, reboot, wait_three_votes
+from vm.test_packages import newer
+from vm.test_readme import follow, join, read_pages
+from vm.trees import PACKAGES, RELEASE, blocks, call, need
+
+ADDRESS = "10.75.0.254"
+URL = f"http://{ADDRESS}"
+
+
+def publish(directory, packages):
+    call(
+        SRC / "debian/repository",
+        directory / "apt",
+        "Throwaway",
+        RELEASE,
+        *packages.glob("*.deb"),
+        log=directory / "log",
+    )
+
+
+@pytest.fixture
+def machines(make_machines, tmp_path, monkeypatch):
+    """They are booted. Debian's mirror is out of reach, so its sources are set aside."""
+    need("apt-ftparchive", "apt-utils")
+    made = make_machines(debian_trees())
+    call("ip", "address", "add", f"{ADDRESS}/24", "dev", "br0")
+    call("ip", "link", "set", "br0", "address", "02:71:72:ff:ff:ff")  # or it would change with each reboot
+    monkeypatch.setenv("GNUPGHOME", str(tmp_path))
+    call("gpg", "--batch", "--passphrase=", "--quick-generate-key", "Throwaway", "ed25519", "sign")
+    publish(tmp_path, PACKAGES)
+    reboot(made.values())
+    for machine in made.values():
+        machine.must("mv /etc/apt/sources.list .; cp -a /var/lib/apt/lists .")
+    handler = functools.partial(http.server.SimpleHTTPRequestHandler, directory=tmp_path / "apt")
+    with socketserver.ThreadingTCPServer((ADDRESS, 80), handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield made
+        server.shutdown()
+    call("gpgconf", "--kill", "gpg-agent")
+
+
+def notify(machines):
+    """The unit runs from boot to shutdown, without a port, and a planned reboot is two messages."""
+    inbox, rebooted = Inbox(ADDRESS), machines["n2"]
+    for machine in machines.values():
+        for name in ("pauses", "vote_losses"):  # a busy host, and the restarts of the upgrade
+            machine.must(f"quorate silence {name}")
+        machine.wait_says("quorate", "is healthy")
+        machine.says(f"quorate notify {inbox.url}", "Sent a test message")
+        check("quorate" not in machine.must("ss -ltnp"), "the sender has no port")
+    inbox.messages.clear()
+    rebooted.shut_down()
+    inbox.wait("[n1] Cluster mycluster has quorum")
+    inbox.wait("[arbiter.example] Cluster mycluster is degraded")
+    reboot([rebooted])
+    for name in ("n1", "arbiter.example"):
+        inbox.wait(f"[{name}] Cluster mycluster is healthy")
+    check(len(inbox.messages) == 4, "two messages from each of the others", inbox.messages)
+    rebooted.must("systemctl is-active quorate-notify")
+    rebooted.wait_says("quorate --format=json", "node_rebooted")
+
+
+def test_repository(machines, tmp_path):
+    arbiter, nodes = machines["arbiter.example"], [machines[name] for name in NODES]
+    readme = {key: re.sub(r"\./quorate\{,(-\w+)\}_\*\.deb", r"quorate\1", text) for key, text in read_pages().items()}
+    for machine in machines.values():
+        machine.must(f"URL={URL}\n" + blocks("docs/howto/install.md")["sh", "repository"])
+    join(readme, nodes, re.findall(r"code (\S+)$", follow(arbiter, readme["sh", "arbiter"]), re.M))
+
+    publish(tmp_path, newer())
+    for machine in machines.values():
+        machine.says("apt-get update && apt-get upgrade -y", "^2 upgraded")
+        wait_three_votes(nodes, f"after {machine.name} is upgraded")
+    notify(machines)
