@@ -94,7 +94,7 @@ soak-packages: $(if $(Q_RELEASE),,packages) ## the README, pcs, crm and upgrades
 ifneq ($(Q_RELEASE),)
 	@Q_TAKE=build/packages-$(Q_RELEASE) .ci/debian $(Q_RELEASE) sh -c 'make packages && mv build/packages build/packages-$(Q_RELEASE)'
 endif
-	@.ci/packages machine repository
+	@.ci/packages machine repository ansible
 	@$(PYTEST) tests/vm --ignore tests/vm/test_units.py
 
 soak-kernels: test-build ## GFS2 and SBD on two emulated machines (ONLY=...): 45 minutes

@@ -2,15 +2,17 @@
 """Installs and upgrades from an apt repository with a throwaway key, which is served on the machines' own network."""
 import functools
 import http.server
+import json
 import re
 import socketserver
+import subprocess
 import threading
 
 import pytest
 
 from build_info import SRC
 from lab.inbox import Inbox
-from vm.machines import NODES, check, debian_trees, reboot, wait_three_votes
+from vm.machines import HOSTS, NODES, allow_ssh, check, debian_trees, debians_left, reboot, wait_three_votes
 from vm.test_packages import newer
 from vm.test_readme import follow, join, read_pages
 from vm.trees import PACKAGES, RELEASE, blocks, call, need
@@ -84,3 +86,45 @@ def test_repository(machines, tmp_path):
         machine.says("apt-get update && apt-get upgrade -y", "^2 upgraded")
         wait_three_votes(nodes, f"after {machine.name} is upgraded")
     notify(machines)
+
+
+def test_ansible(machines, tmp_path):
+    need("ansible-playbook", "ansible-core")
+    allow_ssh(machines.values())
+    inbox, node = Inbox(ADDRESS), machines["n1"]
+    (tmp_path / "hosts").write_text("".join(f"{name} ansible_host={address}\n" for name, address in HOSTS.items()))
+    variables = {"url": URL, "quorate_notify": [inbox.url], "ansible_python_interpreter": "/usr/bin/python3"}
+    environment = {
+        "PATH": "/usr/bin",
+        "LC_ALL": "C.UTF-8",
+        "HOME": str(tmp_path),
+        "ANSIBLE_ROLES_PATH": str(SRC / "packaging/ansible"),
+        "ANSIBLE_PIPELINING": "1",
+        "ANSIBLE_TIMEOUT": "60",
+        "ANSIBLE_SSH_ARGS": f"-F none -i {node.tree}/root/.ssh/id_rsa -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null",
+    }
+
+    def play(text):
+        (tmp_path / "play.yml").write_text(text)
+        command = ["ansible-playbook", "-i", "hosts", "-e", json.dumps(variables), "play.yml"]
+        return subprocess.run(
+            command, cwd=tmp_path, env=environment, input="", capture_output=True, text=True, check=False
+        )
+
+    for what, unchanged in (("sets everything up", 0), ("changes nothing the second time", len(machines))):
+        done = play(blocks("docs/howto/install.md")["yaml", "playbook"])
+        check(
+            done.returncode == 0 and done.stdout.count("changed=0") == unchanged,
+            f"the role {what}",
+            done.stdout + done.stderr,
+        )
+        wait_three_votes([machines[name] for name in NODES], "afterwards")
+    check(sum("Test" in one.title for one in inbox.messages) == len(machines), "one test message each", inbox.messages)
+
+    for machine, package in ((node, "corosync-qdevice"), (machines["arbiter.example"], "corosync-qnetd")):
+        machine.must("mv sources.list /etc/apt; cp -a lists /var/lib/apt; mv /etc/apt/preferences.d/quorate pin")
+        machine.says(f"apt-get install --simulate {package}", "^Remv quorate-")
+        machine.must(blocks("docs/howto/migrate.md")["sh", "pin"] + "cmp pin /etc/apt/preferences.d/quorate")
+        machine.says(f"apt-get install -y {package}", "0 newly installed, 0 to remove")
+    done = play("- {hosts: n1, gather_facts: false, tasks: [apt: {name: corosync-qdevice}]}")
+    check(debians_left(node) == ["corosync"], "an old playbook removes nothing", done.stdout)

@@ -1,0 +1,9 @@
+# SPDX-License-Identifier: BSD-3-Clause
+# Required: the arbiter's name in the inventory. All other hosts of the play are nodes, on which corosync must be running.
+quorate_arbiter: ""
+# The name or address at which the nodes reach it.
+quorate_arbiter_address: "{{ quorate_arbiter }}"
+# The URL of the apt repository, unless the hosts have it already.
+quorate_repository: ""
+# URLs for `quorate notify`. They are secrets.
+quorate_notify: []
