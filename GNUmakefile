@@ -29,9 +29,6 @@ else
 JOBS ?= $(shell nproc)
 # Scenarios mostly wait, so many run at a time.
 WORKERS ?= 14
-DEVICE ?= ours
-ARBITER ?= ours
-CORE ?= ours
 ARCHS ?= amd64 arm64 armv7
 RELEASES ?= bookworm trixie
 PREFIX ?= /usr
@@ -59,7 +56,8 @@ sudo make packages      build Debian packages into build/packages/
 sudo make image         build the static arbiter and its container images (ARCHS=...)
 sudo make release       build everything that is published into build/release/ (KEY=...)
 
-sudo make demo          a real cluster loses its link, its arbiter and a node
+sudo make demo          a real cluster loses its link, a node and its arbiter
+                        (TIMELINE=ours or upstream: what those daemons do meanwhile)
 make format             format the C and Python files
 make quick              lint, unit tests, traces and fuzz corpora (a minute)
 sudo make check         also the simulator and real clusters (under four minutes)
@@ -154,14 +152,12 @@ format:
 # -- tests -----------------------------------------------------------------------------------------
 test-build:
 	@.ci/packages build test
-	+@$(SUB) build/Makefile
-	+@$(SUB) -C build check-build
+	+@.ci/progress 'Building Quorate and its tests' $(SUB) check-build
 	@$(PYTEST) --collect-only >/dev/null || $(PYTEST) --collect-only # compiles the tests once, not in every worker
 
 sanitized-build:
 	@.ci/packages build test sanitizers
-	+@$(SUB) build-asan/Makefile
-	+@$(SUB) -C build-asan check-build
+	+@.ci/progress 'Building with sanitizers' sh -c '$(SUB) build-asan/Makefile && $(SUB) -C build-asan check-build'
 	@Q_BUILD=build-asan $(PYTEST) --collect-only >/dev/null
 
 quick: test-build
@@ -207,10 +203,9 @@ demo:
 	@if [ "$$(id -u)" != 0 ]; then \
 	    echo 'The demo makes network namespaces, starts daemons in them, and installs the tools that it'; \
 	    echo 'lacks: run `sudo make demo`.'; exit 1; fi
-	@.ci/packages build test
-	+@$(SUB) build/Makefile
-	+@$(SUB) -C build all
-	@$(SCRIPT_ENV) tests/integration/demo.py --device $(DEVICE) --arbiter $(ARBITER) --core $(CORE)
+	@.ci/packages build test pacemaker
+	+@.ci/progress 'Building Quorate' $(SUB) all
+	@$(SCRIPT_ENV) tests/integration/demo.py $(if $(TIMELINE),--timeline $(TIMELINE))
 
 # -- everything else is automake's -------------------------------------------------------------------
 clean:
