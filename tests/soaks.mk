@@ -113,6 +113,14 @@ soak-image: ## the container image under Docker, in a fresh Debian 13: 10 minute
 soak-debian: ## make check and the packages, in a fresh Debian 12 and 13: 20 minutes
 	@for release in bookworm trixie; do .ci/debian $$release make check check-packages || exit; done
 
+# Debian's rpm does not know what is installed, hence --nodeps.
+soak-rpm: ## the spec file, with Debian's rpmbuild and rpmlint: 3 minutes
+	@.ci/packages build rpm
+	@rm -rf build/rpm build/quorate-*.tar.xz
+	+@.ci/progress 'Packing the sources' $(SUB) dist
+	@.ci/progress 'Building the RPMs' rpmbuild --nodeps --define '_topdir $(CURDIR)/build/rpm' -ta build/quorate-*.tar.xz
+	@rpmlint -r packaging/quorate.rpmlintrc build/rpm/SRPMS/*.rpm build/rpm/RPMS/*/*.rpm
+
 soak-arbiter-only: ## the arbiter alone, without the headers of Corosync: 3 minutes
 	@.ci/debian trixie sh -ec '.ci/packages arbiter; \
 	    if pkg-config --list-all | grep -E "^(libknet|libcorosync_common) "; then exit 1; fi; \
