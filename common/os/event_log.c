@@ -159,6 +159,11 @@ void event_log_exited(void)
     append(start_line("exited"));
 }
 
+void event_log_arbiter_closed(void)
+{
+    append(start_line("closed"));
+}
+
 void event_log_vote(bool has_vote, const char *why)
 {
     struct q_buf line = start_line(has_vote ? "vote 1" : "vote 0");

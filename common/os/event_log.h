@@ -16,6 +16,7 @@
  *   TIME members ID...     of a new ring
  *   TIME quorum 0|1
  *   TIME vote 0|1 [WHY]    WHY is the device's cause (common/base/fields.h)
+ *   TIME closed            the arbiter has closed the connection cleanly, as it does when it is stopped
  *   TIME stopped           corosync has ended
  *   TIME exited            and has done so cleanly
  *   TIME end               the last writer was stopped cleanly
@@ -55,6 +56,7 @@ void event_log_members(const uint32_t *ids, uint32_t count);
 void event_log_quorum(bool quorate);
 void event_log_stopped(void);
 void event_log_exited(void);
+void event_log_arbiter_closed(void);
 void event_log_vote(bool has_vote, const char *why); /* "": not known */
 
 /* For readers: whether some process is a writer now. A writer must not call this. */

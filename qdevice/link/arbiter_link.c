@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
+#include "common/os/event_log.h"
 #include "common/os/tcp.h"
 #include "common/tls/peer_names.h"
 
@@ -50,6 +51,10 @@ static void lost_stream(struct arbiter_link *link, enum q_err err)
 {
     const char *text = tls_channel_error(&link->stream.channel);
 
+    /* Without TLS, a crash looks the same. */
+    if (tls_channel_end(&link->stream.channel) == TLS_END_CLEAN &&
+        tls_channel_version(&link->stream.channel)[0] != '\0')
+        event_log_arbiter_closed();
     if (text[0] != '\0')
         lost(link, tls_channel_obstacle(&link->stream.channel), text);
     else

@@ -20,6 +20,7 @@
 
 /* The vote and quorum are logged by different processes, so one change can appear in either order. */
 #define SAME_CHANGE_MS 1000
+#define LONGEST_LEASE_MS 15000 /* apart from an extended one */
 
 /* ---- the list ---- */
 
@@ -285,6 +286,8 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
 {
     const char *name = own_name(history);
     struct event *loss, *quorum_loss;
+    bool arbiter_was_stopped =
+        fields_is(why, "vote", "unreachable") && llabs(time_ms - history->closed_ms) < LONGEST_LEASE_MS;
 
     if (history->vote.state == POSSESSION_HELD) {
         add(history, time_ms, "vote_lost", name, "%s lost the arbiter's vote.", name);
@@ -297,10 +300,12 @@ static void read_vote_lost(struct history *history, int64_t time_ms, const char 
         explain_vote(why, history->vote_cause);
         history->device_was_stopped = fields_is(why, "vote", "stopped");
     }
+    if (arbiter_was_stopped)
+        snprintf(history->vote_cause, sizeof(history->vote_cause), "The arbiter was stopped.");
     loss = latest_loss(history, &history->vote);
     if (is_same_change(loss, time_ms) && loss->cause[0] == '\0') {
         memcpy(loss->cause, history->vote_cause, sizeof(loss->cause));
-        loss->is_planned = history->device_was_stopped;
+        loss->is_planned = history->device_was_stopped || arbiter_was_stopped;
     }
     quorum_loss = latest_loss(history, &history->quorum);
     if (is_same_change(quorum_loss, time_ms) && history->quorum.state == POSSESSION_LACKING &&
@@ -320,6 +325,7 @@ static void read_vote_granted(struct history *history, int64_t time_ms)
     }
     history->vote.state = POSSESSION_HELD;
     history->device_was_stopped = false;
+    history->closed_ms = 0;
 }
 
 /*
@@ -330,8 +336,8 @@ static void excuse_shutdown(struct history *history)
 {
     struct event *loss = latest_loss(history, &history->quorum), *vote = latest_loss(history, &history->vote);
 
-    if (history->quorum.state == POSSESSION_LACKING && vote != NULL && vote->is_planned &&
-        is_same_change(loss, vote->time_ms))
+    if (history->quorum.state == POSSESSION_LACKING && history->device_was_stopped && vote != NULL &&
+        vote->is_planned && is_same_change(loss, vote->time_ms))
         loss->is_planned = true;
 }
 
@@ -384,6 +390,8 @@ void events_read_line(struct history *history, const char *line)
         (void)read_quorum(history, time_ms, strcmp(text, "quorum 1") == 0);
     } else if (strcmp(text, "stopped") == 0) {
         read_stopped(history, time_ms);
+    } else if (strcmp(text, "closed") == 0) {
+        history->closed_ms = time_ms;
     } else if (strcmp(text, "exited") == 0) {
         read_exited(history);
     } else if ((rest = after_words(text, "members")) != NULL) {

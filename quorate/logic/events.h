@@ -50,6 +50,7 @@ struct history {
     bool device_was_stopped;            /* cleanly, and it has not voted since */
     bool has_ended;                     /* the latest line says that the last writer was stopped cleanly */
     bool lost_with_corosync;            /* quorum lasted until corosync last ended */
+    int64_t closed_ms;                  /* when the arbiter last closed the connection cleanly */
     bool after_gap;                     /* quorum has not been logged since a gap */
     bool lost_in_gap;                   /* the latest loss of quorum was noticed only after one */
     uint32_t member_count;              /* 0: not known */

@@ -57,8 +57,7 @@ def notify(machines):
     """The unit runs from boot to shutdown, without a port, and a planned reboot is two messages."""
     inbox, rebooted = Inbox(ADDRESS), machines["n2"]
     for machine in machines.values():
-        for name in ("pauses", "vote_losses"):  # a busy host, and the restarts of the upgrade
-            machine.must(f"quorate silence {name}")
+        machine.must("quorate silence pauses")  # the host may be busy
         machine.wait_says("quorate", "is healthy")
         machine.says(f"quorate notify {inbox.url}", "Sent a test message")
         check("quorate" not in machine.must("ss -ltnp"), "the sender has no port")

@@ -148,8 +148,8 @@ def events_survive_fencing(lab):
 
 @scenario()
 def events_planned_work(lab):
-    """Restarts and a reboot, with and without quorate serve, are no failures. A device that is killed is one."""
-    lab.arbiter()
+    """Restarts and a reboot, with and without quorate serve, are no failures. A daemon that is killed is one."""
+    arbiter = lab.arbiter()
     cluster = lab.cluster()
     two = cluster.nodes[2]
 
@@ -171,8 +171,14 @@ def events_planned_work(lab):
         _NOTICED_S,
     )
     restart(two.start)
+    arbiter.stop()
+    wait_for("the cause", lambda: _status(two)["events"][-1]["cause"] == "The arbiter was stopped.", _NOTICED_S)
+    restart(arbiter.start)
     past = {"quorum_losses", "vote_losses", "reset"}
     check_equal([one for one in findings(two, past) if one["name"] in past], [], "failures")
     check("node_rebooted" in [event["name"] for event in _status(two)["events"]], "the reboot is an event")
     two.kill_device()
     wait_for("the failure", lambda: _found(two, "vote_losses"), _NOTICED_S)
+    check_equal(_found(cluster.nodes[1], "vote_losses"), None, "failures on n1")
+    arbiter.kill()
+    wait_for("the failure on n1", lambda: _found(cluster.nodes[1], "vote_losses"), _NOTICED_S)
