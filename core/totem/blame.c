@@ -157,7 +157,10 @@ static bool is_in_a_feud(const struct totem *m, uint32_t sender, const struct to
     return false;
 }
 
-/* Besides an accuser and the accused. It believes whichever of them it hears first. */
+/*
+ * Whether an upstream node is present besides the accuser and the accused. Such a node believes whichever of
+ * the two it hears first.
+ */
 static bool has_third_upstream(const struct totem *m)
 {
     uint32_t count = 0;

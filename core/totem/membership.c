@@ -357,9 +357,10 @@ static bool dooms_commit(const struct totem *m, uint32_t sender, const struct to
 }
 
 /*
- * Also beyond it: foreign nodes that have given up this node are about to form a ring without it, and will
- * hear it from there. Giving them up in return, as the upstream daemon does, would delay that until the next
- * timeout, and nodes whose timers run in step would separate and merge over and over.
+ * This is not in the specification. Non-members that have declared this node failed are about to form a ring
+ * without it, and will merge with it afterwards. Giving them up in return, as the upstream daemon does,
+ * would delay that until the next timeout, and nodes whose timers run in step would separate and merge over
+ * and over.
  */
 static bool is_hostile_non_member(const struct totem *m, uint32_t sender, const struct totem_nodes *failed)
 {

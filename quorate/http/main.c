@@ -92,9 +92,8 @@ static int open_listener(const struct options *options)
 }
 
 /*
- * An empty directory that no longer has a name becomes all of the file system, and a network without
- * interfaces all of the network: also the sockets of Corosync, which have names there. What is open stays
- * open.
+ * Makes a deleted, empty directory the root, and enters a network namespace without interfaces. That also
+ * hides Corosync's abstract sockets. Open descriptors keep working.
  */
 static int give_up_everything(const char *user)
 {
