@@ -68,6 +68,10 @@ soak-careless: test-build ## a careless administrator tests "healthy" (MINUTES=,
 soak-without-arbiter: test-build ## two nodes through long outages of their arbiter: 8 minutes
 	@$(PYTEST) -n 24 --dist loadgroup -m soak --mix all -k device_outage_soak
 
+soak-recovery: test-build ## a service under Pacemaker through power losses and partitions, beside upstream: 9 minutes
+	@.ci/packages daemons
+	@$(SCRIPT_ENV) tests/bench/recovery.py
+
 soak-etcd: test-build ## random faults of several arbiters and of etcd: an hour
 	@.ci/packages daemons
 	@Q_CHAOS_S=$${Q_CHAOS_S:-3600} Q_CHAOS_SEED=$${Q_CHAOS_SEED:-$$RANDOM} $(PYTEST) -rP --time-limit=0 -k several_chaos
