@@ -135,20 +135,36 @@ static bool uses_ha(const struct state *state)
     return json_object_size(json_object_get(state->ha, "service_status")) > 0;
 }
 
+static json_t *read_lrm_status(const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof(path), PVE "/nodes/%s/lrm_status", name);
+    return json_load_file(path, 0, NULL);
+}
+
+/* HA's master arms the watchdog too, but disarms it when it loses quorum. An active pve-ha-lrm does not. */
+static bool would_be_reset(const struct state *state)
+{
+    json_t *lrm = read_lrm_status(text(state->members, "nodename"));
+    bool is_idle = has(lrm, "state", "wait_for_agent_lock");
+
+    json_decref(lrm);
+    return !is_idle && access(WATCHDOG_ARMED, F_OK) == 0;
+}
+
 /* NULL: it can take guests. */
 static const char *why_unavailable(const struct state *state, const char *name)
 {
     const json_t *node = json_object_get(json_object_get(state->members, "nodelist"), name);
     const char *why = NULL;
-    char path[PATH_MAX];
     json_t *lrm;
 
     if (json_integer_value(json_object_get(node, "online")) == 0)
         return "is offline in Proxmox VE";
     if (!uses_ha(state))
         return NULL;
-    snprintf(path, sizeof(path), PVE "/nodes/%s/lrm_status", name);
-    lrm = json_load_file(path, 0, NULL);
+    lrm = read_lrm_status(name);
     if (has(lrm, "mode", "maintenance"))
         why = "is in maintenance mode";
     else if (has(lrm, "mode", "disarm"))
@@ -189,7 +205,7 @@ static long long weigh(const struct state *state, bool is_armed)
 
 static void describe_state(const struct state *state, json_t *answer)
 {
-    bool is_armed = access(WATCHDOG_ARMED, F_OK) == 0;
+    bool is_armed = would_be_reset(state);
 
     answer_set(answer, "manager", "Proxmox VE");
     json_object_set_new(answer, "weight", json_integer(weigh(state, is_armed)));

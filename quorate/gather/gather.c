@@ -426,8 +426,8 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
             gather_arbiter(facts);
         /* A slow arbiter may have used up the time. The answers that have arrived meanwhile still count. */
         end_ms = MAX(end_ms, clock_monotonic_ms() + COLLECT_MS);
+        hear_core(&facts->core, end_ms); /* first, because a worker that hangs uses up the time */
         finish(&workers, end_ms);
-        hear_core(&facts->core, end_ms);
         gather_history(facts);
         certificate = facts->certificate;
         arbiter_certificate = facts->arbiter_certificate;

@@ -70,6 +70,7 @@ static void gather_proxmox(struct facts *facts)
     struct proxmox_facts *proxmox = &facts->proxmox;
     struct q_buf shared = {0}, own = {0};
 
+    proxmox->is_here = true; /* in case the next line hangs */
     /* The directory is empty while pve-cluster is stopped, and gives ENOTCONN after it has crashed. */
     proxmox->is_here = access(PROXMOX, F_OK) == 0 || errno != ENOENT;
     if (!proxmox->is_here)

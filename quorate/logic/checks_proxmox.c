@@ -77,7 +77,8 @@ static const struct {
 };
 
 /* A remedy with one of these asks for an edit of the configuration. */
-static const char *const edits[] = {" corosync.conf", " section", "Correct the file", "Undo the change"};
+static const char *const edits[] = {" corosync.conf", "totem section", "quorum section", "Correct the file",
+                                    "Undo the change"};
 
 static const struct {
     const char *check, *sentences;

@@ -183,7 +183,7 @@ static const struct {
 const char *services_consequence(const struct facts *facts)
 {
     if (facts->services.watchdog == WATCHDOG_PROXMOX)
-        return "the watchdog resets the nodes on which HA is active";
+        return "the watchdog resets nodes with HA guests";
     if (facts->services.without_quorum == POLICY_UNKNOWN && facts->services.problem[0] != '\0')
         return "services may stop";
     return policies[facts->services.without_quorum].would;

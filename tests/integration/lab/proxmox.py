@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSD-3-Clause
-"""Imitates /etc/pve, the file system that the nodes of Proxmox VE share, as far as corosync.conf is concerned.
+"""Imitates /etc/pve, the file system that the nodes of Proxmox VE share, with corosync.conf and the guests' state.
 
 - Each node has its own copy. A write reaches the members of the writer's ring. At a merge, the copy that was written
   last wins as a whole.
@@ -9,11 +9,14 @@
   Only the writer has corosync reload, a second later.
 - Writers lock the file with a directory. An old lock is removed when somebody sets its times to 0.
 - Proxmox's own tools sort the keys and drop all comments (`rewrite`).
+- .members, .vmlist, .rrd and HA's status files have the formats of pve-cluster 9.1.6 and pve-ha-manager 5.2.0. HA itself
+  is not imitated: no guest is moved, and no node is reset.
 
 A thread does the work, so all of this happens a few milliseconds late.
 """
 
 import contextlib
+import json
 import re
 import threading
 import time
@@ -22,6 +25,11 @@ from . import doctor
 from .wait import POLL_S, wait_for
 from .watch import Watch
 
+_CONTAINER = """import signal, socket
+listener = socket.socket(socket.AF_UNIX)
+listener.bind("\\0/var/lib/lxc/{}/command")
+signal.pause()"""
+_VM = "mkdir -p /run/qemu-server; echo $$ >/run/qemu-server/{}.pid; exec sleep infinity"
 _RELOAD = ["/usr/bin/sh", "-c", "sleep 1; exec /usr/sbin/corosync-cfgtool -R"]
 
 
@@ -30,8 +38,8 @@ def version(text):
 
 
 def _replace(path, text):
-    path.with_name("copying").write_text(text, encoding="ascii")
-    path.with_name("copying").replace(path)
+    path.with_suffix(".copying").write_text(text, encoding="ascii")
+    path.with_suffix(".copying").replace(path)
 
 
 def _sorted(lines, indent=""):
@@ -52,6 +60,7 @@ class _Copy:
         self.own = node.host.path("etc", "corosync.conf")
         self.file = node.host.path("pve", "corosync.conf")
         self.text, self.written_ns, self.is_writable = self.own.read_text(), 0, True
+        self.published = {}
         self.file.parent.mkdir()
         self.file.write_text(self.text, encoding="ascii")
         doctor.own_etc(node)
@@ -60,6 +69,15 @@ class _Copy:
 
     def mount(self, *words):
         self.node.host.run(["/usr/bin/mount", *words], ok=True)
+
+    def publish(self, files):
+        """{name: text, or a value for JSON}"""
+        for name, content in files.items():
+            if self.published.get(name) != content:
+                path = self.file.parent / name
+                path.parent.mkdir(parents=True, exist_ok=True)
+                _replace(path, content if isinstance(content, str) else json.dumps(content))
+        self.published = files
 
     def update_own_file(self):
         if version(self.text) >= version(self.own.read_text()):
@@ -93,6 +111,11 @@ class Proxmox:
         self.lock_expiry_s = 120
         self.lock.parent.mkdir(parents=True)
         self._copies = {node.id: _Copy(node, private) for node in cluster.nodes.values()}
+        self._guests = []
+        self.lrm = {i: {} for i in self._copies}
+        """What differs from the status of an idle pve-ha-lrm, by node ID."""
+        for copy in self._copies.values():
+            copy.publish(self._status_files(copy))
         threading.Thread(target=self._serve, daemon=True).start()
 
     def _serve(self):
@@ -101,6 +124,7 @@ class Proxmox:
             for copy in self._copies.values():
                 copy.follow_quorum()
                 copy.notice_write()
+                copy.publish(self._status_files(copy))
                 for other in self._copies.values():
                     copy.catch_up(other)
             try:
@@ -109,6 +133,35 @@ class Proxmox:
             except FileNotFoundError:
                 free_at = time.monotonic()
             time.sleep(POLL_S)
+
+    def _status_files(self, copy):
+        members, guests = copy.watch.update().members, list(self._guests)
+        nodes = {f"n{i}": {"id": i, "online": int(i in members)} for i in self._copies}
+        kinds = {"vm": "qemu", "ct": "lxc"}
+        ids = {name[3:]: {"node": node, "type": kinds[name[:2]], "version": 1} for name, node, _ in guests}
+        managed = {name: {"node": node, "state": "started", "running": 1} for name, node, ha in guests if ha}
+        lrm = {"mode": "active", "state": "wait_for_agent_lock", "timestamp": int(time.time()) // 10 * 10}
+        return {
+            ".members": {"nodename": copy.node.host.name, "version": 1, "nodelist": nodes},
+            ".vmlist": {"version": 1, **({"ids": ids} if ids else {})},
+            ".rrd": "".join(f"pve-vm-9.0/{number}:55:guest:running:0\n" for number in ids),
+            "ha/manager_status": {"service_status": managed},
+            **{f"nodes/n{i}/lrm_status": {**lrm, **changes} for i, changes in self.lrm.items()},
+        }
+
+    def start_guest(self, node, name, ha=False):
+        """`name` is "vm:100" or "ct:100". Returns the process that stands in for it."""
+        self._guests.append((name, node.host.name, ha))
+        if ha:
+            self.arm_watchdog(node)
+            self.lrm[node.id] = {"state": "active"}
+        shell, script = ("/usr/bin/sh", _VM) if name.startswith("vm") else ("/usr/bin/python3", _CONTAINER)
+        return node.host.start([shell, "-c", script.format(name[3:])], log="guest")
+
+    @staticmethod
+    def arm_watchdog(node):
+        """That happens on a node with HA guests, and also on HA's master, although that is not reset without quorum."""
+        node.host.run(["/usr/bin/mkdir", "-p", "/run/watchdog-mux.active"], ok=True)
 
     def text(self, node):
         """The shared corosync.conf, as this node sees it."""
@@ -127,5 +180,5 @@ class Proxmox:
     def stopped(self, node):
         self._copies[node.id].mount("-t", "tmpfs", "none", "/etc/pve")
         yield
-        node.host.run(["/usr/bin/umount", "/etc/pve"], ok=True)
+        node.host.run(["/usr/bin/umount", "--lazy", "/etc/pve"], ok=True)
         self._copies[node.id].update_own_file()

@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: BSD-3-Clause
+"""On the imitation of Proxmox VE (lab/proxmox.py)."""
+
+import os
+import re
+
+from lab import admin, doctor
+from lab.our_device import split
+from lab.proxmox import Proxmox
+from lab.services import wait_says, wait_weight, wait_weights
+from lab.wait import check, pause_ms
+
+from .. import ANY_CORE, scenario
+
+ARMED = 10**7
+
+
+def _start(lab):
+    lab.arbiter()
+    cluster = lab.cluster(totem={"config_version": 7})
+    return cluster, Proxmox(cluster), *cluster.nodes.values()
+
+
+@scenario(ANY_CORE)
+def proxmox_ha_guest_wins(lab):
+    """A node that HA would reset wins against HA's master, which has more guests, and says that they keep running."""
+    cluster, proxmox, one, two = _start(lab)
+    proxmox.arm_watchdog(one)
+    proxmox.start_guest(one, "vm:100")
+    proxmox.start_guest(one, "ct:101")
+    proxmox.start_guest(two, "vm:102", ha=True)
+    wait_weights(cluster, 2001, ARMED + 1001)
+    wait_says(two, "runs vm:100 and ct:101", "this node; runs vm:102", "only n2 keeps quorum")
+    split(cluster, 2, 1)
+    wait_says(one, "The services here keep running, so do not start them elsewhere.", "Permission denied", "has no effect")
+    wait_says(two, "after about three minutes")
+
+
+@scenario()
+def proxmox_watchdog_counts_down(lab):
+    """The node with fewer guests loses the partition, and says when it will be reset."""
+    cluster, proxmox, one, two = _start(lab)
+    for node, name in ((one, "vm:100"), (two, "ct:101"), (two, "vm:102")):
+        proxmox.start_guest(node, name, ha=True)
+    wait_weights(cluster, ARMED + 1001, ARMED + 2001)
+    split(cluster, 2, 1)
+    text = wait_says(one, "The watchdog resets this node in about")
+    check(int(re.search(r"in about (\d+) s", text)[1]) <= 54, f"the time in which the ring formed counts: {text}")
+
+
+@scenario()
+def proxmox_can_stop(lab):
+    """Only HA guests fail over, and only to a node whose HA works."""
+    _, proxmox, one, two = _start(lab)
+    proxmox.start_guest(two, "vm:100", ha=True)
+    for status, why in (
+        ({"mode": "maintenance"}, "is in maintenance mode"),
+        ({"mode": "restart"}, "has no working pve-ha-lrm"),
+        ({"timestamp": 1}, "has no working pve-ha-lrm"),
+    ):
+        proxmox.lrm[1] = status
+        wait_says(two, f"No. vm:100 would have nowhere to run: n1 {why}.", command="can-stop")
+        wait_weight(one, 0)
+        proxmox.lrm[1] = {}
+        wait_says(two, "Another node can take vm:100.", command="can-stop")
+    guest = proxmox.start_guest(one, "vm:101")
+    wait_says(one, "No. vm:101 would stop with n1", command="can-stop")
+    doctor.wait_gone(one, "no_takeover")
+    with proxmox.stopped(one):
+        doctor.wait_finding(one, "services_unknown", "systemctl start pve-cluster")
+        admin.quorate(one, "can-stop", status=2)
+        for name in (".members", "corosync.conf"):  # as if pmxcfs hung
+            os.mkfifo(admin.root(one, f"/etc/pve/{name}"))
+        wait_says(one, "has quorum", "counts 3 of 3 votes", "does not answer in time", command="--timeout=3")
+    guest.kill()
+    wait_says(one, "Yes.", command="can-stop")
+
+
+@scenario()
+def proxmox_timeouts(lab):
+    """After a long pause, the doctor does not advise a token timeout that HA cannot survive, and objects to one."""
+    cluster, proxmox, one, two = _start(lab)
+    proxmox.start_guest(two, "vm:100", ha=True)
+    lab.safety_demanded = False  # upstream's corosync wakes up with its old quorum
+    one.hang_corosync()
+    pause_ms(14000)
+    one.wake_corosync()
+    cluster.wait_all()
+    doctor.wait_finding(one, "pauses", "Do not raise the token timeout above 13000 ms")
+    proxmox.rewrite(one, lambda text: text.replace("totem {", "totem {\ntoken: 29000"))
+    doctor.wait_finding(one, "ha_watchdog", "Edit only /etc/pve/corosync.conf")
+    proxmox.rewrite(one, lambda text: text.replace("29000", "13000"))
+    doctor.wait_finding(one, "ha_watchdog", "Set sync_timeout: 16000")
+    proxmox.rewrite(one, lambda text: text.replace("device {", "device {\nsync_timeout: 16000"))
+    doctor.wait_gone(one, "ha_watchdog")
+
+
+@scenario()
+def proxmox_pitfalls(lab):
+    """An edit of the wrong file, a value with a space, an old lock, upstream's unit, and a node that missed a change."""
+    _, proxmox, one, two = _start(lab)
+    admin.write_conf([one], admin.conf(one).replace("totem {", "totem {\ntoken: 5000"))
+    doctor.wait_finding(one, "proxmox_file", "will overwrite it")
+    admin.write_conf([one], admin.conf(one).replace("config_version: 7", "config_version: 20"))
+    doctor.wait_finding(one, "proxmox_file", "/etc/pve/corosync.conf, with config_version: 21")
+    proxmox.rewrite(one, lambda text: text.replace("config_version: 7", "config_version: 20"))
+    doctor.wait_gone(one, "proxmox_file")
+
+    proxmox.lock.mkdir()
+    os.utime(proxmox.lock, (1, 1))
+    doctor.follow(one, doctor.wait_finding(one, "proxmox_lock"), "rmdir")
+    doctor.wait_gone(one, "proxmox_lock")
+
+    proxmox.start_guest(one, "vm:100", ha=True)
+    units = admin.root(one, "/etc/systemd/system")
+    (units / "corosync-qdevice.service.d").mkdir(parents=True)
+    (units / "corosync-qdevice.service").write_text("[Unit]\nAfter=corosync.service\n")
+    line = re.search(r"Before=.*\.service", doctor.wait_finding(one, "proxmox_order")["remedy"])[0]
+    (units / "corosync-qdevice.service.d/override.conf").write_text(f"[Unit]\n{line}\n")
+    doctor.wait_gone(one, "proxmox_order")
+
+    two.stop()
+    proxmox.rewrite(one, lambda text: text.replace("device {", "device {\nheuristics {\nexec_a: /bin/true x\n}"))
+    doctor.wait_finding(one, "proxmox_value", "exec_a")
+    doctor.wait_finding(two, "corosync", "copy /etc/corosync/corosync.conf from a running node")
