@@ -311,9 +311,26 @@ static void sixteen_nodes_are_no_problem(void **state)
     what_if_table_fini(&table);
 }
 
+static void the_heavier_node_wins_a_split(void **state)
+{
+    struct what_if_cluster cluster = make(FF, 2, 2);
+    struct what_if_table table;
+    unsigned found = 0;
+
+    (void)state;
+    cluster.weights[0] = 1;
+    cluster.weights[1] = 1001;
+    assert_int_equal(what_if_enumerate(&cluster, false, &table), Q_OK);
+    for (const struct what_if_case *c = table.cases; c < table.cases + table.count; c++)
+        found += strstr(c->reason, "runs the services") != NULL && c->partitions[1].quorate;
+    assert_int_equal(found, 1);
+    what_if_table_fini(&table);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_heavier_node_wins_a_split),
         cmocka_unit_test(every_way_to_fall_apart_is_there_once),
         cmocka_unit_test(cases_called_alike_have_the_same_outcome),
         cmocka_unit_test(never_are_two_groups_quorate),
