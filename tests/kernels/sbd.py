@@ -65,6 +65,7 @@ class Setup:
         # The GFS2 cases use knet and real-time priority.
         site.install(
             self.mix,
+            tie_breaker="1",  # the node with the resource has to lose
             transport="udpu",
             real_time=False,
             token_ms=self.token_ms,

@@ -152,9 +152,16 @@ def replace_core(readme, nodes):
 def look(readme, machines):
     """The tutorial's partition: the nodes say what it says they will."""
     arbiter, (first, second) = machines["arbiter.example"], [machines[name] for name in NODES]
+    # Unlike the tutorial's cluster, this one has a service.
+    first.wait_says("crm_mon -1", r"Online: \[ n1 n2 \]")
+    first.must("""cibadmin -M -c -o constraints -X '<rsc_location id="prefer" rsc="service" node="n1" score="100"/>'""")
+    first.wait_says("corosync-qdevice-tool -s --format=json", '"weight": 1001,')
+    second.wait_says("corosync-qdevice-tool -s --format=json", '"weight": 1,')
     wait_shows(first, readme["sh", "status"], readme["text", "healthy"])
     follow(second, readme["sh", "break"])
-    wait_shows(second, readme["sh", "status"], readme["text", "split"])
+    wait_shows(
+        second, readme["sh", "status"], readme["text", "split"].replace("has the lowest node ID", "runs the services")
+    )
     holds("n1 keeps quorum", lambda: quorate(first), lambda: first.run("corosync-quorumtool -s")[1])
     arbiter.says(readme["sh", "decisions"], "n1 gets the vote, n2 does not")
     follow(second, readme["sh", "repair"])

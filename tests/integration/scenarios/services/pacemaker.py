@@ -6,6 +6,7 @@ import os
 import pathlib
 
 from lab import admin, doctor, pacemaker
+from lab.browser import Browser
 from lab.our_device import split
 from lab.pacemaker import PLAIN, PROMOTABLE, Pacemaker, tool
 from lab.programs import program
@@ -13,6 +14,7 @@ from lab.services import FOLLOWS, WAIT_S, wait_says, wait_weight, wait_weights
 from lab.wait import check, check_equal, now_ns, wait_for
 
 from .. import ANY_CORE, scenario
+from ..quorate.serve import Serve
 
 
 def _start(lab, *arguments):
@@ -76,6 +78,18 @@ def services_nowhere_to_run(lab):
     admin.quorate(one, "can-stop", "n2", status=2)
     wait_weights(cluster, 0, 1001)
     _check_db_survives(cluster, manager)
+
+
+@scenario()
+def page_shows_services(lab):
+    """The page says what runs on each node, and follows a change."""
+    _, _, one, _ = _start(lab)
+    with Browser(lab.host("viewer", {"arb": 100}), Serve(lab, one.host, "arb", 1).url) as browser:
+        for words in ("runs db", "runs no services", FOLLOWS):
+            browser.wait_text(words, WAIT_S)
+        tool(one, "crm_attribute", "-N", "n1", "-n", "standby", "-v", "on")
+        browser.wait_text("db would have nowhere to run: n1 is in standby.", WAIT_S)
+        browser.check_clean()
 
 
 def _cpu_s(node, *names):
