@@ -35,6 +35,8 @@ class Story:
         self.cluster, (self.one, self.two) = self.site.cluster, self.site.nodes
         for node in self.site.nodes:
             doctor.own_etc(node)
+            node.host.run(["/usr/bin/mount", "-t", "tmpfs", "none", "/etc/systemd/system"], ok=True)
+            check(admin.systemctl(node, "enable", "corosync"), "corosync starts at boot")
             for name in doctor.OF_THE_MACHINE:
                 admin.quorate(node, "silence", name)
         self.pacemaker = Pacemaker(self.cluster, on=2)
