@@ -301,7 +301,7 @@ static void report_host(struct device *device)
         error != 0, "corosync_state_dir", LOG_CRIT,
         "Corosync cannot write to %s: %s. It will exit when any node joins or leaves, so fix this first",
         ring_dir_path(), strerror(error));
-    agent_describe_host(device->agent, device->hosts_arbiter, error != 0);
+    agent_describe_host(device->agent, device->hosts_arbiter, error != 0, device->highest_expected);
 }
 
 static void on_link_event(void *context, struct agent_event *event)
@@ -369,6 +369,7 @@ static void check_node_votes(void *context)
 
     if (!device->configured)
         return;
+    device->highest_expected = core_highest_expected(device->core);
     for (uint32_t i = 0; device_algorithm_table[config->algorithm].single_vote && i < config->node_count;
          i++) {
         uint32_t id = config->nodes[i].node_id;

@@ -66,8 +66,9 @@ struct device {
 
     struct device_config config; /* in force */
     bool configured;
-    bool hosts_arbiter;    /* the latest connection was to this very machine */
-    uint64_t keys_read_ms; /* at the start, or after the latest reload */
+    bool hosts_arbiter;        /* the latest connection was to this very machine */
+    uint32_t highest_expected; /* votes, of any member */
+    uint64_t keys_read_ms;     /* at the start, or after the latest reload */
     uint64_t instance;
     enum { LOGGED_NOTHING, LOGGED_YES, LOGGED_NO, LOGGED_WHY_NOT } logged_vote; /* in the event log */
     bool stopping;

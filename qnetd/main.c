@@ -58,12 +58,12 @@ static void on_tick(void *data)
     struct daemon *daemon = data;
 
     server_tick(&daemon->server);
+    if (identity_is_old(&daemon->identity, daemon->settings))
+        reload(daemon);
     if (++daemon->seconds % (STATE_DIR_TOUCH_MS / 1000) != 0)
         return;
     state_dir_touch(&daemon->state);
     server_tidy(&daemon->server);
-    if (identity_is_old(&daemon->identity, daemon->settings))
-        reload(daemon);
     review(daemon);
 }
 

@@ -717,6 +717,13 @@ uint32_t core_expected_votes(const struct core *core)
     return core->expected_votes;
 }
 
+uint32_t core_highest_expected(const struct core *core)
+{
+    struct votequorum_info info;
+
+    return votequorum_getinfo(core->votequorum, 0, &info) == CS_OK ? info.highest_expected : 0;
+}
+
 bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes)
 {
     struct votequorum_info info;

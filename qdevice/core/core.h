@@ -55,6 +55,9 @@ void core_register_again(struct core *core);
 const char *core_refusal(const struct core *core);
 
 uint32_t core_expected_votes(const struct core *core); /* 0: not known */
+
+/* Asks votequorum for the most that any member expects. 0: it does not say. */
+uint32_t core_highest_expected(const struct core *core);
 /* The votes that votequorum gives this node now. False: it does not know the node. */
 bool core_node_votes(const struct core *core, uint32_t node_id, uint32_t *votes);
 bool core_is_attached(const struct core *core);

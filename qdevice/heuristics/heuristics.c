@@ -56,7 +56,8 @@ struct heuristics {
     qb_loop_timer_handle restart_timer;
     qb_loop_timer_handle answer_timer;
     qb_loop_timer_handle orphan_timer;
-    uint64_t started_ms;     /* the current worker, or the last one */
+    uint64_t started_ms; /* the current worker, or the last one */
+    bool is_configured, is_untried;
     uint64_t logged_failure; /* a digest; 0: none since the last pass */
 };
 
@@ -153,10 +154,16 @@ static void start_timer(struct heuristics *h, enum qb_loop_priority priority, ui
 
 static void on_regular_timer(void *data);
 
+/*
+ * With "mode: sync", the next run may be months away, and is the one that matters. So commands that a reload
+ * has brought are tried once, and failing ones until they pass. Such a trial only updates the condition.
+ */
 static void arm_regular(struct heuristics *h)
 {
     if (h->mode == HEURISTICS_ON && h->commands.size > 0)
         start_timer(h, QB_LOOP_LOW, h->interval_ms, on_regular_timer, &h->regular_timer);
+    else if (h->mode == HEURISTICS_SYNC && h->commands.size > 0 && (h->is_untried || h->logged_failure != 0))
+        start_timer(h, QB_LOOP_LOW, h->is_untried ? 0 : h->interval_ms, on_regular_timer, &h->regular_timer);
     else
         qb_loop_timer_del(h->loop, h->regular_timer);
 }
@@ -190,10 +197,12 @@ static void finish(struct heuristics *h, enum wire_heuristics result)
     h->pending = false;
     h->run_untold = false;
     qb_loop_timer_del(h->loop, h->answer_timer);
-    arm_regular(h);
+    h->is_untried = false;
     if (result == WIRE_HEURISTICS_PASS)
         end_failure(h);
-    h->handlers.on_result(h->context, h->run, h->sequence, result);
+    arm_regular(h);
+    if (h->run != AGENT_RUN_REGULAR || h->mode != HEURISTICS_SYNC)
+        h->handlers.on_result(h->context, h->run, h->sequence, result);
 }
 
 /* ---- what the worker says ---- */
@@ -278,8 +287,9 @@ static void on_failure(struct heuristics *h, int priority, const char *text)
     size_t length = strcspn(text, "\n");
     uint64_t failure = hash_bytes(HASH_START, text, length);
 
-    if (text[length] != '\0' && failure != h->logged_failure)
-        log_line(priority, "%.*s: %s", (int)length, text, text + length + 1);
+    if (text[length] != '\0')
+        log_line(failure != h->logged_failure ? priority : LOG_DEBUG, "%.*s: %s", (int)length, text,
+                 text + length + 1);
     h->logged_failure = failure;
     condition_set("heuristics", priority, "%.*s", (int)length, text);
 }
@@ -366,6 +376,8 @@ enum q_err heuristics_configure(struct heuristics *heuristics, const struct heur
            memcmp(q_buf_bytes(&commands), q_buf_bytes(&h->commands), commands.size) == 0;
     q_buf_fini(&h->commands);
     h->commands = commands;
+    h->is_untried = h->is_untried || (h->is_configured && (!same || h->mode == HEURISTICS_OFF));
+    h->is_configured = true;
     h->mode = config->mode;
     h->timeout_ms = config->timeout_ms;
     h->sync_timeout_ms = config->sync_timeout_ms;

@@ -7,11 +7,11 @@
 
 #define DUPLICATE_MS 20000 /* a copy that still runs has been refused again by then */
 
-void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only)
+void agent_describe_host(struct agent *agent, bool hosts_arbiter, bool is_read_only, uint32_t expected_votes)
 {
     char line[FIELDS_SIZE] = "";
 
-    fields_add(line, "local=%d read_only=%d", hosts_arbiter, is_read_only);
+    fields_add(line, "local=%d read_only=%d expected_votes=%u", hosts_arbiter, is_read_only, expected_votes);
     if (strcmp(line, agent->about_host) != 0)
         agent->about_host_session = 0;
     memcpy(agent->about_host, line, sizeof(line));

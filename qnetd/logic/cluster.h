@@ -40,6 +40,7 @@ struct report {
     bool has_quorum;                                  /* a quorum list came */
     bool quorate;                                     /* as reported */
     bool wants_presence, hosts_arbiter, is_read_only; /* presence.c */
+    uint32_t expected_votes;                          /* likewise; 0: not known */
 };
 
 /* What the arbiter has told a client on its present connection, and what became of it. */

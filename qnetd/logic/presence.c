@@ -87,6 +87,7 @@ void presence_on_report(struct arbiter *a, struct session *session, struct wire_
     report->wants_presence = true;
     report->hosts_arbiter = fields_number(line, "local") != 0;
     report->is_read_only = fields_number(line, "read_only") != 0;
+    report->expected_votes = fields_number(line, "expected_votes");
     presence_announce(a, session->cluster);
 }
 

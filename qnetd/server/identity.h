@@ -35,7 +35,7 @@ void identity_close(struct identity *identity);
 /* SIGHUP: new connections use the new credentials; on an error, which is logged, the old ones. */
 void identity_reload(struct identity *identity, const struct settings *settings);
 
-/* Every few seconds: whether the files have changed, so that identity_reload is due. */
+/* Every second: whether the files have changed, so that identity_reload is due. */
 bool identity_is_old(struct identity *identity, const struct settings *settings);
 
 /* After a handshake: warns if the client's certificate is not yet valid by this machine's clock. */

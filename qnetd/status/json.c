@@ -430,6 +430,15 @@ static json_t *overview_cause(const struct status_source *source, const struct c
     return json_string(cause);
 }
 
+static json_t *expected_votes_value(const struct cluster *cluster)
+{
+    uint32_t highest = 0;
+
+    for (const struct member *m = cluster != NULL ? cluster->members : NULL; m != NULL; m = m->next)
+        highest = m->reported.expected_votes > highest ? m->reported.expected_votes : highest;
+    return number(highest);
+}
+
 static json_t *overview_value(const struct status_source *source, const struct roster_cluster *entry)
 {
     const struct cluster *cluster = arbiter_find_cluster(source->arbiter, entry->name);
@@ -440,8 +449,8 @@ static json_t *overview_value(const struct status_source *source, const struct r
         q_json_append(&nodes, overview_node(source, cluster, node));
     if (cluster != NULL && entry->connections > 0)
         decision = cluster->waiting_for[0] != '\0' ? cluster->waiting_for : cluster->verdict.reason;
-    return json_pack("{s:o, s:o, s:o, s:o}", "name", name_value(entry->name), "decision",
-                     text_or_null(decision), "cause",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o}", "name", name_value(entry->name), "expected_votes",
+                     expected_votes_value(cluster), "decision", text_or_null(decision), "cause",
                      decision != NULL ? overview_cause(source, cluster) : json_null(), "nodes", nodes);
 }
 

@@ -428,6 +428,10 @@ const struct facts *gather(uint64_t timeout_ms, enum gather_depth depth)
         end_ms = MAX(end_ms, clock_monotonic_ms() + COLLECT_MS);
         hear_core(&facts->core, end_ms); /* first, because a worker that hangs uses up the time */
         finish(&workers, end_ms);
+        /* An arbiter whose certificates were deleted must not be taken for a node without corosync. */
+        if (depth > GATHER_NODE && facts->arbiter.unit.starts_at_boot &&
+            facts->arbiter.state == SOURCE_ABSENT && !facts_is_node(facts))
+            facts->arbiter.is_set_up = true;
         gather_history(facts);
         certificate = facts->certificate;
         arbiter_certificate = facts->arbiter_certificate;

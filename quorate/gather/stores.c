@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Gathers facts from the certificate stores: this node's, and that of the arbiter on this host. */
 #include <pwd.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -142,28 +143,47 @@ static void examine(const struct question *question, struct store_facts *store)
 }
 
 /* A running arbiter owns its socket. A stopped one will be started by its unit. */
+static bool needs_unit_user(const struct arbiter_facts *arbiter, const struct passwd *user)
+{
+    struct stat st;
+
+    if (arbiter->state == SOURCE_ABSENT)
+        return arbiter->unit.known;
+    if (stat(arbiter_path(ARBITER_PATH_SOCKET), &st) != 0)
+        return false;
+    return user != NULL ? st.st_uid == user->pw_uid : arbiter->unit.known && getpwuid(st.st_uid) == NULL;
+}
+
+static void note_if_unreadable(const char *path, const struct passwd *user, struct arbiter_facts *arbiter)
+{
+    struct stat st;
+    mode_t bit;
+
+    if (stat(path, &st) != 0)
+        return;
+    bit = S_ISDIR(st.st_mode) ? S_IXUSR : S_IRUSR;
+    if ((st.st_mode & (st.st_uid == user->pw_uid   ? bit
+                       : st.st_gid == user->pw_gid ? bit >> 3
+                                                   : bit >> 6)) == 0)
+        words_add(arbiter->unreadable, sizeof(arbiter->unreadable), " %s", path);
+}
+
 static void find_unreadable(const char *dir, struct arbiter_facts *arbiter)
 {
     static const char *const needed[] = {"",           "key4.db",    "cert9.db", CERTS_PEM_SERVER,
                                          CERTS_PEM_CA, CERTS_REVOKED};
     const struct passwd *user = getpwnam(INVITATIONS_USER);
     char path[CERTS_PATH_SIZE];
-    struct stat st;
 
-    if (arbiter->state == SOURCE_ABSENT
-            ? !arbiter->unit.known
-            : user == NULL || stat(arbiter_path(ARBITER_PATH_SOCKET), &st) != 0 || st.st_uid != user->pw_uid)
+    if (!needs_unit_user(arbiter, user))
         return;
     arbiter->lacks_user = user == NULL;
-    for (size_t i = 0; user != NULL && i < ARRAY_COUNT(needed); i++) {
-        mode_t bit = i == 0 ? S_IXUSR : S_IRUSR;
-
-        if (stat(certs_path(dir, needed[i], path), &st) == 0 &&
-            (st.st_mode & (st.st_uid == user->pw_uid   ? bit
-                           : st.st_gid == user->pw_gid ? bit >> 3
-                                                       : bit >> 6)) == 0)
-            words_add(arbiter->unreadable, sizeof(arbiter->unreadable), " %s", path);
+    for (const char *slash = dir; user != NULL && (slash = strchr(slash + 1, '/')) != NULL;) {
+        snprintf(path, sizeof(path), "%.*s", (int)(slash - dir), dir);
+        note_if_unreadable(path, user, arbiter);
     }
+    for (size_t i = 0; user != NULL && i < ARRAY_COUNT(needed); i++)
+        note_if_unreadable(certs_path(dir, needed[i], path), user, arbiter);
 }
 
 void gather_stores(struct facts *facts)

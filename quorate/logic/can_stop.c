@@ -86,8 +86,8 @@ void can_stop_node(const struct facts *facts, const struct node_facts *node, str
 }
 
 /*
- * A ring of all nodes has quorum by itself, and half of them or fewer have not. In between, that depends on
- * votes that the arbiter does not know.
+ * A ring of all nodes has quorum by itself, unless its expected votes were raised. Half of them or fewer have
+ * not. In between, that depends on votes that the arbiter does not know.
  */
 static enum can_stop does_without_arbiter(const struct cluster_facts *cluster)
 {
@@ -101,7 +101,7 @@ static enum can_stop does_without_arbiter(const struct cluster_facts *cluster)
         together += node->partition != 0 && node->partition == cluster->nodes[0].partition;
     }
     if (together == cluster->node_count && together > 1)
-        return CAN_STOP_YES;
+        return cluster->expected_votes < 2 * together ? CAN_STOP_YES : CAN_STOP_UNKNOWN;
     if (holders == for_good && (holders > 0 || cluster->connected == 0))
         return CAN_STOP_YES;
     return 2 * holders <= cluster->node_count ? CAN_STOP_NO : CAN_STOP_UNKNOWN;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Checks of the certificate stores, and of test connections. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "quorate/logic/checks.h"
 
@@ -34,6 +35,7 @@ bool check_arbiter_store(const struct facts *facts, struct finding *f)
 bool check_arbiter_access(const struct facts *facts, struct finding *f)
 {
     const struct arbiter_facts *arbiter = &facts->arbiter;
+    size_t first_length = strcspn(arbiter->unreadable + 1, " ");
 
     if (arbiter->lacks_user)
         SAY(f->what, "The arbiter's user, coroqnetd, does not exist.");
@@ -41,9 +43,13 @@ bool check_arbiter_access(const struct facts *facts, struct finding *f)
         SAY(f->what, "The arbiter's user, coroqnetd, cannot read%s.", arbiter->unreadable);
     else
         return false;
-    SAY(f->remedy, "Run %schgrp -R coroqnetd %s && chmod -R g+rX %s.",
+    SAY(f->remedy, "Run %schgrp -R coroqnetd %s && chmod -R g+rX %s",
         arbiter->lacks_user ? "systemd-sysusers && " : "", arbiter->store.directory,
         arbiter->store.directory);
+    /* Directories above the store come first in the list. */
+    if (!arbiter->lacks_user && first_length < strlen(arbiter->store.directory))
+        SAY(f->remedy, " && chmod a+x %.*s", (int)first_length, arbiter->unreadable + 1);
+    SAY(f->remedy, ".");
     return true;
 }
 

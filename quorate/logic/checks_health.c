@@ -158,6 +158,29 @@ bool check_core_boot(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_host_name(const struct facts *facts, struct finding *f)
+{
+    const struct core_facts *core = &facts->core;
+    const struct node_facts *own = facts_node(core, core->own_id);
+    size_t length = strcspn(facts->host, ".");
+    const struct node_facts *namesake = NULL;
+
+    for (const struct node_facts *node = core->nodes; node < core->nodes + core->node_count; node++) {
+        if (strcspn(node->name, ".") != length || strncmp(node->name, facts->host, length) != 0)
+            continue;
+        if (node == own)
+            return false;
+        namesake = node;
+    }
+    if (namesake == NULL || own == NULL)
+        return false;
+    SAY(f->what,
+        "This is %s, but its host name is %s, so after a restart corosync would take it for that node.",
+        own->name, facts->host);
+    SAY(f->remedy, "Run hostnamectl set-hostname %s.", own->name);
+    return true;
+}
+
 bool check_examination(const struct facts *facts, struct finding *f)
 {
     if (!facts->examination_timed_out)

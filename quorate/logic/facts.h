@@ -268,6 +268,7 @@ struct cluster_facts {
     char decision[FACTS_TEXT_SIZE]; /* "ffsplit: 1 against 1, ..."; an upstream arbiter does not say */
     char cause[FACTS_TEXT_SIZE];    /* the same as fields; see overview_cause() in qnetd/status/json.c */
     char last_seen[32];             /* if it has vanished: "16:07", with the date unless that was today */
+    uint32_t expected_votes;        /* the most that any of our devices reports */
     uint32_t node_count;
     struct served_node *nodes; /* those that are configured or connected, ascending by id */
 

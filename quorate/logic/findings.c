@@ -102,6 +102,7 @@ static const struct check {
     {"program_missing", check_program_missing, .severity = SEVERITY_WARNING},
     {"unit_masked", check_unit_masked, .severity = SEVERITY_WARNING},
     {"options_changed", check_options_changed, .severity = SEVERITY_WARNING},
+    {"host_name", check_host_name, .severity = SEVERITY_WARNING},
     {"not_examined", check_examination, .severity = SEVERITY_WARNING},
     {"pauses", check_pauses, .severity = SEVERITY_WARNING},
     {"key_file", check_key_file, .severity = SEVERITY_WARNING},

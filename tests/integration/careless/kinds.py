@@ -41,7 +41,9 @@ def _add(section, *lines, **options):
 
 
 def _heuristic(mode, command):
-    return _add("device", "heuristics {", f"mode: {mode}", "interval: 2000", f"exec_check: {command}", "}")
+    return _add(
+        "device", "heuristics {", f"mode: {mode}", "interval: 2000", "timeout: 2000", f"exec_check: {command}", "}"
+    )
 
 
 def _options(unit, words):

@@ -68,7 +68,7 @@ def undo(site, changes):
     site.lab.note("the changes are undone")
     site.spare.run("systemctl stop corosync corosync-qnetd")
     for change in reversed(changes):
-        for machine in _machines(site, change):
+        for machine in _machines(site, change) if KINDS[change.name].undo != RELOAD else ():
             machine.run(_script(site, machine, KINDS[change.name].undo))
     changed = [machine for machine in site.machines if any(machine.name in change.machines for change in changes)]
     for machine in changed:
@@ -76,6 +76,7 @@ def undo(site, changes):
         machine.restore()
     restarted = [machine for machine in changed if machine.has_restarted]
     reloaded = any(change.takes_effect and KINDS[change.name].then == RELOAD for change in changes)
+    reloaded |= any(KINDS[change.name].undo == RELOAD for change in changes)
     if (reloaded or restarted) and any(KINDS[change.name].sticks for change in changes):
         restarted += site.nodes
     for machine in restarted:
@@ -103,8 +104,11 @@ def _promise(site, what):
 def _lose(site, machine, cleanly):
     """The other nodes must keep quorum all the time."""
     since_ns, others = now_ns(), [one.node.id for one in site.nodes if one is not machine]
+    if machine is site.arbiter:
+        others = site.cluster.quorate()
     (machine.shut_down if cleanly else machine.power_off)()
-    site.cluster.wait_quorate(others)
+    if machine.node:
+        site.cluster.wait_quorate(others)
     site.cluster.hold(f"without {machine.name}", others, _HOLD_S)
     site.cluster.check_quorate_since(others, since_ns)
 
@@ -131,17 +135,17 @@ def _test_healthy(site, chance):
 
 def _test_can_stop(site, chance):
     """Takes one "Yes" at its word. Only the node itself can know how it would come back."""
-    pairs = [(asker, target) for asker in site.nodes for target in site.nodes]
+    pairs = [(asker, target) for asker in site.nodes for target in site.nodes] + [(site.arbiter, site.arbiter)]
     for asker, target in chance.sample(pairs, len(pairs)):
-        if asker.quorate("can-stop", target.name).status != 0:
+        if asker.quorate("can-stop", *([] if asker is target else [target.name])).status != 0:
             continue
         with _promise(site, f"{asker.name} says that {target.name} can be stopped"):
             _lose(site, target, cleanly=True)
-            if asker is target:
+            if asker is target and target.node:
                 target.boot()
                 pause_ms(2000 * _HOLD_S)
                 check(site.cluster.quorate(), "no node has quorum after its return")
-        if asker is not target:
+        if asker is not target or not target.node:
             target.boot()
         return [f"stop {target.name}"]
     return []
