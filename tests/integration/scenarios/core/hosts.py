@@ -44,7 +44,7 @@ def _pid_namespaces(core):
                 for path in (f"/usr/sbin/{tool}", program(tool, "ours")):
                     node.host.run([*prefix, path, *options], ok=True)
             said = node.host.run([*prefix, program("quorate/quorate", "ours")])
-            check("is quorate" in said.out, f"quorate on node {node.id}: {said}")
+            check("This node counts" in said.out, f"quorate on node {node.id}: {said}")
         refused = one.host.run(
             [
                 *_CONTAINER,

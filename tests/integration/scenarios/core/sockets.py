@@ -59,7 +59,7 @@ def _check_clients_work(node):
         done = _run(node, command)
         check(done.status == 0, f"{command} fails: {done}")
     done = _run(node, "quorate/quorate")
-    check("is quorate" in done.out, f"quorate does not see the core: {done}")
+    check("This node counts" in done.out, f"quorate does not see the core: {done}")
 
 
 def _start_impostor(node):
