@@ -277,6 +277,7 @@ static void release(struct arbiter *a, struct cluster *cluster)
         node_set_text(&cluster->winner, nodes, sizeof(nodes));
         emit_decision(a, cluster, "the wait is over: granting the vote to %s", nodes);
     }
+    services_on_grant(a, cluster);
     cluster->waited = false;
     set_phase(cluster, CLUSTER_SETTLED);
 }
@@ -557,6 +558,7 @@ static bool decide(struct arbiter *a, struct cluster *cluster, const struct view
         emit_decision(a, cluster, "%s", verdict.reason);
         cluster->decided_ms = a->now_ms;
     }
+    services_add_newer(cluster, &verdict);
     cluster->verdict = verdict;
     cluster->config_disputed = view->config_disputed;
     cluster->is_split = view->partition_count > 1;

@@ -31,6 +31,8 @@ static uint64_t digest_of(const struct cluster *cluster)
         if (lease[1] > 0)
             digest = hash_bytes(digest ^ HASH_START, lease, sizeof(lease));
     }
+    if (digest != 0 && agreement->freshness.behind != 0)
+        digest = hash_bytes(digest, &agreement->freshness, sizeof(agreement->freshness));
     return digest;
 }
 
@@ -119,6 +121,7 @@ enum q_err durable_restore(struct arbiter *a, struct cluster *cluster, const str
     cluster->agreement.id = record->agreement.id;
     cluster->agreement.seconds = record->agreement.seconds;
     cluster->agreement.lease_ms = record->agreement.lease_ms;
+    cluster->agreement.freshness = record->agreement.freshness;
     for (uint32_t i = 0; i < record->extended_count; i++) {
         const struct extended_holder *holder = &record->extended[i];
         struct member *member = extended_assume(a, cluster, holder->node_id, holder->seconds);

@@ -11,6 +11,7 @@
  *   holder 1 19000            node id, lease in milliseconds; ascending, one line each
  *   agreement 8c01d2e3f4a5b6c7 300 5807 1,2
  *                             ID, seconds, the longest ordinary lease in milliseconds, nodes; no line: none
+ *   behind 2 0                struct freshness; no line: no node is behind
  *   extended 1 300            node id, extended lease in seconds; ascending, one line each
  *   end 9f3a00c1              CRC-32 (IEEE) of everything before this line
  */
@@ -90,6 +91,11 @@ static void put_durable(struct q_buf *buf, const struct grant_record *record)
         put_number(buf, " ", agreement->seconds);
         put_number(buf, " ", agreement->lease_ms);
         put_set(buf, " ", &agreement->nodes);
+        put(buf, "\n");
+    }
+    if (agreement->freshness.behind != 0) {
+        put_number(buf, "behind ", agreement->freshness.behind);
+        put_number(buf, " ", agreement->freshness.newer);
         put(buf, "\n");
     }
     for (uint32_t i = 0; i < record->extended_count; i++) {
@@ -269,6 +275,13 @@ static enum q_err take_agreement(struct cursor *cursor, struct agreement *agreem
     return err == Q_OK && !take(cursor, "\n") ? Q_ERR_INVALID : err;
 }
 
+static bool take_freshness(struct cursor *cursor, struct freshness *freshness)
+{
+    return !take(cursor, "behind ") ||
+           (take_number(cursor, &freshness->behind) && freshness->behind != 0 && take(cursor, " ") &&
+            take_number(cursor, &freshness->newer) && take(cursor, "\n"));
+}
+
 static enum q_err take_extended(struct cursor *cursor, struct grant_record *record)
 {
     while (take(cursor, "extended ")) {
@@ -320,7 +333,8 @@ static enum q_err decode(struct grant_record *record, const uint8_t *bytes, size
     if (err == Q_OK)
         err = take_agreement(&cursor, &record->agreement);
     if (err == Q_OK)
-        err = take_extended(&cursor, record);
+        err = take_freshness(&cursor, &record->agreement.freshness) ? take_extended(&cursor, record)
+                                                                    : Q_ERR_INVALID;
     if (err != Q_OK)
         return err;
     snprintf(end, sizeof(end), "end %08x\n", crc32_ieee(bytes, (size_t)(cursor.at - bytes)));

@@ -35,12 +35,19 @@ struct extended_holder {
     uint32_t seconds; /* the whole length of its extended lease; not 0 */
 };
 
+/* Which nodes have the latest data (services.c). Bit i stands for the agreement's node i, up to 32. */
+struct freshness {
+    uint32_t behind; /* were not in the partition that got the vote last */
+    uint32_t newer;  /* that partition got it although these had run later */
+};
+
 /* What all nodes of a cluster have stored on their disks, and the arbiter has recorded (agreement.c). */
 struct agreement {
-    uint64_t id;           /* 0: there is none */
-    uint32_t seconds;      /* of an extended lease; 0: none may be offered */
-    uint32_t lease_ms;     /* the longest ordinary lease of any node, margins included */
-    struct node_set nodes; /* the configured nodes */
+    uint64_t id;                /* 0: there is none */
+    uint32_t seconds;           /* of an extended lease; 0: none may be offered */
+    uint32_t lease_ms;          /* the longest ordinary lease of any node, margins included */
+    struct node_set nodes;      /* the configured nodes */
+    struct freshness freshness; /* only the arbiter keeps this */
 };
 
 struct grant_record {

@@ -177,6 +177,10 @@ void cluster_remove_member(struct cluster *cluster, struct member *member);
 void member_forget_connection(struct member *member);
 
 /* ---- services.c: what the nodes learn about each other's services ---- */
+/* Adds to the verdict's cause which absent nodes may have newer data than cluster->winner. */
+void services_add_newer(const struct cluster *cluster, struct verdict *verdict);
+/* cluster->winner gets the vote now. */
+void services_on_grant(struct arbiter *a, struct cluster *cluster);
 /* Sends each node what has changed since it was last told. */
 void services_announce(struct arbiter *a, struct cluster *cluster);
 

@@ -44,6 +44,26 @@ bool check_takeover(const struct facts *facts, struct finding *f)
     return false;
 }
 
+bool check_stale(const struct facts *facts, struct finding *f)
+{
+    const struct core_facts *core = &facts->core;
+    bool is_newer[FACTS_NODES_MAX] = {0};
+    char names[FACTS_TEXT_SIZE];
+
+    for (uint32_t i = 0; i < core->node_count; i++)
+        is_newer[i] =
+            !core->nodes[i].is_member && fields_has_id(facts->device.cause, "newer", core->nodes[i].id);
+    if (!core->quorate || words_chosen(core, is_newer, "and", names, sizeof(names)) == 0)
+        return false;
+    SAY(f->what, "This node may be stale: %s ran without it, and may have newer data.", names);
+    SAY(f->remedy, "Bring %s back before you change anything. %s", names,
+        facts->proxmox.is_here
+            ? "When the nodes meet, one copy of " PROXMOX " replaces the other, so first save "
+              "/var/lib/pve-cluster/config.db there, with its network unplugged."
+            : "If you cannot, check that replicated data and the configuration are current here.");
+    return true;
+}
+
 /* ---- fencing ---- */
 
 static const char *option_prefix(const struct facts *facts)

@@ -124,6 +124,17 @@ static void say_fate(const struct facts *facts, struct headline *headline)
         SAY(headline->cause, " %s", fate);
 }
 
+/* The missing node is always a finding too, and may be the worse one. */
+static void say_stale(const struct findings *findings, struct headline *headline)
+{
+    for (unsigned i = 0; i < findings->problems; i++) {
+        const struct finding *finding = &findings->list[i];
+
+        if (strcmp(finding->name, "stale_node") == 0 && strstr(headline->cause, finding->what) == NULL)
+            SAY(headline->cause, " %s", finding->what);
+    }
+}
+
 /* ---- an arbiter's host ---- */
 
 static bool is_about_served_cluster(const struct findings *findings)
@@ -180,6 +191,7 @@ void headline_find(const struct facts *facts, const struct findings *findings, s
         find_for_node(facts, findings, headline);
     say_first_problem(findings, headline);
     say_fate(facts, headline);
+    say_stale(findings, headline);
     SAY(headline->said, "%s ", headline->cause);
     words_add_votes(headline->said, sizeof(headline->said), &facts->core);
 }
