@@ -261,7 +261,7 @@ def device_extended_unwritable(lab):
     _wait_lists(arbiter, "the arbiter cannot write to its disk")
     check("/var/lib/corosync-qnetd: Read-only file system" in arbiter.log, "the arbiter's log names the directory")
     check(
-        "/var/lib/corosync-qnetd cannot be written" in arbiter.tool("-s", "-v").out,
+        "Cannot write to /var/lib/corosync-qnetd" in arbiter.tool("-s", "-v").out,
         "the arbiter's status names the directory",
     )
 
