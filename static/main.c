@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
+#include "common/base/array.h"
 #include "static/programs.h"
 
 static const struct program {
@@ -23,7 +24,7 @@ static const struct program {
 /* NULL: none has this name. */
 static const struct program *find(const char *name)
 {
-    for (size_t i = 0; i < sizeof(programs) / sizeof(programs[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(programs); i++) {
         if (strcmp(programs[i].name, name) == 0)
             return &programs[i];
     }

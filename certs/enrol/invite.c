@@ -12,6 +12,7 @@
 #include "certs/enrol/identities.h"
 #include "certs/enrol/invitations.h"
 #include "certs/store/revoked.h"
+#include "common/base/array.h"
 
 /*
  * Unused invitations are kept this long after their end, so that an expired code is told from an unknown one.
@@ -31,7 +32,7 @@ enum q_err invite_parse_time(const char *text, int64_t *seconds)
     if (text[0] < '0' || text[0] > '9')
         return Q_ERR_INVALID;
     number = strtoll(text, &end, 10);
-    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(units); i++) {
         if (strcmp(end, units[i].unit) != 0)
             continue;
         if (number < 1 || number > INVITE_VALID_MAX_S / units[i].seconds)

@@ -19,6 +19,7 @@
 #include "certs/x509/decode.h"
 #include "certs/x509/encode.h"
 #include "certs/x509/issue.h"
+#include "common/base/array.h"
 #include "common/base/text.h"
 
 #define REQUEST_FILE "qdevice-net-node.crq"
@@ -324,7 +325,7 @@ static int quick_start(const struct node_certutil *call, int argc, char **argv)
     const char *const first[] = {
         "sh",       "-c",      quick_start_script, argv[0], CERTS_ARBITER_NSS, CERTS_NODE_PARENT,
         call->name, call->ssh, call->scp};
-    const size_t count = sizeof(first) / sizeof(first[0]);
+    const size_t count = ARRAY_COUNT(first);
     const char **words = calloc(count + (size_t)argc + 1, sizeof(*words));
 
     if (words != NULL) {

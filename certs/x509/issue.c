@@ -14,6 +14,7 @@
 #include "certs/logic/name.h"
 #include "certs/logic/serial.h"
 #include "certs/x509/identity.h"
+#include "common/base/array.h"
 #include "common/tls/peer_names.h"
 
 #define KEY_BITS 2048
@@ -39,7 +40,7 @@ static bool usable_curve(EVP_PKEY *key)
         strcmp(name, OSSL_PKEY_EC_ENCODING_GROUP) != 0 ||
         EVP_PKEY_get_utf8_string_param(key, OSSL_PKEY_PARAM_GROUP_NAME, name, sizeof(name), &length) != 1)
         return false;
-    for (size_t i = 0; i < sizeof(usable) / sizeof(usable[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(usable); i++) {
         if (strcmp(name, usable[i]) == 0)
             return true;
     }

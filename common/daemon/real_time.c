@@ -9,6 +9,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/log/log.h"
 
 #define NICE_HIGHEST (-20)
@@ -24,7 +25,7 @@ static int move_to_root_group(void)
 {
     int error = 0;
 
-    for (size_t i = 0; i < sizeof(root_groups) / sizeof(root_groups[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(root_groups); i++) {
         int fd = open(root_groups[i], O_WRONLY | O_CLOEXEC);
 
         error = fd >= 0 && write(fd, "0", 1) == 1 ? 0 : errno; /* 0: this process */

@@ -21,6 +21,8 @@
 #include <secerr.h>
 #include <secitem.h>
 
+#include "common/base/array.h"
+
 /* The password has as many random bits as AES takes. Rounds add nothing, but FIPS mode wants this many. */
 #define TRANSPORT_PASSWORD_RANDOM_SIZE 32
 #define TRANSPORT_ROUNDS 1000
@@ -72,7 +74,7 @@ bool nss_find_user(const char *dir, struct nss_user *user)
     /* It does not matter who owns files that only root can reach. */
     if (!found && stat(dir, &st) == 0 && st.st_uid == 0 && st.st_gid == 0 && (st.st_mode & S_IXOTH) == 0)
         return false;
-    for (size_t i = 0; !found && i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; !found && i < ARRAY_COUNT(names); i++) {
         snprintf(path, sizeof(path), "%s/%s", dir, names[i]);
         found = find_writer(path, user);
     }

@@ -13,6 +13,7 @@
 
 #include <corosync/cmap.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -79,7 +80,7 @@ struct cmapctl_options {
 
 static const char *const type_names[] = {"",    "i8",  "u8",  "i16", "u16", "i32", "u32",
                                          "i64", "u64", "flt", "dbl", "str", "bin"};
-#define TYPE_COUNT (sizeof(type_names) / sizeof(type_names[0]))
+#define TYPE_COUNT (ARRAY_COUNT(type_names))
 
 static const char *type_name(cmap_value_types_t type)
 {

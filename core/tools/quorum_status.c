@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/base/array.h"
 #include "common/os/clock.h"
 #include "core/tools/nodes.h"
 #include "core/tools/tool.h"
@@ -130,7 +131,7 @@ static const struct {
              {VOTEQUORUM_INFO_AUTO_TIE_BREAKER, "AutoTieBreaker"},
              {VOTEQUORUM_INFO_ALLOW_DOWNSCALE, "AllowDownscale"},
              {VOTEQUORUM_INFO_QDEVICE_REGISTERED, "Qdevice"}};
-#define FLAG_COUNT (sizeof(flags) / sizeof(flags[0]))
+#define FLAG_COUNT (ARRAY_COUNT(flags))
 
 static bool has(const struct votequorum_info *info, unsigned flag)
 {

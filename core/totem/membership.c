@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/totem/machine.h"
 
 #define HURRY_JOINS 2 /* in JOIN intervals: a node that is about to agree does so within this time */
@@ -30,7 +31,7 @@ void membership_gather(struct totem *m, const char *why)
         TIMER_TOKEN_RETRANSMIT, TIMER_TOKEN_LOSS, TIMER_TOKEN_WARNING, TIMER_MERGE, TIMER_HOLD,
         TIMER_HEARTBEAT};
 
-    for (size_t i = 0; i < sizeof(stopped) / sizeof(stopped[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(stopped); i++)
         timer_stop(m, stopped[i]);
     if (m->state != TOTEM_GATHER)
         act_note(m, LOG_NOTICE, "gathering the members of a new ring: %s", why);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/array.h"
 #include "core/totem/machine.h"
 
 /* The most messages to itself that a node handles in one step. */
@@ -391,7 +392,7 @@ void totem_free(struct totem *m)
     struct datagram_queue *queues[] = {&m->loopback, &m->recovery_queue, &m->queue,
                                        &m->sent,     &m->sync_queue,     &m->sync_sent};
 
-    for (size_t i = 0; i < sizeof(queues) / sizeof(queues[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(queues); i++)
         datagram_queue_fini(queues[i]);
     delivery_fini(m);
     datagram_unref(m->last_token);

@@ -19,6 +19,7 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/os/clock.h"
 #include "qdevice/heuristics/protocol.h"
@@ -184,7 +185,7 @@ static void kill_group_later(struct worker *worker, pid_t group)
 {
     if (kill(-group, SIGTERM) != 0)
         return; /* nothing of it is left */
-    if (worker->leftover_count == sizeof(worker->leftovers) / sizeof(worker->leftovers[0])) {
+    if (worker->leftover_count == ARRAY_COUNT(worker->leftovers)) {
         kill(-group, SIGKILL);
         return;
     }

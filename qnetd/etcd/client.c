@@ -10,6 +10,7 @@
 
 #include <curl/curl.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/os/clock.h"
 #include "common/os/file.h"
@@ -280,7 +281,7 @@ static enum q_err check_files(const struct settings *settings, struct q_failure 
     const char *paths[] = {settings->etcd_ca_file, settings->etcd_cert_file, settings->etcd_key_file,
                            settings->etcd_password_file};
 
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+    for (size_t i = 0; i < ARRAY_COUNT(paths); i++)
         if (paths[i] != NULL && access(paths[i], R_OK) != 0)
             return q_fail(why, Q_ERR_ACCESS, "Cannot read %s, which is needed for etcd: %s", paths[i],
                           strerror(errno));

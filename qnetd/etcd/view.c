@@ -8,6 +8,7 @@
 
 #include <openssl/sha.h>
 
+#include "common/base/array.h"
 #include "common/base/printable.h"
 #include "common/base/text.h"
 #include "common/log/condition.h"
@@ -63,7 +64,7 @@ static void read_arbiter(struct group_arbiter *arbiter, const struct q_buf *text
         printable_text(host, strlen(host), arbiter->host, sizeof(arbiter->host));
     arbiter->clusters = (uint32_t)json_integer_value(json_object_get(value, "clusters"));
     arbiter->clients = (uint32_t)json_integer_value(json_object_get(value, "clients"));
-    for (size_t i = 0; i < sizeof(shared) / sizeof(shared[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(shared); i++) {
         if (json_equal(json_object_get(value, shared[i][0]), json_object_get(own, shared[i][0])))
             continue;
         arbiter->differs = shared[i][0];

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 
+#include "common/base/array.h"
 #include "common/base/text.h"
 #include "quorate/logic/served.h"
 
@@ -123,7 +124,7 @@ static void put_links(const struct core_facts *core, struct q_buf *out)
         {"quorate_link_pings_answered_total", "counter", "How many of them the other node has answered"},
     };
 
-    for (int which = 0; which < (int)(sizeof(metrics) / sizeof(metrics[0])); which++) {
+    for (int which = 0; which < (int)(ARRAY_COUNT(metrics)); which++) {
         head(out, metrics[which].name, metrics[which].type, metrics[which].help);
         for (uint32_t i = 0; i < core->node_count * FACTS_LINKS_MAX; i++) {
             const struct node_facts *node = &core->nodes[i / FACTS_LINKS_MAX];

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/array.h"
+
 #define TEXT "text/plain; charset=utf-8"
 
 const struct site_row site_rows[SITE_CONTENTS] = {
@@ -50,7 +52,7 @@ enum site_content site_choose(const struct site_request *request, const struct s
         return SITE_HOST;
     if (strcmp(request->method, "GET") != 0 && strcmp(request->method, "HEAD") != 0)
         return SITE_METHOD;
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+    for (size_t i = 0; i < ARRAY_COUNT(paths); i++) {
         if (strcmp(request->path, paths[i].path) == 0)
             content = paths[i].content;
     }
