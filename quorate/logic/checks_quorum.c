@@ -224,7 +224,7 @@ bool check_quorum(const struct facts *facts, struct finding *f)
         return false;
     SAY(f->what, "This node has no quorum.");
     if (missing > 0)
-        SAY(f->what, " It has no contact with %s.", names);
+        SAY(f->what, " This node has no contact with %s.", names);
     SAY(f->what, " ");
     services_without_quorum(facts, f->what, sizeof(f->what));
     words_add_votes(f->evidence, sizeof(f->evidence), core);

@@ -49,7 +49,7 @@ static void say_why_no_quorum(const struct facts *facts, const struct findings *
     }
     if (words_nodes(&facts->core, is_missing, names, sizeof(names)) == 0)
         return;
-    SAY(headline->cause, "It has no contact with %s.", names);
+    SAY(headline->cause, "This node has no contact with %s.", names);
     if (device->state == SOURCE_ANSWERS && !device->votes_yes)
         SAY(headline->cause, " %s",
             device->connected ? "The arbiter does not give it the vote." : "It has no arbiter either.");

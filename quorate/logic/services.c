@@ -168,7 +168,7 @@ enum takeover services_takeover(const struct facts *facts, const struct node_fac
 static const struct {
     const char *would, *does;
 } policies[] = {
-    [POLICY_UNKNOWN] = {"services stop", "It is unknown whether its services have stopped."},
+    [POLICY_UNKNOWN] = {"services stop", "It is unknown whether the services here have stopped."},
     [POLICY_STOP] = {"services stop", "The services here are stopped."},
     [POLICY_DEMOTE] = {"services stop or are demoted",
                        "Promoted services here are demoted, and the others are stopped."},
