@@ -104,7 +104,7 @@ def backup(node, tmp_path_factory):
     return directory
 
 
-def test_image_has_nothing_but_the_program():
+def test_image_has_only_the_program_and_ca_certificates():
     listed = must("set -o pipefail; tar -xOf build/static/quorate-arbiter-*.tar layer.tar.gz | tar -tz").split()
     assert listed == [
         "NOTICES",
@@ -112,6 +112,10 @@ def test_image_has_nothing_but_the_program():
         "bin/corosync-qnetd-certutil",
         "bin/corosync-qnetd-tool",
         "bin/quorate",
+        "etc/",
+        "etc/ssl/",
+        "etc/ssl/certs/",
+        "etc/ssl/certs/ca-certificates.crt",
         "data/",
     ]
 
