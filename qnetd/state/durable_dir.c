@@ -21,11 +21,10 @@ static void on_written(void *context, struct file_writer_tag tag, int error)
         .type = ARBITER_EV_SAVED,
         .u.persisted = {tag.id, tag.generation, error == 0 ? ARBITER_PERSIST_DONE : ARBITER_PERSIST_FAILED}};
 
-    condition_update(
-        error != 0, "disk_unwritable", LOG_ERR,
-        "Directory %s cannot be written: %s. Make it writable for this daemon's user, or set durable_dir. "
-        "Until then, no extended leases are offered",
-        dir->path, strerror(error));
+    condition_update(error != 0, "disk_unwritable", LOG_ERR,
+                     "Cannot write to %s: %s. Make it writable for this daemon's user, or set durable_dir. "
+                     "Until then, no extended leases are offered",
+                     dir->path, strerror(error));
     dir->error = error;
     if (tag.id == 0) /* no cluster has this ID */
         dir->on_written(dir->written_context, error);
