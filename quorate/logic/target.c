@@ -13,6 +13,25 @@ static bool skip(const char **text, const char *start)
     return true;
 }
 
+/*
+ * Adds an IP address, or the last two labels of a name: some services put the secret in a subdomain. The port
+ * is left out too, because it would be part of a password if that had an unescaped slash.
+ */
+static void label_host(const char *host, struct target *target)
+{
+    size_t end = host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":/?#");
+    bool is_name = host[0] != '[' && strspn(host, "0123456789.") < end;
+    size_t start = 0, last_dot = 0;
+
+    for (size_t i = 0; is_name && i + 1 < end; i++) {
+        if (host[i] == '.') {
+            start = last_dot;
+            last_dot = i;
+        }
+    }
+    SAY(target->label, "%s%.*s", start > 0 ? "*" : "", (int)(end - start), host + start);
+}
+
 static bool parse_http(const char *url, struct target *target)
 {
     bool is_ntfy = skip(&url, "ntfy+");
@@ -26,9 +45,8 @@ static bool parse_http(const char *url, struct target *target)
     is_ntfy = is_ntfy || strncmp(host, "ntfy.", strlen("ntfy.")) == 0;
     target->kind = is_ntfy ? TARGET_NTFY : TARGET_WEBHOOK;
     SAY(target->address, "%s", url);
-    /* Without the port, which would be part of a password if that had an unescaped slash. */
-    SAY(target->label, "%s at %.*s", is_ntfy ? "ntfy" : "the webhook",
-        (int)(host[0] == '[' ? strcspn(host, "]") + 1 : strcspn(host, ":/?#")), host);
+    SAY(target->label, "%s at ", is_ntfy ? "ntfy" : "the webhook");
+    label_host(host, target);
     return path > host && (!is_ntfy || (path[0] == '/' && strcspn(path, "?#") > 1));
 }
 

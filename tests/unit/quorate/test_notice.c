@@ -76,6 +76,8 @@ static void labels_have_no_secrets(void **state)
     static const char *const good[][2] = {{"https://ntfy.sh/secret", "ntfy at ntfy.sh"},
                                           {"ntfy+http://me:se@cret@[::1]:80/secret", "ntfy at [::1]"},
                                           {"https://example.org?secret@secret", "the webhook at example.org"},
+                                          {"https://secret.m.example.net", "the webhook at *.example.net"},
+                                          {"http://192.0.2.1:80/secret", "the webhook at 192.0.2.1"},
                                           {"https://me:sec/ret@example.org/", "the webhook at me"},
                                           {"mailto:root", "root by mail"}};
     static const char *const bad[] = {"",          "ntfy.sh/x", "https://ntfy.sh/", "https:///x",
