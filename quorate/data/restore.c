@@ -310,6 +310,7 @@ static enum q_err carry_out(struct restore *restore, struct q_failure *why)
     swap_finish(&restore->swap, restore->saved != NULL ? &restore->present : NULL);
     if (restore->saved != NULL)
         printf("To go back, restore %s.\n", restore->saved);
+    puts("Notification targets are not in the backup. Check them with quorate notify.");
     puts(restore->has_unit
              ? "The arbiter is restored and running. Nodes reconnect once it has its old name or address."
              : "The arbiter is restored. Start it; nodes reconnect once it has its old name or address.");
