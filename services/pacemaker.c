@@ -118,6 +118,19 @@ static const char *renamed_option(const xmlNodeSet *options, const char *new_nam
                   knows_new_names(options) && option(options, new_name)[0] != '\0' ? new_name : old_name);
 }
 
+/* Diskless SBD counts. Pacemaker refuses to run with a positive watchdog timeout but without SBD. */
+static bool has_fence_device(xmlDoc *cib, int wait_s)
+{
+    xmlNodeSet *devices = select_all(
+        cib, "/cib/configuration/resources//primitive"
+             "[@class='stonith' or @template=/cib/configuration/resources/template[@class='stonith']/@id]"
+             "[not(ancestor-or-self::*/meta_attributes/nvpair[@name='target-role' and @value='Stopped'])]");
+    bool has_device = devices->nodeNr > 0;
+
+    xmlXPathFreeNodeSet(devices);
+    return has_device || wait_s > 0 || (wait_s < 0 && access(Q_RUNDIR "/sbd.pid", F_OK) == 0);
+}
+
 static void describe_options(xmlDoc *cib, json_t *answer)
 {
     static const char *const policies[] = {"stop", "demote", "freeze", "ignore", NULL};
@@ -131,7 +144,8 @@ static void describe_options(xmlDoc *cib, json_t *answer)
     (void)text_parse_choice(policy, policies, &index);
     answer_set(answer, "without_quorum", fences_itself ? "fence" : policies[index]);
     json_object_set_new(answer, "fencing",
-                        json_pack("{s:b, s:i, s:b}", "enabled", fences, "wait_s", wait_s, "new_names",
+                        json_pack("{s:b, s:b, s:i, s:b}", "enabled", fences, "device",
+                                  has_fence_device(cib, wait_s), "wait_s", wait_s, "new_names",
                                   knows_new_names(options)));
     xmlXPathFreeNodeSet(options);
 }
@@ -354,6 +368,23 @@ static void describe_state(xmlDoc *cib, xmlDoc *status, json_t *answer)
         xmlXPathFreeNodeSet(sets[i]);
 }
 
+/* Whether the cluster, a node or a resource is unmanaged. Pacemaker's exit then leaves services running. */
+static bool has_unmanaged(xmlDoc *cib)
+{
+    xmlNodeSet *pairs =
+        select_all(cib, "/cib/configuration//nvpair"
+                        "[@name='maintenance-mode' or @name='maintenance' or @name='is-managed']");
+    bool found = false;
+
+    for (int i = 0; i < pairs->nodeNr && !found; i++) {
+        bool is_false = pacemaker_is_false(attribute(pairs->nodeTab[i], "value"));
+
+        found = has(pairs->nodeTab[i], "name", "is-managed") ? is_false : !is_false;
+    }
+    xmlXPathFreeNodeSet(pairs);
+    return found;
+}
+
 static void ask_crm_mon(xmlDoc *cib, json_t *answer)
 {
     /* cron's $PATH lacks /usr/sbin. The fencing history would take a connection to one more daemon. */
@@ -369,7 +400,11 @@ static void ask_crm_mon(xmlDoc *cib, json_t *answer)
     } else if (run.status == EXIT_NOT_CONNECTED) {
         answer_set(answer, "problem", "Pacemaker is not running on this node.");
         json_object_set_new(answer, "stopped", json_true());
-        json_object_set_new(answer, "weight", json_integer(0));
+        if (has_unmanaged(cib))
+            answer_set(answer, "problem",
+                       "Pacemaker is not running on this node, but unmanaged services may be.");
+        else
+            json_object_set_new(answer, "weight", json_integer(0));
     } else if (run.status != 0 || status == NULL) {
         json_object_set_new(answer, "problem",
                             json_sprintf("crm_mon --output-as=xml failed (status %d).", run.status));

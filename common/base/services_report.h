@@ -14,6 +14,7 @@
 #define SERVICES_MAX 4096
 #define SERVICES_NAME_SIZE 64
 #define SERVICES_TEXT_SIZE 256
+#define SERVICES_PROBE_LATE "The services probe does not answer in time."
 
 /* What becomes of this node's services when it loses quorum. */
 enum services_policy {
@@ -47,6 +48,7 @@ struct services_report {
     char manager[SERVICES_NAME_SIZE]; /* "Pacemaker"; "": none, or not known */
     char problem[SERVICES_TEXT_SIZE]; /* why it is not known what runs where, as a sentence */
     bool is_stopped;                  /* the problem is that the manager does not run here */
+    bool is_cached;                   /* an earlier answer, which may be a minute old */
     bool has_weight;
     uint64_t weight;                  /* 0 .. WIRE_WEIGHT_MAX */
     char checked[SERVICES_TEXT_SIZE]; /* what `unavailable` and `barred` cover, in sentences */
@@ -56,7 +58,8 @@ struct services_report {
     uint32_t watchdog_s;
     char watchdog_file[SERVICES_TEXT_SIZE]; /* which sets that */
 
-    bool has_fencing, without_fencing; /* it is enabled, or disabled; neither: not known */
+    bool has_fencing, without_fencing; /* it is set up, or disabled */
+    bool lacks_fence_device;           /* it is enabled in vain; none of the three: not known */
     int32_t fence_wait_s;              /* for a reset by SBD; negative: twice watchdog_s */
     bool has_fencing_names;            /* Pacemaker's options are called fencing-*, not stonith-* */
 

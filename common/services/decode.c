@@ -76,11 +76,13 @@ static bool read_fencing(json_t *root, struct services_report *report)
     static const char *const policies[] = {"", "stop", "demote", "freeze", "ignore", "fence", "reset", NULL};
     static const char *const watchdogs[] = {"", "sbd", "proxmox", NULL};
     const char *policy_name = "", *kind = "", *file = "";
-    int policy, watchdog, timeout_s = 0, is_enabled = -1, wait_s = 0, has_new_names = false;
+    int policy, watchdog, timeout_s = 0, is_enabled = -1, wait_s = 0, has_new_names = false,
+                          has_device = true;
 
-    if (json_unpack(root, "{s?s, s?{s:s, s:i, s?s}, s?{s?b, s?i, s?b}}", "without_quorum", &policy_name,
+    if (json_unpack(root, "{s?s, s?{s:s, s:i, s?s}, s?{s?b, s?i, s?b, s?b}}", "without_quorum", &policy_name,
                     "watchdog", "kind", &kind, "timeout_s", &timeout_s, "file", &file, "fencing", "enabled",
-                    &is_enabled, "wait_s", &wait_s, "new_names", &has_new_names) != 0 ||
+                    &is_enabled, "wait_s", &wait_s, "new_names", &has_new_names, "device",
+                    &has_device) != 0 ||
         !text_parse_choice(policy_name, policies, &policy) ||
         !text_parse_choice(kind, watchdogs, &watchdog) || timeout_s < 0)
         return false;
@@ -88,7 +90,8 @@ static bool read_fencing(json_t *root, struct services_report *report)
     report->watchdog = (enum services_watchdog)watchdog;
     report->watchdog_s = (uint32_t)timeout_s;
     COPY(report->watchdog_file, file);
-    report->has_fencing = is_enabled == 1;
+    report->has_fencing = is_enabled == 1 && has_device;
+    report->lacks_fence_device = is_enabled == 1 && !has_device;
     report->without_fencing = is_enabled == 0;
     report->fence_wait_s = wait_s;
     report->has_fencing_names = has_new_names;

@@ -87,8 +87,10 @@ bool services_probe_recall(struct services_report *report)
     if (fd >= 0 && file_read(fd, INT_MAX, &file) && file.size >= sizeof(until_ms))
         memcpy(&until_ms, q_buf_bytes(&file), sizeof(until_ms));
     is_recent = clock_monotonic_ms() < until_ms;
-    if (is_recent)
+    if (is_recent) {
         services_decode(q_buf_bytes(&file) + sizeof(until_ms), file.size - sizeof(until_ms), report);
+        report->is_cached = true;
+    }
     q_buf_fini(&file);
     return is_recent;
 }

@@ -94,7 +94,7 @@ static void ask(struct facts *facts, bool may_recall)
     if (!gather_wants_node() || access(Q_CONFDIR "/corosync.conf", F_OK) != 0)
         return;
     /* This stays if the process is killed. The probe's time ends earlier, so that none of it is left. */
-    words_add(report->problem, sizeof(report->problem), "The services probe does not answer in time.");
+    words_add(report->problem, sizeof(report->problem), SERVICES_PROBE_LATE);
     if (!may_recall || !services_probe_recall(report))
         (void)services_probe_run(facts->timeout_ms * 3 / 4, -1, report);
     gather_proxmox(facts);

@@ -17,6 +17,20 @@ static void object(struct stop_advice *advice, enum can_stop answer, const char 
     SAY(advice->text, "%s %s", answer == CAN_STOP_NO ? "No." : "Unknown.", why);
 }
 
+/*
+ * A resource manager that has never run here knows nothing about the other nodes. The arbiter's weight for
+ * the node tells whether one runs there. Failing that, a weight of 0 here means that one is installed.
+ */
+static bool may_run_unseen_services(const struct facts *facts, const struct node_facts *node)
+{
+    const struct services_report *report = &facts->services;
+    struct wire_weight weight = services_weight(facts, node->id);
+
+    if (node->id == facts->core.own_id || report->node_count > 0 || report->weight > 0)
+        return false;
+    return weight.is_known ? weight.value > 0 : report->has_weight;
+}
+
 static void consider_services(const struct facts *facts, const struct node_facts *node,
                               struct stop_advice *advice)
 {
@@ -24,12 +38,17 @@ static void consider_services(const struct facts *facts, const struct node_facts
     char why[FACTS_WHY_SIZE] = "";
     enum takeover takeover;
 
+    if (report->is_cached)
+        object(advice, CAN_STOP_UNKNOWN, SERVICES_PROBE_LATE " Try a longer --timeout.");
     /* Stopping Pacemaker first is the usual way to shut a node down. */
     if (report->is_stopped && report->has_weight && report->weight == 0 && node->id == facts->core.own_id)
         return;
     takeover = services_takeover(facts, node, why, sizeof(why));
     if (takeover == TAKEOVER_UNKNOWN) {
         SAY(why, " So it is unknown whether another node can take the services.");
+        object(advice, CAN_STOP_UNKNOWN, why);
+    } else if (may_run_unseen_services(facts, node)) {
+        SAY(why, "This node cannot see which services run on %s. Run quorate can-stop there.", node->name);
         object(advice, CAN_STOP_UNKNOWN, why);
     } else if (takeover == TAKEOVER_NO) {
         object(advice, CAN_STOP_NO, why);
@@ -72,6 +91,10 @@ static const char *find_risk(const struct facts *facts, const struct node_facts 
         return "A timeout of the device is too short for its vote to count reliably.";
     if (node->id == facts->core.own_id && settings_differ(facts, &difference))
         return "The others would keep quorum, but this node would come back with other settings.";
+    for (int i = 0; i < BOOT_PROBLEM_COUNT && node->id == facts->core.own_id; i++) {
+        if (facts->boot.evidence[i][0] != '\0')
+            return "The others would keep quorum, but this node may not come back as it is now.";
+    }
     return NULL;
 }
 

@@ -84,6 +84,19 @@ bool check_fencing(const struct facts *facts, struct finding *f)
     return true;
 }
 
+bool check_fence_device(const struct facts *facts, struct finding *f)
+{
+    if (!facts->services.lacks_fence_device)
+        return false;
+    SAY(f->what,
+        "Fencing is enabled in Pacemaker, but there is no fence device, so services cannot fail over.");
+    SAY(f->remedy,
+        "Set up a fence device (pcs stonith create, crm configure primitive), or SBD with the property "
+        "%s-watchdog-timeout.",
+        option_prefix(facts));
+    return true;
+}
+
 /* ---- SBD ---- */
 
 /*

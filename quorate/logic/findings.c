@@ -80,6 +80,7 @@ static const struct check {
     {"sbd_fence_wait", check_sbd_fence_wait, {"sbd_watchdog"}, .severity = SEVERITY_WARNING},
     {"ha_watchdog", check_ha_watchdog, .severity = SEVERITY_WARNING},
     {"services_unknown", check_services_known, {"corosync"}, .severity = SEVERITY_WARNING},
+    {"no_fence_device", check_fence_device, .severity = SEVERITY_WARNING},
     {"no_takeover", check_takeover, {"node_missing"}, .severity = SEVERITY_WARNING},
     {"proxmox_file", check_proxmox_file, {"change_unfinished", "change"}, .severity = SEVERITY_WARNING},
     {"proxmox_value", check_proxmox_value, .severity = SEVERITY_WARNING},

@@ -77,13 +77,13 @@ void services_describe_node(const struct facts *facts, const struct node_facts *
 
 /* ---- takeover ---- */
 
-/* False for an instance of a clone that runs on another node too. */
+/* False for an instance of a clone that also runs on another node that is available. */
 static bool must_move(const struct services_report *report, const struct service *service)
 {
     for (const struct service *one = report->services; one < report->services + report->service_count;
          one++) {
         if (one->node != service->node && one->is_promoted >= service->is_promoted &&
-            strcmp(one->name, service->name) == 0)
+            report->nodes[one->node].unavailable[0] == '\0' && strcmp(one->name, service->name) == 0)
             return false;
     }
     return true;

@@ -97,6 +97,7 @@ static void can_stop_needs_a_place_for_each_service(void **state)
         {", 'barred': ['x']", "No. db would have nowhere to run: n2 is in standby; n3 is ruled out"},
         {", 'unmanaged': true", "No. db would stop with n1"},
         {", 'barred': ['x']}, {'name': 'db', 'node': 'x'", "Yes."},
+        {", 'barred': ['x']}, {'name': 'db', 'node': 'n2'", "No. db would have nowhere to run"},
         {", 'barred': ['x'], 'promoted': true}, {'name': 'db', 'node': 'x'", "No. db (promoted) would"},
     };
     struct stop_advice advice;
@@ -110,6 +111,43 @@ static void can_stop_needs_a_place_for_each_service(void **state)
         can_stop_node(&facts, &facts.core.nodes[0], &advice);
         assert_contains(advice.text, cases[i].wanted);
     }
+}
+
+static void assert_can_stop(uint32_t id, enum can_stop wanted)
+{
+    struct stop_advice advice;
+
+    can_stop_node(&facts, &facts.core.nodes[id - 1], &advice);
+    assert_int_equal(advice.answer, wanted);
+}
+
+static void can_stop_does_not_guess(void **state)
+{
+    (void)state;
+    given("{'weight': 0}");
+    assert_can_stop(1, CAN_STOP_YES);
+    assert_can_stop(2, CAN_STOP_UNKNOWN);
+    facts.device.weights = (struct wire_weights){.count = 2, .node_ids = {2, 3}, .values = {0, 1001}};
+    assert_can_stop(2, CAN_STOP_YES);
+    assert_can_stop(3, CAN_STOP_UNKNOWN);
+
+    given("{}");
+    SAY(facts.boot.evidence[BOOT_KEY_MISSING], "authkey");
+    assert_can_stop(1, CAN_STOP_UNKNOWN);
+    assert_can_stop(2, CAN_STOP_YES);
+    facts.services.is_cached = true;
+    assert_can_stop(2, CAN_STOP_UNKNOWN);
+}
+
+static void fencing_needs_a_device(void **state)
+{
+    (void)state;
+    given("{'fencing': {'enabled': true, 'device': false}}");
+    assert_false(facts.services.has_fencing);
+    assert_contains(finding("no_fence_device")->what, "cannot fail over");
+    given("{'fencing': {'enabled': true}}");
+    assert_true(facts.services.has_fencing);
+    assert_string_equal(finding("no_fence_device")->what, "");
 }
 
 static void the_time_until_a_reset_counts_down(void **state)
@@ -182,6 +220,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_invalid_answer_leaves_only_a_problem),
         cmocka_unit_test(can_stop_needs_a_place_for_each_service),
+        cmocka_unit_test(can_stop_does_not_guess),
+        cmocka_unit_test(fencing_needs_a_device),
         cmocka_unit_test(the_time_until_a_reset_counts_down),
         cmocka_unit_test(advice_about_the_token_fits_the_watchdog),
         cmocka_unit_test(remedies_name_the_shared_file),

@@ -156,6 +156,9 @@ def services_pacemaker_configurations(lab):
     guest = '<node_state id="b-0" uname="b-0" remote_node="true" in_ccm="true"/>'
     check_equal(_probe(host, bundle, status=guest)["weight"], 20003001, "a bundle counts for its host")
 
+    for resources, has_device in ((PLAIN, False), (pacemaker.FENCE_DEVICE, True)):
+        check_equal(_probe(host, resources)["fencing"]["device"], has_device, resources)
+
     both = {"fencing-enabled": "true", "stonith-watchdog-timeout": "1min", "fencing-watchdog-timeout": "10s"}
     for version, enabled, wait_s in (
         ("2.1.5-a3f", False, 60),
@@ -164,8 +167,25 @@ def services_pacemaker_configurations(lab):
         ("3.0.10", True, 10),
     ):
         answer = _probe(host, options={**both, "dc-version": version, "no-quorum-policy": "suicide"})
-        check_equal(answer["fencing"], {"enabled": enabled, "wait_s": wait_s, "new_names": enabled}, version)
+        check_equal(
+            answer["fencing"], {"enabled": enabled, "device": True, "wait_s": wait_s, "new_names": enabled}, version
+        )
         check_equal(answer["without_quorum"], "fence" if enabled else "stop", version)
+
+
+@scenario()
+def services_left_running(lab):
+    """A stopped Pacemaker may have left unmanaged services running."""
+    lab.arbiter()
+    two = lab.cluster().nodes[2]
+    for resources, options, answer in (
+        (PLAIN, {"maintenance-mode": "true"}, "unmanaged services may be"),
+        (_dummy("a", **{"is-managed": "true"}), {"maintenance-mode": "false"}, "Yes."),
+        (_dummy("a", **{"is-managed": "false"}), {}, "unmanaged services may be"),
+    ):
+        pacemaker.install(two, pacemaker.cib([1, 2], resources, options=options))
+        wait_says(two, answer, command="can-stop")
+    wait_weight(two, None)
 
 
 @scenario()
