@@ -19,6 +19,7 @@
 #include "certs/enrol/reach.h"
 #include "certs/store/node_store.h"
 #include "certs/tools/probe.h"
+#include "common/base/array.h"
 #include "common/base/text.h"
 #include "common/os/clock.h"
 #include "common/os/options.h"
@@ -115,6 +116,49 @@ static void gather_probe(struct facts *facts)
         note_opinion(&params, facts);
 }
 
+/* ---- processes that cannot be killed ---- */
+
+#define EXIT_MS 200
+#define STUCK_MAX 4 /* of one gatherer */
+
+/* A process that waits for a hung disk or FUSE daemon outlives SIGKILL, and has to be reaped later. */
+static struct {
+    pid_t pid; /* 0: free */
+    gatherer *task;
+} stuck[16 * STUCK_MAX];
+
+static void kill_worker(pid_t pid, gatherer *task)
+{
+    uint64_t end_ms = clock_monotonic_ms() + EXIT_MS;
+
+    kill(pid, SIGKILL);
+    do {
+        if (waitpid(pid, NULL, WNOHANG) != 0)
+            return;
+        (void)poll(NULL, 0, 1);
+    } while (clock_monotonic_ms() < end_ms);
+    for (size_t i = 0; i < ARRAY_COUNT(stuck); i++) {
+        if (stuck[i].pid == 0) {
+            stuck[i].pid = pid;
+            stuck[i].task = task;
+            return;
+        }
+    }
+}
+
+/* Reaps what has exited. True: do not start this gatherer now, or its processes would pile up. */
+static bool is_stuck(gatherer *task)
+{
+    unsigned count = 0;
+
+    for (size_t i = 0; i < ARRAY_COUNT(stuck); i++) {
+        if (stuck[i].pid != 0 && waitpid(stuck[i].pid, NULL, WNOHANG) != 0)
+            stuck[i].pid = 0;
+        count += stuck[i].pid != 0 && stuck[i].task == task;
+    }
+    return count >= STUCK_MAX;
+}
+
 /* ---- all at once ---- */
 
 #define GATHERERS_MAX 4
@@ -139,7 +183,8 @@ static pid_t fork_sharing(struct facts *facts)
 /* Running processes; each keeps the other end of the pipe open until it ends. */
 struct workers {
     pid_t children[GATHERERS_MAX];
-    size_t count;
+    gatherer *tasks[GATHERERS_MAX];
+    size_t count, skipped;
     int all_ended;
 };
 
@@ -151,17 +196,28 @@ static bool start(struct workers *workers, gatherer *const gatherers[], size_t c
     if (pipe2(ends, O_CLOEXEC) != 0)
         return false;
     workers->all_ended = ends[0];
-    for (pid_t child; workers->count < count; workers->children[workers->count++] = child) {
+    for (size_t i = 0; i < count; i++) {
+        pid_t child;
+
+        if (is_stuck(gatherers[i])) {
+            /* An empty report would mean that there is no resource manager. */
+            if (gatherers[i] == gather_recent_services)
+                words_add(facts->services.problem, sizeof(facts->services.problem), SERVICES_PROBE_LATE);
+            workers->skipped++;
+            continue;
+        }
         child = fork_sharing(facts);
         if (child < 0)
             break;
         if (child == 0) {
-            gatherers[workers->count](facts);
+            gatherers[i](facts);
             _exit(0);
         }
+        workers->tasks[workers->count] = gatherers[i];
+        workers->children[workers->count++] = child;
     }
     close(ends[1]);
-    return workers->count == count;
+    return workers->count + workers->skipped == count;
 }
 
 /* Kills the processes that have not finished by then; their facts stay unknown. False if any was. */
@@ -170,11 +226,9 @@ static bool finish(struct workers *workers, uint64_t end_ms)
     bool has_ended = certs_wait(workers->all_ended, POLLIN, MAX(end_ms, clock_monotonic_ms() + 2));
 
     close(workers->all_ended);
-    for (size_t i = 0; i < workers->count; i++) {
-        kill(workers->children[i], SIGKILL);
-        waitpid(workers->children[i], NULL, 0);
-    }
-    return has_ended;
+    for (size_t i = 0; i < workers->count; i++)
+        kill_worker(workers->children[i], workers->tasks[i]);
+    return has_ended && workers->skipped == 0;
 }
 
 /* ---- corosync ---- */
@@ -225,8 +279,7 @@ static bool ask_core(void)
 
 static void stop_core_caller(void)
 {
-    kill(core_caller.pid, SIGKILL);
-    waitpid(core_caller.pid, NULL, 0);
+    kill_worker(core_caller.pid, gather_core);
     close(core_caller.channel);
     core_caller.channel = -1;
 }
