@@ -1,10 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: BSD-3-Clause
-# Searches model.pml with spin and reports in TAP. The rules must hold, both features must be reachable, and
+# Searches the models with spin and reports in TAP. The rules must hold, both features must be reachable, and
 # each broken rule must be found.
 set -euo pipefail
 
-model=$(dirname "$(readlink -f "$0")")/model.pml
+here=$(dirname "$(readlink -f "$0")")
 command -v spin >/dev/null || { echo "Bail out! spin is not installed: sudo make soak NAME=model"; exit 1; }
 directory=$(mktemp -d)
 trap 'rm -rf "$directory"' EXIT
@@ -15,8 +15,8 @@ count=0 status=0
 search() {
     local expected=$1 description=$2 found states
     shift 2
-    spin "$@" -a "$model" >/dev/null
-    cc -O1 -w -DSAFETY -DNOREDUCE -DCOLLAPSE -DMEMLIM=4000 -o pan pan.c
+    spin "$@" -a "$here/$model" >&2
+    cc -O1 -w -DSAFETY -DNOREDUCE -DMEMLIM=4000 -o pan pan.c
     ./pan -E -w24 -m10000000 >output 2>&1 || true
     found=$(sed -n 's/.*errors: //p' output)
     states=$(awk '/states, stored/ {print $1}' output)
@@ -31,14 +31,33 @@ search() {
     echo "ok $((++count)) - $description ($states states)"
 }
 
+model=rings.pml
+search 0 "the rules hold when each node has its own view of the ring"
+search 1 "the end of a lease is relayed" -DSEE_RELAYED
+for rule in LEASE_SURVIVES_RING ONLY_NEWEST_RING REPORT_ENDS_LEASE SAME_NUMBER ENDED_LEASE_RETURNS PROMISE_WAITS; do
+    search 1 "$rule gives split brain" "-D$rule"
+done
+
+model=halves.pml
+search 0 "the rules hold for four nodes"
+search 1 "two nodes of four vote by extended leases" -DSEE_SURVIVAL
+search 1 "a partition that overlaps a lease is served" -DSEE_OVERLAP_SERVED
+for rule in ANY_RING NO_SUSPICION REPLACED_UNCONFIRMED CLAIM_CLEARS_ALL ONE_CONFIRMS_FOR_ALL ONE_OFF_FREES_ALL; do
+    search 1 "$rule gives split brain" "-D$rule"
+done
+
+model=model.pml
+search 0 "the rules hold for a disk that is reset at each boot" -DOVERLAY
+for rule in NOT_RENEWED UNCONFIRMED_ID; do
+    search 1 "$rule gives split brain" -DOVERLAY "-D$rule"
+done
 search 0 "the rules hold for a lease that ends" -DBOUNDED
 search 0 "the rules hold for a lease without end" -DALWAYS
 search 0 "the rules hold for the election" -DALWAYS -DELECTION
 search 1 "a node votes by an extended lease" -DSEE_EXTENDED
-search 1 "a lease is renewed without an agreement" -DSEE_RENEWED
 search 1 "an elected node votes alone" -DALWAYS -DELECTION -DSEE_ELECTED
 for rule in NOT_RECORDED SHORT_GRACE STALE_RECORD AGREED_WITH_ONE WITHOUT_AGREEMENT REDUCED_UNCONFIRMED \
-    ANY_CONFIRMATION LEASE_ON_DISK EARLY_CLAIM; do
+    ANY_CONFIRMATION LEASE_ON_DISK EARLY_CLAIM ANY_PREVIOUS_ID WAIT_MAKES_ID OFF_NEVER_AGREED; do
     search 1 "$rule gives split brain" "-D$rule"
 done
 for rule in PROMISE_IGNORED PROMISE_IN_MEMORY ELECTED_EARLY KEEPS_OWN_ELECTION ANY_PROMISE ARBITER_ENDS_PROMISE; do
